@@ -74,20 +74,20 @@ pub fn locks_are_kept<N: Protocol>(node: &N) -> Checked {
                 other_branch.ops.iter().any(|theirs| clashes(&theirs))
             });
             if let Some(op) = clash {
-                let story = format!("{other} and {txn} are both prepared with a lock on {}", op.key());
-                return Err(Violation::new(name::LOCKS, story));
+                let message = format!("{other} and {txn} are both prepared with a lock on {}", op.key());
+                return Err(Violation::new(name::LOCKS, message));
             }
         }
     }
     if *node.locks() != Locks::of(node.branches()) {
         let names: Vec<String> = prepared.iter().map(|(txn, _)| txn.to_string()).collect();
-        let story = match names.is_empty() {
+        let message = match names.is_empty() {
             true => "a node holds locks, but has no prepared transaction".to_owned(),
             false => {
                 format!("a node has prepared {}, but its locks do not match", names.join(", "))
             }
         };
-        return Err(Violation::new(name::LOCKS, story));
+        return Err(Violation::new(name::LOCKS, message));
     }
     Ok(())
 }
@@ -101,12 +101,12 @@ pub fn agreement<N: Protocol>(one: &N, other: &N) -> Checked {
         if let Past::Closed(theirs) = other.branches().past(txn)
             && theirs.decision() != close.decision()
         {
-            let story = format!(
+            let message = format!(
                 "for {txn}, one participant decided {}, but another {}",
                 close.decision(),
                 theirs.decision()
             );
-            return Err(Violation::new(name::AGREEMENT, story));
+            return Err(Violation::new(name::AGREEMENT, message));
         }
     }
     Ok(())
@@ -119,19 +119,20 @@ pub fn agreement<N: Protocol>(one: &N, other: &N) -> Checked {
 /// The violation, if there is one.
 pub fn decided_rightly<N: Protocol>(fact: &Fact, takes_part: bool, node: &N) -> Checked {
     let (Fact::Decided { txn, decision } | Fact::Closed { txn, decision }) = fact else { return Ok(()) };
-    let (branches, txn) = (node.branches(), *txn);
+    let branches = node.branches();
+    let txn = *txn;
     match branches.past(txn) {
         Past::Closed(Close::Refused) if *decision == Decision::Commit => {
-            let story = format!("{txn} commits, but a participant had refused");
-            Err(Violation::new(name::UNANIMITY, story))
+            let message = format!("{txn} commits, but a participant had refused");
+            Err(Violation::new(name::UNANIMITY, message))
         }
         Past::Closed(close) if close.decision() != *decision => {
-            let story = format!("the decision on {txn} is {decision}, but a participant has the opposite");
-            Err(Violation::new(name::AGREEMENT, story))
+            let message = format!("the decision on {txn} is {decision}, but a participant has the opposite");
+            Err(Violation::new(name::AGREEMENT, message))
         }
         Past::Never if takes_part && *decision == Decision::Commit && branches.branch(txn).is_none() => {
-            let story = format!("{txn} commits, but a participant has not voted yet");
-            Err(Violation::new(name::UNANIMITY, story))
+            let message = format!("{txn} commits, but a participant has not voted yet");
+            Err(Violation::new(name::UNANIMITY, message))
         }
         _ => Ok(()),
     }
@@ -149,8 +150,8 @@ pub fn stability<N: Protocol>(before: &N, after: &N) -> Checked {
             Past::Forgotten => false,
         };
         if reversed || after.branches().branch(txn).is_some() {
-            let story = format!("{txn} was decided ({}), but that decision is gone", close.decision());
-            return Err(Violation::new(name::STABILITY, story));
+            let message = format!("{txn} was decided ({}), but that decision is gone", close.decision());
+            return Err(Violation::new(name::STABILITY, message));
         }
     }
     Ok(())

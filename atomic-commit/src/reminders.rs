@@ -53,8 +53,8 @@ impl HeldBack {
     }
 
     /// Returns how long to wait before these participants are reminded again.
-    pub(crate) fn pause(&self, config: &Config, due: &[NodeId]) -> Range<Duration> {
-        let held = due.iter().filter_map(|node| self.0.get(node)).map(BTreeSet::len).max();
+    pub(crate) fn pause(&self, config: &Config, expected: &[NodeId]) -> Range<Duration> {
+        let held = expected.iter().filter_map(|node| self.0.get(node)).map(BTreeSet::len).max();
         let pause = config.resend * (1 + held.unwrap_or_default()).min(LONGEST_PAUSE) as u32;
         pause..pause * 2
     }

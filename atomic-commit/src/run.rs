@@ -32,8 +32,8 @@ impl Run {
     pub(crate) const MAX: Run = Run(u32::MAX);
 
     /// Returns the run of a call in this life of its coordinator, which is at most [`Run::LAST_LIFE`].
-    pub const fn in_life(life: u32) -> Run {
-        Run(if life < IS_DIGEST { life } else { Run::LAST_LIFE })
+    pub const fn in_life(incarnation: u32) -> Run {
+        Run(if incarnation < IS_DIGEST { incarnation } else { Run::LAST_LIFE })
     }
 
     /// Returns the run that is named by what the client asks for: a digest of its operations, in their order. It goes over the network, so

@@ -87,7 +87,8 @@ impl TxnId {
 
     /// Returns all names with this client.
     pub(crate) fn of_client(self) -> RangeInclusive<TxnId> {
-        let (first, last) = (TxnId { number: 0, ..self }, TxnId { number: u64::MAX, ..self });
+        let first = TxnId { number: 0, ..self };
+        let last = TxnId { number: u64::MAX, ..self };
         *first.of_call().start()..=*last.of_call().end()
     }
 }
@@ -147,8 +148,8 @@ impl fmt::Display for MicroOp {
 /// `append k1 7, read k2`
 impl fmt::Display for Transaction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        for (place, op) in self.0.iter().enumerate() {
-            write!(f, "{}{op}", if place == 0 { "" } else { ", " })?;
+        for (index, op) in self.0.iter().enumerate() {
+            write!(f, "{}{op}", if index == 0 { "" } else { ", " })?;
         }
         Ok(())
     }
@@ -161,7 +162,7 @@ impl fmt::Display for TxnId {
         write!(f, "{}.{}", self.client, self.number)?;
         match self.run.life() {
             None | Some(0 | 1) => Ok(()),
-            Some(life) => write!(f, "/{life}"),
+            Some(incarnation) => write!(f, "/{incarnation}"),
         }
     }
 }

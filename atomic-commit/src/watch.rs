@@ -63,7 +63,8 @@ const MOMENT_EVERY: u64 = 64;
 
 impl<N> Default for Watch<N> {
     fn default() -> Self {
-        let (transactions, disks) = (BTreeMap::new(), BTreeMap::new());
+        let transactions = BTreeMap::new();
+        let disks = BTreeMap::new();
         Watch { transactions, disks, tally: Tally::default(), steps: 0, of: PhantomData }
     }
 }
@@ -175,8 +176,8 @@ impl<N: Protocol> Watch<N> {
         let is_run = |(other, _): &(&TxnId, &Known)| **other != txn && other.run.life().is_some();
         for (other, known) in self.transactions.range(txn.of_call()).filter(is_run) {
             if known.decisions.values().any(|(_, decision)| *decision == Decision::Commit) {
-                let story = format!("{txn} commits, and so did {other}: the same call, twice");
-                return Err(Violation::new(name::EXACTLY_ONCE, story));
+                let message = format!("{txn} commits, and so did {other}: the same call, twice");
+                return Err(Violation::new(name::EXACTLY_ONCE, message));
             }
         }
         Ok(())
@@ -202,8 +203,8 @@ impl Known {
     fn agreement(&self, txn: TxnId, who: (NodeId, Role), decision: Decision) -> Checked {
         let other = self.decisions.iter().find(|(_, (_, other))| *other != decision);
         let Some(((other, _), (_, theirs))) = other else { return Ok(()) };
-        let story = format!("of {txn}, {} decides {decision}, and {other} decided {theirs}", who.0);
-        Err(Violation::new(name::AGREEMENT, story))
+        let message = format!("of {txn}, {} decides {decision}, and {other} decided {theirs}", who.0);
+        Err(Violation::new(name::AGREEMENT, message))
     }
 
     fn unanimity(&self, txn: TxnId, who: (NodeId, Role), decision: Decision) -> Checked {
@@ -212,14 +213,14 @@ impl Known {
         }
         let everybody = self.participants.as_deref().unwrap_or_default();
         let silent = everybody.iter().find(|participant| !self.yes.contains_key(participant));
-        let story = match silent {
+        let message = match silent {
             Some(silent) => format!("{} commits {txn}, but {silent} has not voted yes", who.0),
             None if everybody.is_empty() => {
                 format!("{} commits {txn}, but no participant has voted yes", who.0)
             }
             None => return Ok(()),
         };
-        Err(Violation::new(name::UNANIMITY, story))
+        Err(Violation::new(name::UNANIMITY, message))
     }
 
     fn no_arbitrary_abort(&self, txn: TxnId, id: NodeId, decision: Decision) -> Checked {
@@ -229,8 +230,8 @@ impl Known {
             return Ok(());
         };
         if everybody.iter().all(|participant| heard.contains(participant)) {
-            let story = format!("{id} has a yes from every participant of {txn}, but aborts it");
-            return Err(Violation::new(name::NO_ARBITRARY_ABORT, story));
+            let message = format!("{id} has a yes from every participant of {txn}, but aborts it");
+            return Err(Violation::new(name::NO_ARBITRARY_ABORT, message));
         }
         Ok(())
     }
@@ -238,9 +239,9 @@ impl Known {
     fn stability(&self, txn: TxnId, who: (NodeId, Role), decision: Decision) -> Checked {
         match self.decisions.get(&who) {
             Some((_, before)) if *before != decision => {
-                let story =
+                let message =
                     format!("{} decides to {decision} {txn}, which it had decided to {before}", who.0);
-                Err(Violation::new(name::STABILITY, story))
+                Err(Violation::new(name::STABILITY, message))
             }
             _ => Ok(()),
         }

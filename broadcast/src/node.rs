@@ -78,7 +78,8 @@ impl<M: Data> Broadcast<M> {
             self.deliver(message, out);
             return Ok(());
         }
-        let (name, waiting) = (message.dot(), self.buffer.waiting());
+        let name = message.dot();
+        let waiting = self.buffer.waiting();
         self.buffer.receive(message)?;
         while let Some(next) = self.buffer.deliver() {
             self.deliver(next, out);
@@ -124,7 +125,8 @@ impl<M: Data> Broadcast<M> {
 
     /// Returns whether the message has not been delivered here yet. Fails if no member can have sent it.
     fn is_new(&self, message: &CausalMessage<M>) -> Result<bool, ClockError> {
-        let (name, sender) = (message.dot(), message.from);
+        let name = message.dot();
+        let sender = message.from;
         if !self.config.members.iter().any(|member| process(*member) == sender) {
             return Err(ClockError::NotAMember { process: sender });
         }

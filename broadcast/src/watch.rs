@@ -49,15 +49,17 @@ impl<M: Data> History<M> {
         message: &CausalMessage<M>,
         mut others: impl Iterator<Item = (NodeId, &'a Broadcast<M>)>,
     ) -> Result<Option<Early>, Violation> {
-        let (id, name) = (node.id(), message.dot());
+        let id = node.id();
+        let name = message.dot();
         if before.contains(name) {
             return broken(INTEGRITY, format!("{id} delivered {name} twice"));
         }
         if name.process == process(id) {
             // After a crash, a new message may get the name of one that never left the server.
             if let Some((other, _)) = others.find(|(_, other)| other.log().names.contains(name)) {
-                let story = format!("{id} sent a new message as {name}, which {other} has delivered already");
-                return broken(INTEGRITY, story);
+                let explanation =
+                    format!("{id} sent a new message as {name}, which {other} has delivered already");
+                return broken(INTEGRITY, explanation);
             }
             self.0.insert(name, (message.body.clone(), before.clone()));
             return Ok(None);
@@ -72,9 +74,9 @@ impl<M: Data> History<M> {
         }
         match before.first_missing(past) {
             Some(cause) if node.guarantee() == Guarantee::Causal => {
-                let story =
+                let explanation =
                     format!("{id} delivered {name} before {cause}, which its sender had delivered by then");
-                broken(CAUSAL_ORDER, story)
+                broken(CAUSAL_ORDER, explanation)
             }
             missing => Ok(missing.map(|before| Early { message: name, before })),
         }
@@ -100,8 +102,8 @@ impl Guarantee {
     }
 }
 
-fn broken<T>(property: &'static str, story: String) -> Result<T, Violation> {
-    Err(Violation::new(property, story))
+fn broken<T>(property: &'static str, message: String) -> Result<T, Violation> {
+    Err(Violation::new(property, message))
 }
 
 /// An invariant monitor that checks each step of a run.

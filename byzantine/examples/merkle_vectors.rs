@@ -62,7 +62,8 @@ fn verdict(case: &Case) -> Fallible<Option<bool>> {
             .zip(hash(root)?)
             .map(|(leaf, root)| verify_inclusion(leaf, *leaf_idx, *tree_size, &proof, root)),
         Claim::Consistency { size1, size2, root1, root2 } => {
-            let (old, new) = (root_or_placeholder(root1)?, root_or_placeholder(root2)?);
+            let old = root_or_placeholder(root1)?;
+            let new = root_or_placeholder(root2)?;
             Some(verify_consistency(*size1, *size2, &proof, old, new))
         }
     })
@@ -94,7 +95,8 @@ fn run() -> Fallible<()> {
         std::env::args_os().nth(1).ok_or("name the folder that holds inclusion/ and consistency/")?;
     let mut agrees = true;
     for kind in ["inclusion", "consistency"] {
-        let (path, mut counts) = (Path::new(&folder).join(kind), Counts::default());
+        let path = Path::new(&folder).join(kind);
+        let mut counts = Counts::default();
         check(&path, &mut counts)?;
         let Counts { accepted, refused, malformed, mismatches } = counts;
         let cases = accepted + refused + malformed + mismatches;

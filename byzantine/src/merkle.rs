@@ -108,15 +108,19 @@ pub fn verify_consistency(old_size: u64, new_size: u64, proof: &[Hash], old: Has
 /// Climbs from a node to the root; `last` is the index of the last node on its level. Returns the root of the tree that ends with the node,
 /// and that of the whole tree. `None` means that the path has the wrong length.
 fn climb(node: Hash, mut index: u64, mut last: u64, path: &[Hash]) -> Option<(Hash, Hash)> {
-    let (mut prefix, mut whole, mut path) = (node, node, path.iter());
+    let mut prefix = node;
+    let mut whole = node;
+    let mut path = path.iter();
     while last > 0 {
         if index % 2 == 1 {
             let left = *path.next()?;
-            (prefix, whole) = (node_hash(left, prefix), node_hash(left, whole));
+            prefix = node_hash(left, prefix);
+            whole = node_hash(left, whole);
         } else if index < last {
             whole = node_hash(whole, *path.next()?);
         }
-        (index, last) = (index / 2, last / 2);
+        index = index / 2;
+        last = last / 2;
     }
     path.next().is_none().then_some((prefix, whole))
 }
@@ -131,7 +135,8 @@ impl Hash {
 
     /// Reads 64 hexadecimal digits.
     pub fn from_hex(text: &str) -> Option<Hash> {
-        let (mut bytes, digit) = ([0; 32], |byte: u8| char::from(byte).to_digit(16));
+        let mut bytes = [0; 32];
+        let digit = |byte: u8| char::from(byte).to_digit(16);
         for (byte, [high, low]) in bytes.iter_mut().zip(text.as_bytes().as_chunks().0) {
             *byte = (digit(*high)? << 4 | digit(*low)?) as u8;
         }

@@ -21,9 +21,9 @@ pub struct Configuration {
 
 impl Configuration {
     /// Returns the first chain, in the order given.
-    pub fn first(servers: &[NodeId], least: usize) -> Configuration {
+    pub fn first(servers: &[NodeId], min: usize) -> Configuration {
         let chain = servers.to_vec();
-        Configuration { epoch: Epoch(1), serves: chain.len() >= least, chain, joining: None }
+        Configuration { epoch: Epoch(1), serves: chain.len() >= min, chain, joining: None }
     }
 
     /// Returns the first server, which orders updates, or `None` if the chain is empty.

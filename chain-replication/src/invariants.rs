@@ -64,7 +64,7 @@ pub fn compare<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Result<(), 
 /// Checks that an epoch has one configuration.
 fn one_configuration<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked {
     if one.epoch() == other.epoch() && one.configuration() != other.configuration() {
-        let story = format!(
+        let message = format!(
             "in epoch {}, {} has the configuration {}, but {} has {}",
             one.epoch(),
             one.id(),
@@ -72,7 +72,7 @@ fn one_configuration<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Check
             other.id(),
             other.configuration()
         );
-        return Err(Violation::new(name::ONE_CONFIGURATION, story));
+        return Err(Violation::new(name::ONE_CONFIGURATION, message));
     }
     Ok(())
 }
@@ -85,7 +85,7 @@ pub(crate) fn update_propagation<S: StateMachine>(predecessor: &Chain<S>, node: 
         return Ok(());
     }
     let parted = |what: &str| {
-        let story = format!(
+        let message = format!(
             "{} has updates up to {} ({} acknowledged), its predecessor {} up to {} ({} acknowledged): {what}",
             node.id(),
             node.last(),
@@ -94,7 +94,7 @@ pub(crate) fn update_propagation<S: StateMachine>(predecessor: &Chain<S>, node: 
             predecessor.last(),
             predecessor.acked()
         );
-        Err(Violation::new(name::UPDATE_PROPAGATION, story))
+        Err(Violation::new(name::UPDATE_PROPAGATION, message))
     };
     if node.last() > predecessor.last() {
         return parted("it has more than its predecessor");
@@ -118,7 +118,7 @@ fn nothing_is_lost<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked
     let later = if one.epoch() < other.epoch() { other } else { one }.configuration();
     for (member, witness) in [(one, other), (other, one)] {
         if later.is_member(member.id()) && !member.is_nobody() && member.last() < witness.acked() {
-            let story = format!(
+            let message = format!(
                 "{} is in the chain of epoch {} with {} updates, but {} knows that {} were answered",
                 member.id(),
                 later.epoch,
@@ -126,7 +126,7 @@ fn nothing_is_lost<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked
                 witness.id(),
                 witness.acked()
             );
-            return Err(Violation::new(name::ALL_HAVE_IT, story));
+            return Err(Violation::new(name::ALL_HAVE_IT, message));
         }
     }
     Ok(())
@@ -136,9 +136,9 @@ fn nothing_is_lost<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked
 /// final. A server without updates may have a part of a large state.
 fn same_state<S: StateMachine>(one: &Chain<S>, other: &Chain<S>) -> Checked {
     if one.acked() == other.acked() && one.acked().0 > 0 && one.replicated() != other.replicated() {
-        let story =
+        let message =
             format!("after {} updates, {} and {} have different states", one.acked(), one.id(), other.id());
-        return Err(Violation::new(name::SAME_STATE, story));
+        return Err(Violation::new(name::SAME_STATE, message));
     }
     Ok(())
 }

@@ -338,7 +338,8 @@ pub trait Master<S: StateMachine> {
         }
         let Configurations { current, disks, .. } = self.decided();
         if disks.get(&from) == Some(&disk) {
-            let (epoch, configuration) = (current.epoch, current.clone());
+            let epoch = current.epoch;
+            let configuration = current.clone();
             self.tell(from, ChainMessage { epoch, body: Body::Welcome { disk, configuration } }, out);
         }
     }

@@ -320,7 +320,8 @@ impl<S: StateMachine> Chain<S> {
 
     /// Sends a heartbeat to the master.
     pub(crate) fn report(&self, out: &mut Effects<Self>) {
-        let (unanswered, clock) = (self.unanswered, self.booted_at);
+        let unanswered = self.unanswered;
+        let clock = self.booted_at;
         let body = match self.persistent.disk {
             _ if !self.is_nobody() => Body::Heartbeat { unanswered },
             Some(disk) => Body::Hello { disk },

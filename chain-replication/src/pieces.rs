@@ -91,7 +91,8 @@ impl<S: StateMachine> Chain<S> {
                 sessions: Vec::new(),
                 entries: None,
             };
-            let (frozen, entries) = (self.replicated().clone(), self.sent().cloned().collect());
+            let frozen = self.replicated().clone();
+            let entries = self.sent().cloned().collect();
             Box::new(Transfer { frozen, entries, piece: Arc::new(none), starts: vec![(None, None)] })
         });
         if transfer.piece.number == 0 {
@@ -131,7 +132,8 @@ impl<S: StateMachine> Chain<S> {
     ///
     /// Spec: ChainReplication!HandleState · §3.5
     pub(crate) fn on_piece(&mut self, from: NodeId, piece: &Arc<StatePiece<S>>, out: &mut Effects<Self>) {
-        let (index, updates) = (piece.index, piece.entries.as_ref().map_or(0, |entries| entries.len()));
+        let index = piece.index;
+        let updates = piece.entries.as_ref().map_or(0, |entries| entries.len());
         let is_for_me = self.configuration.is_joining(self.id) && self.configuration.is_tail(from);
         if !is_for_me || !self.configuration.serves || index.0.checked_add(updates as u64).is_none() {
             return out.note(ChainEvent::IgnoredNonsense { from });

@@ -131,7 +131,8 @@ impl<S: StateMachine> Chain<S> {
         if self.reads.confirming.is_some() || self.reads.asked.is_empty() {
             return;
         }
-        let (round, asked) = (self.reads.next_round(), mem::take(&mut self.reads.asked));
+        let round = self.reads.next_round();
+        let asked = mem::take(&mut self.reads.asked);
         out.note(ChainEvent::AskedMaster { epoch: self.epoch(), reads: asked.len() as u64 });
         self.reads.confirming = Some((round, asked));
         self.send(self.config.master, Body::Confirm { round }, out);
@@ -185,7 +186,8 @@ impl<S: StateMachine> Chain<S> {
         if self.reads.querying.is_some() || self.reads.dirty.is_empty() {
             return;
         }
-        let (round, dirty) = (self.reads.next_round(), mem::take(&mut self.reads.dirty));
+        let round = self.reads.next_round();
+        let dirty = mem::take(&mut self.reads.dirty);
         out.note(ChainEvent::AskedTail { epoch: self.epoch(), reads: dirty.len() as u64 });
         self.reads.querying = Some((round, dirty));
         self.send(tail, Body::VersionQuery { round }, out);

@@ -78,16 +78,17 @@ impl<C: Data> History<C> {
     fn learned(&mut self, id: NodeId, index: Index, committed: &[Entry<C>]) -> Checked {
         let last = usize::try_from(index.0).unwrap_or(usize::MAX);
         if last > committed.len() {
-            let story = format!(
+            let message = format!(
                 "{} treats update {index} as answered, but the tails had only {} updates",
                 id,
                 committed.len()
             );
-            return Err(Violation::new(name::IN_PROCESS, story));
+            return Err(Violation::new(name::IN_PROCESS, message));
         }
         if let Some(index) = self.lacks(&committed[..last]) {
-            let story = format!("{} treats update {index} as answered, but the tail had a different one", id);
-            return Err(Violation::new(name::IN_PROCESS, story));
+            let message =
+                format!("{} treats update {index} as answered, but the tail had a different one", id);
+            return Err(Violation::new(name::IN_PROCESS, message));
         }
         Ok(())
     }
@@ -219,9 +220,9 @@ impl<S: StateMachine> Watch<S> {
     fn copied(&mut self, id: NodeId, index: Index, entries: &[Entry<S::Command>]) -> Checked {
         let answered = self.committed.len();
         if index.0 > answered as u64 {
-            let story =
+            let message =
                 format!("{id} was given the state after update {index}, but only {answered} were answered");
-            return Err(Violation::new(name::IN_PROCESS, story));
+            return Err(Violation::new(name::IN_PROCESS, message));
         }
         self.begins_with(id, index, entries.iter());
         self.blank.remove(&id);
@@ -231,9 +232,9 @@ impl<S: StateMachine> Watch<S> {
     fn decided(&mut self, configuration: &Configuration) -> Checked {
         let first = self.configurations.entry(configuration.epoch).or_insert_with(|| configuration.clone());
         if first != configuration {
-            let story =
+            let message =
                 format!("epoch {} has two configurations: {first} and {configuration}", configuration.epoch);
-            return Err(Violation::new(name::ONE_CONFIGURATION, story));
+            return Err(Violation::new(name::ONE_CONFIGURATION, message));
         }
         Ok(())
     }
@@ -247,13 +248,13 @@ impl<S: StateMachine> Watch<S> {
             let Some(entry) = of(node.id(), position) else { break };
             let lacks = |&&id: &&NodeId| !self.blank.contains(&id) && of(id, position) != Some(entry);
             if let Some(id) = node.configuration().chain.iter().find(lacks) {
-                let story = format!(
+                let message = format!(
                     "{} answers update {} in epoch {}, but {id} does not have it",
                     node.id(),
                     position + 1,
                     node.epoch()
                 );
-                return Err(Violation::new(name::ALL_HAVE_IT, story));
+                return Err(Violation::new(name::ALL_HAVE_IT, message));
             }
         }
         let record = self.written.get(&node.id()).copied().unwrap_or_default();
@@ -290,10 +291,10 @@ impl<S: StateMachine> Watch<S> {
         for id in latest.chain.iter().filter(|id| !self.blank.contains(id)) {
             let history = self.histories.entry(*id).or_default();
             if let Some(index) = history.lacks(&self.committed) {
-                let story = format!(
+                let message = format!(
                     "{id} is in the chain of epoch {epoch} without update {index}, which was answered"
                 );
-                return Err(Violation::new(name::ALL_HAVE_IT, story));
+                return Err(Violation::new(name::ALL_HAVE_IT, message));
             }
         }
         Ok(())
@@ -321,9 +322,9 @@ impl<S: StateMachine> Watch<S> {
 
     fn same_state(&self, node: &Chain<S>) -> Checked {
         if node.acked().0 == self.committed.len() as u64 && *node.replicated() != self.replicated {
-            let story =
+            let message =
                 format!("{} has a state that does not follow from its {} updates", node.id(), node.acked());
-            return Err(Violation::new(name::SAME_STATE, story));
+            return Err(Violation::new(name::SAME_STATE, message));
         }
         Ok(())
     }

@@ -30,13 +30,14 @@ impl Watch {
         effects: &[Effect<Process>],
         at: &dyn Fn(NodeId) -> Option<&'a Process>,
     ) -> Result<(), Violation> {
-        let (place, spec) = (process.pid.place, process.spec);
+        let place = process.pid.place;
+        let spec = process.spec;
         self.0.resize(self.0.len().max(place.0 as usize + 1), (0, 0));
-        let (life, restarts) = &mut self.0[place.0 as usize];
+        let (incarnation, restarts) = &mut self.0[place.0 as usize];
         for effect in effects {
             let Effect::Event(event) = *effect else { continue };
-            let me = Pid { place, life: *life };
-            let fail = |property, story: String| Err(Violation::new(property, format!("{me} {story}")));
+            let me = Pid { place, life: *incarnation };
+            let fail = |property, message: String| Err(Violation::new(property, format!("{me} {message}")));
             let find = |wanted: &dyn Fn(&Process) -> bool| {
                 process.children.iter().filter_map(|child| at(child.place)).find(|child| wanted(child))
             };
@@ -87,7 +88,7 @@ impl Watch {
                 }
                 ProcessEvent::Restarts { .. } => *restarts += 1,
                 ProcessEvent::Expired => *restarts = restarts.saturating_sub(1),
-                ProcessEvent::Spawned { pid, .. } => (*life, *restarts) = (pid.life, 0),
+                ProcessEvent::Spawned { pid, .. } => (*incarnation, *restarts) = (pid.life, 0),
                 _ => {}
             }
         }
@@ -105,7 +106,8 @@ impl Observer<Process> for Watch {
 /// Checks that a tree is at rest. At rest no process waits, each permanent child of a running supervisor runs, and no orphan is left.
 pub fn at_rest(all: &[&Process]) -> Result<(), String> {
     for process in all {
-        let (pid, parent) = (process.pid, all.iter().find(|it| Some(it.pid.place) == process.spec.parent));
+        let pid = process.pid;
+        let parent = all.iter().find(|it| Some(it.pid.place) == process.spec.parent);
         match (process.phase, parent.map(|parent| parent.whereis())) {
             _ if process.waits => return Err(format!("{pid} still waits")),
             (Phase::Dead, Some(Some(parent))) if process.spec.restart == Restart::Permanent => {

@@ -117,7 +117,8 @@ impl Process {
     /// Spec: Supervisor!Spawn
     fn spawn(&mut self, link: u32, out: &mut Effects<Self>) {
         self.pid.life += 1;
-        (self.phase, self.link) = (Phase::Starting, link);
+        self.phase = Phase::Starting;
+        self.link = link;
         out.note(ProcessEvent::Spawned { pid: self.pid, link });
         self.plan.extend((0..self.children.len()).map(Job::Start));
     }
@@ -142,7 +143,9 @@ impl Process {
                 }
                 (None, Phase::Running) => match self.mailbox.pop_front() {
                     Some(Mail::FromParent(reason)) => self.terminate(reason, out),
-                    Some(Mail::FromChild(index, life, reason)) => self.on_exit(index, life, reason, out),
+                    Some(Mail::FromChild(index, incarnation, reason)) => {
+                        self.on_exit(index, incarnation, reason, out)
+                    }
                     Some(Mail::Retry(index)) => self.retry(index, out),
                     None => return,
                 },
@@ -183,7 +186,8 @@ impl Process {
             out.cancel_timer(if self.children.is_empty() { Timer::Cleanup } else { Timer::Limit });
         }
         self.restarts.drain(..).for_each(|restart| out.cancel_timer(Timer::Expire(restart)));
-        (self.phase, self.waits) = (Phase::Dead, false);
+        self.phase = Phase::Dead;
+        self.waits = false;
         self.plan.clear();
         self.mailbox.clear();
     }
@@ -195,8 +199,8 @@ impl Process {
     }
 
     /// Returns whether a process runs here that this life of the supervisor has started.
-    pub fn is_linked_to(&self, life: u32) -> bool {
-        self.phase != Phase::Dead && self.link == life
+    pub fn is_linked_to(&self, incarnation: u32) -> bool {
+        self.phase != Phase::Dead && self.link == incarnation
     }
 
     pub fn children(&self) -> &[Child] {
@@ -273,7 +277,8 @@ impl Node for Process {
             Some(place) if place != self.pid.place => return out.redirect(from, Some(place)),
             _ => {}
         }
-        let (found, is_worker) = (self.whereis(), self.children.is_empty());
+        let found = self.whereis();
+        let is_worker = self.children.is_empty();
         match (request.command, found) {
             (Command::Crash, Some(_)) => {
                 self.crash(if is_worker { Reason::Error } else { Reason::Killed }, out)
@@ -287,7 +292,8 @@ impl Node for Process {
     }
 
     fn view(&self) -> View {
-        let (is_supervisor, restarts) = (!self.children.is_empty(), self.restarts.len() as u32);
+        let is_supervisor = !self.children.is_empty();
+        let restarts = self.restarts.len() as u32;
         View { life: self.pid.life, phase: self.phase, is_supervisor, restarts }
     }
 }

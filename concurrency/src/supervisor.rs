@@ -173,7 +173,8 @@ impl Process {
             Signal::Started(life) if awaits(Job::Start(index)) => {
                 self.children[index].state = ChildState::Up(life);
                 self.job_done();
-                let (child, is_last) = (self.children[index].place, self.plan.is_empty());
+                let child = self.children[index].place;
+                let is_last = self.plan.is_empty();
                 out.note(ProcessEvent::ChildStarted { child, is_last });
             }
             Signal::AlreadyStarted | Signal::Exit(..) if awaits(Job::Start(index)) => {

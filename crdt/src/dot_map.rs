@@ -40,7 +40,7 @@ impl<K: Ord, S> Default for DotMap<K, S> {
 
 impl<K: Ord, S> DotMap<K, S> {
     fn entries(&self) -> impl Iterator<Item = (&K, &S)> {
-        self.places.iter().filter_map(|(key, place)| Some((key, self.stores[*place as usize].as_ref()?)))
+        self.places.iter().filter_map(|(key, index)| Some((key, self.stores[*index as usize].as_ref()?)))
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -67,9 +67,9 @@ impl<K: Ord, S> DotMap<K, S> {
             let store = old[*place as usize].take();
             let new = self.stores.len() as u32;
             moved[mem::replace(place, new) as usize] = new;
-            let is_there = store.is_some();
+            let exists = store.is_some();
             self.stores.extend(store.map(Some));
-            is_there
+            exists
         });
         self.index = self.index.iter().map(|(dot, place)| (*dot, moved[*place as usize])).collect();
         self.removed = 0;
@@ -129,34 +129,34 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
         let known = self.known_to(seen, seen_by_other);
         let mut joined = Vec::new();
         for (key, theirs) in other.iter() {
-            if let Some(place) = self.places.get(key).copied() {
-                self.join_at(place, seen, theirs, seen_by_other);
-                self.add_to_index(place, theirs, seen);
-                joined.push(place);
+            if let Some(index) = self.places.get(key).copied() {
+                self.join_at(index, seen, theirs, seen_by_other);
+                self.add_to_index(index, theirs, seen);
+                joined.push(index);
                 continue;
             }
             let mut store = S::default();
             store.join(seen, theirs, seen_by_other);
             if !store.is_empty() {
-                let place = self.put(key.clone(), store);
-                self.add_to_index(place, theirs, seen);
-                joined.push(place);
+                let index = self.put(key.clone(), store);
+                self.add_to_index(index, theirs, seen);
+                joined.push(index);
             }
         }
         joined.sort_unstable();
         let mut rest: Vec<u32> = match self.index.is_empty() {
             true => (0..self.stores.len() as u32).collect(),
-            false => known.iter().map(|(_, place)| *place).collect(),
+            false => known.iter().map(|(_, index)| *index).collect(),
         };
-        rest.retain(|place| joined.binary_search(place).is_err());
+        rest.retain(|index| joined.binary_search(index).is_err());
         rest.sort_unstable();
         rest.dedup();
         // A key that the other side lacks has an empty store there.
         let nothing = S::default();
-        rest.into_iter().for_each(|place| self.join_at(place, seen, &nothing, seen_by_other));
-        for (dot, place) in known {
-            if !self.stores[place as usize].as_ref().is_some_and(|store| store.has(dot)) {
-                self.index.remove(&(dot, place));
+        rest.into_iter().for_each(|index| self.join_at(index, seen, &nothing, seen_by_other));
+        for (dot, index) in known {
+            if !self.stores[index as usize].as_ref().is_some_and(|store| store.has(dot)) {
+                self.index.remove(&(dot, index));
             }
         }
         self.build_index();
@@ -189,8 +189,8 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
 }
 
 impl<K: Clone + Ord, S: DotStore> DotMap<K, S> {
-    fn join_at(&mut self, place: u32, seen: &CausalContext, theirs: &S, seen_by_other: &CausalContext) {
-        let store = &mut self.stores[place as usize];
+    fn join_at(&mut self, index: u32, seen: &CausalContext, theirs: &S, seen_by_other: &CausalContext) {
+        let store = &mut self.stores[index as usize];
         let was_there = store.is_some();
         store.get_or_insert_default().join(seen, theirs, seen_by_other);
         store.take_if(|store| store.is_empty());
@@ -198,10 +198,10 @@ impl<K: Clone + Ord, S: DotStore> DotMap<K, S> {
     }
 
     /// Adds the dots that the other side's store brought.
-    fn add_to_index(&mut self, place: u32, theirs: &S, seen: &CausalContext) {
+    fn add_to_index(&mut self, index: u32, theirs: &S, seen: &CausalContext) {
         if !self.index.is_empty() {
             let news = theirs.dots().into_iter().filter(|dot| !seen.contains(*dot));
-            self.index.extend(news.map(|dot| (dot, place)));
+            self.index.extend(news.map(|dot| (dot, index)));
         }
     }
 

@@ -40,8 +40,8 @@ impl<V> Dotted<V> {
 
     pub(crate) fn get(&self, dot: Dot) -> Option<&V> {
         let entries = self.entries();
-        let place = entries.binary_search_by_key(&dot, |(dot, _)| *dot).ok()?;
-        Some(&entries[place].1)
+        let index = entries.binary_search_by_key(&dot, |(dot, _)| *dot).ok()?;
+        Some(&entries[index].1)
     }
 }
 

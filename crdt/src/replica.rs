@@ -101,7 +101,7 @@ impl Config {
     /// Describes the invalid setting.
     pub fn validate(&self) -> Result<(), String> {
         let twice =
-            self.members.iter().enumerate().find(|(place, member)| self.members[..*place].contains(member));
+            self.members.iter().enumerate().find(|(index, member)| self.members[..*index].contains(member));
         match twice {
             _ if self.members.is_empty() => Err("there must be at least one member".into()),
             Some((_, member)) => Err(format!("{member} is listed twice")),

@@ -223,7 +223,8 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
             let place = R::place(left, right, hangs_right_of_left);
             inserted.push((id, Element { place, value: Some(value) }));
             // The next value comes right after this one, which has no children yet.
-            (left, hangs_right_of_left) = (Some(id), false);
+            left = Some(id);
+            hangs_right_of_left = false;
         }
         Ok(Self::from(inserted))
     }
@@ -269,7 +270,7 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
     pub fn iter(&self) -> impl Iterator<Item = &V> {
         self.order
             .iter()
-            .filter(|(_, is_there)| *is_there)
+            .filter(|(_, exists)| *exists)
             .filter_map(|(id, _)| self.elements[&id].value.as_ref())
     }
 

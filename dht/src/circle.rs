@@ -32,7 +32,8 @@ impl Span {
     }
 
     fn common(self, other: Span) -> Option<Span> {
-        let (first, last) = (self.first.max(other.first), self.last.min(other.last));
+        let first = self.first.max(other.first);
+        let last = self.last.min(other.last);
         (first <= last).then_some(Span { first, last })
     }
 }

@@ -110,7 +110,8 @@ impl Node for Chord {
     ///
     /// Spec: Chord!Restart
     fn boot(me: NodeId, config: &Config, disk: Disk, out: &mut Out) -> Chord {
-        let (mut disk, before) = (Stable::recovered(disk), config.base_before(me));
+        let mut disk = Stable::recovered(disk);
+        let before = config.base_before(me);
         let first_ring = || Pointers::new(before, config.base_after(me).take(config.successors).collect());
         let ring = config.is_base(me).then(first_ring);
         if ring.is_some() && !disk.is_founded {

@@ -54,7 +54,8 @@ impl Chord {
         } else {
             out.note(ChordEvent::Adopted { successor: from });
         }
-        (ring.successors, ring.asked) = (list, None);
+        ring.successors = list;
+        ring.asked = None;
         if self.config.between(self.me, its_predecessor, from) {
             self.ask(its_predecessor, out);
         } else {
@@ -94,7 +95,8 @@ impl Chord {
         if self.config.between(ring.predecessor, from, self.me) {
             out.note(ChordEvent::Rectified { predecessor: from });
             out.send(ring.predecessor, ChordMessage::Hurry);
-            (ring.predecessor, ring.rival) = (from, None);
+            ring.predecessor = from;
+            ring.rival = None;
             out.cancel_timer(Timer::PongOverdue);
         }
         if from != ring.predecessor {
@@ -118,7 +120,8 @@ impl Chord {
     pub(crate) fn skip_timeouts(&mut self, absent: NodeId, out: &mut Out) {
         let Some(ring) = &mut self.ring else { return };
         ring.fingers.retain(|_, finger| *finger != absent);
-        let (asked, head) = (ring.asked, ring.head());
+        let asked = ring.asked;
+        let head = ring.head();
         if ring.predecessor == absent {
             self.replace_predecessor(out);
         }

@@ -120,7 +120,8 @@ pub fn rings(up: &[&Chord]) -> Vec<Vec<NodeId>> {
         let filling = node.config.base_after(*ring.successors.last()?).take(node.config.base as usize);
         ring.successors.iter().copied().chain(filling).find(|next| members.contains_key(next))
     };
-    let (mut seen, mut rings) = (BTreeSet::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    let mut rings = Vec::new();
     for start in members.keys() {
         let path: Vec<_> =
             iter::successors(Some(*start), best_successor).take_while(|id| seen.insert(*id)).collect();
@@ -166,10 +167,12 @@ pub fn not_ideal(up: &[&Chord]) -> Option<String> {
     }
     let mut members: Vec<_> = up.iter().filter(|node| !node.disk.has_left).collect();
     members.sort_by_key(|node| node.config.id(node.me));
-    members.iter().enumerate().find_map(|(place, node)| {
-        let (me, config) = (node.me, node.config());
-        let at = |steps: usize| members[(place + steps) % members.len()].me;
-        let (before, after) = (at(members.len() - 1), (1..=config.successors).map(at).collect::<Vec<_>>());
+    members.iter().enumerate().find_map(|(index, node)| {
+        let me = node.me;
+        let config = node.config();
+        let at = |steps: usize| members[(index + steps) % members.len()].me;
+        let before = at(members.len() - 1);
+        let after = (1..=config.successors).map(at).collect::<Vec<_>>();
         let Some(ring) = node.pointers() else { return Some(format!("{me} has not joined")) };
         if ring.successors != after {
             Some(format!(

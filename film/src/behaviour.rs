@@ -58,15 +58,15 @@ impl Film {
             });
             let name = recording.names.place(&act.name).into();
             let before = &acts[(number as usize).saturating_sub(2)].states;
-            let is_seen = |place: usize| number == 1 || before[place] != act.states[place];
+            let is_seen = |index: usize| number == 1 || before[index] != act.states[index];
             let at = number * APART;
             // The lane of the acting node comes first. The page shows the changes of other lanes as part of the same action.
             let others = (0..=shared).filter(|other| *other != lane && is_seen(*other as usize));
-            for (place, of) in [lane].into_iter().chain(others).enumerate() {
-                let kind = if place == 0 { Kind::Action } else { Kind::Changed };
+            for (index, of) in [lane].into_iter().chain(others).enumerate() {
+                let kind = if index == 0 { Kind::Action } else { Kind::Changed };
                 let view = Some(recording.spec_view(&act.states[of as usize]));
                 let step = Step { view, ..Step::new(number, at, kind, Some(of)) };
-                recording.steps.push(if place == 0 { Step { packet, detail: name, ..step } } else { step });
+                recording.steps.push(if index == 0 { Step { packet, detail: name, ..step } } else { step });
             }
         }
         Film { header, recording, verdict: Verdict::default(), teaching: Teaching::default() }

@@ -42,26 +42,26 @@ impl Recording {
     }
 
     /// Records a node's rows after the step at this index, and adds their changes to the step's caption.
-    pub(crate) fn holds(&mut self, place: usize, rows: Vec<Row>) {
-        let step = self.steps[place];
+    pub(crate) fn holds(&mut self, index: usize, rows: Vec<Row>) {
+        let step = self.steps[index];
         let Some(lane) = step.lane else { return };
-        let news = self.holdings.add(place as u32, lane, rows, step.kind == Kind::Booted);
+        let news = self.holdings.add(index as u32, lane, rows, step.kind == Kind::Booted);
         let node = &self.lanes[lane as usize];
         let caption = match (news.overwritten, news.written) {
             _ if step.kind == Kind::Restated => return,
             (Some(overwritten), _) => format!("{node}: {overwritten}"),
             // The algorithm's own caption describes an ordinary write better.
-            (None, Some(written)) if step.kind != Kind::Booted && !self.captions.contains_key(&place) => {
+            (None, Some(written)) if step.kind != Kind::Booted && !self.captions.contains_key(&index) => {
                 format!("{node}: {written}")
             }
             _ => return,
         };
-        self.caption(place, &caption);
+        self.caption(index, &caption);
     }
 
     /// Adds a sentence to the caption of the step at this index.
-    pub(crate) fn caption(&mut self, place: usize, sentence: &str) {
-        let caption = self.captions.entry(place).or_default();
+    pub(crate) fn caption(&mut self, index: usize, sentence: &str) {
+        let caption = self.captions.entry(index).or_default();
         if !caption.is_empty() {
             caption.push_str(". ");
         }
@@ -71,19 +71,19 @@ impl Recording {
     /// Gives an empty caption to each crash, restart, fault and answer. The page generates the text for these steps.
     pub(crate) fn caption_faults_and_answers(&mut self) {
         let name = |name: u64| &*self.names.texts[name as usize];
-        for (place, step) in self.steps.iter().enumerate() {
+        for (index, step) in self.steps.iter().enumerate() {
             let is_worth_a_word = match step.kind {
                 Kind::Crashed | Kind::Ended | Kind::Wiped | Kind::GaveUp => true,
                 Kind::Booted => step.at > 0,
                 // The crash itself is the next step.
-                Kind::Fault => !self.faults[&place].is_crash(),
+                Kind::Fault => !self.faults[&index].is_crash(),
                 Kind::Returned => {
                     step.packet.is_some_and(|it| name(self.packets[it as usize].name.into()) != NOT_HERE)
                 }
                 _ => false,
             };
             if is_worth_a_word {
-                self.captions.entry(place).or_default();
+                self.captions.entry(index).or_default();
             }
         }
     }
@@ -91,7 +91,9 @@ impl Recording {
     /// Asks the interpreter what the nodes hold from the first gap on. It cannot follow them through steps that the trace lacks.
     pub(crate) fn hold_after_gaps(&mut self, interpreter: &mut dyn Interpreter) {
         let Some(first) = self.steps.iter().position(|step| step.kind == Kind::Gap) else { return };
-        let (mut places, mut moments, mut last_left_out) = (Vec::new(), Vec::new(), 0);
+        let mut places = Vec::new();
+        let mut moments = Vec::new();
+        let mut last_left_out = 0;
         for (place, step) in self.steps.iter().enumerate().skip(first) {
             if step.kind == Kind::Gap {
                 last_left_out = step.number.saturating_add(step.detail).saturating_sub(1);
@@ -119,9 +121,9 @@ impl Recording {
     }
 
     /// Marks the nodes' rows as unknown from this index on.
-    fn forget_rows(&mut self, place: usize) {
+    fn forget_rows(&mut self, index: usize) {
         for lane in 0..self.nodes {
-            self.holdings.add(place as u32, lane, Vec::new(), false);
+            self.holdings.add(index as u32, lane, Vec::new(), false);
         }
     }
 }

@@ -127,7 +127,7 @@ pub(crate) fn document(
     }
     let steps = &recording.steps[range.clone()];
     let first = steps.first().copied();
-    let row = |place: usize| place as i64 - range.start as i64;
+    let row = |index: usize| index as i64 - range.start as i64;
     let snapshots = recording.snapshots.lines.iter().filter_map(|line| {
         let states = line.states.iter().filter(|(_, step)| range.contains(step));
         let states: Vec<_> = states.map(|(lane, step)| (*lane, row(*step))).collect();
@@ -175,9 +175,9 @@ pub(crate) fn document(
         at = at.max(step.at);
     }
     // In runs without a network, some packets are in no step: answers, which reach the client at once, and messages that never arrive.
-    for (place, packet) in (0..).zip(&recording.packets) {
+    for (index, packet) in (0..).zip(&recording.packets) {
         if packet.sent.is_some_and(|sent| range.contains(&(sent as usize))) {
-            cut.packets.place(Some(place));
+            cut.packets.place(Some(index));
         }
     }
     // A duplicate refers to its original, which may have been sent before the range.
@@ -200,11 +200,11 @@ pub(crate) fn document(
     let mut parts = vec![to_string(&head)?, to_string(&names)?, format!("[{}]", values.join(","))];
     parts.extend([to_string(&views)?, to_string(&rows)?, to_string(&packets)?]);
     parts.extend(holdings(&recording.holdings, &range)?);
-    let captions = recording.captions.range(range.clone()).map(|(place, caption)| (row(*place), caption));
+    let captions = recording.captions.range(range.clone()).map(|(index, caption)| (row(*index), caption));
     parts.push(to_string(&captions.collect::<Vec<_>>())?);
     for words in [&recording.calls.requests, &recording.calls.answers] {
         let kept = cut.values.kept.iter().enumerate();
-        let words = kept.filter_map(|(place, value)| Some((place, words.get(value)?.as_ref()?)));
+        let words = kept.filter_map(|(index, value)| Some((index, words.get(value)?.as_ref()?)));
         parts.push(to_string(&words.collect::<Vec<_>>())?);
     }
     Ok(format!("[{}]", parts.join(",")).into_bytes())
@@ -299,10 +299,10 @@ impl Cut {
 }
 
 /// Returns the steps that a page has if there is no room for all: those around the opening.
-pub(crate) fn stretch(steps: usize, opening: usize, most: usize) -> Range<usize> {
+pub(crate) fn stretch(steps: usize, opening: usize, max: usize) -> Range<usize> {
     // The steps before the opening explain more than those after it, so they get two thirds of the room.
-    let start = opening.saturating_sub(most * 2 / 3).min(steps.saturating_sub(most));
-    start..(start + most).min(steps)
+    let start = opening.saturating_sub(max * 2 / 3).min(steps.saturating_sub(max));
+    start..(start + max).min(steps)
 }
 
 #[cfg(test)]

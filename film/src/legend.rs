@@ -24,9 +24,9 @@ impl Legend {
 
 fn bands(Recording { views, names, .. }: &Recording) -> Vec<String> {
     // A name that is a value, such as a balance, would explain nothing.
-    let sentence = |meaning: &str, examples: BTreeSet<u32>, most: usize| {
+    let sentence = |meaning: &str, examples: BTreeSet<u32>, max: usize| {
         let examples = examples.into_iter().map(|name| &names.texts[name as usize]);
-        let words = examples.filter(|name| name.starts_with(char::is_alphabetic)).take(most);
+        let words = examples.filter(|name| name.starts_with(char::is_alphabetic)).take(max);
         let words: Vec<_> = words.map(|name| format!("“{}”", name.replace('_', " "))).collect();
         if words.is_empty() { format!("{meaning}.") } else { format!("{meaning}: {}.", words.join(", ")) }
     };
@@ -56,5 +56,5 @@ fn cells(recording: &Recording) -> Vec<&'static str> {
         ("aborted", has(Status::Aborted)),
         ("gone", slots.iter().any(|slot| slot.gone.is_some())),
     ];
-    kinds.into_iter().filter_map(|(class, is_there)| is_there.then_some(class)).collect()
+    kinds.into_iter().filter_map(|(class, exists)| exists.then_some(class)).collect()
 }

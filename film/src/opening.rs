@@ -52,7 +52,7 @@ pub(crate) fn first_election(recording: &Recording) -> Option<usize> {
 fn change_of_leader(recording: &Recording) -> Option<Opening> {
     let mut roles = vec![None; recording.nodes as usize];
     let mut last: HashMap<u32, u32> = HashMap::new();
-    for (place, step) in recording.steps.iter().enumerate() {
+    for (index, step) in recording.steps.iter().enumerate() {
         let (Some(lane), Some(view)) = (step.lane, step.view) else { continue };
         let role = recording.views[view as usize].role;
         let before = std::mem::replace(&mut roles[lane as usize], role);
@@ -60,7 +60,7 @@ fn change_of_leader(recording: &Recording) -> Option<Opening> {
         let name = &recording.names.texts[role as usize];
         let is_seen = step.kind != Kind::Restated;
         if leads(name) && last.insert(role, lane).is_some_and(|former| former != lane) && is_seen {
-            return Some(Opening { step: place, why: format!("the first change of {name}") });
+            return Some(Opening { step: index, why: format!("the first change of {name}") });
         }
     }
     None
@@ -74,10 +74,10 @@ fn subject(recording: &Recording) -> Option<Opening> {
 
 /// Returns the first crash or partition.
 fn cause(recording: &Recording) -> Option<Opening> {
-    recording.steps.iter().enumerate().find_map(|(place, step)| {
+    recording.steps.iter().enumerate().find_map(|(index, step)| {
         let what = match step.kind {
             Kind::Crashed => format!("{} crashes", recording.lanes[step.lane? as usize]),
-            Kind::Fault => match &recording.faults[&place] {
+            Kind::Fault => match &recording.faults[&index] {
                 FaultEvent::Began(fault) if fault.kind == FaultKind::Partition => {
                     recording.names.texts[step.detail as usize].to_string()
                 }
@@ -85,7 +85,7 @@ fn cause(recording: &Recording) -> Option<Opening> {
             },
             _ => return None,
         };
-        Some(Opening { step: place, why: format!("the cause: {what}") })
+        Some(Opening { step: index, why: format!("the cause: {what}") })
     })
 }
 
@@ -96,7 +96,7 @@ fn takeover(recording: &Recording) -> Option<Opening> {
     let mut ranks = vec![Rank::Plain; recording.lanes.len()];
     let mut leaders: HashMap<u32, usize> = HashMap::new();
     let mut first = None;
-    for (place, step) in recording.steps.iter().enumerate() {
+    for (index, step) in recording.steps.iter().enumerate() {
         let Some(lane) = step.lane.map(|lane| lane as usize) else { continue };
         is_down[lane] = step.is_end() || is_down[lane] && step.view.is_none();
         let Some(view) = step.view.map(|view| recording.views[view as usize]) else { continue };
@@ -112,9 +112,10 @@ fn takeover(recording: &Recording) -> Option<Opening> {
         if !takes_over {
             continue;
         }
-        let (node, led) = (&recording.lanes[lane], &recording.names.texts[led as usize]);
+        let node = &recording.lanes[lane];
+        let led = &recording.names.texts[led as usize];
         let opening = |whom| Opening {
-            step: place,
+            step: index,
             why: format!("a takeover: {node} goes on with {led} in place of {whom}"),
         };
         if former.map_or_else(|| is_down.contains(&true), |former| is_down[former]) {
@@ -126,19 +127,19 @@ fn takeover(recording: &Recording) -> Option<Opening> {
 }
 
 fn first_who_waits(recording: &Recording) -> Option<Opening> {
-    let (place, view) = recording.steps.iter().enumerate().find_map(|(place, step)| {
+    let (index, view) = recording.steps.iter().enumerate().find_map(|(index, step)| {
         let view = recording.views[step.view? as usize];
-        (view.rank == Rank::Waits).then_some((place, view))
+        (view.rank == Rank::Waits).then_some((index, view))
     })?;
     let role = &recording.names.texts[view.role? as usize];
-    Some(Opening { step: place, why: format!("the first node that is “{role}”") })
+    Some(Opening { step: index, why: format!("the first node that is “{role}”") })
 }
 
 /// Returns the first event of the kind that the nodes noted least often. Among equals, one that names a leader is preferred.
 fn rarest_event(recording: &Recording) -> Option<Opening> {
     let mut names: HashMap<u32, Vec<String>> = HashMap::new();
     let mut seen: HashMap<String, (usize, usize)> = HashMap::new();
-    for (place, step) in recording.steps.iter().enumerate() {
+    for (index, step) in recording.steps.iter().enumerate() {
         let Some(did) = step.did else { continue };
         let noted = names.entry(did).or_insert_with(|| events(&recording.values.texts[did as usize]));
         for name in noted.iter() {
@@ -147,14 +148,14 @@ fn rarest_event(recording: &Recording) -> Option<Opening> {
                 None => {
                     // Every node emits the same events when it boots, so the first such event counts for all nodes.
                     let count = if step.kind == Kind::Booted { recording.nodes as usize } else { 1 };
-                    seen.insert(name.clone(), (count, place));
+                    seen.insert(name.clone(), (count, index));
                 }
             }
         }
     }
     let names_a_leader = |name: &str| words(name).iter().any(|word| leads(word));
     let rarest =
-        seen.into_iter().min_by_key(|(name, (count, place))| (*count, !names_a_leader(name), *place))?;
+        seen.into_iter().min_by_key(|(name, (count, index))| (*count, !names_a_leader(name), *index))?;
     let (name, (count, step)) = rarest;
     let often = if count == 1 { "once".to_owned() } else { format!("{count} times") };
     let name = in_words(&name);

@@ -14,7 +14,8 @@ impl Pool {
         if let Some(place) = self.places.get(text) {
             return *place;
         }
-        let (text, place) = (Arc::<str>::from(text), self.texts.len() as u32);
+        let text = Arc::<str>::from(text);
+        let place = self.texts.len() as u32;
         self.texts.push(text.clone());
         self.places.insert(text, place);
         place

@@ -80,16 +80,16 @@ impl Reading {
                 | What::Chose { .. }
         );
         // An edited file may name a node that does not exist.
-        let is_there = matches!(step.place, Place::Node(id) if (1..=recording.nodes).contains(&id.0));
-        let told = match &mut self.interpreter {
-            Some(interpreter) if is_of_node && is_there => interpreter.step(text),
+        let exists = matches!(step.place, Place::Node(id) if (1..=recording.nodes).contains(&id.0));
+        let interpretation = match &mut self.interpreter {
+            Some(interpreter) if is_of_node && exists => interpreter.step(text),
             _ => Interpretation::default(),
         };
-        recording.add(&step, told);
+        recording.add(&step, interpretation);
         let (What::Booted { view, clock, .. } | What::Handled { view, clock, .. }) = step.what else {
             return Ok(());
         };
-        let (Place::Node(node), true) = (step.place, is_there) else { return Ok(()) };
+        let (Place::Node(node), true) = (step.place, exists) else { return Ok(()) };
         let place = recording.steps.len() - 1;
         recording.clocks.add(place, node.0 - 1, step.at, clock.unwrap_or(step.at));
         for part in self.interpreter.iter_mut().flat_map(|interpreter| interpreter.snapshots()) {
@@ -151,9 +151,12 @@ impl Reading {
         let (header, recording) = self.begun.clone()?;
         let film = self.film(header, recording);
         // Naming a message parses it, so the names are kept for the next call.
-        let (kept, named) = (&mut self.begun.as_mut()?.1, &film.recording);
-        (kept.names, kept.name_of) = (named.names.clone(), named.name_of.clone());
-        (kept.calls, kept.snapshots) = (named.calls.clone(), named.snapshots.clone());
+        let kept = &mut self.begun.as_mut()?.1;
+        let named = &film.recording;
+        kept.names = named.names.clone();
+        kept.name_of = named.name_of.clone();
+        kept.calls = named.calls.clone();
+        kept.snapshots = named.snapshots.clone();
         Some(film)
     }
 
@@ -187,7 +190,8 @@ fn boot(node: u32, view: &RawValue) -> Vec<u8> {
 }
 
 pub(crate) fn read(mut input: impl BufRead, find: FindInterpreter) -> Result<Film, TraceFileError> {
-    let (mut reading, mut text) = (Reading::new(find), Vec::new());
+    let mut reading = Reading::new(find);
+    let mut text = Vec::new();
     loop {
         text.clear();
         let line = reading.lines + 1;

@@ -193,7 +193,7 @@ impl Recording {
     }
 
     /// Adds the next step with its interpretation.
-    pub(crate) fn add(&mut self, line: &Line<'_>, told: Interpretation) {
+    pub(crate) fn add(&mut self, line: &Line<'_>, interpretation: Interpretation) {
         let here = self.steps.len() as u32;
         let lane = self.lane(line.place);
         let step = |kind| Step::new(line.number, line.at.0, kind, lane);
@@ -203,7 +203,7 @@ impl Recording {
                     *written = Some(*records);
                 }
                 let step = Step { detail: *records, ..step(Kind::Booted) };
-                self.node(step, effects, view, told.role, told.renamed)
+                self.node(step, effects, view, interpretation.role, interpretation.renamed)
             }
             What::Handled { packet, input, effects, view, .. } => {
                 let (kind, from, value) = match input {
@@ -229,11 +229,12 @@ impl Recording {
                 };
                 if let Some(packet) = packet {
                     let known = &mut self.packets[packet as usize];
-                    (known.from, known.to) = (known.from.or(from), lane);
+                    known.from = known.from.or(from);
+                    known.to = lane;
                     known.value = known.value.or(Some(value));
                 }
                 let step = Step { packet, detail: value.into(), ..step(kind) };
-                self.node(step, effects, view, told.role, told.renamed)
+                self.node(step, effects, view, interpretation.role, interpretation.renamed)
             }
             What::Sent { packet, to, cause, effect } => {
                 let value = self.outputs.remove(&(*cause, *effect)).map(|(_, value)| value);
@@ -254,7 +255,8 @@ impl Recording {
                 let value = self.values.place(answer.get());
                 let packet = self.arrives(*packet, here, Delivery::Arrived);
                 let known = &mut self.packets[packet as usize];
-                (known.to, known.value) = (lane, Some(value));
+                known.to = lane;
+                known.value = Some(value);
                 Step { packet: Some(packet), detail: caller.number, ..step(Kind::Returned) }
             }
             What::Dropped { packet, why } => {
@@ -294,7 +296,8 @@ impl Recording {
                 Step { detail: self.names.place(&choices.join(", ")).into(), ..step(Kind::Chose) }
             }
         };
-        let actions = (!told.actions.is_empty()).then(|| self.values.place(&json!(told.actions).to_string()));
+        let actions = (!interpretation.actions.is_empty())
+            .then(|| self.values.place(&json!(interpretation.actions).to_string()));
         self.steps.push(Step { actions, ..step });
     }
 
@@ -303,8 +306,8 @@ impl Recording {
         self.underway.clear();
         let outputs = std::mem::take(&mut self.outputs);
         untimed::link(self, outputs);
-        for place in 0..self.packets.len() {
-            self.packets[place].name = self.name_of(self.packets[place]);
+        for index in 0..self.packets.len() {
+            self.packets[index].name = self.name_of(self.packets[index]);
         }
         if self.is_timeless {
             return;
@@ -314,12 +317,12 @@ impl Recording {
             return;
         }
         let middle = times.len() / 2;
-        let usual = *times.select_nth_unstable(middle).1;
-        for place in 0..self.packets.len() {
+        let median = *times.select_nth_unstable(middle).1;
+        for index in 0..self.packets.len() {
             let is_late =
-                self.travelled(&self.packets[place]).is_some_and(|time| time > usual.saturating_mul(4));
+                self.travelled(&self.packets[index]).is_some_and(|time| time > median.saturating_mul(4));
             if is_late {
-                self.packets[place].delivery = Delivery::Late;
+                self.packets[index].delivery = Delivery::Late;
             }
         }
     }
@@ -433,11 +436,12 @@ impl Recording {
     }
 
     fn arrives(&mut self, id: PacketId, here: u32, delivery: Delivery) -> u32 {
-        let place = self.known(id);
+        let index = self.known(id);
         self.underway.remove(&id);
-        let packet = &mut self.packets[place as usize];
-        (packet.end, packet.delivery) = (Some(here), delivery);
-        place
+        let packet = &mut self.packets[index as usize];
+        packet.end = Some(here);
+        packet.delivery = delivery;
+        index
     }
 
     /// Returns the index of a packet's display name.
@@ -466,7 +470,11 @@ impl Recording {
 
 impl Packet {
     pub(crate) fn new(from: Option<u32>, sent: Option<u32>) -> Packet {
-        let (to, value, cause, end, twin_of) = (None, None, None, None, None);
+        let to = None;
+        let value = None;
+        let cause = None;
+        let end = None;
+        let twin_of = None;
         Packet { from, to, value, name: 0, sent, cause, end, delivery: Delivery::Underway, twin_of }
     }
 }

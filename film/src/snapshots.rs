@@ -59,11 +59,11 @@ pub(crate) struct Snapshots {
 impl Snapshots {
     pub(crate) fn add(&mut self, step: usize, lane: u32, part: InSnapshot) {
         let (InSnapshot::State(name) | InSnapshot::Message(name) | InSnapshot::Complete(name)) = &part;
-        let place = *self.places.entry(name.clone()).or_insert_with(|| {
+        let index = *self.places.entry(name.clone()).or_insert_with(|| {
             self.lines.push(Snapshot { name: name.clone(), ..Snapshot::default() });
             self.lines.len() - 1
         });
-        let line = &mut self.lines[place];
+        let line = &mut self.lines[index];
         match part {
             InSnapshot::State(_) => drop(line.states.insert(lane, step)),
             InSnapshot::Message(_) => line.messages.push(step),

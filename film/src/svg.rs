@@ -49,9 +49,9 @@ impl Feet<'_> {
     /// Returns the lines, each with its class of style, in a picture of this width.
     fn lines(&self, width: f64) -> Vec<(&'static str, String)> {
         let mut lines = Vec::new();
-        if let Some(Violation { property, story }) = self.violation {
+        if let Some(Violation { property, story: message }) = self.violation {
             // The first line says what is wrong. The others draw it for a terminal.
-            let told = format!("✗ {property}: {}", story.lines().next().unwrap_or_default());
+            let told = format!("✗ {property}: {}", message.lines().next().unwrap_or_default());
             lines.extend(wrapped(&told, (width.max(640.0) / LETTER) as usize).map(|line| ("b", line)));
         }
         lines.extend(self.left_out.iter().map(|text| ("q", text.clone())));
@@ -59,13 +59,13 @@ impl Feet<'_> {
     }
 }
 
-/// Wraps a text into lines of at most `most` characters, without breaking words.
-fn wrapped(text: &str, most: usize) -> impl Iterator<Item = String> {
+/// Wraps a text into lines of at most `max` characters, without breaking words.
+fn wrapped(text: &str, max: usize) -> impl Iterator<Item = String> {
     let mut lines = vec![String::new()];
     for word in text.split_whitespace() {
         match lines.last_mut() {
             Some(line) if line.is_empty() => line.push_str(word),
-            Some(line) if line.chars().count() + 1 + word.chars().count() <= most => {
+            Some(line) if line.chars().count() + 1 + word.chars().count() <= max => {
                 line.push(' ');
                 line.push_str(word);
             }
@@ -152,7 +152,8 @@ struct Picture<'a> {
 impl<'a> Picture<'a> {
     fn new(recording: &'a Recording, range: Range<usize>) -> Picture<'a> {
         let steps = &recording.steps[range.clone()];
-        let (mut place, mut last) = (MARGIN, steps.first().map_or(0, |step| step.at));
+        let mut place = MARGIN;
+        let mut last = steps.first().map_or(0, |step| step.at);
         let x = steps.iter().map(|step| {
             if is_telling(step.kind) {
                 let pause = step.at.saturating_sub(last) as f64;
@@ -175,8 +176,8 @@ impl<'a> Picture<'a> {
     }
 
     fn y(&self, lane: u32) -> Option<f64> {
-        let place = self.lanes.iter().position(|it| *it == lane)?;
-        Some(TOP + LANE * (place as f64 + 0.5))
+        let index = self.lanes.iter().position(|it| *it == lane)?;
+        Some(TOP + LANE * (index as f64 + 0.5))
     }
 
     /// Returns the x coordinate of a step, if it is in the picture.
@@ -210,7 +211,7 @@ impl<'a> Picture<'a> {
         }
         self.taken.push([MARGIN, y - BAND / 2.0, right, y + BAND / 2.0]);
         let mut lives: Vec<(f64, Life)> = Vec::new();
-        for (place, step) in self.recording.steps[..self.range.end].iter().enumerate() {
+        for (index, step) in self.recording.steps[..self.range.end].iter().enumerate() {
             let life = match (step.is_end(), step.view) {
                 (true, _) => None,
                 // The value is left out, because a change of the state alone does not begin a new band.
@@ -218,11 +219,11 @@ impl<'a> Picture<'a> {
                 _ => continue,
             };
             if step.lane == Some(lane) && lives.last().is_none_or(|(_, last)| *last != life) {
-                lives.push((self.at(Some(place as u32)).unwrap_or(MARGIN), life));
+                lives.push((self.at(Some(index as u32)).unwrap_or(MARGIN), life));
             }
         }
-        for (place, (x, life)) in lives.iter().enumerate() {
-            let end = lives.get(place + 1).map_or(right, |(next, _)| *next);
+        for (index, (x, life)) in lives.iter().enumerate() {
+            let end = lives.get(index + 1).map_or(right, |(next, _)| *next);
             if end > *x {
                 self.life(out, *life, [*x, y, end])?;
             }
@@ -250,7 +251,8 @@ impl<'a> Picture<'a> {
         };
         let words: Vec<&str> =
             [name(role), name(epoch)].into_iter().filter(|name| !name.is_empty()).collect();
-        let (top, width) = (y - BAND / 2.0, end - x);
+        let top = y - BAND / 2.0;
+        let width = end - x;
         write!(
             out,
             "<rect x=\"{x:.1}\" y=\"{top:.1}\" width=\"{width:.1}\" height=\"{BAND}\" fill=\"hsl({hue} 70% {lightness}%)\"{frame}/>"
@@ -300,9 +302,10 @@ impl<'a> Picture<'a> {
         // For a snapshot, a message belongs to the step that sent it, also if it waited for the disk until after the line.
         let left = packet.cause.filter(|_| !self.recording.snapshots.lines.is_empty()).or(packet.sent);
         let (Some(x1), true) = (self.at(left), from != to) else { return Ok(None) };
-        let is_there = matches!(packet.delivery, Delivery::Arrived | Delivery::Late);
+        let exists = matches!(packet.delivery, Delivery::Arrived | Delivery::Late);
         let down = (to_y - from_y).signum() * BAND / 2.0;
-        let (y1, mut y2) = (from_y + down, to_y - down);
+        let y1 = from_y + down;
+        let mut y2 = to_y - down;
         let mut x2 = self.at(packet.end).unwrap_or_else(|| self.width());
         let (class, mark, why) = match packet.delivery {
             Delivery::Arrived => ("", "", ""),
@@ -312,15 +315,15 @@ impl<'a> Picture<'a> {
             Delivery::Down => ("d", "✗", ", receiver down"),
             Delivery::Underway => ("", "…", ""),
         };
-        if !is_there {
+        if !exists {
             // The arrow of a message that did not arrive is short, and leans like the others.
             x2 = x1 + 24.0;
             // The arrow ends in the gap before its receiver, because its midpoint may lie on the band of an unrelated node.
             let short = if (y2 - y1).abs() < LANE { (y2 - y1) / 2.0 } else { down };
             y2 -= if packet.delivery == Delivery::Down { 0.0 } else { short };
         }
-        let tip = if is_there { " marker-end=\"url(#tip)\"" } else { "" };
-        let look = if is_there { self.recording.snapshots.look(packet.name) } else { Look::Plain };
+        let tip = if exists { " marker-end=\"url(#tip)\"" } else { "" };
+        let look = if exists { self.recording.snapshots.look(packet.name) } else { Look::Plain };
         let style = match look {
             _ if is_kept => format!(" style=\"stroke:{KEPT};stroke-width:2\""),
             Look::Marker => format!(" style=\"stroke:{SNAPSHOT}\""),

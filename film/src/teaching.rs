@@ -63,17 +63,18 @@ impl Film {
 
     /// Returns the number of the first step after this one that has a caption.
     pub fn next_caption(&self, after: u64) -> Option<u64> {
-        let (place, _) = self.recording.captions.range(self.place_of(after)? + 1..).next()?;
-        Some(self.recording.steps[*place].number)
+        let (index, _) = self.recording.captions.range(self.place_of(after)? + 1..).next()?;
+        Some(self.recording.steps[*index].number)
     }
 
-    /// Returns the last `most` steps as the JSON that the page's modules read. The debugger draws the running cluster from it.
+    /// Returns the last `max` steps as the JSON that the page's modules read. The debugger draws the running cluster from it.
     #[doc(hidden)]
-    pub fn latest(&self, most: usize) -> Vec<u8> {
-        let (Film { header, recording, verdict, teaching }, steps) = (self, self.recording.steps.len());
+    pub fn latest(&self, max: usize) -> Vec<u8> {
+        let Film { header, recording, verdict, teaching } = self;
+        let steps = self.recording.steps.len();
         let about = document::About { header, verdict, teaching, left_out: None };
         let opening = Opening { step: steps.saturating_sub(1), why: String::new() };
-        let range = steps.saturating_sub(most)..steps;
+        let range = steps.saturating_sub(max)..steps;
         document::document(&about, recording, range, &opening).expect("writing to memory cannot fail")
     }
 

@@ -16,7 +16,7 @@ pub(crate) fn link(recording: &mut Recording, outputs: HashMap<(u64, u32), Outpu
         return add_waiting(recording, outputs);
     }
     let mut outputs: Vec<_> = outputs.into_iter().collect();
-    outputs.sort_unstable_by_key(|(place, _)| *place);
+    outputs.sort_unstable_by_key(|(index, _)| *index);
     let mut sent: HashMap<_, Vec<(u32, bool)>> = HashMap::new();
     for ((number, _), (to, value)) in outputs {
         let Ok(step) = recording.steps.binary_search_by_key(&number, |step| step.number) else { continue };
@@ -40,9 +40,10 @@ pub(crate) fn link(recording: &mut Recording, outputs: HashMap<(u64, u32), Outpu
         // This takes the latest of several equal messages that has not arrived yet, or else one that arrives again.
         let before = || sent.iter().rposition(|(step, _)| *step < end);
         let fresh = sent.iter().rposition(|(step, has_arrived)| *step < end && !has_arrived);
-        if let Some(place) = fresh.or_else(before) {
-            sent[place].1 = true;
-            (packet.sent, packet.cause) = (Some(sent[place].0), Some(sent[place].0));
+        if let Some(index) = fresh.or_else(before) {
+            sent[index].1 = true;
+            packet.sent = Some(sent[index].0);
+            packet.cause = Some(sent[index].0);
         }
     }
     let missing = sent.into_iter().flat_map(|((from, to, value), sent)| {
@@ -60,7 +61,8 @@ pub(crate) fn redirect(recording: &mut Recording) {
         let is_for_client = packet.to.is_some_and(|lane| lane >= recording.nodes);
         let is_redirection = &*recording.names.texts[packet.name as usize] == NOT_HERE;
         if is_for_client && is_redirection && packet.delivery == Delivery::Underway {
-            (packet.end, packet.delivery) = (packet.sent, Delivery::Arrived);
+            packet.end = packet.sent;
+            packet.delivery = Delivery::Arrived;
         }
     }
 }
@@ -72,7 +74,7 @@ fn add_waiting(recording: &mut Recording, outputs: HashMap<(u64, u32), Output>) 
         return;
     }
     let mut waiting: Vec<_> = outputs.into_iter().collect();
-    waiting.sort_unstable_by_key(|(place, _)| *place);
+    waiting.sort_unstable_by_key(|(index, _)| *index);
     for ((number, _), (to, value)) in waiting {
         let Ok(step) = recording.steps.binary_search_by_key(&number, |step| step.number) else { continue };
         let from = recording.steps[step].lane;

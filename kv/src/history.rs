@@ -21,7 +21,7 @@ pub fn operation(
     let call = |op| lin::Operation::called(u64::from(client.0), called.0, op);
     let on_key = |op| call(op).on(command.key().cast_signed());
     let no_effect = || (call(lin::Op::Get).on("refused"), lin::Output::Null);
-    let judged = match (op_of(command), returned.map(|(_, output)| output)) {
+    let result = match (op_of(command), returned.map(|(_, output)| output)) {
         (None, None) => Some(no_effect()),
         (Some(lin::Op::Get), Some(Output::Refused(_))) | (None, Some(_)) => None,
         (Some(_), Some(Output::Refused(_))) => Some(no_effect()),
@@ -32,7 +32,7 @@ pub fn operation(
         (Some(op), Some(output)) => output_of(output).map(|output| (on_key(op), output)),
     };
     // No data type answers an `enq` with a list, so even a history of this operation alone is not linearizable.
-    let (operation, output) = judged.unwrap_or_else(|| {
+    let (operation, output) = result.unwrap_or_else(|| {
         let why = format!("the checker cannot model: {command}");
         (call(lin::Op::Enq(why.as_str().into())), lin::Output::Array(Vec::new()))
     });

@@ -100,7 +100,9 @@ mod tests {
 
     #[test]
     fn a_paged_map_and_its_copies_are_sorted_maps() {
-        let (mut paged, mut plain, mut copies) = (Paged::default(), BTreeMap::new(), Vec::new());
+        let mut paged = Paged::default();
+        let mut plain = BTreeMap::new();
+        let mut copies = Vec::new();
         for step in 0..30_000 {
             // The map grows in order, then at random, and then loses most of its keys.
             let key = if step < 600 { 3 * step } else { mix64(step) % 3_000 };

@@ -42,7 +42,8 @@ fn watch(data_type: DataType, history: &History) -> (u64, u64, usize) {
     }
     events.sort_unstable();
     let mut monitor = Monitor::new(data_type).accounts(5);
-    let (mut alarms, mut held) = (0, 0);
+    let mut alarms = 0;
+    let mut held = 0;
     for (_, is_return, number) in events {
         let operation = &all[number];
         let client = number as u64;

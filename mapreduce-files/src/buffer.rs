@@ -142,21 +142,24 @@ impl<'a> Buffer<'a> {
         if self.waiting.len() > 1 {
             let mask = self.table.len() - 1;
             let mut places = [0; MAX_WAITING];
-            for (place, Waiting { hash, .. }) in places.iter_mut().zip(&self.waiting) {
-                *place = self.table[*hash as usize & mask].1;
+            for (index, Waiting { hash, .. }) in places.iter_mut().zip(&self.waiting) {
+                *index = self.table[*hash as usize & mask].1;
             }
-            let found = places.iter().filter_map(|place| self.bytes.get(*place as usize));
+            let found = places.iter().filter_map(|index| self.bytes.get(*index as usize));
             black_box(found.fold(0, |all, byte| all ^ byte));
         }
-        let (mut waiting, mut bytes) = (mem::take(&mut self.waiting), mem::take(&mut self.waiting_bytes));
+        let mut waiting = mem::take(&mut self.waiting);
+        let mut bytes = mem::take(&mut self.waiting_bytes);
         let mut start = 0;
         for Waiting { hash, middle, end } in waiting.drain(..) {
-            let (middle, end) = (middle as usize, end as usize);
+            let middle = middle as usize;
+            let end = end as usize;
             self.combine(hash, &bytes[start..middle], &bytes[middle..end]);
             start = end;
         }
         bytes.clear();
-        (self.waiting, self.waiting_bytes) = (waiting, bytes);
+        self.waiting = waiting;
+        self.waiting_bytes = bytes;
     }
 
     fn combine(&mut self, hash: u64, key: &[u8], value: &[u8]) {
@@ -164,12 +167,12 @@ impl<'a> Buffer<'a> {
         let mask = self.table.len() - 1;
         let mut slot = hash as usize & mask;
         loop {
-            let (tag, place) = self.table[slot];
-            if place == 0 {
+            let (tag, index) = self.table[slot];
+            if index == 0 {
                 break;
             }
             if tag == hash as u32 {
-                let (start, middle, end) = ends(&self.bytes, place as usize - 1);
+                let (start, middle, end) = ends(&self.bytes, index as usize - 1);
                 // Values of different lengths cannot be combined, and stay separate pairs.
                 if self.bytes[start..middle] == *key && end - middle == value.len() {
                     combine(&mut self.bytes[middle..end], value);
@@ -298,7 +301,8 @@ impl<'a> Buffer<'a> {
 #[inline]
 fn ends(bytes: &[u8], at: usize) -> (usize, usize, usize) {
     let length = |at: usize| bytes[at..].first_chunk().map_or(0, |bytes| u32::from_le_bytes(*bytes) as usize);
-    let (start, middle) = (at + HEAD, at + HEAD + length(at));
+    let start = at + HEAD;
+    let middle = at + HEAD + length(at);
     (start, middle, middle + length(at + 4))
 }
 

@@ -127,7 +127,7 @@ impl<'a> Engine<'a> {
                 }
             }
         });
-        let (node, life, heard) = match heard {
+        let (node, incarnation, heard) = match heard {
             Ok(heard) => heard,
             Err(due) => {
                 return Ok(due.map(|timer| {
@@ -145,7 +145,7 @@ impl<'a> Engine<'a> {
                     && let Some(process) = self
                         .processes
                         .get_mut(&node)
-                        .filter(|process| process.life == life && !process.was_killed)
+                        .filter(|process| process.life == incarnation && !process.was_killed)
                 {
                     process.kill();
                     self.killed += 1;
@@ -153,12 +153,17 @@ impl<'a> Engine<'a> {
                 Ok(Some(Input::Message(node, message)))
             }
             Heard::WorkerLine(WorkerLine::Failed(why)) => Err(Error::Worker(why)),
-            Heard::End => self.replace(node, life, coordinator).map(|()| None),
+            Heard::End => self.replace(node, incarnation, coordinator).map(|()| None),
         }
     }
 
     /// Replaces a worker process that has ended. The first message of the new one tells the coordinator about it.
-    fn replace(&mut self, node: NodeId, life: u64, coordinator: &Coordinator<Tasks>) -> Result<(), Error> {
+    fn replace(
+        &mut self,
+        node: NodeId,
+        incarnation: u64,
+        coordinator: &Coordinator<Tasks>,
+    ) -> Result<(), Error> {
         let Some(mut process) = self.processes.remove(&node) else { return Ok(()) };
         self.lost_workers += 1;
         let mut busy = coordinator.ledger().in_progress().filter(|(_, it)| it.worker.node == node);
@@ -169,7 +174,8 @@ impl<'a> Engine<'a> {
             let deaths = self.deaths.entry(task).or_default();
             *deaths += 1;
             if *deaths >= MAX_DEATHS {
-                let (task, times) = (task.to_string(), *deaths);
+                let task = task.to_string();
+                let times = *deaths;
                 return Err(match process.ended() {
                     Some(status) => Error::Worker(format!(
                         "{task} has crashed {times} workers, the last one with {}",
@@ -179,15 +185,15 @@ impl<'a> Engine<'a> {
                 });
             }
         }
-        self.start(node, life + 1)
+        self.start(node, incarnation + 1)
     }
 
-    fn start(&mut self, node: NodeId, life: u64) -> Result<(), Error> {
+    fn start(&mut self, node: NodeId, incarnation: u64) -> Result<(), Error> {
         let program = match &self.options.program {
             Some(program) => program.clone(),
             None => env::current_exe()?,
         };
-        let process = Process::start(&program, node, life, HEARTBEAT, self.heard.0.clone())?;
+        let process = Process::start(&program, node, incarnation, HEARTBEAT, self.heard.0.clone())?;
         self.processes.insert(node, process);
         Ok(())
     }

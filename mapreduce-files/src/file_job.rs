@@ -73,9 +73,11 @@ impl FileJob {
         let to = from.saturating_add(self.split);
         let mut begins = 0;
         (0..).zip(&self.files).filter_map(move |(file, InputFile { length, .. })| {
-            let (start, end) = (begins, begins + length);
+            let start = begins;
+            let end = begins + length;
             begins = end;
-            let (from, to) = (from.max(start), to.min(end));
+            let from = from.max(start);
+            let to = to.min(end);
             (from < to).then(|| Segment { file, from: from - start, to: to - start })
         })
     }

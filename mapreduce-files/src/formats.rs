@@ -92,7 +92,7 @@ fn wide(head: &[u8]) -> Option<&'static str> {
         return Some("UTF-16");
     }
     let units = head.as_chunks::<2>().0;
-    let zeros = |place: usize| units.iter().filter(|unit| unit[place] == 0 && unit[1 - place] != 0).count();
+    let zeros = |index: usize| units.iter().filter(|unit| unit[index] == 0 && unit[1 - index] != 0).count();
     let is_most = |zeros: usize| units.len() >= 2 && zeros * 4 >= units.len() * 3;
     match [0, 1].map(zeros) {
         [_, low] if is_most(low) => Some("UTF-16LE"),

@@ -73,14 +73,14 @@ impl Folder {
         let Folder { files, links, listed } = folder;
         let mut targets = HashSet::new();
         let mut twice = HashSet::new();
-        for (place, target) in links {
+        for (index, target) in links {
             let is_listed =
                 target.parent().is_some_and(|folder| listed.contains(folder)) && !is_hidden(&target);
             if is_listed || !targets.insert(target) {
-                twice.insert(place);
+                twice.insert(index);
             }
         }
-        let once = files.into_iter().enumerate().filter(|(place, _)| !twice.contains(place));
+        let once = files.into_iter().enumerate().filter(|(index, _)| !twice.contains(index));
         listing.files.extend(once.map(|(_, file)| file));
         Ok(())
     }

@@ -171,8 +171,8 @@ fn run_in(
         Work::Programs(streaming) => {
             let streaming = ship(streaming, &scratch)?;
             // Nothing is merged without reduce tasks, so there may be as many map tasks as there may be parts.
-            let most = if reducers == 0 { MAX_PARTS.into() } else { MAX_TASKS };
-            let pieces = streaming.splits.by_file(&files, most, options.memory / 2)?;
+            let max = if reducers == 0 { MAX_PARTS.into() } else { MAX_TASKS };
+            let pieces = streaming.splits.by_file(&files, max, options.memory / 2)?;
             (Code::Programs(Box::new(streaming)), Partition::Hash, pieces)
         }
     };
@@ -190,7 +190,8 @@ fn run_in(
     };
     let mut engine = Engine::new(&tasks, matches!(work, Work::Functions(_)), options, progress);
     let finished = engine.run()?;
-    let (attempts, lost_workers) = (engine.attempts, engine.lost_workers);
+    let attempts = engine.attempts;
+    let lost_workers = engine.lost_workers;
     let parts = std::mem::take(&mut engine.parts);
     // The processes end here, so that none writes into a folder that is being deleted.
     drop(engine);

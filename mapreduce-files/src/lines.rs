@@ -57,7 +57,9 @@ pub(crate) fn each_line(
     // A small file needs no large buffer.
     let mut buffer = vec![0; CHUNK.min((end - at).saturating_add(1) as usize)];
     // The bytes that were read but not consumed yet, and how many of them are known to have no terminator.
-    let (mut from, mut to, mut searched) = (0, 0, 0);
+    let mut from = 0;
+    let mut to = 0;
+    let mut searched = 0;
     let mut is_over = false;
     while at < end {
         if let Some((line, next)) = ends.find(&buffer[from..to], searched, is_over) {
@@ -65,7 +67,8 @@ pub(crate) fn each_line(
                 return Ok(false);
             }
             at += next as u64;
-            (from, searched) = (from + next, 0);
+            from = from + next;
+            searched = 0;
             continue;
         }
         if is_over {

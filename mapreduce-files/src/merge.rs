@@ -25,7 +25,7 @@ impl Merge {
                 merge.heap.push((prefix(run.key()), number));
             }
         }
-        (0..merge.heap.len() / 2).rev().for_each(|place| merge.sink(place));
+        (0..merge.heap.len() / 2).rev().for_each(|index| merge.sink(index));
         Ok(merge)
     }
 
@@ -34,16 +34,15 @@ impl Merge {
         by_key.then(a.1.cmp(&b.1)).is_lt()
     }
 
-    fn sink(&mut self, mut place: usize) {
+    fn sink(&mut self, mut index: usize) {
         loop {
-            let children = (2 * place + 1..self.heap.len()).take(2);
-            let least =
-                children.reduce(|a, b| if self.is_before(self.heap[b], self.heap[a]) { b } else { a });
-            let Some(least) = least.filter(|it| self.is_before(self.heap[*it], self.heap[place])) else {
+            let children = (2 * index + 1..self.heap.len()).take(2);
+            let min = children.reduce(|a, b| if self.is_before(self.heap[b], self.heap[a]) { b } else { a });
+            let Some(min) = min.filter(|it| self.is_before(self.heap[*it], self.heap[index])) else {
                 return;
             };
-            self.heap.swap(place, least);
-            place = least;
+            self.heap.swap(index, min);
+            index = min;
         }
     }
 
@@ -72,7 +71,8 @@ pub(crate) fn merge_runs(
     combiner: Option<Combiner>,
 ) -> Result<Run, Error> {
     let mut merged = RunWriter::create(to, partitions)?;
-    let (mut key, mut value) = (Vec::new(), Vec::new());
+    let mut key = Vec::new();
+    let mut value = Vec::new();
     for partition in 0..partitions {
         let mut merge = Merge::open(runs.iter().map(|run| run.path.clone()), partition)?;
         while let Some((first, of_first)) = merge.pair() {

@@ -179,7 +179,8 @@ fn follow(
     is_wanted: &dyn Fn() -> bool,
 ) -> Result<u64, Ended> {
     let program = command.words.first().map_or("", String::as_str);
-    let (stdin, stdout) = (running.child.stdin.take(), running.child.stdout.take());
+    let stdin = running.child.stdin.take();
+    let stdout = running.child.stdout.take();
     let (events, happened) = mpsc::sync_channel(4);
     let progress = Arc::new(Fed { at: command.from.into(), ..Fed::default() });
     let pipe = stdin.map(|pipe| BufWriter::with_capacity(1 << 14, pipe));
@@ -203,7 +204,8 @@ fn follow(
     });
 
     let mut watch = Watch { command, is_wanted, fed: progress, heard, last: (0, 0), since: Instant::now() };
-    let (mut fed, mut is_silent) = (None, false);
+    let mut fed = None;
+    let mut is_silent = false;
     while !is_silent {
         match watch.next(&happened)? {
             Some(Event::Printed(bytes)) => take(&bytes)?,
@@ -329,7 +331,8 @@ impl Watch<'_> {
         let now = (self.fed.lines.load(Ordering::Relaxed), self.heard.times.load(Ordering::Relaxed));
         let timeout = self.command.timeout;
         if has_moved || now != self.last {
-            (self.last, self.since) = (now, Instant::now());
+            self.last = now;
+            self.since = Instant::now();
         } else if timeout > 0 && self.since.elapsed() > Duration::from_secs(timeout) {
             let status = self.heard.status();
             let last =

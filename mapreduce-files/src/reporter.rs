@@ -102,7 +102,9 @@ impl Heard {
 }
 
 fn listen(mut pipe: PipeReader, heard: &Heard) {
-    let (mut chunk, mut line, mut others) = (vec![0; CHUNK], Vec::new(), Vec::new());
+    let mut chunk = vec![0; CHUNK];
+    let mut line = Vec::new();
+    let mut others = Vec::new();
     let mut is_over = false;
     while !is_over {
         let read = match pipe.read(&mut chunk) {

@@ -38,7 +38,8 @@ pub(crate) struct RunWriter {
 impl RunWriter {
     pub(crate) fn create(path: PathBuf, partitions: u32) -> Result<RunWriter, Error> {
         let file = File::create(&path).map_err(Error::file(&path))?;
-        let (file, block) = (BufWriter::with_capacity(BLOCK, file), Vec::with_capacity(2 * BLOCK));
+        let file = BufWriter::with_capacity(BLOCK, file);
+        let block = Vec::with_capacity(2 * BLOCK);
         Ok(RunWriter { path, file, at: 0, block, sections: vec![0], partitions })
     }
 
@@ -129,7 +130,8 @@ impl RunReader {
         let mut sections =
             reader.block.as_chunks::<8>().0.iter().skip(partition as usize).map(|it| u64::from_le_bytes(*it));
         let (Some(at), Some(end)) = (sections.next(), sections.next()) else { return Err(damaged) };
-        (reader.at, reader.end) = (at, end);
+        reader.at = at;
+        reader.end = end;
         reader.block.clear();
         reader.file.seek(SeekFrom::Start(at)).map_err(Error::file(&reader.path))?;
         Ok(reader)

@@ -46,12 +46,14 @@ pub(crate) fn by_size(files: &[InputFile], workers: u32) -> Vec<Vec<Cut>> {
     let mut tasks = vec![Vec::new(); total.div_ceil(size) as usize];
     let mut begins = 0;
     for (file, input) in (0..).zip(files) {
-        let (start, end) = (begins, begins + weight(input));
+        let start = begins;
+        let end = begins + weight(input);
         begins = end;
         for task in start / size..end.div_ceil(size) {
             // A file's weight begins with the cost of opening it, and its text follows.
             let place = |at: u64| at.saturating_sub(start + OPEN_COST).min(input.length);
-            let (from, to) = (place(task * size), place((task + 1) * size));
+            let from = place(task * size);
+            let to = place((task + 1) * size);
             if from < to {
                 tasks[task as usize].push(Cut { file, from, to });
             }
@@ -105,14 +107,14 @@ impl Splits {
     };
 
     /// Splits the input of a streaming job. Each file gets its own pieces, even an empty one, because its mapper may print something all
-    /// the same. There are at most `most` tasks: with more pieces than that, neighbours share one.
+    /// the same. There are at most `max` tasks: with more pieces than that, neighbours share one.
     ///
     /// # Errors
     /// Fails if the input is split by lines and a file cannot be read.
     pub(crate) fn by_file(
         &self,
         files: &[InputFile],
-        most: u64,
+        max: u64,
         longest_line: usize,
     ) -> Result<Vec<Vec<Cut>>, Error> {
         let total: u64 = files.iter().map(|file| file.length).sum();
@@ -130,7 +132,7 @@ impl Splits {
                 from = to;
             }
         }
-        Ok(self.group(pieces, size, most))
+        Ok(self.group(pieces, size, max))
     }
 
     /// Returns where the pieces of a file end.
@@ -148,14 +150,15 @@ impl Splits {
         ends
     }
 
-    fn group(&self, pieces: Vec<Cut>, size: u64, most: u64) -> Vec<Vec<Cut>> {
+    fn group(&self, pieces: Vec<Cut>, size: u64, max: u64) -> Vec<Vec<Cut>> {
         let weight = |piece: &Cut| piece.to - piece.from + OPEN_COST;
         let all: u64 = pieces.iter().map(weight).sum();
         // Joined files fill a task up to the longest piece.
         let tasks = if self.joins_files { all.div_ceil(size.max(OPEN_COST)) } else { pieces.len() as u64 };
-        let per_task = if self.joins_files || tasks > most { all.div_ceil(tasks.clamp(1, most)) } else { 0 };
+        let per_task = if self.joins_files || tasks > max { all.div_ceil(tasks.clamp(1, max)) } else { 0 };
         let mut grouped: Vec<Vec<Cut>> = Vec::new();
-        let (mut before, mut last) = (0, None);
+        let mut before = 0;
+        let mut last = None;
         for piece in pieces {
             let task = before / per_task.max(1);
             before += weight(&piece);
@@ -171,7 +174,8 @@ impl Splits {
 
 /// Returns the offset after every `lines` lines, and the end of the file.
 fn ends_of_lines(input: &InputFile, lines: u32, longest: usize) -> Result<Vec<u64>, Error> {
-    let (mut ends, mut count) = (Vec::new(), 0);
+    let mut ends = Vec::new();
+    let mut count = 0;
     each_line(input, (0, input.length), longest, Ends::Any, |_, at| {
         if count == lines.max(1) {
             ends.push(at);

@@ -76,7 +76,8 @@ impl Commands {
     /// # Errors
     /// Fails if a quote is not closed, or a command is empty.
     pub fn parse(mapper: &str, reducer: &str) -> Result<Commands, Error> {
-        let (mapper, reducer) = (words("mapper", mapper)?, words("reducer", reducer)?);
+        let mapper = words("mapper", mapper)?;
+        let reducer = words("reducer", reducer)?;
         Ok(Commands { mapper, reducer, timeout: Commands::TIMEOUT })
     }
 }

@@ -64,7 +64,7 @@ fn map(
 ) -> Result<Done, Ended> {
     let mut buffer = Buffer::new(plan, plan.partitions, program.combiner(), plan.run(attempt.0));
     for Piece { file, input, from, to } in plan.pieces(task.number)? {
-        let goes_on = each_line(&input, (from, to), plan.memory / 2, Ends::Unix, |line, offset| {
+        let should_continue = each_line(&input, (from, to), plan.memory / 2, Ends::Unix, |line, offset| {
             if !skipped.contains(&number.get()) {
                 let record = Record { line, path: &input.path, file, offset, argument };
                 program.map(&record, &mut buffer);
@@ -76,7 +76,7 @@ fn map(
                 None => Ok(!number.get().is_multiple_of(4096) || is_wanted()),
             }
         })?;
-        if !goes_on {
+        if !should_continue {
             return Err(Ended::Dropped);
         }
     }

@@ -34,8 +34,8 @@ pub(crate) const WORKER_VARIABLE: &str = "SYNOD_MAPREDUCE_WORKER";
 /// Whether this process is a worker. Its functions may run jobs of their own.
 static IS_WORKER: AtomicBool = AtomicBool::new(false);
 
-pub(crate) fn ask(life: u64, interval: Duration) -> String {
-    format!("{life} {} {}", interval.as_millis(), process::id())
+pub(crate) fn ask(incarnation: u64, interval: Duration) -> String {
+    format!("{incarnation} {} {}", interval.as_millis(), process::id())
 }
 
 #[cfg(unix)]
@@ -52,12 +52,12 @@ fn is_started_by(_: u64) -> bool {
 fn asked() -> Option<(u64, Duration)> {
     let asked = env::var(WORKER_VARIABLE).ok()?;
     let numbers: Vec<u64> = asked.split(' ').filter_map(|number| number.parse().ok()).collect();
-    let [life, interval, asks] = numbers[..] else {
+    let [incarnation, interval, asks] = numbers[..] else {
         eprintln!("error: {WORKER_VARIABLE}={asked}: it is set for worker processes only");
         process::exit(2);
     };
     if is_started_by(asks) {
-        return Some((life, Duration::from_millis(interval)));
+        return Some((incarnation, Duration::from_millis(interval)));
     }
     // Workers lead a process group. So this is a worker whose coordinator has exited, and it must not start the whole job again.
     if leads_group() {
@@ -102,9 +102,9 @@ struct State {
 /// Runs the worker loop, and never returns, if this process was started as a worker. Workers are processes of the program that starts the
 /// job, so that they have its functions. Every such program must call this first.
 pub fn work_if_asked(programs: &[&'static dyn Program]) {
-    let Some((life, interval)) = asked() else { return };
+    let Some((incarnation, interval)) = asked() else { return };
     IS_WORKER.store(true, Ordering::Relaxed);
-    work(programs, life, interval);
+    work(programs, incarnation, interval);
     end_group();
     process::exit(0);
 }
@@ -131,23 +131,24 @@ fn leads_group() -> bool {
     false
 }
 
-fn work(programs: &[&'static dyn Program], life: u64, interval: Duration) {
+fn work(programs: &[&'static dyn Program], incarnation: u64, interval: Duration) {
     let state = Arc::new(Mutex::new(State::default()));
     let (orders, ordered) = mpsc::channel::<Order<Tasks>>();
     thread::spawn({
-        let (state, programs) = (state.clone(), programs.to_vec());
+        let state = state.clone();
+        let programs = programs.to_vec();
         move || {
             let mut job = None;
             ordered
                 .into_iter()
-                .for_each(|order| carry_out_and_report(&order, &mut job, &programs, life, &state));
+                .for_each(|order| carry_out_and_report(&order, &mut job, &programs, incarnation, &state));
         }
     });
     thread::spawn({
         let state = state.clone();
         move || {
             loop {
-                say_how_it_goes(life, &state);
+                say_how_it_goes(incarnation, &state);
                 thread::sleep(interval);
             }
         }
@@ -165,7 +166,8 @@ fn work(programs: &[&'static dyn Program], life: u64, interval: Duration) {
             Ok(Message::Release { attempt }) => {
                 let mut state = lock(&state);
                 if state.attempt == Some(attempt) {
-                    (state.attempt, state.report) = (None, None);
+                    state.attempt = None;
+                    state.report = None;
                 }
             }
             Ok(_) => {}

@@ -67,29 +67,29 @@ impl Books {
 
     fn may_begin(&self, attempt: Attempt, task: TaskId) -> Checked {
         if attempt <= self.last_attempt {
-            let story = format!(
+            let message = format!(
                 "{task} is assigned as attempt {attempt}, but {} was already used",
                 self.last_attempt
             );
-            return Err(Violation::new(name::NEW_NUMBERS, story));
+            return Err(Violation::new(name::NEW_NUMBERS, message));
         }
         let (maps, _) = self.jobs.get(&task.job).copied().unwrap_or_default();
         let committed = self.count(task.job, Phase::Map);
         if task.phase == Phase::Reduce && committed < maps {
-            let story = format!("{task} begins, but only {committed} of {maps} map tasks are committed");
-            return Err(Violation::new(name::MAPS_FIRST, story));
+            let message = format!("{task} begins, but only {committed} of {maps} map tasks are committed");
+            return Err(Violation::new(name::MAPS_FIRST, message));
         }
         Ok(())
     }
 
     fn commits(&mut self, attempt: Attempt) -> Checked {
         let Some((task, worker)) = self.live.remove(&attempt) else {
-            let story = format!("attempt {attempt} commits its task after it was abandoned");
-            return Err(Violation::new(name::FENCED, story));
+            let message = format!("attempt {attempt} commits its task after it was abandoned");
+            return Err(Violation::new(name::FENCED, message));
         };
         if let Some(by) = self.committed.insert(task, worker) {
-            let story = format!("{attempt} commits {task}, which {by} has committed before");
-            return Err(Violation::new(name::ONE_COMMIT, story));
+            let message = format!("{attempt} commits {task}, which {by} has committed before");
+            return Err(Violation::new(name::ONE_COMMIT, message));
         }
         let (maps, reduces) = self.jobs.get(&task.job).copied().unwrap_or_default();
         let (last, of) = if reduces == 0 { (Phase::Map, maps) } else { (Phase::Reduce, reduces) };

@@ -41,7 +41,7 @@ impl fmt::Display for WorkerId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.life {
             0 | 1 => self.node.fmt(f),
-            life => write!(f, "{} (life {life})", self.node),
+            incarnation => write!(f, "{} (life {incarnation})", self.node),
         }
     }
 }

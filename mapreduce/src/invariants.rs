@@ -57,8 +57,8 @@ pub fn check_leases<J: Job>(coordinator: &Coordinator<J>) -> Checked {
     match coordinator.ledger().in_progress().find(|(_, it)| !is_leased(it.worker)) {
         None => Ok(()),
         Some((attempt, Assignment { worker, .. })) => {
-            let story = format!("{attempt} is in progress, but {worker} has no lease");
-            Err(Violation::new(name::LEASED, story))
+            let message = format!("{attempt} is in progress, but {worker} has no lease");
+            Err(Violation::new(name::LEASED, message))
         }
     }
 }
@@ -75,8 +75,8 @@ pub fn check_ledger<'a, W: Work>(
     for (attempt, assignment) in ledger.in_progress() {
         let worker = assignment.worker;
         if !busy.insert(worker) {
-            let story = format!("{worker} is assigned both {attempt} and another attempt");
-            return Err(Violation::new(name::ONE_TASK, story));
+            let message = format!("{worker} is assigned both {attempt} and another attempt");
+            return Err(Violation::new(name::ONE_TASK, message));
         }
     }
     for (job, open) in ledger.jobs() {
@@ -84,8 +84,8 @@ pub fn check_ledger<'a, W: Work>(
             let is_same = |worker: &&Worker<W>| worker.life() == by.life;
             let lacks = worker(by.node).filter(is_same).filter(|it| !it.keeps().any(|kept| kept == attempt));
             if lacks.is_some() {
-                let story = format!("{job} needs the output of {attempt}, but {by} does not have it");
-                return Err(Violation::new(name::REGIONS, story));
+                let message = format!("{job} needs the output of {attempt}, but {by} does not have it");
+                return Err(Violation::new(name::REGIONS, message));
             }
         }
     }

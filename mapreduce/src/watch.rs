@@ -26,7 +26,8 @@ pub struct Watch<W: Work> {
 /// A derived `Default` would require `W: Default`.
 impl<W: Work> Default for Watch<W> {
     fn default() -> Self {
-        let (durable, now) = (Books::default(), Books::default());
+        let durable = Books::default();
+        let now = Books::default();
         Watch { coordinator: None, written: 0, unsynced: VecDeque::new(), durable, now }
     }
 }

@@ -81,7 +81,9 @@ impl<W: Work> Node for Worker<W> {
             }
             Message::Read { attempt, partition } => {
                 if let Some(region) = self.region(*attempt, *partition) {
-                    let (attempt, partition, region) = (*attempt, *partition, region.clone());
+                    let attempt = *attempt;
+                    let partition = *partition;
+                    let region = region.clone();
                     out.send(from, Message::Region { attempt, partition, region });
                 }
             }
@@ -229,7 +231,9 @@ impl<W: Work> Worker<W> {
     /// Spec: MapReduce!CarryOut, MapReduce!Fail
     fn carry_out(&mut self, out: &mut Out<W>) {
         let State::Working(Order { attempt, task, job, skipped, .. }, regions) = &self.state else { return };
-        let (attempt, task, life) = (*attempt, *task, self.ledger.life);
+        let attempt = *attempt;
+        let task = *task;
+        let life = self.ledger.life;
         let done = match task.phase {
             Phase::Map => job.map(task.number, skipped).map(|(regions, counters)| {
                 self.kept.insert(attempt, (task.job, regions));

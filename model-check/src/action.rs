@@ -33,13 +33,13 @@ pub enum Action<N: Node> {
 /// Formats the packet as the Explorer lists it: `RequestVote n1 → n2`.
 impl<N: Node> fmt::Display for Packet<N> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let said: &dyn fmt::Debug = match &self.content {
+        let shown: &dyn fmt::Debug = match &self.content {
             Content::Input(Input::Message(_, message)) => message,
             Content::Input(_) => return address(f, self.kind(), self.from, self.to),
             Content::Answer(_, answer) => answer,
         };
         address(f, self.kind(), self.from, self.to)?;
-        write!(f, ": {said:?}")
+        write!(f, ": {shown:?}")
     }
 }
 

@@ -96,19 +96,19 @@ impl<N: Node> Bag<N> {
 
     pub(crate) fn add(&mut self, flight: Flight<N>) {
         match self.0.binary_search_by_key(&flight.key(), Flight::key) {
-            Ok(place) => self.0[place].copies += flight.copies,
-            Err(place) => self.0.insert(place, flight),
+            Ok(index) => self.0[index].copies += flight.copies,
+            Err(index) => self.0.insert(index, flight),
         }
     }
 
     /// Removes the copy of a packet that waits for the fewest records.
     pub(crate) fn take(&mut self, packet: &Packet<N>) -> Option<Flight<N>> {
-        let place = self.0.iter().position(|flight| flight.packet.digest == packet.digest)?;
-        let flight = &mut self.0[place];
+        let index = self.0.iter().position(|flight| flight.packet.digest == packet.digest)?;
+        let flight = &mut self.0[index];
         flight.copies -= 1;
         let taken = Flight { copies: 1, ..flight.clone() };
         if flight.copies == 0 {
-            self.0.remove(place);
+            self.0.remove(index);
         }
         Some(taken)
     }
@@ -157,8 +157,8 @@ impl<N: Node> Bag<N> {
     fn canonical(&mut self) {
         // Insertion sort is enough: the packets are few, and only those of one sender are out of order. The standard sort is longer than
         // this file, and would be compiled for each algorithm.
-        for place in 1..self.0.len() {
-            let mut at = place;
+        for index in 1..self.0.len() {
+            let mut at = index;
             while at > 0 && self.0[at].key() < self.0[at - 1].key() {
                 self.0.swap(at, at - 1);
                 at -= 1;

@@ -140,7 +140,8 @@ impl<N: Node, W: Watch<N>> Level for Frontier<'_, N, W> {
     }
 
     fn advance(&self) -> usize {
-        let (mut now, mut next) = (lock(&self.now), lock(&self.next));
+        let mut now = lock(&self.now);
+        let mut next = lock(&self.next);
         let left = now.len();
         *now = mem::take(&mut *next).into_iter();
         left + now.len()
@@ -200,7 +201,8 @@ impl<'a> Visited<'a> {
     }
 
     fn counts(&self, depth: u64) -> Counts {
-        let (generated, unique) = (&self.generated, &self.unique);
+        let generated = &self.generated;
+        let unique = &self.unique;
         Counts { generated: generated.load(Ordering::Relaxed), unique: unique.load(Ordering::Relaxed), depth }
     }
 
@@ -208,8 +210,8 @@ impl<'a> Visited<'a> {
     fn count(&self, generated: u64, level: u16) {
         self.generated.fetch_add(generated, Ordering::Relaxed);
         let counts = self.counts(level.into());
-        let goes_on = (self.progress)(counts);
-        if !goes_on || self.limits.states.is_some_and(|most| counts.unique >= most) {
+        let should_continue = (self.progress)(counts);
+        if !should_continue || self.limits.states.is_some_and(|max| counts.unique >= max) {
             self.stop.store(true, Ordering::Relaxed);
         }
     }

@@ -55,7 +55,7 @@ impl Budget {
     /// Returns each limit with its name.
     pub fn parts(mut self) -> [(&'static str, u8); 6] {
         let values = self.parts_mut().map(|part| *part);
-        std::array::from_fn(|place| (Budget::NAMES[place], values[place]))
+        std::array::from_fn(|index| (Budget::NAMES[index], values[index]))
     }
 
     /// Packs all limits into one number.
@@ -70,9 +70,9 @@ impl Budget {
     pub fn with(mut self, text: &str) -> Result<Budget, BudgetError> {
         for part in text.split(',').map(str::trim).filter(|part| !part.is_empty()) {
             let (name, number) = part.split_once('=').ok_or_else(|| BudgetError::NoSuchPart(part.into()))?;
-            let place = Budget::NAMES.iter().position(|known| *known == name.trim());
-            let place = place.ok_or_else(|| BudgetError::NoSuchPart(part.into()))?;
-            *self.parts_mut()[place] =
+            let index = Budget::NAMES.iter().position(|known| *known == name.trim());
+            let index = index.ok_or_else(|| BudgetError::NoSuchPart(part.into()))?;
+            *self.parts_mut()[index] =
                 number.trim().parse().map_err(|_| BudgetError::NoNumber(number.into()))?;
         }
         Ok(self)

@@ -30,7 +30,8 @@ pub(crate) enum Choosing {
 /// Lists the combinations of a step's choices in ascending order; `None` if there are too many. `step` takes the step with its first
 /// choices dictated, and returns all that it made. Later choices may depend on earlier ones.
 pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<Vec<u32>>> {
-    let (mut whole, mut begun) = (Vec::new(), vec![Vec::new()]);
+    let mut whole = Vec::new();
+    let mut begun = vec![Vec::new()];
     while let Some(values) = begun.pop() {
         let Some(&Choice { among, .. }) = step(&values).get(values.len()) else {
             whole.push(values);
@@ -63,7 +64,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 match after.choosing.take().as_deref() {
                     Some(Choosing::Open(_, all)) if is_few(all, count) => {
                         for values in all {
-                            let (mut chosen, mut after) = (Vec::clone(&chosen), before.clone());
+                            let mut chosen = Vec::clone(&chosen);
+                            let mut after = before.clone();
                             after.choosing = Some(Arc::new(Choosing::Dictated(values.clone())));
                             self.boot(&mut after, id);
                             chosen.push((id, values.clone()));
@@ -80,7 +82,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             if chosen.is_empty() {
                 return;
             }
-            let (place, opening) = (self.starts.len(), std::mem::take(&mut self.opening));
+            let place = self.starts.len();
+            let opening = std::mem::take(&mut self.opening);
             let opened = std::mem::replace(&mut self.start, unbooted.clone());
             self.starts.push((Action::Start { place, chosen, opening }, opened));
         }

@@ -106,7 +106,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let has_clocks = N::clock_bound(&scope.config).is_some();
         let properties =
             Properties::new(scope.budget, has_clients, promised, &always, W::SOMETIMES, has_clocks);
-        let (steps, watched, synced) = (Memo::new(), Memo::new(), Memo::new());
+        let steps = Memo::new();
+        let watched = Memo::new();
+        let synced = Memo::new();
         let mut cluster = Cluster {
             scope,
             promise,
@@ -145,7 +147,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Says why this step cannot follow the scope's opening, if it cannot.
     #[doc(hidden)]
     pub fn why_impossible(&self, step: &Opening<N>) -> Option<&'static str> {
-        let (node, state) = (step.node()?, &self.start);
+        let node = step.node()?;
+        let state = &self.start;
         let Some(server) = state.servers.get((node.0 as usize).wrapping_sub(1)) else {
             return Some("the cluster has no such node");
         };
@@ -198,14 +201,15 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Delivers the packets for which `is_meant` holds. They are sorted by their addresses and not by their digests, so
     /// that the order stays when the code changes.
     fn round(&mut self, is_meant: &dyn Fn(&Packet<N>) -> bool) {
-        let (mut packets, mut addresses) = (Vec::new(), Vec::new());
+        let mut packets = Vec::new();
+        let mut addresses = Vec::new();
         for flight in self.start.bag.iter().filter(|flight| is_meant(&flight.packet)) {
             let packet = flight.packet.clone();
             addresses.push((packet.from, packet.to, packet.kind()));
             packets.push(packet);
         }
-        for place in in_order(&addresses) {
-            self.opens_with(Action::Deliver { packet: packets[place].clone(), again: false });
+        for index in in_order(&addresses) {
+            self.opens_with(Action::Deliver { packet: packets[index].clone(), again: false });
         }
     }
 
@@ -217,7 +221,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let mut before = self.start.clone();
         let budget = before.left;
         // The opening uses none of the budget.
-        (before.left.timers, before.left.requests) = (budget.timers.saturating_add(1), 1);
+        before.left.timers = budget.timers.saturating_add(1);
+        before.left.requests = 1;
         // Other actions keep the scope's number, by which `settled` knows that nothing was lost.
         if let Action::Drop { .. } = action {
             before.left.drops = budget.drops.saturating_add(1);
@@ -261,7 +266,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if self.is_unbooted(state) {
             return actions.extend(self.starts.iter().map(|(action, _)| action.clone()));
         }
-        let (left, from) = (state.left, actions.len());
+        let left = state.left;
+        let from = actions.len();
         let up = || (1..).map(NodeId).zip(&state.servers).filter(|(_, server)| server.is_up());
         for flight in state.bag.distinct() {
             let packet = &flight.packet;
@@ -362,7 +368,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Follows a path from the initial state. Each place is the index of an action among those of the state that the path has reached.
     /// Returns the actions and the last state.
     pub(crate) fn follow(&self, places: &[usize]) -> (Vec<Action<N>>, State<N, W>) {
-        let (mut path, mut state, mut actions) = (Vec::new(), self.start.clone(), Vec::new());
+        let mut path = Vec::new();
+        let mut state = self.start.clone();
+        let mut actions = Vec::new();
         for place in places {
             self.enabled(&state, &mut actions);
             // A nondeterministic node may have reached a different state this time.
@@ -504,6 +512,6 @@ fn in_order(addresses: &[(Place, Place, &'static str)]) -> Vec<usize> {
     places
 }
 
-pub(crate) fn broken(property: &'static str, story: String) -> Option<Arc<Violation>> {
-    Some(Arc::new(Violation::new(property, story)))
+pub(crate) fn broken(property: &'static str, message: String) -> Option<Arc<Violation>> {
+    Some(Arc::new(Violation::new(property, message)))
 }

@@ -244,27 +244,29 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         let cluster = Arc::new(self);
         let began = Instant::now();
-        let goes_on = |counts| progress(counts) && limits.time.is_none_or(|most| began.elapsed() < most);
+        let should_continue =
+            |counts| progress(counts) && limits.time.is_none_or(|max| began.elapsed() < max);
         // A search without branches is faster. The first choice ends it, and then it is repeated with them.
         cluster.branches.store(cluster.has_met_choice.load(Ordering::Relaxed), Ordering::Relaxed);
         let mut attempt = || {
             Ok::<_, CheckError>(match (engine, judge.as_deref_mut()) {
                 (Engine::Bfs | Engine::Simulation { .. }, Some(judge)) => {
-                    paths::search(&cluster, engine, threads, limits, &goes_on, judge)
+                    paths::search(&cluster, engine, threads, limits, &should_continue, judge)
                 }
                 (_, judge) => {
-                    let found = search(&cluster, engine, threads, limits, &goes_on)?;
+                    let found = search(&cluster, engine, threads, limits, &should_continue)?;
                     // stateright keeps no paths, so a second search finds them.
                     let judge = judge.filter(|_| found.path.is_none());
-                    let judged = judge
-                        .map(|judge| paths::search(&cluster, Engine::Bfs, threads, limits, &goes_on, judge));
-                    (found, judged.and_then(|(_, judged)| judged))
+                    let result = judge.map(|judge| {
+                        paths::search(&cluster, Engine::Bfs, threads, limits, &should_continue, judge)
+                    });
+                    (found, result.and_then(|(_, result)| result))
                 }
             })
         };
-        let (mut found, mut judged) = attempt()?;
+        let (mut found, mut result) = attempt()?;
         if cluster.has_met_choice.load(Ordering::Relaxed) && !cluster.branches.swap(true, Ordering::Relaxed) {
-            (found, judged) = attempt()?;
+            (found, result) = attempt()?;
         }
         let opened = |path: Vec<Action<N>>| cluster.opening.iter().cloned().chain(path).collect();
         let bit = cluster.properties.sometimes.iter().find(|(name, _)| *name == event).map(|(_, bit)| *bit);
@@ -280,7 +282,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return Err(CheckError::TooManyChoices(violation.story.clone()));
         }
         let seen = cluster.seen.load(Ordering::Relaxed);
-        let broken = violation.map(|violation| (violation, path)).or(judged);
+        let broken = violation.map(|violation| (violation, path)).or(result);
         let checked = Checked {
             counts: found.counts,
             is_exhausted: found.is_exhausted && broken.is_none(),

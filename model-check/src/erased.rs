@@ -14,9 +14,9 @@ pub(crate) trait Explorable: Send + Sync {
     /// Returns the number of enabled actions.
     fn actions(&self) -> usize;
     /// Returns an id of the link on which this action delivers, or `None` if the action uses the budget.
-    fn link(&self, place: usize) -> Option<u64>;
+    fn link(&self, index: usize) -> Option<u64>;
     /// Returns the state after an action, or `None` if the action changes nothing.
-    fn after(&self, place: usize) -> Option<AnyState>;
+    fn after(&self, index: usize) -> Option<AnyState>;
     #[cfg(feature = "stateright")]
     fn details(&self) -> &dyn crate::with_stateright::Details;
 }
@@ -58,8 +58,8 @@ impl<N: Node, W: Watch<N>> Explorable for Placed<N, W> {
         self.enabled().len()
     }
 
-    fn link(&self, place: usize) -> Option<u64> {
-        let action = match &self.enabled()[place] {
+    fn link(&self, index: usize) -> Option<u64> {
+        let action = match &self.enabled()[index] {
             Action::Choosing { action, .. } => action,
             action => action,
         };
@@ -75,8 +75,8 @@ impl<N: Node, W: Watch<N>> Explorable for Placed<N, W> {
         }
     }
 
-    fn after(&self, place: usize) -> Option<AnyState> {
-        let after = self.cluster.successor(&self.state, self.enabled()[place].clone())?;
+    fn after(&self, index: usize) -> Option<AnyState> {
+        let after = self.cluster.successor(&self.state, self.enabled()[index].clone())?;
         Some(AnyState::new(&self.cluster, after))
     }
 

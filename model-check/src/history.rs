@@ -72,8 +72,8 @@ impl<N: Node> History<N> {
         let is_of_another_kind = |other: &Mark<_>| {
             other.returned.is_some() != mark.returned.is_some() || other.script <= mark.script
         };
-        let place = marks.iter().rposition(is_of_another_kind).map_or(0, |before| before + 1);
-        marks.insert(place, mark);
+        let index = marks.iter().rposition(is_of_another_kind).map_or(0, |before| before + 1);
+        marks.insert(index, mark);
         History { marks }
     }
 

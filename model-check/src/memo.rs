@@ -47,11 +47,11 @@ const MAX_PER_SHARD: usize = 4_096;
 
 impl Places {
     fn of(&self, key: u64) -> Option<usize> {
-        self.0.get(&key).map(|place| *place as usize)
+        self.0.get(&key).map(|index| *index as usize)
     }
 
-    fn insert(&mut self, key: u64, place: usize) {
-        self.0.insert(key, place as u32);
+    fn insert(&mut self, key: u64, index: usize) {
+        self.0.insert(key, index as u32);
     }
 
     fn clear(&mut self) {
@@ -72,8 +72,8 @@ impl<T: Clone> Memo<T> {
         // The hash table uses the low bits for its bucket and the top bits for its tag, so shards use the middle.
         let shard = &self.shards[(key >> 32) as usize % SHARDS];
         let known = lock(shard);
-        if let Some(place) = known.places.of(key) {
-            return known.values[place].clone();
+        if let Some(index) = known.places.of(key) {
+            return known.values[index].clone();
         }
         drop(known);
         // Compute the value outside the lock, so that a panic cannot poison it.
@@ -83,8 +83,8 @@ impl<T: Clone> Memo<T> {
             shard.places.clear();
             shard.values.clear();
         }
-        let place = shard.values.len();
-        shard.places.insert(key, place);
+        let index = shard.values.len();
+        shard.places.insert(key, index);
         shard.values.push(made.clone());
         made
     }

@@ -57,20 +57,21 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     judge: &mut WayJudge<'_, N>,
 ) -> (Found, Option<ViolatingPath<N>>) {
     if let Engine::Simulation { seed } = engine {
-        let (mut judged, start) = (None, AnyState::new(cluster, cluster.start.clone()));
+        let mut result = None;
+        let start = AnyState::new(cluster, cluster.start.clone());
         let found = walks::search_checking_paths(&start, seed, limits, progress, &mut |places| {
             let (mut actions, _) = cluster.follow(places);
             let Some((length, violation)) = judge(0, &actions) else { return true };
             actions.truncate(length);
-            judged = Some((violation, actions));
+            result = Some((violation, actions));
             false
         });
-        return (found, judged);
+        return (found, result);
     }
     let known = bfs::Visited::new(limits, progress);
     let found = bfs::explore(cluster, threads, &known);
-    let judged = if found.path.is_none() { each_way(cluster, &known.into_tree(), judge) } else { None };
-    (found, judged)
+    let result = if found.path.is_none() { each_way(cluster, &known.into_tree(), judge) } else { None };
+    (found, result)
 }
 
 /// A state on the current path, with its unvisited edges.
@@ -98,7 +99,8 @@ fn each_way<N: Node, W: Watch<N>>(
     if tree.steps.is_empty() {
         return judge(0, &[]).map(|(_, violation)| (violation, Vec::new()));
     }
-    let (mut way, mut shown) = (Vec::new(), 0);
+    let mut way = Vec::new();
+    let mut shown = 0;
     let mut stops = vec![stop(cluster.start.clone())];
     while let Some(last) = stops.last_mut() {
         let Some(step) = last.steps.next() else {

@@ -57,14 +57,14 @@ impl<N: Node> Server<N> {
     }
 
     pub(crate) fn arm(&mut self, timer: N::Timer) {
-        if let Err(place) = self.timers.binary_search(&timer) {
-            self.timers.insert(place, timer);
+        if let Err(index) = self.timers.binary_search(&timer) {
+            self.timers.insert(index, timer);
         }
     }
 
     pub(crate) fn disarm(&mut self, timer: &N::Timer) {
-        if let Ok(place) = self.timers.binary_search(timer) {
-            self.timers.remove(place);
+        if let Ok(index) = self.timers.binary_search(timer) {
+            self.timers.remove(index);
         }
     }
 

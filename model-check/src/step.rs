@@ -108,10 +108,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if state.broken.is_none() {
             state.broken = watched.broken;
         }
-        let said = self.execute_effects(state, id, &stepped.outputs);
+        let has_output = self.execute_effects(state, id, &stepped.outputs);
         state.servers[here] = after.clone();
         let has_ticked = now.is_some() && matches!(input, Some(Input::Timer(_)));
-        said || stepped.wrote || stepped.is_changed || has_ticked || state.broken.is_some()
+        has_output || stepped.wrote || stepped.is_changed || has_ticked || state.broken.is_some()
     }
 
     /// Lets the node handle the input, or boots it if there is none.
@@ -141,13 +141,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             Ok(node) => node,
             Err(assertion) => {
                 let input = input.map(Input::summary);
-                let story = compat::panic_text(id, None, input.as_deref(), &assertion);
-                return Stepped { effects, ..Stepped::broke(broken(ASSERTION, story)) };
+                let message = compat::panic_text(id, None, input.as_deref(), &assertion);
+                return Stepped { effects, ..Stepped::broke(broken(ASSERTION, message)) };
             }
         };
         if effects.clock_was_read() && now.is_none() {
-            let story = format!("{id}, {}, called now()", doing(input));
-            return Stepped { effects, ..Stepped::broke(broken(READS_THE_CLOCK, story)) };
+            let message = format!("{id}, {}, called now()", doing(input));
+            return Stepped { effects, ..Stepped::broke(broken(READS_THE_CLOCK, message)) };
         }
         let Some(input) = input else {
             let mut after = Server::down(if may_crash { before.disk.clone() } else { self.no_disk.clone() });
@@ -155,7 +155,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             return Stepped::of(after, id, effects, may_crash);
         };
         let mut after = Server::down(before.disk.clone());
-        (after.timers, after.unsynced) = (before.timers.clone(), before.unsynced.clone());
+        after.timers = before.timers.clone();
+        after.unsynced = before.unsynced.clone();
         if let Input::Timer(timer) = input {
             after.disarm(timer);
         }
@@ -193,7 +194,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         outputs: &[(Arc<Packet<N>>, Option<u32>)],
     ) -> bool {
         let is_ordered = state.left.crashes > 0 && self.scope.cursors != Cursors::Records;
-        let mut said = false;
+        let mut has_output = false;
         for (packet, relies) in outputs {
             match packet.to {
                 Place::Node(to) if to.0 == 0 || to.0 > self.scope.nodes => continue,
@@ -204,7 +205,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             {
                 continue;
             }
-            said = true;
+            has_output = true;
             let order = if is_ordered && relies.is_some() {
                 let mine = state.bag.iter().filter(|flight| flight.packet.from == Place::Node(id));
                 mine.map(|flight| flight.order).max().unwrap_or(0) + 1
@@ -213,7 +214,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             };
             state.bag.add(Flight { packet: packet.clone(), relies: relies.unwrap_or(0), order, copies: 1 });
         }
-        said
+        has_output
     }
 }
 
@@ -252,17 +253,18 @@ impl<N: Node> Stepped<N> {
             None
         };
         let counted = if input.is_some() { "" } else { ", counting those of all first boots together" };
-        let story = format!(
+        let message = format!(
             "{id}, {}, makes random choices with more than {MAX_COMBINATIONS} combinations{counted}",
             doing(input)
         );
         let open = all.map(|all| Arc::new(Choosing::Open(id, all)));
-        Stepped { open, ..Stepped::broke(broken(TOO_MANY_CHOICES, story)) }
+        Stepped { open, ..Stepped::broke(broken(TOO_MANY_CHOICES, message)) }
     }
 
     /// Applies the effects: writes records, arms timers, and turns outputs into packets.
     fn of(mut server: Server<N>, id: NodeId, effects: Effects<N>, may_crash: bool) -> Self {
-        let (mut outputs, mut wrote) = (Vec::new(), false);
+        let mut outputs = Vec::new();
+        let mut wrote = false;
         for (place, effect) in effects.as_slice().iter().enumerate() {
             let (to, content) = match effect {
                 Effect::Send(to, message) => {

@@ -28,8 +28,8 @@ pub(crate) fn try_out(start: &AnyState) -> Result<(), CheckError> {
                 .collect();
             let Some(state) = renamed(&state, names) else { return Err(CheckError::NoSymmetry) };
             let odd = steps(&state).find(|(_, after)| {
-                let place = expected.iter().position(|known| *known == fingerprint(after));
-                place.map(|place| expected.swap_remove(place)).is_none() && after.0.violation().is_none()
+                let index = expected.iter().position(|known| *known == fingerprint(after));
+                index.map(|index| expected.swap_remove(index)).is_none() && after.0.violation().is_none()
             });
             if let Some((action, _)) = odd {
                 return Err(CheckError::TellsNodesApart(state.0.details().said(action)));

@@ -45,16 +45,16 @@ pub(crate) fn search(
     walks.end()
 }
 
-/// Searches on one thread. `goes_on` receives the action indices of each walk without a violation, and returns `false` to stop.
+/// Searches on one thread. `should_continue` receives the action indices of each walk without a violation, and returns `false` to stop.
 pub(crate) fn search_checking_paths(
     start: &AnyState,
     seed: u64,
     limits: &Limits,
     progress: &Progress<'_>,
-    goes_on: &mut dyn FnMut(&[usize]) -> bool,
+    should_continue: &mut dyn FnMut(&[usize]) -> bool,
 ) -> Found {
     let walks = Walks::new(start, seed, limits, progress);
-    walks.go(goes_on);
+    walks.go(should_continue);
     walks.end()
 }
 
@@ -78,7 +78,7 @@ impl<'a> Walks<'a> {
         Found { counts: self.counts(), path, is_exhausted: false, firsts: Vec::new() }
     }
 
-    fn go(&self, goes_on: &mut dyn FnMut(&[usize]) -> bool) {
+    fn go(&self, should_continue: &mut dyn FnMut(&[usize]) -> bool) {
         while !self.stop.load(Ordering::Relaxed) {
             let number = self.begun.fetch_add(1, Ordering::Relaxed);
             if self.is_after_the_first(number) {
@@ -88,27 +88,29 @@ impl<'a> Walks<'a> {
             self.deepest.fetch_max(path.len() as u64, Ordering::Relaxed);
             let has_broken = lock(&self.found).is_some();
             // If the initial state has no actions, every walk is empty.
-            if path.is_empty() || !(self.progress)(self.counts()) || !(has_broken || goes_on(&path)) {
+            if path.is_empty() || !(self.progress)(self.counts()) || !(has_broken || should_continue(&path)) {
                 self.stop.store(true, Ordering::Relaxed);
             }
         }
     }
 
     fn walk(&self, number: u64) -> Vec<usize> {
-        let (mut state, mut path) = (self.start.clone(), Vec::new());
+        let mut state = self.start.clone();
+        let mut path = Vec::new();
         let mut draw = mix64(self.seed ^ mix64(number));
         // With uniform choices, a walk would spend its budget before there is anything for a crash to damage, and would eventually deliver
         // every message. So each walk has slow links, and only rarely picks a slow delivery or an action that uses the budget.
-        let (seldom, slow) = (1 << (draw % 4), draw >> 8 & 1);
-        let is_quick = |state: &AnyState, place: usize| {
-            state.0.link(place).is_some_and(|link| mix64(link ^ mix64(number)) % 4 >= slow)
+        let seldom = 1 << (draw % 4);
+        let slow = draw >> 8 & 1;
+        let is_quick = |state: &AnyState, index: usize| {
+            state.0.link(index).is_some_and(|link| mix64(link ^ mix64(number)) % 4 >= slow)
         };
         while !self.is_too_far(path.len() as u64) {
             // The indices of the candidate actions.
             let mut actions: Vec<usize> = (0..state.0.actions()).collect();
             draw = mix64(draw);
-            if !draw.is_multiple_of(seldom) && actions.iter().any(|place| is_quick(&state, *place)) {
-                actions.retain(|place| is_quick(&state, *place));
+            if !draw.is_multiple_of(seldom) && actions.iter().any(|index| is_quick(&state, *index)) {
+                actions.retain(|index| is_quick(&state, *index));
             }
             let (action, after) = loop {
                 if actions.is_empty() {
@@ -132,7 +134,7 @@ impl<'a> Walks<'a> {
     }
 
     fn is_too_far(&self, depth: u64) -> bool {
-        let is_enough = self.limits.states.is_some_and(|most| self.generated.load(Ordering::Relaxed) >= most);
+        let is_enough = self.limits.states.is_some_and(|max| self.generated.load(Ordering::Relaxed) >= max);
         if is_enough {
             self.stop.store(true, Ordering::Relaxed);
         }

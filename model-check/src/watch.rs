@@ -97,7 +97,8 @@ pub struct Moment<'a, N: Node> {
 impl<'a, N: Node> Moment<'a, N> {
     /// Returns the other correct nodes that are up.
     pub fn others(&self) -> impl Iterator<Item = (NodeId, &'a N)> {
-        let (me, liars) = (self.node, self.liars);
+        let me = self.node;
+        let liars = self.liars;
         let all = (1..).map(NodeId).zip(self.servers);
         all.filter(move |(id, _)| *id != me && !liars.is_liar(*id))
             .filter_map(|(id, server)| Some((id, server.node()?)))
@@ -123,8 +124,8 @@ pub struct Seen {
 impl Seen {
     /// Marks a goal as reached. The name must be in [`Watch::SOMETIMES`].
     pub fn see(&mut self, name: &str) {
-        let place = self.names.iter().position(|known| *known == name);
-        let place = place.unwrap_or_else(|| panic!("{name:?} must be among the watch's SOMETIMES"));
-        self.bits |= 1 << (self.from + place as u32);
+        let index = self.names.iter().position(|known| *known == name);
+        let index = index.unwrap_or_else(|| panic!("{name:?} must be among the watch's SOMETIMES"));
+        self.bits |= 1 << (self.from + index as u32);
     }
 }

@@ -31,9 +31,9 @@ pub(crate) trait Details {
     fn fingerprint(&self) -> u64;
     fn hash(&self, hasher: &mut dyn Hasher);
     fn state(&self) -> &dyn fmt::Debug;
-    fn action(&self, place: usize) -> &dyn fmt::Debug;
+    fn action(&self, index: usize) -> &dyn fmt::Debug;
     /// Describes an action.
-    fn said(&self, place: usize) -> String;
+    fn said(&self, index: usize) -> String;
     /// Permutes the nodes, or returns `None` if the algorithm has no symmetry.
     fn renamed(&self, names: &Names) -> Option<AnyState>;
 }
@@ -59,12 +59,12 @@ impl<N: Node, W: Watch<N>> Details for Placed<N, W> {
         &self.state
     }
 
-    fn action(&self, place: usize) -> &dyn fmt::Debug {
-        &self.enabled()[place]
+    fn action(&self, index: usize) -> &dyn fmt::Debug {
+        &self.enabled()[index]
     }
 
-    fn said(&self, place: usize) -> String {
-        self.enabled()[place].to_string()
+    fn said(&self, index: usize) -> String {
+        self.enabled()[index].to_string()
     }
 
     fn renamed(&self, names: &Names) -> Option<AnyState> {
@@ -329,7 +329,7 @@ pub(crate) fn depth_first(
     // Break ties between equally long paths deterministically.
     let path = found.map(places).min_by_key(|path| (path.len(), path.clone()));
     let counts = counts();
-    let has_enough = limits.states.is_some_and(|most| counts.generated >= most);
+    let has_enough = limits.states.is_some_and(|max| counts.generated >= max);
     let is_exhausted = path.is_none() && !left_some_out && !has_enough;
     Ok(Found { counts, path, is_exhausted, firsts: Vec::new() })
 }

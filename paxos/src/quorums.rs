@@ -43,7 +43,8 @@ impl Quorums {
             return Err(QuorumError::MemberTwice);
         }
         let of_size = |size| Quorum::of_size(size, members).ok_or(QuorumError::NoSuchQuorum { size });
-        let (phase_1, phase_2) = (of_size(sizes.phase_1)?, of_size(sizes.phase_2)?);
+        let phase_1 = of_size(sizes.phase_1)?;
+        let phase_2 = of_size(sizes.phase_2)?;
         if !phase_1.intersects(&phase_2) {
             return Err(QuorumError::DoNotIntersect { sizes, members: members.len() });
         }

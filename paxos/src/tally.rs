@@ -66,15 +66,18 @@ impl<V: Data> Tally<V> {
         let first = || Proposal { value: value.clone(), voters: Vec::new(), quorum: None };
         let proposal = self.0.entry(key).or_insert_with(first);
         if proposal.value != *value {
-            let (slot, known, value) = (for_slot(instance), label(&proposal.value), label(value));
-            let story = format!("{slot}in ballot {ballot}, {known} was proposed; {voter} voted for {value}");
-            return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, story));
+            let slot = for_slot(instance);
+            let known = label(&proposal.value);
+            let value = label(value);
+            let message =
+                format!("{slot}in ballot {ballot}, {known} was proposed; {voter} voted for {value}");
+            return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, message));
         }
         if proposal.quorum.is_none() {
             proposal.quorum = quorum.cloned();
         }
-        let place = proposal.voters.binary_search(&voter).err();
-        Ok(place.map(|place| proposal.voters.insert(place, voter)).is_some())
+        let index = proposal.voters.binary_search(&voter).err();
+        Ok(index.map(|index| proposal.voters.insert(index, voter)).is_some())
     }
 
     /// Removes a vote whose record a crash has lost. No other node has seen such a vote.
@@ -112,13 +115,13 @@ impl<V: Data> Tally<V> {
         else {
             return Ok(());
         };
-        let story = format!(
+        let message = format!(
             "{}two values are chosen: a quorum voted for {} in ballot {other}, and one for {} in ballot {ballot}",
             for_slot(instance),
             label(&theirs.value),
             label(&ours.value)
         );
-        Err(Violation::new(name::AGREEMENT, story))
+        Err(Violation::new(name::AGREEMENT, message))
     }
 
     /// Runs `chosen_once` for every ballot.
@@ -132,9 +135,10 @@ impl<V: Data> Tally<V> {
         if ballots.any(|(_, it)| it.value == *value && (it.quorum.is_none() || it.is_chosen(&|_| true))) {
             return Ok(());
         }
-        let (slot, value) = (for_slot(instance), label(value));
-        let story = format!("{slot}{learner} learned {value}, for which no quorum has voted in one ballot");
-        Err(Violation::new(name::AGREEMENT, story))
+        let slot = for_slot(instance);
+        let value = label(value);
+        let message = format!("{slot}{learner} learned {value}, for which no quorum has voted in one ballot");
+        Err(Violation::new(name::AGREEMENT, message))
     }
 }
 

@@ -43,13 +43,15 @@ impl<N: Node> Checker<N> {
 impl<N: Node> Observer<N> for Checker<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Checked {
         if step.number != self.next_step || step.at < self.at {
-            let (next, at) = (self.next_step, self.at);
+            let next = self.next_step;
+            let at = self.at;
             return breach(
                 rule::STREAM,
                 format!("got step {} at {}, expected step {next} at {at} or later", step.number, step.at),
             );
         }
-        (self.next_step, self.at) = (step.number + 1, step.at);
+        self.next_step = step.number + 1;
+        self.at = step.at;
         if let Some((_, connections)) = &mut self.connections {
             connections.observe(step)?;
         }
@@ -139,8 +141,8 @@ impl<N: Node> Checker<N> {
 
 type Checked<T = ()> = Result<T, Violation>;
 
-fn breach<T>(rule: &'static str, story: String) -> Checked<T> {
-    Err(Violation::new(rule, story))
+fn breach<T>(rule: &'static str, message: String) -> Checked<T> {
+    Err(Violation::new(rule, message))
 }
 
 /// Checks that a step is at the place where observers expect it.

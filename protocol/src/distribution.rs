@@ -32,12 +32,12 @@ fn exponential_time(quantile: u32, mean: Duration) -> Duration {
 
 /// If x is exponential with mean 1, then e^(x / α) is Pareto with shape α and least value 1.
 fn pareto_time(quantile: u32, range: Range<Duration>, shape_tenths: u32) -> Duration {
-    let most = range.end.max(range.start);
+    let max = range.end.max(range.start);
     if shape_tenths == 0 {
-        return most;
+        return max;
     }
     scaled(range.start, power_of_e(at_quantile(quantile) * 10.0 / f64::from(shape_tenths)))
-        .clamp(range.start, most)
+        .clamp(range.start, max)
 }
 
 /// Multiplies a time, and saturates at 584 years.
@@ -64,7 +64,8 @@ pub fn exponential(bits: u64) -> f64 {
 #[doc(hidden)]
 pub const fn logarithm(m: f64) -> f64 {
     let z = (m - 1.0) / (m + 1.0);
-    let (mut series, mut n) = (0.0, 12);
+    let mut series = 0.0;
+    let mut n = 12;
     while n > 0 {
         n -= 1;
         series = series * z * z + 1.0 / (2 * n + 1) as f64;

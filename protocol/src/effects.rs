@@ -249,12 +249,12 @@ impl<N: Node> Effects<N> {
         self.disk
     }
 
-    /// Returns the size at which the node takes another path, such as sending its state in pieces. That is `usual`, unless a simulated
+    /// Returns the size at which the node takes another path, such as sending its state in pieces. That is `default`, unless a simulated
     /// run sets `threshold.NAME` so that small inputs take the path too. List the name in [`Node::THRESHOLDS`].
     #[inline]
-    pub fn threshold(&self, name: &str, usual: usize) -> usize {
-        let Some(thresholds) = &self.thresholds else { return usual };
-        thresholds.iter().find(|(known, _)| known == name).map_or(usual, |(_, size)| *size)
+    pub fn threshold(&self, name: &str, default: usize) -> usize {
+        let Some(thresholds) = &self.thresholds else { return default };
+        thresholds.iter().find(|(known, _)| known == name).map_or(default, |(_, size)| *size)
     }
 
     /// Runs a node inside this node and translates its effects, one by one and in order. The translation decides which
@@ -266,7 +266,8 @@ impl<N: Node> Effects<N> {
     ) -> T {
         let mut inner = Effects { disk: self.disk, now: self.now, ..Effects::default() };
         core::mem::swap(&mut self.chooser, &mut inner.chooser);
-        (inner.place, inner.keys) = (self.identity(self.place), self.keys.clone());
+        inner.place = self.identity(self.place);
+        inner.keys = self.keys.clone();
         inner.thresholds.clone_from(&self.thresholds);
         let result = run(&mut inner);
         core::mem::swap(&mut self.chooser, &mut inner.chooser);
@@ -377,12 +378,12 @@ impl<N: Node> Effects<N> {
     /// [`begin`](Effects::begin) before the next step.
     #[inline]
     pub fn drain_with_early(&mut self) -> (impl Iterator<Item = Effect<N>> + '_, impl Fn(u32) -> bool + '_) {
-        (self.list.drain(..), |place| self.early.binary_search(&(place as usize)).is_ok())
+        (self.list.drain(..), |index| self.early.binary_search(&(index as usize)).is_ok())
     }
 
     /// Returns whether the effect at this index is a send that need not wait for records.
-    pub fn is_early(&self, place: usize) -> bool {
-        self.early.binary_search(&place).is_ok()
+    pub fn is_early(&self, index: usize) -> bool {
+        self.early.binary_search(&index).is_ok()
     }
 
     /// Takes what the step has [discarded](Effects::discard). Otherwise the next step frees it.
@@ -428,10 +429,12 @@ impl<N: Node> Effects<N> {
 
     /// Returns whether every spec action writes at most one record, and writes it before its outputs (rule 8 of [`Node`]).
     pub fn is_cut_clean(&self) -> bool {
-        let (mut records, mut outputs) = (0, 0);
+        let mut records = 0;
+        let mut outputs = 0;
         self.list.iter().all(|effect| match effect {
             Effect::Event(event) if event.action().is_some() => {
-                (records, outputs) = (0, 0);
+                records = 0;
+                outputs = 0;
                 true
             }
             Effect::Persist(_) => {

@@ -183,7 +183,8 @@ pub enum Request<M> {
 impl<M: Message> Link<M> {
     /// Persists the message, and sends it as soon as the window has room for it.
     pub fn send(&mut self, to: NodeId, body: M, out: &mut Effects<Self>) {
-        let (number, was_idle) = (self.sent(to) + 1, self.oldest(to).is_none());
+        let number = self.sent(to) + 1;
+        let was_idle = self.oldest(to).is_none();
         self.ends.write(Record::Sent { to, number, body }, out);
         self.transmit(to, number, out);
         if was_idle {
@@ -241,7 +242,8 @@ impl<M: Message> Link<M> {
     }
 
     fn on_ack(&mut self, by: NodeId, number: u64, out: &mut Effects<Self>) {
-        let (oldest, end) = (self.oldest(by), self.window_end(by));
+        let oldest = self.oldest(by);
+        let end = self.window_end(by);
         if number >= end || number > self.sent(by) {
             return out.note(LinkEvent::OutsideWindow { from: by, number });
         }
@@ -299,7 +301,8 @@ pub fn atomically<N: Node, M: Message, T>(
     record: impl FnOnce(Vec<Record<M>>) -> Option<N::Record>,
     mut translate: impl FnMut(Effect<Link<M>>, &mut Effects<N>),
 ) -> T {
-    let (mut records, mut others) = (Vec::new(), Vec::new());
+    let mut records = Vec::new();
+    let mut others = Vec::new();
     let result = out.nest(run, |effect, _| match effect {
         Effect::Persist(record) => records.push(record),
         effect => others.push(effect),

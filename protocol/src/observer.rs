@@ -180,7 +180,9 @@ impl<'a, N> Nodes<'a, N> {
 
     /// Returns the nodes that are up, in the order of their ids.
     pub fn iter(&self) -> impl Iterator<Item = (NodeId, &'a N)> + use<'a, N> {
-        let (nodes, hidden, mut id) = (self.all, self.hidden, 0);
+        let nodes = self.all;
+        let hidden = self.hidden;
+        let mut id = 0;
         // This is a plain loop, because adapters would be compiled for each algorithm, in every place that looks at nodes.
         core::iter::from_fn(move || {
             while let Some(node) = nodes.get(id) {

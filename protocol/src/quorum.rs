@@ -50,7 +50,7 @@ impl Quorum {
     /// Iterates over the members without borrowing, so that the quorum's owner can be mutated meanwhile.
     pub fn each(&self) -> impl Iterator<Item = NodeId> + use<> {
         let members = Arc::clone(&self.members);
-        (0..members.len()).map(move |place| members[place])
+        (0..members.len()).map(move |index| members[index])
     }
 
     /// Returns how many members form a quorum.
@@ -67,7 +67,8 @@ impl Quorum {
     pub fn greatest_reached<T: Ord>(&self, mut value: impl FnMut(NodeId) -> T) -> Option<T> {
         // Leaders call this for each reply, so small clusters get a fast path.
         const FEW: usize = 8;
-        let (mut few, mut many) = ([const { None }; FEW], Vec::new());
+        let mut few = [const { None }; FEW];
+        let mut many = Vec::new();
         let count = self.members.len();
         let values = if count <= FEW {
             &mut few[..count]

@@ -8,7 +8,9 @@ use core::fmt::Debug;
 pub fn readable(value: &dyn Debug) -> String {
     let debug = format!("{value:?}");
     // The stack has the text that closes each open bracket.
-    let (mut rest, mut text, mut closers) = (debug.as_str(), String::new(), Vec::new());
+    let mut rest = debug.as_str();
+    let mut text = String::new();
+    let mut closers = Vec::new();
     while !rest.is_empty() {
         let token;
         (token, rest) = rest.split_at(token_length(rest));

@@ -81,7 +81,8 @@ impl Signature {
 
     fn from_hex(text: &str) -> Option<Signature> {
         let bytes = |text: &str| {
-            let (mut bytes, digit) = (alloc::vec![0; text.len() / 2], |it: u8| char::from(it).to_digit(16));
+            let mut bytes = alloc::vec![0; text.len() / 2];
+            let digit = |it: u8| char::from(it).to_digit(16);
             for (byte, [high, low]) in bytes.iter_mut().zip(text.as_bytes().as_chunks().0) {
                 *byte = (digit(*high)? << 4 | digit(*low)?) as u8;
             }

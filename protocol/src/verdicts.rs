@@ -102,7 +102,7 @@ impl Serialize for Verdicts {
         serializer.collect_seq(self.iter().map(|(property, verdict)| {
             let (verdict, reason) = match verdict {
                 Verdict::Holds => ("holds", None),
-                Verdict::Violated(story) => ("violated", Some(story)),
+                Verdict::Violated(message) => ("violated", Some(message)),
                 Verdict::NotChecked(reason) => ("not-checked", Some(reason)),
             };
             Entry { property, verdict, reason }

@@ -23,8 +23,8 @@ pub struct Violation {
 
 impl Violation {
     /// Creates a violation from the name of the property and a sentence that explains the failure.
-    pub fn new(property: &'static str, story: impl Into<String>) -> Violation {
-        Violation { property: Cow::Borrowed(property), story: story.into() }
+    pub fn new(property: &'static str, message: impl Into<String>) -> Violation {
+        Violation { property: Cow::Borrowed(property), story: message.into() }
     }
 
     /// Returns the sentence that explains the failure.
@@ -52,11 +52,11 @@ impl Violation {
 
     /// Returns the [heading](Violation::heading) of a violation whose parts are stored separately.
     #[doc(hidden)]
-    pub fn heading_of(property: &str, story: &str) -> String {
+    pub fn heading_of(property: &str, message: &str) -> String {
         if property != Violation::ASSERTION {
             return format!("{property} violated");
         }
-        match compat::parse_panic(story) {
+        match compat::parse_panic(message) {
             Some(NodePanic { node, .. }) => format!("{node} panicked"),
             None => "a node panicked".into(),
         }

@@ -48,7 +48,8 @@ impl<S: StateMachine> Server<S> {
     /// Answers a read that the leader may answer now: its own with the result, and a follower's with the commit index.
     pub(crate) fn answer_read(&self, caller: Caller, command: &S::Command, out: &mut Effects<Self>) {
         if self.settings.follower_reads && caller.via != self.id {
-            let (command, committed) = (Shared::new(command.clone()), self.log().up_to(self.commit_index));
+            let command = Shared::new(command.clone());
+            let committed = self.log().up_to(self.commit_index);
             self.send_as_leader(caller.via, Body::ReadIndexReply { caller, command, committed }, out);
         } else {
             out.reply(caller, Response::Output(self.state_machine().query(command)));

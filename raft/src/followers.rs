@@ -50,8 +50,8 @@ impl Followers {
         self.0.iter().position(|(peer, _)| *peer == follower)
     }
 
-    pub(crate) fn at(&mut self, place: usize) -> Option<(NodeId, &mut Progress)> {
-        self.0.get_mut(place).map(|(peer, progress)| (*peer, progress))
+    pub(crate) fn at(&mut self, position: usize) -> Option<(NodeId, &mut Progress)> {
+        self.0.get_mut(position).map(|(peer, progress)| (*peer, progress))
     }
 }
 

@@ -18,9 +18,9 @@ impl<S: StateMachine> Server<S> {
         self.ask_for_lease(out);
         out.note(RaftEvent::SentHeartbeat { term: self.current_term() });
         out.set_timer(Timer::Heartbeat, self.settings.heartbeat_interval..self.settings.heartbeat_interval);
-        for place in 0..followers {
+        for position in 0..followers {
             let Role::Leader(leadership) = &mut self.role else { return };
-            let Some((follower, _)) = leadership.followers.at(place) else { return };
+            let Some((follower, _)) = leadership.followers.at(position) else { return };
             self.heartbeat_to(follower, out);
         }
         self.ask_own_disk_again(out);
@@ -35,7 +35,8 @@ impl<S: StateMachine> Server<S> {
     pub(crate) fn heartbeat_to(&mut self, follower: NodeId, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(progress) = leadership.followers.get_mut(follower) else { return };
-        let (matched, sent) = (progress.match_index, progress.next_index.previous());
+        let matched = progress.match_index;
+        let sent = progress.next_index.previous();
         if sent < self.persistent.log.base() {
             self.send_heartbeat(follower, matched, out);
             return self.ask_about_snapshot(follower, out);

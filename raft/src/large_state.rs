@@ -87,7 +87,8 @@ impl<S: StateMachine> Server<S> {
     /// Begins a snapshot of the current state. Entries that are applied before it is complete do not change its head.
     pub(crate) fn begin_pieces(&mut self, piece_bytes: usize, out: &mut Effects<Self>) {
         let index = self.last_applied;
-        let (last, members) = (self.log().up_to(index), self.members_at(index).clone());
+        let last = self.log().up_to(index);
+        let members = self.members_at(index).clone();
         let head = SnapshotHead { cluster: self.settings.cluster, last, members, bytes: 0, checksum: 0 };
         let frozen = (self.replicated.clone(), self.expiry.clone());
         self.large.cutter = Some(Box::new(Cutter::new(head, frozen, piece_bytes)));
@@ -105,7 +106,8 @@ impl<S: StateMachine> Server<S> {
         } else if cutter.cut(self.settings.max_appends_in_flight).is_none() {
             out.note(RaftEvent::SnapshotFailed { index });
         } else if cutter.is_done() {
-            let (pieces, base) = (cutter.pieces(), self.first_needed().min(index));
+            let pieces = cutter.pieces();
+            let base = self.first_needed().min(index);
             out.note(RaftEvent::TookSnapshot { index, base, bytes: pieces[0].head.bytes });
             self.keep_what_is_being_sent(out);
             let piece_bytes = Some(cutter.piece_bytes);
@@ -197,7 +199,8 @@ impl<S: StateMachine> Server<S> {
 
     /// Spec: RaftSnapshots!InstallSnapshot · §7
     fn install_pieces(&mut self, leader: NodeId, last: &SnapshotPiece<S::Command>, out: &mut Effects<Self>) {
-        let (index, pieces) = (last.index(), Arc::from([last.clone()]));
+        let index = last.index();
+        let pieces = Arc::from([last.clone()]);
         let state = self.large.arriving.take().expect("State Machine Safety: the last piece was just added");
         out.note(RaftEvent::InstalledSnapshot { term: self.current_term(), leader, index });
         self.persistent.write(Record::Pieces { pieces, base: index, piece_bytes: None }, out);

@@ -123,7 +123,8 @@ impl<S: StateMachine> Cutter<S> {
         let rest = replicated.sessions_after(after).map(|(client, number, it)| (client, number, it.clone()));
         let (sessions, _) = fill_piece(rest, self.piece_bytes);
         let (calls, _) = fill_piece(expiry.calls[done..].iter().copied(), self.piece_bytes);
-        let (after, done) = (sessions.last().map(|(client, ..)| *client).or(after), done + calls.len());
+        let after = sessions.last().map(|(client, ..)| *client).or(after);
+        let done = done + calls.len();
         let some = SomeSessions { sessions, expiry: Expiry { calls, ..*expiry } };
         let json = serde_json::to_string(&some).ok()?;
         serde_json::from_str(&json).ok().filter(|read: &SomeSessions<S::Output>| *read == some)?;
@@ -136,8 +137,10 @@ impl<S: StateMachine> Cutter<S> {
     pub(crate) fn pieces(&self) -> Arc<[SnapshotPiece<S::Command>]> {
         let mut digest = Digest::new(0);
         self.cut.iter().for_each(|(bytes, _)| digest.write_usize(*bytes));
-        let (bytes, checksum) = (self.cut.iter().map(|(bytes, _)| bytes).sum(), digest.finish());
-        let (head, mut end) = (Arc::new(SnapshotHead { bytes, checksum, ..self.head.clone() }), 0);
+        let bytes = self.cut.iter().map(|(bytes, _)| bytes).sum();
+        let checksum = digest.finish();
+        let head = Arc::new(SnapshotHead { bytes, checksum, ..self.head.clone() });
+        let mut end = 0;
         let piece = |(bytes, content): &(usize, PieceContent<S::Command>)| {
             end += bytes;
             SnapshotPiece { head: head.clone(), offset: end - bytes, end, content: content.clone() }

@@ -120,7 +120,8 @@ impl<S: StateMachine> Server<S> {
 
     /// Spec: RaftReads!StartRound · dissertation §6.4
     pub(crate) fn start_round(&mut self, out: &mut Effects<Self>) {
-        let (term, now) = (self.current_term(), self.lease_clock(out));
+        let term = self.current_term();
+        let now = self.lease_clock(out);
         let Role::Leader(leadership) = &mut self.role else { return };
         leadership.lease.asked_at = now;
         let reads = &mut leadership.reads;

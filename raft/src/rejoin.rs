@@ -73,7 +73,8 @@ impl<S: StateMachine> Server<S> {
     ///
     /// Spec: RaftRejoin!HandleJoin, RaftRejoin!SendAdmit
     pub(crate) fn on_join(&mut self, from: NodeId, disk: u64, out: &mut Effects<Self>) {
-        let (term, last_index) = (self.current_term(), self.log().last_index());
+        let term = self.current_term();
+        let last_index = self.log().last_index();
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(progress) = leadership.followers.get_mut(from) else { return };
         match leadership.admissions.get(&from) {

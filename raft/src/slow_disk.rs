@@ -73,7 +73,8 @@ impl<S: StateMachine> Server<S> {
     ///
     /// Spec: RaftEarly!SendStored · dissertation §10.2.1
     pub(crate) fn ask_own_disk(&mut self, out: &mut Effects<Self>) {
-        let (index, asks) = (self.log().last_index(), self.asks_own_disk());
+        let index = self.log().last_index();
+        let asks = self.asks_own_disk();
         let Role::Leader(leadership) = &mut self.role else { return };
         let disk = &mut leadership.own_disk;
         let asked = disk.in_flight.back().copied().unwrap_or(disk.stored);
@@ -105,7 +106,10 @@ impl<S: StateMachine> Server<S> {
             return;
         }
         out.note(RaftEvent::Stored { term, index });
-        (disk.stored, disk.stalled, disk.late_checks, disk.checks_behind) = (index, false, 0, 0);
+        disk.stored = index;
+        disk.stalled = false;
+        disk.late_checks = 0;
+        disk.checks_behind = 0;
         while disk.in_flight.pop_front_if(|asked| *asked <= index).is_some() {}
         self.ask_own_disk(out);
         self.advance_commit_index(out);
@@ -124,7 +128,8 @@ impl<S: StateMachine> Server<S> {
     ///
     /// Spec: RaftPreVote!StepDown
     pub(crate) fn check_own_disk(&mut self, out: &mut Effects<Self>) {
-        let (own, can_be_spared) = (self.own_match_index(), self.members.is_quorum(|voter| voter != self.id));
+        let own = self.own_match_index();
+        let can_be_spared = self.members.is_quorum(|voter| voter != self.id);
         let is_late = can_be_spared && own < self.commit_index && self.has_committed_in_its_term();
         // One check follows another after the longest election timeout without back-off.
         let most_checks =

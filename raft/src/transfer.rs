@@ -15,7 +15,8 @@ pub(crate) struct Transfer {
 impl<S: StateMachine> Server<S> {
     /// Begins a transfer. The old leader later redirects the client to the new one, which responds.
     pub(crate) fn on_transfer_leadership(&mut self, from: Caller, to: NodeId, out: &mut Effects<Self>) {
-        let (term, transfer) = (self.current_term(), Transfer { to, caller: from });
+        let term = self.current_term();
+        let transfer = Transfer { to, caller: from };
         let Role::Leader(leadership) = &mut self.role else { return out.redirect(from, self.leader()) };
         if to == self.id {
             out.reply(from, Response::LeadershipTransferred);

@@ -88,7 +88,8 @@ impl<S: StateMachine> Watch<S> {
     /// A sole voter is elected before its term is durable, and a sole server even commits before the fsync, since no other node can see it
     /// yet. Whatever a crash loses of that counts as never having happened.
     fn booted(&mut self, node: &Server<S>) -> Checked {
-        let (term, last_index) = (node.current_term(), node.log().last_index());
+        let term = node.current_term();
+        let last_index = node.log().last_index();
         let lost: Vec<Term> = self
             .unopposed
             .extract_if(.., |led, by| *led > term && *by == node.id())
@@ -125,12 +126,12 @@ impl<S: StateMachine> Watch<S> {
                     can_be_rebuilt(node)?;
                 }
                 Effect::Event(RaftEvent::SnapshotFailed { index }) => {
-                    let story = format!(
+                    let message = format!(
                         "the state of {} after entry {index} does not read back from JSON as it was, so its log would grow for ever: \
                          check `snapshot` and `restore`, and look for maps whose keys are tuples and for options of options",
                         node.id()
                     );
-                    return Err(Violation::new(name::STATE_MACHINE_SAFETY, story));
+                    return Err(Violation::new(name::STATE_MACHINE_SAFETY, message));
                 }
                 _ => {}
             }
@@ -166,26 +167,28 @@ impl<S: StateMachine> Watch<S> {
     /// Checks State Machine Safety: a snapshot ends in a committed entry. By Log Matching it covers only such entries, so other checks skip
     /// them.
     fn compacted(&self, node: &Server<S>, snapshot: &SnapshotHead) -> Checked {
-        let (index, term) = (snapshot.last.last_log_index, snapshot.last.last_log_term);
+        let index = snapshot.last.last_log_index;
+        let term = snapshot.last.last_log_term;
         if self.committed.get(index.previous().0 as usize).is_some_and(|(entry, _)| entry.term == term) {
             return Ok(());
         }
-        let story = format!(
+        let message = format!(
             "{} has a snapshot up to entry {index} of term {term}, which is not committed",
             node.id()
         );
-        Err(Violation::new(name::STATE_MACHINE_SAFETY, story))
+        Err(Violation::new(name::STATE_MACHINE_SAFETY, message))
     }
 
     /// Checks Election Safety and Leader Completeness: the term had no leader before, and the new one has all earlier commits.
     fn elected(&mut self, leader: &Server<S>, term: Term, last_index: Index) -> Checked {
-        let (id, last) = (leader.id(), leader.log().up_to(last_index));
+        let id = leader.id();
+        let last = leader.log().up_to(last_index);
         if let Some((first, _)) = self.leaders.insert(term, (id, last)) {
-            let story = match first == id {
+            let message = match first == id {
                 true => format!("{id} was elected twice in term {term}"),
                 false => format!("{first} and {id} were both elected in term {term}"),
             };
-            return Err(Violation::new(name::ELECTION_SAFETY, story));
+            return Err(Violation::new(name::ELECTION_SAFETY, message));
         }
         if leader.is_only_voter() {
             self.unopposed.insert(term, id);
@@ -205,11 +208,11 @@ impl<S: StateMachine> Watch<S> {
         }
         for ((entry, committed_in), position) in self.committed.iter().zip(1..) {
             if *committed_in < term && !has(Index(position), entry) {
-                let story = format!(
+                let message = format!(
                     "{} was elected in term {term} without entry {position}, committed in term {committed_in}",
                     leader.id()
                 );
-                return Err(Violation::new(name::LEADER_COMPLETENESS, story));
+                return Err(Violation::new(name::LEADER_COMPLETENESS, message));
             }
         }
         Ok(())
@@ -232,10 +235,10 @@ impl<S: StateMachine> Watch<S> {
         let servers = &self.stored[&of];
         for (index, members) in servers.values().filter(|(index, _)| entry_at(of, *index) > last) {
             if members.is_quorum(|id| servers.get(&id).is_some_and(|(stored, _)| stored >= index)) {
-                let story = format!(
+                let message = format!(
                     "{leader} was elected in term {term} without entry {index}, which a quorum stored in term {of}"
                 );
-                return Err(Violation::new(name::LEADER_COMPLETENESS, story));
+                return Err(Violation::new(name::LEADER_COMPLETENESS, message));
             }
         }
         Ok(())
@@ -254,13 +257,14 @@ impl<S: StateMachine> Watch<S> {
                 None => candidates.push((entry.clone(), term_before)),
                 Some((known, known_before)) if known == entry && *known_before == term_before => {}
                 Some((known, known_before)) => {
-                    let (entry, known) = (entry.label(), known.label());
-                    let story = format!(
+                    let entry = entry.label();
+                    let known = known.label();
+                    let message = format!(
                         "at index {}, {} has {entry} after term {term_before}; another log had {known} after term {known_before}",
                         position + 1,
                         node.id()
                     );
-                    return Err(Violation::new(name::LOG_MATCHING, story));
+                    return Err(Violation::new(name::LOG_MATCHING, message));
                 }
             }
         }
@@ -279,13 +283,14 @@ impl<S: StateMachine> Watch<S> {
                 None => self.committed.push((entry.clone(), node.current_term())),
                 Some((known, _)) if known == entry => {}
                 Some((known, _)) => {
-                    let (entry, known) = (entry.label(), known.label());
-                    let story = format!(
+                    let entry = entry.label();
+                    let known = known.label();
+                    let message = format!(
                         "at index {}, {} applied {entry} where {known} had been applied",
                         position + 1,
                         node.id()
                     );
-                    return Err(Violation::new(name::STATE_MACHINE_SAFETY, story));
+                    return Err(Violation::new(name::STATE_MACHINE_SAFETY, message));
                 }
             }
         }
@@ -295,7 +300,8 @@ impl<S: StateMachine> Watch<S> {
 
 /// Checks that a server's pieces rebuild its state (State Machine Safety). The server itself has no time for that.
 fn can_be_rebuilt<S: StateMachine>(node: &Server<S>) -> Checked {
-    let (mut rebuilt, mut previous) = (S::default(), None);
+    let mut rebuilt = S::default();
+    let mut previous = None;
     // The iterator restarts after each command, as it may between two pieces.
     while let Some(command) = node.state_machine().commands_after(previous.clone().as_ref()).next() {
         if previous.as_ref() == Some(&command) {
@@ -307,8 +313,9 @@ fn can_be_rebuilt<S: StateMachine>(node: &Server<S>) -> Checked {
     if rebuilt == *node.state_machine() {
         return Ok(());
     }
-    let story = format!("the commands of `commands_after` do not rebuild the state machine of {}", node.id());
-    Err(Violation::new(name::STATE_MACHINE_SAFETY, story))
+    let message =
+        format!("the commands of `commands_after` do not rebuild the state machine of {}", node.id());
+    Err(Violation::new(name::STATE_MACHINE_SAFETY, message))
 }
 
 fn entry_at(last_log_term: Term, last_log_index: Index) -> LastLog {

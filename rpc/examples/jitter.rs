@@ -34,10 +34,13 @@ fn kinds() -> [(&'static str, Backoff); 5] {
 
 /// Returns the mean number of writes, and the mean time until all clients are done.
 fn mean(backoff: Backoff, runs: u32) -> (f64, f64) {
-    let (mut random, mut writes, mut time) = (Random(0), 0, Duration::ZERO);
+    let mut random = Random(0);
+    let mut writes = 0;
+    let mut time = Duration::ZERO;
     for _ in 0..runs {
         let (its_writes, its_time) = run(backoff, &mut random);
-        (writes, time) = (writes + its_writes, time + its_time);
+        writes = writes + its_writes;
+        time = time + its_time;
     }
     (f64::from(writes) / f64::from(runs), (time / runs).as_secs_f64())
 }
@@ -47,7 +50,9 @@ fn run(backoff: Backoff, random: &mut Random) -> (u32, Duration) {
     let mut arrivals: BinaryHeap<_> =
         (0..CLIENTS).map(|client| Reverse((random.delay(), client, None))).collect();
     let mut retries = [(0, Duration::ZERO); CLIENTS];
-    let (mut version, mut writes, mut end) = (0, 0, Duration::ZERO);
+    let mut version = 0;
+    let mut writes = 0;
+    let mut end = Duration::ZERO;
     while let Some(Reverse((now, client, read))) = arrivals.pop() {
         let answered = now + random.delay();
         writes += u32::from(read.is_some());

@@ -135,14 +135,14 @@ impl Config {
     /// # Errors
     /// Names a setting that is out of range, and the range.
     pub fn validate(&self) -> Result<(), String> {
-        for (name, value, most) in [
+        for (name, value, max) in [
             ("layers", self.layers, self.nodes.saturating_sub(1)),
             ("fan_out", self.fan_out, 10_000),
             ("attempts", self.attempts, u32::MAX),
             ("workers", self.workers, 100_000),
         ] {
-            if !(1..=most).contains(&value) {
-                return Err(format!("{name} is {value}: with {} nodes, give 1 to {most}", self.nodes));
+            if !(1..=max).contains(&value) {
+                return Err(format!("{name} is {value}: with {} nodes, give 1 to {max}", self.nodes));
             }
         }
         for (name, time) in [

@@ -50,7 +50,7 @@ impl History {
     }
 
     fn check(&mut self, id: NodeId, config: &Config, event: RpcEvent) -> Result<(), Violation> {
-        let (property, story) = match event {
+        let (property, message) = match event {
             RpcEvent::Attempted { call, attempt, .. } if attempt.nth > config.attempts => (
                 0,
                 format!("{id} makes attempt {} at {call}, but the limit is {}", attempt.nth, config.attempts),
@@ -75,7 +75,7 @@ impl History {
             }
             _ => return Ok(()),
         };
-        Err(Violation::new(Self::PROPERTIES[property], story))
+        Err(Violation::new(Self::PROPERTIES[property], message))
     }
 }
 

@@ -87,9 +87,11 @@ pub fn take(config: &Config, read: &str, path: &Path, patience: Duration) -> Res
 
 /// Asks the nodes in turn, until one begins to send.
 async fn begin(config: &Config, read: &str, patience: Duration) -> Result<(NodeId, Streaming<Piece>), Error> {
-    let (tls, deadline) = (Tls::read(config, certs::CLIENT)?, Instant::now() + patience);
+    let tls = Tls::read(config, certs::CLIENT)?;
+    let deadline = Instant::now() + patience;
     loop {
-        let (mut heard, mut is_hopeless) = (String::new(), true);
+        let mut heard = String::new();
+        let mut is_hopeless = true;
         for Member { id, address, .. } in &config.nodes {
             let endpoint = tls::endpoint(config, tls.as_ref(), *id, address)?.keep_alive_timeout(SILENCE);
             let request = TakeRequest { cluster: config.name.clone(), read: read.to_owned() };

@@ -86,7 +86,8 @@ fn params(subject: &str, names: Vec<String>, expires: SystemTime) -> Result<Cert
     params.distinguished_name = DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, subject);
     // The clock of another machine may be behind.
-    (params.not_before, params.not_after) = (date(SystemTime::now().min(expires) - DAY), date(expires));
+    params.not_before = date(SystemTime::now().min(expires) - DAY);
+    params.not_after = date(expires);
     Ok(params)
 }
 

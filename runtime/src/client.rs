@@ -196,13 +196,13 @@ impl Connections {
         })
     }
 
-    fn channel(&self, place: usize, timeout: Option<Duration>) -> Channel {
-        InterceptedService::new(self.channels[place].1.clone(), Named { timeout, ..self.named.clone() })
+    fn channel(&self, index: usize, timeout: Option<Duration>) -> Channel {
+        InterceptedService::new(self.channels[index].1.clone(), Named { timeout, ..self.named.clone() })
     }
 
     /// Makes the next call start at the node with this index, modulo the number of nodes.
-    pub(crate) fn turn_to(&mut self, place: usize) {
-        self.next = place % self.channels.len();
+    pub(crate) fn turn_to(&mut self, index: usize) {
+        self.next = index % self.channels.len();
     }
 
     pub(crate) async fn statuses(&self) -> Vec<Result<proto::StatusResponse, String>> {
@@ -256,7 +256,8 @@ impl Connections {
         {
             self.turn_to(id - 1);
         }
-        let (session, attempt) = (&Cell::new(opened.into_inner()), &attempt);
+        let session = &Cell::new(opened.into_inner());
+        let attempt = &attempt;
         let attempt = |channel: Channel, may_start_over| async move {
             // A busy node soon gives the session's client to another call, which would outdate this one while it backs off.
             if may_start_over {
@@ -279,11 +280,14 @@ impl Connections {
         let mut heard: Vec<Option<String>> = vec![None; self.channels.len()];
         let mut is_stranger = vec![false; self.channels.len()];
         let mut tries = vec![ATTEMPT_TIMEOUT; self.channels.len()];
-        let (mut was_redirected, mut may_have_written, mut may_start_over) = (false, false, false);
+        let mut was_redirected = false;
+        let mut may_have_written = false;
+        let mut may_start_over = false;
         self.pacing.begin_call();
         while let Some(left) = deadline.checked_duration_since(Instant::now()).filter(|left| !left.is_zero())
         {
-            let (address, time) = (&self.channels[self.next].0, tries[self.next].min(left));
+            let address = &self.channels[self.next].0;
+            let time = tries[self.next].min(left);
             let channel = self.channel(self.next, Some(time + GRACE));
             let status = match timeout(time, attempt(channel, may_start_over)).await {
                 Ok(Ok(answer)) => return Ok(answer),

@@ -50,7 +50,8 @@ impl Local {
     pub fn start(launch: Launch, config: &Config) -> Result<Local, Error> {
         let mut local = Local { launch, children: config.nodes.iter().map(|_| None).collect() };
         config.nodes.iter().try_for_each(|node| local.restart(node.id))?;
-        let (client, began) = (Client::new(config)?, Instant::now());
+        let client = Client::new(config)?;
+        let began = Instant::now();
         loop {
             let statuses = client.statuses();
             if let Some((id, _)) = local.ended().first() {
@@ -157,13 +158,13 @@ impl Local {
     /// Returns the error or panic at the end of a node's log, or else a pointer to the log.
     pub fn last_words(&self, id: NodeId) -> String {
         let log = fs::read_to_string(self.log(id)).unwrap_or_default();
-        let life = log.rsplit(" listens on ").next().unwrap_or_default();
-        let said = life.rsplit_once("error: ").or_else(|| life.rsplit_once("panicked at "));
-        let hint = match said.is_some_and(|(_, words)| words.contains("--replaced-disk")) {
+        let incarnation = log.rsplit(" listens on ").next().unwrap_or_default();
+        let reason = incarnation.rsplit_once("error: ").or_else(|| incarnation.rsplit_once("panicked at "));
+        let hint = match reason.is_some_and(|(_, words)| words.contains("--replaced-disk")) {
             true => format!(". For `synod cluster`, that is --replace-disk-of {}", id.0),
             false => String::new(),
         };
-        said.map_or_else(
+        reason.map_or_else(
             || format!("see {}", self.log(id).display()),
             |(_, words)| words.lines().take(2).collect::<Vec<_>>().join(" ") + &hint,
         )

@@ -75,8 +75,8 @@ pub fn flush_log() -> bool {
 ///
 /// A thread writes the lines, so call [`flush_log`] before the process exits. [`serve`](crate::serve) does that when it returns.
 pub fn log_to_stderr() {
-    let usual = || Targets::new().with_target(env!("CARGO_CRATE_NAME"), LevelFilter::INFO);
-    let targets = std::env::var("RUST_LOG").ok().and_then(|text| text.parse().ok()).unwrap_or_else(usual);
+    let default = || Targets::new().with_target(env!("CARGO_CRATE_NAME"), LevelFilter::INFO);
+    let targets = std::env::var("RUST_LOG").ok().and_then(|text| text.parse().ok()).unwrap_or_else(default);
     // A node whose log cannot be written goes on without.
     let lines = tracing_subscriber::fmt::layer()
         .with_target(false)
@@ -95,10 +95,10 @@ pub fn warn(text: &str) {
     const QUIET: Duration = Duration::from_secs(30);
     const MOST: usize = 100;
     static SAID: LazyLock<Mutex<HashMap<String, Instant>>> = LazyLock::new(Mutex::default);
-    let Ok(mut said) = SAID.lock() else { return };
-    said.retain(|_, at| at.elapsed() < QUIET);
-    if said.len() < MOST && !said.contains_key(text) {
-        said.insert(text.to_owned(), Instant::now());
+    let Ok(mut logged) = SAID.lock() else { return };
+    logged.retain(|_, at| at.elapsed() < QUIET);
+    if logged.len() < MOST && !logged.contains_key(text) {
+        logged.insert(text.to_owned(), Instant::now());
         tracing::warn!("{text}");
     }
 }

@@ -166,9 +166,10 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         true => (Arc::new(Forgetful { folder, pause: Duration::from_millis(2) }), 64 << 10),
         false => (Arc::new(folder), SEGMENT_BYTES),
     };
-    let (cluster, algorithm) = (config.name.clone(), algorithm.clone());
-    let (data, members) =
-        (&member.data, FirstMembers::new(config, &algorithm, node_config, booting.settings()));
+    let cluster = config.name.clone();
+    let algorithm = algorithm.clone();
+    let data = &member.data;
+    let members = FirstMembers::new(config, &algorithm, node_config, booting.settings());
     let known = peer_table::PeerTable::read(data)?;
     let greet = &|greeting: &_, patience| {
         let now = latest.get();
@@ -185,15 +186,20 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     known.compare_with(&greeting.origin);
     let Opened { log, identity, snapshot_bytes, was_torn } = opened;
     let (listener, metrics_listener) = bind()?;
-    let (disk, boots, records) = (identity.disk, identity.boots, log.records());
-    let (life, node_config) = (life(disk, boots), node_config.clone());
+    let disk = identity.disk;
+    let boots = identity.boots;
+    let records = log.records();
+    let life = life(disk, boots);
+    let node_config = node_config.clone();
     let mut clock = clock::Clock::start(booting.clock_bound());
     if options.is_forgetful && data.join("wrong-clock").exists() {
         clock.at_boot = clock.at_boot.after(Duration::from_secs(86_400));
     }
     booting.set_wall_clock(clock.at_boot);
     let recorder = options.record.as_ref().map(|folder| {
-        let (cluster, algorithm, node_config) = (cluster.clone(), algorithm.clone(), node_config.clone());
+        let cluster = cluster.clone();
+        let algorithm = algorithm.clone();
+        let node_config = node_config.clone();
         let nodes = config.nodes.len() as u32;
         let life =
             Life { cluster, algorithm, nodes, node_config, node: id, life, disk, booted: SystemTime::now() };
@@ -230,7 +236,8 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         crate::warn("`store_limit` has no effect, because this node does not report the size of a store");
     }
 
-    let ((to_node, from_peers), (asks, from_clients)) = (mpsc::channel(QUEUE), mpsc::channel(QUEUE));
+    let (to_node, from_peers) = mpsc::channel(QUEUE);
+    let (asks, from_clients) = mpsc::channel(QUEUE);
     let peer_service = inbound::Service {
         facts: facts.clone(),
         to_node,
@@ -255,7 +262,8 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     }
     let security = if config.certs.is_some() { "mutual TLS" } else { "plaintext" };
     let torn = if was_torn { ", and has cut off a torn one" } else { "" };
-    let (name, address) = (&config.name, &member.listen);
+    let name = &config.name;
+    let address = &member.listen;
     tracing::info!(
         "{id} of {name} listens on {address} ({security}); boot {boots} has read {records} records{torn}"
     );

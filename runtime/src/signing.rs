@@ -20,7 +20,8 @@ use crate::{Config, Error};
 /// Returns the folder of the keys: that of the certificates, or `keys` beside the config file of a plaintext cluster. A cluster
 /// that turns TLS on later keeps `keys`, because new keys would make the signatures in its logs invalid.
 pub fn folder(config: &Config, file: &Path) -> PathBuf {
-    let (plain, has_keys) = (file.with_file_name("keys"), |folder: &Path| public(folder, NodeId(1)).exists());
+    let plain = file.with_file_name("keys");
+    let has_keys = |folder: &Path| public(folder, NodeId(1)).exists();
     config
         .certs
         .clone()
@@ -44,7 +45,8 @@ fn public(folder: &Path, id: NodeId) -> PathBuf {
 pub fn write(folder: &Path, nodes: u32) -> Result<(), Error> {
     fs::create_dir_all(folder).map_err(Error::file(folder))?;
     for id in (1..=nodes).map(NodeId).filter(|id| !public(folder, *id).exists()) {
-        let (path, mut seed) = (secret(folder, id), [0; 32]);
+        let path = secret(folder, id);
+        let mut seed = [0; 32];
         if !path.exists() {
             SystemRandom::new()
                 .fill(&mut seed)
@@ -56,7 +58,8 @@ pub fn write(folder: &Path, nodes: u32) -> Result<(), Error> {
             file.and_then(|mut file| file.write_all(&seed).and_then(|()| file.sync_all()))
                 .map_err(Error::file(&path))?;
         }
-        let (pair, path) = (pair(&path)?, public(folder, id));
+        let pair = pair(&path)?;
+        let path = public(folder, id);
         fs::write(&path, pair.public_key()).map_err(Error::file(&path))?;
     }
     Ok(())
@@ -70,7 +73,8 @@ pub fn read(folder: &Path, nodes: u32, id: NodeId) -> Result<Arc<dyn Keys>, Erro
     let own = pair(&secret(folder, id))?;
     let all: Vec<_> = (1..=nodes).map(|node| key(&public(folder, NodeId(node)))).collect::<Result<_, _>>()?;
     if !all.iter().zip(1..).any(|(key, node)| node == id.0 && key == own.public_key().as_ref()) {
-        let (secret, public) = (secret(folder, id), public(folder, id));
+        let secret = secret(folder, id);
+        let public = public(folder, id);
         return Err(unusable(&secret, &format!("it does not belong to {}", public.display())));
     }
     Ok(Arc::new(Ed25519 { own, all, verified: Mutex::default() }))

@@ -75,7 +75,9 @@ impl Tls {
             ["ca.pem".to_owned(), format!("{name}.pem"), format!("{name}.key")].map(|it| folder.join(it));
         let [ca_path, own_path, key_path] = &paths;
         let read = |path| fs::read(path).map_err(|error| unusable(path, &error.to_string()));
-        let (ca, own, key) = (read(ca_path)?, read(own_path)?, read(key_path)?);
+        let ca = read(ca_path)?;
+        let own = read(own_path)?;
+        let key = read(key_path)?;
 
         let authorities = certificates(ca_path, &ca)?;
         let verifier = verifier(&authorities).map_err(|why| unusable(ca_path, &why))?;
@@ -110,7 +112,8 @@ impl Tls {
 
     /// Reads the files as [`Tls::read`] does, for a node, whose certificate must have its name.
     pub(crate) fn of_node(config: &Config, id: NodeId) -> Result<Option<Tls>, Error> {
-        let (tls, name) = (Tls::read(config, &id.to_string())?, config.certified_name(id));
+        let tls = Tls::read(config, &id.to_string())?;
+        let name = config.certified_name(id);
         match (&tls, &config.certs) {
             (Some(tls), Some(folder)) if !is_for(&tls.own, &name) => Err(unusable(
                 &folder.join(format!("{id}.pem")),

@@ -113,7 +113,8 @@ pub fn run_on(
         let mut own = None;
         if let Some((launch, proxies)) = plan.own.take() {
             // New nodes wait for each other, so the proxies have to forward while another thread waits for the nodes.
-            let (links, start) = (proxies.start(), (launch.clone(), plan.config.clone()));
+            let links = proxies.start();
+            let start = (launch.clone(), plan.config.clone());
             let local = spawn_blocking(move || Local::start(start.0, &start.1)).await;
             own = Some((launch, local.expect("starting nodes does not panic")?, links));
         }
@@ -134,9 +135,11 @@ pub fn run_on(
         tell("the faults are over");
         // If a node exited unexpectedly, the test has already failed, so do not wait long for the others.
         let patience = if report.missing.is_empty() { RECOVERY } else { RECOVERY / 30 };
-        let (healed, deadline) = (Instant::now(), Instant::now() + patience);
+        let healed = Instant::now();
+        let deadline = Instant::now() + patience;
         let (calls, serves) = clients.finish(deadline).await;
-        (report.calls, report.serves_after) = (calls.calls, serves.then(|| healed.elapsed()));
+        report.calls = calls.calls;
+        report.serves_after = serves.then(|| healed.elapsed());
         report.missing.extend(
             not_back(&connections, deadline.max(Instant::now() + patience / 6), &mut report.highest_term)
                 .await,

@@ -74,7 +74,8 @@ impl Engine<'_> {
     pub(crate) fn recover(&mut self, id: NodeId) {
         let server = &mut self.servers[node_index(id)];
         server.active_faults = ActiveFaults::default();
-        (server.pending_crash, server.crash_loop) = (None, None);
+        server.pending_crash = None;
+        server.crash_loop = None;
         server.disk.heal();
         self.resume(id);
         self.set_clock(id, &|clock, now| clock.calm(now));

@@ -62,7 +62,8 @@ impl Alarm {
     pub(crate) fn ring<E>(&mut self, now: Time, queue: &mut Queue<E>, event: impl FnOnce() -> E) -> bool {
         let is_due = self.due <= now;
         if is_due {
-            (self.due, self.event) = (NEVER, NONE);
+            self.due = NEVER;
+            self.event = NONE;
         } else {
             self.event = queue.push_with(self.due, event);
         }
@@ -82,7 +83,8 @@ impl Alarm {
         let due = self.due;
         let is_due = self.ring(now, queue, event);
         if is_due {
-            (self.due, self.event) = (due, HELD);
+            self.due = due;
+            self.event = HELD;
         }
         is_due
     }
@@ -105,7 +107,8 @@ mod tests {
     use crate::queue::QueueKind;
 
     fn held() -> (Alarm, Queue<()>) {
-        let (mut alarm, mut queue) = (Alarm::OFF, Queue::new(QueueKind::Wheel));
+        let mut alarm = Alarm::OFF;
+        let mut queue = Queue::new(QueueKind::Wheel);
         alarm.set(Time(5), &mut queue, || ());
         assert_eq!(queue.pop(), (Time(5), Some(())));
         assert!(alarm.hold(Time(5), &mut queue, || ()), "it is due");

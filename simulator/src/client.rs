@@ -193,14 +193,16 @@ impl Engine<'_> {
         let (client, Some(script)) = (&mut self.clients.slots[slot as usize], &mut self.script) else {
             return;
         };
-        let (id, number) = (client.id, client.number + 1);
+        let id = client.id;
+        let number = client.number + 1;
         if self.phase != Phase::Safety {
             let thinks = script.pause([id.0.into(), number, 0], &self.config.client.think, thinks);
             return self.set_alarm(slot, self.now.after(thinks));
         }
         let drawn = Call { client: id, number, at: self.now.after(thinks), via: client.via };
         let Some(Call { number, at, via, .. }) = script.call(drawn) else { return };
-        (client.number, client.via) = (number - 1, via);
+        client.number = number - 1;
+        client.via = via;
         client.draws = Draws::new(self.config.seed, Site::Client, id.0.into(), number);
         // The first draw is reserved for the think time.
         client.draws.bits();
@@ -243,9 +245,12 @@ impl Engine<'_> {
         }
         let client = &mut self.clients.slots[slot as usize];
         client.number += 1;
-        let (id, number, via) = (client.id, client.number, client.via);
+        let id = client.id;
+        let number = client.number;
+        let via = client.via;
         let give_up_at = self.now.after(self.config.client.give_up_after);
-        let (call, called) = (self.clients.calls, self.now);
+        let call = self.clients.calls;
+        let called = self.now;
         self.clients.calls += 1;
         client.open = Some(OpenCall {
             call,

@@ -25,16 +25,16 @@ const STROBE: u64 = 8;
 const TRUE_RATE: u64 = 1 << 32;
 
 impl Clock {
-    pub(crate) fn new(seed: u64, config: &config::Clock, node: u32, life: u64) -> Clock {
-        let (drift, offset) = Clock::drawn(seed, config, node, life);
+    pub(crate) fn new(seed: u64, config: &config::Clock, node: u32, incarnation: u64) -> Clock {
+        let (drift, offset) = Clock::drawn(seed, config, node, incarnation);
         Clock::of(drift, offset)
     }
 
     /// Draws the node's drift, and its offset for this incarnation.
-    pub(crate) fn drawn(seed: u64, config: &config::Clock, node: u32, life: u64) -> (i64, u64) {
+    pub(crate) fn drawn(seed: u64, config: &config::Clock, node: u32, incarnation: u64) -> (i64, u64) {
         let bound = i64::from(config.drift_ppm);
         let drift = Draws::new(seed, Site::Clock, node.into(), 0).below(2 * bound as u64 + 1) as i64 - bound;
-        let offset = Draws::new(seed, Site::Clock, node.into(), life).below(nanos(config.offset) + 1);
+        let offset = Draws::new(seed, Site::Clock, node.into(), incarnation).below(nanos(config.offset) + 1);
         (drift, offset)
     }
 
@@ -47,7 +47,8 @@ impl Clock {
     /// Sets the clock of a node that boots now, and keeps its error within the bound from then on. The offset of an even node puts
     /// it behind, so that clocks differ by up to twice the bound.
     pub(crate) fn synchronise(&mut self, node: NodeId, now: Time, bound: Duration) {
-        let (bound, offset) = (nanos(bound).min(1 << 60) as i64, std::mem::take(&mut self.offset));
+        let bound = nanos(bound).min(1 << 60) as i64;
+        let offset = std::mem::take(&mut self.offset);
         let reads = now.skewed(node, Duration::from_nanos(offset.min(bound) as u64));
         self.offset = reads.0 as i64 - self.read(now).0 as i64;
         self.errors = Some((-bound, bound));
@@ -56,7 +57,7 @@ impl Clock {
     /// Sets the clock forward by `by` nanoseconds.
     pub(crate) fn jump(&mut self, by: u64) {
         self.offset += by as i64;
-        self.errors = self.errors.map(|(least, most)| (least + by as i64, most + by as i64));
+        self.errors = self.errors.map(|(min, max)| (min + by as i64, max + by as i64));
     }
 
     /// Makes the clock much too fast or too slow from now on.
@@ -74,14 +75,16 @@ impl Clock {
     /// A clock whose rate was changed is no longer synchronised, until its node boots again.
     fn set_rate(&mut self, now: Time, rate: u64) {
         let reads = self.read(now);
-        (self.rate, self.offset, self.errors) = (rate, 0, None);
+        self.rate = rate;
+        self.offset = 0;
+        self.errors = None;
         self.offset = reads.0 as i64 - self.read(now).0 as i64;
     }
 
     #[inline]
     pub(crate) fn read(self, now: Time) -> Time {
         let free = self.read_unsynchronised(now);
-        self.errors.map_or(free, |(least, most)| free.clamp(shifted(now, least), shifted(now, most)))
+        self.errors.map_or(free, |(min, max)| free.clamp(shifted(now, min), shifted(now, max)))
     }
 
     #[inline]
@@ -97,7 +100,7 @@ impl Clock {
     #[inline]
     pub(crate) fn when(self, reads: Time) -> Time {
         let free = self.when_unsynchronised(reads);
-        self.errors.map_or(free, |(least, most)| free.clamp(shifted(reads, -most), shifted(reads, -least)))
+        self.errors.map_or(free, |(min, max)| free.clamp(shifted(reads, -max), shifted(reads, -min)))
     }
 
     #[inline]
@@ -123,8 +126,8 @@ pub(crate) struct LifeKeys {
 }
 
 impl LifeKeys {
-    pub(crate) fn new(seed: u64, node: u32, life: u64) -> LifeKeys {
-        let key = |site| Key::new(seed, site, node.into(), life);
+    pub(crate) fn new(seed: u64, node: u32, incarnation: u64) -> LifeKeys {
+        let key = |site| Key::new(seed, site, node.into(), incarnation);
         LifeKeys { timer: key(Site::Timer), sync: key(Site::Sync) }
     }
 }

@@ -264,7 +264,7 @@ impl Config {
     /// Returns how many disks faults may damage.
     pub(crate) fn expendable(&self) -> usize {
         let spare = self.nodes as usize - self.needed();
-        self.disk.damaged_at_most.map_or(spare, |most| most as usize)
+        self.disk.damaged_at_most.map_or(spare, |max| max as usize)
     }
 
     /// Returns the enabled classes of disk damage that have no effect, because no disk may be damaged.

@@ -103,7 +103,9 @@ impl Ends {
     fn connect(&mut self, node: NodeId, peer: NodeId, since: (Time, u64)) {
         self.at(peer, node).is_second = false;
         let end = self.at(node, peer);
-        (end.is_broken, end.is_second, end.since) = (false, false, since);
+        end.is_broken = false;
+        end.is_second = false;
+        end.since = since;
     }
 }
 
@@ -135,10 +137,10 @@ impl Engine<'_> {
         let Some(connections) = &mut self.connections else { return true };
         let kind = self.cluster.kind(packet.payload);
         if kind == connections.notice {
-            let story = format!(
+            let message = format!(
                 "{from} sends {to} a {kind}: give the message of `Node::reconnected` a kind of its own"
             );
-            self.stream.fail(Violation::new("Only the harness reports a reconnection", story));
+            self.stream.fail(Violation::new("Only the harness reports a reconnection", message));
         }
         let is_open = connections.ends.enter(from, to, position, Some(packet.id));
         if !is_open {

@@ -57,9 +57,9 @@ impl Engine<'_> {
     }
 
     /// Crashes a node if a crash is pending or it is in a crash loop. Does nothing in a later incarnation of the node, or after the heal.
-    pub(crate) fn crash_if_pending(&mut self, id: NodeId, life: u64) {
+    pub(crate) fn crash_if_pending(&mut self, id: NodeId, incarnation: u64) {
         let server = &self.servers[node_index(id)];
-        if server.life != life || self.phase != Phase::Safety {
+        if server.life != incarnation || self.phase != Phase::Safety {
             return;
         }
         if server.crash_loop.is_some() {

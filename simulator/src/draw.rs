@@ -245,7 +245,8 @@ mod tests {
         use rand::Rng;
 
         let bits = |k| mix(1, Site::Loss, 2, 3, k);
-        let (mut draws, mut bytes) = (Draws::new(1, Site::Loss, 2, 3), [0; 11]);
+        let mut draws = Draws::new(1, Site::Loss, 2, 3);
+        let mut bytes = [0; 11];
         assert_eq!(draws.next_u64(), bits(0));
         assert_eq!(u64::from(draws.next_u32()), bits(1) >> 32);
         draws.fill_bytes(&mut bytes);

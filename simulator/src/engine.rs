@@ -196,10 +196,10 @@ impl Engine<'_> {
             Event::Request(packet, caller) => self.request_arrives(packet, caller),
             Event::Answer(packet, caller) => self.answered(packet, caller),
             Event::Timer(id, timer) => self.timer_due(id, timer),
-            Event::Synced(id, life) => self.synced(id, life),
+            Event::Synced(id, incarnation) => self.synced(id, incarnation),
             Event::Client(slot) => self.client_wakes(slot),
             Event::Boot(id, source) => self.boot_after_strike(id, source),
-            Event::Crash(id, life) => self.crash_if_pending(id, life),
+            Event::Crash(id, incarnation) => self.crash_if_pending(id, incarnation),
             Event::Strike(source) => self.strike(source),
             Event::Beat(source) => self.beat(source),
             Event::StrikeEnds(source) => self.end_strike(source),
@@ -231,9 +231,9 @@ impl Engine<'_> {
             _ => "an event outside the nodes".to_owned(),
         };
         let at = self.now;
-        let story =
+        let message =
             format!("{MAX_AT_ONCE} events in a row happened at {at}, and this one comes next: {next}");
-        self.stream.fail(Violation::new(STANDSTILL, story));
+        self.stream.fail(Violation::new(STANDSTILL, message));
     }
 
     #[inline]

@@ -353,7 +353,9 @@ fn default_schedule(kind: FaultKind, intensity: f64) -> Strikes {
 
 /// Computes `mildest · (hardest / mildest)^x` for x in 0..1, by square roots alone, so that all machines agree on each bit.
 pub(crate) fn geometric(mildest: f64, hardest: f64, x: f64) -> f64 {
-    let (mut low, mut high, mut x) = (mildest, hardest, x);
+    let mut low = mildest;
+    let mut high = hardest;
+    let mut x = x;
     for _ in 0..24 {
         let middle = (low * high).sqrt();
         x *= 2.0;

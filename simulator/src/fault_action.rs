@@ -111,24 +111,24 @@ impl FaultAction {
     }
 
     /// Describes the fault at these nodes, for people who read deviations.
-    pub(crate) fn describe(&self, whom: &str) -> String {
+    pub(crate) fn describe(&self, targets: &str) -> String {
         match self {
             FaultAction::Cut(_) | FaultAction::Flap { .. } => self.at(&[]).to_string(),
-            FaultAction::SlowDisk => format!("the disk of {whom} is slow"),
-            FaultAction::FullDisk => format!("the disk of {whom} is full"),
-            FaultAction::FailedSync => format!("the next sync of {whom} fails"),
-            FaultAction::BitRot => format!("a bit on the disk of {whom} flips"),
-            FaultAction::LatentError => format!("a sector of {whom} becomes unreadable"),
-            FaultAction::Misdirection => format!("the next write of {whom} is misdirected"),
-            FaultAction::CrashLoop => format!("{whom} crashes in a loop"),
-            FaultAction::Pause => format!("{whom} is paused"),
-            FaultAction::SlowNode => format!("{whom} is slow"),
-            FaultAction::ClockJump => format!("the clock of {whom} jumps"),
-            FaultAction::ClockStrobe { .. } => format!("the clock of {whom} is strobed"),
-            FaultAction::Clog => format!("the links of {whom} are clogged"),
-            FaultAction::Disconnect => format!("the connections of {whom} break"),
+            FaultAction::SlowDisk => format!("the disk of {targets} is slow"),
+            FaultAction::FullDisk => format!("the disk of {targets} is full"),
+            FaultAction::FailedSync => format!("the next sync of {targets} fails"),
+            FaultAction::BitRot => format!("a bit on the disk of {targets} flips"),
+            FaultAction::LatentError => format!("a sector of {targets} becomes unreadable"),
+            FaultAction::Misdirection => format!("the next write of {targets} is misdirected"),
+            FaultAction::CrashLoop => format!("{targets} crashes in a loop"),
+            FaultAction::Pause => format!("{targets} is paused"),
+            FaultAction::SlowNode => format!("{targets} is slow"),
+            FaultAction::ClockJump => format!("the clock of {targets} jumps"),
+            FaultAction::ClockStrobe { .. } => format!("the clock of {targets} is strobed"),
+            FaultAction::Clog => format!("the links of {targets} are clogged"),
+            FaultAction::Disconnect => format!("the connections of {targets} break"),
             FaultAction::Filter(kind) => {
-                format!("no {} from or to {whom}", kind.as_deref().unwrap_or("message of some kind"))
+                format!("no {} from or to {targets}", kind.as_deref().unwrap_or("message of some kind"))
             }
         }
     }
@@ -360,11 +360,11 @@ impl Engine<'_> {
         if (self.comes_back)(id) {
             return false;
         }
-        let most = self.config.expendable();
+        let max = self.config.expendable();
         // A run that sets its own limit asks for more damage than the algorithm tolerates.
         let can_spare = self.config.disk.damaged_at_most.is_some() || self.nemesis.groups_can_spare(id);
         let damaged = &mut self.nemesis.damaged;
-        if can_spare && !damaged.contains(&id) && damaged.len() < most {
+        if can_spare && !damaged.contains(&id) && damaged.len() < max {
             damaged.push(id);
         }
         damaged.contains(&id)

@@ -52,17 +52,18 @@ pub(crate) fn choose_healed_nodes(
     let is_always_healed =
         |id: &NodeId| (config.tolerance.spared.contains(id) || comes_back(*id)) && !lies(id);
     nodes.sort_by_key(|id| (!is_always_healed(id), lost.contains(id), lies(id)));
-    let (mut core, mut others) = (Vec::new(), Vec::new());
+    let mut healed = Vec::new();
+    let mut others = Vec::new();
     for id in nodes {
-        if is_always_healed(&id) || groups.iter().any(|group| group.wants(id, &core)) {
-            core.push(id);
+        if is_always_healed(&id) || groups.iter().any(|group| group.wants(id, &healed)) {
+            healed.push(id);
         } else {
             others.push(id);
         }
     }
-    let missing = config.needed().saturating_sub(core.len());
-    core.extend(others.drain(..missing));
-    core.sort_unstable();
+    let missing = config.needed().saturating_sub(healed.len());
+    healed.extend(others.drain(..missing));
+    healed.sort_unstable();
     others.sort_unstable();
-    (core, others)
+    (healed, others)
 }

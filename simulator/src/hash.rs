@@ -78,7 +78,8 @@ impl TraceHash {
 
     #[inline]
     pub(crate) fn plain(&mut self, at: Time, here: Place, what: Plain<'_>) {
-        let (hash, here) = (&mut self.0, place_bits(here));
+        let hash = &mut self.0;
+        let here = place_bits(here);
         // A send needs no time or node, because the step before it has the same ones.
         if !matches!(what, Plain::Sent { .. }) {
             hash.word(at.0);

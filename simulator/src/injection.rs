@@ -13,7 +13,8 @@ impl Engine<'_> {
     pub(crate) fn start_nemesis(&mut self) {
         FaultKind::scheduled().for_each(|fault| self.plan(FaultSource::Class(fault)));
         if let Some(scenario) = &self.config.scenario {
-            let (rules, heal_at) = (scenario.rules.len() as u16, scenario.heal_at);
+            let rules = scenario.rules.len() as u16;
+            let heal_at = scenario.heal_at;
             (0..rules).for_each(|rule| self.plan(FaultSource::Rule(rule)));
             if let Some(moment) = heal_at {
                 self.queue.push(Time::ZERO.after(moment.of(self.config.safety)), Event::Heal);
@@ -127,9 +128,9 @@ impl Engine<'_> {
                 Ok(it) => strikes.extend(it.map(|it| (number, it))),
                 Err(known) => {
                     let known = known.join(", ");
-                    let story =
+                    let message =
                         format!("rule {} waits for \"{predicate}\"; valid names: {known}", number + 1);
-                    return self.stream.fail(Violation::new("A scenario waits for what is known", story));
+                    return self.stream.fail(Violation::new("A scenario waits for what is known", message));
                 }
             }
         }

@@ -44,18 +44,19 @@ impl Journal {
     ) -> Result<Journal, ConfigError> {
         let recording = RefCell::new(Recording::default());
         let mut simulation = make(&recording)?;
-        let (mut entries, mut hash) = (Vec::new(), 0);
+        let mut entries = Vec::new();
+        let mut hash = 0;
         loop {
-            let goes_on = simulation.step();
+            let should_continue = simulation.step();
             let mut digest = Digest::new(hash);
             digest.word(simulation.trace_hash());
             simulation.nodes_with_gaps().hash(&mut digest);
             hash = digest.finish();
             let steps = recording.take().into_steps();
-            let told: Vec<String> =
+            let lines: Vec<String> =
                 steps.iter().map(|step| format!("{} {:?} {:?}", step.at, step.place, step.what)).collect();
-            entries.push(Entry { hash, told: told.join("; ").replace('\n', " ") });
-            if !goes_on {
+            entries.push(Entry { hash, told: lines.join("; ").replace('\n', " ") });
+            if !should_continue {
                 return Ok(Journal(entries));
             }
         }
@@ -68,7 +69,8 @@ impl Journal {
     /// Returns the first event that differs, or `None` if the runs are equal.
     pub fn divergence(&self, other: &Journal) -> Option<Divergence> {
         let hash = |journal: &Journal, event: usize| journal.0.get(event).map(|entry| entry.hash);
-        let (mut same, mut differs) = (0, self.0.len().max(other.0.len()));
+        let mut same = 0;
+        let mut differs = self.0.len().max(other.0.len());
         if hash(self, differs.checked_sub(1)?) == hash(other, differs - 1) {
             return None;
         }
@@ -80,8 +82,8 @@ impl Journal {
                 false => differs = middle + 1,
             }
         }
-        let told = |journal: &Journal| journal.0.get(same).map(|entry| entry.told.clone());
-        Some(Divergence { event: same, one: told(self), other: told(other) })
+        let describe = |journal: &Journal| journal.0.get(same).map(|entry| entry.told.clone());
+        Some(Divergence { event: same, one: describe(self), other: describe(other) })
     }
 
     /// Reads what [`Journal`] prints: one event per line. Other lines are ignored.

@@ -135,10 +135,13 @@ fn describe(engine: &mut Engine<'_>, config: &Config) -> Config {
 fn nominal(config: &Config) -> Config {
     let mut nominal = config.clone();
     let network = &mut nominal.network;
-    (network.loss, network.duplication) = (0.0, 0.0);
-    (network.bandwidth, network.priorities) = (None, None);
+    network.loss = 0.0;
+    network.duplication = 0.0;
+    network.bandwidth = None;
+    network.priorities = None;
     network.delay = Delay::Uniform(network.delay.near());
-    (nominal.clock.drift_ppm, nominal.clock.offset) = (0, Duration::ZERO);
+    nominal.clock.drift_ppm = 0;
+    nominal.clock.offset = Duration::ZERO;
     nominal.clear_schedules();
     // The scenario's heal time is not a deviation, so it stays.
     nominal.scenario.iter_mut().for_each(|scenario| scenario.rules.clear());
@@ -150,11 +153,11 @@ impl Strike {
     /// Restricts the fault to a cluster that has shrunk to `nodes` nodes. Returns `None` if nothing is left of it.
     fn within(&self, nodes: u32) -> Option<Strike> {
         let mut strike = self.clone();
-        let is_there = |id: &NodeId| id.0 <= nodes;
-        strike.victims.retain(is_there);
+        let exists = |id: &NodeId| id.0 <= nodes;
+        strike.victims.retain(exists);
         let struck = match &mut strike.kind {
             StrikeKind::Fault { action: FaultAction::Cut(cut) | FaultAction::Flap { cut, .. }, .. } => {
-                cut.links.retain(|(from, to)| is_there(from) && is_there(to));
+                cut.links.retain(|(from, to)| exists(from) && exists(to));
                 !cut.links.is_empty()
             }
             _ => !strike.victims.is_empty(),
@@ -251,9 +254,9 @@ impl fmt::Display for Draw {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Draw { site, a, b, k, value } = *self;
         let time = Duration::from_nanos(value.unsigned_abs());
-        let life = |f: &mut fmt::Formatter<'_>| match b {
+        let incarnation = |f: &mut fmt::Formatter<'_>| match b {
             1 => Ok(()),
-            life => write!(f, ", in its {} incarnation", Nth(life)),
+            incarnation => write!(f, ", in its {} incarnation", Nth(incarnation)),
         };
         match site {
             Site::Delay => write!(f, "{} takes {time:?}", Packet(a, b, k)),
@@ -261,11 +264,11 @@ impl fmt::Display for Draw {
             Site::Duplication => write!(f, "{} is duplicated, and the copy takes {time:?}", Packet(a, b, k)),
             Site::Timer => {
                 write!(f, "the {} timer that n{a} sets fires after {time:?}", Nth(k + 1))?;
-                life(f)
+                incarnation(f)
             }
             Site::Sync => {
                 write!(f, "the {} sync of n{a} takes {time:?}", Nth(k + 1))?;
-                life(f)
+                incarnation(f)
             }
             Site::Crash if k == 1 => {
                 write!(f, "{value} unsynced records survive the {} crash of n{a}", Nth(b))
@@ -277,7 +280,7 @@ impl fmt::Display for Draw {
             }
             Site::Clock => {
                 write!(f, "the clock of n{a} starts {time:?} ahead")?;
-                life(f)
+                incarnation(f)
             }
             Site::Client if k == 0 => write!(f, "c{a} waits {time:?} before its {} call", Nth(b)),
             Site::Client => {
@@ -291,7 +294,7 @@ impl fmt::Display for Draw {
 impl fmt::Display for Strike {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Strike { at, lasts, victims, kind } = self;
-        let whom = victims.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
+        let targets = victims.iter().map(ToString::to_string).collect::<Vec<_>>().join(" ");
         let from = |f: &mut fmt::Formatter<'_>| write!(f, " from {at} for {lasts:?}");
         match kind {
             StrikeKind::Crash { point } => {
@@ -300,11 +303,11 @@ impl fmt::Display for Strike {
                     Some(CrashPoint::InAStep) => " (in the next step that writes)",
                     Some(CrashPoint::InARelease) => " (in the next release of outputs)",
                 };
-                write!(f, "{whom} crashes at {at}{moment} and stays down for {lasts:?}")
+                write!(f, "{targets} crashes at {at}{moment} and stays down for {lasts:?}")
             }
-            StrikeKind::Wipe => write!(f, "{whom} loses its disk at {at}, and is back after {lasts:?}"),
+            StrikeKind::Wipe => write!(f, "{targets} loses its disk at {at}, and is back after {lasts:?}"),
             StrikeKind::Fault { action, .. } => {
-                f.write_str(&action.describe(&whom))?;
+                f.write_str(&action.describe(&targets))?;
                 match action {
                     FaultAction::ClockJump | FaultAction::FailedSync | FaultAction::Disconnect => {
                         write!(f, " at {at}")

@@ -161,7 +161,8 @@ impl Nemesis {
     /// Records how many nodes the fault took down. The next fault is planned when all have restarted.
     pub(crate) fn took_down(&mut self, source: FaultSource, nodes: usize) {
         let schedule = self.schedule(source);
-        (schedule.down, schedule.has_struck) = (nodes, true);
+        schedule.down = nodes;
+        schedule.has_struck = true;
     }
 
     /// Records that a victim has restarted, and returns whether it was the last one.
@@ -198,7 +199,8 @@ impl Nemesis {
 
     /// Stops fault injection, and returns the faults that are still active.
     pub(crate) fn end(&mut self) -> Vec<OngoingFault> {
-        (self.is_over, self.waiting_rules) = (true, 0);
+        self.is_over = true;
+        self.waiting_rules = 0;
         let all = self.classes.iter_mut().chain(&mut self.rules).chain(&mut self.script);
         all.filter_map(|schedule| schedule.ongoing.take()).collect()
     }
@@ -247,7 +249,8 @@ impl Nemesis {
 fn crash(config: &Config, target: Option<NodeId>, lasts: &Range<Duration>, mut draws: Draws) -> Strike {
     let mut nodes = config.targets();
     draws.shuffle(&mut nodes);
-    let (how_many, is_soon) = (draws.below(4), draws.chance(0.5));
+    let how_many = draws.below(4);
+    let is_soon = draws.chance(0.5);
     let victims = match (target, how_many) {
         (Some(target), _) => vec![target],
         (None, 0) => nodes,

@@ -173,8 +173,9 @@ impl Delay {
 fn exponential_nanos(bits: u64, mean: f64) -> u64 {
     let nanos = nearly_exponential(bits) * mean;
     let error = ERROR * mean;
-    let (least, most) = ((nanos - error) as u64, (nanos + error) as u64);
-    if least == most { least } else { (exponential(bits) * mean) as u64 }
+    let min = (nanos - error) as u64;
+    let max = (nanos + error) as u64;
+    if min == max { min } else { (exponential(bits) * mean) as u64 }
 }
 
 /// A bound on the approximation's error, relative to the mean. It is five times what the tests find. Most of that is the remainder of the
@@ -197,7 +198,8 @@ fn nearly_exponential(bits: u64) -> f64 {
 
 /// 1 / c and ln c for the middles c of 64 parts of 1..2.
 static LOGARITHMS: [(f64, f64); 64] = {
-    let (mut table, mut place) = ([(0.0, 0.0); 64], 0);
+    let mut table = [(0.0, 0.0); 64];
+    let mut place = 0;
     while place < 64 {
         let c = 1.0 + (place as f64 + 0.5) / 64.0;
         table[place] = (1.0 / c, logarithm(c));

@@ -123,8 +123,8 @@ pub(crate) fn one_way(nodes: u32, favourite: Option<NodeId>, draws: &mut Draws) 
 fn shuffled(nodes: u32, favourite: Option<NodeId>, draws: &mut Draws) -> Vec<NodeId> {
     let mut ids: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
     draws.shuffle(&mut ids);
-    if let Some(place) = ids.iter().position(|id| Some(*id) == favourite) {
-        ids.swap(0, place);
+    if let Some(index) = ids.iter().position(|id| Some(*id) == favourite) {
+        ids.swap(0, index);
     }
     ids
 }

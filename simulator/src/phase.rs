@@ -58,23 +58,23 @@ impl Engine<'_> {
             has_lost_disk || !self.is_whole(*id)
         };
         let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_lost).collect();
-        let (core, mut others) =
+        let (healed, mut others) =
             choose_healed_nodes(&self.config, &self.nemesis.groups, self.comes_back, &lost);
         // Liars fall silent in every other run, and go on lying in the rest.
         let byzantine_active = !self.config.liars.plan.is_empty() && !self.config.seed.is_multiple_of(2);
         others.retain(|id| !(byzantine_active && self.config.liars.plan.is_liar(*id)));
-        if self.too_few_are_left(&core) {
+        if self.too_few_are_left(&healed) {
             return;
         }
         self.nemesis.waiting_rules = 0;
-        self.phase = Phase::Liveness { core: core.clone(), since: self.now, succeeded: 0, first: None };
+        self.phase = Phase::Liveness { core: healed.clone(), since: self.now, succeeded: 0, first: None };
         self.queue.push(self.now.after(self.config.liveness.within), Event::LivenessEnds);
         self.links.model = LinkModel::calm(&self.config);
         self.end_traffic();
         self.links.cuts = Cuts::around(&others, self.config.nodes);
         self.servers.iter_mut().for_each(|server| (server.pending_crash, server.crash_loop) = (None, None));
-        self.heal_nodes(&core, fault::Phase::liveness(core.clone(), others, byzantine_active));
-        if !self.too_few_are_left(&core) {
+        self.heal_nodes(&healed, fault::Phase::liveness(healed.clone(), others, byzantine_active));
+        if !self.too_few_are_left(&healed) {
             self.wake_idle_clients();
         }
     }
@@ -91,31 +91,32 @@ impl Engine<'_> {
     }
 
     /// Ends the run if too many nodes have failed permanently for the cluster to serve. The configuration must have allowed that.
-    fn too_few_are_left(&mut self, core: &[NodeId]) -> bool {
-        let is_short = core.iter().any(|id| self.servers[node_index(*id)].has_ended);
+    fn too_few_are_left(&mut self, healed: &[NodeId]) -> bool {
+        let is_short = healed.iter().any(|id| self.servers[node_index(*id)].has_ended);
         if is_short {
             let ended = self.servers.iter().filter(|server| server.has_ended).count() as u32;
-            (self.phase, self.liveness) = (Phase::Over, Liveness::TooFewLeft { ended });
+            self.phase = Phase::Over;
+            self.liveness = Liveness::TooFewLeft { ended };
         }
         is_short
     }
 
     /// Counts a successful call that was made at this time.
     pub(crate) fn succeeded(&mut self, called: Time) {
-        let Phase::Liveness { core, since, succeeded, first } = &mut self.phase else { return };
+        let Phase::Liveness { core: healed, since, succeeded, first } = &mut self.phase else { return };
         if called < *since {
             return;
         }
         *succeeded += 1;
         let first = *first.get_or_insert(self.now);
         if *succeeded >= self.config.liveness.operations {
-            let core = std::mem::take(core);
+            let healed = std::mem::take(healed);
             self.liveness = Liveness::Live {
-                core: core.clone(),
+                core: healed.clone(),
                 first_commit_after: first - *since,
                 all_after: self.now - *since,
             };
-            self.phase = Phase::Settling { core, until: self.now.after(self.settles_within()) };
+            self.phase = Phase::Settling { core: healed, until: self.now.after(self.settles_within()) };
             self.check_settled();
         }
     }
@@ -128,28 +129,30 @@ impl Engine<'_> {
     /// Ends the phase if no healed node has unfinished work, or at the deadline.
     pub(crate) fn check_settled(&mut self) {
         let within = self.settles_within();
-        let Phase::Settling { core, until } = &mut self.phase else { return self.check_convergence() };
+        let Phase::Settling { core: healed, until } = &mut self.phase else {
+            return self.check_convergence();
+        };
         let owes = |id: &NodeId| Some((*id, self.cluster.unsettled(*id)?));
-        if let Some((who, owes)) = core.iter().find_map(owes) {
+        if let Some((who, owes)) = healed.iter().find_map(owes) {
             if self.now < *until {
                 self.queue.push(self.now.after(CHECKS_EVERY), Event::CheckSettled);
                 return;
             }
-            self.liveness = Liveness::Unsettled { core: std::mem::take(core), who, owes, within };
+            self.liveness = Liveness::Unsettled { core: std::mem::take(healed), who, owes, within };
             self.phase = Phase::Over;
         } else if self.cluster.must_converge() {
-            let core = std::mem::take(core);
-            self.heal_the_others(&core);
+            let healed = std::mem::take(healed);
+            self.heal_the_others(&healed);
         } else {
             self.phase = Phase::Over;
         }
     }
 
     /// Heals the remaining nodes, so that all can converge. Permanently failed nodes stay down.
-    fn heal_the_others(&mut self, core: &[NodeId]) {
+    fn heal_the_others(&mut self, healed: &[NodeId]) {
         self.phase = Phase::Converging { until: self.now.after(self.converges_within()) };
         self.links.cuts = Cuts::none(self.config.nodes);
-        let is_back = |id: &NodeId| !core.contains(id) && !self.servers[node_index(*id)].has_ended;
+        let is_back = |id: &NodeId| !healed.contains(id) && !self.servers[node_index(*id)].has_ended;
         let others: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_back).collect();
         if !others.is_empty() {
             self.heal_nodes(&others, fault::Phase::convergence(others.clone()));
@@ -180,9 +183,9 @@ impl Engine<'_> {
 
     /// Handles the deadline by which the healed nodes had to serve.
     pub(crate) fn end_liveness(&mut self) {
-        let Phase::Liveness { core, succeeded, .. } = &mut self.phase else { return };
+        let Phase::Liveness { core: healed, succeeded, .. } = &mut self.phase else { return };
         self.liveness = Liveness::Stuck {
-            core: std::mem::take(core),
+            core: std::mem::take(healed),
             succeeded: *succeeded,
             wanted: self.config.liveness.operations,
             within: self.config.liveness.within,

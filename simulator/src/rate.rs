@@ -45,8 +45,8 @@ impl Rate {
 
     /// Returns the stages with their beginnings, their ends and their calls a nanosecond.
     fn stages(&self) -> impl Iterator<Item = (u64, u64, f64)> {
-        self.0.iter().enumerate().map(|(place, (from, rate))| {
-            let until = self.0.get(place + 1).map_or(u64::MAX, |(next, _)| next.0);
+        self.0.iter().enumerate().map(|(index, (from, rate))| {
+            let until = self.0.get(index + 1).map_or(u64::MAX, |(next, _)| next.0);
             (from.0, until, f64::from(*rate) / 1e9)
         })
     }

@@ -133,7 +133,8 @@ impl Server {
         }
         cluster.crash(id, records);
         self.is_up = false;
-        (self.disk.synced, self.disk.written) = (records, records);
+        self.disk.synced = records;
+        self.disk.written = records;
         self.disk.unwritten = 0;
         self.disk.syncing = None;
         self.outputs.drain(..).for_each(|output| cluster.free(output.payload));
@@ -195,6 +196,8 @@ impl Disk {
 
     /// Ends the faults of the disk. Damage stays.
     pub(crate) fn heal(&mut self) {
-        (self.is_slow, self.fails_next_sync, self.full_until) = (false, false, None);
+        self.is_slow = false;
+        self.fails_next_sync = false;
+        self.full_until = None;
     }
 }

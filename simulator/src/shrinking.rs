@@ -20,11 +20,11 @@ thread_local! {
 pub struct Monitoring(Option<Monitor>);
 
 impl Monitoring {
-    /// Calls `goes_on` after each try. If that returns `false`, shrinking ends with the shortest run so far, as it does at its step limit.
-    /// The first call comes after the violation was reproduced, so `goes_on` cannot change whether there is a counterexample.
+    /// Calls `should_continue` after each try. If that returns `false`, shrinking ends with the shortest run so far, as it does at its step limit.
+    /// The first call comes after the violation was reproduced, so `should_continue` cannot change whether there is a counterexample.
     #[must_use]
-    pub fn start(goes_on: impl FnMut(Progress) -> bool + 'static) -> Monitoring {
-        Monitoring(MONITOR.replace(Some(Box::new(goes_on))))
+    pub fn start(should_continue: impl FnMut(Progress) -> bool + 'static) -> Monitoring {
+        Monitoring(MONITOR.replace(Some(Box::new(should_continue))))
     }
 }
 
@@ -36,5 +36,6 @@ impl Drop for Monitoring {
 
 /// Reports a try to the monitor of this thread, if there is one, and says whether shrinking may go on.
 pub fn goes_on(progress: Progress) -> bool {
-    MONITOR.with_borrow_mut(|monitor| monitor.as_mut().is_none_or(|goes_on| goes_on(progress)))
+    MONITOR
+        .with_borrow_mut(|monitor| monitor.as_mut().is_none_or(|should_continue| should_continue(progress)))
 }

@@ -67,8 +67,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         config.nodes = config.places();
         install_hook();
         let cluster = Typed::new(&config, node, workload, observer);
-        let (clock_bound, notice) =
-            (N::clock_bound(&cluster.config), cluster.notice.as_ref().map(Message::kind));
+        let clock_bound = N::clock_bound(&cluster.config);
+        let notice = cluster.notice.as_ref().map(Message::kind);
         let mut simulation = Simulation { state: State::new(config, script, cluster) };
         simulation.engine().start(clock_bound, notice);
         Ok(simulation)

@@ -20,19 +20,19 @@ impl<K: Ord, V> SortedMap<K, V> {
     }
 
     pub(crate) fn get(&self, key: &K) -> Option<&V> {
-        self.search(key).ok().map(|place| &self.0[place].1)
+        self.search(key).ok().map(|index| &self.0[index].1)
     }
 
     pub(crate) fn get_mut(&mut self, key: &K) -> Option<&mut V> {
-        self.search(key).ok().map(|place| &mut self.0[place].1)
+        self.search(key).ok().map(|index| &mut self.0[index].1)
     }
 
     /// Returns the value that the key had before.
     pub(crate) fn insert(&mut self, key: K, value: V) -> Option<V> {
         match self.search(&key) {
-            Ok(place) => Some(std::mem::replace(&mut self.0[place].1, value)),
-            Err(place) => {
-                self.0.insert(place, (key, value));
+            Ok(index) => Some(std::mem::replace(&mut self.0[index].1, value)),
+            Err(index) => {
+                self.0.insert(index, (key, value));
                 None
             }
         }
@@ -60,10 +60,10 @@ impl<K: Ord, V> SortedMap<K, V> {
 impl<K: Ord + Copy, V: Default> SortedMap<K, V> {
     /// Returns the key's value, and inserts the default if it has none.
     pub(crate) fn get_or_default(&mut self, key: K) -> &mut V {
-        let place = self.search(&key).unwrap_or_else(|place| {
-            self.0.insert(place, (key, V::default()));
-            place
+        let index = self.search(&key).unwrap_or_else(|index| {
+            self.0.insert(index, (key, V::default()));
+            index
         });
-        &mut self.0[place].1
+        &mut self.0[index].1
     }
 }

@@ -51,8 +51,8 @@ impl Stalls {
 impl Engine<'_> {
     /// Pauses or slows the node down as its active faults say, or resumes it. A node that is down has nothing to handle.
     pub(crate) fn set_pace(&mut self, id: NodeId) {
-        let (is_paused, is_slow) =
-            (self.has_fault(id, FaultKind::Pause), self.has_fault(id, FaultKind::SlowNode));
+        let is_paused = self.has_fault(id, FaultKind::Pause);
+        let is_slow = self.has_fault(id, FaultKind::SlowNode);
         if !self.is_up(id) || !is_paused && !is_slow {
             return self.resume(id);
         }
@@ -61,7 +61,7 @@ impl Engine<'_> {
             self.stalls.now += 1;
             Box::new(Stall { inbox: VecDeque::new(), is_paused, pace: None })
         });
-        let goes_on = stall.is_paused && !is_paused;
+        let should_continue = stall.is_paused && !is_paused;
         stall.is_paused = is_paused;
         if !is_slow {
             stall.pace = None;
@@ -75,7 +75,7 @@ impl Engine<'_> {
         });
         if is_paused {
             pace.takes_next = false;
-        } else if goes_on && !pace.is_busy {
+        } else if should_continue && !pace.is_busy {
             // The node handles one by one what arrived during the pause.
             pace.is_busy = true;
             let number = pace.number;

@@ -86,13 +86,15 @@ impl<'a> Engine<'a> {
         self.apply_scripted_clock(id);
         self.apply_clock_faults(id);
         let server = &mut self.servers[node_index(id)];
-        let (clock, wipes, life) = (server.clock.read(self.now), server.wipes, server.life);
-        server.choice_seed = Draws::new(self.config.seed, Site::Choice, id.0.into(), life).bits();
+        let clock = server.clock.read(self.now);
+        let wipes = server.wipes;
+        let incarnation = server.life;
+        server.choice_seed = Draws::new(self.config.seed, Site::Choice, id.0.into(), incarnation).bits();
         let (cluster, turn) = self.turn(id, clock);
         if !cluster.boot(turn, wipes) {
             return;
         }
-        if self.connections.is_some() && life > 1 {
+        if self.connections.is_some() && incarnation > 1 {
             self.disconnect(id, true);
         }
         self.servers[node_index(id)].is_up = true;
@@ -107,7 +109,8 @@ impl<'a> Engine<'a> {
     fn execute_effects(&mut self, id: NodeId, cause: u64, clock: Time) {
         let crash = self.crash_within(id);
         let mut waits = self.servers[node_index(id)].must_wait();
-        let (mut outputs, mut number) = (0, 0);
+        let mut outputs = 0;
+        let mut number = 0;
         while let Some(effect) = self.cluster.next_effect(id, &mut self.stream) {
             match effect {
                 Effect::Send(to, message) => {
@@ -171,7 +174,8 @@ impl<'a> Engine<'a> {
     /// Frees the ids that no alarm and no inbox names. Otherwise a timer for each transaction would fill the memory of a long run.
     #[cold]
     fn free_timer_ids(&mut self, greatest: TimerId) {
-        let (mut is_used, mut uses) = (vec![false; greatest.0 as usize + 1], 0);
+        let mut is_used = vec![false; greatest.0 as usize + 1];
+        let mut uses = 0;
         for timer in self.servers.iter().flat_map(|server| server.timer_ids()) {
             is_used[timer.0 as usize] = true;
             uses += 1;
@@ -191,9 +195,12 @@ impl<'a> Engine<'a> {
             return None;
         }
         let outputs = self.cluster.outputs_if_it_writes()?;
-        let (node, life) = (id.0.into(), server.life);
-        let drawn = Draws::new(self.config.seed, Site::Crash, node, life).below(outputs + 1);
-        Some(self.script.as_mut().map_or(drawn, |script| script.crash([node, life, 0], drawn, outputs)))
+        let node = id.0.into();
+        let incarnation = server.life;
+        let drawn = Draws::new(self.config.seed, Site::Crash, node, incarnation).below(outputs + 1);
+        Some(
+            self.script.as_mut().map_or(drawn, |script| script.crash([node, incarnation, 0], drawn, outputs)),
+        )
     }
 
     /// Queues an output until the records before it are durable, or the node crashes.

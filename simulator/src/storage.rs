@@ -59,7 +59,8 @@ impl Engine<'_> {
         }
         self.take_down(victim);
         let server = &mut self.servers[node_index(victim)];
-        (server.disk, server.is_new) = (Disk::empty(&self.config, victim), true);
+        server.disk = Disk::empty(&self.config, victim);
+        server.is_new = true;
         self.cluster.wipe(victim);
         server.wipes += 1;
         self.counts.wipes += 1;

@@ -106,7 +106,8 @@ impl Store {
         let Some(length) = self.ends.drain(..count).next_back() else { return };
         if std::mem::take(&mut self.misdirects) {
             let mut draws = self.draws();
-            let (first, end) = (self.end / SECTOR, (self.end + length).div_ceil(SECTOR));
+            let first = self.end / SECTOR;
+            let end = (self.end + length).div_ceil(SECTOR);
             let strays = first + draws.below((end - first) as u64) as usize;
             // It overwrites any other sector of the log, or the free one behind it.
             let others = end.max(self.device.sectors()) - LOG / SECTOR;
@@ -175,7 +176,8 @@ impl Store {
         let mut take = |payload: &[u8]| codec::read(payload).map(|record| records.push(record));
         let segment::Scanned { end, was_torn } =
             segment::recover(&mut self.device, from, verified, &mut take).map_err(|damage| damage.what)?;
-        (self.end, self.records) = (end.offset, end.records);
+        self.end = end.offset;
+        self.records = end.records;
         self.device.guard(LOG..end.offset);
         self.read = Some(Read { end, verified });
         Ok(Recovered { known: from.records, records, was_torn })

@@ -38,7 +38,9 @@ impl Config {
     pub fn swarm_of_all(self, faults: &[Fault]) -> Config {
         let mut config = self.swarm(faults);
         let draws = |place| Draws::new(config.seed, Site::Swarm, place, 0);
-        let (mut size, mut load, mut order) = (draws(SIZE), draws(LOAD), draws(ORDER));
+        let mut size = draws(SIZE);
+        let mut load = draws(LOAD);
+        let mut order = draws(ORDER);
         config.nodes = size.pick(&[1, 2, 3, 3, 3, 4, 5, 5, 5, 5, 6, 7]).copied().unwrap_or(5);
         config.clients = geometric(1.0, 24.0, load.unit()).ceil() as u32;
         // The more clients there are, the longer each thinks, so that the load spans two orders of magnitude, and not four.

@@ -32,12 +32,12 @@ impl Engine<'_> {
 
     /// Completes an fsync that the node began in this incarnation.
     #[inline(never)]
-    pub(crate) fn synced(&mut self, id: NodeId, life: u64) {
+    pub(crate) fn synced(&mut self, id: NodeId, incarnation: u64) {
         if self.stalls.is_any() && self.must_queue(id) {
-            return self.hold(id, Event::Synced(id, life));
+            return self.hold(id, Event::Synced(id, incarnation));
         }
         let server = &mut self.servers[node_index(id)];
-        if server.life != life {
+        if server.life != incarnation {
             return;
         }
         let Some(records) = server.disk.syncing.take() else { return };
@@ -66,12 +66,13 @@ impl Engine<'_> {
             return;
         }
         let server = &mut self.servers[node_index(id)];
-        let (synced, written) = (server.disk.synced, server.disk.written);
+        let synced = server.disk.synced;
+        let written = server.disk.written;
         let bits = Key::new(self.config.seed, Site::Crash, id.0.into(), server.life).bits(1);
-        let most = written - server.disk.unwritten;
-        let mut records = Span::of(synced, most + 1).at(bits);
+        let max = written - server.disk.unwritten;
+        let mut records = Span::of(synced, max + 1).at(bits);
         if let Some(script) = &mut self.script {
-            records = synced + script.crash([id.0.into(), server.life, 1], records - synced, most - synced);
+            records = synced + script.crash([id.0.into(), server.life, 1], records - synced, max - synced);
         }
         server.end_life(id, records, &mut self.queue, &mut self.cluster);
         self.counts.crashes += 1;

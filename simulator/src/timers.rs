@@ -103,7 +103,7 @@ impl<T: Copy + Eq + Hash> Timers<T> {
     }
 
     fn know_all(&mut self) {
-        self.places.extend(self.list.iter().enumerate().map(|(place, (timer, _))| (*timer, place)));
+        self.places.extend(self.list.iter().enumerate().map(|(index, (timer, _))| (*timer, index)));
     }
 }
 

@@ -105,8 +105,8 @@ impl Traffic {
     }
 
     pub(crate) fn unfilter(&mut self, filter: &Filter) {
-        if let Some(place) = self.filters.iter().position(|other| other == filter) {
-            self.filters.remove(place);
+        if let Some(index) = self.filters.iter().position(|other| other == filter) {
+            self.filters.remove(index);
         }
     }
 
@@ -253,7 +253,8 @@ fn drawn_priorities(config: &Config, change_points: u32) -> Vec<u64> {
 impl Engine<'_> {
     /// Sends a message between nodes over a link that may hold it.
     pub(crate) fn carry_in_traffic(&mut self, packet: Packet, from: NodeId, to: NodeId, delivery: Delivery) {
-        let (now, link) = (self.now, self.links.cuts.index(from, to));
+        let now = self.now;
+        let link = self.links.cuts.index(from, to);
         let Some(traffic) = &mut self.traffic else { return };
         let mut delivery = traffic.delivery(now, from, to, (&self.cluster, packet.payload), delivery);
         let is_held = traffic.links[link].clogged_until > now && delivery != Delivery::Lost;
@@ -302,7 +303,8 @@ impl Engine<'_> {
     /// Called when a clog ends. Sends the messages that were held on links which no other clog holds.
     pub(crate) fn release_held(&mut self) {
         let Some(traffic) = &mut self.traffic else { return };
-        let (links, now) = (&traffic.links, self.now);
+        let links = &traffic.links;
+        let now = self.now;
         let freed: Vec<_> =
             traffic.held.extract_if(.., |held| links[held.link].clogged_until <= now).collect();
         freed.into_iter().for_each(|held| self.release(held));

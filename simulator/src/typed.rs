@@ -108,7 +108,8 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
 
 impl<N: Node, W, O> Typed<N, W, O> {
     pub(crate) fn new(run: &Config, config: N::Config, workload: W, observer: O) -> Self {
-        let (mut nodes, mut records) = (Vec::new(), Vec::new());
+        let mut nodes = Vec::new();
+        let mut records = Vec::new();
         for _ in 0..run.nodes {
             nodes.push(None);
             records.push(Records::default());
@@ -150,7 +151,9 @@ impl<N: Node, W, O> Typed<N, W, O> {
 
 impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
     fn step(&mut self, mut turn: Turn<'_>, input: Input) -> Option<u64> {
-        let (id, at, clock) = (turn.id, turn.now, turn.clock);
+        let id = turn.id;
+        let at = turn.now;
+        let clock = turn.clock;
         let made;
         let (packet, input) = match input {
             Input::Packet(packet) => (Some(packet), self.payloads.input(packet.payload)),
@@ -163,7 +166,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
                 (None, &made)
             }
         };
-        let (node, effects) = (self.observed.nodes[node_index(id)].as_mut()?, &mut self.effects);
+        let node = self.observed.nodes[node_index(id)].as_mut()?;
+        let effects = &mut self.effects;
         effects.seed_choices(*turn.choice_seed);
         effects.set_place(id);
         let view = inside_node(|| {
@@ -185,14 +189,17 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
                 return None;
             }
         };
-        let (number, effects, packet_id) = (turn.stream.number(), effects.as_slice(), packet.map(|it| it.id));
+        let number = turn.stream.number();
+        let effects = effects.as_slice();
+        let packet_id = packet.map(|it| it.id);
         if let Some(hash) = turn.stream.hash_of_step() {
             hash.handled(at, id, clock, packet_id, effects.len());
             if let protocol::Input::Timer(timer) = input {
                 hash.add(timer);
             }
         }
-        let (input, effects) = (Cow::Borrowed(input), Cow::Borrowed(effects));
+        let input = Cow::Borrowed(input);
+        let effects = Cow::Borrowed(effects);
         let what = StepKind::Handled { clock, packet: packet_id, input, effects, view };
         self.observed.show(turn.stream, &Step { number, at, place: Place::Node(id), what }, None);
         if let Some(packet) = packet {
@@ -203,7 +210,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
     }
 
     fn boot(&mut self, mut turn: Turn<'_>, wipes: u64) -> bool {
-        let (id, clock, effects) = (turn.id, turn.clock, &mut self.effects);
+        let id = turn.id;
+        let clock = turn.clock;
+        let effects = &mut self.effects;
         let records = &mut self.records[node_index(id)];
         let crashed = records.crashed.take();
         effects.set_disk(wipes);
@@ -230,8 +239,9 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
     fn join(&mut self, Turn { id, now: at, clock, stream, .. }: Turn<'_>) -> u64 {
         let (node, view) = self.booted.take().expect("the node has booted");
         self.observed.nodes[node_index(id)] = Some(node);
-        let (number, effects, disk) =
-            (stream.number(), self.effects.as_slice(), &mut self.records[node_index(id)]);
+        let number = stream.number();
+        let effects = self.effects.as_slice();
+        let disk = &mut self.records[node_index(id)];
         let records = disk.written();
         if let Some(hash) = stream.hash_of_step() {
             hash.booted(at, id, clock, records, effects.len());
@@ -279,7 +289,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
     }
 
     fn outputs_if_it_writes(&self) -> Option<u64> {
-        let (mut outputs, mut writes) = (0, false);
+        let mut outputs = 0;
+        let mut writes = false;
         for effect in &self.pending {
             outputs += u64::from(effect.is_output());
             writes |= matches!(effect, protocol::Effect::Persist(_));

@@ -54,7 +54,7 @@ impl Application for Bank {
     }
 }
 
-pub(crate) fn neighbour(neighbours: &[NodeId], place: u32) -> Result<NodeId, String> {
-    let place = (place as usize).checked_rem(neighbours.len()).ok_or("this process has no neighbour")?;
-    Ok(neighbours[place])
+pub(crate) fn neighbour(neighbours: &[NodeId], index: u32) -> Result<NodeId, String> {
+    let index = (index as usize).checked_rem(neighbours.len()).ok_or("this process has no neighbour")?;
+    Ok(neighbours[index])
 }

@@ -39,9 +39,9 @@ impl Batch {
     pub(crate) fn check(&self) -> Result<()> {
         let limits =
             [("key", self.longest_key, Batch::MAX_KEY_BYTES), ("batch", self.bytes.len(), Batch::MAX_BYTES)];
-        match limits.into_iter().find(|(_, bytes, most)| bytes > most) {
-            Some((what, bytes, most)) => {
-                Err(Error::Invalid(format!("a {what} has {bytes} bytes, but the limit is {most}")))
+        match limits.into_iter().find(|(_, bytes, max)| bytes > max) {
+            Some((what, bytes, max)) => {
+                Err(Error::Invalid(format!("a {what} has {bytes} bytes, but the limit is {max}")))
             }
             None => Ok(()),
         }

@@ -54,7 +54,8 @@ impl Bloom {
     /// Two hashes are enough for all probes (Kirsch and Mitzenmacher, 2006). A multiplication maps each probe to a bit.
     #[inline]
     fn positions(&self, hash: u64) -> impl Iterator<Item = usize> + use<> {
-        let (step, bits) = (mix(hash), self.bits() as u128);
+        let step = mix(hash);
+        let bits = self.bits() as u128;
         let probe = move |index| hash.wrapping_add(step.wrapping_mul(index));
         (0..u64::from(self.probes)).map(move |index| ((u128::from(probe(index)) * bits) >> 64) as usize)
     }

@@ -47,7 +47,8 @@ impl Job {
 impl Levels {
     /// Returns the compaction of the highest level that is too full.
     pub(crate) fn next_job(&self) -> Option<Job> {
-        let (options, mut first_run) = (&self.options, 0);
+        let options = &self.options;
+        let mut first_run = 0;
         for runs in self.runs.chunk_by(|one, other| one.level == other.level) {
             let level = runs[0].level;
             let most_runs = match (options.compaction, level) {
@@ -144,8 +145,10 @@ impl Levels {
             merge.push(Box::new(TableCursor::new(&run.tables[part.clone()], &[])?));
         }
         let bits_per_key = self.bits_per_key(job, memtable.map_or(0, Memtable::key_count));
-        let (mut output, mut writer) = (Vec::new(), None::<TableWriter>);
-        let (mut last_key, mut last_stripe) = (Vec::new(), None);
+        let mut output = Vec::new();
+        let mut writer = None::<TableWriter>;
+        let mut last_key = Vec::new();
+        let mut last_stripe = None;
         while let Some(entry @ Entry { key, sequence, value }) = merge.entry() {
             if key != last_key {
                 key.clone_into(&mut last_key);

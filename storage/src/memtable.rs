@@ -91,7 +91,8 @@ impl Cursor for MemtableCursor<'_> {
     fn advance(&mut self) -> Result<()> {
         self.age += 1;
         if self.entry().is_none() {
-            (self.current, self.age) = (self.rest.next().map(|(key, versions)| (&**key, versions)), 0);
+            self.current = self.rest.next().map(|(key, versions)| (&**key, versions));
+            self.age = 0;
         }
         Ok(())
     }

@@ -60,9 +60,9 @@ impl Options {
             ("size_ratio", self.size_ratio as f64, 2, 100),
             ("bits_per_key", self.bits_per_key, 0, 32),
         ];
-        for (name, value, least, most) in limits {
-            if !(f64::from(least)..=f64::from(most)).contains(&value) {
-                return Err(Error::Invalid(format!("{name} is {value}, but must be from {least} to {most}")));
+        for (name, value, min, max) in limits {
+            if !(f64::from(min)..=f64::from(max)).contains(&value) {
+                return Err(Error::Invalid(format!("{name} is {value}, but must be from {min} to {max}")));
             }
         }
         Ok(())

@@ -168,7 +168,9 @@ impl<'a> TableCursor<'a> {
             let start = part.as_ptr().addr() - self.bytes.as_ptr().addr();
             start..start + part.len()
         };
-        (self.key, self.value, self.sequence) = (range(key), value.map(range), sequence);
+        self.key = range(key);
+        self.value = value.map(range);
+        self.sequence = sequence;
         self.next = self.bytes.len() - reader.0.len();
         Ok(())
     }
@@ -188,7 +190,8 @@ impl Cursor for TableCursor<'_> {
         }
         self.block += 1;
         if self.block == table.index.blocks.len() {
-            (self.tables, self.block) = (&self.tables[1..], 0);
+            self.tables = &self.tables[1..];
+            self.block = 0;
         }
         self.read_block()
     }
@@ -213,7 +216,9 @@ pub(crate) struct TableWriter {
 impl TableWriter {
     pub(crate) fn create(files: &mut Files) -> Result<TableWriter> {
         let (number, file) = files.create(TABLE)?;
-        let (last_key, block, frames) = (Vec::new(), Vec::new(), Vec::new());
+        let last_key = Vec::new();
+        let block = Vec::new();
+        let frames = Vec::new();
         Ok(TableWriter {
             number,
             file,

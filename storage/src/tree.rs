@@ -206,7 +206,8 @@ impl Tree {
             bytes: total_bytes(&run.tables),
             filter_bits: run.tables.iter().map(|table| table.filter.bits()).sum(),
         });
-        let (table_bytes_written, wasted_reads) = (self.levels.bytes_written, self.wasted_reads.get());
+        let table_bytes_written = self.levels.bytes_written;
+        let wasted_reads = self.wasted_reads.get();
         Stats { runs: runs.collect(), table_bytes_written, wasted_reads }
     }
 

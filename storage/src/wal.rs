@@ -92,12 +92,14 @@ pub(crate) fn replay(file: &NamedFile, id: LogId, required: u64, memtable: &mut 
     let marks = [0, SECTOR].into_iter().filter_map(|at| Mark::from_bytes(bytes.get(at..)?));
     let synced =
         marks.map(|mark| mark.records).max().ok_or_else(|| file.damaged(0, "both marks are damaged"))?;
-    let (mut sequence, mut offset) = (id.first_sequence, FRAMES);
+    let mut sequence = id.first_sequence;
+    let mut offset = FRAMES;
     while let Some(frame) = frame::read(&bytes, offset, sequence, true) {
         memtable
             .apply(sequence, frame.payload)
             .ok_or_else(|| file.damaged(offset, "a batch is malformed"))?;
-        (sequence, offset) = (sequence + 1, frame.end);
+        sequence = sequence + 1;
+        offset = frame.end;
     }
     if sequence < synced.max(required) {
         return Err(file.damaged(offset, &format!("batch {sequence} was synced, but is damaged or missing")));

@@ -36,21 +36,25 @@ pub fn check_spec(file: &str) {
 /// cannot be read, or no run has an action.
 #[track_caller]
 pub fn validate<A: Conforms>(seeds: Range<u64>) {
-    let (shelf, spec, mut has_actions) = (SpecDir::at(Path::new("")), A::SPEC, false);
+    let specs = SpecDir::at(Path::new(""));
+    let spec = A::SPEC;
+    let mut has_actions = false;
     for seed in seeds {
         let run = actions_of_seed::<A>(seed).unwrap_or_else(|error| panic!("seed {seed}: {error}"));
         let (steps, events): (Vec<_>, Vec<_>) = run.actions.into_iter().unzip();
         has_actions |=
             events.iter().any(|event| !["Restart", "Crash", "Sync"].iter().any(|it| event["action"] == *it));
-        let rejected = match follow(&shelf, spec, &run.constants, &events) {
+        let rejected = match follow(&specs, spec, &run.constants, &events) {
             Ok(Followed::Rejected(rejected)) if events[rejected.matched]["beyond"].is_null() => rejected,
             // A run may leave the spec after a fault that the algorithm is not made for.
             Ok(_) => continue,
             Err(error) => panic!("seed {seed}: {error}"),
         };
-        let (step, event) = (steps[rejected.matched], &events[rejected.matched]);
+        let step = steps[rejected.matched];
+        let event = &events[rejected.matched];
         let conjunct = rejected.conjunct.map_or(String::new(), |it| format!("\n  what fails is {it}"));
-        let (why, state) = (rejected.why, lines(&rejected.state));
+        let why = rejected.why;
+        let state = lines(&rejected.state);
         panic!(
             "seed {seed}: {spec}.tla rejects step {step}: {why}{conjunct}\n  {event}\n  the spec is at{state}"
         );

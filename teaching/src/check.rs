@@ -28,7 +28,7 @@ pub fn check(
         let grade = desk.grade(&Submission::of(claim, &project.solution(bodies)?))?;
         let is_right = is_right(&grade);
         holds &= is_right;
-        let steps = grade.failed().map(|(_, story)| story.steps).max().filter(|_| grade.points > 0);
+        let steps = grade.failed().map(|(_, feedback)| feedback.steps).max().filter(|_| grade.points > 0);
         let steps = steps.map(|steps| format!(", explained in at most {steps} steps")).unwrap_or_default();
         let row =
             format!("{} {}: {claim} ({} of {}{steps})\n", mark(is_right), lab.name, grade.points, grade.of);
@@ -37,14 +37,14 @@ pub fn check(
     expect("the reference gets all points", Bodies::Reference, &|grade| grade.points == grade.of)?;
     expect("`todo!` gets none, and the first part says what to write", Bodies::Todo, &|grade| {
         grade.points == 0
-            && grade.failed().any(|(_, story)| story.text.contains("not yet implemented: write `"))
+            && grade.failed().any(|(_, feedback)| feedback.text.contains("not yet implemented: write `"))
     })?;
     expect("empty bodies get none", Bodies::Empty, &|grade| grade.points == 0 && grade.problem.is_none())?;
     for mistake in &lab.mistakes {
         let claim = format!("\"{}\" loses {}", mistake.name, mistake.loses.join(", "));
         expect(&claim, Bodies::Mistaken(mistake), &|grade| {
             grade.failed().map(|(name, _)| name).eq(&mistake.loses)
-                && grade.failed().all(|(_, story)| story.steps <= MAX_STEPS)
+                && grade.failed().all(|(_, feedback)| feedback.steps <= MAX_STEPS)
         })?;
     }
     Ok(holds)

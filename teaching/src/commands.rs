@@ -199,7 +199,8 @@ impl LabArgs {
     /// Does the same in a program that has these arguments under `lab`. With a judge, an installed program grades open labs without Cargo.
     #[doc(hidden)]
     pub fn run_with_judge(&self, out: &mut dyn Write, judge: Option<Judge>) -> Result<bool> {
-        let (checkout, has_judge) = (&Checkout::open(self.path.as_deref())?, judge.is_some());
+        let checkout = &Checkout::open(self.path.as_deref())?;
+        let has_judge = judge.is_some();
         let mut print = |text: &str| match out.write_all(text.as_bytes()) {
             Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
                 Err(Error::at("standard output")(error))

@@ -43,11 +43,11 @@ const YOURS: &str = "YOURS";
 const WIDTH: usize = 100;
 
 impl Cut {
-    /// Replaces the function's body and doc comment in `text`. `place` is its place in the table of pointers.
+    /// Replaces the function's body and doc comment in `text`. `index` is its place in the table of pointers.
     pub(crate) fn out_of(
         text: &mut String,
         write: &Write,
-        place: usize,
+        index: usize,
         library: &str,
         types: &BTreeMap<String, String>,
     ) -> Result<Cut, String> {
@@ -58,7 +58,7 @@ impl Cut {
         let Function { doc, body, indent, .. } = &cut.function;
         let arguments: Vec<&str> = cut.parameters().filter_map(|it| it.name.as_deref()).collect();
         let pointer = cut.pointer_type(str::to_owned);
-        let call = format!("::synod_teaching_pointer::yours::<{pointer}>({place})({})", arguments.join(", "));
+        let call = format!("::synod_teaching_pointer::yours::<{pointer}>({index})({})", arguments.join(", "));
         let call = write.around.as_deref().unwrap_or(YOURS).replace(YOURS, &call);
         let line_end = if doc.is_empty() { format!("\n{indent}") } else { String::new() };
         let comment = format!("/// This calls your `{}` in `src/solution.rs`.{line_end}", write.name());
@@ -123,7 +123,8 @@ impl Cut {
             self.outside(&format!("{mutable}{}: {ty}", name.as_deref().unwrap_or_default()))
         };
         let parameters: Vec<String> = self.parameters().map(parameter).collect();
-        let (lifetimes, arrow) = (self.lifetimes().unwrap_or_default(), self.outside(&self.arrow()));
+        let lifetimes = self.lifetimes().unwrap_or_default();
+        let arrow = self.outside(&self.arrow());
         let mut signature = format!("pub fn {name}{lifetimes}({}){arrow}", parameters.join(", "));
         if signature.len() + " {".len() > WIDTH {
             signature = format!("pub fn {name}{lifetimes}(\n    {},\n){arrow}", parameters.join(",\n    "));
@@ -161,8 +162,8 @@ impl Cut {
         let (Some(owner), Some(name)) = (&self.function.owner, self.function.owner_name()) else {
             return code;
         };
-        let (owner, receiver) =
-            (concrete(owner), self.write.receiver.clone().unwrap_or_else(|| snake_case(name)));
+        let owner = concrete(owner);
+        let receiver = self.write.receiver.clone().unwrap_or_else(|| snake_case(name));
         renamed(&renamed(&code, "Self", |rest| path(&owner, rest)), "self", |_| receiver.clone())
     }
 }

@@ -52,7 +52,8 @@ fn url(url: &str) -> std::result::Result<String, &'static str> {
 
 /// Writes the repository, and returns what to do next. After a refusal, nothing is written.
 pub(crate) fn export(checkout: &Checkout, args: &ExportArgs) -> Result<String> {
-    let (out, shown) = (&args.out, word(&args.out));
+    let out = &args.out;
+    let shown = word(&args.out);
     if out.exists() && !is_vacant(out) {
         return Err(Error::Usage(format!(
             "{shown} exists already, and nothing in it was changed; give a new or empty folder"
@@ -61,8 +62,8 @@ pub(crate) fn export(checkout: &Checkout, args: &ExportArgs) -> Result<String> {
     let mut labs = args.labs.iter().map(|name| checkout.lab(name)).collect::<Result<Vec<Lab>>>()?;
     labs.sort_by_key(|lab| (lab.order, lab.name.clone()));
     labs.dedup_by_key(|lab| lab.name.clone());
-    let (language, has_open) =
-        (args.language.unwrap_or(Language::Python), labs.iter().any(|lab| lab.is_open));
+    let language = args.language.unwrap_or(Language::Python);
+    let has_open = labs.iter().any(|lab| lab.is_open);
     if !has_open && language != Language::Rust && args.language.is_some() {
         return Err(Error::Usage(
             "these labs are written in Rust; the labs named open-… take other languages".into(),

@@ -42,12 +42,14 @@ fn text(grade: &Grade) -> String {
     };
     let mut text =
         format!("{submission}: {points} of {of} points in {lab}\n") + &indented(&remarks(grade), "  ");
-    for Scored { name, points, of, judged, story } in grade.parts.iter().filter(|_| grade.problem.is_none()) {
+    for Scored { name, points, of, judged, story: feedback } in
+        grade.parts.iter().filter(|_| grade.problem.is_none())
+    {
         let row = format!("{name:<44} {points:>3} of {of}");
-        text += &match story {
+        text += &match feedback {
             None => format!("  ✓ {row}\n"),
-            Some(story) if *judged => format!("  ✗ {row}\n\n{}\n", indented(&story.text, "    ")),
-            Some(story) => format!("  · {row}, {}\n", story.text),
+            Some(feedback) if *judged => format!("  ✗ {row}\n\n{}\n", indented(&feedback.text, "    ")),
+            Some(feedback) => format!("  · {row}, {}\n", feedback.text),
         };
     }
     text
@@ -79,9 +81,9 @@ fn table(grades: &[Grade]) -> String {
         text += &format!("{}\n", row.trim_end());
     }
     text += "\n";
-    for (place, part) in first.parts.iter().enumerate() {
-        let held = grades.iter().filter(|grade| grade.parts[place].story.is_none()).count();
-        text += &format!("{:>2}  {:<44} holds for {held} of {}\n", place + 1, part.name, grades.len());
+    for (index, part) in first.parts.iter().enumerate() {
+        let held = grades.iter().filter(|grade| grade.parts[index].story.is_none()).count();
+        text += &format!("{:>2}  {:<44} holds for {held} of {}\n", index + 1, part.name, grades.len());
     }
     text
 }
@@ -96,7 +98,8 @@ fn csv(grades: &[Grade]) -> String {
     let mut text = format!("submission,lab,points,of,{}first_loss,notes\n", names.collect::<String>());
     for grade @ Grade { submission, lab, points, of, notes, parts, .. } in grades {
         let parts: String = parts.iter().map(|part| format!("{},", part.points)).collect();
-        let (loss, notes) = (cell(first_loss(grade)), cell(&notes.join("; ")));
+        let loss = cell(first_loss(grade));
+        let notes = cell(&notes.join("; "));
         text += &format!("{},{lab},{points},{of},{parts}{loss},{notes}\n", cell(submission));
     }
     text
@@ -110,7 +113,8 @@ fn junit(grades: &[Grade]) -> String {
     };
     let mut text = "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n".to_owned();
     for grade @ Grade { lab, points, of, parts, .. } in grades {
-        let (name, tests) = (escaped(&grade.submission), parts.len());
+        let name = escaped(&grade.submission);
+        let tests = parts.len();
         let failures = parts.iter().filter(|part| part.story.is_some()).count();
         text += &format!(
             "  <testsuite name=\"{name}\" tests=\"{tests}\" failures=\"{failures}\" errors=\"0\">\n"
@@ -120,8 +124,8 @@ fn junit(grades: &[Grade]) -> String {
         );
         for part in parts {
             // A part that was not checked is a failure too. Were it skipped, a solution that does not compile would pass.
-            let failure = part.story.as_ref().map(|story| {
-                let why = escaped(grade.problem.as_ref().unwrap_or(&story.text));
+            let failure = part.story.as_ref().map(|feedback| {
+                let why = escaped(grade.problem.as_ref().unwrap_or(&feedback.text));
                 format!("<failure message=\"{}\">{why}</failure>", why.lines().next().unwrap_or_default())
             });
             let failure = failure.unwrap_or_default();
@@ -134,13 +138,13 @@ fn junit(grades: &[Grade]) -> String {
 }
 
 fn gradescope(grade: &Grade) -> String {
-    let test = |Scored { name, points, of, story, .. }: &Scored| {
+    let test = |Scored { name, points, of, story: feedback, .. }: &Scored| {
         json!({
             "name": name,
             "score": points,
             "max_score": of,
-            "status": if story.is_none() { "passed" } else { "failed" },
-            "output": story.as_ref().map_or("", |story| &story.text),
+            "status": if feedback.is_none() { "passed" } else { "failed" },
+            "output": feedback.as_ref().map_or("", |feedback| &feedback.text),
             "output_format": "text",
         })
     };

@@ -53,13 +53,13 @@ impl Scored {
         for part in &lab.parts {
             let lost =
                 parts.iter().find(|earlier| earlier.story.is_some() && part.needs.contains(&earlier.name));
-            let (judged, story) = match lost {
+            let (judged, feedback) = match lost {
                 _ if !is_built => (false, Some("not checked: the solution was not built".to_owned().into())),
                 Some(lost) => (false, Some(format!("not checked: it needs {}", lost.name).into())),
                 None => (true, judge(part)?),
             };
-            let points = if story.is_none() { part.points } else { 0 };
-            parts.push(Scored { name: part.name.clone(), points, of: part.points, judged, story });
+            let points = if feedback.is_none() { part.points } else { 0 };
+            parts.push(Scored { name: part.name.clone(), points, of: part.points, judged, story: feedback });
         }
         Ok(parts)
     }

@@ -83,7 +83,8 @@ impl<'a> Desk<'a> {
     /// # Errors
     /// The folder cannot be written, or the lab does not build.
     pub fn open(project: &'a Project, options: &DeskOptions) -> Result<Desk<'a>> {
-        let (name, folder) = (&project.lab.name, &options.folder);
+        let name = &project.lab.name;
+        let folder = &options.folder;
         let folder = fs::create_dir_all(folder)
             .and_then(|()| folder.canonicalize())
             .map_err(Error::in_build_dir(folder))?;
@@ -166,7 +167,7 @@ impl<'a> Desk<'a> {
         let ended = limits::run(&mut cargo, "")?;
         let messages: Vec<Json> =
             ended.stdout.lines().filter_map(|line| serde_json::from_str(line).ok()).collect();
-        let said = |level: &str| -> Vec<String> {
+        let describe = |level: &str| -> Vec<String> {
             let of_level = messages.iter().map(|it| &it["message"]).filter(|it| it["level"] == level);
             of_level.filter_map(|it| Some(it["rendered"].as_str()?.to_owned())).collect()
         };
@@ -174,14 +175,14 @@ impl<'a> Desk<'a> {
             messages.iter().find_map(|it| it["executable"].as_str()).filter(|_| ended.status.success());
         Ok(Built {
             program: program.map(PathBuf::from),
-            errors: said("error"),
+            errors: describe("error"),
             places: messages
                 .iter()
                 .map(|it| &it["message"])
                 .filter(|it| it["level"] == "error")
                 .map(places)
                 .collect(),
-            warnings: said("warning"),
+            warnings: describe("warning"),
             ended,
         })
     }
@@ -197,7 +198,9 @@ impl<'a> Desk<'a> {
             match serde_json::from_str::<Option<Story>>(&ended.stdout).ok().filter(|_| ended.status.success())
             {
                 Some(None) => {}
-                Some(Some(story)) => return Ok(Some(Story { text: self.shown(&story.text), ..story })),
+                Some(Some(feedback)) => {
+                    return Ok(Some(Story { text: self.shown(&feedback.text), ..feedback }));
+                }
                 None => return Ok(Some(limits.why(&ended).into())),
             }
         }
@@ -265,7 +268,7 @@ if [ "$seed" = 0 ]; then echo null; else echo "{\"text\": \"$seed\", \"steps\": 
                 warnings: Vec::new(),
                 _lock: File::open(&program).unwrap(),
             };
-            desk.judge(&program, &project.lab.parts[0]).unwrap().map(|story| story.text)
+            desk.judge(&program, &project.lab.parts[0]).unwrap().map(|feedback| feedback.text)
         });
         // Pinned, because a regrade with a later version must use the same seeds.
         let pinned =

@@ -86,7 +86,8 @@ impl Search {
 
     fn file(&mut self, root: &Path, path: &str) {
         if is_rust(path) || is_manifest(path) {
-            let (root, own) = (root.to_owned(), path.to_owned());
+            let root = root.to_owned();
+            let own = path.to_owned();
             self.sources.push(Source { path: path.to_owned(), read: Box::new(move || text(&root, &own)) });
         } else if is_zip(path) {
             let archive = bytes(root, path, MAX_ZIP_BYTES.saturating_sub(self.zip_bytes));
@@ -116,7 +117,8 @@ impl Search {
             if self.entries > MAX_ENTRIES {
                 return;
             } else if is_rust(&path) || is_manifest(&path) {
-                let (archive, own) = (Rc::clone(&archive), path.clone());
+                let archive = Rc::clone(&archive);
+                let own = path.clone();
                 let read = move || {
                     let bytes = entry.read(&archive, MAX_BYTES).map_err(|why| format!("{own} {why}"))?;
                     decoded(&own, &bytes)
@@ -227,7 +229,7 @@ fn decoded(path: &str, bytes: &[u8]) -> Result<String, String> {
 }
 
 /// Reads at most `most + 1` bytes. A link that leaves the folder could name another student's solution.
-fn bytes(folder: &Path, path: &str, most: usize) -> Result<Vec<u8>, String> {
+fn bytes(folder: &Path, path: &str, max: usize) -> Result<Vec<u8>, String> {
     let unreadable = |error: std::io::Error| format!("{path} cannot be read: {}", error.kind());
     let file = folder.join(path).canonicalize().map_err(|_| format!("there is no file {path}"))?;
     if !file.starts_with(folder.canonicalize().map_err(unreadable)?) {
@@ -238,7 +240,7 @@ fn bytes(folder: &Path, path: &str, most: usize) -> Result<Vec<u8>, String> {
     }
     let mut bytes = Vec::new();
     File::open(file)
-        .and_then(|file| file.take(most as u64 + 1).read_to_end(&mut bytes))
+        .and_then(|file| file.take(max as u64 + 1).read_to_end(&mut bytes))
         .map_err(unreadable)?;
     Ok(bytes)
 }

@@ -32,7 +32,8 @@ impl Limits {
         if !cfg!(unix) {
             return Command::new(program);
         }
-        let (seconds, kib) = (self.seconds, u64::from(self.memory_mib) << 10);
+        let seconds = self.seconds;
+        let kib = u64::from(self.memory_mib) << 10;
         // The soft limit sends a signal that says why. The hard one follows for a process that ignores it.
         let script = format!(
             "ulimit -c 0; ulimit -t {}; ulimit -S -t {seconds}; ulimit -d {kib}; exec \"$0\" \"$@\"",

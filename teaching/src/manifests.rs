@@ -32,7 +32,8 @@ impl Given {
                 return Err(lab.wrong(format!("`crates` names {folder}, which has no [dependencies]")));
             };
             let short = folder.replace('/', "-");
-            let (name, sources) = (format!("synod-{short}"), format!("{folder}/src"));
+            let name = format!("synod-{short}");
+            let sources = format!("{folder}/src");
             all.push(Given { name, sources, folder: format!("given/{short}"), dependencies });
         }
         let sources = format!("teaching/courses/{}/reference", lab.name);
@@ -96,7 +97,8 @@ pub(crate) fn manifests(
     identity: u64,
     git: Option<&str>,
 ) -> Result<(Files, Option<Library>)> {
-    let (workspace, mut needed) = (Workspace::read(checkout.root())?, Vec::new());
+    let workspace = Workspace::read(checkout.root())?;
+    let mut needed = Vec::new();
     let mut lines = |dependencies: &Table, up: &str| -> Result<String> {
         let library = format!("{up}{LIBRARY}/");
         let line = |(name, own): (&String, &Value)| {
@@ -133,7 +135,8 @@ pub(crate) fn manifests(
         for feature in features.into_iter().flatten().filter(|it| it.as_str() == Some("alloc")) {
             *feature = "std".into();
         }
-        let (package, dependencies) = (package(&it.package()), lines(&dependencies, "../../")?);
+        let package = package(&it.package());
+        let dependencies = lines(&dependencies, "../../")?;
         let lints = "# What only the student's functions use looks unused here.\n[lints.rust]\nwarnings = \"allow\"\n";
         files.insert(
             format!("{}/Cargo.toml", it.folder),

@@ -80,7 +80,8 @@ pub(crate) fn mutants(solution: &str) -> Result<Vec<Mutant>, String> {
         Finder { text: solution, function: String::new(), body: 0, has_written: false, found: Vec::new() };
     for item in &source::parse(solution)?.items {
         if let Item::Fn(ItemFn { sig, block, .. }) = item {
-            (finder.function, finder.has_written) = (sig.ident.to_string(), false);
+            finder.function = sig.ident.to_string();
+            finder.has_written = false;
             finder.body = block.brace_token.span.open().byte_range().end;
             finder.visit_block(block);
         }
@@ -121,7 +122,8 @@ impl Finder<'_> {
 
     /// Replaces one piece of an expression, such as its operator.
     fn swap(&mut self, whole: &Expr, piece: Range<usize>, by: &str) {
-        let (at, text) = (bytes(whole), self.text);
+        let at = bytes(whole);
+        let text = self.text;
         let code = format!("{}{by}{}", &text[at.start..piece.start], &text[piece.end..at.end]);
         self.add(at, &format!("has {by} for {}", &text[piece]), Change::Replace(code));
     }
@@ -181,7 +183,8 @@ impl Finder<'_> {
     }
 
     fn method(&mut self, whole: &Expr, call: &ExprMethodCall) {
-        let (name, text) = (call.method.to_string(), self.text);
+        let name = call.method.to_string();
+        let text = self.text;
         let name = name.as_str();
         for (one, other) in SWAPS {
             if name == one || name == other {

@@ -43,7 +43,9 @@ pub fn mutate(
     how: Mutation,
     tell: &mut dyn FnMut(&str) -> Result,
 ) -> Result<bool> {
-    let (lab, mutants, mut listed) = (&project.lab.name, mutants_of(project)?, listed(project)?);
+    let lab = &project.lab.name;
+    let mutants = mutants_of(project)?;
+    let mut listed = listed(project)?;
     let desk = Desk::open(project, options)?;
     let (program, left_out) = built(&desk, project, &mutants)?;
     let seeds = if how.uses_seeds { options.first_seeds() } else { Vec::new() };
@@ -52,7 +54,9 @@ pub fn mutate(
         return tell(&format!("✗ {lab}: the solution itself loses {part}: {why}\n")).map(|()| false);
     }
     let tried: Vec<usize> = (0..mutants.len()).filter(|number| !left_out.contains(number)).collect();
-    let (mut caught, mut equivalent, mut open) = (0, 0, 0);
+    let mut caught = 0;
+    let mut equivalent = 0;
+    let mut open = 0;
     for (number, loss) in in_parallel(&tried, options.jobs, &|number| judge(Some(number))) {
         let name @ (function, change) = &mutants[number].name;
         let (count, verdict) = match (loss?, listed.remove(name)) {
@@ -116,7 +120,8 @@ pub(crate) fn listed(project: &Project) -> Result<BTreeSet<Name>> {
 
 /// Builds one program with all mutants that compile. Returns it, and the numbers of the others.
 fn built(desk: &Desk<'_>, project: &Project, mutants: &[Mutant]) -> Result<(PathBuf, BTreeSet<usize>)> {
-    let (solution, mut left_out) = (project.solution(Bodies::Reference)?, BTreeSet::new());
+    let solution = project.solution(Bodies::Reference)?;
+    let mut left_out = BTreeSet::new();
     loop {
         let schema = Schema::of(&solution, mutants, &left_out);
         let built = desk.build(&schema.text, Command::new(cargo()))?;

@@ -44,7 +44,8 @@ pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: 
     sources.0.insert(MARK.into(), format!("{}\n", lab.name).into());
     sources.0.insert(".gitignore".into(), b"/synod-failures\n/target\n__pycache__\n".into());
     sources.write(folder)?;
-    let (shown, file) = (crate::commands::word(folder), language.main_file());
+    let shown = crate::commands::word(folder);
+    let file = language.main_file();
     let (command, first_run) = match checkout.is_installed {
         true => ("synod lab", ""),
         false => ("cargo lab", "The first run builds the judge, which takes a minute. "),
@@ -138,7 +139,8 @@ impl<'a> Grader<'a> {
             progress(&part.name);
             self.judge(program.as_deref().unwrap_or_default(), part, failures)
         })?;
-        let (submission, lab) = (name.to_owned(), self.lab.name.clone());
+        let submission = name.to_owned();
+        let lab = self.lab.name.clone();
         let points = parts.iter().map(|part| part.points).sum();
         Ok(Grade {
             submission,
@@ -161,7 +163,8 @@ impl<'a> Grader<'a> {
         language: Language,
         mut sources: Sources,
     ) -> Result<std::result::Result<Vec<OsString>, String>> {
-        let (folder, empty) = (self.folder(), language.empty(self.checkout)?);
+        let folder = self.folder();
+        let empty = language.empty(self.checkout)?;
         let build = |sources: &Sources, is_trusted| {
             let _ = fs::remove_dir_all(&folder);
             sources.write(&folder)?;
@@ -202,8 +205,8 @@ impl<'a> Grader<'a> {
                 .filter(|_| ended.status.success())
             {
                 Some(None) => {}
-                Some(Some(story)) if failures.is_some() => return Ok(Some(shown(&story, &[]).into())),
-                Some(Some(story)) => return Ok(Some(self.shown(&story).into())),
+                Some(Some(feedback)) if failures.is_some() => return Ok(Some(shown(&feedback, &[]).into())),
+                Some(Some(feedback)) => return Ok(Some(self.shown(&feedback).into())),
                 None => return Ok(Some(limits.why(&ended).into())),
             }
         }
@@ -216,7 +219,8 @@ impl<'a> Grader<'a> {
 
     /// Returns whether each of the lab's solutions gets all points, the empty node none, and each mistake loses its parts.
     pub(crate) fn check(&self, is_verbose: bool, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
-        let (lab, mut holds) = (self.lab, true);
+        let lab = self.lab;
+        let mut holds = true;
         let mut report = |is_right: bool, line: String, details: String| {
             holds &= is_right;
             let details = if is_verbose || !is_right { details } else { String::new() };
@@ -229,22 +233,20 @@ impl<'a> Grader<'a> {
             {
                 let name = format!("the {name} in {language:?}");
                 let grade = self.score(&name, self.build(language, sources)?, None, &|_| {})?;
-                let (is_right, line) = (
-                    grade.points == points && grade.problem.is_none(),
-                    format!("{name} gets {} points", grade.points),
-                );
+                let is_right = grade.points == points && grade.problem.is_none();
+                let line = format!("{name} gets {} points", grade.points);
                 report(is_right, line, crate::Format::Text.write(&[grade]))?;
             }
         }
         for mistake in &lab.mistakes {
             let program = self.edited(&mistake.name, &[(mistake.replace.clone(), mistake.by.clone())])?;
             for part in lab.parts.iter().filter(|part| mistake.loses.contains(&part.name)) {
-                let story = self.judge(&program, part, None)?.map(|story| story.text + "\n");
-                let is_lost = story.as_ref().is_some_and(|story| !is_a_crash(story));
+                let feedback = self.judge(&program, part, None)?.map(|feedback| feedback.text + "\n");
+                let is_lost = feedback.as_ref().is_some_and(|feedback| !is_a_crash(feedback));
                 report(
                     is_lost,
                     format!("\"{}\" must lose {}", mistake.name, part.name),
-                    story.unwrap_or_default(),
+                    feedback.unwrap_or_default(),
                 )?;
             }
         }
@@ -269,6 +271,6 @@ impl<'a> Grader<'a> {
 }
 
 /// An edit that only crashes the node proves nothing about a part.
-fn is_a_crash(story: &str) -> bool {
-    story.contains("exited with code")
+fn is_a_crash(feedback: &str) -> bool {
+    feedback.contains("exited with code")
 }

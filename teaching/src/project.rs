@@ -101,7 +101,8 @@ impl Project {
     /// # Errors
     /// The file cannot be read, or has a stale entry.
     pub fn check_equivalents(&self) -> Result {
-        let (mutants, listed) = (mutants_of(self)?, listed(self)?);
+        let mutants = mutants_of(self)?;
+        let listed = listed(self)?;
         match listed.iter().find(|name| mutants.iter().all(|mutant| mutant.name != **name)) {
             Some((function, change)) => Err(Error::Usage(format!(
                 "teaching/courses/{}/equivalent.toml: `{function}` has no mutant {change:?} any more: run `cargo lab mutate`",

@@ -26,7 +26,8 @@ pub(crate) fn admitted(solution: &str) -> Result<(), String> {
         format!("it does not compile: {FILE}:{line}: a bracket, a quote or a comment is not closed, or a character is stray")
     })?;
     // This uses a stack instead of recursion, because a submission may nest brackets arbitrarily deep.
-    let (mut open, mut is_lifetime) = (vec![without_unit_tests(tokens).into_iter()], false);
+    let mut open = vec![without_unit_tests(tokens).into_iter()];
+    let mut is_lifetime = false;
     while let Some(tokens) = open.last_mut() {
         let token = tokens.next();
         let follows_quote = is_lifetime;
@@ -35,7 +36,8 @@ pub(crate) fn admitted(solution: &str) -> Result<(), String> {
             None => drop(open.pop()),
             Some(TokenTree::Group(group)) => open.push(group.stream().into_iter()),
             Some(TokenTree::Ident(word)) if !follows_quote => {
-                let (line, word) = (word.span().start().line, word.to_string());
+                let line = word.span().start().line;
+                let word = word.to_string();
                 if REFUSED.contains(&word.trim_start_matches("r#")) {
                     return Err(format!(
                         "{FILE}:{line}: a solution may not have the word `{word}`: it computes with its arguments, `core` and \

@@ -17,7 +17,8 @@ impl Schema {
     /// Mutants are numbered by their places in `mutants`. Those in `left_out` get no switch.
     pub(crate) fn of(solution: &str, mutants: &[Mutant], left_out: &BTreeSet<usize>) -> Schema {
         // At one byte, code closes before other code opens, and the switch of a longer range encloses that of a shorter one.
-        let (mut insertions, mut bodies) = (Vec::new(), BTreeSet::new());
+        let mut insertions = Vec::new();
+        let mut bodies = BTreeSet::new();
         for (number, Mutant { at, change, .. }) in mutants.iter().enumerate() {
             if left_out.contains(&number) {
                 continue;
@@ -40,7 +41,9 @@ impl Schema {
         let first_effect = "let first_effect = out.as_slice().len();";
         insertions.extend(bodies.into_iter().map(|at| ((at, None, None), None, first_effect.to_owned())));
         insertions.sort();
-        let (mut text, mut pieces, mut copied) = (String::new(), Vec::new(), 0);
+        let mut text = String::new();
+        let mut pieces = Vec::new();
+        let mut copied = 0;
         for ((at, ..), number, code) in insertions {
             text += &solution[copied..at];
             copied = at;

@@ -32,7 +32,9 @@ impl Submission {
 
     /// Reads a folder, a zip file or a Rust file. The solution may be nested or renamed.
     pub fn read(folder: &Path, project: &Project) -> Submission {
-        let (mut notes, name, mut root) = (Vec::new(), folder.display().to_string(), folder.to_owned());
+        let mut notes = Vec::new();
+        let name = folder.display().to_string();
+        let mut root = folder.to_owned();
         let solution = hand_in::solution(folder, &project.lab.name).and_then(|(path, text)| {
             root.push(path.strip_suffix(SOLUTION).unwrap_or_default());
             if path != SOLUTION && path != "solution.rs" {

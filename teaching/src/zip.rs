@@ -20,7 +20,8 @@ const ZIP64: &str = "is in the Zip64 format: unpack it first";
 /// Lists the files of an archive (sections 4.3.12 and 4.3.16 of PKWARE's APPNOTE).
 pub(crate) fn entries(archive: &[u8]) -> Result<Vec<Entry>, &'static str> {
     let end = archive.windows(4).rposition(|mark| mark == b"PK\x05\x06").ok_or(DAMAGED)?;
-    let (count, mut at) = (number(archive, end + 10, 2)?, number(archive, end + 16, 4)?);
+    let count = number(archive, end + 10, 2)?;
+    let mut at = number(archive, end + 16, 4)?;
     if at == u32::MAX as usize {
         return Err(ZIP64);
     }
@@ -47,7 +48,7 @@ pub(crate) fn entries(archive: &[u8]) -> Result<Vec<Entry>, &'static str> {
 
 impl Entry {
     /// Reads the file, but at most `most + 1` bytes of it, whatever size the archive claims.
-    pub(crate) fn read(&self, archive: &[u8], most: usize) -> Result<Vec<u8>, &'static str> {
+    pub(crate) fn read(&self, archive: &[u8], max: usize) -> Result<Vec<u8>, &'static str> {
         if self.is_encrypted {
             return Err("is encrypted");
         }
@@ -63,10 +64,10 @@ impl Entry {
             _ => return Err("is not compressed with deflate: unpack it first"),
         };
         let mut content = Vec::new();
-        reader.take(most as u64 + 1).read_to_end(&mut content).map_err(|_| "is damaged")?;
+        reader.take(max as u64 + 1).read_to_end(&mut content).map_err(|_| "is damaged")?;
         let mut crc = Crc::new();
         crc.update(&content);
-        if content.len() <= most && crc.sum() as usize != self.crc { Err("is damaged") } else { Ok(content) }
+        if content.len() <= max && crc.sum() as usize != self.crc { Err("is damaged") } else { Ok(content) }
     }
 }
 

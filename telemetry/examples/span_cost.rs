@@ -39,7 +39,9 @@ fn main() {
     let mut by_sdk = request.resource_spans.remove(0).scope_spans.remove(0).spans;
     for span in &mut by_sdk {
         // The writer leaves out these optional fields.
-        (span.flags, span.links[0].flags, span.status) = (0, 0, None);
+        span.flags = 0;
+        span.links[0].flags = 0;
+        span.status = None;
     }
     assert_eq!(by_writer, by_sdk, "both encode the same spans");
     println!("direct writer  {:?} a span", fastest(directly));

@@ -144,7 +144,8 @@ impl<'a> JaegerSpan<'a> {
             error.map(|_| Tag { key: "error", sort: "bool", value: TagValue::Truth(true) }),
             error.map(|error| Tag::text("otel.status_description", error)),
         ];
-        let (start_time, end) = (microseconds(span.start), microseconds(span.end));
+        let start_time = microseconds(span.start);
+        let end = microseconds(span.end);
         JaegerSpan {
             trace: Text(trace.id),
             id: Text(span.id),

@@ -200,7 +200,8 @@ impl Exporter {
         if rejected == 0 {
             return Ok(accepted);
         }
-        let (endpoint, why) = (self.target.endpoint(), warnings.join("; "));
+        let endpoint = self.target.endpoint();
+        let why = warnings.join("; ");
         Err(ExportError::Rejected { endpoint, rejected, why, accepted })
     }
 
@@ -231,10 +232,10 @@ impl Exporter {
             delivery.accepted += sent - rejected;
             delivery.rejected += rejected;
             // A collector may also warn about spans that it accepted.
-            let said = printable(&partial.error_message);
-            let is_new = !said.is_empty() && !delivery.warnings.contains(&said);
+            let reason = printable(&partial.error_message);
+            let is_new = !reason.is_empty() && !delivery.warnings.contains(&reason);
             if is_new && delivery.warnings.len() < MAX_WARNINGS {
-                delivery.warnings.push(said);
+                delivery.warnings.push(reason);
             }
         }
         Ok(delivery)
@@ -251,7 +252,8 @@ impl Exporter {
         payload: &dyn Fn() -> Payload<'a>,
         accepted: u64,
     ) -> Result<ExportTracePartialSuccess, ExportError> {
-        let (began, patience) = (Instant::now(), self.target.patience.answer);
+        let began = Instant::now();
+        let patience = self.target.patience.answer;
         let mut waited = Duration::ZERO;
         for attempt in 1.. {
             let patience_now = patience.min(self.left(began));

@@ -234,7 +234,8 @@ impl Round {
 
     /// Names the row of the round. The node's own vote counts.
     pub(crate) fn name(&self) -> String {
-        let (yes, all) = (1 + self.votes.iter().filter_map(|vote| vote.1).count(), 1 + self.votes.len());
+        let yes = 1 + self.votes.iter().filter_map(|vote| vote.1).count();
+        let all = 1 + self.votes.len();
         match (all, &self.calls[..]) {
             (1, _) => self.what.to_owned(),
             (_, []) => format!("election: won, {yes} of {all} votes"),
@@ -244,8 +245,8 @@ impl Round {
 
     /// Lists the voter, the name and the end of the row of each vote.
     pub(crate) fn rows(&self, end: Time) -> impl Iterator<Item = (NodeId, &'static str, Time)> {
-        let said = |at: Option<Time>| if at.is_some() { "yes" } else { "no vote in time" };
-        self.votes.iter().map(move |&(voter, at)| (voter, said(at), at.unwrap_or(end)))
+        let describe = |at: Option<Time>| if at.is_some() { "yes" } else { "no vote in time" };
+        self.votes.iter().map(move |&(voter, at)| (voter, describe(at), at.unwrap_or(end)))
     }
 }
 

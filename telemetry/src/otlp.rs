@@ -72,13 +72,15 @@ impl Batch<'_> {
 fn span_data(trace: TraceId, span: &Span, epoch: Epoch, ids: ExportIds) -> SpanData {
     let time = |at| UNIX_EPOCH + Duration::from_nanos(epoch.nanos(at));
     let context = |trace: TraceId, span: SpanId| {
-        let (trace, span) = (ids.trace(trace).0.into(), ids.span(span).0.into());
+        let trace = ids.trace(trace).0.into();
+        let span = ids.span(span).0.into();
         SpanContext::new(trace, span, TraceFlags::SAMPLED, false, TraceState::NONE)
     };
     let event =
         |it: &Event| api::Event::new(it.name.clone(), time(it.at), key_values(&it.attributes, ids), 0);
     let link = |link: &Link| api::Link::with_context(context(link.trace, link.span));
-    let (mut events, mut links) = (SpanEvents::default(), SpanLinks::default());
+    let mut events = SpanEvents::default();
+    let mut links = SpanLinks::default();
     events.events = span.events.iter().map(event).collect();
     links.links = span.links.iter().map(link).collect();
     SpanData {

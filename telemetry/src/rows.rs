@@ -195,7 +195,8 @@ pub(crate) fn add(
     let mut bound = Bound { ids, services: services.clone(), rows: stories.len(), traces: Vec::new() };
     stories.into_iter().enumerate().for_each(|(nth, story)| bound.bind(nth, story));
     bound.traces.append(traces);
-    (*services, *traces) = (bound.services, bound.traces);
+    *services = bound.services;
+    *traces = bound.traces;
 }
 
 impl<'a> Recorded<'a> {
@@ -204,8 +205,8 @@ impl<'a> Recorded<'a> {
         let roots = self.notes.calls.iter().map(|(_, trace)| (*trace, 0)).chain(steps);
         let roots: HashSet<SpanId> = roots.map(|at| self.span(at).id).collect();
         for (number, trace) in self.traces.iter().enumerate() {
-            for (place, span) in trace.spans.iter().enumerate() {
-                let at = (number, place);
+            for (index, span) in trace.spans.iter().enumerate() {
+                let at = (number, index);
                 if let Some(parent) = span.parent {
                     self.children.entry(parent).or_default().push(at);
                 }
@@ -216,8 +217,8 @@ impl<'a> Recorded<'a> {
         }
     }
 
-    fn span(&self, (trace, place): At) -> &'a Span {
-        &self.traces[trace].spans[place]
+    fn span(&self, (trace, index): At) -> &'a Span {
+        &self.traces[trace].spans[index]
     }
 
     fn link(&self, at: At) -> Link {
@@ -302,10 +303,13 @@ impl Bound {
             None => row.name,
         };
         let mut span = Span::new(id, name, service, Kind::Internal, row.start);
-        (span.parent, span.end) = (parent, row.end);
+        span.parent = parent;
+        span.end = row.end;
         span.attributes = row.attributes;
         span.attributes.push(Attribute::new(key::TIME, row.start.to_string()));
-        (span.events, span.links, span.error) = (row.events, row.links, row.error);
+        span.events = row.events;
+        span.links = row.links;
+        span.error = row.error;
         spans.push(span);
         for below in row.rows {
             self.rows += 1;

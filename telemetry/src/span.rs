@@ -168,7 +168,8 @@ impl Trace {
                 }
             }
             end = end.max(Time(start.0 + MICROSECOND));
-            (self.spans[number].start, self.spans[number].end) = (start, end);
+            self.spans[number].start = start;
+            self.spans[number].end = end;
             known.insert(id, (number, start));
         }
         let end = self.spans.iter().map(|span| span.end).max();

@@ -120,7 +120,8 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         step: &Step<'_, N>,
         event: Option<&FaultEvent>,
     ) -> Result<(), TellError> {
-        (self.number, self.now) = (step.number, step.at);
+        self.number = step.number;
+        self.now = step.at;
         self.narrator.watch(step);
         if std::mem::take(&mut self.was_left_out) {
             self.resumed = Some(step.number);

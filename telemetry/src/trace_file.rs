@@ -74,7 +74,8 @@ pub struct Header {
 
 impl Header {
     pub fn new(algorithm: impl Into<String>, seed: u64, nodes: u32, config: Value) -> Header {
-        let (node_config, liars) = (Value::Null, Liars::default());
+        let node_config = Value::Null;
+        let liars = Liars::default();
         Header {
             schema: SCHEMA.to_owned(),
             algorithm: algorithm.into(),

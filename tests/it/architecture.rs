@@ -251,8 +251,8 @@ fn every_dependency_is_allowed() {
     let packages = packages();
     let edges: Vec<_> = packages.iter().flat_map(Package::edges).collect();
     assert!(edges.len() > 30, "cargo metadata showed only {} dependencies", edges.len());
-    let told = |edge: &Edge<'_>| Some(format!("{} -> {}: {}", edge.from, edge.to, breach(edge)?));
-    let breaches: Vec<_> = edges.iter().filter_map(told).collect();
+    let describe = |edge: &Edge<'_>| Some(format!("{} -> {}: {}", edge.from, edge.to, breach(edge)?));
+    let breaches: Vec<_> = edges.iter().filter_map(describe).collect();
     assert!(
         breaches.is_empty(),
         "{}\nargue for a new dependency in docs/decisions.md, and change the rule in the same commit",

@@ -19,7 +19,8 @@ fn options(scope: Option<&str>, engine: Engine) -> Options {
 fn is_found<A: Explored>(property: &str, engine: Engine) {
     let exploration = explore::<A>(&options(None, engine), &|_| true).expect("it can be checked");
     let found = exploration.found.expect("it is violated");
-    let (counterexample, subject) = (&found.counterexample, Subject::of::<A>());
+    let counterexample = &found.counterexample;
+    let subject = Subject::of::<A>();
     assert_eq!((&*counterexample.violation.property, found.can_be_replayed), (property, true));
     assert!(counterexample.len() <= 15, "{} actions", counterexample.len());
     assert!(holds::<A>(&counterexample.text(&subject)).is_err());

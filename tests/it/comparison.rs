@@ -38,8 +38,8 @@ fn reads_grow_with_the_chain_only_where_all_servers_answer() {
     let craq: Vec<f64> = reads("craq").collect();
     assert!(craq.windows(2).all(|pair| pair[1] > pair[0] * 1.1), "craq by servers: {craq:.0?}");
     let chain: Vec<f64> = reads("chain").collect();
-    let (least, most) = chain.iter().fold((f64::MAX, 0.0f64), |(a, b), reads| (a.min(*reads), b.max(*reads)));
-    assert!(least > most * 0.9, "chain by servers: {chain:.0?}");
+    let (min, max) = chain.iter().fold((f64::MAX, 0.0f64), |(a, b), reads| (a.min(*reads), b.max(*reads)));
+    assert!(min > max * 0.9, "chain by servers: {chain:.0?}");
 }
 
 /// The more is written, the more reads find an object dirty. CRAQ §6.

@@ -61,10 +61,11 @@ fn file<'a>(report: &'a Report, ending: &str) -> &'a str {
 fn a_violation_is_told_in_a_few_steps_and_becomes_files() {
     let (tally, report) = &*DOOMED;
     let text = plain(&report.lines);
-    let (actions, before) = (report.counterexample().actions().len(), report.found.before);
+    let actions = report.counterexample().actions().len();
+    let before = report.found.before;
     assert!(actions <= 24 && before.is_some_and(|before| before > 100), "{text}");
-    for said in ["✗ seed ", "leads a third one", "LEADS TERM 3", "synod replay o/doomed-seed-"] {
-        assert!(text.contains(said), "{said:?} is not in\n{text}");
+    for expected in ["✗ seed ", "leads a third one", "LEADS TERM 3", "synod replay o/doomed-seed-"] {
+        assert!(text.contains(expected), "{expected:?} is not in\n{text}");
     }
     assert!(
         text.lines().all(|line| line.starts_with("  ") && line.contains('/') || line.chars().count() <= 100)
@@ -78,8 +79,8 @@ fn a_violation_is_told_in_a_few_steps_and_becomes_files() {
     assert_eq!((&again, &other.files), (tally, &report.files));
 
     // The replay ends as recorded. As a test it fails, except for an algorithm without this property.
-    let story = file(report, ".replay.jsonl");
-    let error = holds::<Doomed>(story).expect_err("it is violated").to_string();
+    let replay_file = file(report, ".replay.jsonl");
+    let error = holds::<Doomed>(replay_file).expect_err("it is violated").to_string();
     assert_snapshot!(error, @"Two terms violated: n1 leads a third one");
     assert_eq!(replay::<synod_lab::raft::Raft>(report.counterexample(), None, 1).violation, None);
     let test = file(report, ".rs");
@@ -105,7 +106,8 @@ fn a_counterexample_is_replayed_up_to_any_step() {
     assert!(first.state.is_some_and(|state| state.contains("PreCandidate")));
     let leader = found.violation.story[1..2].parse().expect("the number of a node");
     let steps = whole.rows.len();
-    let (before, last) = (at(Some(steps - 1), leader), at(Some(steps), leader));
+    let before = at(Some(steps - 1), leader);
+    let last = at(Some(steps), leader);
     assert!(last.state.as_ref().is_some_and(|state| state.contains("Leader(")), "{:?}", last.state);
     assert!(before.state != last.state && before.violation.is_none());
 }
@@ -114,7 +116,8 @@ fn a_counterexample_is_replayed_up_to_any_step() {
 #[test]
 fn a_history_that_nothing_explains_is_shrunk() {
     let (_, report) = found::<Forgetful>(2);
-    let (found, text) = (report.counterexample(), plain(&report.lines));
+    let found = report.counterexample();
+    let text = plain(&report.lines);
     assert_eq!(found.violation.property, "Linearizability", "{text}");
     assert!(found.actions().len() <= 24 && !found.needs_timing(), "{text}");
     let asked = text.lines().filter(|line| line.contains(" asks: ")).count();
@@ -126,15 +129,16 @@ fn a_history_that_nothing_explains_is_shrunk() {
 #[ignore = "slow"]
 fn what_needs_timing_says_so_and_is_made_again_from_its_seed() {
     let (_, report) = found::<Lazy>(2);
-    let (found, text) = (report.counterexample(), plain(&report.lines));
+    let found = report.counterexample();
+    let text = plain(&report.lines);
     assert!(found.violation.property == "Liveness" && found.needs_timing() && found.is_empty(), "{text}");
     assert!(
         (1..=3).any(|id| text.contains(&format!("fails in a timed run of 3 nodes, with n{id} cut off")))
             && text.contains("`Simulated::tolerance`"),
         "{text}"
     );
-    let story = file(&report, ".replay.jsonl");
-    let violated = holds::<Lazy>(story).expect_err("it is violated").to_string();
+    let replay_file = file(&report, ".replay.jsonl");
+    let violated = holds::<Lazy>(replay_file).expect_err("it is violated").to_string();
     assert_snapshot!(violated, @"Liveness violated: n1 n3 were up and connected, but only 0 of 1 operations succeeded in 20s: c1 got no response to get 0; 4 other calls are also unanswered");
     let whole = replay::<Lazy>(found, None, 1);
     assert!(is_as_told(found, &whole));
@@ -147,7 +151,8 @@ fn what_needs_timing_says_so_and_is_made_again_from_its_seed() {
 
 /// Checks that shrinking leaves a minimal counterexample unchanged.
 fn stays_as_it_is<A: Simulated>(report: &Report) {
-    let (subject, found) = (Subject::of::<A>(), report.counterexample());
+    let subject = Subject::of::<A>();
+    let found = report.counterexample();
     let synod_lab::counterexample::Course::Timed(config) = &found.course else { panic!("it needs timing") };
     let again = investigate(&subject, config, &found.node).expect("it is violated");
     assert_eq!(again.before, Some(found.len()));
@@ -158,18 +163,19 @@ fn stays_as_it_is<A: Simulated>(report: &Report) {
 #[test]
 fn what_needs_times_is_told_by_what_was_odd() {
     let (_, report) = found::<Punctual>(2);
-    let (found, text) = (report.counterexample(), plain(&report.lines));
+    let found = report.counterexample();
+    let text = plain(&report.lines);
     assert!(found.violation.property == "Right clocks" && found.needs_timing(), "{text}");
     assert!(found.deviations().is_some_and(|left| (1..=3).contains(&left.len())), "{text}");
     assert!(report.found.before.is_some_and(|before| before > 100), "{text}");
     assert!(text.contains("fails in a timed run of ") && text.contains("    · the clock of n"), "{text}");
 
-    let story = file(&report, ".replay.jsonl");
+    let replay_file = file(&report, ".replay.jsonl");
     assert!(
-        story.starts_with("{\"schema\":\"synod.replay/2\"") && story.contains("\n{\"draw\":{"),
-        "{story}"
+        replay_file.starts_with("{\"schema\":\"synod.replay/2\"") && replay_file.contains("\n{\"draw\":{"),
+        "{replay_file}"
     );
-    assert_snapshot!(holds::<Punctual>(story).expect_err("it is violated"), @"Right clocks violated: it is 0.225s, and 4.225s for a leader");
+    assert_snapshot!(holds::<Punctual>(replay_file).expect_err("it is violated"), @"Right clocks violated: it is 0.225s, and 4.225s for a leader");
     let test = file(&report, ".rs");
     assert!(
         test.contains("//! the clock of n") && test.contains("#[test]\nfn punctual_right_clocks_seed_"),
@@ -179,20 +185,20 @@ fn what_needs_times_is_told_by_what_was_odd() {
     stays_as_it_is::<Punctual>(&report);
 
     // Without its deviations the file counts as edited. Replayed anyway, it violates nothing.
-    let lines: Vec<&str> = story.lines().collect();
+    let lines: Vec<&str> = replay_file.lines().collect();
     let fewer = format!("{}\n{}\n", lines[0], lines[lines.len() - 1]);
-    let with = |line: &str| story.replacen('\n', &format!("\n{line}\n"), 1);
+    let with = |line: &str| replay_file.replacen('\n', &format!("\n{line}\n"), 1);
     let read =
         |text: &str, edited| Counterexample::read(&Subject::of::<Punctual>(), &mut text.as_bytes(), edited);
-    for (text, edited, said) in [
+    for (text, edited, expected) in [
         (fewer.clone(), false, "checksum (0 found, "),
-        (story.replace("\"draw\"", "\"drew\""), true, "line 2 is neither an action"),
+        (replay_file.replace("\"draw\"", "\"drew\""), true, "line 2 is neither an action"),
         (format!("{}\n{}", lines[0], &lines[1][..20]), false, "ends after line 2"),
         (with(r#"{"call":{"client":1,"number":1,"at":0,"via":77}}"#), true, "line 2 names n77"),
         (with(r#"{"draw":{"site":"loss","a":1,"b":66,"k":0,"value":1}}"#), true, "line 2 names n66"),
     ] {
-        let error = read(&text, edited).expect_err(said).to_string();
-        assert!(error.contains(said), "{error}");
+        let error = read(&text, edited).expect_err(expected).to_string();
+        assert!(error.contains(expected), "{error}");
     }
     let edited = read(&fewer, true).expect("somebody insists");
     assert_eq!(replay::<Punctual>(&edited, None, 1).violation, None);
@@ -201,29 +207,31 @@ fn what_needs_times_is_told_by_what_was_odd() {
 #[test]
 fn a_counterexample_is_walked_through_to_and_fro() {
     let (_, report) = &*DOOMED;
-    let said = |commands: &str| {
+    let output_for = |commands: &str| {
         let mut out = Vec::new();
-        let (subject, mut commands) = (Subject::of::<Doomed>(), commands.as_bytes());
+        let subject = Subject::of::<Doomed>();
+        let mut commands = commands.as_bytes();
         walk(&subject, report.counterexample(), &mut commands, &mut out).expect("memory takes all");
         plain(&String::from_utf8(out).expect("text").lines().map(str::to_owned).collect::<Vec<_>>())
     };
-    let text = said("n\nn\nb\n1\nq\nn\n");
+    let text = output_for("n\nn\nb\n1\nq\nn\n");
     let steps: Vec<&str> = text.lines().filter(|line| line.starts_with("after step")).collect();
     assert_eq!(steps, ["after step 1:", "after step 2:", "after step 1:"], "{text}");
     let role = text.lines().find(|line| line.starts_with("role "));
     assert!(role.is_some_and(|role| role.contains("PreCandidate")), "{text}");
     // Stepping forward and back returns to the same state.
-    let state =
-        |commands: &str| said(&format!("{commands}\n1\n")).split_once("\nid ").map(|(_, s)| s.to_owned());
+    let state = |commands: &str| {
+        output_for(&format!("{commands}\n1\n")).split_once("\nid ").map(|(_, s)| s.to_owned())
+    };
     assert!(state("g 5") == state("g 9\ng 3\ng 5") && state("g 5") != state("g 1"));
     // What was shown before is not shown again.
-    let twice = said("n\n1\nn\nn\nn\n1\n");
+    let twice = output_for("n\n1\nn\nn\nn\n1\n");
     let (_, again) = twice.split_once("after step 4:").expect("it goes on");
     assert!(again.contains("\npersistent.current_term  1\n") && !again.contains("\nid "), "{twice}");
     assert!(again.contains(" fields are unchanged since step 1; enter 1 again to show all"), "{twice}");
-    let end = said("g 1000\nn\nd\n");
+    let end = output_for("g 1000\nn\nd\n");
     assert!(end.contains("it ends here") && end.contains("LEADS TERM 3"), "{end}");
-    assert!(said("fly\ng home\nn99\n").contains("home is not a step number"));
+    assert!(output_for("fly\ng home\nn99\n").contains("home is not a step number"));
 }
 
 #[test]
@@ -233,13 +241,15 @@ fn a_padded_counterexample_is_shrunk_again() {
     let subject = Subject::of::<Doomed>();
     // Each action twice: most of the second ones cannot happen.
     let mut lines: Vec<&str> = file(report, ".replay.jsonl").lines().collect();
-    let (header, end) = (lines.remove(0), lines.pop().expect("an end"));
+    let header = lines.remove(0);
+    let end = lines.pop().expect("an end");
     let twice: Vec<&str> = lines.iter().flat_map(|line| [*line, *line]).collect();
     let padded = format!("{header}\n{}\n{end}\n", twice.join("\n"));
     let read = |edited| Counterexample::read(&subject, &mut padded.as_bytes(), edited);
     assert!(read(false).expect_err("it was edited").to_string().contains("pass --edited"));
     let shrunk = (subject.shrink_actions)(&read(true).expect("somebody insists")).expect("it is violated");
-    let (found, before) = (&shrunk.counterexample, shrunk.before);
+    let found = &shrunk.counterexample;
+    let before = shrunk.before;
     assert_eq!((before, &*found.violation.property), (Some(twice.len()), "Two terms"));
     assert!(found.len() <= lines.len(), "{} actions", found.len());
     assert!(found.diagram(&subject, MOST_ROWS).1 > 0);

@@ -52,8 +52,8 @@ fn a_cycle_is_found_however_its_path_is_written() {
 fn upward(sources: &Sources) -> Vec<String> {
     let lib = tokens(&sources["lib.rs"]);
     let order = modules(&lib);
-    let place = |module: &str| order.iter().position(|it| *it == module).expect("lib.rs declares the module");
-    let upward = references(sources).into_iter().filter(|(file, to)| place(to) > place(module_path(file)[0]));
+    let index = |module: &str| order.iter().position(|it| *it == module).expect("lib.rs declares the module");
+    let upward = references(sources).into_iter().filter(|(file, to)| index(to) > index(module_path(file)[0]));
     upward.map(|(file, to)| format!("{file} names `{to}`, which lib.rs declares later")).collect()
 }
 
@@ -99,7 +99,8 @@ fn references(sources: &Sources) -> BTreeSet<(&str, String)> {
 fn paths<'a>(tokens: &[&'a str]) -> (Vec<(Vec<&'a str>, &'a str)>, usize) {
     match tokens {
         ["{", ..] => {
-            let (mut all, mut at) = (Vec::new(), 1);
+            let mut all = Vec::new();
+            let mut at = 1;
             while tokens[at] != "}" {
                 let (more, read) = paths(&tokens[at..]);
                 all.extend(more);

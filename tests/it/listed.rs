@@ -67,7 +67,8 @@ fn lacks(files: &[File], name: &str, is_explored: bool) -> Vec<String> {
     }
     // A file with the mutants of several algorithms names the algorithm in each mutant.
     let mutants = format!("{}/mutants/", folder.split('/').next().unwrap_or_default());
-    let (own, key) = (format!("{mutants}{name}.toml"), format!("\nalgorithm = \"{name}\"\n"));
+    let own = format!("{mutants}{name}.toml");
+    let key = format!("\nalgorithm = \"{name}\"\n");
     let mut lists =
         files.iter().filter(|file| file.path.starts_with(&mutants) && file.text.contains("[[mutant]]"));
     if !lists.any(|file| file.path == own || file.text.contains(&key)) {

@@ -13,7 +13,9 @@ pub(crate) struct Page {
 
 impl Page {
     pub(crate) fn parse(text: &str) -> Page {
-        let (mut page, mut undefined, mut words) = (Page::default(), Vec::new(), String::new());
+        let mut page = Page::default();
+        let mut undefined = Vec::new();
+        let mut words = String::new();
         let note = |link: BrokenLink<'_>| {
             // Brackets on their own, as in `[1]`, are ordinary text.
             undefined.extend((link.link_type != LinkType::Shortcut).then(|| link.reference.to_string()));

@@ -25,7 +25,8 @@ fn run(seed: u64, spared: &BTreeSet<NodeId>) -> (Vec<Action<RaftNode>>, usize, T
 
 #[test]
 fn moves_lead_to_answers_and_to_two_leaders_at_once() {
-    let (mut answered, mut situations) = (0, Tally::default());
+    let mut answered = 0;
+    let mut situations = Tally::default();
     for seed in 0..100 {
         let (_, calls, tally) = run(seed, &BTreeSet::new());
         answered += calls;

@@ -36,10 +36,10 @@ fn json(folder: &Path, line: &str, exit: i32) -> Value {
 
 #[test]
 fn the_program_has_the_algorithms_that_it_was_given() {
-    let here = folder("given");
-    let (welcome, _) = synod(&here, "", 0);
+    let dir = folder("given");
+    let (welcome, _) = synod(&dir, "", 0);
     assert!(welcome.contains("synod-wrong run raft"), "{welcome}");
-    let (_, refused) = synod(&here, "run multipaxos", 2);
+    let (_, refused) = synod(&dir, "run multipaxos", 2);
     assert_snapshot!(refused, @"
     error: invalid value 'multipaxos' for '<ALGORITHM>'
       [possible values: raft, doomed, forgetful, leaky, restless]
@@ -52,27 +52,27 @@ fn the_program_has_the_algorithms_that_it_was_given() {
 #[test]
 #[ignore = "slow"]
 fn the_runs_of_these_tests_are_those_of_the_program() {
-    let said = json(&folder("config"), "run raft --seed 7 --files none", 0);
-    assert_eq!(said["config"], json!(config::<Raft>(7, &RunDefaults::default(), &Fault::DEFAULT)));
+    let document = json(&folder("config"), "run raft --seed 7 --files none", 0);
+    assert_eq!(document["config"], json!(config::<Raft>(7, &RunDefaults::default(), &Fault::DEFAULT)));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_violation_ends_the_run_and_says_how_to_see_it_again() {
-    let here = folder("violated");
-    let (text, _) = synod(&here, "run doomed --seed 7", 1);
+    let dir = folder("violated");
+    let (text, _) = synod(&dir, "run doomed --seed 7", 1);
     let red: Vec<&str> = text.lines().skip_while(|line| !line.contains('✗')).collect();
     assert!(red.len() <= 15, "{text}");
     let red = red.join("\n");
-    for said in [
+    for expected in [
         "✗ invariants       Two terms violated: n",
         "seed 7 violates a property",
         "synod-wrong shrink synod-out/doomed-seed-7/trace.jsonl",
         "synod-wrong run doomed --seed 7 --verbose",
     ] {
-        assert!(red.contains(said), "{said:?} is not in\n{red}");
+        assert!(red.contains(expected), "{expected:?} is not in\n{red}");
     }
-    let document = json(&here, "run doomed --seed 7 --files none", 1);
+    let document = json(&dir, "run doomed --seed 7 --files none", 1);
     assert_eq!((&document["verdict"], &document["files"]), (&json!("violated"), &json!([])));
     assert_eq!(document["verdicts"]["invariants"]["holds"], false);
 }
@@ -80,32 +80,32 @@ fn a_violation_ends_the_run_and_says_how_to_see_it_again() {
 /// The run ends without waiting for the final check.
 #[test]
 fn an_answer_that_no_order_explains_ends_the_run() {
-    let here = folder("forgetful");
-    let document = json(&here, "run forgetful --seed 7 --files none", 1);
+    let dir = folder("forgetful");
+    let document = json(&dir, "run forgetful --seed 7 --files none", 1);
     let why = document["verdicts"]["invariants"]["why"].as_str().expect("a reason");
     assert_snapshot!(why, @"Linearizability violated: client 3: get of 1 returned -1, but every valid order gives null");
     assert_eq!(document["verdicts"]["linearizability"]["holds"], false);
     assert!(document["end_ns"].as_u64() < Some(20_000_000_000), "it goes on until {}", document["end_ns"]);
-    let (text, _) = synod(&here, "run forgetful --seed 7 --files none", 1);
+    let (text, _) = synod(&dir, "run forgetful --seed 7 --files none", 1);
     assert!(text.contains("✗ linearizability"), "{text}");
 }
 
 #[test]
 fn what_a_check_finds_can_be_replayed() {
-    let here = folder("checked");
-    let (text, _) = synod(&here, "check doomed", 1);
+    let dir = folder("checked");
+    let (text, _) = synod(&dir, "check doomed", 1);
     assert_snapshot!(labelled(&text, "✗"), @"✗ Two terms violated: n1 leads a third one");
     let file = "synod-out/check-doomed/doomed-one-two-terms.replay.jsonl";
     assert!(text.contains(&format!("synod-wrong replay {file}")), "{text}");
-    assert_eq!(json(&here, &format!("replay {file}"), 1)["as_told"], true);
+    assert_eq!(json(&dir, &format!("replay {file}"), 1)["as_told"], true);
 }
 
 /// The first run of a process gets a request that no later one does, so it differs from a repetition with either event queue.
 #[test]
 #[ignore = "slow"]
 fn the_doctor_finds_a_leak() {
-    let here = folder("leaky");
-    let document = json(&here, "doctor --determinism --algorithm leaky --seeds 3..5", 1);
+    let dir = folder("leaky");
+    let document = json(&dir, "doctor --determinism --algorithm leaky --seeds 3..5", 1);
     let diagnosis = &document[0];
     assert_eq!(diagnosis["compared"], 6);
     let mismatches = diagnosis["mismatches"].as_array().expect("a list");
@@ -114,7 +114,7 @@ fn the_doctor_finds_a_leak() {
     assert_eq!(ways, due);
     // The leak affects only the first run, so the repetitions that look for the divergence are equal.
     assert!(mismatches.iter().all(|it| it["event"].is_null()), "{mismatches:?}");
-    let (text, _) = synod(&here, "doctor --determinism --algorithm leaky --seeds 3..5", 1);
+    let (text, _) = synod(&dir, "doctor --determinism --algorithm leaky --seeds 3..5", 1);
     assert!(text.contains("the difference is intermittent"), "{text}");
 }
 
@@ -122,13 +122,13 @@ fn the_doctor_finds_a_leak() {
 #[ignore = "slow"]
 fn the_doctor_finds_what_differs_from_process_to_process_and_the_event_that_shows_it() {
     let (text, _) = synod(&folder("restless"), "doctor --determinism --algorithm restless --seeds 3..4", 1);
-    for said in [
+    for expected in [
         "seed 3: the run differs when repeated in a fresh process",
         "the runs diverge at event ",
         "first: ",
         "then:  ",
     ] {
-        assert!(text.contains(said), "{said:?} is not in\n{text}");
+        assert!(text.contains(expected), "{expected:?} is not in\n{text}");
     }
     assert_eq!(text.matches("the run differs").count(), 1, "{text}");
 }
@@ -136,14 +136,14 @@ fn the_doctor_finds_what_differs_from_process_to_process_and_the_event_that_show
 #[test]
 #[ignore = "slow"]
 fn a_counterexample_that_was_harmed_is_refused() {
-    let here = folder("harmed");
-    synod(&here, "sweep doomed --seeds 0..40 --jobs 2 --out .", 1);
-    let files = fs::read_dir(&here).expect("a folder").map(|file| file.expect("it can be listed").path());
+    let dir = folder("harmed");
+    synod(&dir, "sweep doomed --seeds 0..40 --jobs 2 --out .", 1);
+    let files = fs::read_dir(&dir).expect("a folder").map(|file| file.expect("it can be listed").path());
     let written = files.into_iter().find(|path| path.to_string_lossy().ends_with(".replay.jsonl"));
     let story = fs::read_to_string(written.expect("it was written")).expect("text");
     let lines: Vec<&str> = story.lines().collect();
     let without_end = lines[..lines.len() - 1].join("\n");
-    for (name, text, said) in [
+    for (name, text, expected) in [
         (
             "version",
             story.replace("synod.replay/2", "synod.replay/3"),
@@ -166,14 +166,14 @@ fn a_counterexample_that_was_harmed_is_refused() {
         ("fewer", [&lines[..2], &lines[3..]].concat().join("\n"), "pass --edited"),
         ("after", format!("{story}{}\n", lines[1]), "follows the end marker"),
     ] {
-        fs::write(here.join(name), text).expect("a file");
+        fs::write(dir.join(name), text).expect("a file");
         for verb in ["replay", "shrink"] {
-            let (stdout, stderr) = synod(&here, &format!("{verb} {name}"), 2);
-            assert!(stderr.contains(said) && stdout.is_empty(), "{verb} {name}: {stderr}");
+            let (stdout, stderr) = synod(&dir, &format!("{verb} {name}"), 2);
+            assert!(stderr.contains(expected) && stdout.is_empty(), "{verb} {name}: {stderr}");
         }
     }
     // An edited file is replayed with --edited.
-    let (text, _) = synod(&here, "replay edited --edited", 0);
+    let (text, _) = synod(&dir, "replay edited --edited", 0);
     assert!(text.contains("nothing is violated any more"), "{text}");
     assert!(text.starts_with("  when this was written: "), "{text}");
     // A size that no cluster has is refused.
@@ -182,8 +182,8 @@ fn a_counterexample_that_was_harmed_is_refused() {
     let mut messages = Vec::new();
     for count in ["0", "4000000000", "9"] {
         let text = story.replacen(&format!("\"nodes\":{nodes}"), &format!("\"nodes\":{count}"), 1);
-        fs::write(here.join("sized"), text).expect("a file");
-        let (_, stderr) = synod(&here, "replay sized --edited", 2);
+        fs::write(dir.join("sized"), text).expect("a file");
+        let (_, stderr) = synod(&dir, "replay sized --edited", 2);
         messages.push(stderr.to_owned());
     }
     assert_snapshot!(messages.concat(), @"

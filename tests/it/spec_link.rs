@@ -42,11 +42,13 @@ impl Exceptions {
 
 #[test]
 fn code_and_specs_name_each_other() {
-    let (code, exceptions) = (Code::read(), Exceptions::of_all_folders());
+    let code = Code::read();
+    let exceptions = Exceptions::of_all_folders();
     let links = code.links(&exceptions.composed);
     for Link { folder, modules } in &links {
         let spec: String = modules.iter().map(|module| read(&file_of(module))).collect();
-        let (actions, functions) = (actions(&spec), code.functions(folder));
+        let actions = actions(&spec);
+        let functions = code.functions(folder);
         let handled: BTreeSet<_> = functions.iter().flat_map(|function| function.actions.clone()).collect();
         assert_eq!(actions, handled, "left: the specs {modules:?}, right: `Spec: …` in {folder}");
 

@@ -90,7 +90,8 @@ impl Content {
 
     /// Returns a part of the text, which is within it.
     pub(crate) fn slice(&self, range: Range<usize>) -> String {
-        let (start, end) = (self.removed.start, self.removed.start + self.inserted_len);
+        let start = self.removed.start;
+        let end = self.removed.start + self.inserted_len;
         let mut text = String::new();
         text.extend(self.rope.slice(range.start.min(start)..range.end.min(start)).chunks());
         let middle = range.start.clamp(start, end) - start..range.end.clamp(start, end) - start;

@@ -34,7 +34,8 @@ pub fn decode(bytes: &[u8]) -> Result<Vec<Operation>, DecodeError> {
     let mut input = Input(open(OPERATIONS, bytes)?);
     let mut operations = Vec::new();
     while !input.0.is_empty() {
-        let (replica, after) = (ProcessId(input.number()?), input.number()?);
+        let replica = ProcessId(input.number()?);
+        let after = input.number()?;
         let mut operation = input.operation(replica, after, 0)?;
         if let Change::Insert { text, .. } = &mut operation.change {
             let len = input.number()?;

@@ -122,8 +122,8 @@ impl History {
                     self.heads.retain(|known| entry.seen.binary_search(known).is_err());
                 }
                 match self.heads.binary_search_by_key(&entry.agent, |known| known.0) {
-                    Ok(place) => self.heads[place] = head,
-                    Err(place) => self.heads.insert(place, head),
+                    Ok(index) => self.heads[index] = head,
+                    Err(index) => self.heads.insert(index, head),
                 }
             }
         }

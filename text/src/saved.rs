@@ -71,7 +71,9 @@ impl Text {
             let len = input.number()?;
             input.bytes(len).map(Input)
         };
-        let (runs, indexes, named) = (column()?, column()?, column()?);
+        let runs = column()?;
+        let indexes = column()?;
+        let named = column()?;
         let rest = input.text(input.0.len() as u64)?;
         let mut text = Text::new(replica);
         HistoryReader { processes, runs, indexes, named, rest, agent: 0, expected: 0 }.read(&mut text)?;

@@ -103,7 +103,8 @@ pub(crate) fn delete_part(spans: &mut Vec<Span>, span: usize, offset: u32, len: 
         && next.follows(this)
     {
         this.len = offset;
-        (next.first, next.len) = (this.end(), next.len + len);
+        next.first = this.end();
+        next.len = next.len + len;
         return;
     }
     if offset == 0
@@ -114,27 +115,28 @@ pub(crate) fn delete_part(spans: &mut Vec<Span>, span: usize, offset: u32, len: 
         && this.follows(before)
     {
         before.len += len;
-        (this.first, this.len) = (before.end(), this.len - len);
+        this.first = before.end();
+        this.len = this.len - len;
         return;
     }
-    let mut place = span;
+    let mut index = span;
     if offset > 0 {
         let rest = spans[span].split_off(offset);
-        place += 1;
-        spans.insert(place, rest);
+        index += 1;
+        spans.insert(index, rest);
     }
-    if len < spans[place].len {
-        let rest = spans[place].split_off(len);
-        spans.insert(place + 1, rest);
+    if len < spans[index].len {
+        let rest = spans[index].split_off(len);
+        spans.insert(index + 1, rest);
     }
-    spans[place].deleted = true;
-    if let Some(next) = spans.get(place + 1).copied()
-        && spans[place].merge(&next)
+    spans[index].deleted = true;
+    if let Some(next) = spans.get(index + 1).copied()
+        && spans[index].merge(&next)
     {
-        spans.remove(place + 1);
+        spans.remove(index + 1);
     }
-    let deleted = spans[place];
-    if place > 0 && spans[place - 1].merge(&deleted) {
-        spans.remove(place);
+    let deleted = spans[index];
+    if index > 0 && spans[index - 1].merge(&deleted) {
+        spans.remove(index);
     }
 }

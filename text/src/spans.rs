@@ -161,7 +161,8 @@ impl Spans {
     }
 
     fn descend(&self, index: u32) -> (u32, u32) {
-        let (mut node, mut before) = (&self.nodes[self.root as usize], 0);
+        let mut node = &self.nodes[self.root as usize];
+        let mut before = 0;
         loop {
             let mut children = node.children.iter();
             let child = loop {
@@ -212,7 +213,9 @@ impl Spans {
     }
 
     fn visible_before(&self, leaf: u32) -> u32 {
-        let (mut child, mut parent, mut before) = (leaf, self.leaves[leaf as usize].parent, 0);
+        let mut child = leaf;
+        let mut parent = self.leaves[leaf as usize].parent;
+        let mut before = 0;
         // Track the recent leaf's ancestor on the level of `child`.
         let mut recent = self.recent.leaf;
         let mut above_recent = self.leaves[recent as usize].parent;
@@ -221,8 +224,10 @@ impl Spans {
                 let untold = if earlier.index == recent { self.recent.untold } else { 0 };
                 before += earlier.visible.wrapping_add_signed(untold);
             }
-            (child, parent) = (parent, self.nodes[parent as usize].parent);
-            (recent, above_recent) = (above_recent, self.nodes[above_recent as usize].parent);
+            child = parent;
+            parent = self.nodes[parent as usize].parent;
+            recent = above_recent;
+            above_recent = self.nodes[above_recent as usize].parent;
         }
         before
     }
@@ -245,13 +250,15 @@ impl Spans {
     }
 
     fn next_leaf(&self, leaf: u32) -> Option<u32> {
-        let (mut child, mut parent) = (leaf, self.leaves[leaf as usize].parent);
+        let mut child = leaf;
+        let mut parent = self.leaves[leaf as usize].parent;
         while parent != NONE {
             let node = &self.nodes[parent as usize];
             if let Some(next) = node.children.iter().skip_while(|c| c.index != child).nth(1) {
                 return Some(if node.above_leaves { next.index } else { self.first_leaf(next.index) });
             }
-            (child, parent) = (parent, node.parent);
+            child = parent;
+            parent = node.parent;
         }
         None
     }
@@ -328,13 +335,15 @@ impl Spans {
         if change == 0 {
             return;
         }
-        let (mut child, mut parent) = (self.recent.leaf, self.leaves[self.recent.leaf as usize].parent);
+        let mut child = self.recent.leaf;
+        let mut parent = self.leaves[self.recent.leaf as usize].parent;
         while parent != NONE {
             let node = &mut self.nodes[parent as usize];
             let entry =
                 node.children.iter_mut().find(|c| c.index == child).expect("a parent knows its children");
             entry.visible = entry.visible.wrapping_add_signed(change);
-            (child, parent) = (parent, node.parent);
+            child = parent;
+            parent = node.parent;
         }
     }
 }
@@ -385,7 +394,8 @@ impl Spans {
 
     /// Notes that the elements of a span are in another leaf now.
     fn move_names(&mut self, span: &Span, leaf: u32) {
-        let (first, end) = (span.first, span.end());
+        let first = span.first;
+        let end = span.end();
         let latest = &mut self.latest[end.agent as usize];
         if latest.time < end.time {
             latest.leaf = leaf;
@@ -418,7 +428,8 @@ impl Spans {
         let node = &mut self.nodes[index as usize];
         let children = node.children.split_off(CHILDREN_PER_NODE / 2);
         let visible = children.iter().map(|child| child.visible).sum();
-        let (parent, above_leaves) = (node.parent, node.above_leaves);
+        let parent = node.parent;
+        let above_leaves = node.above_leaves;
         for child in &children {
             match above_leaves {
                 true => self.leaves[child.index as usize].parent = new,

@@ -161,9 +161,9 @@ impl Text {
     /// Checks that there are names and numbers for `count` more characters.
     pub(crate) fn check_room(&self, after: u32, count: usize) -> Result<u32, TextError> {
         let count = u32::try_from(count).map_err(|_| TextError::Full)?;
-        let most = self.order.latest.max(after).checked_add(count);
+        let max = self.order.latest.max(after).checked_add(count);
         // One number stays free, because some code asks for the name after the last one.
-        if most.is_some_and(|most| most < u32::MAX) { Ok(count) } else { Err(TextError::Full) }
+        if max.is_some_and(|max| max < u32::MAX) { Ok(count) } else { Err(TextError::Full) }
     }
 }
 
@@ -318,8 +318,9 @@ impl Text {
             return Ok(());
         }
         self.typing = None;
-        let (run, text, len) =
-            (run.cut(len, skip, len - skip), take_chars(text, skip, len - skip), len - skip);
+        let run = run.cut(len, skip, len - skip);
+        let text = take_chars(text, skip, len - skip);
+        let len = len - skip;
         let entry =
             Entry { agent, after: known, len, run, text: self.history.inserted.len(), index: None, seen };
         match run {
@@ -355,7 +356,8 @@ impl Text {
         let entries = self.history.entries_beyond(agent, after);
         let entries = entries.iter().map(|entry| &self.history.entries[*entry as usize]);
         entries.take_while(|entry| entry.after < after + len).all(|entry| {
-            let (start, end) = (after.max(entry.after), (after + len).min(entry.end()));
+            let start = after.max(entry.after);
+            let end = (after + len).min(entry.end());
             let count = end - start;
             run.cut(len, start - after, count) == entry.run.cut(entry.len, start - entry.after, count)
                 && take_chars(text, start - after, count)
@@ -422,7 +424,8 @@ impl Text {
         self.order.agents.find_or_add(replica);
         // Whether deleting by index would have done the same, so that the index is enough to save this entry.
         let mut at_index = self.history.is_all_seen(entry.agent, &entry.seen);
-        let (mut done, mut start) = (0, None);
+        let mut done = 0;
+        let mut start = None;
         while done < entry.len {
             let at = self.order.spans.find(first.plus(done)).expect("it is there");
             let span = *self.order.spans.span(at);

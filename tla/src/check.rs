@@ -35,26 +35,26 @@ impl Check<'_> {
     }
 
     /// Runs the check, and describes the result or how it differs from the expected one.
-    pub(crate) fn run(&self, shelf: &SpecDir) -> Result<Result<String, String>, TlaError> {
+    pub(crate) fn run(&self, specs: &SpecDir) -> Result<Result<String, String>, TlaError> {
         Ok(match self {
             Check::Model(model) => {
-                let outcome = Engine::Tlc.run(shelf, model)?;
+                let outcome = Engine::Tlc.run(specs, model)?;
                 model.compare(&outcome).map(|()| outcome.to_string())
             }
-            Check::Edit(_, edit) => match &edit.unnoticed_by(shelf, Engine::Tlc)?[..] {
+            Check::Edit(_, edit) => match &edit.unnoticed_by(specs, Engine::Tlc)?[..] {
                 [] => Ok(format!("it breaks {}", edit.properties().collect::<Vec<_>>().join(", "))),
                 holding => Err(format!("it does not break {}", holding.join(", "))),
             },
             Check::Readme(folder) => {
-                let readme = shelf.read(&self.name())?;
+                let readme = specs.read(&self.name())?;
                 let Some((_, module)) = readme.lines().find_map(|line| line.split_once("tlc2.TLC ")) else {
                     return Ok(Err("it has no command for TLC".into()));
                 };
-                holds(shelf, &format!("{folder}/{module}.tla"))?
+                holds(specs, &format!("{folder}/{module}.tla"))?
             }
-            Check::Fixture(_) => holds(shelf, &self.name())?,
+            Check::Fixture(_) => holds(specs, &self.name())?,
             Check::Reach(folder) => {
-                let reach = Reach::measure(shelf, folder)?;
+                let reach = Reach::measure(specs, folder)?;
                 reach
                     .compare()
                     .map(|()| format!("{} parts, {} in the table", reach.parts, reach.excused.len()))
@@ -64,8 +64,8 @@ impl Check<'_> {
 }
 
 /// Checks a module with the cfg that TLC takes by default.
-fn holds(shelf: &SpecDir, file: &str) -> Result<Result<String, String>, TlaError> {
-    let tla = shelf.folder().join(file);
+fn holds(specs: &SpecDir, file: &str) -> Result<Result<String, String>, TlaError> {
+    let tla = specs.folder().join(file);
     let outcome = Module { cfg: tla.with_extension("cfg"), tla }.check(Some(Engine::Tlc))?.outcome;
     Ok(match &outcome.verdict {
         Verdict::Holds => Ok(outcome.to_string()),

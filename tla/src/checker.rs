@@ -14,17 +14,17 @@ use crate::{
 const WORK_BEFORE_TLC: u64 = 30_000_000;
 
 /// Checks a model from a spec directory.
-pub(crate) fn of_spec_dir(shelf: &SpecDir, model: &Model, options: &Options) -> Result<Report, TlaError> {
-    let by_tlc = || Ok(Report::new(Engine::Tlc, tlc::run(shelf, model)?));
-    let by_the_crate = || Ok(Report::new(Engine::TlaChecker, unvetted::run(shelf, model)?));
+pub(crate) fn of_spec_dir(specs: &SpecDir, model: &Model, options: &Options) -> Result<Report, TlaError> {
+    let by_tlc = || Ok(Report::new(Engine::Tlc, tlc::run(specs, model)?));
+    let by_the_crate = || Ok(Report::new(Engine::TlaChecker, unvetted::run(specs, model)?));
     match options.engine {
         Some(Engine::Tlc) => return by_tlc(),
-        _ if shelf.is_unvetted() => return by_the_crate(),
+        _ if specs.is_unvetted() => return by_the_crate(),
         _ => {}
     }
-    match built_in(&shelf.module(model), shelf.checks_deadlock(model), options) {
+    match built_in(&specs.module(model), specs.checks_deadlock(model), options) {
         // TLC has confirmed the results of this crate's specs, also where the translation is too cautious for them.
-        Err(Unfinished::Fault(_)) if shelf.is_built_in(&model.cfg) => by_the_crate(),
+        Err(Unfinished::Fault(_)) if specs.is_built_in(&model.cfg) => by_the_crate(),
         found => found.or_else(|why| hand_over(why, &model.cfg, options, by_tlc)),
     }
 }

@@ -38,10 +38,10 @@ impl Edit {
     ///
     /// # Errors
     /// A list cannot be read.
-    pub fn all(shelf: &SpecDir) -> Result<Vec<Edit>, TlaError> {
+    pub fn all(specs: &SpecDir) -> Result<Vec<Edit>, TlaError> {
         let mut all = Vec::new();
-        for folder in shelf.algorithms() {
-            all.extend(shelf.table::<Edits>(&format!("{folder}/edits.toml"))?.edit);
+        for folder in specs.algorithms() {
+            all.extend(specs.table::<Edits>(&format!("{folder}/edits.toml"))?.edit);
         }
         Ok(all)
     }
@@ -56,16 +56,16 @@ impl Edit {
     ///
     /// # Errors
     /// The edit does not fit the spec or its model, or the engine has no verdict.
-    pub fn unnoticed_by(&self, shelf: &SpecDir, engine: Engine) -> Result<Vec<&str>, TlaError> {
-        let model = shelf.model(&self.model)?;
+    pub fn unnoticed_by(&self, specs: &SpecDir, engine: Engine) -> Result<Vec<&str>, TlaError> {
+        let model = specs.model(&self.model)?;
         let bad = |why: String| TlaError::BadExpectations {
-            path: shelf.folder().join(model.algorithm()).join("edits.toml"),
+            path: specs.folder().join(model.algorithm()).join("edits.toml"),
             why: format!("{}: {why}", self.what),
         };
         if model.breaks.is_some() {
             return Err(bad(format!("{} breaks without the edit, too; name a model that holds", model.cfg)));
         }
-        let text = shelf.read(&self.file)?;
+        let text = specs.read(&self.file)?;
         let places = text.matches(&self.replace).count();
         if places != 1 {
             return Err(bad(format!(
@@ -73,10 +73,10 @@ impl Edit {
                 self.file
             )));
         }
-        let copy = shelf.copy(model.algorithm())?.unvetted();
+        let copy = specs.copy(model.algorithm())?.unvetted();
         copy.write(&self.file, &text.replace(&self.replace, &self.by))?;
         let cfg_file = format!("{}.cfg", model.cfg);
-        let whole = shelf.read(&cfg_file)?;
+        let whole = specs.read(&cfg_file)?;
         let mut unnoticed = Vec::new();
         for property in self.properties() {
             let found = cfg::checked(&whole).find(|(_, name)| *name == property);

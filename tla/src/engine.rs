@@ -30,8 +30,8 @@ impl Engine {
     ///
     /// # Errors
     /// There is no verdict: the spec is wrong, the engine warned or gave up, or it is not installed.
-    pub fn run(self, shelf: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
-        checker::of_spec_dir(shelf, model, &Options::default().engine(Some(self)))
+    pub fn run(self, specs: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
+        checker::of_spec_dir(specs, model, &Options::default().engine(Some(self)))
             .map(|report| report.outcome)
     }
 }

@@ -116,7 +116,8 @@ impl Walk<'_> {
     }
 
     fn attempt(&mut self, expr: &Expr, env: &Env) -> Option<Failure> {
-        let (within, passed) = (self.within.len(), self.passed);
+        let within = self.within.len();
+        let passed = self.passed;
         let failure = self.first_false(expr, env);
         self.within.truncate(within);
         self.passed = passed;

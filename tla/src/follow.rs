@@ -49,12 +49,12 @@ pub struct Rejected {
 /// # Errors
 /// There is no verdict.
 pub fn follow(
-    shelf: &SpecDir,
+    specs: &SpecDir,
     spec: &str,
     constants: &[(&str, Json)],
     events: &[Json],
 ) -> Result<Followed, TlaError> {
-    follow_telling(shelf, spec, constants, events, &mut |_| ())
+    follow_telling(specs, spec, constants, events, &mut |_| ())
 }
 
 /// Works like [`follow`], and periodically calls `tell` with the number of events matched so far.
@@ -62,13 +62,13 @@ pub fn follow(
 /// # Errors
 /// The same as for [`follow`].
 pub fn follow_telling(
-    shelf: &SpecDir,
+    specs: &SpecDir,
     spec: &str,
     constants: &[(&str, Json)],
     events: &[Json],
     tell: &mut dyn FnMut(usize),
 ) -> Result<Followed, TlaError> {
-    let mut stepper = Stepper::new(shelf, spec, constants)?;
+    let mut stepper = Stepper::new(specs, spec, constants)?;
     let first = stepper.begin(events)?;
     let mut passed = |matched: usize, _: &[State]| {
         if matched.is_multiple_of(TELL_EVERY) {
@@ -102,13 +102,14 @@ impl<'a> Original<'a> {
     /// # Errors
     /// There is no verdict.
     pub fn follow(
-        shelf: &'a SpecDir,
+        specs: &'a SpecDir,
         spec: &str,
         constants: &'a [(&'a str, Json)],
         events: &'a [Json],
     ) -> Result<Option<Self>, TlaError> {
-        let mut stepper = Stepper::new(shelf, spec, constants)?;
-        let (first, mut states) = (stepper.begin(events)?, Vec::new());
+        let mut stepper = Stepper::new(specs, spec, constants)?;
+        let first = stepper.begin(events)?;
+        let mut states = Vec::new();
         let end = stepper.run(first, 0, &mut |_, fitting| states.push(fitting.to_vec()))?;
         let last_handled = stepper.last_handled().clone();
         let original = Self { stepper: Mutex::new(stepper), events, states, last_handled };

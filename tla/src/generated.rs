@@ -58,8 +58,11 @@ fn module(name: &str, [a, b]: [&str; 2], body: &str) -> String {
 fn files(seed: u64) -> [(&'static str, String); 4] {
     let dice = &mut Dice(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
     // Some inner modules reuse the root's names, to check that the engine keeps their variables apart.
-    let (root, middle, inner) = (["x", "y"], ["m", "n"], [["a", "b"], ["x", "y"], ["y", "x"]][dice.below(3)]);
-    let (fair, subscript) = (dice.pick(&["WF_", "SF_"]), dice.pick(&["<<#a, #b>>", "<<#a, #b>>", "#a"]));
+    let root = ["x", "y"];
+    let middle = ["m", "n"];
+    let inner = [["a", "b"], ["x", "y"], ["y", "x"]][dice.below(3)];
+    let fair = dice.pick(&["WF_", "SF_"]);
+    let subscript = dice.pick(&["<<#a, #b>>", "<<#a, #b>>", "#a"]);
     let formula = dice.pick(&[
         "FAIR(One)",
         "FAIR(One)",
@@ -74,7 +77,8 @@ fn files(seed: u64) -> [(&'static str, String); 4] {
         "<>[](~ENABLED <<Two>>_#b)",
         r"[](ENABLED (One /\ #a' > #a) \/ #b = 0)",
     ]);
-    let (one, two) = (dice.action(inner), dice.action(inner));
+    let one = dice.action(inner);
+    let two = dice.action(inner);
     let body = format!("One == {one}\nTwo == {two}\nFair(A) == FAIR(A)\nFormula == {formula}");
     let inner_text =
         module("Inner", inner, &named(&body.replace("FAIR", &format!("{fair}{subscript}")), inner));
@@ -102,7 +106,8 @@ fn files(seed: u64) -> [(&'static str, String); 4] {
         true => (used, dice.pick(&["[]<>(x # 0)", "<>(y # 0)", "<>[](x = y)"])),
         false => (own, used),
     };
-    let (left, right) = (dice.action(root), dice.action(root));
+    let left = dice.action(root);
+    let right = dice.action(root);
     let body = format!(
         "vars == <<x, y>>\nLeft == {left}\nRight == {right}\nNext == Left \\/ Right\n{instance}\n\
          Spec == x = 0 /\\ y = 0 /\\ [][Next]_vars /\\ {assumed}\nProperty == {property}"
@@ -133,9 +138,12 @@ fn verdict(seed: u64, engine: Engine) -> Result<(char, u64), TlaError> {
 
 /// Returns whether the built-in engine has TLC's verdict or none for each seed below `seeds`, and TLC the recorded one.
 pub(crate) fn compare(seeds: u64) -> Result<bool, TlaError> {
-    let (mut verdicts, mut compared, mut wrong) = (String::new(), 0, 0);
+    let mut verdicts = String::new();
+    let mut compared = 0;
+    let mut wrong = 0;
     for seed in 0..seeds {
-        let (built_in, tlc) = (verdict(seed, Engine::TlaChecker)?, verdict(seed, Engine::Tlc)?);
+        let built_in = verdict(seed, Engine::TlaChecker)?;
+        let tlc = verdict(seed, Engine::Tlc)?;
         let recorded = RECORDED.chars().nth(seed as usize).unwrap_or(tlc.0);
         verdicts.push(tlc.0);
         compared += u64::from(built_in.0 != '-');

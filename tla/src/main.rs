@@ -39,18 +39,18 @@ fn run() -> Result<u8, TlaError> {
     {
         return compare(seeds);
     }
-    let shelf = SpecDir::open(Path::new("tla"))?;
-    let edits = Edit::all(&shelf)?;
-    let mut all: Vec<_> = shelf.algorithms().into_iter().map(Check::Reach).collect();
-    all.extend(shelf.algorithms().into_iter().map(Check::Readme));
+    let specs = SpecDir::open(Path::new("tla"))?;
+    let edits = Edit::all(&specs)?;
+    let mut all: Vec<_> = specs.algorithms().into_iter().map(Check::Reach).collect();
+    all.extend(specs.algorithms().into_iter().map(Check::Readme));
     all.extend(["Choices", "Mixed"].map(Check::Fixture));
-    all.extend(shelf.models().iter().map(Check::Model));
+    all.extend(specs.models().iter().map(Check::Model));
     for edit in &edits {
-        all.push(Check::Edit(shelf.model(&edit.model)?, edit));
+        all.push(Check::Edit(specs.model(&edit.model)?, edit));
     }
     match select(&all, arguments.iter().cloned()) {
-        Ok(checks) if arguments.is_empty() => Ok(check_all(&shelf, &checks).max(compare(GENERATED)?)),
-        Ok(checks) => Ok(check_all(&shelf, &checks)),
+        Ok(checks) if arguments.is_empty() => Ok(check_all(&specs, &checks).max(compare(GENERATED)?)),
+        Ok(checks) => Ok(check_all(&specs, &checks)),
         Err(why) => {
             eprintln!("error: {why}");
             Ok(USAGE)
@@ -69,8 +69,11 @@ fn select<'a>(
     all: &[Check<'a>],
     mut arguments: impl Iterator<Item = String>,
 ) -> Result<Vec<Check<'a>>, String> {
-    let (mut folders, mut names) = (Vec::new(), Vec::new());
-    let (mut reach, mut small, mut longest) = (false, false, false);
+    let mut folders = Vec::new();
+    let mut names = Vec::new();
+    let mut reach = false;
+    let mut small = false;
+    let mut longest = false;
     while let Some(argument) = arguments.next() {
         match &*argument {
             "--cfg" => names.push(arguments.next().ok_or("--cfg needs the name of a model")?),
@@ -118,12 +121,12 @@ fn is_smallest_of_its_module(model: &Model, all: &[Check<'_>]) -> bool {
 }
 
 /// Runs one check per core at a time, and returns the highest exit code.
-fn check_all(shelf: &SpecDir, checks: &[Check<'_>]) -> u8 {
+fn check_all(specs: &SpecDir, checks: &[Check<'_>]) -> u8 {
     let next = AtomicUsize::new(0);
     let work = || {
         let mut worst = 0;
         while let Some(check) = checks.get(next.fetch_add(1, Ordering::Relaxed)) {
-            let code = make(shelf, check);
+            let code = make(specs, check);
             worst = worst.max(code);
             if code == MISSING {
                 // Without TLC, no other check can be made either.
@@ -140,9 +143,10 @@ fn check_all(shelf: &SpecDir, checks: &[Check<'_>]) -> u8 {
 }
 
 /// Runs one check, prints its result, and returns its exit code.
-fn make(shelf: &SpecDir, check: &Check<'_>) -> u8 {
-    let (began, name) = (Instant::now(), check.name());
-    match check.run(shelf) {
+fn make(specs: &SpecDir, check: &Check<'_>) -> u8 {
+    let began = Instant::now();
+    let name = check.name();
+    match check.run(specs) {
         Ok(Ok(found)) => {
             println!("{name}: as expected, {found} ({:.1} s)", began.elapsed().as_secs_f32());
             0

@@ -69,7 +69,8 @@ impl Expected {
         let bad = |why: String| TlaError::BadExpectations { path: path.to_owned(), why };
         let expected: Expected = toml::from_str(text).map_err(|error| bad(error.to_string()))?;
         for model in &expected.models {
-            let (cfg, says_something) = (&model.cfg, model.breaks.is_some() || model.distinct.is_some());
+            let cfg = &model.cfg;
+            let says_something = model.breaks.is_some() || model.distinct.is_some();
             if !says_something || model.breaks.is_some() && model.distinct.is_some() {
                 return Err(bad(format!("{cfg}: give either `distinct` or `breaks`")));
             }

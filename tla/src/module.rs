@@ -66,7 +66,8 @@ impl Module {
         if !tla.is_file() {
             return Err(bad("there is no such file".into()));
         }
-        let (folder, name) = (folder_of(tla), tla.file_stem().unwrap_or_default().to_string_lossy());
+        let folder = folder_of(tla);
+        let name = tla.file_stem().unwrap_or_default().to_string_lossy();
         let cfgs = cfgs_in(folder);
         let is_its_own = |file: &String| file.starts_with(&format!("{name}."));
         let mut its_own: Vec<_> = cfgs.iter().filter(|file| is_its_own(file)).cloned().collect();
@@ -161,7 +162,8 @@ impl Module {
         checks_deadlock: bool,
         run: impl FnOnce() -> Result<Report, TlaError>,
     ) -> Result<Report, TlaError> {
-        let (cfg, warnings) = (self.cfg_text()?, pluscal::warnings(&self.tla)?);
+        let cfg = self.cfg_text()?;
+        let warnings = pluscal::warnings(&self.tla)?;
         let mut report = Report { checks_deadlock, ..run()? };
         // TLC passes a model without states. The built-in engine has already refused it.
         if report.outcome.distinct == 0

@@ -56,7 +56,8 @@ impl Original {
     /// Takes the steps and their fairness from the mutant, and keeps the properties, since an edit of a shared definition must not weaken them.
     /// A property that uses an action follows the mutant. Otherwise `[][Next]_vars` would catch every new step.
     fn with_steps_of(&self, mut mutant: Translated) -> Translated {
-        let (spec, original) = (&mut mutant.spec, &self.translated);
+        let spec = &mut mutant.spec;
+        let original = &self.translated;
         let stays = |name: &Arc<str>| !original.about_actions.contains(name);
         spec.init.clone_from(&original.spec.init);
         let named =
@@ -102,9 +103,12 @@ impl Mutation {
     /// # Errors
     /// A model has no property, or does not hold, or the built-in engine has no verdict on it. Or a list of harmless mutants is wrong.
     pub fn of(modules: &[Module], deadlocks: bool, options: &Options) -> Result<Mutation, TlaError> {
-        let (mut parsed, mut models, memory) = (Parsed::default(), Vec::new(), options.memory);
+        let mut parsed = Parsed::default();
+        let mut models = Vec::new();
+        let memory = options.memory;
         for module in modules {
-            let (text, name) = (module.cfg_text()?, module.cfg.display().to_string());
+            let text = module.cfg_text()?;
+            let name = module.cfg.display().to_string();
             let refuse = |why: String| TlaError::BadModule { path: module.cfg.clone(), why };
             if cfg::checked(&text).next().is_none() {
                 return Err(refuse("it names no INVARIANT or PROPERTY that could catch a mutant".into()));
@@ -136,7 +140,8 @@ impl Mutation {
             models.push(Original { module: module.clone(), checks_deadlock, is_witness, translated, report });
         }
         models.sort_by_key(|model| (model.is_witness, model.report.work));
-        let (mut mutants, mut harmless) = (Vec::new(), BTreeMap::new());
+        let mut mutants = Vec::new();
+        let mut harmless = BTreeMap::new();
         for (file, found) in parsed.mutants().map_err(|fault| fault.error(None))? {
             let path = Path::new(&*file).with_extension("harmless.toml");
             let list =
@@ -173,10 +178,14 @@ impl Mutation {
     }
 
     fn fate(&self, mutant: &Mutant, time: Duration) -> Result<Option<Fate>, Fault> {
-        let (began, parsed) = (Instant::now(), self.parsed.with(mutant)?);
+        let began = Instant::now();
+        let parsed = self.parsed.with(mutant)?;
         let users = self.models.iter().filter(|it| it.translated.used.contains(&mutant.definition));
         let mut queue: Vec<_> = users.map(|it| (it, FIRST_ROUND * it.report.work)).collect();
-        let (mut error, mut limit, mut changes, mut keeps_witness) = (None, None, Vec::new(), false);
+        let mut error = None;
+        let mut limit = None;
+        let mut changes = Vec::new();
+        let mut keeps_witness = false;
         while !queue.is_empty() {
             let (model, work) = queue.remove(0);
             let name = model.module.cfg.file_stem().unwrap_or_default().to_string_lossy();

@@ -6,7 +6,9 @@ use crate::{TlaError, cfg, translate::imports};
 /// Returns a warning for each algorithm in a module, or in one that it extends or instantiates. Only PlusCal's translator can tell
 /// whether a translation is stale, so each one gets the warning.
 pub(crate) fn warnings(root: &Path) -> Result<Vec<String>, TlaError> {
-    let (mut files, mut read, mut warnings) = (vec![root.to_owned()], 0, Vec::new());
+    let mut files = vec![root.to_owned()];
+    let mut read = 0;
+    let mut warnings = Vec::new();
     while let Some(file) = files.get(read).cloned() {
         read += 1;
         let text = fs::read(&file).map(|bytes| cfg::plain(&bytes)).unwrap_or_default();

@@ -45,14 +45,14 @@ struct Row {
 
 impl Reach {
     /// Returns the models that count, the smallest first: those that must hold, that CI checks, and that have at most 10,000 states.
-    pub fn models<'a>(shelf: &'a SpecDir, folder: &str) -> Vec<&'a Model> {
+    pub fn models<'a>(specs: &'a SpecDir, folder: &str) -> Vec<&'a Model> {
         let counts = |model: &&Model| {
             model.algorithm() == folder
                 && model.when != When::Asked
                 && model.engines.contains(&Engine::Tlc)
                 && model.distinct.is_some_and(|states| states <= MAX_STATES)
         };
-        let mut models: Vec<_> = shelf.models().iter().filter(counts).collect();
+        let mut models: Vec<_> = specs.models().iter().filter(counts).collect();
         models.sort_by_key(|model| model.distinct);
         models
     }
@@ -61,27 +61,29 @@ impl Reach {
     ///
     /// # Errors
     /// A file cannot be read, a row of the table has no reason, or TLC has no verdict.
-    pub fn measure(shelf: &SpecDir, folder: &str) -> Result<Reach, TlaError> {
-        let excused = excused(shelf, folder)?;
-        let (mut modules, mut cfgs) = (BTreeMap::new(), Vec::new());
-        for model in shelf.models().iter().filter(|model| model.algorithm() == folder) {
-            modules.extend(shelf.modules(model)?.into_iter().map(|(name, text)| (name, Module::read(text))));
-            cfgs.push((model.module(), shelf.read(&format!("{}.cfg", model.cfg))?));
+    pub fn measure(specs: &SpecDir, folder: &str) -> Result<Reach, TlaError> {
+        let excused = excused(specs, folder)?;
+        let mut modules = BTreeMap::new();
+        let mut cfgs = Vec::new();
+        for model in specs.models().iter().filter(|model| model.algorithm() == folder) {
+            modules.extend(specs.modules(model)?.into_iter().map(|(name, text)| (name, Module::read(text))));
+            cfgs.push((model.module(), specs.read(&format!("{}.cfg", model.cfg))?));
         }
-        let (copy, mut probes) = (shelf.copy(folder)?, Probes::default());
+        let copy = specs.copy(folder)?;
+        let mut probes = Probes::default();
         for (name, chosen) in to_probe(&modules, &cfgs) {
             copy.write(&format!("{folder}/{name}.tla"), &probes.put_into(name, &modules[name], &chosen))?;
         }
         copy.write(&format!("{folder}/{}.tla", probes::MODULE), &probes.module())?;
 
         let mut taken = BTreeSet::new();
-        for model in Reach::models(shelf, folder) {
-            let read = shelf.modules(model)?;
+        for model in Reach::models(specs, folder) {
+            let read = specs.modules(model)?;
             if probes.missed(&taken).all(|probe| !read.contains_key(&probe.module)) {
                 continue;
             }
             let cfg_file = format!("{}.cfg", model.cfg);
-            copy.write(&cfg_file, &cfg::unchecked(&shelf.read(&cfg_file)?))?;
+            copy.write(&cfg_file, &cfg::unchecked(&specs.read(&cfg_file)?))?;
             let (outcome, printed) = tlc::run_and_listen(&copy, model)?;
             // The same number of states shows that the probes have left the spec as it was.
             model.compare(&outcome).map_err(|difference| TlaError::BadSpec {
@@ -109,12 +111,12 @@ impl Reach {
     }
 }
 
-fn excused(shelf: &SpecDir, folder: &str) -> Result<BTreeSet<String>, TlaError> {
+fn excused(specs: &SpecDir, folder: &str) -> Result<BTreeSet<String>, TlaError> {
     let file = format!("{folder}/unreached.toml");
-    let rows = shelf.table::<Table>(&file)?.unreached;
+    let rows = specs.table::<Table>(&file)?.unreached;
     if let Some(row) = rows.iter().find(|row| row.why.trim().is_empty()) {
         let why = format!("`why` must explain why no model takes {}", row.part);
-        return Err(TlaError::BadExpectations { path: shelf.folder().join(file), why });
+        return Err(TlaError::BadExpectations { path: specs.folder().join(file), why });
     }
     Ok(rows.into_iter().map(|row| row.part).collect())
 }
@@ -174,7 +176,8 @@ mod tests {
         let model = "---- MODULE MCA ----\nEXTENDS A\nMCUp == Up\n====";
         let modules =
             [("A", spec), ("MCA", model)].map(|(name, text)| (name.into(), Module::read(text.into())));
-        let (modules, cfgs) = (modules.into(), [("MCA", "CONSTANT IsLow <- Other".to_owned())]);
+        let modules = modules.into();
+        let cfgs = [("MCA", "CONSTANT IsLow <- Other".to_owned())];
         let expected = [("IsLow", false), ("Other", false), ("Set", true), ("Up", true)];
         assert_eq!(to_probe(&modules, &cfgs), [("A", expected.into())].into());
     }

@@ -96,7 +96,8 @@ pub(crate) fn search(
 ) -> Result<Report, Unfinished> {
     let variables = &model.spec.vars;
     let (store, edges, excluding, current, successor, within) = Default::default();
-    let (compiler, machine) = (Compiler::new(variables), Machine::new(model, limits));
+    let compiler = Compiler::new(variables);
+    let machine = Machine::new(model, limits);
     let actions = model.actions.clone();
     let mut search =
         Search { actions, compiler, machine, store, edges, steps: 0, excluding, current, successor, within };
@@ -113,7 +114,8 @@ pub(crate) fn search(
             stop => return Err(search.unfinished(stop, model, at)),
         },
     };
-    (report.steps, report.work) = (search.steps, search.machine.meter.work);
+    report.steps = search.steps;
+    report.work = search.machine.meter.work;
     report.printed = search.machine.printed;
     Ok(report)
 }
@@ -139,11 +141,13 @@ impl Search {
     }
 
     fn compile(&mut self, model: &Translated) -> Option<Formulas> {
-        let (spec, compiler) = (&model.spec, &mut self.compiler);
+        let spec = &model.spec;
+        let compiler = &mut self.compiler;
         let init = compiler.relation(spec.init.as_ref()?, Position::Init);
         let next = compiler.relation(spec.next.as_ref()?, Position::Top);
         let mut check = |name: Option<&Arc<str>>, expr: &Expr| (name.cloned(), compiler.test(expr));
-        let (mut of_initial_states, mut of_steps) = (Vec::new(), Vec::new());
+        let mut of_initial_states = Vec::new();
+        let mut of_steps = Vec::new();
         for property in &spec.safety_properties {
             match property {
                 SafetyProperty::Init { name, predicate } => {
@@ -205,11 +209,13 @@ impl Search {
             }
             let next = self.current.map_or(0, |current| current + 1);
             let states = self.store.states.len();
-            (self.machine.meter.states, self.machine.meter.open) = (states, Some(states - next));
+            self.machine.meter.states = states;
+            self.machine.meter.open = Some(states - next);
             if next == states {
                 return Ok(None);
             }
-            (self.current, self.successor) = (Some(next), None);
+            self.current = Some(next);
+            self.successor = None;
         }
     }
 
@@ -235,18 +241,20 @@ impl Search {
         let from = self.current.map(|current| store.states[current].0.clone());
         machine.forget_next();
         machine.load(false, store.values(from.as_deref().unwrap_or_default()));
-        let (first, mut all) = (if from.is_some() { machine.variables } else { 0 }, Vec::new());
+        let first = if from.is_some() { machine.variables } else { 0 };
+        let mut all = Vec::new();
         machine.target = Some(first);
         relation.run(machine, &mut |m| {
-            let (mut row, mut work) = (Vec::with_capacity(m.variables), VARIABLE_WORK * m.variables);
-            for (place, value) in m.slots[first..first + m.variables].iter().enumerate() {
+            let mut row = Vec::with_capacity(m.variables);
+            let mut work = VARIABLE_WORK * m.variables;
+            for (index, value) in m.slots[first..first + m.variables].iter().enumerate() {
                 row.push(match (value, &from) {
-                    (Some(value), Some(from)) if store.value(from[place]) == value => from[place],
+                    (Some(value), Some(from)) if store.value(from[index]) == value => from[index],
                     (Some(value), _) => {
                         work += store::parts(value);
                         store.number_of_value(value)
                     }
-                    (None, _) => return Err(unassigned(&compiler.variables[place], from.is_some())),
+                    (None, _) => return Err(unassigned(&compiler.variables[index], from.is_some())),
                 });
             }
             m.actions.iter().for_each(|site| compiler.sites[*site].has_fired = true);
@@ -268,7 +276,8 @@ impl Search {
         row: Row,
         action: Option<u32>,
     ) -> Run<Result<Option<usize>, Arc<str>>> {
-        let (mut number, mut violated) = (self.store.find(&row), None);
+        let mut number = self.store.find(&row);
+        let mut violated = None;
         let mut outside = None;
         if number.is_none() {
             self.machine.load(false, self.store.values(&row));
@@ -321,7 +330,8 @@ impl Search {
 
     /// Checks liveness when all states are known and safe.
     fn finished(&mut self, model: &Translated) -> Run<Report> {
-        let (mut violated, mut open) = (Vec::new(), Vec::new());
+        let mut violated = Vec::new();
+        let mut open = Vec::new();
         let result = if self.edges.is_empty() { Ok(()) } else { self.liveness(&model.spec, &mut violated) };
         match result.map_err(|stop| *stop) {
             Err(Stop::Limit(limit)) if !violated.is_empty() => {
@@ -337,8 +347,8 @@ impl Search {
             Some((property, lasso)) => {
                 let states: Vec<usize> =
                     lasso.prefix.iter().chain(lasso.cycle.iter().skip(1)).copied().collect();
-                let moment = |(place, state): (usize, &usize)| {
-                    let edges = place.checked_sub(1).map_or(&[][..], |before| &self.edges[states[before]]);
+                let moment = |(index, state): (usize, &usize)| {
+                    let edges = index.checked_sub(1).map_or(&[][..], |before| &self.edges[states[before]]);
                     let action = edges.iter().find(|(to, _)| to == state).and_then(|(_, action)| *action);
                     self.moment(&self.store.states[*state].0, action)
                 };
@@ -355,11 +365,11 @@ impl Search {
         Ok(report)
     }
 
-    fn report(&self, property: Option<String>, story: Vec<Moment>) -> Report {
+    fn report(&self, property: Option<String>, states: Vec<Moment>) -> Report {
         let distinct = self.store.states.len();
         let (depth, verdict) = match property {
             None => (self.path(distinct.checked_sub(1)).count(), Verdict::Holds),
-            property => (story.len(), Verdict::Violated(Violation { property, story })),
+            property => (states.len(), Verdict::Violated(Violation { property, story: states })),
         };
         Report::new(Engine::TlaChecker, Outcome { verdict, distinct: distinct as u64, depth: depth as u64 })
     }
@@ -373,9 +383,9 @@ impl Search {
     fn story(&self) -> Vec<Moment> {
         let path = self.path(self.current).map(|(row, from)| (row, from.and_then(|(_, action)| action)));
         let last = self.successor.iter().map(|(row, action)| (row, *action));
-        let mut story: Vec<_> = last.chain(path).map(|(row, action)| self.moment(row, action)).collect();
-        story.reverse();
-        story
+        let mut states: Vec<_> = last.chain(path).map(|(row, action)| self.moment(row, action)).collect();
+        states.reverse();
+        states
     }
 
     fn moment(&self, row: &[u32], action: Option<u32>) -> Moment {

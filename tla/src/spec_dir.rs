@@ -70,11 +70,11 @@ impl SpecDir {
         for (name, text) in PACKED.iter().filter(|(name, _)| name.ends_with(EXPECTED)) {
             expected.models.extend(Expected::parse(Path::new(name), text)?.models);
         }
-        let shelf = SpecDir::temporary(expected)?;
+        let specs = SpecDir::temporary(expected)?;
         for (name, text) in PACKED {
-            shelf.write(name, text)?;
+            specs.write(name, text)?;
         }
-        Ok(shelf)
+        Ok(specs)
     }
 
     /// Makes a temporary, editable copy of one folder's specs and cfgs.
@@ -83,7 +83,8 @@ impl SpecDir {
     /// The folder cannot be read, or the copy cannot be written.
     pub fn copy(&self, algorithm: &str) -> Result<SpecDir, TlaError> {
         let models = self.models().iter().filter(|model| model.algorithm() == algorithm).cloned().collect();
-        let (copy, path) = (SpecDir::temporary(Expected { models })?, self.folder.join(algorithm));
+        let copy = SpecDir::temporary(Expected { models })?;
+        let path = self.folder.join(algorithm);
         let cfgs = fs::read_dir(path.join(MODELS)).into_iter().flatten().flatten();
         let cfgs = cfgs.filter(|file| file.path().extension().is_some_and(|end| end == "cfg"));
         for file in

@@ -19,17 +19,17 @@ mod property;
 /// The environment variable that says where the jar is.
 const JAR: &str = "TLA2TOOLS_JAR";
 
-pub(crate) fn run(shelf: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
-    run_and_listen(shelf, model).map(|(outcome, _)| outcome)
+pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
+    run_and_listen(specs, model).map(|(outcome, _)| outcome)
 }
 
 /// Returns the outcome, and all that TLC printed.
 ///
 /// TLC is retried once if it rejects the spec, because it has failed spuriously to read a module, without naming a location in it. A real
 /// mistake fails the second time, too.
-pub(crate) fn run_and_listen(shelf: &SpecDir, model: &Model) -> Result<(Outcome, String), TlaError> {
+pub(crate) fn run_and_listen(specs: &SpecDir, model: &Model) -> Result<(Outcome, String), TlaError> {
     let attempt =
-        || once(&shelf.module(model), shelf.checks_deadlock(model), model.name().starts_with("large"));
+        || once(&specs.module(model), specs.checks_deadlock(model), model.name().starts_with("large"));
     let bad = |why| TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why };
     let (report, printed) = match attempt()? {
         Ok(found) => found,
@@ -68,7 +68,9 @@ fn once(
     checks_deadlock: bool,
     is_large: bool,
 ) -> Result<Result<(Report, String), String>, TlaError> {
-    let (class_path, cfg, folder) = (class_path()?, module.cfg_text()?, folder_of(&module.tla));
+    let class_path = class_path()?;
+    let cfg = module.cfg_text()?;
+    let folder = folder_of(&module.tla);
     let temporary = temporary_folder("synod-tlc-")?;
     let scratch = temporary.path();
     let plain_cfg = scratch.join(module.cfg.file_name().unwrap_or_default()).with_extension("cfg");
@@ -95,7 +97,7 @@ fn once(
     let output = output.map_err(|error| TlaError::NoTlc { why: format!("java: {error}") })?;
     let text = String::from_utf8_lossy(&output.stdout)
         .replace(&*plain_cfg.to_string_lossy(), &module.cfg.to_string_lossy());
-    match read(&text, &|said| property::name_of(said, &cfg, folder)) {
+    match read(&text, &|reported| property::name_of(reported, &cfg, folder)) {
         Ok(report) => Ok(Ok((report, text))),
         Err(why) if why.is_empty() => {
             let stderr = String::from_utf8_lossy(&output.stderr);

@@ -14,8 +14,10 @@ use crate::{Engine, Model, Moment, Outcome, SpecDir, TlaError, Verdict, Violatio
 const MAX_STATES: usize = 5_000_000;
 const MAX_DEPTH: usize = 1_000_000;
 
-pub(crate) fn run(shelf: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
-    let (engine, cfg, module) = (Engine::TlaChecker, || model.cfg.clone(), shelf.module(model));
+pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
+    let engine = Engine::TlaChecker;
+    let cfg = || model.cfg.clone();
+    let module = specs.module(model);
     let bad = |why: String| TlaError::BadSpec { engine, cfg: cfg(), why };
     let prepared =
         prepare_from_path(&module.tla, Some(&module.cfg), &[]).map_err(|error| bad(error.to_string()))?;
@@ -23,7 +25,7 @@ pub(crate) fn run(shelf: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
         return Err(bad(format!("it warns: {}", warning.value)));
     }
     let config = CheckerConfig {
-        allow_deadlock: !shelf.checks_deadlock(model),
+        allow_deadlock: !specs.checks_deadlock(model),
         // Otherwise `Nat` would end at 100.
         symbolic_integers: true,
         max_states: MAX_STATES,
@@ -40,15 +42,15 @@ pub(crate) fn run(shelf: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
             distinct: stats.states_explored as u64,
             depth: stats.max_depth_reached as u64,
         },
-        CheckResult::InvariantViolation(story, stats) => {
-            let property = spec.invariant_names.get(story.violated_invariant).cloned().flatten();
-            violated(spec, property, &story.trace, &story.actions, &stats)
+        CheckResult::InvariantViolation(states, stats) => {
+            let property = spec.invariant_names.get(states.violated_invariant).cloned().flatten();
+            violated(spec, property, &states.trace, &states.actions, &stats)
         }
-        CheckResult::PropertyViolation(story, stats) => {
-            violated(spec, Some(story.property), &story.trace, &story.actions, &stats)
+        CheckResult::PropertyViolation(states, stats) => {
+            violated(spec, Some(states.property), &states.trace, &states.actions, &stats)
         }
-        CheckResult::LivenessViolation(story, stats) => {
-            violated(spec, Some(story.property.into()), &[story.prefix, story.cycle].concat(), &[], &stats)
+        CheckResult::LivenessViolation(states, stats) => {
+            violated(spec, Some(states.property.into()), &[states.prefix, states.cycle].concat(), &[], &stats)
         }
         CheckResult::Deadlock(trace, actions, stats) => {
             violated(spec, Some(Violation::DEADLOCK.into()), &trace, &actions, &stats)
@@ -85,10 +87,13 @@ fn violated(
             .map(|(name, value)| (name.to_string(), format_value(value)))
             .collect(),
     };
-    let story = trace.iter().enumerate().map(moment).collect::<Vec<_>>();
+    let states = trace.iter().enumerate().map(moment).collect::<Vec<_>>();
     Outcome {
-        depth: story.len() as u64,
+        depth: states.len() as u64,
         distinct: stats.states_explored as u64,
-        verdict: Verdict::Violated(Violation { property: property.map(|name| name.to_string()), story }),
+        verdict: Verdict::Violated(Violation {
+            property: property.map(|name| name.to_string()),
+            story: states,
+        }),
     }
 }

@@ -143,25 +143,25 @@ fn crc16(bytes: &[u8]) -> u16 {
 
 fn write_counters(counters: &impl Counters, out: &mut Vec<u8>) {
     write_number(counters.iter().count() as u64, out);
-    let mut least = 0;
+    let mut min = 0;
     for (process, counter) in counters.iter() {
-        write_number(process.0 - least, out);
+        write_number(process.0 - min, out);
         write_number(counter, out);
         // After the highest number there is no other.
-        least = process.0.wrapping_add(1);
+        min = process.0.wrapping_add(1);
     }
 }
 
 fn read_counters<C: Counters>(input: &mut Reader<'_>) -> Result<C, DecodeError> {
     let count = input.number()?;
-    let mut least = Some(0u64);
+    let mut min = Some(0u64);
     // Do not allocate by the untrusted count: read entries while there are bytes.
     let mut entries = Vec::new();
     for _ in 0..count {
         let step = input.number()?;
-        let process = least.and_then(|least| least.checked_add(step));
+        let process = min.and_then(|min| min.checked_add(step));
         let process = process.ok_or(DecodeError::Malformed("a process has more than 64 bits"))?;
-        least = process.checked_add(1);
+        min = process.checked_add(1);
         match input.number()? {
             0 => return Err(DecodeError::Malformed("a counter of 0 must be omitted")),
             counter => entries.push((ProcessId(process), counter)),

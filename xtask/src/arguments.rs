@@ -39,7 +39,8 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Task,
 /// Returns the steps that the options of `cargo x ci` select, in their own order.
 fn select(options: &[&str]) -> Result<Vec<&'static Step>, String> {
     let mut all = false;
-    let (mut only, mut skipped) = (Vec::new(), Vec::new());
+    let mut only = Vec::new();
+    let mut skipped = Vec::new();
     let mut options = options.iter().copied();
     while let Some(option) = options.next() {
         match option {

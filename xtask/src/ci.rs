@@ -117,7 +117,8 @@ pub(crate) const SCHEDULED_STEPS: &[Step] = &[
 
 /// Runs the steps, up to the first that does not hold. `labs` uses one core for most of its time, so it runs beside the later steps.
 pub(crate) fn run(steps: &[&Step]) -> Result<()> {
-    let (began, mut labs) = (Instant::now(), None);
+    let began = Instant::now();
+    let mut labs = None;
     let others = steps.iter().zip(1..).try_for_each(|(step, number)| {
         eprintln!("[{number}/{}] {}: {}", steps.len(), step.name, step.asks);
         if step.name == "labs" && number < steps.len() {
@@ -243,7 +244,8 @@ fn check() -> Result<()> {
 
 /// The tests of `synod-tla` call the engine. This calls the subcommands around it.
 fn conform() -> Result<()> {
-    let (program, out) = (built_for_tests("synod")?, target()?.join("conform"));
+    let program = built_for_tests("synod")?;
+    let out = target()?.join("conform");
     let synod = |line: &str| {
         let mut command = Command::new(&program);
         command.args(line.split(' ')).current_dir(root());

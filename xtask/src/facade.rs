@@ -15,7 +15,8 @@ pub(crate) fn check() -> Result<()> {
     let read =
         |path: &Path| fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()));
     let docs = target()?.join("doc/synod");
-    let (index, imports) = (read(&docs.join("all.html"))?, read(&root().join(PATHS))?);
+    let index = read(&docs.join("all.html"))?;
+    let imports = read(&root().join(PATHS))?;
     let pages = Vec::from_iter(between(&index, "<li><a href=\"", "\"").filter(|it| it.ends_with(".html")));
     ensure!(
         (50..=MAX_ITEMS).contains(&pages.len()),

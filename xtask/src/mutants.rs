@@ -41,7 +41,8 @@ pub fn run(root: &Path, target: &Path, arguments: &[String], out: &mut dyn Write
 
     let began = process::cpu_seconds();
     let mut bench = Bench::open(root, &target.join("mutants"), &options)?;
-    let (mut failed, mut lengths) = (Vec::new(), Vec::new());
+    let mut failed = Vec::new();
+    let mut lengths = Vec::new();
     writeln!(out, "{:40} {:5} {:>7} {:>7}  result", "mutant", "by", "build", "detect")?;
     for (selection::Chosen { mutant, detectors }, number) in chosen.iter().zip(1..) {
         eprintln!("[{number}/{}] {}: {}", chosen.len(), mutant.name, mutant.what);
@@ -70,7 +71,8 @@ pub fn run(root: &Path, target: &Path, arguments: &[String], out: &mut dyn Write
             failed.push(mutant.name.as_str());
         }
     }
-    let (caught, seconds) = (chosen.len() - failed.len(), process::cpu_seconds() - began);
+    let caught = chosen.len() - failed.len();
+    let seconds = process::cpu_seconds() - began;
     writeln!(out, "{caught} of {} caught, in {seconds:.0} s of CPU time", chosen.len())?;
     ensure!(failed.is_empty(), "not caught: {}", failed.join(", "));
 

@@ -102,8 +102,10 @@ impl PaxosCommit {
             self.send(participant, txn, Body::Prepare(Arc::new(branch)), out);
         }
         let phase = Phase::Two(BTreeMap::new());
-        let (ballot, seen) = (Ballot::ZERO, Ballot::ZERO);
-        let (transaction, caller) = (Some(transaction.clone()), Some(from));
+        let ballot = Ballot::ZERO;
+        let seen = Ballot::ZERO;
+        let transaction = Some(transaction.clone());
+        let caller = Some(from);
         let leading = Leading { participants, transaction, caller, ballot, seen, phase };
         self.leading.insert(txn, leading);
         out.set_timer(Timer::Lead(txn), self.config.patience..self.config.patience * 2);
@@ -245,8 +247,10 @@ impl PaxosCommit {
         out.set_timer(Timer::Doubt(txn), self.config.doubt.clone());
         if let Entry::Vacant(place) = self.leading.entry(txn) {
             let phase = Phase::One(BTreeMap::new());
-            let (ballot, seen) = (Ballot::ZERO, Ballot::ZERO);
-            let (transaction, caller) = (None, None);
+            let ballot = Ballot::ZERO;
+            let seen = Ballot::ZERO;
+            let transaction = None;
+            let caller = None;
             place.insert(Leading { participants, transaction, caller, ballot, seen, phase });
             self.start_ballot(txn, out);
         }

@@ -72,13 +72,13 @@ impl Tally {
         let lacks_a_yes = |of: &&NodeId| !chosen().any(|it| it.of == **of && it.yes);
         match (decision, participants.iter().find(lacks_a_yes)) {
             (Decision::Commit, Some(of)) => {
-                let story =
+                let message =
                     format!("{txn} commits, but no majority has accepted a yes from {of} in one ballot");
-                Err(Violation::new(name::UNANIMITY, story))
+                Err(Violation::new(name::UNANIMITY, message))
             }
             (Decision::Abort, _) if chosen().all(|it| it.yes) => {
-                let story = format!("{txn} aborts, but no majority has accepted a no in one ballot");
-                Err(Violation::new(name::AGREEMENT, story))
+                let message = format!("{txn} aborts, but no majority has accepted a no in one ballot");
+                Err(Violation::new(name::AGREEMENT, message))
             }
             _ => Ok(()),
         }
@@ -114,11 +114,11 @@ impl Tally {
         else {
             return Ok(());
         };
-        let story = format!(
+        let message = format!(
             "for {txn}, two votes of {} are chosen: a majority accepted yes in ballot {}, and another accepted no in ballot {}",
             no.of, yes.ballot, no.ballot
         );
-        Err(Violation::new(name::AGREEMENT, story))
+        Err(Violation::new(name::AGREEMENT, message))
     }
 
     fn chosen<N: Protocol>(

@@ -78,7 +78,8 @@ impl ThreePhase {
         }
         out.set_timer(Timer::Patience(txn), self.config.patience..self.config.patience);
         self.callers.insert(txn, from);
-        let (transaction, yes) = (transaction.clone(), BTreeMap::new());
+        let transaction = transaction.clone();
+        let yes = BTreeMap::new();
         self.leading.insert(txn, Leading { transaction, participants, yes, pre_committed: None });
     }
 

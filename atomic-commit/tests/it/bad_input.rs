@@ -305,18 +305,18 @@ fn why_not<P: Tested>(id: u32, config: Config, durable: P::Durable) -> String {
 }
 
 fn settings_that_cannot_work_are_refused<P: Tested>() {
-    let usual = || Config::new((1..=3).map(NodeId));
-    drop(boots::<P>(1, &usual(), P::Durable::default()));
+    let defaults = || Config::new((1..=3).map(NodeId));
+    drop(boots::<P>(1, &defaults(), P::Durable::default()));
     for (id, config, reason) in [
-        (1, Config { members: vec![], ..usual() }, "at least one member"),
-        (1, Config { members: [1, 2, 3, 2].map(n).into(), ..usual() }, "listed twice"),
-        (1, Config { keys: 0, ..usual() }, "keys must be at least 1"),
-        (4, usual(), "n4 must be a member"),
-        (1, Config { resend: Duration::MAX, ..usual() }, "at most a day"),
-        (1, Config { doubt: usual().doubt.start..Duration::MAX, ..usual() }, "at most a day"),
+        (1, Config { members: vec![], ..defaults() }, "at least one member"),
+        (1, Config { members: [1, 2, 3, 2].map(n).into(), ..defaults() }, "listed twice"),
+        (1, Config { keys: 0, ..defaults() }, "keys must be at least 1"),
+        (4, defaults(), "n4 must be a member"),
+        (1, Config { resend: Duration::MAX, ..defaults() }, "at most a day"),
+        (1, Config { doubt: defaults().doubt.start..Duration::MAX, ..defaults() }, "at most a day"),
     ] {
-        let said = why_not::<P>(id, config, P::Durable::default());
-        assert!(said.contains(reason), "{said}");
+        let error = why_not::<P>(id, config, P::Durable::default());
+        assert!(error.contains(reason), "{error}");
     }
 }
 
@@ -327,6 +327,6 @@ fn the_last_life() {
     let persistent = |life| two_phase::Persistent { life, ..Default::default() };
     let node = boots::<two_phase::TwoPhase>(1, &config, persistent(Run::LAST_LIFE - 1));
     assert_eq!(node.persistent().life, Run::LAST_LIFE);
-    let said = why_not::<two_phase::TwoPhase>(1, config, persistent(Run::LAST_LIFE));
-    assert_snapshot!(said, @"Exactly once: no two lives of n1 have the same number");
+    let error = why_not::<two_phase::TwoPhase>(1, config, persistent(Run::LAST_LIFE));
+    assert_snapshot!(error, @"Exactly once: no two lives of n1 have the same number");
 }

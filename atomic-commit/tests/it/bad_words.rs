@@ -23,7 +23,8 @@ fn it<P: Protocol>(txn: TxnId) -> (Cluster<P>, TxnId) {
 
 /// Takes the step without the invariant monitor, because the message may contradict the decision.
 fn is_nonsense<P: Protocol>(cluster: &Cluster<P>, from: u32, to: u32, message: P::Message) {
-    let (mut after, mut out) = (cluster.node(to).clone(), Effects::default());
+    let mut after = cluster.node(to).clone();
+    let mut out = Effects::default();
     out.step(Time::ZERO, &mut after, &Input::Message(n(from), message.clone()));
     let effects = out.as_slice();
     let is_noted = matches!(

@@ -67,8 +67,8 @@ pub(crate) fn n(id: u32) -> NodeId {
 }
 
 /// The run of call `number` of client `client` in this life of its coordinator; in three-phase commit, in life 0.
-pub(crate) fn txn(client: u32, number: u64, life: u32) -> TxnId {
-    TxnId { client: ClientId(client), number, run: Run::in_life(life) }
+pub(crate) fn txn(client: u32, number: u64, incarnation: u32) -> TxnId {
+    TxnId { client: ClientId(client), number, run: Run::in_life(incarnation) }
 }
 
 /// The id of call `number` of client `client` in Paxos Commit.

@@ -107,10 +107,10 @@ impl<P: Protocol> World<P> {
     fn successors(&self, state: &State<P>) -> Vec<(State<P>, bool)> {
         let mut next = Vec::new();
         let is_up = |id: NodeId| state.nodes[id.0 as usize - 1].is_some();
-        for place in 0..state.network.len() {
-            let (from, to, message) = &state.network[place];
+        for index in 0..state.network.len() {
+            let (from, to, message) = &state.network[index];
             let mut without = state.clone();
-            without.network.remove(place);
+            without.network.remove(index);
             next.push((stepped(&without, *to, &Input::Message(*from, message.clone())), false));
             if !is_up(*from) {
                 next.push((without, false));
@@ -162,7 +162,8 @@ impl<P: Protocol> World<P> {
 }
 
 fn stepped<P: Protocol>(state: &State<P>, id: NodeId, input: &Input<P>) -> State<P> {
-    let (mut next, mut out) = (state.clone(), Effects::default());
+    let mut next = state.clone();
+    let mut out = Effects::default();
     let node = next.nodes[id.0 as usize - 1].as_mut().expect("it is up");
     out.step(Time::ZERO, node, input);
     for effect in out.drain() {
@@ -191,10 +192,10 @@ fn fingerprint<P: Protocol>(state: &State<P>) -> u128 {
 }
 
 /// Explores one transaction with this many nodes and participants. The client calls n1.
-fn explored<P: Protocol>(nodes: u32, participants: u64, life: Option<u32>, due: Due<P>) -> Explored {
+fn explored<P: Protocol>(nodes: u32, participants: u64, incarnation: Option<u32>, due: Due<P>) -> Explored {
     // The client's home is n1 too.
     let ops = (0..participants).map(|key| append(key, 7)).collect::<Vec<_>>();
-    let txn = life.map_or_else(|| asked(nodes, 1, &ops), |life| txn(nodes, 1, life));
+    let txn = incarnation.map_or_else(|| asked(nodes, 1, &ops), |incarnation| txn(nodes, 1, incarnation));
     World::<P> { nodes, asked: 1, txn, ops, due }.explore()
 }
 

@@ -16,13 +16,13 @@ fn node() -> impl Strategy<Value = NodeId> {
 /// Mostly one call of n1's, so that inputs interact.
 fn txn() -> impl Strategy<Value = TxnId> {
     let run = prop_oneof![Just(Run::ONLY), Just(Run::in_life(1)), a_digest(), a_digest()];
-    let usual = run.prop_map(|run| TxnId { client: ClientId(0), number: 1, run });
-    prop_oneof![3 => usual, 1 => any_txn()]
+    let default = run.prop_map(|run| TxnId { client: ClientId(0), number: 1, run });
+    prop_oneof![3 => default, 1 => any_txn()]
 }
 
 fn any_txn() -> impl Strategy<Value = TxnId> {
-    let life = prop_oneof![Just(0), Just(1), Just(2), Just(Run::LAST_LIFE)].prop_map(Run::in_life);
-    (client(), number(), prop_oneof![life, a_digest()]).prop_map(|(client, number, run)| TxnId {
+    let incarnation = prop_oneof![Just(0), Just(1), Just(2), Just(Run::LAST_LIFE)].prop_map(Run::in_life);
+    (client(), number(), prop_oneof![incarnation, a_digest()]).prop_map(|(client, number, run)| TxnId {
         client,
         number,
         run,

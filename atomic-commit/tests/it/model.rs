@@ -54,7 +54,9 @@ fn projected(participants: u32) -> usize {
     let config = Config { keys: members.into(), ..Config::new((1..=members).map(NodeId)) };
     let client = ClientId(participants);
     let txn = TxnId { client, number: 1, run: Run::in_life(1) };
-    let (messages, numbers, found) = (Vec::new(), HashMap::new(), HashSet::new());
+    let messages = Vec::new();
+    let numbers = HashMap::new();
+    let found = HashSet::new();
     let mut model = Model { participants, txn, messages, numbers, found, config };
     model.explore(client);
     model.found.len()
@@ -169,7 +171,8 @@ impl Model {
                 .fold(0, |set, number| set | 1u16 << self.messages[number].0.0)
         };
         let says = |body: Body| sent(&|from, it| *from == coordinator && *it == body) != 0;
-        let (commit, abort) = (says(Body::Commit), says(Body::Abort));
+        let commit = says(Body::Commit);
+        let abort = says(Body::Abort);
         let tm_state = if commit {
             "committed"
         } else if abort {

@@ -72,12 +72,12 @@ fn crashed<P: Protocol>(
         cluster.deliver_oldest().then_some(())?;
     }
     let of_victim: Vec<usize> =
-        (0..cluster.network.len()).filter(|place| cluster.network[*place].from == n(victim)).collect();
+        (0..cluster.network.len()).filter(|index| cluster.network[*index].from == n(victim)).collect();
     if of_victim.len() < unsent {
         return None;
     }
-    for place in of_victim.into_iter().rev().take(unsent) {
-        cluster.network.remove(place);
+    for index in of_victim.into_iter().rev().take(unsent) {
+        cluster.network.remove(index);
     }
     cluster.crash(victim);
     // These are more rounds than any protocol needs to terminate without the victim.

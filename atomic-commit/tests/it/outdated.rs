@@ -55,9 +55,9 @@ fn a_late_word_is_not_believed() {
     let body = Body::Phase1a { ballot, not_over: Some(0) };
     cluster.hand(3, 1, PaxosCommitMessage { txn: first, body });
     assert_eq!(*cluster.node(1), before);
-    let said = &cluster.told.last().expect("it was asked").effects;
+    let reply = &cluster.told.last().expect("it was asked").effects;
     let outdated = PaxosCommitMessage { txn: first, body: Body::Outdated { taken_up: 1 } };
-    assert!(said.contains(&Effect::Send(n(3), outdated)), "{said:?}");
+    assert!(reply.contains(&Effect::Send(n(3), outdated)), "{reply:?}");
 }
 
 /// Acceptors without state for the transaction decide nothing, however many they are. A prepared leader tells each that it is not over.

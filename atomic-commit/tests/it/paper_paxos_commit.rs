@@ -130,8 +130,8 @@ fn the_latest_call_is_remembered() {
     cluster.call_and_deliver(1, 3, 1, &[append(1, 7), read(1)]);
     cluster.call_and_deliver(2, 3, 1, &[append(1, 7), read(1)]);
     cluster.fire_and_deliver(2, "Lead", asked(3, 1, &[append(1, 7), read(1)]));
-    let said = cluster.said(3, 1);
-    assert_eq!((said.len(), said[0] == said[1]), (2, true));
+    let reply = cluster.said(3, 1);
+    assert_eq!((reply.len(), reply[0] == reply[1]), (2, true));
     assert_eq!(cluster.list(1), [7]);
 }
 

@@ -182,7 +182,8 @@ fn a_call_is_not_begun_twice() {
 /// its lock forever.
 #[test]
 fn a_later_call_waits_until_the_earlier_is_decided() {
-    let (first, next) = (txn(3, 1, 0), txn(3, 2, 0));
+    let first = txn(3, 1, 0);
+    let next = txn(3, 2, 0);
     let mut cluster = Cluster::<ThreePhase>::new(3);
     cluster.crash(3);
     cluster.call_and_deliver(1, 3, 1, &BOTH);

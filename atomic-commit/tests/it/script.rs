@@ -63,17 +63,18 @@ fn run<P: Protocol>(cluster: &mut Cluster<P>, words: &[&str]) -> String {
 
 /// `c1.2`, or `c1.2/3` in the third life of its coordinator.
 fn parse_call(word: &str) -> (u32, u64, Option<u32>) {
-    let (call, life) = word.split_once('/').map_or((word, None), |(call, life)| (call, Some(life)));
+    let (call, incarnation) =
+        word.split_once('/').map_or((word, None), |(call, incarnation)| (call, Some(incarnation)));
     let (client, number) = call.trim_start_matches('c').split_once('.').expect("a transaction: c1.2");
-    let life = life.map(|life| life.parse().expect("a life"));
-    (client.parse().expect("a client"), number.parse().expect("a number"), life)
+    let incarnation = incarnation.map(|incarnation| incarnation.parse().expect("a life"));
+    (client.parse().expect("a client"), number.parse().expect("a number"), incarnation)
 }
 
 /// Returns the named run. If no life is named, that is the first run with an armed timer.
 fn run_of<P: Protocol>(cluster: &Cluster<P>, word: &str) -> TxnId {
-    let (client, number, life) = parse_call(word);
+    let (client, number, incarnation) = parse_call(word);
     let first = || cluster.runs_of(client, number).first().copied().expect("a timer is armed for it");
-    life.map_or_else(first, |life| txn(client, number, life))
+    incarnation.map_or_else(first, |incarnation| txn(client, number, incarnation))
 }
 
 fn parse_op(text: &str) -> MicroOp {

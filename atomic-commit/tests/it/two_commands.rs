@@ -76,7 +76,8 @@ fn a_committed_call_stays_committed() {
 /// If no participant of one transaction knows of the other, both take effect, each once.
 #[test]
 fn two_at_once_are_two_transactions() {
-    let (first, other) = ([append(0, 7)], [append(2, 9)]);
+    let first = [append(0, 7)];
+    let other = [append(2, 9)];
     let mut cluster = Cluster::<PaxosCommit>::new(3);
     cluster.call(1, 3, 1, &first);
     cluster.call(3, 3, 1, &other);
@@ -154,14 +155,14 @@ fn who_knows_of_the_first_votes_no() {
                 "{known}"
             );
             cluster.hand(3, 2, prepare(&other, &[2]));
-            let said = &cluster.told.last().expect("it was asked again").effects;
+            let reply = &cluster.told.last().expect("it was asked again").effects;
             let is_no = |effect: &Effect<PaxosCommit>| match effect {
                 Effect::Send(_, PaxosCommitMessage { txn, body: Body::Phase2a { votes, .. } }) => {
                     *txn == call(&other) && votes.values().eq([&Vote::Aborted])
                 }
                 _ => false,
             };
-            assert!(said.len() == 3 && said.iter().all(is_no), "{known}: {said:?}");
+            assert!(reply.len() == 3 && reply.iter().all(is_no), "{known}: {reply:?}");
         }
     }
 }

@@ -71,7 +71,8 @@ fn follow(tally: &mut Tally, cluster: &Cluster<PaxosCommit>, ids: [u32; 2]) -> R
 /// n1 and n2 take the yes, unless n2 loses it in a crash. Then n3 and n2 take a no in a later ballot, and no leader hears of
 /// any of it. Returns what the watch found, and what the model checker's tally did.
 fn yes_and_then_no(keeps_the_yes: bool) -> (Vec<Violation>, Vec<Violation>) {
-    let ((mut cluster, txn), mut tally) = (voted(), Tally::default());
+    let (mut cluster, txn) = voted();
+    let mut tally = Tally::default();
     cluster.deliver_kind_to("Phase2a", 1);
     if keeps_the_yes {
         cluster.deliver_kind_to("Phase2a", 2);
@@ -81,7 +82,8 @@ fn yes_and_then_no(keeps_the_yes: bool) -> (Vec<Violation>, Vec<Violation>) {
         cluster.restart(2);
     }
     follow(&mut tally, &cluster, [1, 2]).expect("one vote is chosen at most");
-    let (ballot, votes) = (Ballot { round: 1, leader: Some(n(3)) }, [(n(1), Vote::Aborted)].into());
+    let ballot = Ballot { round: 1, leader: Some(n(3)) };
+    let votes = [(n(1), Vote::Aborted)].into();
     let no = PaxosCommitMessage { txn, body: Body::Phase2a { ballot, votes, leader: n(3) } };
     cluster.hand(3, 3, no.clone());
     assert_eq!(cluster.take_violations(), []);

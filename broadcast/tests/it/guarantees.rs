@@ -217,15 +217,15 @@ fn the_watch_holds_a_sender_to_its_request() {
     let nodes = [Some(group.node(1).clone())];
     let asked =
         group.steps.iter().find(|step| matches!(step.what, StepKind::Handled { .. })).expect("the call");
-    for (body, story) in [(Some("Dinner?"), "that no client requested"), (None, "but did not")] {
+    for (body, explanation) in [(Some("Dinner?"), "that no client requested"), (None, "but did not")] {
         let mut step = asked.clone();
         let StepKind::Handled { effects, .. } = &mut step.what else { unreachable!() };
         effects.to_mut().retain_mut(|effect| match effect {
             Effect::Persist(message) => body.map(|body| message.body = body.into()).is_some(),
             _ => true,
         });
-        let found = Watch::default().observe(&step, Nodes::new(&nodes)).expect_err(story);
-        assert!(found.story.contains(story), "{found}");
+        let found = Watch::default().observe(&step, Nodes::new(&nodes)).expect_err(explanation);
+        assert!(found.story.contains(explanation), "{found}");
     }
 }
 

@@ -41,7 +41,8 @@ impl<V: Data> Bracha<V> {
     /// Asks for the next window at once, if a delivery has ended one and another node is ahead. A node that waited for its timer would
     /// get one window in each interval, and could stay behind for ever.
     pub(super) fn catch_up(&self, sender: NodeId, done_before: u64, out: &mut Effects<Self>) {
-        let (done, window) = (self.done(sender), self.config.window);
+        let done = self.done(sender);
+        let window = self.config.window;
         if done / window > done_before / window
             && self.claimed.get(&sender).is_some_and(|claimed| *claimed > done)
         {

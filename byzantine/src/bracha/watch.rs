@@ -41,11 +41,12 @@ impl<V: Data> Observer<Bracha<V>> for Watch<V> {
             && let BrachaMessage::Echo { name, value } | BrachaMessage::Ready { name, value } = message
             && !nodes.is_liar(*from)
         {
-            let (kind, first) = (message.kind(), || value.clone());
+            let kind = message.kind();
+            let first = || value.clone();
             let first = self.votes.entry((*name, *from, kind)).or_insert_with(first);
             if first != value {
-                let story = format!("{from} has sent {kind} {name} for both {first:?} and {value:?}");
-                return Err(Violation::new(ONE_VOTE, story));
+                let explanation = format!("{from} has sent {kind} {name} for both {first:?} and {value:?}");
+                return Err(Violation::new(ONE_VOTE, explanation));
             }
         }
         for effect in step.what.effects() {
@@ -76,8 +77,8 @@ pub fn agreement<V: Data>(
     (one, first): (NodeId, &V),
     (other, second): (NodeId, &V),
 ) -> Result<(), Violation> {
-    let story = || format!("{one} delivers {name} = {first:?}, and {other} delivers {name} = {second:?}");
-    if first == second { Ok(()) } else { Err(Violation::new(AGREEMENT, story())) }
+    let message = || format!("{one} delivers {name} = {first:?}, and {other} delivers {name} = {second:?}");
+    if first == second { Ok(()) } else { Err(Violation::new(AGREEMENT, message())) }
 }
 
 /// Compares a delivery with what its correct sender has broadcast.
@@ -89,8 +90,8 @@ pub fn integrity<V: Data>(
     sent: Option<&V>,
     (node, value): (NodeId, &V),
 ) -> Result<(), Violation> {
-    let story = || format!("{node} delivers {name} = {value:?}, which {} has not broadcast", name.sender);
-    if sent == Some(value) { Ok(()) } else { Err(Violation::new(INTEGRITY, story())) }
+    let message = || format!("{node} delivers {name} = {value:?}, which {} has not broadcast", name.sender);
+    if sent == Some(value) { Ok(()) } else { Err(Violation::new(INTEGRITY, message())) }
 }
 
 /// Checks Totality in a cluster that has come to rest: names a delivery that one of these nodes lacks.

@@ -51,7 +51,8 @@ impl<S: StateMachine> Replica<S> {
     /// Returns whether the request is new and kept. A client's next call takes the place of its last one, so a client that gives up and
     /// calls again neither loses its turn nor restarts the view timer.
     fn keep(&mut self, request: &Signed<Request<S>>, limit: usize) -> bool {
-        let ((client, number), has_room) = (call(request), self.waiting.len() < limit.min(MAX_WAITING));
+        let (client, number) = call(request);
+        let has_room = self.waiting.len() < limit.min(MAX_WAITING);
         match self.waiting.iter_mut().find(|it| it.request.body.client == client) {
             Some(earlier) if earlier.request.body.number < number => earlier.request = request.clone(),
             None if has_room => self.waiting.push_back(Waiting { request: request.clone(), since: number }),
@@ -75,7 +76,8 @@ impl<S: StateMachine> Replica<S> {
     /// Spec: Pbft!Propose
     pub(super) fn propose(&mut self, out: &mut Out<S>) {
         while self.is_primary() && !self.waiting.is_empty() && !self.lacks_state() {
-            let (view, low) = (self.disk.view, self.disk.low_mark());
+            let view = self.disk.view;
+            let low = self.disk.low_mark();
             let mut proposed = self.disk.log.iter().filter(|(_, slot)| slot.accepted_in(view).is_some());
             let seq = proposed.next_back().map_or(low, |(seq, _)| *seq).max(self.executed).saturating_add(1);
             let is_beyond_window = seq - low > self.config.window - self.config.checkpoint_every;
@@ -110,7 +112,8 @@ impl<S: StateMachine> Replica<S> {
         requests: impl Iterator<Item = &'a Signed<Request<S>>>,
         out: &Out<S>,
     ) -> impl Iterator<Item = &'a Signed<Request<S>>> {
-        let (limit, mut bytes) = (out.threshold("batch_bytes", self.config.batch_bytes()), 0);
+        let limit = out.threshold("batch_bytes", self.config.batch_bytes());
+        let mut bytes = 0;
         requests.take(self.config.batch as usize).take_while(move |request| {
             let is_first = bytes == 0;
             let proof_digits = request.signature.split().1.map_or(0, |proof| 2 * proof.len());
@@ -180,8 +183,11 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn advance(&mut self, seq: u64, out: &mut Out<S>) {
         let Some(slot) = self.disk.log.get(&seq) else { return };
         let Some((Signed { body: prepare, .. }, batch)) = &slot.accepted else { return };
-        let (prepare, batch, is_committed) = (*prepare, batch.clone(), slot.committed.is_some());
-        let (Vote { view, digest, .. }, commit) = (prepare, Vote { phase: Phase::Commit, ..prepare });
+        let prepare = *prepare;
+        let batch = batch.clone();
+        let is_committed = slot.committed.is_some();
+        let Vote { view, digest, .. } = prepare;
+        let commit = Vote { phase: Phase::Commit, ..prepare };
         let may_vote = view == self.disk.view && !self.disk.is_changing;
         if may_vote
             && !slot.is_prepared_in(view)

@@ -18,7 +18,8 @@ impl<S: StateMachine> Replica<S> {
     /// Spec: Pbft!Checkpoint
     pub(super) fn take_checkpoint(&mut self, out: &mut Out<S>) {
         let json = serde_json::to_string(&self.state.image()).expect("a snapshot can be written as JSON");
-        let (mut pieces, mut rest) = (Vec::new(), json.as_str());
+        let mut pieces = Vec::new();
+        let mut rest = json.as_str();
         while !rest.is_empty() {
             let (piece, after) = rest.split_at(rest.ceil_char_boundary(self.config.piece_bytes as usize));
             pieces.push(String::from(piece));
@@ -91,7 +92,8 @@ impl<S: StateMachine> Replica<S> {
             }
         }
         if let Some((seq, pieces)) = self.disk.checkpoints.last_key_value() {
-            (self.executed, self.state) = (*seq, restored(pieces).expect("a stored checkpoint is a state"));
+            self.executed = *seq;
+            self.state = restored(pieces).expect("a stored checkpoint is a state");
         }
     }
 }

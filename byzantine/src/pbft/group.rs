@@ -17,7 +17,8 @@ fn statement(size: u8, root: Hash) -> Hash {
 impl<S: StateMachine> Signed<Request<S>> {
     /// Signs at most [`MAX_GROUP`] requests. A single one is signed as in the paper.
     pub(super) fn together(config: &Config, requests: Vec<Request<S>>, out: &mut Out<S>) -> Vec<Self> {
-        let (signer, size) = (config.gateway(), requests.len() as u8);
+        let signer = config.gateway();
+        let size = requests.len() as u8;
         if size <= 1 {
             return requests.into_iter().map(|body| Signed::new(signer, body, out)).collect();
         }

@@ -160,7 +160,8 @@ impl Progress {
         nodes: Nodes<'_, Pbft<S>>,
         now: Time,
     ) -> Result<(), Violation> {
-        let (id, view) = (replica.id, replica.disk.view);
+        let id = replica.id;
+        let view = replica.disk.view;
         let set = effects.iter().rev().find_map(|effect| match effect {
             Effect::SetTimer(Timer::View, after) => Some(Some(after.end)),
             Effect::CancelTimer(Timer::View) => Some(None),
@@ -169,10 +170,10 @@ impl Progress {
         if let Some(&Timed { view: then, call: (client, number), since, timeout, .. }) = self.timed.get(&id) {
             if then == view && replica.state.seen(client, number) == Seen::Never {
                 let waited = now - since;
-                let story = format_args!(
+                let message = format_args!(
                     "{id} has waited {waited:?} for {client} to be served in view {view}, and resets its timer"
                 );
-                return require(set.is_none() || waited <= timeout, NO_STARVATION, story);
+                return require(set.is_none() || waited <= timeout, NO_STARVATION, message);
             }
             self.timed.remove(&id);
         }
@@ -180,8 +181,8 @@ impl Progress {
             (set, replica.waiting.front(), replica.disk.is_changing)
         {
             let has_settled = |id| nodes.is_liar(id) || self.calm_ticks.get(&id) >= Some(&TICKS_TO_SETTLE);
-            let (call, is_calm) =
-                ((first.request.body.client, first.since), replica.config.replica_ids().all(has_settled));
+            let call = (first.request.body.client, first.since);
+            let is_calm = replica.config.replica_ids().all(has_settled);
             self.timed.insert(id, Timed { view, call, since: now, timeout, is_calm });
             self.has_timed_a_client = true;
         }
@@ -207,15 +208,15 @@ impl Progress {
         for effect in effects {
             let Effect::Event(Event::LeftFor { view, timed_out }) = *effect else { continue };
             if !timed_out {
-                let story = format_args!(
+                let message = format_args!(
                     "{id} leaves for view {view}, although no correct replica's timer has asked for that view"
                 );
-                require(view <= self.timed_out_for || !is_tolerated(), PRIMARY_STAYS, story)?;
+                require(view <= self.timed_out_for || !is_tolerated(), PRIMARY_STAYS, message)?;
                 continue;
             }
             self.timed_out_for = self.timed_out_for.max(view);
-            let story = format_args!("{id} times out, although the client that it timed has been served");
-            require(self.timed.contains_key(id) || self.changing.contains(id), PRIMARY_STAYS, story)?;
+            let message = format_args!("{id} times out, although the client that it timed has been served");
+            require(self.timed.contains_key(id) || self.changing.contains(id), PRIMARY_STAYS, message)?;
             // A fast clock may end the timer early.
             let is_due = |it: &&Timed| it.is_calm && now - it.since >= config.view_timeout;
             let Some(&Timed { view, .. }) = self.timed.get(id).filter(is_due) else { continue };
@@ -225,10 +226,10 @@ impl Progress {
                 config.replica_ids().all(|id| nodes.is_liar(id) || nodes.get(id).is_some_and(is_in_view));
             let primary = config.primary(view);
             let is_wrong = all_follow && !nodes.is_liar(primary) && is_tolerated() && self.is_timely(now);
-            let story = format_args!(
+            let message = format_args!(
                 "{id} times out on the correct primary {primary}, although every message is timely"
             );
-            require(!is_wrong, PRIMARY_STAYS, story)?;
+            require(!is_wrong, PRIMARY_STAYS, message)?;
         }
         Ok(())
     }
@@ -243,7 +244,8 @@ impl Progress {
         nodes: Nodes<'_, Pbft<S>>,
         now: Time,
     ) -> Result<(), Violation> {
-        let (id, seq) = (replica.id, replica.disk.low_mark());
+        let id = replica.id;
+        let seq = replica.disk.low_mark();
         let has =
             |is_it: fn(&Event) -> bool| effects.iter().any(|it| matches!(it, Effect::Event(it) if is_it(it)));
         let has_installed = has(|event| matches!(event, Event::Installed { .. }));
@@ -259,12 +261,12 @@ impl Progress {
         let fetched = self.fetched.entry(id).or_default();
         fetched.insert(seq);
         let tries = fetched.len();
-        let story = format_args!(
+        let message = format_args!(
             "{id} has begun to fetch {tries} checkpoints and has none of them, although every message is timely"
         );
         let lacks_state = |id| nodes.get(id).and_then(Pbft::replica).is_none_or(Replica::lacks_state);
         let useless =
             replica.config.replica_ids().filter(|other| *other != id && lacks_state(*other)).count();
-        require(tries <= 2 + useless, CATCHES_UP, story)
+        require(tries <= 2 + useless, CATCHES_UP, message)
     }
 }

@@ -79,7 +79,8 @@ impl<S: StateMachine> Durable for Disk<S> {
             Record::Stable(certificate) => self.raise_low_mark(certificate),
             Record::LeftFor(view) => (self.view, self.is_changing) = (*view, true),
             Record::Entered(new_view) => {
-                (self.view, self.is_changing) = (new_view.body.view, false);
+                self.view = new_view.body.view;
+                self.is_changing = false;
                 self.new_view = Some(new_view.clone());
                 let (stable, batches) = carried_over(&new_view.body.view_changes);
                 // Without this, a lying primary could propose again for a number that the checkpoint covers.
@@ -112,7 +113,8 @@ impl<S: StateMachine> Disk<S> {
     }
 
     fn collect_garbage(&mut self) {
-        let (low, latest) = (self.low_mark(), self.checkpoints.keys().next_back().copied());
+        let low = self.low_mark();
+        let latest = self.checkpoints.keys().next_back().copied();
         self.log.retain(|seq, _| *seq > low);
         self.checkpoints.retain(|seq, _| *seq >= low || Some(*seq) == latest);
     }
@@ -141,7 +143,8 @@ impl<S: StateMachine> Default for Slot<S> {
 
 impl<S: StateMachine> Default for Disk<S> {
     fn default() -> Self {
-        let (checkpoints, log) = (BTreeMap::new(), BTreeMap::new());
+        let checkpoints = BTreeMap::new();
+        let log = BTreeMap::new();
         Disk { view: 0, is_changing: false, new_view: None, stable: None, checkpoints, log }
     }
 }

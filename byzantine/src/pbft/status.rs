@@ -16,7 +16,8 @@ impl<S: StateMachine> Replica<S> {
     ///
     /// A backup also repeats the request that it times, because the gateway may have given up before this primary heard of it.
     pub(super) fn on_status_timeout(&mut self, out: &mut Out<S>) {
-        let (status, is_behind) = (self.status(), core::mem::take(&mut self.is_behind));
+        let status = self.status();
+        let is_behind = core::mem::take(&mut self.is_behind);
         let asks = match self.lacks_state() {
             true => self.fetch_again(out) == Transfer::Stalled,
             false => is_behind || self.progress == Some(status),
@@ -36,7 +37,8 @@ impl<S: StateMachine> Replica<S> {
     pub(super) fn on_status(&mut self, from: NodeId, theirs: Status, out: &mut Out<S>) {
         self.is_behind |= (self.disk.low_mark(), self.executed) < (theirs.stable, theirs.executed);
         self.offer_state(from, theirs);
-        let (view, is_changing) = (self.disk.view, self.disk.is_changing);
+        let view = self.disk.view;
+        let is_changing = self.disk.is_changing;
         if let Some(stable) = self.disk.stable.as_ref().filter(|stable| stable.vote.seq > theirs.stable) {
             out.send(from, Message::Stable(stable.clone()));
         }

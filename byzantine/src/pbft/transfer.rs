@@ -56,7 +56,8 @@ pub(super) enum Transfer {
 
 impl Fetching {
     pub(super) fn from(source: NodeId) -> Fetching {
-        let (pieces, ahead) = (Vec::new(), BTreeMap::new());
+        let pieces = Vec::new();
+        let ahead = BTreeMap::new();
         Fetching {
             source,
             ticks: 0,
@@ -110,7 +111,8 @@ impl<S: StateMachine> Replica<S> {
         }
         let next = |node: NodeId| NodeId(node.0 % self.config.replicas + 1);
         *source = if next(*source) == self.id { next(self.id) } else { next(*source) };
-        (*ticks, *answered_at) = (0, None);
+        *ticks = 0;
+        *answered_at = None;
         self.fetch(out);
         Transfer::Stalled
     }
@@ -122,8 +124,8 @@ impl<S: StateMachine> Replica<S> {
     }
 
     fn pieces_per_fetch(&self, out: &Out<S>) -> u64 {
-        let usual = (FETCH_BYTES / self.config.piece_bytes.max(1)).clamp(1, MAX_PIECES_PER_FETCH);
-        out.threshold("pieces_per_fetch", usual as usize) as u64
+        let default = (FETCH_BYTES / self.config.piece_bytes.max(1)).clamp(1, MAX_PIECES_PER_FETCH);
+        out.threshold("pieces_per_fetch", default as usize) as u64
     }
 
     /// Spec: Pbft!Install
@@ -153,7 +155,8 @@ impl<S: StateMachine> Replica<S> {
             return Ok(());
         }
         let pieces = mem::take(pieces);
-        (self.state, self.executed) = (restored(&pieces).ok_or(Invalid::Malformed)?, seq);
+        self.state = restored(&pieces).ok_or(Invalid::Malformed)?;
+        self.executed = seq;
         self.plant_tree(seq, &pieces);
         out.note(Event::Installed { seq, digest, pieces: count });
         self.disk.write(Record::Checkpointed(seq, Shared::new(pieces)), out);
@@ -187,7 +190,9 @@ impl<S: StateMachine> Replica<S> {
         };
         for index in first..first.saturating_add(self.pieces_per_fetch(out)) {
             let Some(proof) = tree.inclusion_proof(index) else { return };
-            let (count, root, text) = (tree.size(), tree.root(), pieces[index as usize].clone());
+            let count = tree.size();
+            let root = tree.root();
+            let text = pieces[index as usize].clone();
             out.send(from, Message::Piece(Piece { seq, index, count, root, proof, text }));
         }
     }

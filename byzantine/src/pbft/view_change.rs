@@ -135,7 +135,8 @@ impl<S: StateMachine> Replica<S> {
             Invalid::Malformed.unless(stable.vote.phase == Phase::Checkpoint)?;
             stable.verify(&self.config, out)?;
         }
-        let (low, mut last) = (seq_of(stable.as_ref()), seq_of(stable.as_ref()));
+        let low = seq_of(stable.as_ref());
+        let mut last = seq_of(stable.as_ref());
         for Certified { certificate, batch } in prepared {
             let vote = certificate.vote;
             Invalid::Malformed
@@ -150,7 +151,8 @@ impl<S: StateMachine> Replica<S> {
 
     /// The new primary starts its view once it has a quorum of view changes.
     fn try_new_view(&mut self, out: &mut Out<S>) {
-        let (view, quorum) = (self.disk.view, self.config.quorum());
+        let view = self.disk.view;
+        let quorum = self.config.quorum();
         if !self.disk.is_changing || self.config.primary(view) != self.id {
             return;
         }
@@ -194,7 +196,9 @@ impl<S: StateMachine> Replica<S> {
     ///
     /// Spec: Pbft!EnterView
     fn enter(&mut self, new_view: &Shared<Signed<NewView<S>>>, out: &mut Out<S>) {
-        let (view, as_primary, low) = (new_view.body.view, new_view.signer == self.id, self.disk.low_mark());
+        let view = new_view.body.view;
+        let as_primary = new_view.signer == self.id;
+        let low = self.disk.low_mark();
         out.note(Event::Entered { view, as_primary, carried: new_view.body.pre_prepares.len() as u32 });
         self.disk.write(Record::Entered(new_view.clone()), out);
         self.view_changes.retain(|_, change| change.body.view > view);

@@ -54,9 +54,9 @@ pub struct Facts {
 pub(super) fn require(
     holds: bool,
     property: &'static str,
-    story: core::fmt::Arguments<'_>,
+    message: core::fmt::Arguments<'_>,
 ) -> Result<(), Violation> {
-    if holds { Ok(()) } else { Err(Violation::new(property, format!("{story}"))) }
+    if holds { Ok(()) } else { Err(Violation::new(property, format!("{message}"))) }
 }
 
 impl Facts {
@@ -69,10 +69,10 @@ impl Facts {
             Record::Prepared(certificate) => {
                 let Vote { view, seq, digest, .. } = certificate.vote;
                 let other = *self.prepared.entry((seq, view)).or_insert(digest);
-                let story = format_args!(
+                let message = format_args!(
                     "{node} prepares {digest:?} for #{seq} in view {view}, but another replica prepared {other:?}"
                 );
-                require(other == digest, ONE_PER_VIEW, story)?;
+                require(other == digest, ONE_PER_VIEW, message)?;
                 self.survives(seq)
             }
             Record::Committed(decided) => {
@@ -124,10 +124,10 @@ impl Facts {
     fn survives(&self, seq: u64) -> Result<(), Violation> {
         let Some(&(first, digest)) = self.committed.get(&seq) else { return Ok(()) };
         self.prepared.range((seq, first)..=(seq, u64::MAX)).try_for_each(|((_, view), other)| {
-            let story = format_args!(
+            let message = format_args!(
                 "{digest:?} is committed for #{seq} in view {first}, but view {view} prepares {other:?}"
             );
-            require(*other == digest, SURVIVES, story)
+            require(*other == digest, SURVIVES, message)
         })
     }
 }
@@ -255,18 +255,21 @@ fn is_proven<S: StateMachine>(id: NodeId, config: &Config, record: &Record<S>) -
 /// A replica's log has each request of a batch that it accepts once in that view, so no primary can make the log outgrow what clients sent.
 fn has_no_copies<S: StateMachine>(replica: &Replica<S>, record: &Record<S>) -> Result<(), Violation> {
     let Record::Accepted(vote, batch) = record else { return Ok(()) };
-    let (id, Vote { view, seq, .. }, log) = (replica.id, vote.body, &replica.disk.log);
+    let id = replica.id;
+    let Vote { view, seq, .. } = vote.body;
+    let log = &replica.disk.log;
     // A batch that is already committed has been checked by others.
     if log.get(&seq).is_none_or(|slot| slot.committed.is_some()) {
         return Ok(());
     }
     let calls: BTreeSet<_> = batch.iter().map(call).collect();
     let stored = log.values().filter_map(|slot| slot.accepted_in(view)).flat_map(|(_, batch)| batch.iter());
-    let (copies, requests) = (stored.filter(|it| calls.contains(&call(it))).count(), calls.len());
-    let story = format_args!(
+    let copies = stored.filter(|it| calls.contains(&call(it))).count();
+    let requests = calls.len();
+    let message = format_args!(
         "{id} accepts #{seq} in view {view}, and then stores {copies} copies of its {requests} requests"
     );
-    require(copies == requests, NO_COPIES, story)
+    require(copies == requests, NO_COPIES, message)
 }
 
 /// Each number in the window has a slot and three votes of each replica, and each replica has one view change.

@@ -57,7 +57,8 @@ fn all_deliver_the_value_of_a_correct_sender_with_the_papers_number_of_messages(
 fn two_quorums_share_a_correct_node_and_the_correct_nodes_are_a_quorum() {
     for n in 4..100 {
         let config = Config::new(n as u32);
-        let (f, quorum) = (config.faulty(), config.echo_quorum());
+        let f = config.faulty();
+        let quorum = config.echo_quorum();
         assert!(3 * f < n && 3 * (f + 1) >= n, "n = {n}");
         assert!(2 * quorum > n + f && quorum <= n - f, "n = {n}");
     }

@@ -43,7 +43,8 @@ fn only_the_right_proof_of_inclusion_verifies() {
     for size in (1..=17).chain([33]) {
         let tree = Tree::new(entries(size));
         for index in 0..size {
-            let (leaf, proof) = (leaf_hash(&index.to_be_bytes()), tree.inclusion_proof(index).unwrap());
+            let leaf = leaf_hash(&index.to_be_bytes());
+            let proof = tree.inclusion_proof(index).unwrap();
             assert!(proof.len() as u32 <= size.next_power_of_two().ilog2());
             assert!(verify_inclusion(leaf, index, size, &proof, tree.root()), "{index} of {size}");
             assert!(!verify_inclusion(leaf, index ^ 1, size, &proof, tree.root()));
@@ -57,9 +58,11 @@ fn only_the_right_proof_of_inclusion_verifies() {
 #[test]
 fn only_the_right_proof_of_consistency_verifies() {
     for size in (1..=17).chain([33]) {
-        let (tree, other) = (Tree::new(entries(size)), Hash::default());
+        let tree = Tree::new(entries(size));
+        let other = Hash::default();
         for old_size in 1..=size {
-            let (old, proof) = (defined(&entries(old_size)), tree.consistency_proof(old_size).unwrap());
+            let old = defined(&entries(old_size));
+            let proof = tree.consistency_proof(old_size).unwrap();
             assert!(verify_consistency(old_size, size, &proof, old, tree.root()), "{old_size} of {size}");
             assert!(!verify_consistency(old_size, size, &proof, other, tree.root()));
             assert!(!verify_consistency(old_size, size, &proof, old, other));

@@ -117,7 +117,8 @@ fn stall(cluster: &mut Cluster, id: u32) {
 #[test]
 fn two_quorums_share_a_correct_replica_and_the_correct_ones_are_a_quorum() {
     for replicas in 4..100 {
-        let (config, n) = (Config::new(replicas), replicas as usize);
+        let config = Config::new(replicas);
+        let n = replicas as usize;
         assert!(2 * config.quorum() - n > config.f() && config.quorum() <= n - config.f(), "{n}");
     }
 }
@@ -157,7 +158,8 @@ fn a_backup_accepts_one_batch_for_a_view_and_number_also_after_a_crash() {
 
 #[test]
 fn invalid_messages_are_ignored_and_counted() {
-    let (commit, prepare) = (vote(Phase::Commit, 0, 1, 7), vote(Phase::Prepare, 0, 1, 7));
+    let commit = vote(Phase::Commit, 0, 1, 7);
+    let prepare = vote(Phase::Prepare, 0, 1, 7);
     let mut one_invalid = certified(commit, &[1, 2, 4], 7);
     one_invalid.certificate.signatures[1].1 = signed(1, commit).signature;
     let unsigned = Shared::new(vec![signed(1, Request { client: ClientId(7), number: 1, command: 7 })]);
@@ -194,7 +196,8 @@ fn invalid_messages_are_ignored_and_counted() {
 #[test]
 fn a_new_view_keeps_a_committed_batch_and_fills_the_gap_before_it() {
     let mut cluster = cluster();
-    let (first, second) = (cluster.call(5, 7, 1, 7), cluster.call(5, 8, 1, 8));
+    let first = cluster.call(5, 7, 1, 7);
+    let second = cluster.call(5, 8, 1, 8);
     cluster.deliver_link(5, 1);
     cluster.drop_if(
         |it| matches!(&it.message, Message::PrePrepare(vote, _) if vote.body.seq == 1 || it.to.0 == 2),

@@ -49,7 +49,8 @@ pub fn read(mut durable: Persistent<Store>, seed: puts::Seed) -> Result<Salvaged
     if durable.last() == Index::ZERO && durable.replicated != Replicated::default() {
         return Err(UNFINISHED.into());
     }
-    let (epoch, index) = (durable.configuration.as_ref().map_or(Epoch(1), |it| it.epoch), durable.last());
+    let epoch = durable.configuration.as_ref().map_or(Epoch(1), |it| it.epoch);
+    let index = durable.last();
     durable.apply(&Record::Committed { index });
     Ok(puts::salvaged(durable.replicated.state_machine(), format!("epoch {epoch}, update {index}"), seed))
 }

@@ -179,8 +179,8 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
             let _: Server = Effects::default().boot(Time::ZERO, n(1), &config, Default::default());
         };
         let panic = catch_unwind(AssertUnwindSafe(boot)).expect_err("it starts");
-        let said = panic.downcast_ref::<String>().cloned().unwrap_or_default();
-        messages.push(said.to_owned());
+        let message = panic.downcast_ref::<String>().cloned().unwrap_or_default();
+        messages.push(message.to_owned());
     }
     assert_snapshot!(messages.join("\n"), @"
     invalid configuration: a chain needs at least one server

@@ -90,7 +90,8 @@ impl Cluster {
 
     /// The last server was down, and is back. The master has admitted it, and no server has heard that yet.
     pub(crate) fn admitting(config: Config) -> Cluster {
-        let (all, last) = (Vec::from_iter(config.servers.iter().map(|id| id.0)), config.servers.len() as u32);
+        let all = Vec::from_iter(config.servers.iter().map(|id| id.0));
+        let last = config.servers.len() as u32;
         let mut cluster = Cluster::with(config);
         cluster.crash(last);
         cluster.reconfigure(&all[..all.len() - 1]);

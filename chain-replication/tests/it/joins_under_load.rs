@@ -41,8 +41,8 @@ impl Load {
             assert!(self.trips < 100, "no such message is sent");
             self.trip();
         }
-        let place = self.cluster.network.iter().position(lost).expect("it is under way");
-        self.cluster.network.remove(place);
+        let position = self.cluster.network.iter().position(lost).expect("it is under way");
+        self.cluster.network.remove(position);
     }
 
     fn has_joined(&self) -> bool {

@@ -144,8 +144,8 @@ fn a_tail_that_handed_over_waits_for_the_one_that_joins() {
     let mut cluster = Cluster::admitting(config(2));
     cluster.deliver_if(|envelope| !matches!(envelope.message.kind(), "Joined"));
     assert!(cluster.node(1).has_handed_over());
-    for life in 0..2 {
-        let caller = cluster.call(1, 1 + life, 1, put(7, 1));
+    for incarnation in 0..2 {
+        let caller = cluster.call(1, 1 + incarnation, 1, put(7, 1));
         assert!(cluster.told_to(caller).is_empty(), "n1 is alone in its chain, and says nothing");
         cluster.drop_if(|envelope| is(envelope, 1, 2, "Update"));
         cluster.crash(1);

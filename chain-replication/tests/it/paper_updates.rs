@@ -26,7 +26,8 @@ fn histories_shrink_along_the_chain_and_word_comes_back() {
         cluster.call(1, 1, number, put(7, number as i64));
     });
     cluster.deliver_kind(1, 2, "Update");
-    let (none, all) = (Index(0), Index(3));
+    let none = Index(0);
+    let all = Index(3);
     assert_eq!(cluster.ends(), [(none, all), (none, all), (none, none)]);
     assert_eq!(cluster.value(1, 7), None, "nothing was answered, so nothing is clean");
     cluster.deliver();

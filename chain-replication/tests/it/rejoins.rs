@@ -39,7 +39,8 @@ fn an_empty_disk_is_nobodys_before_it_is_welcome() {
     assert_eq!(cluster.decided(), (1, vec![1, 2, 3], None), "the first disks are those of the first chain");
     loses_its_disk(&mut cluster, 2);
     assert_eq!(cluster.node(2).view().role, RoleName::Outside);
-    let (call, read) = (cluster.call(2, 1, 1, put(7, 1)), cluster.call(2, 2, 1, get(7)));
+    let call = cluster.call(2, 1, 1, put(7, 1));
+    let read = cluster.call(2, 2, 1, get(7));
     assert_eq!(cluster.kinds_on_the_way(), [(2, 4, "Unnamed")], "it passes nothing on");
     assert!(cluster.told_to(call).iter().chain(&cluster.told_to(read)).all(|answer| *answer != done()));
 }
@@ -88,11 +89,11 @@ fn what_was_said_to_another_disk_makes_nobody_a_member() {
 fn what_comes_late_of_a_lost_disk_costs_nobody_its_place() {
     let mut cluster = forgetful(3);
     loses_its_disk(&mut cluster, 2);
-    let mut said = keep(&mut cluster, |envelope| is(envelope, 2, 4, "Unnamed"));
-    late(&mut cluster, said.clone());
+    let mut reply = keep(&mut cluster, |envelope| is(envelope, 2, 4, "Unnamed"));
+    late(&mut cluster, reply.clone());
     let disk = cluster.disk(2).disk.expect("it has a name");
     let hello = ChainMessage { epoch: Epoch(0), body: Body::Hello { disk } };
-    said.push(Envelope { from: n(2), to: n(4), message: hello });
+    reply.push(Envelope { from: n(2), to: n(4), message: hello });
     loses_its_disk(&mut cluster, 2);
     cluster.deliver();
     assert!(cluster.disk(2).disk > Some(disk), "each disk has a name of its own");
@@ -100,7 +101,7 @@ fn what_comes_late_of_a_lost_disk_costs_nobody_its_place() {
     let_join(&mut cluster);
     let whole = cluster.decided();
     assert_eq!(whole.1, [1, 3, 2]);
-    late(&mut cluster, said);
+    late(&mut cluster, reply);
     assert_eq!(cluster.decided(), whole);
     assert_eq!(cluster.ask(2, 2, 1, get(7)), [holds(42)]);
 }

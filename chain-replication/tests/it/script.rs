@@ -78,7 +78,8 @@ impl dialogue::Stage for Stage {
         let mut text = String::new();
         match words {
             ["call", via, call, command @ ..] => {
-                let ((client, number), command) = (dialogue::caller(call), parse_command(command));
+                let (client, number) = dialogue::caller(call);
+                let command = parse_command(command);
                 let caller = self.cluster.call(node(via), client, number, command.clone());
                 // What is tried again is the same call.
                 if !self.calls.iter().any(|call| call.is(&caller)) {
@@ -122,7 +123,7 @@ impl Words for Along {
     }
 
     fn tell(message: &Wire) -> String {
-        let said = match &message.body {
+        let text = match &message.body {
             Body::Update { first, entries } => {
                 let commands: Vec<String> = entries.iter().map(|entry| entry.command.to_string()).collect();
                 if commands.is_empty() {
@@ -148,7 +149,7 @@ impl Words for Along {
             | Body::Confirm { .. } => String::new(),
             Body::Confirmed { .. } | Body::Joined => String::new(),
         };
-        format!("{} (epoch {}) {said}", message.kind(), message.epoch).trim_end().to_owned()
+        format!("{} (epoch {}) {text}", message.kind(), message.epoch).trim_end().to_owned()
     }
 
     fn disk(record: &Record<Store>) -> Option<String> {
@@ -167,8 +168,8 @@ impl Words for Along {
     fn fields(event: &ChainEvent) -> String {
         let value = serde_json::to_value(event).expect("events are plain data");
         let fields = value.as_object().and_then(|variant| variant.values().next()?.as_object());
-        let told = fields.into_iter().flatten().filter(|(name, _)| *name != "caller");
-        told.map(|(name, value)| format!(" {name}={value}")).collect()
+        let shown = fields.into_iter().flatten().filter(|(name, _)| *name != "caller");
+        shown.map(|(name, value)| format!(" {name}={value}")).collect()
     }
 
     /// Heartbeats are left out of dialogues.
@@ -206,7 +207,8 @@ fn chain(cluster: &Cluster) -> String {
             continue;
         }
         let node = cluster.node(id);
-        let (role, epoch) = (compact(&node.role()), node.epoch());
+        let role = compact(&node.role());
+        let epoch = node.epoch();
         text += &format!("n{id}  {role:<8} of epoch {epoch}: {} of {} clean\n", node.acked(), node.last());
     }
     text + &tell_configuration(&cluster.node(cluster.master()).persistent().configurations.current) + "\n"

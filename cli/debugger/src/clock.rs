@@ -53,7 +53,8 @@ pub(crate) struct Clock {
 impl Clock {
     /// Gives a time to what the last action has sent or armed, and forgets what it has ended.
     pub(crate) fn follow(&mut self, cluster: &dyn Cluster) {
-        let (now, mut known) = (self.now, std::mem::take(&mut self.packets));
+        let now = self.now;
+        let mut known = std::mem::take(&mut self.packets);
         let mut latest: BTreeMap<(Place, Place), u64> = BTreeMap::new();
         for (number, address) in cluster.packets() {
             let last_on_link = latest.entry((address.from, address.to)).or_default();

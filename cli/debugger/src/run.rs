@@ -101,7 +101,8 @@ impl Run {
         {
             return Err(why.to_owned());
         }
-        let (notable, actions) = (self.notable(), self.actions.len());
+        let notable = self.notable();
+        let actions = self.actions.len();
         match command {
             Command::Until(time) => {
                 let time = time.min(MAX_TIME);
@@ -197,8 +198,8 @@ impl Run {
         self.clock.follow(&*self.cluster);
     }
 
-    fn ticks(&mut self, most: usize, is_done: &dyn Fn(&Run) -> bool) -> Result<(), String> {
-        let count = (0..most).take_while(|nth| (*nth == 0 || !is_done(self)) && self.tick()).count();
+    fn ticks(&mut self, max: usize, is_done: &dyn Fn(&Run) -> bool) -> Result<(), String> {
+        let count = (0..max).take_while(|nth| (*nth == 0 || !is_done(self)) && self.tick()).count();
         if count == 0 { Err("nothing is left to happen: send a request".to_owned()) } else { Ok(()) }
     }
 
@@ -259,7 +260,8 @@ impl Run {
         if self.last_call.is_some_and(waits) {
             return;
         }
-        let (client, seed) = (self.free_client(), self.clock.seed);
+        let client = self.free_client();
+        let seed = self.clock.seed;
         let up: Vec<_> = (1..=self.nodes).map(NodeId).filter(|node| self.cluster.is_up(*node)).collect();
         let via = *Draws::new(seed, Site::Client, now, 0).pick(&up).unwrap_or(&NodeId(1));
         let request = self.cluster.request(client, seed);

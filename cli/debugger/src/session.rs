@@ -48,7 +48,8 @@ impl Session {
     /// Begins after the actions of this run, each of which can be taken back.
     pub fn open(subject: &'static Subject, opened: Counterexample) -> Session {
         let commands = opened.actions().iter().map(|line| format!("act {}", line.json)).collect();
-        let (run, told) = (Run::boot(subject, &opened), String::new());
+        let run = Run::boot(subject, &opened);
+        let told = String::new();
         let mut session = Session {
             opened,
             run,
@@ -122,9 +123,11 @@ impl Session {
     }
 
     fn execute(&mut self, text: &str) -> Result<(), String> {
-        let (command, notable) = (Command::parse(text, self.run.nodes)?, self.run.notable());
-        let (events, steps, is_typed) =
-            (self.run.events.len(), self.run.steps, matches!(command, Command::Ask(..)));
+        let command = Command::parse(text, self.run.nodes)?;
+        let notable = self.run.notable();
+        let events = self.run.events.len();
+        let steps = self.run.steps;
+        let is_typed = matches!(command, Command::Ask(..));
         self.run.execute(command)?;
         // Some checkers need each value to be written once. A request that breaks this is the user's mistake, and not the algorithm's.
         if let Some(unfit) = self.run.cluster.violation().filter(|it| is_typed && it.property == NO_HISTORY) {

@@ -106,7 +106,8 @@ impl Session {
 
 fn flight(Packet { address, content, since, due }: &Packet) -> Json {
     let id = |place| if let Place::Node(id) = place { id.0 } else { 0 };
-    let (from, to) = (id(address.from), id(address.to));
+    let from = id(address.from);
+    let to = id(address.to);
     let kind = if from == 0 || to == 0 { &*content.text } else { &*address.kind };
     let (name, look) = content.look.as_ref().map_or((kind, 0), |(name, look)| (name, *look as u8));
     json!({

@@ -63,7 +63,8 @@ pub fn length(subject: &Subject, run: &Counterexample) -> Result<u64, String> {
 
 /// Returns the smallest number of actions in which this step happens; all of them if there is no such step.
 fn actions_until(subject: &Subject, played: &Counterexample, step: u64) -> usize {
-    let (mut low, mut high) = (0, played.actions().len());
+    let mut low = 0;
+    let mut high = played.actions().len();
     while low < high {
         let middle = low.midpoint(high);
         if count(&trace_of(subject, &first(played, middle))) > step {

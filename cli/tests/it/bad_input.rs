@@ -25,8 +25,8 @@ use crate::{
 #[test]
 #[ignore = "slow"]
 fn flags_that_make_no_sense_are_refused() {
-    let here = folder("flags");
-    for (line, said) in [
+    let dir = folder("flags");
+    for (line, expected) in [
         ("run raft --nodes 0", "--nodes"),
         ("run raft --nodes five", "--nodes"),
         ("run 2pc --nodes 0", "0 is not in 1..=1000"),
@@ -89,14 +89,14 @@ fn flags_that_make_no_sense_are_refused() {
         ("run raft --scenario x.toml --swarm", "--swarm"),
         ("run raft --swarm --scenario s.toml", "--swarm"),
     ] {
-        refuses(&here, line, said);
+        refuses(&dir, line, expected);
     }
-    assert_eq!(fs::read_dir(&here).expect("a folder").count(), 0, "nothing was written");
+    assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 0, "nothing was written");
 }
 
 #[test]
 fn a_scenario_that_makes_no_sense_is_refused_with_its_line() {
-    let here = folder("scenario-nonsense");
+    let dir = folder("scenario-nonsense");
     let rule =
         "[[rule]]\nwhen = \"leader_is_tired\"\npause = \"1s\"\npick = [{ do = \"crash\", lasts = \"1s\" }]\n";
     let mut messages = Vec::new();
@@ -105,8 +105,8 @@ fn a_scenario_that_makes_no_sense_is_refused_with_its_line() {
         rule.replace("leader_is_tired", "two_servers_lead").replace("crash", "explode"),
         "[[rule]\n".into(),
     ] {
-        write_file(&here, "bad.toml", text);
-        messages.push(usage_error(&here, "run raft --scenario bad.toml"));
+        write_file(&dir, "bad.toml", text);
+        messages.push(usage_error(&dir, "run raft --scenario bad.toml"));
     }
     assert_snapshot!(messages.concat(), @r#"
     error: --scenario bad.toml, line 2: there is no predicate "leader_is_tired"; valid names: leader_has_uncommitted_entries, candidate_stands, two_servers_lead, server_lags_behind, leader_is_in_joint_consensus
@@ -124,35 +124,35 @@ fn an_even_cluster_is_warned_about() {
 
 #[test]
 fn a_folder_that_cannot_be_written_to_is_named_before_the_run() {
-    let here = folder("unwritable");
-    write_file(&here, "file", "in the way");
-    let output = exits(&here, &format!("{SHORT} --out file/inside"), 10);
+    let dir = folder("unwritable");
+    write_file(&dir, "file", "in the way");
+    let output = exits(&dir, &format!("{SHORT} --out file/inside"), 10);
     has(&stderr(&output), "--out file/inside: the folder cannot be written to");
     assert!(output.stdout.is_empty(), "{}", stdout(&output));
-    assert_eq!(fs::read_dir(&here).expect("a folder").count(), 1);
+    assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 1);
 }
 
 /// A failure to write the last file removes the earlier ones.
 #[test]
 #[ignore = "slow"]
 fn nothing_half_written_stays() {
-    let here = folder("halfway");
-    fs::create_dir_all(here.join("o/trace.jaeger.json.partial")).expect("a folder can be made");
-    fails(&here, &format!("{SHORT} --out o"), 10, "trace.jaeger.json");
-    assert_eq!(names_in(&here.join("o")), ["trace.jaeger.json.partial"], "only what had been there");
+    let dir = folder("halfway");
+    fs::create_dir_all(dir.join("o/trace.jaeger.json.partial")).expect("a folder can be made");
+    fails(&dir, &format!("{SHORT} --out o"), 10, "trace.jaeger.json");
+    assert_eq!(names_in(&dir.join("o")), ["trace.jaeger.json.partial"], "only what had been there");
 }
 
 #[test]
 #[ignore = "slow"]
 fn an_endpoint_that_does_not_answer_spoils_no_run() {
     let port = TcpListener::bind("127.0.0.1:0").and_then(|it| it.local_addr()).expect("a free port").port();
-    let here = folder("deaf");
-    let output = exits(&here, &format!("{SHORT} --json --out o --otlp http://127.0.0.1:{port}"), 10);
+    let dir = folder("deaf");
+    let output = exits(&dir, &format!("{SHORT} --json --out o --otlp http://127.0.0.1:{port}"), 10);
     has(&stderr(&output), "--otlp: nothing accepts OTLP over gRPC");
     let document = json_of(&output);
     assert_eq!(document["verdict"], "holds");
     assert!(document["exported"]["error"].is_string());
-    assert_eq!(fs::read_dir(here.join("o")).expect("a folder").count(), 4);
+    assert_eq!(fs::read_dir(dir.join("o")).expect("a folder").count(), 4);
 }
 
 /// Reads a trace as `synod conform` does.
@@ -169,9 +169,9 @@ fn a_run_in_which_acceptors_change_is_followed() {
     exits(&folder, line, 0);
     let trace = folder.join("trace.jsonl");
     let read = recorded::<MultiPaxos>(&trace).expect("it can be followed");
-    let told =
+    let reconfigures =
         |(_, action): &&(u64, Value)| action["reconfigured"].as_array().is_some_and(|it| !it.is_empty());
-    assert!(read.actions.iter().filter(told).count() >= 5, "its acceptors change");
+    assert!(read.actions.iter().filter(reconfigures).count() >= 5, "its acceptors change");
 }
 
 /// A chain of one server works, both as its own master and with a separate master.
@@ -193,10 +193,10 @@ fn the_smallest_clusters_run() {
 #[ignore = "slow"]
 fn a_recorded_run_knows_its_configuration() {
     let folder = folder("knobs");
-    let usual = "--seed 3 --ops 60 --sim-time 5s --faults none --out .";
+    let default = "--seed 3 --ops 60 --sim-time 5s --faults none --out .";
     let trace = folder.join("trace.jsonl");
     let flexible = "--nodes 4 --set node.quorums.phase_2=2 --set node.window=8 --set node.snapshot_every=5";
-    exits(&folder, &format!("run multipaxos {flexible} {usual}"), 0);
+    exits(&folder, &format!("run multipaxos {flexible} {default}"), 0);
     let read = recorded::<MultiPaxos>(&trace).expect("it can be followed");
     let constant =
         |name: &str| read.constants.iter().find(|(of, _)| *of == name).map(|(_, value)| value.clone());
@@ -204,20 +204,23 @@ fn a_recorded_run_knows_its_configuration() {
     // Two of its servers are spares.
     let spares = "--set node.members=[1,2,3] --set node.spares=[4,5]";
     // The three that are healed in the end are no majority of all five.
-    assert!(matches!(synod(&folder, &format!("run multipaxos {spares} {usual}")).status.code(), Some(0 | 1)));
+    assert!(matches!(
+        synod(&folder, &format!("run multipaxos {spares} {default}")).status.code(),
+        Some(0 | 1)
+    ));
     let read = recorded::<MultiPaxos>(&trace).expect("it can be followed");
     let members = ("Members", serde_json::json!(["n1", "n2", "n3"]));
     assert!(read.constants.contains(&members), "{:?}", read.constants);
     // A cluster of another size than --nodes says.
-    exits(&folder, &format!("run multipaxos --set nodes=3 {usual}"), 0);
+    exits(&folder, &format!("run multipaxos --set nodes=3 {default}"), 0);
     assert_eq!(recorded::<MultiPaxos>(&trace).expect("it can be followed").nodes, 3);
-    exits(&folder, &format!("run chain --set node.least=1 {usual}"), 0);
+    exits(&folder, &format!("run chain --set node.least=1 {default}"), 0);
     let chain = recorded::<Chain>(&trace).expect("it can be followed");
     assert!(chain.constants.contains(&("Shortest", 1.into())), "{:?}", chain.constants);
     // A setting that the trace spec does not support is reported, whatever the run did.
     let mut messages = Vec::new();
     for line in ["run chain --set node.reads=apportioned", "run chain --nodes 12"] {
-        exits(&folder, &format!("{line} {usual}"), 0);
+        exits(&folder, &format!("{line} {default}"), 0);
         let error = recorded::<Chain>(&trace).expect_err(line).to_string();
         messages.push(error.to_owned());
     }
@@ -239,7 +242,7 @@ fn a_recorded_run_knows_its_configuration() {
 #[test]
 #[ignore = "slow"]
 fn small_chains_and_large_quorums_serve() {
-    let here = folder("small-and-large");
+    let dir = folder("small-and-large");
     for line in [
         "run chain --nodes 1 --seed 1 --ops 100 --sim-time 5s",
         "run craq --nodes 1 --seed 2 --ops 100 --sim-time 5s",
@@ -247,9 +250,9 @@ fn small_chains_and_large_quorums_serve() {
         "run multipaxos --seed 2 --ops 200 --sim-time 5s --set node.quorums.phase_2=4",
         "run paxos --seed 3 --ops 50 --sim-time 5s --set node.quorums.phase_1=5 --set node.quorums.phase_2=1",
     ] {
-        exits(&here, line, 0);
+        exits(&dir, line, 0);
     }
     // If every node is needed, no disk may be damaged, and a warning says so.
-    let output = synod(&here, "run 2pc --seed 1 --ops 20 --sim-time 2s --faults bit-rot");
+    let output = synod(&dir, "run 2pc --seed 1 --ops 20 --sim-time 2s --faults bit-rot");
     assert_snapshot!(stderr(&output), @"warning: bit-rot will damage no disk: 2pc cannot tolerate the loss of any of its 5 nodes. --set disk.damaged_at_most=1 injects the fault anyway");
 }

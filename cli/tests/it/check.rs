@@ -42,7 +42,7 @@ fn only_what_is_promised_is_said_to_hold() {
         let text = stdout(&synod(&folder, &format!("check {scope} --max-states 10")));
         text.lines().find(|line| line.starts_with("  always ")).expect("it says what holds").to_owned()
     };
-    for (scope, is_there, missing) in [
+    for (scope, exists, missing) in [
         ("broadcast --scope best-effort", "Integrity", "Order"),
         ("broadcast --scope fifo", "FIFO Order", "Causal Order"),
         ("broadcast --scope causal", "Causal Order", "Linearizability"),
@@ -50,7 +50,7 @@ fn only_what_is_promised_is_said_to_hold() {
         ("raft --scope replication", "Linearizability", "Causal Order"),
     ] {
         let line = always(scope);
-        assert!(line.contains(is_there) && !line.contains(missing), "{scope}: {line}");
+        assert!(line.contains(exists) && !line.contains(missing), "{scope}: {line}");
     }
 }
 

@@ -8,9 +8,9 @@ use crate::{copy, exits, folder, has, json_of, own, prints};
 
 /// Returns a folder of this test's own, with all of these files.
 fn files(test: &str) -> PathBuf {
-    let here = folder(test);
-    copy(&own("tests/compat"), &here);
-    here
+    let dir = folder(test);
+    copy(&own("tests/compat"), &dir);
+    dir
 }
 
 #[test]
@@ -42,24 +42,24 @@ fn counterexamples_of_version_0_1_end_as_they_did() {
 
 #[test]
 fn tallies_of_version_0_1_add_up() {
-    let here = files("compat-merge");
-    let merged = prints(&here, "sweep --merge sweep-0-of-2.json sweep-1-of-2.json", 0);
+    let dir = files("compat-merge");
+    let merged = prints(&dir, "sweep --merge sweep-0-of-2.json sweep-1-of-2.json", 0);
     assert!(
         merged.starts_with("seeds        200 of 200, 0 violated, 0 undecided\nsimulated    "),
         "{merged}"
     );
-    let document = json_of(&exits(&here, "sweep --json --merge sweep-0-of-2.json sweep-1-of-2.json", 0));
+    let document = json_of(&exits(&dir, "sweep --json --merge sweep-0-of-2.json sweep-1-of-2.json", 0));
     assert_eq!(document["hashes"], "8de32047b366dbc6");
-    let violated = prints(&here, "sweep --merge 3pc.sweep.json", 1);
+    let violated = prints(&dir, "sweep --merge 3pc.sweep.json", 1);
     assert_snapshot!(labelled(&violated, "✗"), @"✗ seed 2: AC1 Agreement violated: of c2.18, n2 decides abort, and n3 decided commit");
     has(&violated, "seeds        3 of 300, 1 violated, 0 undecided\n");
 }
 
 #[test]
 fn histories_of_version_0_1_are_judged_as_they_were() {
-    let here = files("compat-lin");
-    let judged = prints(&here, "lin raft.history.jsonl 2pc.history.jsonl", 0);
-    let lines: Vec<&str> = judged.lines().collect();
+    let dir = files("compat-lin");
+    let result = prints(&dir, "lin raft.history.jsonl 2pc.history.jsonl", 0);
+    let lines: Vec<&str> = result.lines().collect();
     assert_snapshot!(lines[0], @"raft.history.jsonl: 22 operations on kv: ✓ linearizable; 22 calls: 22 succeeded (with a response), 0 failed, 0 unknown");
     assert_snapshot!(lines[1], @"2pc.history.jsonl: 23 transactions on 12 keys: ✓ serializable; and strict-serializable; 23 calls: 21 succeeded (`true`), 2 failed (`false`), 0 unknown");
 }

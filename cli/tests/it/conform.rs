@@ -6,28 +6,28 @@ use crate::{copy, exits, folder, own, prints, read_file, synod, write_file};
 #[test]
 #[ignore = "slow"]
 fn an_answer_with_another_value_is_rejected_at_its_step() {
-    let here = folder("conform-answer");
+    let dir = folder("conform-answer");
     let run = "run raft --nodes 3 --seed 3 --ops 20 --sim-time 2s --faults none --out . --whole";
-    exits(&here, run, 0);
-    exits(&here, "conform trace.jsonl --export tlc", 0);
+    exits(&dir, run, 0);
+    exits(&dir, "conform trace.jsonl --export tlc", 0);
     for file in ["Run.tla", "Run.cfg", "FullRaftTrace.tla", "Raft.tla"] {
-        assert!(here.join("tlc").join(file).is_file(), "{file} is missing");
+        assert!(dir.join("tlc").join(file).is_file(), "{file} is missing");
     }
 
-    let trace = read_file(&here, "trace.jsonl");
+    let trace = read_file(&dir, "trace.jsonl");
     let edited = trace.replace(r#"{"Done":{"value":null}}"#, r#"{"Done":{"value":7}}"#);
-    write_file(&here, "edited.jsonl", edited);
-    let said = prints(&here, "conform edited.jsonl", 1);
-    assert_snapshot!(said, @r#"REJECTED at step 494, after 318 actions: n2 answers c8#2 with {"value":7}, but {"value":null} is expected"#);
+    write_file(&dir, "edited.jsonl", edited);
+    let printed = prints(&dir, "conform edited.jsonl", 1);
+    assert_snapshot!(printed, @r#"REJECTED at step 494, after 318 actions: n2 answers c8#2 with {"value":7}, but {"value":null} is expected"#);
 }
 
 #[test]
 #[ignore = "slow"]
 fn three_phase_commit_with_late_messages_is_beyond_its_spec() {
-    let here = folder("conform-late");
-    synod(&here, "run 3pc --seed 1 --ops 100 --sim-time 5s --faults delay --out . --whole");
-    let said = prints(&here, "conform trace.jsonl", 3);
-    assert_snapshot!(said, @"
+    let dir = folder("conform-late");
+    synod(&dir, "run 3pc --seed 1 --ops 100 --sim-time 5s --faults delay --out . --whole");
+    let printed = prints(&dir, "conform trace.jsonl", 3);
+    assert_snapshot!(printed, @"
     beyond what 3pc promises: the PreAck that n2 sent n3 in step 112 took more than 50ms
       the run follows atomic-commit/ThreePhase.tla until step 159, where Decide is not enabled
     ");
@@ -36,9 +36,9 @@ fn three_phase_commit_with_late_messages_is_beyond_its_spec() {
 #[test]
 #[ignore = "slow"]
 fn the_traces_of_a_release_conform() {
-    let here = folder("conform-compat");
-    copy(&own("tests/compat"), &here);
+    let dir = folder("conform-compat");
+    copy(&own("tests/compat"), &dir);
     for algorithm in ["raft", "paxos", "multipaxos", "2pc", "3pc", "paxos-commit", "chain", "craq"] {
-        exits(&here, &format!("conform {algorithm}.trace.jsonl"), 0);
+        exits(&dir, &format!("conform {algorithm}.trace.jsonl"), 0);
     }
 }

@@ -10,17 +10,17 @@ use crate::{folder, prints, read_file, write_file};
 fn a_run_of_each_algorithm_is_accepted_and_a_corrupted_copy_is_rejected() {
     for entry in ALGORITHMS.iter().filter(|entry| entry.spec.is_some()) {
         let name = entry.name();
-        let here = folder(&format!("conform-all-{name}"));
-        let check = |line: &str, code: i32, said: &str| {
-            let text = prints(&here, line, code);
-            assert!(text.starts_with(said), "{name}: `synod {line}` in {}:\n{text}", here.display());
+        let dir = folder(&format!("conform-all-{name}"));
+        let check = |line: &str, code: i32, expected: &str| {
+            let text = prints(&dir, line, code);
+            assert!(text.starts_with(expected), "{name}: `synod {line}` in {}:\n{text}", dir.display());
         };
         check(&format!("run {name} --seed 1 --ops 24 --sim-time 3s --files trace --whole --out ."), 0, "");
         check("conform trace.jsonl --steps 1000", 0, "accepted: ");
 
-        let trace = read_file(&here, "trace.jsonl");
+        let trace = read_file(&dir, "trace.jsonl");
         let corrupted: String = trace.lines().take(1_000).map(|line| without_sends(line) + "\n").collect();
-        write_file(&here, "corrupted.jsonl", corrupted);
+        write_file(&dir, "corrupted.jsonl", corrupted);
         check("conform corrupted.jsonl", 1, "REJECTED at step ");
     }
 }

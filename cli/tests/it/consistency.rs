@@ -7,14 +7,14 @@ use serde_json::json;
 use crate::{folder, json_of, prints, report, stderr_of, synod, write_file};
 
 /// Writes a history with a line for each client, call time, operation and output.
-fn write(here: &Path, name: &str, operations: &[(u32, u32, &str, &str)]) {
+fn write(dir: &Path, name: &str, operations: &[(u32, u32, &str, &str)]) {
     let line = |(client, call, op, output): &(u32, u32, &str, &str)| {
         let end = call + 5;
         format!(
             "{{\"client\":{client},\"call\":{call},\"return\":{end},\"op\":{{{op}}},\"output\":{output}}}\n"
         )
     };
-    write_file(here, name, operations.iter().map(line).collect::<String>());
+    write_file(dir, name, operations.iter().map(line).collect::<String>());
 }
 
 const PUT_X: &str = r#""f":"put","key":"x","value":1"#;
@@ -23,20 +23,20 @@ const GET_X: &str = r#""f":"get","key":"x""#;
 const GET_Y: &str = r#""f":"get","key":"y""#;
 
 fn some_histories(test: &str) -> PathBuf {
-    let here = folder(test);
-    write(&here, "stale", &[(1, 0, PUT_X, "null"), (2, 10, GET_X, "null"), (2, 20, GET_X, "1")]);
+    let dir = folder(test);
+    write(&dir, "stale", &[(1, 0, PUT_X, "null"), (2, 10, GET_X, "null"), (2, 20, GET_X, "1")]);
     let buffers =
         [(1, 0, PUT_X, "null"), (2, 1, PUT_Y, "null"), (1, 10, GET_Y, "null"), (2, 11, GET_X, "null")];
-    write(&here, "buffers", &buffers);
-    write(&here, "forgetful", &[(1, 0, PUT_X, "null"), (1, 10, GET_X, "null")]);
-    write(&here, "queue", &[(1, 0, r#""f":"enq","value":1"#, "null"), (1, 10, r#""f":"deq""#, "null")]);
-    here
+    write(&dir, "buffers", &buffers);
+    write(&dir, "forgetful", &[(1, 0, PUT_X, "null"), (1, 10, GET_X, "null")]);
+    write(&dir, "queue", &[(1, 0, r#""f":"enq","value":1"#, "null"), (1, 10, r#""f":"deq""#, "null")]);
+    dir
 }
 
 #[test]
 fn what_is_not_linearizable_keeps_something_weaker() {
-    let here = some_histories("weaker");
-    let text = prints(&here, "lin stale buffers forgetful queue", 1);
+    let dir = some_histories("weaker");
+    let text = prints(&dir, "lin stale buffers forgetful queue", 1);
     // Below each sentence are the operations that it speaks of.
     let (operations, lines): (Vec<&str>, Vec<&str>) =
         text.lines().filter(|line| !line.contains(" calls: ")).partition(|line| line.starts_with("  line "));
@@ -68,7 +68,7 @@ fn what_is_not_linearizable_keeps_something_weaker() {
         weaker.len() == 6 && !lines[3].contains("causal"),
         "what makes no sense for a queue is not spoken of: {text}"
     );
-    let document = json_of(&synod(&here, "lin --json stale buffers"));
+    let document = json_of(&synod(&dir, "lin --json stale buffers"));
     let weaker = |file: usize| &document["files"][file]["weaker"];
     assert_eq!(weaker(0)["sequential"], json!({ "verdict": "holds" }));
     assert_eq!(weaker(1)["sequential"]["verdict"], "violated");
@@ -78,7 +78,7 @@ fn what_is_not_linearizable_keeps_something_weaker() {
 
 #[test]
 fn one_model_is_judged_alone() {
-    let here = some_histories("consistency");
+    let dir = some_histories("consistency");
     let cases = [
         ("linearizable", "stale", 1, "✗ not linearizable: "),
         ("sequential", "stale", 0, "✓ sequential"),
@@ -89,12 +89,12 @@ fn one_model_is_judged_alone() {
         ("monotonic-reads", "forgetful", 0, "✓ monotonic-reads"),
         ("writes-follow-reads", "queue", 3, "? writes-follow-reads: not decidable: "),
     ];
-    for (model, file, exit, said) in cases {
-        let text = prints(&here, &format!("lin --consistency {model} {file}"), exit);
-        assert!(text.contains(&format!(": {said}")), "{model} of {file}: {text}");
+    for (model, file, exit, expected) in cases {
+        let text = prints(&dir, &format!("lin --consistency {model} {file}"), exit);
+        assert!(text.contains(&format!(": {expected}")), "{model} of {file}: {text}");
         assert!(!text.contains("; still"), "{text}");
     }
-    let document = report(&here, "lin --consistency causal forgetful buffers");
+    let document = report(&dir, "lin --consistency causal forgetful buffers");
     assert_eq!(document["files"][0]["consistency"], "causal");
     assert_eq!(document["files"][0]["violated"]["counterexample"], json!([0, 1]));
     assert_eq!(document["files"][1]["verdict"], "holds");
@@ -103,12 +103,12 @@ fn one_model_is_judged_alone() {
 
 #[test]
 fn a_model_that_does_not_exist_is_refused() {
-    let here = some_histories("consistency-nonsense");
-    assert_snapshot!(stderr_of(&here, "lin --consistency strong stale", 2), @"
+    let dir = some_histories("consistency-nonsense");
+    assert_snapshot!(stderr_of(&dir, "lin --consistency strong stale", 2), @"
     error: invalid value 'strong' for '--consistency <C>': unknown consistency model `strong`; choose one of linearizable, sequential, causal, read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads; and for transactions read-uncommitted, strong-session-read-uncommitted, strong-read-uncommitted, read-committed, strong-session-read-committed, strong-read-committed, snapshot-isolation, strong-session-snapshot-isolation, strong-snapshot-isolation, serializable, strong-session-serializable, strict-serializable
 
     For more information, try '--help'.
     ");
-    assert_snapshot!(stderr_of(&here, "lin --consistency causal stale --html page.html", 2), @"error: --html shows linearizability; leave out --consistency, or leave out --html");
-    assert!(!here.join("page.html").exists());
+    assert_snapshot!(stderr_of(&dir, "lin --consistency causal stale --html page.html", 2), @"error: --html shows linearizability; leave out --consistency, or leave out --html");
+    assert!(!dir.join("page.html").exists());
 }

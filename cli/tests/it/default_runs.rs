@@ -42,9 +42,9 @@ fn three_phase_commit_tells_how_transactions_ended() {
         let is_end = |line: &str| line.contains(txn) && (line.ends_with("ed") || line.ends_with("for that"));
         assert!(text.lines().any(is_end), "the end of {txn} is not in\n{text}");
     }
-    let here = folder("story-3pc-names");
-    exits(&here, "sweep 3pc --seeds 10..11 --faults partition,loss,delay,crash --out o", 1);
-    let test = read_file(&here, "o/3pc-seed-10.rs");
+    let dir = folder("story-3pc-names");
+    exits(&dir, "sweep 3pc --seeds 10..11 --faults partition,loss,delay,crash --out o", 1);
+    let test = read_file(&dir, "o/3pc-seed-10.rs");
     let steps = test.split("```").nth(1).expect("the steps");
     has_all(steps, &["Patience(c3.1) fires", "Doubt(c3.1) fires"]);
 }
@@ -78,25 +78,25 @@ fn paxos_commit_goes_on_without_its_leaders() {
 fn craq_tells_its_dirty_reads_and_a_chain_has_none() {
     let short = "--seed 1 --ops 300 --sim-time 6s";
     let craq = told("story-craq", &format!("run craq {short}"));
-    let said =
+    let expected =
         ["(a clean read)", "(a dirty read): it asks the tail", "the tail tells", "which may still be lost"];
-    has_all(&craq, &said);
+    has_all(&craq, &expected);
     let dirty = |text: &str| text.matches("(a dirty read)").count();
     let all = told("story-craq-all", &format!("run craq {short} --verbose"));
     assert!(dirty(&craq) == 3 && dirty(&all) > 3, "the first are told, and with --verbose all:\n{all}");
     let chain = told("story-chain", &format!("run chain {short}"));
-    assert!(said.iter().all(|said| !chain.contains(said)), "{chain}");
+    assert!(expected.iter().all(|expected| !chain.contains(expected)), "{chain}");
 }
 
 /// An algorithm's own run is a default: options override it, and the command that is printed makes the same run.
 #[test]
 #[ignore = "slow"]
 fn what_a_person_asks_for_is_not_overruled_by_what_is_usual() {
-    let usual = told("usual", "run paxos --seed 3");
-    assert_eq!(again(&usual), "run paxos --seed 3");
-    assert!(usual.starts_with("paxos, seed 3: "), "{usual}");
+    let default = told("usual", "run paxos --seed 3");
+    assert_eq!(again(&default), "run paxos --seed 3");
+    assert!(default.starts_with("paxos, seed 3: "), "{default}");
     let scenario = "the scenario \"a duel, and a late learner\"";
-    assert!(usual.contains(scenario), "{usual}");
+    assert!(default.contains(scenario), "{default}");
 
     let shorter = told("usual-ops", "run paxos --seed 3 --ops 3000 --clients 8 --sim-time 2s --verbose");
     assert_eq!(again(&shorter), "run paxos --seed 3 --clients 8 --ops 3000 --sim-time 2s");

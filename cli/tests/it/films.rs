@@ -9,15 +9,15 @@ const STORIES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/stories");
 /// A change of an algorithm, or of how pictures are drawn, shows here which pictures differ now.
 #[test]
 fn the_pictures_in_the_documentation_are_what_the_code_does() {
-    let here = folder("pictures");
+    let dir = folder("pictures");
     let files = names_in(Path::new(STORIES));
     let stories: Vec<_> = files.iter().filter_map(|name| name.strip_suffix(".replay.jsonl")).collect();
     assert!(stories.len() >= 3, "{stories:?}");
     for name in stories {
-        let text = prints(&here, &format!("replay {STORIES}/{name}.replay.jsonl --svg {name}.svg"), 0);
+        let text = prints(&dir, &format!("replay {STORIES}/{name}.replay.jsonl --svg {name}.svg"), 0);
         // They were played by hand, and never violated anything.
         assert!(text.contains("\n  nothing is violated\n") && !text.contains("Nothing violated"), "{text}");
-        let drawn = fs::read(here.join(format!("{name}.svg"))).expect("it was drawn");
+        let drawn = fs::read(dir.join(format!("{name}.svg"))).expect("it was drawn");
         let known = fs::read(format!("{STORIES}/{name}.svg")).unwrap_or_default();
         assert!(
             drawn == known,
@@ -30,62 +30,62 @@ fn the_pictures_in_the_documentation_are_what_the_code_does() {
 #[test]
 #[ignore = "slow"]
 fn every_verb_that_finds_something_films_it() {
-    let here = folder("films");
+    let dir = folder("films");
     let is_film = |name: &str| {
-        let page = fs::read_to_string(here.join(name)).unwrap_or_default();
+        let page = fs::read_to_string(dir.join(name)).unwrap_or_default();
         assert!(page.contains("Film of a run") && page.ends_with("</html>\n"), "{name} is no film");
     };
     // In an asynchronous network, three-phase commit is not safe: that is known, and no fault is needed.
-    exits(&here, "check 3pc --scope asynchronous --out found --html check.html", 1);
+    exits(&dir, "check 3pc --scope asynchronous --out found --html check.html", 1);
     is_film("check.html");
-    let replay = names_in(&here.join("found")).into_iter().find(|name| name.ends_with(".replay.jsonl"));
+    let replay = names_in(&dir.join("found")).into_iter().find(|name| name.ends_with(".replay.jsonl"));
     let replay = replay.expect("a counterexample");
     for (verb, name) in [("replay", "replay.html"), ("shrink", "shrink.html")] {
-        exits(&here, &format!("{verb} found/{replay} --html {name}"), 1);
+        exits(&dir, &format!("{verb} found/{replay} --html {name}"), 1);
         is_film(name);
     }
-    exits(&here, "run raft --seed 7 --ops 20 --files none --html run.html", 0);
+    exits(&dir, "run raft --seed 7 --ops 20 --files none --html run.html", 0);
     is_film("run.html");
 }
 
 #[test]
 fn without_a_violation_there_is_no_film_of_one() {
-    let here = folder("no-film");
-    let output = synod(&here, "sweep raft --seeds 0..1 --html sweep.html");
+    let dir = folder("no-film");
+    let output = synod(&dir, "sweep raft --seeds 0..1 --html sweep.html");
     has(&stderr(&output), "nothing is violated, so no timeline was written");
-    assert!(!here.join("sweep.html").exists());
+    assert!(!dir.join("sweep.html").exists());
 }
 
 #[cfg(feature = "spec")]
 #[test]
 #[ignore = "slow"]
 fn a_model_that_breaks_has_a_film() {
-    let here = folder("spec");
-    let output = exits(&here, "spec raft --cfg wit_two_leaders --html film.html --svg film.svg --json", 0);
+    let dir = folder("spec");
+    let output = exits(&dir, "spec raft --cfg wit_two_leaders --html film.html --svg film.svg --json", 0);
     serde_json::from_slice::<serde_json::Value>(&output.stdout).expect("nothing but the document");
-    assert!(fs::read_to_string(here.join("film.html")).is_ok_and(|page| page.starts_with("<!doctype html>")));
-    let picture = read_file(&here, "film.svg");
+    assert!(fs::read_to_string(dir.join("film.html")).is_ok_and(|page| page.starts_with("<!doctype html>")));
+    let picture = read_file(&dir, "film.svg");
     crate::has_all(
         &picture,
         &[">StartElection<", ">BecomeLeader<", ">RequestVote<", ">shared<", "leader · term 2"],
     );
-    let output = synod(&here, "spec paxos --cfg live --html none.html");
+    let output = synod(&dir, "spec paxos --cfg live --html none.html");
     has(&stderr(&output), "no model has a counterexample, so no timeline was written");
-    assert!(!here.join("none.html").exists());
+    assert!(!dir.join("none.html").exists());
 }
 
 /// A file that is neither a page nor a picture may be the user's only copy.
 #[test]
 fn no_film_takes_the_place_of_another_file() {
-    let here = folder("kept");
-    write_file(&here, "notes.txt", "mine");
-    let story = format!("{STORIES}/raft-election.replay.jsonl");
+    let dir = folder("kept");
+    write_file(&dir, "notes.txt", "mine");
+    let replay_file = format!("{STORIES}/raft-election.replay.jsonl");
     for line in [
         "run raft --seed 7 --ops 20 --files none --html notes.txt".to_owned(),
-        format!("replay {story} --html notes.txt"),
-        format!("replay {story} --svg notes.txt"),
+        format!("replay {replay_file} --html notes.txt"),
+        format!("replay {replay_file} --svg notes.txt"),
     ] {
-        fails(&here, &line, 2, "name a new one");
+        fails(&dir, &line, 2, "name a new one");
     }
-    assert_eq!(read_file(&here, "notes.txt"), "mine");
+    assert_eq!(read_file(&dir, "notes.txt"), "mine");
 }

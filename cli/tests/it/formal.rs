@@ -9,15 +9,15 @@ use crate::{copy, fails, folder, json_of, own, read_file, stderr_of, stdout, syn
 
 /// Returns a folder with the models of both crates.
 fn with_models(test: &str) -> PathBuf {
-    let here = folder(test);
-    copy(&own("../concurrency/nets/models"), &here);
-    copy(&own("../concurrency/pi/models"), &here);
-    here
+    let dir = folder(test);
+    copy(&own("../concurrency/nets/models"), &dir);
+    copy(&own("../concurrency/pi/models"), &dir);
+    dir
 }
 
 /// Returns the exit code and the JSON of a command.
-fn report(here: &Path, line: &str) -> (i32, Value) {
-    let output = synod(here, &format!("{line} --json"));
+fn report(dir: &Path, line: &str) -> (i32, Value) {
+    let output = synod(dir, &format!("{line} --json"));
     (output.status.code().unwrap(), json_of(&output))
 }
 
@@ -26,14 +26,15 @@ fn report(here: &Path, line: &str) -> (i32, Value) {
 #[ignore = "slow"]
 fn the_pages_show_what_their_commands_print() {
     use crate::pages::{examples, read, run};
-    let (here, mut count) = (with_models("formal-pages"), 0);
+    let dir = with_models("formal-pages");
+    let mut count = 0;
     for page in ["concurrency/nets/README.md", "concurrency/pi/README.md"] {
         for (command, shown) in examples(&read(page)) {
-            run(&here, &command, &shown).unwrap_or_else(|why| panic!("{page}: {why}"));
+            run(&dir, &command, &shown).unwrap_or_else(|why| panic!("{page}: {why}"));
             count += 1;
         }
     }
-    assert!(count > 10 && read_file(&here, "stuck.svg").contains("Decided_commit"));
+    assert!(count > 10 && read_file(&dir, "stuck.svg").contains("Decided_commit"));
 }
 
 #[test]
@@ -67,28 +68,28 @@ fn exit_codes_and_json_have_the_verdict() {
 
 #[test]
 fn a_search_that_passes_a_limit_is_inconclusive() {
-    let here = with_models("formal-limits");
+    let dir = with_models("formal-limits");
     for task in ["net two-phase-commit.pnml", "pi handover.pi", "pi handover.pi --weak Spec"] {
         for (flag, value) in [("--max-states", "20"), ("--timeout", "0s"), ("--memory", "2KB")] {
-            let (exit, json) = report(&here, &format!("{task} {flag} {value}"));
+            let (exit, json) = report(&dir, &format!("{task} {flag} {value}"));
             assert!(
                 exit == 3 && json["stopped"].as_str().unwrap().ends_with(flag),
                 "{task} {flag}: {json:#}"
             );
         }
     }
-    write_file(&here, "fork.pi", "agent Fork = t.(Fork | Fork)");
-    let (exit, json) = report(&here, "pi fork.pi");
+    write_file(&dir, "fork.pi", "agent Fork = t.(Fork | Fork)");
+    let (exit, json) = report(&dir, "pi fork.pi");
     assert!(exit == 3 && json["stopped"].as_str().unwrap().contains("components"), "{json:#}");
 }
 
 #[test]
 fn mistakes_are_named_with_their_place() {
-    let here = with_models("formal-mistakes");
-    let mutex = read_file(&here, "mutex.pnml");
-    write_file(&here, "coloured.pnml", mutex.replace("ptnet", "symmetricnet"));
-    write_file(&here, "wrong.pi", "agent A = a\nagent B = b.(c");
-    write_file(&here, "typo.pi", "agent Sys = a.Sys\n");
+    let dir = with_models("formal-mistakes");
+    let mutex = read_file(&dir, "mutex.pnml");
+    write_file(&dir, "coloured.pnml", mutex.replace("ptnet", "symmetricnet"));
+    write_file(&dir, "wrong.pi", "agent A = a\nagent B = b.(c");
+    write_file(&dir, "typo.pi", "agent Sys = a.Sys\n");
     let cases = [
         ("net coloured.pnml", 2),
         ("net mutex.pnml --reach nowhere", 2),
@@ -103,7 +104,7 @@ fn mistakes_are_named_with_their_place() {
     ];
     let mut messages = Vec::new();
     for (line, code) in cases {
-        messages.push(stderr_of(&here, line, code));
+        messages.push(stderr_of(&dir, line, code));
     }
     assert_snapshot!(messages.concat(), @"
     error: coloured.pnml, line 3: coloured nets are not supported, and this one has the net type `symmetricnet`; export a plain place/transition net (the PNML type `ptnet`)
@@ -121,16 +122,16 @@ fn mistakes_are_named_with_their_place() {
 #[test]
 #[ignore = "slow"]
 fn runs_with_crashes_fit_the_net_and_an_altered_run_does_not() {
-    let here = folder("formal-replay");
+    let dir = folder("formal-replay");
     let faults = "crash,crash-loop,disk,duplication,loss";
     let run = format!("run 2pc --seed 2 --nodes 3 --faults {faults} --ops 300 --whole --files trace --out .");
-    synod(&here, &run);
-    let (exit, json) = report(&here, "net --replay trace.jsonl");
+    synod(&dir, &run);
+    let (exit, json) = report(&dir, "net --replay trace.jsonl");
     assert!(exit == 0 && json["transactions"].as_u64() > Some(100), "{json:#}");
     // The coordinator now counts a yes that no participant has sent.
-    let trace = read_file(&here, "trace.jsonl");
-    write_file(&here, "altered.jsonl", trace.replace("{\"Prepared\":", "{\"Refused\":"));
-    let (exit, json) = report(&here, "net --replay altered.jsonl");
+    let trace = read_file(&dir, "trace.jsonl");
+    write_file(&dir, "altered.jsonl", trace.replace("{\"Prepared\":", "{\"Refused\":"));
+    let (exit, json) = report(&dir, "net --replay altered.jsonl");
     assert!(
         exit == 1 && json["misfit"]["transition"].as_str().unwrap().starts_with("GotVote_yes_"),
         "{json:#}"
@@ -139,7 +140,7 @@ fn runs_with_crashes_fit_the_net_and_an_altered_run_does_not() {
 
 #[test]
 fn a_name_that_is_another_places_id_is_refused() {
-    let here = folder("formal-ambiguous");
+    let dir = folder("formal-ambiguous");
     let net = r#"<pnml><net id="n" type="ptnet">
         <place id="p1"><name><text>start</text></name><initialMarking><text>1</text></initialMarking></place>
         <place id="p2"><name><text>p3</text></name></place>
@@ -147,39 +148,39 @@ fn a_name_that_is_another_places_id_is_refused() {
         <place id="p4"><name><text>wait</text></name></place>
         <transition id="t"/><arc id="a" source="p1" target="t"/><arc id="b" source="t" target="p2"/>
         </net></pnml>"#;
-    write_file(&here, "n.pnml", net);
+    write_file(&dir, "n.pnml", net);
     for flag in ["--never", "--reach"] {
         let remedy = "write `id:p2` for the place named `p3`, or `id:p3` for the place named `wait`";
-        fails(&here, &format!("net n.pnml {flag} p3"), 2, remedy);
+        fails(&dir, &format!("net n.pnml {flag} p3"), 2, remedy);
     }
-    assert_eq!(report(&here, "net n.pnml --never name:p3").0, 1);
-    assert_eq!(report(&here, "net n.pnml --never id:p3").0, 0);
+    assert_eq!(report(&dir, "net n.pnml --never name:p3").0, 1);
+    assert_eq!(report(&dir, "net n.pnml --never id:p3").0, 0);
 }
 
 #[test]
 fn an_unbounded_net_with_an_inhibitor_arc_gets_no_verdict_from_coverability() {
-    let here = with_models("formal-inhibitor");
+    let dir = with_models("formal-inhibitor");
     let arc = r#"<arc id="i" source="busy" target="make" type="inhibitor"/></page>"#;
-    let net = read_file(&here, "producer.pnml").replace("</page>", arc);
-    write_file(&here, "n.pnml", net);
-    let (exit, json) = report(&here, "net n.pnml --never ready,made");
+    let net = read_file(&dir, "producer.pnml").replace("</page>", arc);
+    write_file(&dir, "n.pnml", net);
+    let (exit, json) = report(&dir, "net n.pnml --never ready,made");
     assert!(exit == 3 && json["not_checked"].as_str().unwrap().contains("inhibitor arcs"), "{json:#}");
     assert_eq!(json["properties"]["bounded"], false);
 }
 
 #[test]
 fn pi_says_when_open_channels_are_why_there_is_no_deadlock() {
-    let here = folder("formal-open");
+    let dir = folder("formal-open");
     let agents = "agent Lock(g,p) = g.p.Lock<g,p>
         agent User(g1,p1,g2,p2) = 'g1.'g2.'p2.'p1.User<g1,p1,g2,p2>
         agent Ordered = Lock<ga,pa> | Lock<gb,pb> | User<ga,pa,gb,pb> | User<ga,pa,gb,pb>
         agent System = Lock<ga,pa> | Lock<gb,pb> | User<ga,pa,gb,pb> | User<gb,pb,ga,pa>
         agent Closed = (^g,p)(g.p | 'g.'p)";
-    write_file(&here, "l.pi", agents);
-    assert_snapshot!(labelled(&stdout(&synod(&here, "pi l.pi System")), "✓"), @"✓ deadlock-free  yes, but only if the environment uses the open channels");
-    let (exit, json) = report(&here, "pi l.pi System");
+    write_file(&dir, "l.pi", agents);
+    assert_snapshot!(labelled(&stdout(&synod(&dir, "pi l.pi System")), "✓"), @"✓ deadlock-free  yes, but only if the environment uses the open channels");
+    let (exit, json) = report(&dir, "pi l.pi System");
     assert_eq!((exit, &json["restricted"]["open_channels"]), (0, &json!(["ga", "gb", "pa", "pb"])));
     assert_eq!(json["restricted"]["deadlock"]["moves"].as_array().map(Vec::len), Some(2));
-    assert_eq!(report(&here, "pi l.pi Ordered").1["restricted"]["deadlock"], Value::Null);
-    assert_eq!(report(&here, "pi l.pi Closed").1["restricted"]["open_channels"], json!([]));
+    assert_eq!(report(&dir, "pi l.pi Ordered").1["restricted"]["deadlock"], Value::Null);
+    assert_eq!(report(&dir, "pi l.pi Closed").1["restricted"]["open_channels"], json!([]));
 }

@@ -136,13 +136,17 @@ const OF_RUST: [&str; 8] = ["u64", "i64", "struct ", "Scalar(", "Keyword(", "Vec
 #[ignore = "slow"]
 fn each_history_gets_its_answer() {
     let mut wrong = Vec::new();
-    for (line, code, said) in CASES {
+    for (line, code, expected) in CASES {
         let output = synod(Path::new(HISTORIES), &format!("lin {line}"));
-        let (text, errors) = (stdout(&output), stderr(&output));
+        let text = stdout(&output);
+        let errors = stderr(&output);
         let told = if code == 2 { &errors } else { &text };
         let is_of_rust = OF_RUST.iter().any(|word| text.contains(word) || errors.contains(word));
-        if output.status.code() != Some(code) || !told.contains(said) || is_of_rust {
-            wrong.push(format!("{line}: {code} {said:?}, not {:?}:\n{text}{errors}", output.status.code()));
+        if output.status.code() != Some(code) || !told.contains(expected) || is_of_rust {
+            wrong.push(format!(
+                "{line}: {code} {expected:?}, not {:?}:\n{text}{errors}",
+                output.status.code()
+            ));
         }
     }
     assert!(wrong.is_empty(), "{} of {} are wrong:\n{}", wrong.len(), CASES.len(), wrong.join("\n"));
@@ -152,7 +156,7 @@ fn each_history_gets_its_answer() {
 #[test]
 #[ignore = "slow"]
 fn however_a_file_was_saved_it_gets_the_same_answer() {
-    let here = folder("lin-saved");
+    let dir = folder("lin-saved");
     let histories = Path::new(HISTORIES);
     let names = names_in(histories);
     assert!(!names.is_empty());
@@ -162,7 +166,7 @@ fn however_a_file_was_saved_it_gets_the_same_answer() {
             "{name}"
         );
     }
-    let said = |output: &std::process::Output| (output.status.code(), stdout(output), stderr(output));
+    let output_for = |output: &std::process::Output| (output.status.code(), stdout(output), stderr(output));
     for name in [
         "json-array.json",
         "merged-hides.edn",
@@ -173,8 +177,8 @@ fn however_a_file_was_saved_it_gets_the_same_answer() {
         "csv-with-index.csv",
     ] {
         let text = read_file(histories, name);
-        write_file(&here, "it", &text);
-        let expected = said(&synod(&here, "lin it"));
+        write_file(&dir, "it", &text);
+        let expected = output_for(&synod(&dir, "lin it"));
         let windows = text.replace('\n', "\r\n");
         let mut gzipped = GzEncoder::new(Vec::new(), Compression::fast());
         gzipped.write_all(text.as_bytes()).expect("a vector takes every write");
@@ -190,34 +194,34 @@ fn however_a_file_was_saved_it_gets_the_same_answer() {
             ("blank lines", text.replace('\n', "\n\n").into_bytes()),
         ];
         for (form, bytes) in forms {
-            write_file(&here, "it", bytes);
-            let (code, text, errors) = said(&synod(&here, "lin it"));
+            write_file(&dir, "it", bytes);
+            let (code, text, errors) = output_for(&synod(&dir, "lin it"));
             assert_eq!((code, &errors), (expected.0, &expected.2), "{name} with {form}");
             // Lines have other numbers where there are more of them.
             assert!(form == "blank lines" || text == expected.1, "{name} with {form}: {text}");
         }
     }
-    write_file(&here, "latin", b"{:process 0, :type :invoke, :f :write, :value 1}\n\xe9");
-    let (code, _, errors) = said(&synod(&here, "lin latin"));
+    write_file(&dir, "latin", b"{:process 0, :type :invoke, :f :write, :value 1}\n\xe9");
+    let (code, _, errors) = output_for(&synod(&dir, "lin latin"));
     assert_eq!(
         (code, &errors[..]),
         (Some(2), "error: latin: line 2: invalid UTF-8; save the file as UTF-8\n")
     );
-    let expected = said(&synod(histories, "lin bom.edn"));
+    let expected = output_for(&synod(histories, "lin bom.edn"));
     let text = fs::read(histories.join("bom.edn")).expect("a history");
-    write_file(&here, "bom.edn", &text[3..]);
-    assert_eq!(said(&synod(&here, "lin bom.edn")), expected);
+    write_file(&dir, "bom.edn", &text[3..]);
+    assert_eq!(output_for(&synod(&dir, "lin bom.edn")), expected);
 }
 
 /// A message stays short, however long the value is.
 #[test]
 fn a_history_that_begins_in_the_middle_is_recognised() {
-    let here = folder("lin-middle");
+    let dir = folder("lin-middle");
     let mut messages = Vec::new();
     for value in ["7", "0"] {
         let table = format!("client,op,key,value,start,end\na,get,x,{value},1,2\nb,put,x,1,3,4\n");
-        write_file(&here, "a.csv", table);
-        messages.push(stdout(&synod(&here, "lin a.csv")));
+        write_file(&dir, "a.csv", table);
+        messages.push(stdout(&synod(&dir, "lin a.csv")));
     }
     assert_snapshot!(messages.concat(), @r#"
     a.csv: 2 operations on kv: ✗ not linearizable: line 2: client a [1, 2]: get of "x" returned 7, but no operation called by then explains that result; no operation wrote that value: does the history begin in the middle, or is a client's file missing?
@@ -234,7 +238,7 @@ fn a_history_that_begins_in_the_middle_is_recognised() {
 #[test]
 #[ignore = "slow"]
 fn a_long_value_is_not_repeated() {
-    let here = folder("lin-long-value");
+    let dir = folder("lin-long-value");
     let long = "x".repeat(1_000_000);
     let event = |kind: &str, function: &str, value: &str| {
         format!("{{:process 0, :type :{kind}, :f :{function}, :value {value}}}\n")
@@ -256,10 +260,15 @@ fn a_long_value_is_not_repeated() {
         event("invoke", "txn", &format!("[[:r {text} 1 2]]")),
     ];
     for history in cases {
-        write_file(&here, "it", &history);
-        let output = synod(&here, "lin it");
-        let told = stdout(&output) + &stderr(&output);
-        assert!([Some(1), Some(2)].contains(&output.status.code()), "{}", &told[..told.len().min(500)]);
-        assert!(told.len() < 3_000, "{} bytes: {}", told.len(), told.chars().take(500).collect::<String>());
+        write_file(&dir, "it", &history);
+        let output = synod(&dir, "lin it");
+        let printed = stdout(&output) + &stderr(&output);
+        assert!([Some(1), Some(2)].contains(&output.status.code()), "{}", &printed[..printed.len().min(500)]);
+        assert!(
+            printed.len() < 3_000,
+            "{} bytes: {}",
+            printed.len(),
+            printed.chars().take(500).collect::<String>()
+        );
     }
 }

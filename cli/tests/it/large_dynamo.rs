@@ -14,8 +14,8 @@ fn a_cluster_of_51_has_the_time_to_converge() {
 #[test]
 #[ignore = "slow"]
 fn the_spec_is_told_the_homes_of_every_key_that_a_run_uses() {
-    let here = folder("dynamo-keys");
-    synod(&here, "run dynamo --seed 2 --ops 10 --sim-time 1s --set load.keys=10000 --out . --whole");
-    let said = stdout(&synod(&here, "conform trace.jsonl"));
-    assert!(said.starts_with("accepted: "), "{said}");
+    let dir = folder("dynamo-keys");
+    synod(&dir, "run dynamo --seed 2 --ops 10 --sim-time 1s --set load.keys=10000 --out . --whole");
+    let printed = stdout(&synod(&dir, "conform trace.jsonl"));
+    assert!(printed.starts_with("accepted: "), "{printed}");
 }

@@ -11,14 +11,14 @@ use crate::{again, folder, has, report, stderr, stderr_of, stdout, synod, write_
 #[test]
 #[ignore = "slow"]
 fn every_algorithm_has_a_small_lecture_in_which_something_fails() {
-    let here = folder("lectures");
+    let dir = folder("lectures");
     for name in ALGORITHMS.iter().map(|entry| entry.name()) {
-        let output = synod(&here, &format!("run {name} --lecture --files none"));
+        let output = synod(&dir, &format!("run {name} --lecture --files none"));
         let text = stdout(&output);
         assert_eq!((output.status.code(), &*stderr(&output)), (Some(0), ""), "{text}");
         assert!([" crashes\n", "  cut n1 ", "  clogged "].iter().any(|fault| text.contains(fault)), "{text}");
         assert_eq!(again(&text), format!("run {name} --seed 1 --lecture"));
-        let film = fs::metadata(here.join(format!("synod-out/{name}-seed-1/lecture.html")));
+        let film = fs::metadata(dir.join(format!("synod-out/{name}-seed-1/lecture.html")));
         assert!(film.is_ok_and(|film| film.len() < 450_000), "{name} has no small film");
     }
 }
@@ -26,10 +26,10 @@ fn every_algorithm_has_a_small_lecture_in_which_something_fails() {
 #[test]
 #[ignore = "slow"]
 fn the_stories_of_the_quorums_tell_their_ideas() {
-    let here = folder("lectures-of-quorums");
+    let dir = folder("lectures-of-quorums");
     let stale =
         "dynamo --seed 1 --ops 400 --faults partition --set node.read_quorum=1 --set node.write_quorum=1 -v";
-    for (line, told) in [
+    for (line, expected) in [
         (
             "abd --lecture",
             &["only n1 has stored it", "finds the unfinished write of c1", "although n1 is down"][..],
@@ -37,27 +37,27 @@ fn the_stories_of_the_quorums_tell_their_ideas() {
         ("dynamo --lecture", &["the homes of x are", "stay as siblings", "and so replaces them", " 0 stale"]),
         (stale, &["answers a STALE get"]),
     ] {
-        let text = stdout(&synod(&here, &format!("run {line} --files none")));
-        assert!(told.iter().all(|words| text.contains(words)), "{told:?} is not in\n{text}");
+        let text = stdout(&synod(&dir, &format!("run {line} --files none")));
+        assert!(expected.iter().all(|words| text.contains(words)), "{expected:?} is not in\n{text}");
     }
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_lecture_takes_other_sizes_and_gives_the_same_bytes_again() {
-    let here = folder("lecture-again");
-    let first = stdout(&synod(&here, "run chain --lecture --nodes 5 --clients 1 --files none --html a.html"));
+    let dir = folder("lecture-again");
+    let first = stdout(&synod(&dir, "run chain --lecture --nodes 5 --clients 1 --files none --html a.html"));
     has(&first, "5 nodes, 1 client");
-    synod(&here, &format!("{} --files none --html b.html", again(&first)));
-    let [a, b] = ["a.html", "b.html"].map(|name| fs::read(here.join(name)).expect("it was written"));
+    synod(&dir, &format!("{} --files none --html b.html", again(&first)));
+    let [a, b] = ["a.html", "b.html"].map(|name| fs::read(dir.join(name)).expect("it was written"));
     assert!(a == b, "the films differ");
 }
 
 #[test]
 fn what_cannot_be_continued_says_what_can() {
-    let here = folder("continued");
-    synod(&here, "run raft --lecture --files none --html film.html");
-    write_file(&here, "other.html", "<html></html>");
+    let dir = folder("continued");
+    synod(&dir, "run raft --lecture --files none --html film.html");
+    write_file(&dir, "other.html", "<html></html>");
     let mut messages = Vec::new();
     for line in [
         "play film.html",
@@ -66,7 +66,7 @@ fn what_cannot_be_continued_says_what_can() {
         "play raft --step 1",
         "run raft --lecture --swarm",
     ] {
-        messages.push(labelled(&stderr_of(&here, line, 2), "error:"));
+        messages.push(labelled(&stderr_of(&dir, line, 2), "error:"));
     }
     assert_snapshot!(messages.join("\n"), @r#"
     error: film.html: say from which step of this run to continue, as in --step 120; the timeline's button "continue from here" shows the command
@@ -79,9 +79,9 @@ fn what_cannot_be_continued_says_what_can() {
 
 /// Returns the captions of a lecture's nodes, with their crashes and restarts.
 fn captions(name: &str) -> Vec<String> {
-    let here = folder(&format!("lecture-{name}"));
-    synod(&here, &format!("run {name} --lecture"));
-    let trace = fs::read(here.join(format!("synod-out/{name}-seed-1/trace.jsonl"))).expect("it was written");
+    let dir = folder(&format!("lecture-{name}"));
+    synod(&dir, &format!("run {name} --lecture"));
+    let trace = fs::read(dir.join(format!("synod-out/{name}-seed-1/trace.jsonl"))).expect("it was written");
     let header = Reader::new(trace.as_slice()).expect("it is a trace").header().clone();
     let entry = ALGORITHMS.iter().find(|entry| entry.name() == name).expect("it is known");
     let mut interpreter = (entry.subject.interpreter)(&header).expect("every algorithm has one");
@@ -96,10 +96,10 @@ fn captions(name: &str) -> Vec<String> {
 }
 
 /// Checks that captions which begin with these words come in this order.
-fn check(name: &str, story: &[&str]) {
+fn check(name: &str, message: &[&str]) {
     let captions = captions(name);
     let mut rest = captions.iter();
-    for words in story {
+    for words in message {
         assert!(rest.any(|caption| caption.starts_with(words)), "{name}: {words} is missing: {captions:#?}");
     }
 }
@@ -149,17 +149,17 @@ fn the_captions_of_a_lecture_tell_its_idea() {
 #[test]
 #[ignore = "slow"]
 fn the_printed_story_of_each_lecture_tells_its_algorithm() {
-    let here = folder("lecture-stories");
+    let dir = folder("lecture-stories");
     let story = |name: &str| -> Vec<String> {
-        let said = report(&here, &format!("run {name} --lecture --files none"));
-        serde_json::from_value(said["story"].clone()).expect("it is a list of lines")
+        let json = report(&dir, &format!("run {name} --lecture --files none"));
+        serde_json::from_value(json["story"].clone()).expect("it is a list of lines")
     };
-    for (name, told) in [
+    for (name, expected) in [
         ("spanner", ["commits c1.1", "back: its clock may be wrong by", "wait: "]),
         ("saga", ["commits take", "refuses take", "compensates take"]),
     ] {
         let story = story(name).join("\n");
-        assert!(told.iter().all(|words| story.contains(words)), "{told:?} is not in\n{story}");
+        assert!(expected.iter().all(|words| story.contains(words)), "{expected:?} is not in\n{story}");
     }
     let of_faults =
         [" crashes", " restarts with", "healed", "cut ", "from or to", "clogged", "paused", "twin"];

@@ -4,9 +4,9 @@ use serde_json::{Value, json};
 use crate::{film_data, folder, read_file, synod};
 
 fn film(name: &str) -> Value {
-    let here = folder(&format!("lecture-film-{name}"));
-    synod(&here, &format!("run {name} --lecture --files none --html film.html"));
-    serde_json::from_str(&film_data(&read_file(&here, "film.html"))).expect("it is JSON")
+    let dir = folder(&format!("lecture-film-{name}"));
+    synod(&dir, &format!("run {name} --lecture --files none --html film.html"));
+    serde_json::from_str(&film_data(&read_file(&dir, "film.html"))).expect("it is JSON")
 }
 
 /// Returns why the timeline opens where it does, and the cells that each node has there.

@@ -21,10 +21,10 @@ const BAD: &str = r#"{"client":1,"call":0,"return":10,"op":{"f":"write","value":
 
 #[test]
 fn each_file_gets_its_line_or_its_part_of_one_document() {
-    let here = folder("lin");
-    write_file(&here, "good.jsonl", GOOD);
-    write_file(&here, "bad.jsonl", BAD);
-    let text = prints(&here, "lin good.jsonl bad.jsonl", 1);
+    let dir = folder("lin");
+    write_file(&dir, "good.jsonl", GOOD);
+    write_file(&dir, "bad.jsonl", BAD);
+    let text = prints(&dir, "lin good.jsonl bad.jsonl", 1);
     let lines: Vec<&str> = text.lines().collect();
     assert_snapshot!(lines[0], @"good.jsonl: 3 operations on cas-register: ✓ linearizable; 3 calls: 2 succeeded (with a response), 0 failed, 1 unknown (without a response)");
     assert_snapshot!(lines[1], @"bad.jsonl: 2 operations on register: ✗ not linearizable: line 2: client 2 [15, 20]: read returned null, but every valid order of these 2 operations gives 3; still sequential");
@@ -33,9 +33,9 @@ fn each_file_gets_its_line_or_its_part_of_one_document() {
         lines[2..4],
         ["  line 1: client 1: write(3) → null [0, 10]", "  line 2: client 2: read → null [15, 20]"]
     );
-    exits(&here, "lin good.jsonl", 0);
+    exits(&dir, "lin good.jsonl", 0);
 
-    let document = json_of(&synod(&here, "lin --json good.jsonl bad.jsonl"));
+    let document = json_of(&synod(&dir, "lin --json good.jsonl bad.jsonl"));
     assert_eq!(document["files"][0]["verdict"], "linearizable");
     assert!(document["files"][0]["linearizable"]["order"].is_array());
     assert_eq!(document["files"][1]["not_linearizable"]["stuck"], 1);
@@ -60,64 +60,64 @@ fn standard_input_is_a_file() {
 /// A file may fit two formats: the program says which one it chose, if the verdict depends on it.
 #[test]
 fn a_guess_that_counts_is_said() {
-    let here = folder("lin-guess");
+    let dir = folder("lin-guess");
     let log = "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nINFO  jepsen.util - 0\t:fail\t:cas\t[1 2]\n";
-    write_file(&here, "old.log", log);
-    let output = exits(&here, "lin old.log", 0);
+    write_file(&dir, "old.log", log);
+    let output = exits(&dir, "lin old.log", 0);
     assert_snapshot!(stdout(&output), @"old.log: 1 operation on cas-register: ✓ linearizable; 1 call: 1 succeeded (`:fail`), 0 failed, 0 unknown");
     assert_snapshot!(stderr(&output), @"note: old.log: read as a log of etcd, where `:fail :cas` says that the register held something else; if it says that nothing happened, use --format jepsen");
-    assert_eq!(stderr(&synod(&here, "lin --format etcd old.log")), "");
+    assert_eq!(stderr(&synod(&dir, "lin --format etcd old.log")), "");
 }
 
 #[test]
 fn ignored_columns_and_interpreted_responses_are_named() {
-    let here = folder("lin-columns");
+    let dir = folder("lin-columns");
     let table = "client,op,key,value,start,end,region,status\n1,put,x,1,1,2,\"eu, west\",200\n";
     let rows = r#"[{"client":1,"op":"put","key":"x","value":1,"start":1,"end":2,"host":"a"}]"#;
     let advice = "if one names the object of an operation, pass --key";
     for (file, text, ignored) in [("a.csv", table, "region"), ("a.json", rows, "host")] {
-        write_file(&here, file, text);
+        write_file(&dir, file, text);
         let note = format!("note: {file}: these columns were ignored: {ignored}; {advice}\n");
-        assert_eq!(stderr(&synod(&here, &format!("lin {file}"))), note);
+        assert_eq!(stderr(&synod(&dir, &format!("lin {file}"))), note);
     }
     // No operation wrote these responses literally, so the program reports how it interpreted them.
-    write_file(&here, "a.csv", "client,op,key,value,start,end\n1,get,x,<nil>,1,2\n1,get,x,,3,4\n");
+    write_file(&dir, "a.csv", "client,op,key,value,start,end\n1,get,x,<nil>,1,2\n1,get,x,,3,4\n");
     let note = "note: a.csv: line 2: \"<nil>\" counts as no value, because no operation wrote that text\n";
-    assert_eq!(stderr(&exits(&here, "lin a.csv", 0)), note);
+    assert_eq!(stderr(&exits(&dir, "lin a.csv", 0)), note);
 }
 
 /// The numbers of a counter can mean several things. One that would explain them all is suggested.
 #[test]
 fn a_counter_gets_a_hint() {
-    let here = folder("lin-counter");
+    let dir = folder("lin-counter");
     let check = |header: &str, numbers: [u32; 2], found: u32, hint: &str| {
         let [one, two] = numbers;
         let rows = format!("a,incr,{one},1,2\nb,incr,{two},3,4\nb,read,{found},5,6\n");
-        write_file(&here, "c.csv", format!("client,op,{header},start,end\n{rows}"));
-        says(&here, "lin c.csv", 1, hint);
+        write_file(&dir, "c.csv", format!("client,op,{header},start,end\n{rows}"));
+        says(&dir, "lin c.csv", 1, hint);
     };
     check("output", [8, 9], 9, "; if it starts at 7, pass --initial 7");
     check("output", [0, 1], 2, "; if increments return the previous value, call them `fetch-add`");
     let results = "; if the numbers of the increments are their results, name their column `output`";
     check("value", [1, 2], 2, results);
-    exits(&here, "lin c.csv --initial 7", 1);
+    exits(&dir, "lin c.csv --initial 7", 1);
 }
 
 #[test]
 fn a_page_is_written_whole_or_not_at_all() {
-    let here = folder("lin-html");
-    write_file(&here, "bad.jsonl", BAD);
-    let output = synod(&here, "lin bad.jsonl --html bad.html");
+    let dir = folder("lin-html");
+    write_file(&dir, "bad.jsonl", BAD);
+    let output = synod(&dir, "lin bad.jsonl --html bad.html");
     assert_eq!((output.status.code(), &*stderr(&output)), (Some(1), "wrote bad.html\n"));
-    assert!(read_file(&here, "bad.html").ends_with("</html>\n"));
-    fails(&here, "lin bad.jsonl --html nowhere/bad.html", 10, "--html nowhere/bad.html");
-    assert_eq!(fs::read_dir(&here).expect("a folder").count(), 2);
+    assert!(read_file(&dir, "bad.html").ends_with("</html>\n"));
+    fails(&dir, "lin bad.jsonl --html nowhere/bad.html", 10, "--html nowhere/bad.html");
+    assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 2);
 }
 
 /// A malformed history is refused with its file and line, and never checked silently.
 #[test]
 fn what_is_no_history_is_refused() {
-    let here = folder("lin-bad");
+    let dir = folder("lin-bad");
     let cases = [
         ("syntax", "{\"client\":1,", "line 1"),
         ("backwards", r#"{"client":1,"call":9,"return":3,"op":{"f":"read"},"output":null}"#, "line 1"),
@@ -129,42 +129,42 @@ fn what_is_no_history_is_refused() {
         ("sheet", "PK\u{3}\u{4}\n[Content_Types].xml", "it is a spreadsheet; save it as CSV"),
         ("unknown", r#"{"client":1,"call":0,"return":3,"op":{"f":"frob"},"output":null}"#, "frob"),
     ];
-    for (name, text, said) in cases {
-        write_file(&here, name, text);
-        let error = refuses(&here, &format!("lin {name}"), said);
+    for (name, text, expected) in cases {
+        write_file(&dir, name, text);
+        let error = refuses(&dir, &format!("lin {name}"), expected);
         assert!(error.starts_with(&format!("error: {name}: ")), "{error}");
     }
-    fails(&here, "lin nowhere", 10, "nowhere: cannot be read");
-    exits(&here, "lin", 2);
-    exits(&here, "lin syntax twice --html o.html", 2);
-    exits(&here, "lin --model heap syntax", 2);
-    exits(&here, "lin --memory lots syntax", 2);
+    fails(&dir, "lin nowhere", 10, "nowhere: cannot be read");
+    exits(&dir, "lin", 2);
+    exits(&dir, "lin syntax twice --html o.html", 2);
+    exits(&dir, "lin --model heap syntax", 2);
+    exits(&dir, "lin --memory lots syntax", 2);
 }
 
 /// What `synod run` wrote is linearizable for `synod lin` too, and a changed answer is found.
 #[test]
 #[ignore = "slow"]
 fn a_run_is_judged_again_from_its_file() {
-    let here = folder("lin-run");
-    synod(&here, &format!("{} --out o", crate::SHORT));
-    exits(&here, "lin o/history.jsonl", 0);
-    let text = read_file(&here, "o/history.jsonl");
+    let dir = folder("lin-run");
+    synod(&dir, &format!("{} --out o", crate::SHORT));
+    exits(&dir, "lin o/history.jsonl", 0);
+    let text = read_file(&dir, "o/history.jsonl");
     let position = text.find("\"f\":\"get\"").expect("somebody reads");
     let output = position + text[position..].find("\"output\":").expect("an output") + 9;
     let end = output + text[output..].find('}').expect("an end");
-    write_file(&here, "changed", format!("{}-77{}", &text[..output], &text[end..]));
-    exits(&here, "lin changed", 1);
+    write_file(&dir, "changed", format!("{}-77{}", &text[..output], &text[end..]));
+    exits(&dir, "lin changed", 1);
 }
 
 /// Some runs have no history of reads and writes. The error names the command that checks them.
 #[test]
 fn a_run_without_operations_is_judged_elsewhere() {
-    let here = folder("lin-elsewhere");
+    let dir = folder("lin-elsewhere");
     let mut messages = Vec::new();
     for (algorithm, code) in [("mapreduce", 2), ("crdt", 3)] {
         let run = format!("run {algorithm} --seed 1 --ops 3 --sim-time 2s --files history --out {algorithm}");
-        exits(&here, &run, 0);
-        messages.push(output_of(&here, &format!("lin {algorithm}/history.jsonl"), code));
+        exits(&dir, &run, 0);
+        messages.push(output_of(&dir, &format!("lin {algorithm}/history.jsonl"), code));
     }
     assert_snapshot!(messages.concat(), @"
     error: mapreduce/history.jsonl: these are MapReduce jobs, not reads and writes; their results are compared with a sequential run by `synod run mapreduce`
@@ -176,7 +176,7 @@ fn a_run_without_operations_is_judged_elsewhere() {
 /// so the verdict is unknown and not a violation.
 #[test]
 fn a_bound_leads_to_unknown() {
-    let here = folder("lin-bound");
+    let dir = folder("lin-bound");
     let put = |client: u64| {
         let value = client / 2;
         format!(
@@ -185,8 +185,8 @@ fn a_bound_leads_to_unknown() {
     };
     let all: String = (0..18).map(put).collect();
     let last = r#"{"client":99,"call":10,"return":11,"op":{"f":"deq"},"output":77}"#;
-    write_file(&here, "hard", format!("{all}{last}\n"));
-    let text = prints(&here, "lin --memory 100KB hard", 3);
+    write_file(&dir, "hard", format!("{all}{last}\n"));
+    let text = prints(&dir, "lin --memory 100KB hard", 3);
     assert_snapshot!(text, @"
     hard: 19 operations on queue: ? not decided: the search would need more than 100000 bytes
       the search reached line 19: client 99: deq → 77 [10, 11], after 94 % of the calls
@@ -198,51 +198,54 @@ fn a_bound_leads_to_unknown() {
 /// One kind of lock may be released by any client, another only by its owner, and the file does not say which one it is about.
 #[test]
 fn who_may_release_a_lock_is_said() {
-    let here = folder("lin-owners");
-    let (taken, release) = ((r#""f":"acquire","owner":"a""#, "true"), r#""f":"release","owner":"b""#);
-    write_in_turn(&here.join("stolen.jsonl"), &[taken, (release, "true")]);
-    write_in_turn(&here.join("kept.jsonl"), &[taken, (release, "false")]);
-    let stolen = synod(&here, "lin stolen.jsonl");
+    let dir = folder("lin-owners");
+    let taken = (r#""f":"acquire","owner":"a""#, "true");
+    let release = r#""f":"release","owner":"b""#;
+    write_in_turn(&dir.join("stolen.jsonl"), &[taken, (release, "true")]);
+    write_in_turn(&dir.join("kept.jsonl"), &[taken, (release, "false")]);
+    let stolen = synod(&dir, "lin stolen.jsonl");
     has(&stdout(&stolen), "✓");
     assert_snapshot!(stderr(&stolen), @"note: stolen.jsonl: a client released the lock without holding it, which `lock` allows; --model fenced-lock does not");
-    assert_snapshot!(stdout(&synod(&here, "lin kept.jsonl")), @r#"
+    assert_snapshot!(stdout(&synod(&dir, "lin kept.jsonl")), @r#"
     kept.jsonl: 2 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: release("b") returned false, but every valid order of these 2 operations gives a lock that is held before it; if only its owner may release it, pass --model fenced-lock; still sequential
       line 1: client 0: acquire("a") → true [0, 1]
       line 2: client 1: release("b") → false [2, 3]
       2 calls: 2 succeeded (with a response), 0 failed, 0 unknown
     "#);
-    exits(&here, "lin kept.jsonl --model fenced-lock", 0);
-    exits(&here, "lin stolen.jsonl --model fenced-lock", 1);
+    exits(&dir, "lin kept.jsonl --model fenced-lock", 0);
+    exits(&dir, "lin stolen.jsonl --model fenced-lock", 1);
 }
 
 #[test]
 fn a_bank_with_other_balances_gets_a_hint() {
-    let here = folder("lin-balances");
-    let (read, paid) = (r#""f":"read""#, (r#""f":"transfer","from":0,"to":1,"amount":5"#, "true"));
-    write_in_turn(&here.join("bank.jsonl"), &[(read, "[100,100]"), paid, (read, "[95,105]")]);
-    assert_snapshot!(stdout(&synod(&here, "lin bank.jsonl")), @"
+    let dir = folder("lin-balances");
+    let read = r#""f":"read""#;
+    let paid = (r#""f":"transfer","from":0,"to":1,"amount":5"#, "true");
+    write_in_turn(&dir.join("bank.jsonl"), &[(read, "[100,100]"), paid, (read, "[95,105]")]);
+    assert_snapshot!(stdout(&synod(&dir, "lin bank.jsonl")), @"
     bank.jsonl: 3 operations on bank: ✗ not linearizable: line 1: client 0 [0, 1]: read returned [100, 100], but it sums to 200, not 20; if each account starts with 100, pass --initial 100
       not even sequential:
         line 1 sums to 200, not 20
       3 calls: 3 succeeded (with a response), 0 failed, 0 unknown
     ");
-    exits(&here, "lin bank.jsonl --initial 100", 0);
+    exits(&dir, "lin bank.jsonl --initial 100", 0);
 }
 
 /// A column for what a swap expects, and one for what every operation writes.
 #[test]
 fn a_table_with_expected_values_is_read() {
-    let here = folder("lin-expected");
+    let dir = folder("lin-expected");
     let table =
         "client,op,value,expected,output,start,end\n1,write,3,,,1,2\n1,cas,4,3,true,3,4\n2,read,,,4,5,6\n";
-    write_file(&here, "cas.csv", table);
-    assert_snapshot!(stdout(&synod(&here, "lin cas.csv")), @"cas.csv: 3 operations on cas-register: ✓ linearizable; 3 calls: 3 succeeded (with a response), 0 failed, 0 unknown");
+    write_file(&dir, "cas.csv", table);
+    assert_snapshot!(stdout(&synod(&dir, "lin cas.csv")), @"cas.csv: 3 operations on cas-register: ✓ linearizable; 3 calls: 3 succeeded (with a response), 0 failed, 0 unknown");
 }
 
 /// Writes operations that follow one another, each from a client of its own.
 fn write_in_turn(path: &std::path::Path, operations: &[(&str, &str)]) {
     let line = |(at, (op, output)): (usize, &(&str, &str))| {
-        let (call, end) = (2 * at, 2 * at + 1);
+        let call = 2 * at;
+        let end = 2 * at + 1;
         format!("{{\"client\":{at},\"call\":{call},\"return\":{end},\"op\":{{{op}}},\"output\":{output}}}\n")
     };
     fs::write(path, operations.iter().enumerate().map(line).collect::<String>()).expect("a file");
@@ -250,11 +253,11 @@ fn write_in_turn(path: &std::path::Path, operations: &[(&str, &str)]) {
 
 #[test]
 fn of_a_long_counterexample_the_end_is_shown() {
-    let here = folder("lin-long");
+    let dir = folder("lin-long");
     let mut operations = vec![(r#""f":"inc""#, "null"); 30];
     operations.push((r#""f":"read""#, "29"));
-    write_in_turn(&here.join("lost"), &operations);
-    let text = stdout(&synod(&here, "lin lost"));
+    write_in_turn(&dir.join("lost"), &operations);
+    let text = stdout(&synod(&dir, "lin lost"));
     let lines: Vec<&str> = text.lines().collect();
     assert_eq!(lines[1], "  the last 12 of 31 operations; --json has the lines of all", "{text}");
     assert!(lines[2].starts_with("  line 20: ") && lines[13].starts_with("  line 31: "), "{text}");
@@ -263,31 +266,31 @@ fn of_a_long_counterexample_the_end_is_shown() {
 /// The blamed answer is right if the lock knows its owners. That the history goes wrong later does not change that.
 #[test]
 fn a_lock_with_owners_gets_its_hint_also_if_it_is_broken() {
-    let here = folder("lin-owners-broken");
+    let dir = folder("lin-owners-broken");
     let taken = (r#""f":"acquire","owner":"a""#, "true");
-    let (kept, stolen) =
-        ((r#""f":"release","owner":"b""#, "false"), (r#""f":"acquire","owner":"b""#, "true"));
-    write_in_turn(&here.join("fenced"), &[taken, kept, stolen]);
-    write_in_turn(&here.join("reentrant"), &[taken, taken, stolen]);
-    write_in_turn(&here.join("neither"), &[taken, stolen, kept]);
-    let said = |file| stdout(&synod(&here, &format!("lin {file}")));
-    assert_snapshot!(labelled(&said("fenced"), "fenced:"), @r#"fenced: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: release("b") returned false, but every valid order of these 2 operations gives a lock that is held before it; if only its owner may release it, pass --model fenced-lock"#);
-    assert_snapshot!(labelled(&said("reentrant"), "reentrant:"), @r#"reentrant: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: acquire("a") returned true, but every valid order of these 2 operations gives a lock that is held before it; if its owner may take it again, pass --model reentrant-lock"#);
-    assert!(!said("neither").contains("--model"), "{}", said("neither"));
+    let kept = (r#""f":"release","owner":"b""#, "false");
+    let stolen = (r#""f":"acquire","owner":"b""#, "true");
+    write_in_turn(&dir.join("fenced"), &[taken, kept, stolen]);
+    write_in_turn(&dir.join("reentrant"), &[taken, taken, stolen]);
+    write_in_turn(&dir.join("neither"), &[taken, stolen, kept]);
+    let output_for = |file| stdout(&synod(&dir, &format!("lin {file}")));
+    assert_snapshot!(labelled(&output_for("fenced"), "fenced:"), @r#"fenced: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: release("b") returned false, but every valid order of these 2 operations gives a lock that is held before it; if only its owner may release it, pass --model fenced-lock"#);
+    assert_snapshot!(labelled(&output_for("reentrant"), "reentrant:"), @r#"reentrant: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: acquire("a") returned true, but every valid order of these 2 operations gives a lock that is held before it; if its owner may take it again, pass --model reentrant-lock"#);
+    assert!(!output_for("neither").contains("--model"), "{}", output_for("neither"));
 }
 
 #[test]
 fn a_bank_with_other_balances_gets_its_hint_also_if_it_loses_money() {
-    let here = folder("lin-balances-broken");
+    let dir = folder("lin-balances-broken");
     let read = |found| (r#""f":"read""#, found);
-    write_in_turn(&here.join("rich"), &[read("[100,100]"), read("[100,100]"), read("[100,90]")]);
-    write_in_turn(&here.join("usual"), &[read("[11,11]"), read("[10,10]"), read("[10,10]")]);
-    let said = |file| stdout(&synod(&here, &format!("lin --model bank {file}")));
-    assert_snapshot!(said("rich"), @"
+    write_in_turn(&dir.join("rich"), &[read("[100,100]"), read("[100,100]"), read("[100,90]")]);
+    write_in_turn(&dir.join("usual"), &[read("[11,11]"), read("[10,10]"), read("[10,10]")]);
+    let output_for = |file| stdout(&synod(&dir, &format!("lin --model bank {file}")));
+    assert_snapshot!(output_for("rich"), @"
     rich: 3 operations on bank: ✗ not linearizable: line 1: client 0 [0, 1]: read returned [100, 100], but it sums to 200, not 20; if each account starts with 100, pass --initial 100
       not even sequential:
         line 1 sums to 200, not 20
       3 calls: 3 succeeded (with a response), 0 failed, 0 unknown
     ");
-    assert!(!said("usual").contains("--initial"), "{}", said("usual"));
+    assert!(!output_for("usual").contains("--initial"), "{}", output_for("usual"));
 }

@@ -4,7 +4,7 @@ use crate::{folder, says, write_file};
 /// Checks histories with a common beginning, each for its exit code. An operation is `TYPE F VALUE`.
 #[track_caller]
 fn check(workload: &str, beginning: &str, endings: &[(&str, &str, i32)]) {
-    let here = folder(&format!("lin-jepsen-{workload}"));
+    let dir = folder(&format!("lin-jepsen-{workload}"));
     for (number, (ending, flags, code)) in endings.iter().enumerate() {
         let mut text = String::new();
         for (process, operation) in beginning.split("; ").chain(ending.split("; ")).enumerate() {
@@ -15,8 +15,8 @@ fn check(workload: &str, beginning: &str, endings: &[(&str, &str, i32)]) {
             text += &format!("{{:process {process} :type :invoke :f :{f} :value {asked}}}\n");
             text += &format!("{{:process {process} :type :{kind} :f :{f} :value {value}}}\n");
         }
-        write_file(&here, number.to_string(), text);
-        says(&here, &format!("lin {number} {flags}"), *code, if *code == 2 { "error" } else { " calls: " });
+        write_file(&dir, number.to_string(), text);
+        says(&dir, &format!("lin {number} {flags}"), *code, if *code == 2 { "error" } else { " calls: " });
     }
 }
 
@@ -42,15 +42,15 @@ fn queues() {
 
 #[test]
 fn drains_that_overlap_leave_the_queue_empty_too() {
-    let here = folder("lin-drains");
+    let dir = folder("lin-drains");
     for (second, code) in [("[2]", 0), ("[]", 1)] {
         let enqueue = |value| format!("0 :invoke :enqueue {value}\n0 :ok :enqueue {value}\n");
         let drains =
             format!("1 :invoke :drain nil\n2 :invoke :drain nil\n1 :ok :drain [1]\n2 :ok :drain {second}");
-        write_file(&here, "log", enqueue(1) + &enqueue(2) + &drains);
+        write_file(&dir, "log", enqueue(1) + &enqueue(2) + &drains);
         let rows = format!("0,enq,1,1,2\n0,enq,2,3,4\n1,drain,[1],5,7\n2,drain,{second},6,8");
-        write_file(&here, "csv", format!("client,op,value,start,end\n{rows}"));
-        ["lin log", "lin csv"].into_iter().for_each(|line| says(&here, line, code, "4 calls: 4 succeeded"));
+        write_file(&dir, "csv", format!("client,op,value,start,end\n{rows}"));
+        ["lin log", "lin csv"].into_iter().for_each(|line| says(&dir, line, code, "4 calls: 4 succeeded"));
     }
 }
 

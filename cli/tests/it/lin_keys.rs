@@ -16,7 +16,8 @@ fn formats(column: &str, rows: &[Row<'_>]) -> [String; 7] {
     texts[0] = format!("client,op,{column},value,start,end\n");
     texts[1] = format!("process,type,f,{column},value\n");
     for (&(op, cell, value), start) in rows.iter().zip((0..).step_by(2)) {
-        let (end, member) = (start + 1, format!(r#""{column}":"{cell}""#));
+        let end = start + 1;
+        let member = format!(r#""{column}":"{cell}""#);
         let (asked, kind) = if op == "read" { ("null", "r") } else { (value, "w") };
         texts[0] += &format!("1,{op},{cell},{value},{start},{end}\n");
         texts[2] +=
@@ -38,36 +39,36 @@ fn formats(column: &str, rows: &[Row<'_>]) -> [String; 7] {
 }
 
 #[track_caller]
-fn check(here: &Path, text: &str, flags: &str, code: i32, words: &str) {
-    write_file(here, "h", text);
+fn check(dir: &Path, text: &str, flags: &str, code: i32, words: &str) {
+    write_file(dir, "h", text);
     let is_default = text.contains(":txn") && !flags.contains("--consistency");
     let model = if is_default { "--consistency strict-serializable" } else { "" };
-    says(here, &format!("lin h {model} {flags}"), code, words);
+    says(dir, &format!("lin h {model} {flags}"), code, words);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_column_that_changes_the_verdict_is_refused_in_every_format() {
-    let here = folder("lin-keys");
+    let dir = folder("lin-keys");
     for (rows, with, without) in [(WRONG, 1, 0), (RIGHT, 0, 1)] {
         for text in formats("path", &rows) {
             let advice = "--key path if it names the object of an operation, or --not-key path";
-            check(&here, &text, "", 2, advice);
-            check(&here, &text, "--key :Path", with, "");
-            check(&here, &text, "--not-key path", without, "");
-            check(&here, &text, "--key pth", 2, "no operation has a `pth`");
+            check(&dir, &text, "", 2, advice);
+            check(&dir, &text, "--key :Path", with, "");
+            check(&dir, &text, "--not-key path", without, "");
+            check(&dir, &text, "--key pth", 2, "no operation has a `pth`");
         }
         for column in ["account", "owner", "id", "name", "bucket"] {
-            check(&here, &formats(column, &rows)[0], "", 2, &format!("depends on `{column}`"));
+            check(&dir, &formats(column, &rows)[0], "", 2, &format!("depends on `{column}`"));
         }
-        check(&here, &formats("", &rows)[0], "", 2, "--key column-3");
-        check(&here, &formats("", &rows)[0], "--key column-3", with, "");
+        check(&dir, &formats("", &rows)[0], "", 2, "--key column-3");
+        check(&dir, &formats("", &rows)[0], "--key column-3", with, "");
     }
 }
 
 #[test]
 fn every_mode_refuses_such_a_column() {
-    let here = folder("lin-keys-modes");
+    let dir = folder("lin-keys-modes");
     let text = &formats("path", &RIGHT)[0];
     for flags in [
         "--consistency sequential",
@@ -76,21 +77,21 @@ fn every_mode_refuses_such_a_column() {
         "--json",
         "--html h.html",
     ] {
-        check(&here, text, flags, 2, "depends on `path`");
+        check(&dir, text, flags, 2, "depends on `path`");
     }
-    assert!(!here.join("h.html").exists());
-    check(&here, text, "--key path --not-key path", 2, "both name `path`");
+    assert!(!dir.join("h.html").exists());
+    check(&dir, text, "--key path --not-key path", 2, "both name `path`");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_column_without_effect_is_ignored() {
-    let here = folder("lin-keys-harmless");
+    let dir = folder("lin-keys-harmless");
     let apart = [("write", "/a", "1"), ("read", "/a", "1"), ("write", "/b", "2"), ("read", "/b", "2")];
     let stale = [("write", "/b", "3"), ("write", "/a", "1"), ("write", "/a", "2"), ("read", "/a", "1")];
     for (rows, code) in [(apart, 0), (stale, 1)] {
         for text in formats("path", &rows).iter().chain(&formats("table", &rows)) {
-            check(&here, text, "", code, "");
+            check(&dir, text, "", code, "");
         }
     }
 }
@@ -98,11 +99,11 @@ fn a_column_without_effect_is_ignored() {
 #[test]
 #[ignore = "slow"]
 fn labels_and_serial_numbers_keep_the_verdict() {
-    let here = folder("lin-keys-labels");
+    let dir = folder("lin-keys-labels");
     for column in ["node", "leaderNodeId", "request_id", "latency"] {
         for (wrong, right) in formats(column, &WRONG).iter().zip(&formats(column, &RIGHT)) {
-            check(&here, wrong, "", 0, "");
-            check(&here, right, "", 1, &format!("if that names the object, pass --key {column}"));
+            check(&dir, wrong, "", 0, "");
+            check(&dir, right, "", 1, &format!("if that names the object, pass --key {column}"));
         }
     }
     let numbers: Vec<String> = (0..20).map(|number| number.to_string()).collect();
@@ -110,53 +111,53 @@ fn labels_and_serial_numbers_keep_the_verdict() {
         let read = numbers[1..length].iter().map(|cell| ("read", &**cell, "null"));
         [("write", "0", "1")].into_iter().chain(read).collect()
     };
-    check(&here, &formats("index", &lost(2))[0], "", 1, "");
-    check(&here, &formats("ticket", &lost(2))[0], "", 2, "`ticket`");
-    check(&here, &formats("ticket", &lost(20))[0], "", 1, "");
+    check(&dir, &formats("index", &lost(2))[0], "", 1, "");
+    check(&dir, &formats("ticket", &lost(2))[0], "", 2, "`ticket`");
+    check(&dir, &formats("ticket", &lost(20))[0], "", 1, "");
     let mut retried: Vec<Row<'_>> = lost(20).into_iter().map(|(op, cell, _)| (op, cell, "1")).collect();
     retried.push(("read", "19", "1"));
-    check(&here, &formats("ticket", &retried)[0], "", 2, "`ticket`");
+    check(&dir, &formats("ticket", &retried)[0], "", 2, "`ticket`");
     let put = "client,op,path,value,start,end\n1,put,a,1,0,1\n";
-    check(&here, put, "--key pth", 2, "--key pth: the file has no such column");
+    check(&dir, put, "--key pth", 2, "--key pth: the file has no such column");
     let loads = [("write", "0.5", "1"), ("write", "2", "2"), ("read", "0.5", "2")];
-    check(&here, &formats("load", &loads)[0], "", 0, "");
+    check(&dir, &formats("load", &loads)[0], "", 0, "");
     let last = "{:process 1 :type :invoke :f :add :value 1}\n{:process 1 :type :ok :f :add :value 1}\n\
         {:process 1 :type :invoke :f :read :final? true}\n{:process 1 :type :ok :f :read :value #{} :final? true}";
-    check(&here, last, "", 1, "✗");
+    check(&dir, last, "", 1, "✗");
 }
 
 #[test]
 fn a_key_may_have_several_columns() {
-    let here = folder("lin-keys-several");
+    let dir = folder("lin-keys-several");
     let rows = "1,write,a,x,1,0,1\n1,write,a,y,2,2,3\n1,write,b,x,3,4,5\n1,read,a,x,1,6,7\n";
     let text = format!("client,op,dir,file,value,start,end\n{rows}");
-    check(&here, &text, "", 2, "--key dir,file");
-    check(&here, &text, "--key dir", 2, "--key file");
-    check(&here, &text, "--key dir,file", 0, "");
-    check(&here, &text.replace("file", "key"), "", 2, "--key dir");
-    check(&here, &text.replace("file", "key"), "--key dir,key", 0, "");
+    check(&dir, &text, "", 2, "--key dir,file");
+    check(&dir, &text, "--key dir", 2, "--key file");
+    check(&dir, &text, "--key dir,file", 0, "");
+    check(&dir, &text.replace("file", "key"), "", 2, "--key dir");
+    check(&dir, &text.replace("file", "key"), "--key dir,key", 0, "");
     let joined = "client,op,dir,file,value,start,end\n1,write,a|b,c,1,0,1\n1,read,a,b|c,1,2,3\n";
-    check(&here, joined, "--key dir,file", 1, "");
-    check(&here, &text.replace("write", "put"), "", 2, "with --key");
+    check(&dir, joined, "--key dir,file", 1, "");
+    check(&dir, &text.replace("write", "put"), "", 2, "with --key");
 }
 
 #[test]
 fn keys_are_found_in_other_places_too() {
-    let here = folder("lin-keys-places");
+    let dir = folder("lin-keys-places");
     let input =
         formats("Path", &WRONG)[3].replace("},\"Path\"", ",\"Path\"").replace(",\"Call\"", "},\"Call\"");
-    check(&here, &input, "", 2, "name it with --key");
-    check(&here, &input, "--key Path", 1, "");
-    check(&here, &input.replace("Path", "Id"), "", 2, "depends on `Id`");
+    check(&dir, &input, "", 2, "name it with --key");
+    check(&dir, &input, "--key Path", 1, "");
+    check(&dir, &input.replace("Path", "Id"), "", 2, "depends on `Id`");
     // The answers come in another order than the calls.
     let locks = "{:process 1 :type :invoke :f :acquire :value :a}\n{:process 2 :type :invoke :f :acquire :value :b}\n\
         {:process 2 :type :ok :f :acquire}\n{:process 1 :type :ok :f :acquire}\n\
         {:process 1 :type :invoke :f :release :value :a}\n{:process 1 :type :ok :f :release}\n\
         {:process 1 :type :invoke :f :acquire :value :a}\n{:process 1 :type :ok :f :acquire}\n";
-    check(&here, locks, "", 2, "--key value");
-    check(&here, locks, "--key value", 0, "");
+    check(&dir, locks, "", 2, "--key value");
+    check(&dir, locks, "--key value", 0, "");
     let late = "{:process 1 :type :invoke :f :write :value 1 :path :a}\n{:process 2 :type :invoke :f :write :value 2 :path :b}\n\
         {:process 2 :type :ok :f :write :value 2}\n{:process 1 :type :ok :f :write :value 1}\n\
         {:process 1 :type :invoke :f :read :path :a}\n{:process 1 :type :ok :f :read :value 2}\n";
-    check(&here, late, "", 2, "depends on `path`");
+    check(&dir, late, "", 2, "depends on `path`");
 }

@@ -9,17 +9,18 @@ use crate::{folder, json_of, output_of, program, says, stdout, write_file};
 
 /// Checks a table whose rows are `op,value,cells`, one after the other on one key.
 #[track_caller]
-fn check(here: &Path, columns: &str, rows: &[&str], flags: &str, code: i32, words: &str) {
+fn check(dir: &Path, columns: &str, rows: &[&str], flags: &str, code: i32, words: &str) {
     let rows = rows.iter().zip(1..).map(|(row, time)| format!("1,k,{time}0,{time}5,{row}\n"));
-    write_file(here, "h", format!("client,key,start,end,op,value,{columns}\n{}", rows.collect::<String>()));
-    says(here, &format!("lin h {flags}"), code, words);
+    write_file(dir, "h", format!("client,key,start,end,op,value,{columns}\n{}", rows.collect::<String>()));
+    says(dir, &format!("lin h {flags}"), code, words);
 }
 
 #[test]
 fn an_unfamiliar_word_needs_its_meaning_if_the_verdict_depends_on_it() {
-    let (here, stale) = (folder("lin-words"), ["put,a,ACK", "put,b,ACK", "get,a,ok"]);
+    let dir = folder("lin-words");
+    let stale = ["put,a,ACK", "put,b,ACK", "get,a,ok"];
     check(
-        &here,
+        &dir,
         "status",
         &stale,
         "",
@@ -27,18 +28,18 @@ fn an_unfamiliar_word_needs_its_meaning_if_the_verdict_depends_on_it() {
         "`ACK` (2 operations, first in line 2)\n  state it with --outcome ACK=",
     );
     check(
-        &here,
+        &dir,
         "status",
         &stale,
         "--outcome ack=ok",
         1,
         "3 calls: 3 succeeded (2 `ACK`, 1 `ok`), 0 failed, 0 unknown",
     );
-    check(&here, "status", &stale, "--outcome *=unknown", 0, "2 unknown (`ACK`)");
-    check(&here, "status", &stale, "--outcome ACK=yes", 2, "WORD=ok");
-    check(&here, "status", &["put,a,ok", "get,a,ok", "put,b,odd"], "", 0, "1 unknown (unfamiliar `odd`)");
+    check(&dir, "status", &stale, "--outcome *=unknown", 0, "2 unknown (`ACK`)");
+    check(&dir, "status", &stale, "--outcome ACK=yes", 2, "WORD=ok");
+    check(&dir, "status", &["put,a,ok", "get,a,ok", "put,b,odd"], "", 0, "1 unknown (unfamiliar `odd`)");
     check(
-        &here,
+        &dir,
         "status",
         &["put,a,ok", "get,z,ok", "put,b,odd"],
         "--outcome od=ok",
@@ -46,13 +47,13 @@ fn an_unfamiliar_word_needs_its_meaning_if_the_verdict_depends_on_it() {
         "`od` decides no operation",
     );
     // Neither word changes the verdict alone.
-    check(&here, "status", &["get,,ok", "put,a,ACK", "get,,gone"], "", 2, "`gone`");
+    check(&dir, "status", &["get,,ok", "put,a,ACK", "get,,gone"], "", 2, "`gone`");
 }
 
 #[test]
 #[ignore = "slow"]
 fn each_meaning_decides_its_rows() {
-    let here = folder("lin-meanings");
+    let dir = folder("lin-meanings");
     for (columns, rows, definition) in [
         ("status", ["put,a,ok", "put,b,rejected", "get,b,ok"], "rejected=fail"),
         ("status", ["put,a,0", "put,b,7", "get,b,0"], "7=fail"),
@@ -65,11 +66,11 @@ fn each_meaning_decides_its_rows() {
         ("status,error", ["put,a,ACK,E0", "put,b,ACK,E0", "get,a,ok,"], "ACK=ok --outcome E*=ok"),
         ("ok,code", ["put,a,true,200", "get,a,true,200", "get,,false,404"], "404=not-found"),
     ] {
-        check(&here, columns, &rows, "", 2, "--outcome");
-        check(&here, columns, &rows, &format!("--outcome {definition}"), 1, "✗");
+        check(&dir, columns, &rows, "", 2, "--outcome");
+        check(&dir, columns, &rows, &format!("--outcome {definition}"), 1, "✗");
     }
     check(
-        &here,
+        &dir,
         "status,error",
         &["put,a,FAILED,warning", "get,,ok,"],
         "--outcome warn*=ok",
@@ -77,18 +78,18 @@ fn each_meaning_decides_its_rows() {
         "1 unknown (`FAILED`)",
     );
     check(
-        &here,
+        &dir,
         "status,error",
         &["put,a,error,timeout", "get,a,ok,"],
         "--outcome error=fail",
         0,
         "1 unknown (`timeout`)",
     );
-    check(&here, "status", &["put,a,ACK", "get,a,ok"], "--outcome AKC=ok", 2, "`AKC` decides no operation");
-    check(&here, "status", &["put,a,ACK"], "--outcome ACK=ok --outcome ack=fail", 2, "two meanings");
+    check(&dir, "status", &["put,a,ACK", "get,a,ok"], "--outcome AKC=ok", 2, "`AKC` decides no operation");
+    check(&dir, "status", &["put,a,ACK"], "--outcome ACK=ok --outcome ack=fail", 2, "two meanings");
     let lost = ["put,a,ACK,", "put,b,ACK,read tcp: i/o timeout", "get,a,ACK,"];
     check(
-        &here,
+        &dir,
         "status,error",
         &lost,
         "--outcome ACK=ok --outcome *=fail",
@@ -99,12 +100,12 @@ fn each_meaning_decides_its_rows() {
 
 #[test]
 fn a_status_in_porcupines_output_needs_its_meaning() {
-    let here = folder("lin-porcupine-status");
+    let dir = folder("lin-porcupine-status");
     let put = r#"{"ClientId":1,"Input":{"Op":"put","Key":"k","Value":"a"},"Call":1,"Output":{"Status":"ok"},"Return":2}"#;
     let get =
         r#"{"ClientId":1,"Input":{"Op":"get","Key":"k"},"Call":3,"Output":{"Status":"error"},"Return":4}"#;
-    write_file(&here, "h", format!("{put}\n{get}"));
-    assert_snapshot!(output_of(&here, "lin h", 2), @"
+    write_file(&dir, "h", format!("{put}\n{get}"));
+    assert_snapshot!(output_of(&dir, "lin h", 2), @"
     error: h: the verdict may depend on the meaning of `error` (1 operation, first in line 2)
       state it with --outcome error=MEANING, once for each word; a `*` in the word stands for any text. MEANING is one of
         ok         the operation succeeded
@@ -113,39 +114,39 @@ fn a_status_in_porcupines_output_needs_its_meaning() {
         not-found  a read found no value
         false      its condition did not hold, as for a `cas` that found another value
     ");
-    says(&here, "lin h --outcome error=not-found", 1, "✗");
+    says(&dir, "lin h --outcome error=not-found", 1, "✗");
 }
 
 #[test]
 fn a_history_without_a_response_that_could_be_wrong_is_not_checked() {
-    let here = folder("lin-unchecked");
+    let dir = folder("lin-unchecked");
     check(
-        &here,
+        &dir,
         "status",
         &["put,a,ok", "get,,timeout"],
         "",
         3,
         "? not checked: no response could have been wrong",
     );
-    check(&here, "status", &["put,a,ok"], "--consistency causal", 3, "not checked");
-    check(&here, "status", &["put,a,400"], "", 3, "1 failed (`400`)");
+    check(&dir, "status", &["put,a,ok"], "--consistency causal", 3, "not checked");
+    check(&dir, "status", &["put,a,400"], "", 3, "1 failed (`400`)");
 }
 
 #[cfg(target_os = "linux")]
 #[test]
 #[ignore = "slow"]
 fn a_search_ends_within_the_memory_that_the_process_may_have() {
-    let here = folder("lin-ulimit");
+    let dir = folder("lin-ulimit");
     // The repeated values rule out every shortcut, and the last response fails only after all orders were tried.
     let enqueues = (0..40).map(|client| format!("{client},enq,{},1,2\n", client / 2));
     let dequeues = (1..=41).map(|time| format!("1,deq,{},{time}0,{time}5\n", time % 20));
     write_file(
-        &here,
+        &dir,
         "h",
         format!("client,op,value,start,end\n{}", enqueues.chain(dequeues).collect::<String>()),
     );
     let mut shell = synod_tests_child::Program::new("sh");
-    shell.args(["-c", "ulimit -v 400000; exec \"$0\" lin h", env!("CARGO_BIN_EXE_synod")]).current_dir(&here);
+    shell.args(["-c", "ulimit -v 400000; exec \"$0\" lin h", env!("CARGO_BIN_EXE_synod")]).current_dir(&dir);
     crate::has(&stdout(&shell.output()), "try a larger --memory");
 }
 
@@ -165,12 +166,16 @@ fn planted(fault: usize, rounds: u32, round: u32) -> [Vec<Call>; 2] {
 /// Writes a history in each format. The words are those of a write, of a read, and of a read that found nothing.
 fn formats(calls: &[Call], column: &str, words: [&str; 3]) -> Vec<String> {
     let mut texts = vec![String::new(); 9];
-    (texts[0], texts[1]) = (format!("client,op,value,start,end,{column}\n"), "process,type,f,value\n".into());
+    texts[0] = format!("client,op,value,start,end,{column}\n");
+    texts[1] = "process,type,f,value\n".into();
     for (&(op, value), start) in calls.iter().zip((0..).step_by(2)) {
-        let (end, is_write, value) = (start + 1, ["write", "enqueue"].contains(&op), json!(value));
+        let end = start + 1;
+        let is_write = ["write", "enqueue"].contains(&op);
+        let value = json!(value);
         let (asked, found) = if is_write { (&value, &Value::Null) } else { (&Value::Null, &value) };
         let word = words[usize::from(!is_write) + usize::from(value.is_null())];
-        let (input, output) = (json!({"Op": op, "Value": asked}), json!({"Value": found, "Err": word}));
+        let input = json!({"Op": op, "Value": asked});
+        let output = json!({"Value": found, "Err": word});
         let own = if is_write { json!({"f": op, "value": value}) } else { json!({"f": op}) };
         let mut add = |format: usize, line: &dyn ToString| texts[format] += &(line.to_string() + "\n");
         add(0, &format!("1,{op},{value},{start},{end},{word}"));
@@ -191,18 +196,18 @@ fn formats(calls: &[Call], column: &str, words: [&str; 3]) -> Vec<String> {
 
 /// Returns the verdict on each text.
 fn verdicts(texts: &[String], flags: &[String]) -> Vec<Value> {
-    let here = folder("lin-planted");
-    let mut program = program(&here, "lin --json");
+    let dir = folder("lin-planted");
+    let mut program = program(&dir, "lin --json");
     for (number, text) in texts.iter().enumerate() {
-        write_file(&here, number.to_string(), text);
+        write_file(&dir, number.to_string(), text);
         program.args([number.to_string()]);
     }
     program.args(flags);
     json_of(&program.output())["files"].as_array().expect("a verdict for each file").clone()
 }
 
-fn word(usual: &'static [&'static str]) -> impl Strategy<Value = String> {
-    prop_oneof![3 => select(usual).prop_map(str::to_owned), 1 => "[A-Z][a-z]{5,8}(Error|_OK| 7)?"]
+fn word(default: &'static [&'static str]) -> impl Strategy<Value = String> {
+    prop_oneof![3 => select(default).prop_map(str::to_owned), 1 => "[A-Z][a-z]{5,8}(Error|_OK| 7)?"]
 }
 
 proptest! {

@@ -81,9 +81,9 @@ fn synod(folder: &Path, line: &str) -> Output {
 }
 
 /// Runs `synod` until it says this, and ends it as `timeout` does: by two signals, one right after the other.
-fn interrupted(folder: &Path, line: &str, said: &str) -> Output {
+fn interrupted(folder: &Path, line: &str, expected: &str) -> Output {
     let mut child = program(folder, line).start();
-    assert!(child.says(said), "{said:?} is not in\n{}", child.log());
+    assert!(child.says(expected), "{expected:?} is not in\n{}", child.log());
     child.signal(&["TERM", "INT"]);
     child.output()
 }

@@ -6,16 +6,16 @@ use crate::{exits, folder, has_all, prints, read_file, stderr, stderr_of, stdout
 
 #[test]
 fn every_shell_gets_a_script_that_knows_verbs_flags_and_algorithms() {
-    let here = folder("completions");
+    let dir = folder("completions");
     for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
-        let script = exits(&here, &format!("completions {shell}"), 0);
+        let script = exits(&dir, &format!("completions {shell}"), 0);
         for word in ["sweep", "keep-going", "multipaxos"] {
             // The scripts for elvish and PowerShell do not complete values.
             let is_value = word == "multipaxos" && ["elvish", "powershell"].contains(&shell);
             assert!(is_value || stdout(&script).contains(word), "{shell}: {word}");
         }
     }
-    assert_snapshot!(stderr_of(&here, "completions tcsh", 2), @"
+    assert_snapshot!(stderr_of(&dir, "completions tcsh", 2), @"
     error: invalid value 'tcsh' for '<SHELL>'
       [possible values: bash, elvish, fish, powershell, zsh]
 
@@ -28,14 +28,14 @@ fn every_shell_gets_a_script_that_knows_verbs_flags_and_algorithms() {
 /// Checks the completions of `synod sw` and `synod run mul`.
 #[test]
 fn bash_completes_with_it() {
-    let here = folder("bash");
-    write_file(&here, "script", synod(&here, "completions bash").stdout);
+    let dir = folder("bash");
+    write_file(&dir, "script", synod(&dir, "completions bash").stdout);
     let ask = |words: &str, last: usize| {
         let ask = format!(
             "source ./script; COMP_WORDS=({words}); COMP_CWORD={last}; \
              _synod synod \"${{COMP_WORDS[{last}]}}\" \"\"; echo \"${{COMPREPLY[@]}}\""
         );
-        let output = Program::new("bash").args(["--norc", "-c", &ask]).current_dir(&here).output();
+        let output = Program::new("bash").args(["--norc", "-c", &ask]).current_dir(&dir).output();
         assert_eq!(stderr(&output), "");
         stdout(&output).trim().to_owned()
     };
@@ -46,13 +46,13 @@ fn bash_completes_with_it() {
 
 #[test]
 fn there_is_a_page_for_the_program_and_one_for_each_verb() {
-    let here = folder("man");
-    has_all(&stdout(&synod(&here, "man")), &[".TH synod 1", "synod\\-sweep(1)"]);
-    has_all(&stdout(&synod(&here, "man run")), &[".TH synod-run 1", "\\-\\-scenario"]);
-    assert_snapshot!(stderr_of(&here, "man walk", 2), @"error: there is no command walk; there are: new, run, lin, sweep, measure, replay, play, shrink, trace, doctor, check, compare, mapreduce, maelstrom, net, pi, lab, cluster, node, kv, call, admin, torture, certs, merge, spec, conform, completions, man");
+    let dir = folder("man");
+    has_all(&stdout(&synod(&dir, "man")), &[".TH synod 1", "synod\\-sweep(1)"]);
+    has_all(&stdout(&synod(&dir, "man run")), &[".TH synod-run 1", "\\-\\-scenario"]);
+    assert_snapshot!(stderr_of(&dir, "man walk", 2), @"error: there is no command walk; there are: new, run, lin, sweep, measure, replay, play, shrink, trace, doctor, check, compare, mapreduce, maelstrom, net, pi, lab, cluster, node, kv, call, admin, torture, certs, merge, spec, conform, completions, man");
 
-    let written = prints(&here, "man --out pages", 0);
+    let written = prints(&dir, "man --out pages", 0);
     let names: Vec<_> = written.lines().collect();
     assert!(names.contains(&"pages/synod.1") && names.contains(&"pages/synod-check.1"), "{names:?}");
-    assert!(names.iter().all(|name| read_file(&here, name).contains(".TH synod")));
+    assert!(names.iter().all(|name| read_file(&dir, name).contains(".TH synod")));
 }

@@ -10,26 +10,26 @@ use crate::{
 #[test]
 #[ignore = "slow"]
 fn words_are_counted_though_workers_are_killed() {
-    let here = folder("mapreduce");
-    fs::create_dir(here.join("texts")).expect("it can be made");
-    write_file(&here, "texts/a", "to be or\nnot to be");
-    write_file(&here, "texts/b", "that is\r\nthe question\n");
+    let dir = folder("mapreduce");
+    fs::create_dir(dir.join("texts")).expect("it can be made");
+    write_file(&dir, "texts/a", "to be or\nnot to be");
+    write_file(&dir, "texts/b", "that is\r\nthe question\n");
     let line = "mapreduce wordcount texts --out counts --reducers 1 --kill-workers 3 --json";
-    let report = json_of(&exits(&here, line, 0));
+    let report = json_of(&exits(&dir, line, 0));
     assert_eq!((&report["counters"]["lines"], &report["maps"]), (&4.into(), &1.into()), "{report}");
-    let counts = read_file(&here, "counts/part-00000");
+    let counts = read_file(&dir, "counts/part-00000");
     assert_eq!(counts, "be\t2\nis\t1\nnot\t1\nor\t1\nquestion\t1\nthat\t1\nthe\t1\nto\t2\n");
 
-    has(&stdout(&synod(&here, "mapreduce grep --pattern to texts --out found")), "input     4 lines\n");
-    assert_eq!(fs::read(here.join("found/part-00000")).expect("it is there"), b"to be or\nnot to be\n");
+    has(&stdout(&synod(&dir, "mapreduce grep --pattern to texts --out found")), "input     4 lines\n");
+    assert_eq!(fs::read(dir.join("found/part-00000")).expect("it is there"), b"to be or\nnot to be\n");
 }
 
 #[test]
 #[ignore = "slow"]
 fn what_cannot_be_done_is_said() {
-    let here = folder("mapreduce-nonsense");
-    write_file(&here, "text", "a\n");
-    for (line, code, said) in [
+    let dir = folder("mapreduce-nonsense");
+    write_file(&dir, "text", "a\n");
+    for (line, code, expected) in [
         ("mapreduce wordcount nowhere --out out", 10, "nowhere: No such file"),
         ("mapreduce wordcount text --out .", 2, "the folder for the output is not empty"),
         ("mapreduce wordcount text", 2, "--out"),
@@ -43,8 +43,8 @@ fn what_cannot_be_done_is_said() {
         ("mapreduce sort text --out out --workers 0", 2, "not in 1..=256"),
         ("mapreduce sort text --out out --memory 1KB", 2, "from 1 MiB to 2 GiB"),
     ] {
-        fails(&here, line, code, said);
-        assert!(!here.join("out").exists(), "{line} has left something");
+        fails(&dir, line, code, expected);
+        assert!(!dir.join("out").exists(), "{line} has left something");
     }
 }
 
@@ -52,12 +52,12 @@ fn what_cannot_be_done_is_said() {
 #[test]
 #[ignore = "slow"]
 fn a_job_runs_as_it_was_typed_for_hadoop() {
-    let here = folder("mapreduce-hadoop");
-    fs::create_dir_all(here.join("in/2024-02")).expect("it can be made");
-    write_file(&here, "in/2024-02/orders", "u1\t10\tpen\r\nu2\t2\tink\r\nu1\t9\tcap\r\n");
-    write_file(&here, "in/users", "u1\t1\tParis\nu2\t1\tRome\n");
+    let dir = folder("mapreduce-hadoop");
+    fs::create_dir_all(dir.join("in/2024-02")).expect("it can be made");
+    write_file(&dir, "in/2024-02/orders", "u1\t10\tpen\r\nu2\t2\tink\r\nu1\t9\tcap\r\n");
+    write_file(&dir, "in/users", "u1\t1\tParis\nu2\t1\tRome\n");
     let join = "awk -F '\\t' '$2 == 1 { city = $3; next } { print $1, city, $3, ENVIRON[\"my_limit\"] }'\n";
-    write_file(&here, "join.sh", join);
+    write_file(&dir, "join.sh", join);
     let job = "mapreduce streaming -D stream.num.map.output.key.fields=2 -D mapred.text.key.partitioner.options=-k1,1 \
                -D mapred.output.key.comparator.class=org.apache.hadoop.mapred.lib.KeyFieldBasedComparator \
                -D mapreduce.partition.keycomparator.options=-k1,1_-k2,2n -D my.limit=5 \
@@ -65,18 +65,18 @@ fn a_job_runs_as_it_was_typed_for_hadoop() {
     // Words are divided at blanks here, and the options of the comparator have one.
     let words = job.split_whitespace().map(|word| word.replace("1_-k", "1 -k"));
     let output =
-        program(&here, "").args(words).args(["-input", "in/2024-*,in/users", "-output", "out"]).output();
+        program(&dir, "").args(words).args(["-input", "in/2024-*,in/users", "-output", "out"]).output();
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-    let joined = read_file(&here, "out/part-00000");
+    let joined = read_file(&dir, "out/part-00000");
     assert_eq!(joined, "u1 Paris cap 5\nu1 Paris pen 5\nu2 Rome ink 5\n");
-    assert!(here.join("out/_SUCCESS").exists() && !here.join("out/part-00001").exists());
+    assert!(dir.join("out/_SUCCESS").exists() && !dir.join("out/part-00001").exists());
 }
 
 #[test]
 #[ignore = "slow"]
 fn what_is_not_built_for_hadoop_is_refused_by_name() {
-    let here = folder("mapreduce-refused");
-    write_file(&here, "text", "a\n");
+    let dir = folder("mapreduce-refused");
+    write_file(&dir, "text", "a\n");
     let mut messages = Vec::new();
     for option in [
         "-libjars a.jar",
@@ -96,8 +96,8 @@ fn what_is_not_built_for_hadoop_is_refused_by_name() {
         let line = format!(
             "mapreduce streaming -mapper cat -reducer cat -input text -output out {option}{partitioner}"
         );
-        messages.push(stderr_of(&here, &line, 2));
-        assert!(!here.join("out").exists(), "{line} has left something");
+        messages.push(stderr_of(&dir, &line, 2));
+        assert!(!dir.join("out").exists(), "{line} has left something");
     }
     assert_snapshot!(messages.concat(), @r#"
     error: -libjars is not supported: no Java classes run here: leave it out

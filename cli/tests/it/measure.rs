@@ -9,8 +9,8 @@ const QUICK: &str = "measure raft --seeds 0..3 --faults none --ops 20 --sim-time
 #[test]
 #[ignore = "slow"]
 fn every_format_has_the_same_rows_on_any_number_of_threads() {
-    let here = folder("measured");
-    let printed = |more: &str| prints(&here, &format!("{QUICK} --over nodes=3,5 {more}"), 0);
+    let dir = folder("measured");
+    let printed = |more: &str| prints(&dir, &format!("{QUICK} --over nodes=3,5 {more}"), 0);
     let csv = printed("--format csv --jobs 1");
     assert!(
         csv.starts_with("nodes,calls,calls_per_s,p50_ms,p99_ms,messages,") && csv.lines().count() == 3,
@@ -26,7 +26,7 @@ fn every_format_has_the_same_rows_on_any_number_of_threads() {
     has(&csv, &format!(",{},", number(1, "messages")));
     if cfg!(any(feature = "algorithms", feature = "charts")) {
         assert_eq!(printed("--out chart.svg"), "");
-        let svg = read_file(&here, "chart.svg");
+        let svg = read_file(&dir, "chart.svg");
         assert!(svg.starts_with("<svg") && svg.contains("p99_ms") && svg.contains("<polyline"), "{svg}");
     }
 }
@@ -35,7 +35,7 @@ fn every_format_has_the_same_rows_on_any_number_of_threads() {
 #[test]
 #[ignore = "slow"]
 fn a_chart_puts_numbers_on_a_true_axis() {
-    let here = folder("measured-axis");
+    let dir = folder("measured-axis");
     // Each case has the place of the middle point, as a share of the way from the first to the last.
     for (over, share, is_logarithmic) in [
         ("clients=9,1,3", 0.25, false),
@@ -45,7 +45,7 @@ fn a_chart_puts_numbers_on_a_true_axis() {
         ("load.reads=0,10%,100%", 0.1, false),
         ("client.think=1ms..2ms,2ms..3ms,9ms..10ms", 0.5, false),
     ] {
-        let svg = prints(&here, &format!("{QUICK} --over {over} --columns calls --format svg"), 0);
+        let svg = prints(&dir, &format!("{QUICK} --over {over} --columns calls --format svg"), 0);
         let xs = svg.split("<circle cx=\"").skip(1).filter_map(|rest| rest.split('"').next()?.parse().ok());
         let [first, middle, last] = xs.collect::<Vec<f64>>()[..] else { panic!("{over}: {svg}") };
         assert!(((middle - first) / (last - first) - share).abs() < 0.02, "{over}: {first} {middle} {last}");
@@ -55,20 +55,20 @@ fn a_chart_puts_numbers_on_a_true_axis() {
 
 #[test]
 fn a_violation_is_counted_left_out_and_repeatable() {
-    let here = folder("measured-violation");
+    let dir = folder("measured-violation");
     let line = format!("{QUICK} --over liveness.within=20s,1ms --columns calls --format csv");
-    let output = exits(&here, &line, 1);
+    let output = exits(&dir, &line, 1);
     assert!(stdout(&output).ends_with(",0\n1ms,,3\n"), "{}", stdout(&output));
-    let said = stderr(&output);
-    let command = said.lines().find_map(|line| line.trim().strip_prefix("synod ")).expect("a command");
-    exits(&here, &format!("{command} --files none"), 1);
-    let allowed = exits(&here, &format!("{line} --allow-violations"), 0);
+    let error = stderr(&output);
+    let command = error.lines().find_map(|line| line.trim().strip_prefix("synod ")).expect("a command");
+    exits(&dir, &format!("{command} --files none"), 1);
+    let allowed = exits(&dir, &format!("{line} --allow-violations"), 0);
     assert!(stdout(&allowed).ends_with(",3\n") && !stdout(&allowed).contains(",,"), "{}", stdout(&allowed));
 }
 
 #[test]
 fn nonsense_is_refused_with_its_remedy() {
-    let here = folder("measured-nonsense");
+    let dir = folder("measured-nonsense");
     let mut messages = Vec::new();
     for words in [
         "--over nodes",
@@ -77,7 +77,7 @@ fn nonsense_is_refused_with_its_remedy() {
         "--over nodes=3 --nodes 5",
         "--over nodes=3 --columns hops",
     ] {
-        messages.push(stderr_of(&here, &format!("{QUICK} {words}"), 2));
+        messages.push(stderr_of(&dir, &format!("{QUICK} {words}"), 2));
     }
     assert_snapshot!(messages.concat(), @r#"
     error: invalid value 'nodes' for '--over <SETTING=VALUES>': write SETTING=VALUES, such as nodes=3,5,7 or clients=1..10; or write time
@@ -101,10 +101,10 @@ pick = [{ do = "pause", who = "all", lasts = "2s" }]
 #[test]
 #[ignore = "slow"]
 fn over_time_calls_go_on_arriving_while_none_is_answered() {
-    let here = folder("measured-over-time");
-    write_file(&here, "outage.toml", OUTAGE);
+    let dir = folder("measured-over-time");
+    write_file(&dir, "outage.toml", OUTAGE);
     let line = "measure raft --over time --scenario outage.toml --seeds 0..2";
-    let printed = |more: &str| prints(&here, &format!("{line} {more}"), 0);
+    let printed = |more: &str| prints(&dir, &format!("{line} {more}"), 0);
     let json: Value = serde_json::from_str(&printed("--format json")).expect("JSON");
     let number =
         |second: usize, name: &str| json["rows"][second]["numbers"][name].as_f64().expect("a number");
@@ -123,11 +123,11 @@ fn over_time_calls_go_on_arriving_while_none_is_answered() {
 #[test]
 #[ignore = "slow"]
 fn a_run_under_open_loop_load_draws_its_counts_in_the_terminal_and_in_the_film() {
-    let here = folder("run-over-time");
-    write_file(&here, "outage.toml", OUTAGE);
-    let said =
-        stdout(&synod(&here, "run raft --seed 1 --scenario outage.toml --files none --html film.html"));
-    has_all(&said, &["\n answers  ", "\n  faults    ░░\n"]);
-    let page = read_file(&here, "film.html");
+    let dir = folder("run-over-time");
+    write_file(&dir, "outage.toml", OUTAGE);
+    let printed =
+        stdout(&synod(&dir, "run raft --seed 1 --scenario outage.toml --files none --html film.html"));
+    has_all(&printed, &["\n answers  ", "\n  faults    ░░\n"]);
+    let page = read_file(&dir, "film.html");
     has_all(&page, &["<template id=\"chart\" data-leads=\"true\"><svg", "data-seconds=\"6\""]);
 }

@@ -27,9 +27,9 @@ fn cargo_tree(project: &Path, options: &str) -> String {
 
 #[test]
 fn a_project_is_written_under_its_own_name() {
-    let here = folder("new");
-    has(&prints(&here, "new my-register", 0), "cd my-register\n       cargo test\n");
-    let read = |file: &str| read_file(&here.join("my-register"), file);
+    let dir = folder("new");
+    has(&prints(&dir, "new my-register", 0), "cd my-register\n       cargo test\n");
+    let read = |file: &str| read_file(&dir.join("my-register"), file);
     let template = |file: &str| read_file(&own("verbs/template"), file);
     for file in ["src/lib.rs", "src/spec.rs", "spec/Register.tla", "spec/RegisterTrace.follow.cfg"] {
         assert_eq!(read(file), template(file));
@@ -45,11 +45,11 @@ fn a_project_is_written_under_its_own_name() {
 #[test]
 #[ignore = "slow"]
 fn a_moved_project_has_the_crates_of_all_its_features_within_itself() {
-    let here = folder("new-moved");
+    let dir = folder("new-moved");
     for (flag, has_raft) in [("", false), ("--library", false), ("--algorithms", true)] {
-        exits(&here, &format!("new mine --copy {flag}"), 0);
-        let moved = here.canonicalize().expect("it is there").join(format!("moved with options{flag}"));
-        fs::rename(here.join("mine"), &moved).expect("it was written");
+        exits(&dir, &format!("new mine --copy {flag}"), 0);
+        let moved = dir.canonicalize().expect("it is there").join(format!("moved with options{flag}"));
+        fs::rename(dir.join("mine"), &moved).expect("it was written");
         let features = if has_raft { "synod/algorithms" } else { "synod/library" };
         let tree = cargo_tree(&moved, &format!("--prefix=none --features synod/spec,synod/nodes,{features}"));
         let ours: Vec<&str> = tree.lines().filter(|line| line.starts_with("synod")).collect();
@@ -90,11 +90,11 @@ fn simulators_build(project: &Path, features: &str) -> BTreeSet<String> {
 #[test]
 #[ignore = "slow"]
 fn no_feature_of_a_project_compiles_the_simulator_again() {
-    let here = folder("new-features");
+    let dir = folder("new-features");
     // Features only add up, so what holds for all of them holds for each.
     for (name, flag, features) in [("a", "", "program,spec,synod/nodes"), ("b", "--library", "program")] {
-        exits(&here, &format!("new {name} --copy {flag}"), 0);
-        let [plain, full] = ["", features].map(|features| simulators_build(&here.join(name), features));
+        exits(&dir, &format!("new {name} --copy {flag}"), 0);
+        let [plain, full] = ["", features].map(|features| simulators_build(&dir.join(name), features));
         let changed: Vec<_> = plain.symmetric_difference(&full).collect();
         assert!(changed.is_empty(), "the template must turn on what {features} does: {changed:#?}");
     }
@@ -102,11 +102,12 @@ fn no_feature_of_a_project_compiles_the_simulator_again() {
 
 #[test]
 fn sources_that_a_public_repository_has_are_pinned_unless_a_copy_is_asked_for() {
-    let here = folder("new-pinned");
+    let dir = folder("new-pinned");
     // The program prefers the sources beside it to the checkout, whose remotes no test can choose.
-    let (clone, installed) = (here.join("share/synod"), here.join("bin/synod.exe"));
+    let clone = dir.join("share/synod");
+    let installed = dir.join("bin/synod.exe");
     for folder in ["bin", "share/synod/synod"] {
-        fs::create_dir_all(here.join(folder)).expect("a folder can be made");
+        fs::create_dir_all(dir.join(folder)).expect("a folder can be made");
     }
     fs::hard_link(env!("CARGO_BIN_EXE_synod"), &installed).expect("both are in the target folder");
     write_file(&clone, "Cargo.toml", "[workspace.dependencies]\nsynod.path = 'synod'\n");
@@ -127,9 +128,9 @@ fn sources_that_a_public_repository_has_are_pinned_unless_a_copy_is_asked_for() 
         ("e", "--copy", false, true),
         ("f", "--path share/synod", false, true),
     ] {
-        tool(&installed, &here, &format!("new {name} {flags}"));
-        assert_eq!(read_file(&here.join(name), "Cargo.toml").contains(&pinned), is_pinned, "{flags}");
-        assert_eq!(here.join(name).join("synod").exists(), is_copied, "{flags}");
+        tool(&installed, &dir, &format!("new {name} {flags}"));
+        assert_eq!(read_file(&dir.join(name), "Cargo.toml").contains(&pinned), is_pinned, "{flags}");
+        assert_eq!(dir.join(name).join("synod").exists(), is_copied, "{flags}");
     }
 }
 
@@ -141,76 +142,76 @@ fn credentials_get_a_warning_and_are_not_printed() {
         "https://example.org/a#secret",
         "ssh://git:secret@example.org/a",
     ] {
-        let here = folder("new-credentials");
-        let said = prints(&here, &format!("new a --git {given} --rev v1"), 0);
-        assert!(!said.contains("secret"), "{said}");
+        let dir = folder("new-credentials");
+        let printed = prints(&dir, &format!("new a --git {given} --rev v1"), 0);
+        assert!(!printed.contains("secret"), "{printed}");
         insta::allow_duplicates! {
-            assert_snapshot!(labelled(&said, "warning:"), @"warning: Cargo.toml has the URL's credentials; before you commit it, move them to Git's credential helper");
+            assert_snapshot!(labelled(&printed, "warning:"), @"warning: Cargo.toml has the URL's credentials; before you commit it, move them to Git's credential helper");
         }
-        has(&read_file(&here, "a/Cargo.toml"), &format!("\nsynod = {{ git = \"{given}\", rev = \"v1\" }}\n"));
+        has(&read_file(&dir, "a/Cargo.toml"), &format!("\nsynod = {{ git = \"{given}\", rev = \"v1\" }}\n"));
     }
 }
 
 #[test]
 fn a_project_for_an_existing_library_has_an_adapter_and_no_spec() {
-    let here = folder("new-library");
-    exits(&here, "new my-tests --library --copy", 0);
-    let read = |file: &str| read_file(&here.join("my-tests"), file);
+    let dir = folder("new-library");
+    exits(&dir, "new my-tests --library --copy", 0);
+    let read = |file: &str| read_file(&dir.join("my-tests"), file);
     assert!(read("src/lib.rs").contains("impl Library for Node"));
     assert!(read("tests/faults.rs").contains("my_tests::cluster()"), "{}", read("tests/faults.rs"));
     let manifest = read("Cargo.toml");
     has_all(&manifest, &["\"synod/library\"", "synod = { path = "]);
-    assert!(!here.join("my-tests/spec").exists());
+    assert!(!dir.join("my-tests/spec").exists());
 }
 
 #[test]
 fn the_library_is_taken_from_where_somebody_says() {
-    let here = folder("new-from");
-    let manifest = |name: &str| read_file(&here.join(name), "Cargo.toml");
-    exits(&here, "new a --git https://example.org/synod.git", 0);
+    let dir = folder("new-from");
+    let manifest = |name: &str| read_file(&dir.join(name), "Cargo.toml");
+    exits(&dir, "new a --git https://example.org/synod.git", 0);
     has(&manifest("a"), "\nsynod = { git = \"https://example.org/synod.git\" }\n");
-    assert!(!here.join("a/synod").exists() && !manifest("a").contains("exclude"), "nothing is copied");
-    exits(&here, &format!("new deep/b --path {CHECKOUT}"), 0);
+    assert!(!dir.join("a/synod").exists() && !manifest("a").contains("exclude"), "nothing is copied");
+    exits(&dir, &format!("new deep/b --path {CHECKOUT}"), 0);
     assert!(manifest("deep/b").contains("\nsynod = { path = \"synod/synod\" }\n"), "{}", manifest("deep/b"));
-    assert!(here.join("deep/b/synod/synod/src/lib.rs").is_file());
+    assert!(dir.join("deep/b/synod/synod/src/lib.rs").is_file());
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_project_can_be_written_into_the_empty_folder_that_one_is_in() {
-    let here = folder("new-here").join("my-lock");
-    fs::create_dir_all(here.join(".git")).expect("a folder can be made");
-    exits(&here, "new .", 0);
-    let manifest = read_file(&here, "Cargo.toml");
+    let dir = folder("new-here").join("my-lock");
+    fs::create_dir_all(dir.join(".git")).expect("a folder can be made");
+    exits(&dir, "new .", 0);
+    let manifest = read_file(&dir, "Cargo.toml");
     has(&manifest, "name = \"my-lock\"");
-    assert_eq!(synod(&here, "new .").status.code(), Some(2), "the folder is not empty any more");
+    assert_eq!(synod(&dir, "new .").status.code(), Some(2), "the folder is not empty any more");
 }
 
 #[test]
 fn a_project_inside_a_workspace_says_how_to_keep_out_of_it() {
-    let here = folder("new-in-workspace");
-    write_file(&here, "Cargo.toml", "[workspace]\nmembers = [\"crates/*\"]\n");
-    let said = stdout(&synod(&here, "new crates/sim --library"));
-    has(&said, "add `exclude = [\"crates/sim\"]` there");
+    let dir = folder("new-in-workspace");
+    write_file(&dir, "Cargo.toml", "[workspace]\nmembers = [\"crates/*\"]\n");
+    let printed = stdout(&synod(&dir, "new crates/sim --library"));
+    has(&printed, "add `exclude = [\"crates/sim\"]` there");
 }
 
 #[test]
 fn a_class_is_not_graded_halfway_if_a_compiler_is_missing() {
-    let here = folder("lab-without-go");
-    exits(&here, "lab start open-broadcast ann --language go", 0);
-    let output = program(&here, "lab grade ann").env("PATH", "").output();
+    let dir = folder("lab-without-go");
+    exits(&dir, "lab start open-broadcast ann --language go", 0);
+    let output = program(&dir, "lab grade ann").env("PATH", "").output();
     assert_eq!(output.status.code(), Some(10), "{}", stderr(&output));
-    let said = "ann: nothing was graded, because this submission needs go: this program was not found";
-    has(&stderr(&output), said);
+    let expected = "ann: nothing was graded, because this submission needs go: this program was not found";
+    has(&stderr(&output), expected);
 }
 
 #[test]
 #[ignore = "slow"]
 fn nothing_is_overwritten_and_no_name_is_taken_that_is_none() {
-    let here = folder("new-refused");
-    fs::create_dir(here.join("mine")).expect("a folder can be made");
-    write_file(&here, "mine/notes", "keep");
-    for (line, said) in [
+    let dir = folder("new-refused");
+    fs::create_dir(dir.join("mine")).expect("a folder can be made");
+    write_file(&dir, "mine/notes", "keep");
+    for (line, expected) in [
         ("new mine", "mine exists already, and nothing in it was changed"),
         ("new 2pc", "\"2pc\" is not a valid crate name; try: synod new my-2pc"),
         ("new sub/Register", "try: synod new sub/register"),
@@ -221,8 +222,8 @@ fn nothing_is_overwritten_and_no_name_is_taken_that_is_none() {
         ("new x --rev v1 --copy", "cannot be used with"),
         ("new x --path mine", "--path mine: there is no checkout of Synod"),
     ] {
-        fails(&here, line, 2, said);
+        fails(&dir, line, 2, expected);
     }
-    assert_eq!(fs::read_dir(&here).expect("a folder").count(), 1, "nothing was written");
-    assert_eq!(read_file(&here, "mine/notes"), "keep");
+    assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 1, "nothing was written");
+    assert_eq!(read_file(&dir, "mine/notes"), "keep");
 }

@@ -53,7 +53,8 @@ struct Running(Child);
 
 impl Cluster {
     fn new(test: &str, nodes: u16) -> Cluster {
-        let (folder, port) = (folder(test), synod_runtime::free_ports(2 * nodes).expect("there are ports"));
+        let folder = folder(test);
+        let port = synod_runtime::free_ports(2 * nodes).expect("there are ports");
         let node = |id| {
             let (port, metrics) = (port + id - 1, port + nodes + id - 1);
             format!(
@@ -81,8 +82,8 @@ impl Cluster {
         prints(&self.folder, &format!("{line} --timeout 60s"), 0)
     }
 
-    fn refuses(&self, line: &str, code: i32, said: &str) {
-        fails(&self.folder, line, code, said);
+    fn refuses(&self, line: &str, code: i32, expected: &str) {
+        fails(&self.folder, line, code, expected);
     }
 
     fn edit(&self, change: impl FnOnce(String) -> String) {
@@ -249,11 +250,14 @@ fn keeps_the_contract(trace: &Path) {
     let settings = serde_json::from_value(trace.header().node_config.clone()).expect("they are Raft's");
     let mut checker = Checker::<FullNode>::new(Clone::clone(&settings));
     // The checker wants to see the nodes, so they are made again here, each with the records that it wrote.
-    let (mut nodes, mut disks, mut effects) = (vec![None; 3], vec![Vec::new(); 3], Effects::default());
+    let mut nodes = vec![None; 3];
+    let mut disks = vec![Vec::new(); 3];
+    let mut effects = Effects::default();
     for step in trace.steps::<FullNode>() {
         let step = step.expect("a step");
         if let Place::Node(id) = step.place {
-            let (node, disk) = (&mut nodes[id.0 as usize - 1], &mut disks[id.0 as usize - 1]);
+            let node = &mut nodes[id.0 as usize - 1];
+            let disk = &mut disks[id.0 as usize - 1];
             match &step.what {
                 StepKind::Booted { clock, records, .. } => {
                     let mut durable = <FullNode as Node>::Durable::default();

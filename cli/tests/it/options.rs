@@ -12,9 +12,9 @@ use crate::{
 /// The path of the output folder is a file.
 #[test]
 fn what_was_found_is_told_where_nothing_can_be_written() {
-    let here = folder("unwritable-sweep");
-    write_file(&here, "synod-out", "");
-    let output = exits(&here, "sweep 3pc --seeds 6..7 --faults all", 1);
+    let dir = folder("unwritable-sweep");
+    write_file(&dir, "synod-out", "");
+    let output = exits(&dir, "sweep 3pc --seeds 6..7 --faults all", 1);
     has_all(&stdout(&output), &["1 violated", "DECIDES"]);
     has(&stderr(&output), "the folder cannot be written to");
 }
@@ -23,51 +23,51 @@ fn what_was_found_is_told_where_nothing_can_be_written() {
 #[test]
 #[ignore = "slow"]
 fn what_could_not_be_judged_is_no_success() {
-    let here = folder("too-few");
+    let dir = folder("too-few");
     let rule =
         "[[rule]]\nat = \"50%\"\npick = [{ do = \"bit-rot\", who = \"majority\", lasts = \"500ms\" }]\n";
-    write_file(&here, "s.toml", rule);
-    let told = "--scenario s.toml --set disk.damaged_at_most=5";
-    let run = exits(&here, &format!("run raft --seed 1 --sim-time 5s --files none {told}"), 3);
+    write_file(&dir, "s.toml", rule);
+    let options = "--scenario s.toml --set disk.damaged_at_most=5";
+    let run = exits(&dir, &format!("run raft --seed 1 --sim-time 5s --files none {options}"), 3);
     assert_snapshot!(labelled(&stdout(&run), "?"), @"? liveness         not checked: 2 nodes failed permanently, which is more than the cluster tolerates");
-    exits(&here, &format!("sweep raft --seeds 0..8 {told}"), 3);
+    exits(&dir, &format!("sweep raft --seeds 0..8 {options}"), 3);
     // This cluster loses only as many as it tolerates.
-    exits(&here, "run raft --seed 1 --sim-time 5s --scenario s.toml --files none", 0);
+    exits(&dir, "run raft --seed 1 --sim-time 5s --scenario s.toml --files none", 0);
 }
 
 /// Flags override a scenario's own settings, and the command that is printed makes the same run.
 #[test]
 #[ignore = "slow"]
 fn flags_overrule_a_scenario_and_moments_come() {
-    let here = folder("overruled");
+    let dir = folder("overruled");
     let file = "[config]\nnodes = 3\nclients = 2\n\n[[rule]]\nat = \"95%\"\npick = [{ do = \"crash\", who = \"n1\", lasts = \"10ms\" }]\n";
-    write_file(&here, "s.toml", file);
-    let ran = |line: &str| json_of(&exits(&here, &format!("{line} --json --out o"), 0));
+    write_file(&dir, "s.toml", file);
+    let ran = |line: &str| json_of(&exits(&dir, &format!("{line} --json --out o"), 0));
     let plain = ran("run raft --seed 3 --scenario s.toml --sim-time 1500ms");
     assert_eq!((&plain["config"]["nodes"], &plain["config"]["clients"]), (&3.into(), &2.into()));
     assert_eq!(plain["counts"]["crashes"], 1, "the calls are not done before the last moment");
-    let said = ran("run raft --seed 3 --scenario s.toml --sim-time 1500ms --nodes 5 --clients 4");
-    assert_eq!((&said["config"]["nodes"], &said["config"]["clients"]), (&5.into(), &4.into()));
-    let command = said["command"].as_str().and_then(|line| line.strip_prefix("synod ")).expect("a command");
+    let json = ran("run raft --seed 3 --scenario s.toml --sim-time 1500ms --nodes 5 --clients 4");
+    assert_eq!((&json["config"]["nodes"], &json["config"]["clients"]), (&5.into(), &4.into()));
+    let command = json["command"].as_str().and_then(|line| line.strip_prefix("synod ")).expect("a command");
     has(command, "--sim-time 1500ms");
     let again = ran(command);
-    assert_eq!((&again["trace_hash"], &again["command"]), (&said["trace_hash"], &said["command"]));
+    assert_eq!((&again["trace_hash"], &again["command"]), (&json["trace_hash"], &json["command"]));
 }
 
 /// Every seed has enough nodes and time for a scenario's rules, unless the scenario sets those itself.
 #[test]
 #[ignore = "slow"]
 fn a_sweep_has_the_nodes_that_its_scenario_names() {
-    let here = folder("named");
+    let dir = folder("named");
     let rule = "[[rule]]\nat = \"50%\"\npick = [{ do = \"crash\", who = \"n7\", lasts = \"100ms\" }]\n";
-    write_file(&here, "s.toml", rule);
-    write_file(&here, "three.toml", format!("[config]\nnodes = 3\n\n{rule}"));
-    has(&prints(&here, "sweep raft --seeds 0..4 --scenario s.toml", 0), "4 crashes");
+    write_file(&dir, "s.toml", rule);
+    write_file(&dir, "three.toml", format!("[config]\nnodes = 3\n\n{rule}"));
+    has(&prints(&dir, "sweep raft --seeds 0..4 --scenario s.toml", 0), "4 crashes");
     let late = "[[rule]]\nat = \"13s\"\npick = [{ do = \"crash\", who = \"n3\", lasts = \"100ms\" }]\n";
-    write_file(&here, "late.toml", late);
+    write_file(&dir, "late.toml", late);
     // In a chain of three, the third is the master, which never fails.
-    has(&prints(&here, "sweep chain --seeds 0..4 --scenario late.toml", 0), "4 crashes");
-    assert_snapshot!(stderr_of(&here, "sweep raft --seeds 0..4 --scenario three.toml", 2), @"
+    has(&prints(&dir, "sweep chain --seeds 0..4 --scenario late.toml", 0), "4 crashes");
+    assert_snapshot!(stderr_of(&dir, "sweep raft --seeds 0..4 --scenario three.toml", 2), @"
     sweeping raft seeds 0..4
     error: seed 0 cannot run with these options: rule 1 of the scenario targets n7, and the nodes are n1 to n3; name one of them, or have more nodes (nodes)
     ");
@@ -77,26 +77,26 @@ fn a_sweep_has_the_nodes_that_its_scenario_names() {
 #[test]
 #[ignore = "slow"]
 fn damage_that_strikes_nobody_is_told() {
-    let here = folder("idle");
-    write_file(&here, "s.toml", "[[rule]]\nat = \"1s\"\npick = [{ do = \"bit-rot\", lasts = \"10ms\" }]\n");
+    let dir = folder("idle");
+    write_file(&dir, "s.toml", "[[rule]]\nat = \"1s\"\npick = [{ do = \"bit-rot\", lasts = \"10ms\" }]\n");
     for line in [
         "run 2pc --seed 1 --sim-time 2s --scenario s.toml",
         "run 2pc --seed 1 --sim-time 2s --ops 20 --set disk.sync=1ms..2ms --faults bit-rot",
         "sweep 2pc --seeds 0..2 --faults bit-rot",
         "sweep 2pc --seeds 0..2 --scenario s.toml",
     ] {
-        fails(&here, line, 0, "bit-rot will damage no disk");
+        fails(&dir, line, 0, "bit-rot will damage no disk");
     }
-    let usual = synod(&here, "sweep 2pc --seeds 0..2");
-    assert!(!stderr(&usual).contains("warning"), "{}", stderr(&usual));
+    let default = synod(&dir, "sweep 2pc --seeds 0..2");
+    assert!(!stderr(&default).contains("warning"), "{}", stderr(&default));
 }
 
 #[test]
 fn parts_that_are_missing_are_counted_and_a_few_named() {
-    let here = folder("missing");
+    let dir = folder("missing");
     let line = format!("sweep raft --seeds 0..4 --shard 3/{} --out o", u64::MAX);
-    exits(&here, &line, 0);
-    let error = stderr(&exits(&here, &format!("sweep --merge o/sweep-3-of-{}.json", u64::MAX), 2));
+    exits(&dir, &line, 0);
+    let error = stderr(&exits(&dir, &format!("sweep --merge o/sweep-3-of-{}.json", u64::MAX), 2));
     has(&error, "18446744073709551614 of ");
     assert!(error.len() < 600, "{error}");
 }
@@ -105,9 +105,9 @@ fn parts_that_are_missing_are_counted_and_a_few_named() {
 /// counterexample.
 #[test]
 fn what_was_not_shrunk_is_named() {
-    let here = folder("not-shrunk");
+    let dir = folder("not-shrunk");
     let line = "sweep 3pc --seeds 6..600 --faults all --keep-going --jobs 1 --out o";
-    let output = interrupted(&here, line, " violated\n");
+    let output = interrupted(&dir, line, " violated\n");
     let error = stderr(&output);
     assert_eq!(output.status.code(), Some(130), "{error}");
     let how = "seed 6: its counterexample was not shrunk; to shrink it: synod sweep 3pc --seeds 6..7 --faults all\n";
@@ -115,17 +115,17 @@ fn what_was_not_shrunk_is_named() {
     // On a busy machine, seed 10 may be found before the signal arrives.
     let tally = stdout(&output);
     assert!(tally.contains(" 1 violated") || tally.contains("violated by  6 10"), "{tally}");
-    assert_eq!(fs::read_dir(here.join("o")).expect("a folder").count(), 1, "the tally alone");
+    assert_eq!(fs::read_dir(dir.join("o")).expect("a folder").count(), 1, "the tally alone");
 }
 
 /// Two nodes are a master and a server. Otherwise each seed would be a violation.
 #[test]
 fn a_sweep_with_too_few_nodes_is_refused() {
-    let here = folder("too-few-nodes");
-    write_file(&here, "s.toml", "[config]\nnodes = 1\n");
+    let dir = folder("too-few-nodes");
+    write_file(&dir, "s.toml", "[config]\nnodes = 1\n");
     for more in ["--set nodes=1", "--scenario s.toml"] {
-        let said = "nodes=1: chain-raft needs 2 nodes at least";
-        fails(&here, &format!("sweep chain-raft --seeds 0..2 {more}"), 2, said);
+        let expected = "nodes=1: chain-raft needs 2 nodes at least";
+        fails(&dir, &format!("sweep chain-raft --seeds 0..2 {more}"), 2, expected);
     }
 }
 

@@ -59,7 +59,7 @@ fn contains(body: &[u8], text: &str) -> bool {
 #[test]
 #[ignore = "slow"]
 fn a_run_arrives_and_can_be_found_although_the_collector_throttles_and_rejects_a_span() {
-    let (address, told) = collector();
+    let (address, received) = collector();
     let output =
         exits(&folder("otlp"), &format!("{SHORT} --files none --otlp http://{address}/v1/traces"), 0);
     let warning = format!("warning: --otlp: http://{address}/v1/traces rejected 3 spans: too old");
@@ -69,7 +69,7 @@ fn a_run_arrives_and_can_be_found_although_the_collector_throttles_and_rejects_a
     let (service, run) =
         line.split_once("in Jaeger: service ").expect(line).1.split_once(", tag synod.run=").expect(line);
     assert_eq!(service, "raft", "there one finds the elections");
-    let requests: Vec<_> = told.try_iter().collect();
+    let requests: Vec<_> = received.try_iter().collect();
     assert!(requests.len() > 2 && requests[0] == requests[1], "the first one is sent again");
     assert!(requests.iter().all(|(line, body)| line == "POST /v1/traces HTTP/1.1" && contains(body, run)));
     assert!(requests.iter().any(|(_, body)| contains(body, service)), "{service}");
@@ -78,8 +78,8 @@ fn a_run_arrives_and_can_be_found_although_the_collector_throttles_and_rejects_a
     let traces: Vec<&str> =
         text.lines().filter_map(|line| line.split_once(" · trace ")).map(|it| it.1).collect();
     let is_told = |line: &&str| line.contains(" leads term ") || line.starts_with("longest wait ");
-    let told = text.lines().filter(is_told).count();
-    assert_eq!(traces.len(), told, "{text}");
+    let received = text.lines().filter(is_told).count();
+    assert_eq!(traces.len(), received, "{text}");
     assert_eq!(text.lines().filter(|line| line.starts_with("longest wait ")).count(), 1, "{text}");
     for trace in traces {
         let id = u128::from_str_radix(trace.trim(), 16).expect("a number").to_be_bytes();
@@ -91,16 +91,16 @@ fn a_run_arrives_and_can_be_found_although_the_collector_throttles_and_rejects_a
 #[test]
 #[ignore = "slow"]
 fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
-    let (address, told) = collector();
-    let here = folder("otlp-environment");
+    let (address, received) = collector();
+    let dir = folder("otlp-environment");
     let runs = [(); 2].map(|()| {
-        let mut command = program(&here, &format!("{SHORT} --files none --json --otlp"));
+        let mut command = program(&dir, &format!("{SHORT} --files none --json --otlp"));
         command.env("OTEL_EXPORTER_OTLP_ENDPOINT", format!("http://{address}"));
         command.env("OTEL_EXPORTER_OTLP_PROTOCOL", "http/protobuf");
         let output = command.output();
         assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
         let document = json_of(&output);
-        assert!(told.try_iter().all(|(line, _)| line == "POST /v1/traces HTTP/1.1"));
+        assert!(received.try_iter().all(|(line, _)| line == "POST /v1/traces HTTP/1.1"));
         document["exported"].clone()
     });
     let all = |exported: &Value| exported["spans"].as_u64().zip(exported["rejected"].as_u64());
@@ -108,36 +108,38 @@ fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
     assert_eq!(((first + 3, 0), rejected), (second, 3));
     assert_ne!(runs[0]["run"], runs[1]["run"]);
 
-    let mut command = program(&here, &format!("{SHORT} --otlp"));
+    let mut command = program(&dir, &format!("{SHORT} --otlp"));
     command.env("OTEL_EXPORTER_OTLP_TIMEOUT", "soon").env("OTEL_EXPORTER_OTLP_HEADERS", "key");
     let output = command.output();
     assert_eq!(output.status.code(), Some(2), "{}", stderr(&output));
-    let said = "error: --otlp: OTEL_EXPORTER_OTLP_HEADERS: part 1 is not of the form name=value";
-    has(&stderr(&output), said);
+    let expected = "error: --otlp: OTEL_EXPORTER_OTLP_HEADERS: part 1 is not of the form name=value";
+    has(&stderr(&output), expected);
 
-    let mut command = program(&here, &format!("{SHORT} --files none --otlp http://{address}/v1/traces"));
+    let mut command = program(&dir, &format!("{SHORT} --files none --otlp http://{address}/v1/traces"));
     let output = command.env("OTEL_EXPORTER_OTLP_TIMEOUT", "soon").output();
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-    let said =
+    let expected =
         "warning: --otlp: OTEL_EXPORTER_OTLP_TIMEOUT is ignored: \"soon\" is not a number of milliseconds";
-    has(&stderr(&output), said);
+    has(&stderr(&output), expected);
 }
 
 /// The summary and the spans name the same voters for each leader. A refused vote has the reason that Raft gives.
 #[test]
 #[ignore = "slow"]
 fn jaeger_shows_the_votes_that_the_story_tells() {
-    let here = folder("otlp-votes");
+    let dir = folder("otlp-votes");
     let run = "run raft --seed 7 --ops 400 --sim-time 20s --verbose --whole --out run --files trace,jaeger";
-    let story = prints(&here, run, 0);
-    let text = |name: &str| read_file(&here.join("run"), name);
+    let story = prints(&dir, run, 0);
+    let text = |name: &str| read_file(&dir.join("run"), name);
     let file: Value = serde_json::from_str(&text("trace.jaeger.json")).expect("JSON");
     let traces = file["data"].as_array().expect("traces");
     let mut stories = traces.iter().filter(|trace| trace["spans"][0]["processID"] == "raft");
-    let (mut leaders, mut refusals) = (0, BTreeSet::new());
+    let mut leaders = 0;
+    let mut refusals = BTreeSet::new();
     for line in story.lines().filter(|line| line.contains(" leads term ")) {
         let words: Vec<&str> = line.split_whitespace().collect();
-        let (leader, term) = (words[1], words[4].trim_end_matches(','));
+        let leader = words[1];
+        let term = words[4].trim_end_matches(',');
         let rows = stories.next().expect("each has its trace")["spans"].as_array().expect("spans");
         let name = |row: &Value| row["operationName"].as_str().expect("a name").to_owned();
         assert!(
@@ -182,10 +184,10 @@ fn jaeger_shows_the_votes_that_the_story_tells() {
     let spans = traces.iter().flat_map(|trace| trace["spans"].as_array().expect("spans"));
     let has =
         |span: &Value, key: &str| span["tags"].as_array().expect("tags").iter().any(|tag| tag["key"] == key);
-    let told = spans.filter(|span| {
+    let packets = spans.filter(|span| {
         has(span, "synod.packet") && !has(span, "synod.duplicate") && span["operationName"] != "request"
     });
-    assert_eq!(told.count(), sent);
+    assert_eq!(packets.count(), sent);
     assert!(refusals.iter().any(|name| name.starts_with("no: its log is older")), "{refusals:?}");
 }
 
@@ -194,9 +196,9 @@ fn jaeger_shows_the_votes_that_the_story_tells() {
 #[ignore = "slow"]
 fn the_longest_wait_has_its_trace_beside_it() {
     let (address, _told) = collector();
-    let here = folder("otlp-wait");
+    let dir = folder("otlp-wait");
     let run = |line: &str| {
-        let text = prints(&here, &format!("{line} --files none --otlp http://{address}/v1/traces"), 0);
+        let text = prints(&dir, &format!("{line} --files none --otlp http://{address}/v1/traces"), 0);
         let mut waits = text.lines().filter(|line| line.starts_with("longest wait ")).map(str::to_owned);
         let wait = waits.next().expect("somebody waited");
         assert_eq!(waits.next(), None, "it is told once");

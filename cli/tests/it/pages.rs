@@ -42,23 +42,23 @@ fn the_first_pages_show_what_their_commands_print() {
 }
 
 /// Runs the commands of a page in their order, and returns what is wrong with them.
-pub(crate) fn mistakes(here: &Path, page: &str) -> Vec<String> {
+pub(crate) fn mistakes(dir: &Path, page: &str) -> Vec<String> {
     // These are copies, because a command may write beside its input.
     let copy = "mkdir tests && cp -R \"$0/docs\" \"$0/scenarios\" . && cp -R \"$0/tests/stories\" tests";
-    assert!(Program::shell(copy).arg(ROOT).current_dir(here).output().status.success());
+    assert!(Program::shell(copy).arg(ROOT).current_dir(dir).output().status.success());
     let mistake = |(command, shown): &(String, String)| {
         if !command.starts_with("synod ") {
             return Some(format!("`{command}` is no `$ synod …`, so it belongs in an `sh` block\n{shown}"));
         }
         // A page may leave out the beginning and the end of the output.
-        match run(here, command, &format!("…\n{shown}…")) {
+        match run(dir, command, &format!("…\n{shown}…")) {
             Ok(Some(0)) => None,
             Ok(Some(1)) if shown.contains('✗') => None,
             Ok(code) => Some(format!("`{command}` ends with {code:?}; only 0 passes, or 1 below a shown ✗")),
             Err(why) => Some(why),
         }
     };
-    let unknown = blocks(page, "sh").into_iter().flatten().filter_map(|line| unknown_word(here, &line));
+    let unknown = blocks(page, "sh").into_iter().flatten().filter_map(|line| unknown_word(dir, &line));
     examples(page).iter().filter_map(mistake).chain(unknown).collect()
 }
 
@@ -90,9 +90,9 @@ pub(crate) fn examples(page: &str) -> Vec<(String, String)> {
 }
 
 /// Runs a command line in a shell, and returns its exit code if `shown` is its stdout followed by its stderr.
-pub(crate) fn run(here: &Path, command: &str, shown: &str) -> Result<Option<i32>, String> {
+pub(crate) fn run(dir: &Path, command: &str, shown: &str) -> Result<Option<i32>, String> {
     let mut shell = Program::shell(&format!("synod() {{ \"$SYNOD\" \"$@\"; }}; {command}"));
-    shell.env("SYNOD", env!("CARGO_BIN_EXE_synod")).current_dir(here).limit(Duration::from_secs(300));
+    shell.env("SYNOD", env!("CARGO_BIN_EXE_synod")).current_dir(dir).limit(Duration::from_secs(300));
     compare(command, &shell.output(), shown)
 }
 
@@ -124,16 +124,17 @@ fn fits(shown: &str, printed: &str) -> bool {
 }
 
 /// Names a subcommand or flag of a line `synod …` that `--help` does not know.
-fn unknown_word(here: &Path, line: &str) -> Option<String> {
+fn unknown_word(dir: &Path, line: &str) -> Option<String> {
     let words = line.trim_start_matches("$ ").strip_prefix("synod ")?.split_whitespace();
-    let (mut path, mut help) = (String::new(), stdout(&synod(here, "--help")));
+    let mut path = String::new();
+    let mut help = stdout(&synod(dir, "--help"));
     for word in words.take_while(|word| !["--", "#", "|", "&&"].contains(word)) {
         let is_known = if word.starts_with('-') && word.contains(char::is_alphabetic) {
             let mut known = help.split(|c: char| !c.is_alphanumeric() && c != '-');
             known.any(|flag| Some(flag) == word.split('=').next())
         } else if help.contains("COMMAND>\n") || path.is_empty() {
             path = format!("{path} {word}");
-            let output = synod(here, &format!("{path} --help"));
+            let output = synod(dir, &format!("{path} --help"));
             // Only a build without the default features lacks these subcommands.
             if stderr(&output).contains("needs a build with real nodes") {
                 return None;

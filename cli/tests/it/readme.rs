@@ -56,17 +56,17 @@ fn the_first_lab_says_what_to_write() {
 #[test]
 fn a_real_cluster_stores_a_value() {
     let [(start, _), put, get] = commands(CLUSTER);
-    let here = folder("readme-cluster");
+    let dir = folder("readme-cluster");
     let port = synod_runtime::free_ports(103).expect("there are ports");
     let line = start.strip_prefix("synod ").expect("it starts the program");
-    let _cluster = Cluster(program(&here, &format!("{line} --port {port} --for 5m")).start());
+    let _cluster = Cluster(program(&dir, &format!("{line} --port {port} --for 5m")).start());
     for node in 1..=3 {
-        let log = || fs::read_to_string(here.join(format!("synod-cluster/n{node}.log"))).ok();
+        let log = || fs::read_to_string(dir.join(format!("synod-cluster/n{node}.log"))).ok();
         crate::nodes::eventually("each node listens", || log().filter(|log| log.contains("listens on")));
     }
-    fails(&here, &format!("{line} --for 1s"), 10, "a cluster seems to run already");
+    fails(&dir, &format!("{line} --for 1s"), 10, "a cluster seems to run already");
     for (command, shown) in [put, get] {
-        succeeds(&here, &(format!("{command} --timeout 60s"), shown));
+        succeeds(&dir, &(format!("{command} --timeout 60s"), shown));
     }
 }
 
@@ -89,8 +89,8 @@ fn commands<const N: usize>(heading: &str) -> [(String, String); N] {
     examples(&section(heading)).try_into().expect("the test runs each command of the section")
 }
 
-fn succeeds(here: &Path, (command, shown): &(String, String)) {
-    let code = run(here, command, &format!("{shown}…")).unwrap_or_else(|why| panic!("{why}"));
+fn succeeds(dir: &Path, (command, shown): &(String, String)) {
+    let code = run(dir, command, &format!("{shown}…")).unwrap_or_else(|why| panic!("{why}"));
     assert_eq!(code, Some(0), "{command}");
 }
 

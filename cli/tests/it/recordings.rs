@@ -10,8 +10,8 @@ const REPLAY: &str = "3pc-seed-2.replay.jsonl";
 const FILM: &str = "3pc-seed-2.html";
 
 /// Copies a replay file or a timeline with a change in its recording.
-fn changed(here: &Path, from: &str, to: &str, change: &dyn Fn(&mut Value)) {
-    let text = read_file(here, from);
+fn changed(dir: &Path, from: &str, to: &str, change: &dyn Fn(&mut Value)) {
+    let text = read_file(dir, from);
     let origin = synod_film::origin_in(&text);
     let old = origin.as_deref().unwrap_or(&text).lines().last().expect("there is a last line");
     let mut end: Value = serde_json::from_str(old).expect("it is JSON");
@@ -19,7 +19,7 @@ fn changed(here: &Path, from: &str, to: &str, change: &dyn Fn(&mut Value)) {
     // A timeline has the replay file as a string of JSON.
     let quoted = |line: &str| if origin.is_some() { line.replace('"', "\\\"") } else { line.to_owned() };
     assert!(text.contains(&quoted(old)), "{from} has nothing to change");
-    write_file(here, to, text.replace(&quoted(old), &quoted(&end.to_string())));
+    write_file(dir, to, text.replace(&quoted(old), &quoted(&end.to_string())));
 }
 
 /// Makes a recording look as if its code had done something else from this step on.
@@ -34,18 +34,18 @@ fn differing_from(step: usize) -> impl Fn(&mut Value) {
 #[test]
 #[ignore = "slow"]
 fn a_run_of_other_code_is_refused_or_reported_at_its_first_difference() {
-    let here = folder("recordings");
-    synod(&here, "sweep 3pc --faults partition --seeds 2..3 --out .");
-    let same = synod(&here, &format!("replay {REPLAY}"));
+    let dir = folder("recordings");
+    synod(&dir, "sweep 3pc --faults partition --seeds 2..3 --out .");
+    let same = synod(&dir, &format!("replay {REPLAY}"));
     assert_eq!((same.status.code(), &*stderr(&same)), (Some(1), ""));
 
     let students = |recording: &mut Value| recording["code"] = "lab".into();
-    changed(&here, FILM, "student.html", &students);
-    changed(&here, REPLAY, "student.jsonl", &students);
-    changed(&here, FILM, "other.html", &differing_from(4));
-    let page = read_file(&here, FILM);
-    write_file(&here, "lab.html", page.replace("`synod play ${word} ", "`cargo lab play part "));
-    assert_snapshot!(stderr_of(&here, "play lab.html --step 2", 2), @"error: lab.html: this is a run of a student's code, which this program lacks; use `cargo lab play` in the lab's project");
+    changed(&dir, FILM, "student.html", &students);
+    changed(&dir, REPLAY, "student.jsonl", &students);
+    changed(&dir, FILM, "other.html", &differing_from(4));
+    let page = read_file(&dir, FILM);
+    write_file(&dir, "lab.html", page.replace("`synod play ${word} ", "`cargo lab play part "));
+    assert_snapshot!(stderr_of(&dir, "play lab.html --step 2", 2), @"error: lab.html: this is a run of a student's code, which this program lacks; use `cargo lab play` in the lab's project");
     let mut messages = Vec::new();
     for line in [
         "play student.html",
@@ -54,7 +54,7 @@ fn a_run_of_other_code_is_refused_or_reported_at_its_first_difference() {
         "shrink student.jsonl",
         "play other.html",
     ] {
-        messages.push(stderr_of(&here, line, 2));
+        messages.push(stderr_of(&dir, line, 2));
     }
     assert_snapshot!(messages.concat(), @"
     error: student.html: this is a run of the crate `lab`'s 3pc, and this program has Synod's own 3pc. Open the timeline in a browser, or play it with the program of the project that made it
@@ -63,37 +63,37 @@ fn a_run_of_other_code_is_refused_or_reported_at_its_first_difference() {
     error: student.jsonl: this is a run of the crate `lab`'s 3pc, and this program has Synod's own 3pc. Open the timeline in a browser, or play it with the program of the project that made it
     error: other.html: this program's code diverges from the recorded code at step 4 of the timeline, so the debugger would show another run. Open the timeline in a browser, or record it again with this program
     ");
-    exits(&here, "replay student.jsonl --edited", 1);
+    exits(&dir, "replay student.jsonl --edited", 1);
 
-    changed(&here, REPLAY, "other.jsonl", &differing_from(7));
-    let output = synod(&here, "replay other.jsonl --json");
+    changed(&dir, REPLAY, "other.jsonl", &differing_from(7));
+    let output = synod(&dir, "replay other.jsonl --json");
     assert_snapshot!(stderr(&output), @"warning: this program's code diverges from the recorded code at step 7 of the timeline");
-    let said = json_of(&output);
-    assert_eq!((&said["differs_at_step"], output.status.code()), (&7.into(), Some(1)));
+    let json = json_of(&output);
+    assert_eq!((&json["differs_at_step"], output.status.code()), (&7.into(), Some(1)));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_difference_after_the_recorded_steps_is_noticed() {
-    let here = folder("recordings-long");
-    synod(&here, "run raft --seed 1 --faults none --ops 900 --sim-time 20s --files none --html long.html");
-    changed(&here, "long.html", "late.html", &|recording| {
+    let dir = folder("recordings-long");
+    synod(&dir, "run raft --seed 1 --faults none --ops 900 --sim-time 20s --files none --html long.html");
+    changed(&dir, "long.html", "late.html", &|recording| {
         assert!(recording["whole"].is_string(), "the run is too short");
         recording["whole"] = "other".into();
     });
-    assert_snapshot!(stderr(&synod(&here, "play late.html --step 10")), @"error: late.html: this program's code diverges from the recorded code at step 20000 of the timeline or later, so the debugger would show another run. Open the timeline in a browser, or record it again with this program");
+    assert_snapshot!(stderr(&synod(&dir, "play late.html --step 10")), @"error: late.html: this program's code diverges from the recorded code at step 20000 of the timeline or later, so the debugger would show another run. Open the timeline in a browser, or record it again with this program");
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_film_of_another_programs_trace_does_not_lead_into_the_debugger() {
-    let here = folder("recordings-trace");
-    synod(&here, "run raft --lecture --files trace --out .");
-    let trace = read_file(&here, "trace.jsonl");
-    write_file(&here, "other.jsonl", trace.replacen("\"role\":\"leader\"", "\"role\":\"follower\"", 1));
+    let dir = folder("recordings-trace");
+    synod(&dir, "run raft --lecture --files trace --out .");
+    let trace = read_file(&dir, "trace.jsonl");
+    write_file(&dir, "other.jsonl", trace.replacen("\"role\":\"leader\"", "\"role\":\"follower\"", 1));
     let has_origin = |trace: &str| {
-        synod(&here, &format!("trace {trace} --html film.html"));
-        synod_film::origin_in(&read_file(&here, "film.html")).is_some()
+        synod(&dir, &format!("trace {trace} --html film.html"));
+        synod_film::origin_in(&read_file(&dir, "film.html")).is_some()
     };
     assert!(has_origin("trace.jsonl") && !has_origin("other.jsonl"));
 }

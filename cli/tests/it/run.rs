@@ -33,8 +33,8 @@ fn help_has_examples_and_exit_codes() {
 #[test]
 #[ignore = "slow"]
 fn a_run_is_told_and_judged() {
-    let here = folder("told");
-    let output = exits(&here, SHORT, 0);
+    let dir = folder("told");
+    let output = exits(&dir, SHORT, 0);
     assert!(output.stderr.is_empty(), "{}", stderr(&output));
     let text = stdout(&output);
     assert!(text.starts_with("raft, seed 7: 5 nodes, 8 clients, all faults\n"), "{text}");
@@ -49,14 +49,14 @@ fn a_run_is_told_and_judged() {
     assert_eq!(named.len(), 4, "{text}");
     for line in named {
         let file = line.split_whitespace().find(|word| word.starts_with("synod-out")).expect("a name");
-        assert!(fs::metadata(here.join(file)).expect("it is there").len() > 0, "{file}");
+        assert!(fs::metadata(dir.join(file)).expect("it is there").len() > 0, "{file}");
     }
     assert_eq!(again(&text), SHORT);
     assert!(text.ends_with(&format!("more detail  synod {SHORT} --verbose\n")), "{text}");
     // Only --verbose prints all settings, counts and the hash.
     let knobs = ["network.loss = ", "client.think = ", "messages     ", "operations   ", "trace hash "];
     assert!(knobs.iter().all(|knob| !text.contains(knob)), "{text}");
-    let verbose = stdout(&synod(&here, &format!("{SHORT} --verbose")));
+    let verbose = stdout(&synod(&dir, &format!("{SHORT} --verbose")));
     assert!(knobs.iter().all(|knob| verbose.contains(knob)), "{verbose}");
 }
 
@@ -64,7 +64,7 @@ fn a_run_is_told_and_judged() {
 #[test]
 #[ignore = "slow"]
 fn the_files_that_were_asked_for_are_written() {
-    let here = folder("kinds");
+    let dir = folder("kinds");
     for (kinds, names) in [
         ("none", &[][..]),
         ("history", &["history.jsonl"]),
@@ -72,10 +72,10 @@ fn the_files_that_were_asked_for_are_written() {
         ("trace,jaeger", &["trace.jaeger.json", "trace.jsonl"]),
         ("all", &["history.jsonl", "trace.jaeger.json", "trace.jsonl", "trace.otlp.jsonl"]),
     ] {
-        exits(&here, &format!("{SHORT} --files {kinds} --out {kinds}"), 0);
-        assert_eq!(names_in(&here.join(kinds)), names, "--files {kinds}");
+        exits(&dir, &format!("{SHORT} --files {kinds} --out {kinds}"), 0);
+        assert_eq!(names_in(&dir.join(kinds)), names, "--files {kinds}");
     }
-    assert_snapshot!(stderr_of(&here, &format!("{SHORT} --files traces"), 2), @r#"
+    assert_snapshot!(stderr_of(&dir, &format!("{SHORT} --files traces"), 2), @r#"
     error: invalid value 'traces' for '--files <LIST>': unknown file kind "traces": write trace,history,otlp,jaeger, or some of them, or none
 
     For more information, try '--help'.
@@ -85,10 +85,10 @@ fn the_files_that_were_asked_for_are_written() {
 #[test]
 #[ignore = "slow"]
 fn a_random_seed_is_printed_and_makes_the_same_run() {
-    let here = folder("random");
-    let document = report(&here, "run raft --ops 30 --sim-time 1s --out a");
+    let dir = folder("random");
+    let document = report(&dir, "run raft --ops 30 --sim-time 1s --out a");
     let seed = document["seed"].as_u64().expect("a seed");
-    let again = report(&here, &format!("run raft --ops 30 --sim-time 1s --out b --seed {seed}"));
+    let again = report(&dir, &format!("run raft --ops 30 --sim-time 1s --out b --seed {seed}"));
     assert_eq!(document["trace_hash"], again["trace_hash"]);
     let command = document["command"].as_str().expect("a command").to_owned();
     has_all(&command, &[&format!("--seed {seed}"), "--ops 30"]);
@@ -98,24 +98,24 @@ fn a_random_seed_is_printed_and_makes_the_same_run() {
 #[test]
 #[ignore = "slow"]
 fn the_same_seed_gives_the_same_bytes() {
-    let here = folder("bytes");
+    let dir = folder("bytes");
     for out in ["a", "b"] {
-        synod(&here, &format!("{SHORT} --out {out}"));
+        synod(&dir, &format!("{SHORT} --out {out}"));
     }
     for file in ["trace.jsonl", "history.jsonl", "trace.otlp.jsonl", "trace.jaeger.json"] {
-        let bytes = |out: &str| fs::read(here.join(out).join(file)).expect("it was written");
+        let bytes = |out: &str| fs::read(dir.join(out).join(file)).expect("it was written");
         assert!(bytes("a") == bytes("b"), "{file} differs");
     }
-    synod(&here, &format!("{SHORT} --out c --seed 8").replacen("--seed 7 ", "", 1));
-    assert!(read_file(&here, "a/trace.jsonl") != read_file(&here, "c/trace.jsonl"));
+    synod(&dir, &format!("{SHORT} --out c --seed 8").replacen("--seed 7 ", "", 1));
+    assert!(read_file(&dir, "a/trace.jsonl") != read_file(&dir, "c/trace.jsonl"));
 }
 
 /// The files say what the run said.
 #[test]
 #[ignore = "slow"]
 fn the_report_is_one_document_and_the_files_can_be_read_back() {
-    let here = folder("files");
-    let document = json_of(&synod(&here, &format!("{SHORT} --json --out o")));
+    let dir = folder("files");
+    let document = json_of(&synod(&dir, &format!("{SHORT} --json --out o")));
     for key in [
         "seed",
         "trace_hash",
@@ -137,7 +137,7 @@ fn the_report_is_one_document_and_the_files_can_be_read_back() {
     );
     assert!(document["elections"]["won"].as_u64() >= Some(1));
 
-    let read = |file: &str| fs::read(here.join("o").join(file)).expect("it was written");
+    let read = |file: &str| fs::read(dir.join("o").join(file)).expect("it was written");
     let trace = read("trace.jsonl");
     let reader = Reader::new(&trace[..]).expect("a header");
     assert_eq!((reader.header().algorithm.as_str(), reader.header().seed), ("raft", 7));
@@ -155,28 +155,28 @@ fn the_report_is_one_document_and_the_files_can_be_read_back() {
     let history = History::read_jsonl(&read("history.jsonl")[..]).expect("a history");
     let answered = history.operations().filter(|operation| operation.returned.is_some()).count();
     assert_eq!(document["operations"]["ok"].as_u64(), Some(answered as u64));
-    read_file(&here, "o/trace.jaeger.json");
-    for line in read_file(&here, "o/trace.otlp.jsonl").lines() {
+    read_file(&dir, "o/trace.jaeger.json");
+    for line in read_file(&dir, "o/trace.otlp.jsonl").lines() {
         serde_json::from_str::<Value>(line).expect("JSON");
     }
-    assert!(fs::read_dir(here.join("o")).expect("a folder").count() == 4, "nothing half-written is left");
+    assert!(fs::read_dir(dir.join("o")).expect("a folder").count() == 4, "nothing half-written is left");
 }
 
 /// The files of a long run keep only excerpts, say so, and work like any others.
 #[test]
 #[ignore = "slow"]
 fn a_long_run_is_written_in_stretches() {
-    let here = folder("long");
+    let dir = folder("long");
     let long = "run raft --seed 7 --ops 1000 --sim-time 20s";
-    let text = stdout(&synod(&here, &format!("{long} --out o")));
+    let text = stdout(&synod(&dir, &format!("{long} --out o")));
     has(&text, " steps, around the main events; --whole keeps all");
-    let bytes = |file: &str| fs::metadata(here.join(file)).expect("it was written").len();
+    let bytes = |file: &str| fs::metadata(dir.join(file)).expect("it was written").len();
     assert!(bytes("o/trace.jsonl") < 4_000_000, "{}", bytes("o/trace.jsonl"));
     let all = ["trace.jsonl", "history.jsonl", "trace.otlp.jsonl", "trace.jaeger.json"];
     let all: u64 = all.iter().map(|file| bytes(&format!("o/{file}"))).sum();
     assert!(all < 12_000_000, "{all}");
 
-    let trace = fs::read(here.join("o/trace.jsonl")).expect("it was written");
+    let trace = fs::read(dir.join("o/trace.jsonl")).expect("it was written");
     let steps: Vec<_> = Reader::new(&trace[..]).expect("a header").steps::<RaftNode>().collect();
     let end = steps.last().expect("there are steps").as_ref().expect_err("some were left out");
     assert!(matches!(end, TraceFileError::LeftOut { .. }), "{end}");
@@ -184,28 +184,28 @@ fn a_long_run_is_written_in_stretches() {
         trace.split(|byte| *byte == b'\n').filter_map(|line| serde_json::from_slice(line).ok()).collect();
     let left_out: u64 = lines.iter().filter_map(|line| line["left_out"].as_u64()).sum();
     let kept = lines.iter().filter(|line| !line["what"].is_null()).count() as u64;
-    let document = json_of(&synod(&here, &format!("{long} --json --whole --files trace --out w")));
+    let document = json_of(&synod(&dir, &format!("{long} --json --whole --files trace --out w")));
     let count = document["counts"]["steps"].as_u64().expect("a count");
     assert_eq!(kept + left_out, count, "every step is there or counted");
-    let whole = read_file(&here, "w/trace.jsonl");
+    let whole = read_file(&dir, "w/trace.jsonl");
     assert_eq!(whole.lines().count() as u64, count + 1);
 
     after_a_gap_everybody_stands_as_in_the_whole_trace(&String::from_utf8_lossy(&trace), &whole);
 
     // A timeline and a picture of it say what they lack, on the terminal, too.
     for (option, name) in [("--html", "film.html"), ("--svg", "picture.svg")] {
-        let said = stdout(&synod(&here, &format!("trace o/trace.jsonl {option} {name}")));
-        let (_, left_out) = said.split_once(&format!("wrote {name}\n  ")).expect("it was written");
-        assert!(left_out.contains(" steps are left out: ") && left_out.contains("--whole"), "{said}");
-        let drawn = read_file(&here, name);
-        assert!(option == "--html" || drawn.contains(left_out.trim_end()), "{said}");
+        let printed = stdout(&synod(&dir, &format!("trace o/trace.jsonl {option} {name}")));
+        let (_, left_out) = printed.split_once(&format!("wrote {name}\n  ")).expect("it was written");
+        assert!(left_out.contains(" steps are left out: ") && left_out.contains("--whole"), "{printed}");
+        let drawn = read_file(&dir, name);
+        assert!(option == "--html" || drawn.contains(left_out.trim_end()), "{printed}");
     }
     // A user who chooses steps knows that there are others, so the program does not mention them.
-    let said = stdout(&synod(&here, "trace o/trace.jsonl --svg chosen.svg --steps 10 30"));
-    assert_eq!(said, "wrote chosen.svg\n");
+    let printed = stdout(&synod(&dir, "trace o/trace.jsonl --svg chosen.svg --steps 10 30"));
+    assert_eq!(printed, "wrote chosen.svg\n");
 
-    assert_snapshot!(stdout(&synod(&here, "shrink o/trace.jsonl")), @"nothing is violated: there is nothing to shrink");
-    steps_are_ordered_if_none_is_missing_that_matters(&here, &trace, whole.as_bytes());
+    assert_snapshot!(stdout(&synod(&dir, "shrink o/trace.jsonl")), @"nothing is violated: there is nothing to shrink");
+    steps_are_ordered_if_none_is_missing_that_matters(&dir, &trace, whole.as_bytes());
 }
 
 /// The leader and the crashed nodes are known after omitted steps. At every fifth gap, both traces are truncated and compared.
@@ -213,8 +213,9 @@ fn after_a_gap_everybody_stands_as_in_the_whole_trace(stretches: &str, whole: &s
     let roles = |trace: &[&str]| Film::read(trace.concat().as_bytes()).expect("a trace").roles();
     let whole: Vec<&str> = whole.split_inclusive('\n').collect();
     let lines: Vec<&str> = stretches.split_inclusive('\n').collect();
-    let (mut steps, mut gaps) = (0, 0);
-    for (place, line) in lines.iter().enumerate().skip(1) {
+    let mut steps = 0;
+    let mut gaps = 0;
+    for (index, line) in lines.iter().enumerate().skip(1) {
         let line: Value = serde_json::from_str(line).expect("JSON");
         let Some(left_out) = line["left_out"].as_u64() else {
             steps += 1;
@@ -223,19 +224,21 @@ fn after_a_gap_everybody_stands_as_in_the_whole_trace(stretches: &str, whole: &s
         steps += left_out as usize;
         gaps += 1;
         if gaps % 5 == 1 {
-            assert_eq!(roles(&lines[..=place]), roles(&whole[..=steps]), "after {steps} steps");
+            assert_eq!(roles(&lines[..=index]), roles(&whole[..=steps]), "after {steps} steps");
         }
     }
     assert!(gaps > 5, "{gaps} gaps");
 }
 
 /// A trace that lacks steps gives the same order of two steps as the whole trace, or says that it cannot know the order.
-fn steps_are_ordered_if_none_is_missing_that_matters(here: &Path, stretches: &[u8], whole: &[u8]) {
+fn steps_are_ordered_if_none_is_missing_that_matters(dir: &Path, stretches: &[u8], whole: &[u8]) {
     let read = |trace| Causality::read(Reader::new(trace).expect("a header")).expect("steps");
-    let (part, all) = (read(stretches), read(whole));
+    let part = read(stretches);
+    let all = read(whole);
     let numbers: Vec<usize> = part.events().iter().map(|event| event.number).collect();
     let gap = (0..).zip(&numbers).position(|(due, number)| due != *number).expect("some were left out");
-    let (mut known, mut unknown) = (0, 0);
+    let mut known = 0;
+    let mut unknown = 0;
     let spread = |parts: usize| numbers.iter().copied().step_by(numbers.len() / parts);
     let around_gaps = numbers.windows(2).filter(|pair| pair[1] - pair[0] > 1).map(|pair| (pair[0], pair[1]));
     for (a, b) in spread(8).flat_map(|a| spread(7).map(move |b| (a, b))).chain(around_gaps) {
@@ -255,15 +258,15 @@ fn steps_are_ordered_if_none_is_missing_that_matters(here: &Path, stretches: &[u
     assert_eq!(part.order(12, gap - 1), all.order(12, gap - 1), "both are before the first gap");
 
     let left_out = format!("trace o/trace.jsonl --before 12 {gap}");
-    for (line, code, said) in [
+    for (line, code, expected) in [
         ("trace o/trace.jsonl --before 12 45", 0, ""),
         (left_out.as_str(), 2, " steps were left out of this trace of a long run"),
         (left_out.as_str(), 2, "`synod run raft --seed 7 --whole`"),
         ("trace o/trace.jsonl --to shiviz", 2, " were left out of this trace"),
     ] {
-        fails(here, line, code, said);
+        fails(dir, line, code, expected);
     }
-    let listed = stdout(&synod(here, "trace o/trace.jsonl"));
+    let listed = stdout(&synod(dir, "trace o/trace.jsonl"));
     assert!(listed.contains(" steps left out; `synod run --whole` keeps them\n"), "{listed:.2000}");
 }
 
@@ -271,19 +274,19 @@ fn steps_are_ordered_if_none_is_missing_that_matters(here: &Path, stretches: &[u
 #[test]
 #[ignore = "slow"]
 fn a_scenario_is_followed() {
-    let here = folder("scenario");
+    let dir = folder("scenario");
     let example = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/leader-hunt.toml");
-    fs::copy(example, here.join("hunt.toml")).expect("the example can be copied");
+    fs::copy(example, dir.join("hunt.toml")).expect("the example can be copied");
     let line = "run raft --seed 7 --ops 1000 --sim-time 20s --scenario hunt.toml --verbose --files none";
-    let text = prints(&here, line, 0);
+    let text = prints(&dir, line, 0);
     has_all(&text, &["healed: everything", "crash n1 n2 n3 n4 n5"]);
     has_all(&text, &["scenario = \"leader hunt\", 3 rules", "network.loss = 0.02"]);
-    let endless = synod(&here, "run raft --seed 7 --sim-time 2s --scenario hunt.toml --verbose --files none");
+    let endless = synod(&dir, "run raft --seed 7 --sim-time 2s --scenario hunt.toml --verbose --files none");
     has(&stdout(&endless), "  operations = no limit");
     let command = again(&text);
     assert!(!command.contains("--faults"), "{command}");
     assert_snapshot!(command, @"run raft --seed 7 --scenario hunt.toml --ops 1000 --sim-time 20s");
-    let once_more = stdout(&synod(&here, &format!("{command} --verbose --files none")));
+    let once_more = stdout(&synod(&dir, &format!("{command} --verbose --files none")));
     let hash = |text: &str| text.lines().find(|line| line.starts_with("trace hash")).map(ToOwned::to_owned);
     assert!(hash(&text).is_some() && hash(&text) == hash(&once_more));
 }
@@ -291,12 +294,12 @@ fn a_scenario_is_followed() {
 #[test]
 #[ignore = "slow"]
 fn the_scenario_in_the_docs_is_one() {
-    let here = folder("scenario-docs");
+    let dir = folder("scenario-docs");
     let docs =
         fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/scenarios.md")).expect("docs");
     let text = docs.split("```toml\n").nth(1).and_then(|rest| rest.split("```").next()).expect("an example");
-    write_file(&here, "docs.toml", text);
-    exits(&here, "run raft --seed 1 --ops 100 --sim-time 3s --scenario docs.toml --out o", 0);
+    write_file(&dir, "docs.toml", text);
+    exits(&dir, "run raft --seed 1 --ops 100 --sim-time 3s --scenario docs.toml --out o", 0);
 }
 
 #[test]
@@ -312,10 +315,10 @@ fn a_swarm_prints_what_it_drew() {
 #[test]
 #[ignore = "slow"]
 fn a_swarm_is_the_run_that_a_sweep_makes_of_the_seed() {
-    let here = folder("swarm-of-a-sweep");
+    let dir = folder("swarm-of-a-sweep");
     for (algorithm, seed) in [("raft", 5), ("multipaxos", 6), ("2pc", 7), ("craq", 8), ("chain-raft", 9)] {
-        let run = report(&here, &format!("run {algorithm} --swarm --seed {seed} --files none"));
-        let sweep = report(&here, &format!("sweep {algorithm} --seeds {seed}..{}", seed + 1));
+        let run = report(&dir, &format!("run {algorithm} --swarm --seed {seed} --files none"));
+        let sweep = report(&dir, &format!("sweep {algorithm} --seeds {seed}..{}", seed + 1));
         assert!(run["trace_hash"].is_string());
         assert_eq!(run["trace_hash"], sweep["tally"]["hashes"], "{algorithm}, seed {seed}");
     }
@@ -324,11 +327,11 @@ fn a_swarm_is_the_run_that_a_sweep_makes_of_the_seed() {
 #[test]
 #[ignore = "slow"]
 fn what_was_reached_is_told_and_what_was_not_is_called_untested() {
-    let here = folder("sometimes");
+    let dir = folder("sometimes");
     let calm = "run raft --faults none --nodes 3 --ops 100 --sim-time 5s --seed 1 --verbose --files none";
-    let text = stdout(&synod(&here, calm));
+    let text = stdout(&synod(&dir, calm));
     has(&text, "untested       never   entry_was_overwritten");
-    let all = stdout(&synod(&here, "run raft --seed 7 --verbose --files none"));
+    let all = stdout(&synod(&dir, "run raft --seed 7 --verbose --files none"));
     assert!(all.lines().any(|line| line.starts_with("sometimes ") && line.contains("× ")), "{all}");
 }
 
@@ -357,7 +360,7 @@ fn an_algorithm_has_other_names() {
 /// Five nodes are the common default, and not Bracha's own.
 #[test]
 fn the_command_that_repeats_a_run_keeps_a_size_that_is_not_the_algorithms_own() {
-    let here = folder("again-own-size");
-    let first = stdout(&synod(&here, "run bracha --seed 1 --nodes 5 --ops 4 --sim-time 1s --files none"));
+    let dir = folder("again-own-size");
+    let first = stdout(&synod(&dir, "run bracha --seed 1 --nodes 5 --ops 4 --sim-time 1s --files none"));
     has(&first, "run bracha --seed 1 --nodes 5 --ops 4 --sim-time 1s\n");
 }

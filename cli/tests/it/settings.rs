@@ -21,10 +21,11 @@ enum Way {
 }
 
 /// Returns the options that give these settings in these ways. Settings without a flag go into `--set`.
-fn options(here: &Path, settings: &[(&str, String)], ways: &[Way]) -> String {
+fn options(dir: &Path, settings: &[(&str, String)], ways: &[Way]) -> String {
     let flags =
         [("nodes", "--nodes"), ("clients", "--clients"), ("operations", "--ops"), ("safety", "--sim-time")];
-    let (mut line, mut scenario) = ("--faults crash".to_owned(), String::new());
+    let mut line = "--faults crash".to_owned();
+    let mut scenario = String::new();
     for ((name, value), way) in settings.iter().zip(ways) {
         match (way, flags.iter().find(|(known, _)| known == name)) {
             (Way::Scenario, _) => scenario += &format!("{name} = \"{value}\"\n"),
@@ -33,7 +34,7 @@ fn options(here: &Path, settings: &[(&str, String)], ways: &[Way]) -> String {
         }
     }
     if !scenario.is_empty() {
-        write_file(here, "s.toml", format!("[config]\n{scenario}"));
+        write_file(dir, "s.toml", format!("[config]\n{scenario}"));
         line += " --scenario s.toml";
     }
     line
@@ -91,8 +92,8 @@ proptest! {
 #[test]
 #[ignore = "slow"]
 fn slow_clients_are_no_violation_of_liveness() {
-    let here = folder("settings-liveness");
-    write_file(&here, "one.toml", "[config]\nclients = 1\n");
+    let dir = folder("settings-liveness");
+    write_file(&dir, "one.toml", "[config]\nclients = 1\n");
     for line in [
         "run raft --seed 1 --files none --clients 1 --ops 3 --nodes 3",
         "run 2pc --seed 1 --files none --clients 1 --ops 6",
@@ -104,14 +105,14 @@ fn slow_clients_are_no_violation_of_liveness() {
         "run abd --seed 0 --files none --ops 5 --clients 1 --set client.think=30s",
         "sweep abd --seeds 0..2 --set operations=5 --set clients=1 --set client.think=30s",
     ] {
-        exits(&here, &format!("{line} --faults none"), 0);
+        exits(&dir, &format!("{line} --faults none"), 0);
     }
 }
 
 #[test]
 fn sizes_are_validated_before_anything_is_derived_from_them() {
-    let here = folder("settings-huge");
-    write_file(&here, "huge.toml", "[config]\nnodes = 4000000000\n");
+    let dir = folder("settings-huge");
+    write_file(&dir, "huge.toml", "[config]\nnodes = 4000000000\n");
     for line in [
         "run raft --scenario huge.toml",
         "run chord --set nodes=4000000000",
@@ -120,24 +121,24 @@ fn sizes_are_validated_before_anything_is_derived_from_them() {
         "sweep sharded --set nodes=4000000000",
         "measure raft --over nodes=3,4000000000",
     ] {
-        fails(&here, line, 2, "nodes is 4000000000; it may be at most 1000");
+        fails(&dir, line, 2, "nodes is 4000000000; it may be at most 1000");
     }
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_scenario_takes_the_settings_of_nodes_and_may_be_in_utf_16() {
-    let here = folder("settings-of-nodes");
+    let dir = folder("settings-of-nodes");
     let text = "\u{feff}[config]\r\nnode.heartbeat_interval = \"20ms\"\r\n";
     let bytes: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-    write_file(&here, "s.toml", bytes);
-    write_file(&here, "empty.toml", "");
+    write_file(&dir, "s.toml", bytes);
+    write_file(&dir, "empty.toml", "");
     for (command, key) in
         [("run raft --seed 1 --files none", "/trace_hash"), ("sweep raft --seeds 0..1", "/tally/hashes")]
     {
         let hash = |options: &str| {
             let line = format!("{command} --set operations=10 --set safety=1s --scenario {options}");
-            report(&here, &line).pointer(key).cloned()
+            report(&dir, &line).pointer(key).cloned()
         };
         assert_eq!(hash("s.toml"), hash("empty.toml --set node.heartbeat_interval=20ms"));
         assert_ne!(hash("s.toml"), hash("empty.toml"));
@@ -146,21 +147,21 @@ fn a_scenario_takes_the_settings_of_nodes_and_may_be_in_utf_16() {
 
 #[test]
 fn faults_do_not_shrink_the_cluster() {
-    let here = folder("settings-size");
-    let said = report(&here, "run sharded --seed 1 --faults none --ops 5 --sim-time 1s --files none");
-    assert_eq!(said["config"]["nodes"], 9);
+    let dir = folder("settings-size");
+    let json = report(&dir, "run sharded --seed 1 --faults none --ops 5 --sim-time 1s --files none");
+    assert_eq!(json["config"]["nodes"], 9);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
-    let here = folder("settings-idle");
-    write_file(&here, "idle.toml", "[config]\nprocess.slow_step = \"1s\"\n");
+    let dir = folder("settings-idle");
+    write_file(&dir, "idle.toml", "[config]\nprocess.slow_step = \"1s\"\n");
     let run = "run raft --seed 1 --ops 20 --sim-time 1s --faults none --files none";
     let sweep = "sweep raft --seeds 0..2 --faults none --set operations=10 --set safety=1s";
     let measure = "measure raft --seeds 0..1 --ops 20 --sim-time 1s --faults none";
     let supervisor = "run supervisor --seed 1 --clients 1 --ops 1 --faults none --files none";
-    write_file(&here, "n9.toml", "[config]\nload.script = \"crash n9\"\n");
+    write_file(&dir, "n9.toml", "[config]\nload.script = \"crash n9\"\n");
     for (command, options, warning) in [
         (run, "--set clock.jump=1s", "clock.jump=1s has no effect: the run is the same without it"),
         (run, "--scenario idle.toml", "process.slow_step=1s has no effect"),
@@ -188,7 +189,7 @@ fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
         ),
         (measure, "--over network.delay=1ms,2ms", ""),
     ] {
-        let warned = stderr(&synod(&here, &format!("{command} {options}")));
+        let warned = stderr(&synod(&dir, &format!("{command} {options}")));
         assert!(warned.contains(warning) && warned.is_empty() == warning.is_empty(), "{options}: {warned}");
     }
 }
@@ -196,9 +197,9 @@ fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
 #[test]
 #[ignore = "slow"]
 fn a_run_whose_steps_explode_stops_at_its_limit_and_holds_nothing() {
-    let here = folder("settings-explosion");
+    let dir = folder("settings-explosion");
     let set = "--faults none --set nodes=5 --set node.layers=4 --set node.attempts=100 --set node.timeout=1ms --set max_steps=20000";
-    let output = exits(&here, &format!("run rpc --seed 1 --files trace {set}"), 3);
+    let output = exits(&dir, &format!("run rpc --seed 1 --files trace {set}"), 3);
     assert_snapshot!(stderr(&output), @"warning: the run was stopped at 0.077s of virtual time, after 20,002 steps, which is its max_steps");
     let text = stdout(&output);
     assert_snapshot!(labelled(&text, "?"), @"
@@ -206,6 +207,6 @@ fn a_run_whose_steps_explode_stops_at_its_limit_and_holds_nothing() {
     ? liveness         not checked: the run reached its limit of steps at 0.077s
     ? receipts         not checked: no call was answered
     ");
-    exits(&here, "measure raft --over time --seeds 1 --sim-time 3s --faults none --set max_steps=500", 3);
-    has(&prints(&here, "sweep raft --seeds 0..2 --set max_steps=100", 3), "0 violated, 2 undecided");
+    exits(&dir, "measure raft --over time --seeds 1 --sim-time 3s --faults none --set max_steps=500", 3);
+    has(&prints(&dir, "sweep raft --seeds 0..2 --set max_steps=100", 3), "0 violated, 2 undecided");
 }

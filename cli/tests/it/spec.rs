@@ -8,9 +8,9 @@ use crate::{copy, exits, folder, has, own, prints, read_file, says, stderr, stde
 #[test]
 #[ignore = "slow"]
 fn the_built_in_engine_has_models_of_the_set_and_of_mapreduce() {
-    let here = folder("spec-engine");
+    let dir = folder("spec-engine");
     for line in ["spec crdt --cfg small_three", "spec mapreduce --cfg live"] {
-        has(&prints(&here, line, 0), "holds");
+        has(&prints(&dir, line, 0), "holds");
     }
 }
 
@@ -22,9 +22,9 @@ fn a_model_that_is_for_the_other_engine_is_named_with_its_options() {
 #[test]
 #[ignore = "slow"]
 fn the_counterexample_of_a_witness_is_printed_under_either_name_of_the_option() {
-    let here = folder("spec-counterexample");
+    let dir = folder("spec-counterexample");
     let lines =
-        |option: &str| prints(&here, &format!("spec paxos --cfg wit_overruled {option}"), 0).lines().count();
+        |option: &str| prints(&dir, &format!("spec paxos --cfg wit_overruled {option}"), 0).lines().count();
     let with = lines("--counterexample");
     assert!(with > lines(""));
     assert_eq!(lines("--story"), with);
@@ -33,15 +33,15 @@ fn the_counterexample_of_a_witness_is_printed_under_either_name_of_the_option() 
 #[test]
 #[ignore = "slow"]
 fn an_edited_spec_is_checked_and_its_counterexample_names_the_actions() {
-    let here = folder("spec-edited");
-    let specs = here.join("tla/raft");
+    let dir = folder("spec-edited");
+    let specs = dir.join("tla/raft");
     copy(&own("../tla/raft"), &specs);
     write_file(&specs, "Raft.tla", read_file(&specs, "Raft.tla").replace("IsFree(s, m.from)", "TRUE"));
-    for (folder, option) in [(here.clone(), ""), (here.join("tla"), "--specs .")] {
+    for (folder, option) in [(dir.clone(), ""), (dir.join("tla"), "--specs .")] {
         let output = exits(&folder, &format!("spec raft --cfg small_late_vote {option}"), 1);
         has(&stdout(&output), " HandleRequestVoteRequest(s");
     }
-    assert_snapshot!(stderr_of(&here, "spec raft --specs nowhere", 2), @"
+    assert_snapshot!(stderr_of(&dir, "spec raft --specs nowhere", 2), @"
     error: nowhere/expected.toml: No such file or directory (os error 2)
     --specs takes a folder like tla/, with an expected.toml in each of its folders; `synod spec My.tla` needs none
     ");
@@ -51,7 +51,7 @@ const OWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tla/tests/specs");
 
 #[test]
 fn a_module_is_checked_with_its_cfg() {
-    for (line, code, said) in [
+    for (line, code, expected) in [
         ("spec Lease.tla", 0, "holds: 2 distinct states, depth 2; no deadlock"),
         ("spec Wallet.tla", 1, "balance = 150"),
         ("spec TwoLocks.tla", 1, "deadlock: no action is enabled"),
@@ -65,38 +65,38 @@ fn a_module_is_checked_with_its_cfg() {
             "Bit.small.cfg:1: `Spec` is not defined",
         ),
     ] {
-        says(Path::new(OWN), line, code, said);
+        says(Path::new(OWN), line, code, expected);
     }
 }
 
 #[test]
 fn a_folder_with_expectations_is_read_as_tlc_reads_it() {
-    let here = folder("spec-own");
-    fs::create_dir(here.join("own")).expect("a folder can be made");
+    let dir = folder("spec-own");
+    fs::create_dir(dir.join("own")).expect("a folder can be made");
     for file in ["Square.tla", "Square.small.cfg", "TwoLocks.tla", "TwoLocks.small.cfg"] {
-        fs::copy(Path::new(OWN).join(file), here.join("own").join(file)).expect("it can be copied");
+        fs::copy(Path::new(OWN).join(file), dir.join("own").join(file)).expect("it can be copied");
     }
     let expected = "model = [{ cfg = 'own/Square.small', breaks = 'NotNegative' }, { cfg = 'own/TwoLocks.small', distinct = 6 }]";
-    write_file(&here, "own/expected.toml", expected);
-    assert_snapshot!(stderr(&exits(&here, "spec own --specs .", 0)), @"
+    write_file(&dir, "own/expected.toml", expected);
+    assert_snapshot!(stderr(&exits(&dir, "spec own --specs .", 0)), @"
     warning: the cfg names no INVARIANT and no PROPERTY, so none was checked
     note: deadlocks are checked only with CHECK_DEADLOCK TRUE in a model's cfg, or by `synod spec My.tla`
     ");
-    write_file(&here, "own/TwoLocks.small.cfg", "SPECIFICATION Spec CHECK_DEADLOCK TRUE");
-    has(&prints(&here, "spec own --specs .", 1), "deadlock freedom is violated");
+    write_file(&dir, "own/TwoLocks.small.cfg", "SPECIFICATION Spec CHECK_DEADLOCK TRUE");
+    has(&prints(&dir, "spec own --specs .", 1), "deadlock freedom is violated");
 }
 
 #[test]
 fn a_pluscal_algorithm_needs_a_translation_and_only_that_is_checked() {
-    let here = folder("spec-pluscal");
-    write_file(&here, "A.cfg", "INIT Init NEXT Next");
+    let dir = folder("spec-pluscal");
+    write_file(&dir, "A.cfg", "INIT Init NEXT Next");
     let translation = "\\* BEGIN TRANSLATION\nVARIABLE x\nInit == x = 0\nNext == x' = 0\n";
     let mut messages = Vec::new();
     for (translation, code) in [("", 2), (translation, 0)] {
         let text =
             format!("---- MODULE A ----\n(* --algorithm A begin skip; end algorithm *)\n{translation}====\n");
-        write_file(&here, "A.tla", text);
-        messages.push(stderr_of(&here, "spec A.tla", code));
+        write_file(&dir, "A.tla", text);
+        messages.push(stderr_of(&dir, "spec A.tla", code));
     }
     assert_snapshot!(messages.concat(), @"
     error: A.tla: its PlusCal algorithm has no translation; run `java -cp tla2tools.jar pcal.trans -nocfg A.tla`

@@ -18,10 +18,10 @@ Mutex == held # {1, 2}";
 #[test]
 #[ignore = "slow"]
 fn each_mutant_is_reported_as_what_it_is() {
-    let here = model("mutate", &[("M", LOCK)], "INIT Init NEXT Next INVARIANT Mutex CHECK_DEADLOCK FALSE");
+    let dir = model("mutate", &[("M", LOCK)], "INIT Init NEXT Next INVARIANT Mutex CHECK_DEADLOCK FALSE");
     let list = r"harmless = [{ why = 'it is true', mutants = ['Drop: <<TRUE, TRUE>>[p] --> TRUE', 'Gone', 'Take: \A q \in 1..2 : q \notin held --> TRUE'] }]";
-    write_file(&here, "M.harmless.toml", list);
-    let output = synod(&here, "spec M.tla --mutate --timeout 2s --json");
+    write_file(&dir, "M.harmless.toml", list);
+    let output = synod(&dir, "spec M.tla --mutate --timeout 2s --json");
     let report: Json = json_of(&output);
     let line = |it: &Json| ["result", "name"].map(|key| it[key].as_str().expect("a text")).join(" ");
     let lines: Vec<_> = report["mutants"].as_array().expect("a list").iter().map(line).collect();
@@ -40,7 +40,7 @@ error Next: (1..3) \ {3} --> (1..3)";
     assert_eq!(lines.join("\n"), expected);
     assert_eq!(report["stale"][0], json!({ "file": "M.harmless.toml", "name": "Gone" }));
     assert_eq!((report["stale"].as_array().map(Vec::len), output.status.code()), (Some(2), Some(1)));
-    let text = stdout(&synod(&here, "spec M.tla --mutate --timeout 2s"));
+    let text = stdout(&synod(&dir, "spec M.tla --mutate --timeout 2s"));
     has(&text, "M.tla:5  survived: a model has fewer states or steps\n  Count: n < 2 --> n > 2\n");
 }
 
@@ -54,11 +54,11 @@ Next == \E d \in ({1, 9} \ {9}) : x' = (x + d) % 12 /\ Small(x')
 Safe == Small(x)
 Itself == [][Next]_x
 NeverTwo == x # 2";
-    let here =
+    let dir =
         model("mutate-shared", &[("M", spec)], "INIT Init NEXT Next INVARIANT Safe CHECK_DEADLOCK FALSE");
-    write_file(&here, "M.wit_two.cfg", "INIT Init NEXT Next INVARIANT NeverTwo CHECK_DEADLOCK FALSE");
+    write_file(&dir, "M.wit_two.cfg", "INIT Init NEXT Next INVARIANT NeverTwo CHECK_DEADLOCK FALSE");
     let details = |line| {
-        let report: Json = json_of(&synod(&here, line));
+        let report: Json = json_of(&synod(&dir, line));
         let line = |it: &Json| ["after", "detail"].map(|key| it[key].as_str().expect("a text")).join(": ");
         report["mutants"].as_array().expect("a list").iter().map(line).collect::<Vec<_>>().join("\n")
     };
@@ -68,7 +68,7 @@ UNCHANGED x: a model has fewer states or steps
 x: a model has fewer states or steps
 TRUE: Safe breaks in M";
     assert_eq!(details("spec M.tla --mutate --json"), expected);
-    write_file(&here, "M.own.cfg", "INIT Init NEXT Next PROPERTY Itself CHECK_DEADLOCK FALSE");
+    write_file(&dir, "M.own.cfg", "INIT Init NEXT Next PROPERTY Itself CHECK_DEADLOCK FALSE");
     assert!(!details("spec M.tla --mutate --json --cfg own").contains("breaks"));
     let only = "spec M.tla --mutate --json --cfg M.cfg --cfg wit_two --only Small:";
     assert_eq!(details(only), "n > 3: the witness M.wit_two is no longer reachable");
@@ -83,9 +83,9 @@ Try == LET next == job.tries + 1 IN job.state = "new" /\ job' = [job EXCEPT !.st
 End == job.state = "running" /\ job' = [state |-> "done", tries |-> 0, ok |-> TRUE]
 Next == Try \/ End
 Sound == job.tries < 2 /\ (job.state = "done" => job.ok)"#;
-    let here =
+    let dir =
         model("mutate-values", &[("M", spec)], "INIT Init NEXT Next INVARIANT Sound CHECK_DEADLOCK FALSE");
-    let report: Json = json_of(&synod(&here, "spec M.tla --mutate --json"));
+    let report: Json = json_of(&synod(&dir, "spec M.tla --mutate --json"));
     for (result, name) in [
         ("survived", "Try: job.tries + 1 --> job.tries"),
         ("survived", "Try: !.tries = next --> !.tries = @"),
@@ -103,8 +103,8 @@ Sound == job.tries < 2 /\ (job.state = "done" => job.ok)"#;
 fn a_spec_that_does_not_hold_or_has_no_property_is_refused() {
     let mut messages = Vec::new();
     for cfg in ["", "INVARIANT Init"] {
-        let here = model("mutate-refused", &[("M", LOCK)], &format!("INIT Init NEXT Next {cfg}"));
-        messages.push(stderr_of(&here, "spec M.tla --mutate", 2));
+        let dir = model("mutate-refused", &[("M", LOCK)], &format!("INIT Init NEXT Next {cfg}"));
+        messages.push(stderr_of(&dir, "spec M.tla --mutate", 2));
     }
     assert_snapshot!(messages.concat(), @"
     error: M.cfg: it names no INVARIANT or PROPERTY that could catch a mutant

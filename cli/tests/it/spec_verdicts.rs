@@ -8,12 +8,12 @@ use crate::{exits, folder, has, json_of, prints, program, report, stderr, stdout
 
 /// Returns a folder with these modules, each a name and a body, and with a cfg for the last one.
 pub(crate) fn model(test: &str, modules: &[(&str, &str)], cfg: &str) -> PathBuf {
-    let here = folder(test);
+    let dir = folder(test);
     for (name, body) in modules {
-        write_file(&here, format!("{name}.tla"), format!("---- MODULE {name} ----\n{body}\n====\n"));
+        write_file(&dir, format!("{name}.tla"), format!("---- MODULE {name} ----\n{body}\n====\n"));
     }
-    write_file(&here, format!("{}.cfg", modules[modules.len() - 1].0), cfg);
-    here
+    write_file(&dir, format!("{}.cfg", modules[modules.len() - 1].0), cfg);
+    dir
 }
 
 const COUNTER: &str =
@@ -49,14 +49,14 @@ fn a_cfg_may_repeat_the_keyword_constant() {
 
 #[test]
 fn a_cfg_without_a_property_gets_a_warning() {
-    let here = model("spec-nothing", &[("M", COUNTER)], "INIT Init\nNEXT Next\nINVARIANT\n\\* Inv\n");
-    assert_snapshot!(stderr(&synod(&here, "spec M.tla")), @"warning: the cfg names no INVARIANT and no PROPERTY, so only deadlocks were looked for");
+    let dir = model("spec-nothing", &[("M", COUNTER)], "INIT Init\nNEXT Next\nINVARIANT\n\\* Inv\n");
+    assert_snapshot!(stderr(&synod(&dir, "spec M.tla")), @"warning: the cfg names no INVARIANT and no PROPERTY, so only deadlocks were looked for");
 }
 
 #[test]
 fn the_document_has_a_verdict_for_each_property() {
-    let here = model("spec-document", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANTS Known Inv");
-    let document: Json = json_of(&synod(&here, "spec M.tla --json"));
+    let dir = model("spec-document", &[("M", COUNTER)], "INIT Init NEXT Next INVARIANTS Known Inv");
+    let document: Json = json_of(&synod(&dir, "spec M.tla --json"));
     let reason = "the search stopped at the violation of Inv";
     let verdicts = json!([
         { "property": "Known", "verdict": "not-checked", "reason": reason },
@@ -64,14 +64,14 @@ fn the_document_has_a_verdict_for_each_property() {
         { "property": "deadlock freedom", "verdict": "not-checked", "reason": reason },
     ]);
     assert_eq!(document["properties"], verdicts);
-    let document: Json = json_of(&synod(&here, "spec crdt --cfg small_three --json"));
+    let document: Json = json_of(&synod(&dir, "spec crdt --cfg small_three --json"));
     assert_eq!(document["models"][0]["properties"][0]["verdict"], "holds");
 }
 
 #[test]
 fn a_model_without_an_end_stops_at_the_memory_limit() {
-    let here = model("spec-memory", &[("M", QUEUE)], "INIT Init NEXT Next");
-    let output = exits(&here, "spec M.tla --engine tla-checker --memory 4MB", 3);
+    let dir = model("spec-memory", &[("M", QUEUE)], "INIT Init NEXT Next");
+    let output = exits(&dir, "spec M.tla --engine tla-checker --memory 4MB", 3);
     assert!(stderr(&output).contains("try a larger --memory"), "{output:?}");
     has(&stdout(&output), "not checked  deadlock freedom (the search reached its memory limit");
 }
@@ -80,11 +80,12 @@ fn a_model_without_an_end_stops_at_the_memory_limit() {
 fn safety_holds_if_only_liveness_reaches_the_memory_limit() {
     let body = COUNTER.replace("% 4", "% 2000") + "\nTyped == x \\in Nat\nLive == <>(x = 1)";
     let cfg = "INIT Init NEXT Next INVARIANT Typed PROPERTY Live VIEW Typed";
-    let here = model("spec-liveness", &[("M", &body)], cfg);
-    let output = exits(&here, "spec M.tla --engine tla-checker --memory 1200KB", 3);
-    let said = "  holds        Typed, deadlock freedom\n  not checked  Live (all 2000 states were searched";
-    assert!(stdout(&output).starts_with(said) && stderr(&output).contains("note: VIEW"), "{output:?}");
-    let document = report(&here, "spec M.tla --engine tla-checker --memory 100KB");
+    let dir = model("spec-liveness", &[("M", &body)], cfg);
+    let output = exits(&dir, "spec M.tla --engine tla-checker --memory 1200KB", 3);
+    let expected =
+        "  holds        Typed, deadlock freedom\n  not checked  Live (all 2000 states were searched";
+    assert!(stdout(&output).starts_with(expected) && stderr(&output).contains("note: VIEW"), "{output:?}");
+    let document = report(&dir, "spec M.tla --engine tla-checker --memory 100KB");
     assert_eq!(document["properties"][0]["verdict"], "not-checked");
     assert!(document["notes"][0].as_str().is_some_and(|note| note.starts_with("VIEW")), "{document}");
 }
@@ -103,7 +104,7 @@ fn the_module_of_a_name_or_a_cfg_is_suggested() {
 fn tlc_takes_over_a_model_that_proves_large() {
     use std::os::unix::fs::PermissionsExt;
 
-    let here = model("spec-takeover", &[("M", QUEUE)], "INIT Init NEXT Next");
+    let dir = model("spec-takeover", &[("M", QUEUE)], "INIT Init NEXT Next");
     let says =
         |code, text| format!("echo '@!@!@STARTMSG {code}:0 @!@!@\n{text}\n@!@!@ENDMSG {code} @!@!@'\n");
     let java = format!(
@@ -111,14 +112,14 @@ fn tlc_takes_over_a_model_that_proves_large() {
         says(2193, "No error"),
         says(2199, "9 states generated, 28669 distinct states found")
     );
-    write_file(&here, "java", java);
-    fs::set_permissions(here.join("java"), fs::Permissions::from_mode(0o755)).expect("it may run");
+    write_file(&dir, "java", java);
+    fs::set_permissions(dir.join("java"), fs::Permissions::from_mode(0o755)).expect("it may run");
     // This model takes no memory to speak of, so only its work can end the search.
     let slow = COUNTER.replace("Inv == x < 3", r"Inv == \A a, b \in 1..99999 : x < 4");
-    write_file(&here, "Slow.tla", format!("---- MODULE Slow ----\n{slow}\n===="));
-    write_file(&here, "Slow.cfg", "INIT Init NEXT Next INVARIANT Inv");
+    write_file(&dir, "Slow.tla", format!("---- MODULE Slow ----\n{slow}\n===="));
+    write_file(&dir, "Slow.cfg", "INIT Init NEXT Next INVARIANT Inv");
     for line in ["spec M.tla --memory 1MB", "spec Slow.tla", "spec crdt --cfg large --memory 100KB"] {
-        let output = program(&here, line).env("PATH", &here).env("TLA2TOOLS_JAR", here.join("java")).output();
+        let output = program(&dir, line).env("PATH", &dir).env("TLA2TOOLS_JAR", dir.join("java")).output();
         let text = stdout(&output);
         assert!(text.contains("a model this large") && text.contains("TLC checked the model"), "{output:?}");
     }
@@ -135,9 +136,9 @@ Retry == tries' = 1 - tries
 Spec == tries = 0 /\ [][Retry]_tries /\ WF_tries(Retry)
 J == INSTANCE Job WITH done <- FALSE
 Refines == J!Spec";
-    let here =
+    let dir =
         model("spec-refines", &[("Job", job), ("Worker", worker)], "SPECIFICATION Spec PROPERTY Refines");
-    has(&prints(&here, "spec Worker.tla", 1), "VIOLATED: Refines");
+    has(&prints(&dir, "spec Worker.tla", 1), "VIOLATED: Refines");
 }
 
 #[test]

@@ -13,29 +13,29 @@ const QUICK: &str = "sweep raft --seeds 0..12";
 
 #[test]
 fn a_sweep_of_raft_holds() {
-    let here = folder("holds");
-    let output = exits(&here, QUICK, 0);
+    let dir = folder("holds");
+    let output = exits(&dir, QUICK, 0);
     let text = stdout(&output);
     assert!(text.starts_with("seeds        12 of 12, 0 violated, 0 undecided\n"), "{text}");
     has(&stderr(&output), " seeds/s");
-    assert_eq!(fs::read_dir(&here).expect("a folder").count(), 0, "nothing to tell, nothing written");
+    assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 0, "nothing to tell, nothing written");
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_merged_parts_are_the_whole() {
-    let here = folder("merged");
-    exits(&here, &format!("{QUICK} --out whole"), 0);
+    let dir = folder("merged");
+    exits(&dir, &format!("{QUICK} --out whole"), 0);
     for shard in 0..3 {
-        exits(&here, &format!("{QUICK} --shard {shard}/3 --out parts"), 0);
+        exits(&dir, &format!("{QUICK} --shard {shard}/3 --out parts"), 0);
     }
     // The same seeds, and other runs.
     let other = format!("{QUICK} --shard 2/3 --out parts/other --set nodes=3");
-    exits(&here, &other, 0);
-    let tally = |line: &str| -> Value { json_of(&exits(&here, line, 0)) };
+    exits(&dir, &other, 0);
+    let tally = |line: &str| -> Value { json_of(&exits(&dir, line, 0)) };
     let parts: Vec<String> = (0..3).map(|shard| format!("parts/sweep-{shard}-of-3.json")).collect();
     let merged = tally(&format!("sweep --json --merge {}", parts.join(" ")));
-    let whole = read_file(&here, "whole/sweep.json");
+    let whole = read_file(&dir, "whole/sweep.json");
     assert_eq!(merged, serde_json::from_str::<Value>(&whole).expect("json"));
     assert_eq!(merged["runs"], 12);
     assert!(merged["counts"]["delivered"].as_u64() > Some(1_000));
@@ -49,7 +49,7 @@ fn the_merged_parts_are_the_whole() {
         format!("{} {} parts/other/sweep-2-of-3.json", parts[0], parts[1]),
         "nowhere.json".to_owned(),
     ] {
-        messages.push(stderr_of(&here, &format!("sweep --merge {files}"), 2));
+        messages.push(stderr_of(&dir, &format!("sweep --merge {files}"), 2));
     }
     assert_snapshot!(messages.concat(), @"
     error: --merge: 1 of 3 parts are missing: 2/3
@@ -60,15 +60,15 @@ fn the_merged_parts_are_the_whole() {
     error: nowhere.json: there is no such file
     ");
     // Reports that are truncated, of another schema, or edited.
-    let part = read_file(&here, &parts[0]);
-    write_file(&here, "runs.json", whole.replace("\"runs\": 12", "\"runs\": 0"));
-    write_file(&here, "index.json", part.replace("\"index\": 0", "\"index\": 9"));
-    write_file(&here, "of.json", part.replace("\"of\": 3", "\"of\": 0"));
-    write_file(&here, "cut.json", &whole[..whole.len() / 2]);
-    write_file(&here, "other.json", whole.replace("synod.sweep/1", "synod.sweep/9"));
+    let part = read_file(&dir, &parts[0]);
+    write_file(&dir, "runs.json", whole.replace("\"runs\": 12", "\"runs\": 0"));
+    write_file(&dir, "index.json", part.replace("\"index\": 0", "\"index\": 9"));
+    write_file(&dir, "of.json", part.replace("\"of\": 3", "\"of\": 0"));
+    write_file(&dir, "cut.json", &whole[..whole.len() / 2]);
+    write_file(&dir, "other.json", whole.replace("synod.sweep/1", "synod.sweep/9"));
     let mut messages = Vec::new();
     for file in ["cut.json", "other.json", "runs.json", "index.json", "of.json"] {
-        messages.push(stderr_of(&here, &format!("sweep --merge {file}"), 2));
+        messages.push(stderr_of(&dir, &format!("sweep --merge {file}"), 2));
     }
     assert_snapshot!(messages.concat(), @"
     error: cut.json: it is not a sweep report, or it was cut short (EOF while parsing a list at line 102 column 56)
@@ -81,7 +81,7 @@ fn the_merged_parts_are_the_whole() {
 
 #[test]
 fn what_makes_no_sense_is_refused() {
-    let here = folder("senseless");
+    let dir = folder("senseless");
     let mut messages = Vec::new();
     for line in [
         "sweep",
@@ -98,7 +98,7 @@ fn what_makes_no_sense_is_refused() {
         "doctor",
         "replay",
     ] {
-        messages.push(stderr_of(&here, line, 2));
+        messages.push(stderr_of(&dir, line, 2));
     }
     assert_snapshot!(messages.concat(), @r#"
     error: which algorithm? `synod sweep raft`, or another: raft, paxos, multipaxos, 2pc, 3pc, paxos-commit, chain, craq, chain-raft, broadcast, crdt, mapreduce, abd, dynamo, snapshot, stream, rumour, swim, chord, sharded, spanner, saga, bracha, pbft, supervisor, rpc, basic-raft
@@ -149,28 +149,30 @@ fn what_makes_no_sense_is_refused() {
 
     For more information, try '--help'.
     "#);
-    assert_eq!(fs::read_dir(&here).expect("a folder").count(), 0, "nothing was written");
+    assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 0, "nothing was written");
 }
 
 #[test]
 fn an_interrupted_sweep_reports_what_it_did() {
-    let here = folder("interrupted");
+    let dir = folder("interrupted");
     // The sweep prints this once its signal handler is installed.
     let listens = "sweeping raft seeds 0..100000000";
-    let output = interrupted(&here, "sweep raft --seeds 0..100000000 --jobs 1 --out o", listens);
+    let output = interrupted(&dir, "sweep raft --seeds 0..100000000 --jobs 1 --out o", listens);
     assert_eq!(output.status.code(), Some(130), "{}", stderr(&output));
     has(&stderr(&output), "seeds were not run");
     has(&stdout(&output), " of 100,000,000, 0 violated");
-    let tally = read_file(&here, "o/sweep.json");
+    let tally = read_file(&dir, "o/sweep.json");
     let tally: Value = serde_json::from_str(&tally).expect("json");
-    let (runs, left) = (tally["runs"].as_u64(), tally["left"].as_u64());
+    let runs = tally["runs"].as_u64();
+    let left = tally["left"].as_u64();
     assert_eq!(runs.zip(left).map(|(runs, left)| runs + left), Some(100_000_000));
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_doctor_finds_every_seed_to_be_one_run() {
-    let (seeds, runs) = ("3..9", 18);
+    let seeds = "3..9";
+    let runs = 18;
     let output = exits(&folder("doctor"), &format!("doctor --determinism --seeds {seeds}"), 0);
     has(&stdout(&output), &format!("seeds {seeds}: {runs} further runs"));
 }
@@ -178,22 +180,22 @@ fn the_doctor_finds_every_seed_to_be_one_run() {
 #[test]
 #[ignore = "slow"]
 fn the_trace_of_a_run_that_holds_has_no_story() {
-    let here = folder("no-story");
-    exits(&here, "run raft --seed 7 --ops 60 --sim-time 2s --out o", 0);
-    assert_snapshot!(prints(&here, "shrink o/trace.jsonl", 0), @"nothing is violated: there is nothing to shrink");
-    assert_snapshot!(stderr_of(&here, "replay o/trace.jsonl", 2), @"error: o/trace.jsonl: this is the trace of a run and not yet a counterexample: if the run failed, `synod shrink` turns it into a replay file");
-    let trace = read_file(&here, "o/trace.jsonl");
-    write_file(&here, "cut.jsonl", &trace[..trace.len() - 40]);
-    assert_snapshot!(stderr_of(&here, "shrink cut.jsonl", 2), @"error: cut.jsonl: line 2644, the last one of the trace, is cut off: the run was ended while it was recorded. Record it again, or delete that line to keep the steps before it");
+    let dir = folder("no-story");
+    exits(&dir, "run raft --seed 7 --ops 60 --sim-time 2s --out o", 0);
+    assert_snapshot!(prints(&dir, "shrink o/trace.jsonl", 0), @"nothing is violated: there is nothing to shrink");
+    assert_snapshot!(stderr_of(&dir, "replay o/trace.jsonl", 2), @"error: o/trace.jsonl: this is the trace of a run and not yet a counterexample: if the run failed, `synod shrink` turns it into a replay file");
+    let trace = read_file(&dir, "o/trace.jsonl");
+    write_file(&dir, "cut.jsonl", &trace[..trace.len() - 40]);
+    assert_snapshot!(stderr_of(&dir, "shrink cut.jsonl", 2), @"error: cut.jsonl: line 2644, the last one of the trace, is cut off: the run was ended while it was recorded. Record it again, or delete that line to keep the steps before it");
 }
 
 /// A sweep applies a scenario and settings to each run. An invalid configuration is reported, and no seed is skipped silently.
 #[test]
 #[ignore = "slow"]
 fn a_sweep_turns_the_settings_of_the_nodes() {
-    let here = folder("nodes");
+    let dir = folder("nodes");
     let swept = |set: &str| {
-        let output = exits(&here, &format!("sweep crdt --seeds 0..12 --json {set}"), 0);
+        let output = exits(&dir, &format!("sweep crdt --seeds 0..12 --json {set}"), 0);
         let tally = json_of(&output)["tally"].take();
         ["update_waited_for_an_earlier_one", "several_titles_at_once"]
             .map(|situation| tally["sometimes"][situation].as_u64().expect("it is counted") > 0)
@@ -207,21 +209,21 @@ fn a_sweep_turns_the_settings_of_the_nodes() {
 #[test]
 #[ignore = "slow"]
 fn a_sweep_follows_a_scenario_and_turns_knobs() {
-    let here = folder("asked");
+    let dir = folder("asked");
     let file = "[config]\nnodes = 3\noperations = 20\nload.reads = 100\n\n[[rule]]\nat = \"1s\"\npick = [{ do = \"crash\", who = \"all\", lasts = \"200ms\" }]\n";
     // No server lags so far behind in twenty calls.
     let idle = "\n[[rule]]\nwhen = \"server_lags_behind\"\npause = \"1s..2s\"\npick = [{ do = \"crash\", lasts = \"1s\" }]\n";
-    write_file(&here, "s.toml", format!("{file}{idle}"));
+    write_file(&dir, "s.toml", format!("{file}{idle}"));
     let swept = |more: &str| {
-        let output = exits(&here, &format!("sweep raft --seeds 0..8 --json --scenario s.toml {more}"), 0);
+        let output = exits(&dir, &format!("sweep raft --seeds 0..8 --json --scenario s.toml {more}"), 0);
         let mut tally = json_of(&output)["tally"].take();
         let struck =
             [1, 2].map(|rule| tally["sometimes"][format!("rule_{rule}_of_the_scenario_struck")].as_u64());
         assert!(struck[0] > Some(4) && struck[1] == Some(0), "{struck:?}");
         tally["counts"].take()
     };
-    let (three, one) =
-        (swept("--set client.think=100ms..200ms"), swept("--set client.think=100ms..200ms --set nodes=1"));
+    let three = swept("--set client.think=100ms..200ms");
+    let one = swept("--set client.think=100ms..200ms --set nodes=1");
     assert!(
         three["crashes"].as_u64() > one["crashes"].as_u64() && one["crashes"].as_u64() > Some(4),
         "{three} {one}"
@@ -236,7 +238,7 @@ fn a_sweep_follows_a_scenario_and_turns_knobs() {
         "--set load.read=3",
         "--set load.reads=300",
     ] {
-        messages.push(stderr_of(&here, &format!("sweep raft --seeds 0..8 {line}"), 2));
+        messages.push(stderr_of(&dir, &format!("sweep raft --seeds 0..8 {line}"), 2));
     }
     assert_snapshot!(messages.concat(), @r#"
     error: invalid value 'network.los=1' for '--set <NAME=VALUE>': there is no setting "network.los"; did you mean network.loss?
@@ -255,5 +257,5 @@ fn a_sweep_follows_a_scenario_and_turns_knobs() {
     sweeping raft seeds 0..8
     error: load.reads cannot be "300"; write the percentage of calls that read
     "#);
-    assert_snapshot!(stderr_of(&here, "run multipaxos --faults wipe --seed 1", 2), @"error: wipe erases the disk of a node, and the nodes of this algorithm do not rejoin by themselves; leave it out");
+    assert_snapshot!(stderr_of(&dir, "run multipaxos --faults wipe --seed 1", 2), @"error: wipe erases the disk of a node, and the nodes of this algorithm do not rejoin by themselves; leave it out");
 }

@@ -12,14 +12,14 @@ use crate::{
 
 /// Returns a folder with the files of a run.
 fn with_a_run(test: &str) -> PathBuf {
-    let here = folder(test);
-    exits(&here, &format!("{SHORT} --files trace,history --out o"), 0);
-    here
+    let dir = folder(test);
+    exits(&dir, &format!("{SHORT} --files trace,history --out o"), 0);
+    dir
 }
 
-fn explains(here: &Path, line: &str, said: &str) {
-    let error = stderr(&exits(here, line, 2));
-    assert_eq!(error.matches(said).count(), 1, "{line}: {said:?} must be there once\n{error}");
+fn explains(dir: &Path, line: &str, expected: &str) {
+    let error = stderr(&exits(dir, line, 2));
+    assert_eq!(error.matches(expected).count(), 1, "{line}: {expected:?} must be there once\n{error}");
     for riddle in ["invalid digit", "-- -", "os error", "unrecognized subcommand 'raft'"] {
         assert!(!error.contains(riddle), "{line}: {riddle:?} is in\n{error}");
     }
@@ -29,7 +29,7 @@ fn explains(here: &Path, line: &str, said: &str) {
 #[ignore = "slow"]
 fn a_verb_that_is_left_out_or_misspelt_is_found() {
     let here = with_a_run("verbs");
-    for (line, said) in [
+    for (line, expected) in [
         ("raft", "did you mean `synod run raft`?"),
         ("raft --seed 7 --nodes 3", "did you mean `synod run raft --seed 7 --nodes 3`?"),
         ("rfat", "did you mean `synod run raft`?"),
@@ -49,18 +49,18 @@ fn a_verb_that_is_left_out_or_misspelt_is_found() {
         ),
         ("shrink raft", "`synod run raft` simulates a run"),
     ] {
-        explains(&here, line, said);
+        explains(&here, line, expected);
     }
-    for (line, said) in [("help", "Usage: synod [COMMAND]"), ("help sweep", "--keep-going")] {
-        has(&prints(&here, line, 0), said);
+    for (line, expected) in [("help", "Usage: synod [COMMAND]"), ("help sweep", "--keep-going")] {
+        has(&prints(&here, line, 0), expected);
     }
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_file_that_a_verb_does_not_read_leads_to_the_one_that_it_does() {
-    let here = with_a_run("files-and-folders");
-    for (line, said) in [
+    let dir = with_a_run("files-and-folders");
+    for (line, expected) in [
         ("shrink o", "o is a folder; did you mean a file in it? `synod shrink o/trace.jsonl`"),
         ("lin o", "`synod lin o/history.jsonl`"),
         (
@@ -74,10 +74,10 @@ fn a_file_that_a_verb_does_not_read_leads_to_the_one_that_it_does() {
         ("check raft --engine=stateright", "`--engine dfs`"),
         ("sweep --merge o", "o: it is a folder"),
     ] {
-        explains(&here, line, said);
+        explains(&dir, line, expected);
     }
     // Without the engine there is no verdict, but it is clear whose spec was meant.
-    let output = synod(&here, "conform o/trace.jsonl");
+    let output = synod(&dir, "conform o/trace.jsonl");
     assert!(!stderr(&output).contains("invalid value"), "{}", stderr(&output));
     if cfg!(not(feature = "spec")) {
         let error = stderr(&output);
@@ -88,8 +88,8 @@ fn a_file_that_a_verb_does_not_read_leads_to_the_one_that_it_does() {
 #[test]
 #[ignore = "slow"]
 fn numbers_and_lists_that_are_none_are_told_what_would_be() {
-    let here = folder("numbers");
-    for (line, said) in [
+    let dir = folder("numbers");
+    for (line, expected) in [
         ("run raft --seed abc", "a seed is a whole number from 0 on"),
         ("run raft --seed -1", "a seed is a whole number from 0 on"),
         ("run raft --seed 3.5", "a seed is a whole number from 0 on"),
@@ -102,17 +102,17 @@ fn numbers_and_lists_that_are_none_are_told_what_would_be() {
         ("check raft --budget crashes=many", "is not a number from 0 to 255"),
         ("sweep raft --seeds 0", "write 100 for the first hundred"),
     ] {
-        explains(&here, line, said);
+        explains(&dir, line, expected);
     }
-    assert_eq!(fs::read_dir(&here).expect("a folder").count(), 0, "nothing was written");
-    has(&stderr(&exits(&here, "sweep raft --seeds 3", 0)), "seeds 0..3");
+    assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 0, "nothing was written");
+    has(&stderr(&exits(&dir, "sweep raft --seeds 3", 0)), "seeds 0..3");
 }
 
 /// The error never suggests passing a flag as a value after `--`.
 #[test]
 fn a_flag_that_a_verb_does_not_have_leads_to_the_one_that_was_meant() {
-    let here = folder("flags-of-others");
-    for (line, said) in [
+    let dir = folder("flags-of-others");
+    for (line, expected) in [
         ("sweep raft --seed 7", "a similar argument exists: '--seeds 7..8'"),
         ("sweep raft --seed=7", "a similar argument exists: '--seeds 7..8'"),
         ("sweep raft --runs 100", "a similar argument exists: '--seeds'"),
@@ -122,7 +122,7 @@ fn a_flag_that_a_verb_does_not_have_leads_to_the_one_that_was_meant() {
         ("replay FILE --seed 7", "unexpected argument '--seed' found\n\nUsage"),
         ("run raft --faults partitions", "there is no fault class \"partitions\"; did you mean partition?\n"),
     ] {
-        explains(&here, line, said);
+        explains(&dir, line, expected);
     }
 }
 
@@ -130,8 +130,8 @@ fn a_flag_that_a_verb_does_not_have_leads_to_the_one_that_was_meant() {
 #[test]
 #[ignore = "slow"]
 fn the_first_screen_is_one() {
-    let here = folder("first-screen");
-    let text = stdout(&synod(&here, "run raft --seed 7 --files history"));
+    let dir = folder("first-screen");
+    let text = stdout(&synod(&dir, "run raft --seed 7 --files history"));
     assert!(text.lines().count() <= 40, "{text}");
     let is_told = |words: &[&str]| words.iter().all(|word| text.contains(word));
     assert!(
@@ -139,7 +139,7 @@ fn the_first_screen_is_one() {
         "{text}"
     );
     assert!(!text.contains("messages ") && !text.contains("untested"), "{text}");
-    let verbose = stdout(&synod(&here, "run paxos --seed 7 --files none --verbose"));
+    let verbose = stdout(&synod(&dir, "run paxos --seed 7 --files none --verbose"));
     has_all(
         &verbose,
         &[
@@ -156,8 +156,8 @@ fn the_first_screen_is_one() {
 #[test]
 #[ignore = "slow"]
 fn a_violation_beyond_the_promise_says_so() {
-    let here = folder("beyond");
-    let output = exits(&here, "run 3pc --seed 7 --faults all --files none", 1);
+    let dir = folder("beyond");
+    let output = exits(&dir, "run 3pc --seed 7 --faults all --files none", 1);
     let note = "3pc promises this only while no message is lost or late, no link is cut, no disk is slow, damaged, full or replaced, \
                 no clock is wrong and no node is slow; faults outside that assumption: loss, delay, partition";
     assert!(stdout(&output).contains(note), "{}", stdout(&output));
@@ -170,27 +170,27 @@ fn a_violation_beyond_the_promise_says_so() {
 #[test]
 #[ignore = "slow"]
 fn a_full_disk_is_no_defect_and_a_closed_pipe_no_error() {
-    let here = folder("full");
+    let dir = folder("full");
     let full = || File::options().write(true).open("/dev/full").expect("there is one");
     for line in ["", SHORT, "sweep raft --seeds 1", "check raft --scopes"] {
-        let output = program(&here, line).stdout(full()).output();
+        let output = program(&dir, line).stdout(full()).output();
         assert_eq!(output.status.code(), Some(10), "{line}: {}", stderr(&output));
         let last = stderr(&output).lines().last().map(str::to_owned).unwrap_or_default();
         assert!(last.starts_with("error: the result cannot be printed: stdout: "), "{line}: {last}");
     }
     for line in ["--help", "help run", "run --help", "--version", "completions bash", "man"] {
-        let output = program(&here, line).stdout(full()).output();
+        let output = program(&dir, line).stdout(full()).output();
         assert_eq!(output.status.code(), Some(10), "{line}: {}", stderr(&output));
         assert!(stderr(&output).contains("cannot be printed: "), "{line}: {}", stderr(&output));
     }
-    let story = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/compat/3pc-seed-2.replay.jsonl");
-    let walk = format!("replay {story} --walk");
-    write_file(&here, "commands", "n\nn\nd\nq\n");
+    let replay_file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/compat/3pc-seed-2.replay.jsonl");
+    let walk = format!("replay {replay_file} --walk");
+    write_file(&dir, "commands", "n\nn\nd\nq\n");
     for line in [SHORT, "--help", "man", "completions bash", &walk] {
         let (reader, writer) = io::pipe().expect("a pipe");
         drop(reader);
-        let commands = File::open(here.join("commands")).expect("it was made");
-        let output = program(&here, line).stdin(commands).stdout(writer).output();
+        let commands = File::open(dir.join("commands")).expect("it was made");
+        let output = program(&dir, line).stdin(commands).stdout(writer).output();
         assert_eq!((output.status.code(), &*stderr(&output)), (Some(0), ""), "{line}");
     }
 }
@@ -198,11 +198,11 @@ fn a_full_disk_is_no_defect_and_a_closed_pipe_no_error() {
 /// The run is so long that it is interrupted before its end.
 #[test]
 fn ctrl_c_leaves_no_folder() {
-    let here = folder("interrupted-run");
+    let dir = folder("interrupted-run");
     // Its first warning comes when the folder is there and the run begins.
-    let output = interrupted(&here, "run raft --nodes 4 --ops 10000000 --sim-time 7d", "warning: ");
+    let output = interrupted(&dir, "run raft --nodes 4 --ops 10000000 --sim-time 7d", "warning: ");
     assert_eq!(output.status.code(), Some(130), "{}", stderr(&output));
-    assert_eq!(fs::read_dir(&here).expect("a folder").count(), 0, "a folder is left");
+    assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 0, "a folder is left");
 }
 
 /// A sweep ignores SIGHUP if it was started with that signal ignored, as by `nohup`. Otherwise SIGHUP interrupts it, as Ctrl-C does.
@@ -225,12 +225,12 @@ fn what_nohup_starts_outlives_its_terminal() {
     }
     signal_hook::flag::register(signal_hook::consts::SIGHUP, Arc::default()).expect("SIGHUP can be handled");
 
-    let here = folder("hangup");
+    let dir = folder("hangup");
     let sweep = |prepared: &str, seeds: &str| {
         let mut shell =
             Program::shell(&format!("{prepared} exec \"$0\" sweep raft --seeds {seeds} --jobs 1 --json"));
         // The four waits together stay below the limit of the outer process, which could not kill the sweep.
-        shell.arg(env!("CARGO_BIN_EXE_synod")).current_dir(&here).limit(Duration::from_secs(140));
+        shell.arg(env!("CARGO_BIN_EXE_synod")).current_dir(&dir).limit(Duration::from_secs(140));
         let mut child = shell.start();
         assert!(child.says("sweeping"), "{}", child.log());
         child.signal(&["HUP"]);

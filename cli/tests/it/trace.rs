@@ -6,25 +6,26 @@ use serde_json::Value;
 use crate::{SHORT, exits, fails, folder, has, has_all, json_of, stdout, synod, write_file};
 
 /// Returns what the program says of these two steps, as JSON.
-fn order(here: &std::path::Path, a: usize, b: usize) -> Value {
-    json_of(&exits(here, &format!("trace o/trace.jsonl --before {a} {b} --json"), 0))
+fn order(dir: &std::path::Path, a: usize, b: usize) -> Value {
+    json_of(&exits(dir, &format!("trace o/trace.jsonl --before {a} {b} --json"), 0))
 }
 
 #[test]
 #[ignore = "slow"]
 fn two_steps_are_ordered_by_messages_or_concurrent() {
-    let here = folder("trace");
-    exits(&here, &format!("{SHORT} --files trace --out o"), 0);
-    let listed = stdout(&synod(&here, "trace o/trace.jsonl"));
+    let dir = folder("trace");
+    exits(&dir, &format!("{SHORT} --files trace --out o"), 0);
+    let listed = stdout(&synod(&dir, "trace o/trace.jsonl"));
     let step = |what: &str| listed.lines().position(|line| line.contains(what)).expect(what);
     let (call, answer) = (step("c3       makes call 1 at"), step("c3       gets the answer to call 1"));
     // Both are the client's, so this needs no message.
-    let called = order(&here, call, answer);
+    let called = order(&dir, call, answer);
     assert_eq!((&called["order"], &called["messages"]), (&"before".into(), &0.into()));
 
     // The first vote comes after the timer of the candidate, by the message that asks for it.
-    let (fires, vote) = (step("Election fires"), step("sends RequestVoteReply"));
-    let before = order(&here, fires, vote);
+    let fires = step("Election fires");
+    let vote = step("sends RequestVoteReply");
+    let before = order(&dir, fires, vote);
     assert_eq!(before["order"], "before", "{before:#}");
     let path = before["path"].as_array().expect("steps");
     assert_eq!((&path[0]["number"], &path[path.len() - 1]["number"]), (&fires.into(), &vote.into()));
@@ -32,15 +33,15 @@ fn two_steps_are_ordered_by_messages_or_concurrent() {
     // The path leads from one process to another by messages only.
     let hops = path.windows(2).filter(|steps| steps[0]["place"] != steps[1]["place"]).count();
     assert!(hops > 0 && before["messages"] == hops, "{before:#}");
-    let after = order(&here, vote, fires);
+    let after = order(&dir, vote, fires);
     assert_eq!((&after["order"], &after["path"]), (&"after".into(), &before["path"]));
     // Nodes boot before they heard of each other.
-    assert_eq!(order(&here, 0, 1)["order"], "concurrent");
-    assert_eq!(order(&here, 5, 5)["order"], "same");
-    let told = stdout(&synod(&here, &format!("trace o/trace.jsonl --before {vote} {fires}")));
-    has(&told, &format!("step {fires} happened before step {vote}, by"));
+    assert_eq!(order(&dir, 0, 1)["order"], "concurrent");
+    assert_eq!(order(&dir, 5, 5)["order"], "same");
+    let printed = stdout(&synod(&dir, &format!("trace o/trace.jsonl --before {vote} {fires}")));
+    has(&printed, &format!("step {fires} happened before step {vote}, by"));
 
-    the_page_reads_it(&stdout(&synod(&here, "trace o/trace.jsonl --to shiviz")));
+    the_page_reads_it(&stdout(&synod(&dir, "trace o/trace.jsonl --to shiviz")));
 }
 
 /// What ShiViz demands: the own counters of a host are 1, 2, 3, …, and no clock counts an event that is not there.
@@ -63,14 +64,14 @@ fn the_page_reads_it(log: &str) {
 
 #[test]
 fn nonsense_is_refused() {
-    let here = folder("trace-nonsense");
+    let dir = folder("trace-nonsense");
     let header = r#"{"schema":"synod.trace/1","algorithm":"mine","seed":1,"nodes":1,"config":null}"#;
     let boots = r#"{"number":0,"at":0,"place":{"node":1},"what":{"booted":{"clock":0,"records":0,"effects":[],"view":0}}}"#;
-    write_file(&here, "one.jsonl", format!("{header}\n{boots}\n"));
-    write_file(&here, "none.jsonl", format!("{header}\n"));
-    write_file(&here, "other.jsonl", format!("{header}\n{}\n", boots.replace("booted", "flown")));
-    write_file(&here, "cut.jsonl", format!("{header}\n{}", &boots[..40]));
-    for (line, said) in [
+    write_file(&dir, "one.jsonl", format!("{header}\n{boots}\n"));
+    write_file(&dir, "none.jsonl", format!("{header}\n"));
+    write_file(&dir, "other.jsonl", format!("{header}\n{}\n", boots.replace("booted", "flown")));
+    write_file(&dir, "cut.jsonl", format!("{header}\n{}", &boots[..40]));
+    for (line, expected) in [
         ("trace one.jsonl --before 0 1", "there is no step 1: the steps are 0 to 0"),
         ("trace none.jsonl --before 0 0", "the trace has no steps"),
         ("trace other.jsonl", "line 2 of the trace is not a step"),
@@ -80,24 +81,24 @@ fn nonsense_is_refused() {
         ("trace one.jsonl --to pdf", "shiviz"),
         ("trace .", "is a folder"),
     ] {
-        fails(&here, line, 2, said);
+        fails(&dir, line, 2, expected);
     }
     // An algorithm that this program does not know.
-    assert!(stdout(&synod(&here, "trace one.jsonl")).contains("n1       boots"));
+    assert!(stdout(&synod(&dir, "trace one.jsonl")).contains("n1       boots"));
 }
 
 /// The list shows elections, lost messages and client requests.
 #[test]
 fn the_list_names_events_requests_and_both_ends_of_what_is_lost() {
-    let here = folder("trace-words");
+    let dir = folder("trace-words");
     let trace = r#"{"schema":"synod.trace/1","algorithm":"raft","seed":7,"nodes":1,"config":{}}
 {"number":0,"at":0,"place":{"node":1},"what":{"booted":{"effects":[]}}}
 {"number":1,"at":0,"place":{"client":1},"what":{"called":{"packet":0,"caller":{"client":1,"number":1,"via":1},"request":{"Put":{"key":6,"value":1}}}}}
 {"number":2,"at":0,"place":"network","what":{"dropped":{"packet":0,"why":"down"}}}
 {"number":3,"at":0,"place":{"node":1},"what":{"handled":{"packet":null,"input":{"Timer":"Election"},"effects":[{"Event":{"BecameLeader":{"term":1}}}]}}}
 "#;
-    write_file(&here, "trace.jsonl", trace);
-    let listed = stdout(&synod(&here, "trace trace.jsonl"));
+    write_file(&dir, "trace.jsonl", trace);
+    let listed = stdout(&synod(&dir, "trace trace.jsonl"));
     has_all(
         &listed,
         &[

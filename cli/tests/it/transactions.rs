@@ -24,12 +24,12 @@ const SKEW: &str = r#"{"client":1,"call":0,"return":10,"txn":[["r","x",[]],["app
 
 #[test]
 fn a_line_for_the_models_and_more_for_each_anomaly() {
-    let here = folder("transactions");
-    write_file(&here, "lost.jsonl", LOST_UPDATE);
-    write_file(&here, "stale.edn", STALE);
-    write_file(&here, "skew.jsonl", SKEW);
-    write_file(&here, "good.jsonl", LOST_UPDATE.lines().next().expect("a line"));
-    let told = |line: &str, code: i32| prints(&here, line, code);
+    let dir = folder("transactions");
+    write_file(&dir, "lost.jsonl", LOST_UPDATE);
+    write_file(&dir, "stale.edn", STALE);
+    write_file(&dir, "skew.jsonl", SKEW);
+    write_file(&dir, "good.jsonl", LOST_UPDATE.lines().next().expect("a line"));
+    let output_for = |line: &str, code: i32| prints(&dir, line, code);
     let lost =
         "lost.jsonl: 3 transactions on 1 key: ✗ not serializable: G-single; still strong-read-committed
   G-single: T0 → T1 → T0
@@ -48,15 +48,15 @@ fn a_line_for_the_models_and_more_for_each_anomaly() {
     T1, line 3: read x []
   2 calls: 2 succeeded (`:ok`), 0 failed, 0 unknown
 ";
-    assert_eq!(told("lin lost.jsonl stale.edn", 1), format!("{lost}{stale}"));
+    assert_eq!(output_for("lin lost.jsonl stale.edn", 1), format!("{lost}{stale}"));
     assert_eq!(
-        told("lin good.jsonl", 0),
+        output_for("lin good.jsonl", 0),
         "good.jsonl: 1 transaction on 1 key: ✓ serializable; and strict-serializable; 1 call: 1 succeeded (`true`), 0 failed, 0 unknown\n"
     );
-    told("lin stale.edn", 0);
-    told("lin stale.edn --consistency strict-serializable", 1);
-    told("lin lost.jsonl --consistency strong-read-committed", 0);
-    let skew = told("lin skew.jsonl --consistency snapshot-isolation", 0);
+    output_for("lin stale.edn", 0);
+    output_for("lin stale.edn --consistency strict-serializable", 1);
+    output_for("lin lost.jsonl --consistency strong-read-committed", 0);
+    let skew = output_for("lin skew.jsonl --consistency snapshot-isolation", 0);
     assert_snapshot!(skew, @"
     skew.jsonl: 2 transactions on 3 keys: ✓ no anomaly found against snapshot-isolation, strong-snapshot-isolation (no read shows the order of 2 appends to 1 key)
       G2: T0 → T1 → T0
@@ -66,7 +66,7 @@ fn a_line_for_the_models_and_more_for_each_anomaly() {
         T1, line 2: read y [], append x 1, append z 2
       2 calls: 2 succeeded (`true`), 0 failed, 0 unknown
     ");
-    let skew = told("lin skew.jsonl", 1);
+    let skew = output_for("lin skew.jsonl", 1);
     assert_snapshot!(skew, @"
     skew.jsonl: 2 transactions on 3 keys: ✗ not serializable: G2; no anomaly found against strong-snapshot-isolation (no read shows the order of 2 appends to 1 key)
       G2: T0 → T1 → T0
@@ -80,9 +80,9 @@ fn a_line_for_the_models_and_more_for_each_anomaly() {
 
 #[test]
 fn json_has_every_model() {
-    let here = folder("transactions-json");
-    write_file(&here, "lost.jsonl", LOST_UPDATE);
-    let document = json_of(&exits(&here, "lin --json lost.jsonl", 1));
+    let dir = folder("transactions-json");
+    write_file(&dir, "lost.jsonl", LOST_UPDATE);
+    let document = json_of(&exits(&dir, "lin --json lost.jsonl", 1));
     let file = &document["files"][0];
     assert_eq!((&file["verdict"], &file["consistency"]), (&json!("violated"), &json!("serializable")));
     assert_eq!(file["models"].as_object().expect("an object").len(), 12);
@@ -101,13 +101,13 @@ fn json_has_every_model() {
 
 #[test]
 fn what_makes_no_sense_is_refused() {
-    let here = folder("transactions-bad");
-    write_file(&here, "twice", LOST_UPDATE.replace("\"x\",2", "\"x\",1"));
-    write_file(&here, "good", LOST_UPDATE);
-    write_file(&here, "unended", STALE.replace("}]", ""));
+    let dir = folder("transactions-bad");
+    write_file(&dir, "twice", LOST_UPDATE.replace("\"x\",2", "\"x\",1"));
+    write_file(&dir, "good", LOST_UPDATE);
+    write_file(&dir, "unended", STALE.replace("}]", ""));
     let read = r#"{"client":1,"call":0,"return":1,"op":{"f":"read"},"output":null}"#;
-    write_file(&here, "operations", read);
-    let refused = |line: &str, reason: &str| refuses(&here, &format!("lin {line}"), reason);
+    write_file(&dir, "operations", read);
+    let refused = |line: &str, reason: &str| refuses(&dir, &format!("lin {line}"), reason);
     refused("twice", "error: twice: line 2: 1 is appended to x again, after line 1; ");
     refused("unended", "error: unended: line 5: a form is missing at the end; ");
     refused(

@@ -12,17 +12,17 @@ use crate::{exits, folder, has, prints, read_file, stderr, stdout};
 #[test]
 #[ignore = "slow"]
 fn what_is_printed_can_be_typed() {
-    let here = folder("typed");
-    let output = exits(&here, "sweep 3pc --seeds 6..7 --faults all --out o", 1);
+    let dir = folder("typed");
+    let output = exits(&dir, "sweep 3pc --seeds 6..7 --faults all --out o", 1);
     has(&stderr(&output), " violated\nseed 6: shrinking its counterexample");
-    assert!(here.join("o/sweep.json").exists() && here.join("o/3pc-seed-6.rs").exists());
+    assert!(dir.join("o/sweep.json").exists() && dir.join("o/3pc-seed-6.rs").exists());
     let bin =
         std::path::Path::new(env!("CARGO_BIN_EXE_synod")).parent().expect("a folder").display().to_string();
     let path = format!("{bin}:{}", std::env::var("PATH").unwrap_or_default());
-    let type_in = |command: &str| Program::shell(command).current_dir(&here).env("PATH", &path).output();
+    let type_in = |command: &str| Program::shell(command).current_dir(&dir).env("PATH", &path).output();
     let text = stdout(&output);
     let printed: Vec<&str> =
-        text.lines().filter_map(|line| line.find("synod ").map(|place| &line[place..])).collect();
+        text.lines().filter_map(|line| line.find("synod ").map(|index| &line[index..])).collect();
     assert_eq!(printed.len(), 3, "{text}");
     for command in &printed {
         let output = type_in(command);
@@ -30,17 +30,17 @@ fn what_is_printed_can_be_typed() {
         let due = if command.contains("--until") { [Some(0), Some(1)] } else { [Some(1); 2] };
         assert!(due.contains(&output.status.code()), "{command}: {}{}", stdout(&output), stderr(&output));
     }
-    let test = read_file(&here, "o/3pc-seed-6.rs");
+    let test = read_file(&dir, "o/3pc-seed-6.rs");
     assert!(test.contains(&format!("Found by `{}`", printed[0])), "{}", &test[..400]);
 }
 
 /// No list of actions can express this failure: no cluster serves within a millisecond.
 #[test]
 fn a_run_that_needs_its_times_is_shrunk_from_its_trace() {
-    let here = folder("from-a-trace");
+    let dir = folder("from-a-trace");
     let failing = "run raft --seed 4 --ops 20 --sim-time 1s --faults none --set liveness.within=1ms --out o";
-    assert_snapshot!(labelled(&prints(&here, failing, 1), "shorter"), @"shorter      synod shrink o/trace.jsonl");
-    has(&prints(&here, "shrink o/trace.jsonl", 1), "fails in a timed run");
+    assert_snapshot!(labelled(&prints(&dir, failing, 1), "shorter"), @"shorter      synod shrink o/trace.jsonl");
+    has(&prints(&dir, "shrink o/trace.jsonl", 1), "fails in a timed run");
 }
 
 /// Two-phase commit begins with a digit, and no function does.

@@ -30,34 +30,34 @@ pick = [{ do = "filter", who = "n5", kind = "Notify", lasts = "600ms" }]
 #[test]
 #[ignore = "slow"]
 fn invariants_that_a_lost_message_switches_off_are_not_said_to_hold() {
-    let here = folder("verdicts-chord");
-    write_file(&here, "loss.toml", LOSES_A_MESSAGE);
+    let dir = folder("verdicts-chord");
+    write_file(&dir, "loss.toml", LOSES_A_MESSAGE);
     let line = "run chord --seed 1 --scenario loss.toml --files none";
-    let text = prints(&here, &format!("{line} --html film.html"), 0);
+    let text = prints(&dir, &format!("{line} --html film.html"), 0);
     let skipped = "Silence Means Death, Sufficient Principals, Ordered Successor Lists";
     has(&text, &format!("? invariants       not checked: {skipped}: the network lost a message at 1."));
     has_all(&text, &["hold: Single Holder\n", "✓ convergence "]);
-    let said = report(&here, line);
-    assert_eq!(with(&said, "not-checked").join(", "), skipped);
+    let document = report(&dir, line);
+    assert_eq!(with(&document, "not-checked").join(", "), skipped);
     assert_eq!(
-        with(&said, "holds"),
+        with(&document, "holds"),
         ["Single Holder", "Linearizability", "Liveness", "Convergence after the heal"]
     );
-    assert_eq!(said["verdicts"]["invariants"]["holds"], Value::Null);
-    let film = film_data(&read_file(&here, "film.html"));
+    assert_eq!(document["verdicts"]["invariants"]["holds"], Value::Null);
+    let film = film_data(&read_file(&dir, "film.html"));
     has_all(&film, &[&format!("\"not_checked\":[[\"{skipped}\""), "\"held\":[\"Single Holder\""]);
 
     let calm = "run chord --seed 1 --faults none --ops 50 --sim-time 3s --set load.churn=0 --files none";
-    let calm = report(&here, calm);
+    let calm = report(&dir, calm);
     assert_eq!(calm["verdicts"]["invariants"], json!({ "holds": true, "why": "hold at every step" }));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_run_names_what_its_faults_and_settings_keep_from_being_checked() {
-    let here = folder("verdicts-runs");
+    let dir = folder("verdicts-runs");
     let jump = "[[rule]]\nat = \"1s\"\npick = [{ do = \"clock-jump\", who = \"n1\", lasts = \"1s\" }]\n";
-    write_file(&here, "jump.toml", jump);
+    write_file(&dir, "jump.toml", jump);
     let mut messages = Vec::new();
     for (line, property) in [
         ("spanner --scenario jump.toml --ops 100 --sim-time 3s", "External Consistency"),
@@ -69,8 +69,8 @@ fn a_run_names_what_its_faults_and_settings_keep_from_being_checked() {
         ("raft --ops 20 --sim-time 1s --set load.reads=0", "Confirmed Reads"),
         ("raft --sim-time 10ms --set liveness.operations=0", "Linearizability"),
     ] {
-        let said = report(&here, &format!("run {line} --seed 1 --files none"));
-        let verdict = entry(&said["properties"], property);
+        let json = report(&dir, &format!("run {line} --seed 1 --files none"));
+        let verdict = entry(&json["properties"], property);
         assert_eq!(verdict["verdict"], "not-checked", "{line}");
         messages.push(verdict["reason"].as_str().unwrap().to_owned());
     }
@@ -88,11 +88,12 @@ fn a_run_names_what_its_faults_and_settings_keep_from_being_checked() {
 
 #[test]
 fn a_sweep_counts_the_seeds_that_check_each_property_and_its_parts_add_up() {
-    let here = folder("verdicts-sweep");
+    let dir = folder("verdicts-sweep");
     let line =
         "sweep chord --seeds 0..4 --faults none --set network.loss=5% --set operations=20 --set safety=2s";
-    let output = synod(&here, &format!("{line} --out whole"));
-    let (text, warned) = (stdout(&output), stderr(&output));
+    let output = synod(&dir, &format!("{line} --out whole"));
+    let text = stdout(&output);
+    let warned = stderr(&output);
     assert_snapshot!(labelled(&text, "checked"), @"
     checked      in every seed: Convergence after the heal, Linearizability, Liveness, Single Holder
     checked      in 0 of 4 seeds: Ordered Successor Lists (in seed 0, the network lost a message at 0.003s, and the ring assumes that this never happens)
@@ -106,29 +107,29 @@ fn a_sweep_counts_the_seeds_that_check_each_property_and_its_parts_add_up() {
     ");
     assert!(!warned.contains("Single Holder"), "{warned}");
 
-    let read = |path: &str| serde_json::from_str::<Value>(&read_file(&here, path)).expect("it is JSON");
+    let read = |path: &str| serde_json::from_str::<Value>(&read_file(&dir, path)).expect("it is JSON");
     let whole = read("whole/sweep.json");
     assert_eq!(entry(&whole["properties"], "Single Holder")["holds"], 4);
-    (0..2).for_each(|part| drop(synod(&here, &format!("{line} --shard {part}/2 --out {part}"))));
+    (0..2).for_each(|part| drop(synod(&dir, &format!("{line} --shard {part}/2 --out {part}"))));
     let merge = "sweep --merge 1/sweep-1-of-2.json 0/sweep-0-of-2.json";
-    assert_eq!(report(&here, merge), whole);
+    assert_eq!(report(&dir, merge), whole);
 
     // A part that an earlier version wrote has no counts, and those of the others would mislead.
     let mut old = read("0/sweep-0-of-2.json");
     old.as_object_mut().map(|old| old.remove("properties"));
-    write_file(&here, "0/sweep-0-of-2.json", old.to_string());
-    assert_eq!(report(&here, merge).get("properties"), None);
+    write_file(&dir, "0/sweep-0-of-2.json", old.to_string());
+    assert_eq!(report(&dir, merge).get("properties"), None);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_model_check_names_what_it_leaves_out() {
-    let here = folder("verdicts-check");
-    let small = report(&here, "check raft --budget crashes=0");
+    let dir = folder("verdicts-check");
+    let small = report(&dir, "check raft --budget crashes=0");
     assert!(with(&small, "holds").contains(&"Election Safety"), "{small:#}");
     assert_eq!(with(&small, "not-checked"), ["Confirmed Reads", "Linearizability", "Liveness"]);
 
-    let cut_short = report(&here, "check raft --max-states 100");
+    let cut_short = report(&dir, "check raft --max-states 100");
     assert_eq!(with(&cut_short, "holds"), [""; 0]);
     assert_eq!(
         entry(&cut_short["properties"], "Log Matching")["reason"],
@@ -140,10 +141,10 @@ fn a_model_check_names_what_it_leaves_out() {
         ("snapshot --budget requests=0,timers=0", "Conservation"),
         ("snapshot --budget requests=0,timers=0", "Convergence after the heal"),
     ] {
-        assert!(with(&report(&here, &format!("check {line}")), "not-checked").contains(&property), "{line}");
+        assert!(with(&report(&dir, &format!("check {line}")), "not-checked").contains(&property), "{line}");
     }
 
-    let text = stdout(&synod(&here, "check bracha --scope twin --budget drops=1"));
+    let text = stdout(&synod(&dir, "check bracha --scope twin --budget drops=1"));
     assert_snapshot!(text, @"
     bracha · scope twin: n1 tells n2 one value, and n3 and n4 another
       bounds     4 nodes, after 11 steps that are always the same; crashes=0,drops=1,duplicates=0,timers=0,requests=0,retries=0; 2 clients with 2 calls in all; n5 is a twin of n1; twins talk to n3 n4, and their originals to the others; not checked: Totality, because paths with a crash or a loss are left out

@@ -302,14 +302,15 @@ pub(crate) fn whole<T: TryFrom<u64> + Clone + Send + Sync + 'static>(
     range: RangeInclusive<u64>,
 ) -> impl TypedValueParser<Value = T> {
     move |text: &str| {
-        let (least, most) = (range.start(), range.end());
-        let how = match *most {
-            u64::MAX => format!("write a whole number from {least} on"),
-            most => format!("write a whole number from {least} to {most}"),
+        let min = range.start();
+        let max = range.end();
+        let how = match *max {
+            u64::MAX => format!("write a whole number from {min} on"),
+            max => format!("write a whole number from {min} to {max}"),
         };
         let number: u64 = text.parse().map_err(|_| how.clone())?;
         if !range.contains(&number) {
-            return Err(format!("{number} is not in {least}..={most}"));
+            return Err(format!("{number} is not in {min}..={max}"));
         }
         T::try_from(number).map_err(|_| how)
     }
@@ -420,7 +421,8 @@ pub(crate) struct Knob(pub synod_simulator::Override);
 
 fn knob(text: &str) -> Result<Knob, String> {
     let (name, value) = text.split_once('=').ok_or("write NAME=VALUE: network.loss=10%")?;
-    let (name, value) = (name.trim(), value.trim());
+    let name = name.trim();
+    let value = value.trim();
     Config::new(0).set_knob(name, value).map_err(|error| error.to_string())?;
     Ok(Knob((name.to_owned(), value.to_owned())))
 }

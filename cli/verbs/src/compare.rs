@@ -53,7 +53,8 @@ pub(crate) fn compare(args: &CompareArgs) -> Result<Exit, Failure> {
 
 /// Measures many loads on all cores; the results are in the order of the loads.
 fn on_all_cores(jobs: &[(Contestant, Load)]) -> Vec<Measured> {
-    let (cores, mut all) = (thread::available_parallelism().map_or(1, usize::from), Vec::new());
+    let cores = thread::available_parallelism().map_or(1, usize::from);
+    let mut all = Vec::new();
     let measure = |job: u64| {
         let (one, load) = &jobs[job as usize];
         (one.measure)(load)

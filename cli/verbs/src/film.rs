@@ -58,7 +58,9 @@ pub(crate) fn of_run(
 
 /// Describes a run so that `synod play` can make it again.
 fn timed(config: &Config, node: &Json) -> Counterexample {
-    let (seed, nodes, node) = (Some(config.seed), config.nodes, node.clone());
+    let seed = Some(config.seed);
+    let nodes = config.nodes;
+    let node = node.clone();
     let course = Course::Timed(Box::new(config.clone()));
     Counterexample { seed, nodes, node, violation: nothing("a simulated run"), course }
 }
@@ -156,7 +158,8 @@ pub(crate) fn save_picture(picture: &Path, text: &str) -> Result<(), Failure> {
 
 /// Adds the data that needs the whole run: its counts for each second, and its verdict.
 fn judged(film: Film, run: &Run) -> Film {
-    let (mut film, series) = (film.with_verdicts(run.verdicts()), run.story.series());
+    let mut film = film.with_verdicts(run.verdicts());
+    let series = run.story.series();
     if series.has_chart() {
         film = film.with_chart(series.svg("counts for each second"), series.is_of_load());
     }
@@ -168,8 +171,8 @@ fn judged(film: Film, run: &Run) -> Film {
     }
     match &run.promise {
         // The first line says what is wrong. The others draw it for a terminal.
-        (_, Judged::Broken(story)) => {
-            film.violated_somewhere(Violation::new(run.property, story.lines().next().unwrap_or_default()))
+        (_, Judged::Broken(message)) => {
+            film.violated_somewhere(Violation::new(run.property, message.lines().next().unwrap_or_default()))
         }
         _ => film,
     }

@@ -41,11 +41,11 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
     if let Some(word) = outcomes::contradiction(&args.outcome) {
         return usage(format!("--outcome gives `{word}` two meanings; leave one of them out"));
     }
-    let judged = judge(args);
+    let result = judge(args);
     if args.json {
-        println!("{:#}", json(&judged));
+        println!("{:#}", json(&result));
     }
-    let guessed = judged.iter().filter(|judged| judged.notes.is_guessed).collect::<Vec<_>>();
+    let guessed = result.iter().filter(|result| result.notes.is_guessed).collect::<Vec<_>>();
     if let Some((first, others)) = guessed.split_first() {
         let others = if others.is_empty() { String::new() } else { format!(" and {} more", others.len()) };
         eprintln!(
@@ -54,15 +54,16 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
             first.path.display()
         );
     }
-    for FileResult { path, judgement, notes: Notes { unread_columns, .. } } in &judged {
+    for FileResult { path, judgement, notes: Notes { unread_columns, .. } } in &result {
         if !unread_columns.is_empty() && !matches!(judgement, Err(Refusal::MayBeKey(_))) {
-            let (path, columns) = (path.display(), unread_columns.join(", "));
+            let path = path.display();
+            let columns = unread_columns.join(", ");
             eprintln!(
                 "note: {path}: these columns were ignored: {columns}; if one names the object of an operation, pass --key"
             );
         }
     }
-    for FileResult { path, judgement, .. } in &judged {
+    for FileResult { path, judgement, .. } in &result {
         let remarks = match judgement {
             Ok(Subject::Operations(found)) => &found.remarks,
             Ok(Subject::Transactions(found)) => &found.remarks,
@@ -71,12 +72,12 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
         remarks.iter().for_each(|remark| eprintln!("note: {}: {remark}", path.display()));
     }
     if let (Some(page), [FileResult { judgement: Ok(Subject::Operations(found)), .. }]) =
-        (&args.html, &judged[..])
+        (&args.html, &result[..])
         && found.has_page()
     {
         eprintln!("wrote {}", page.display());
     }
-    Ok(exit(&judged))
+    Ok(exit(&result))
 }
 
 /// One file and its result.
@@ -115,19 +116,19 @@ fn judge(args: &LinArgs) -> Vec<FileResult> {
         let options = bounds(args);
         let mut notes = Notes::default();
         let judgement = judge_file(path, args, &options, &mut notes);
-        let mut judged = FileResult { path: path.clone(), judgement, notes };
+        let mut result = FileResult { path: path.clone(), judgement, notes };
         if args.json {
-            judged.ask_for_more(args, &options);
+            result.ask_for_more(args, &options);
         } else {
             // The bar would be drawn into a line that is not finished.
-            bar.suspend(|| judged.tell(args, &options));
+            bar.suspend(|| result.tell(args, &options));
         }
         bar.inc(1);
-        judged
+        result
     };
-    let judged = args.files.iter().map(one).collect();
+    let result = args.files.iter().map(one).collect();
     bar.finish_and_clear();
-    judged
+    result
 }
 
 /// Returns the limits for one file. The timeout starts now, and covers parsing, the verdict, the explanation and the hints.
@@ -282,13 +283,13 @@ impl FileResult {
 }
 
 /// Returns the results as one JSON document. Operations are numbered from 0 in the order of the file.
-fn json(judged: &[FileResult]) -> Value {
-    json!({ "schema": "synod.lin/1", "files": judged.iter().map(FileResult::json).collect::<Vec<_>>() })
+fn json(result: &[FileResult]) -> Value {
+    json!({ "schema": "synod.lin/1", "files": result.iter().map(FileResult::json).collect::<Vec<_>>() })
 }
 
 /// Returns the worst exit code: a violation, then a file that could not be checked, then an undecided one.
-fn exit(judged: &[FileResult]) -> Exit {
+fn exit(result: &[FileResult]) -> Exit {
     let worst_first = [Exit::Violated, Exit::Usage, Exit::Environment, Exit::Inconclusive];
-    let exits: Vec<Exit> = judged.iter().map(FileResult::exit).collect();
+    let exits: Vec<Exit> = result.iter().map(FileResult::exit).collect();
     worst_first.into_iter().find(|exit| exits.contains(exit)).unwrap_or(Exit::Holds)
 }

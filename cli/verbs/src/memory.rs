@@ -54,8 +54,8 @@ mod tests {
         check(&[machine], Some(8192));
         let process = "Max data size  unlimited  unlimited  bytes\nMax address space  7200  8000  bytes";
         check(&[machine, ("/proc/self/limits", process)], Some(900));
-        let (own, parent) =
-            (("/sys/fs/cgroup/a/b/memory.max", "max"), ("/sys/fs/cgroup/a/memory.max", "700\n"));
+        let own = ("/sys/fs/cgroup/a/b/memory.max", "max");
+        let parent = ("/sys/fs/cgroup/a/memory.max", "700\n");
         check(&[machine, ("/proc/self/cgroup", "0::/a/b"), own, parent], Some(700));
         let root = ("/sys/fs/cgroup/memory/memory.limit_in_bytes", "600");
         check(&[machine, ("/proc/self/cgroup", "3:cpu:/x\n2:memory:/docker/1"), root], Some(600));

@@ -86,9 +86,9 @@ struct ConfigArg {
 
 impl ConfigArg {
     fn path(&self) -> PathBuf {
-        let usual =
+        let default =
             || if Path::new(CONFIG).exists() { CONFIG.into() } else { Path::new(FOLDER).join(CONFIG) };
-        let path = self.config.clone().unwrap_or_else(usual);
+        let path = self.config.clone().unwrap_or_else(default);
         if path.is_dir() { path.join(CONFIG) } else { path }
     }
 
@@ -135,22 +135,24 @@ fn settings(entry: &Entry, config: &Config, place: &str) -> Result<Json, Failure
 }
 
 fn settings_from(
-    usual: fn(u32) -> Json,
+    default: fn(u32) -> Json,
     entry: &Entry,
     config: &Config,
     place: &str,
 ) -> Result<Json, Failure> {
-    let (name, nodes, least) = (entry.name(), config.nodes.len() as u32, entry.subject.least_nodes);
+    let name = entry.name();
+    let nodes = config.nodes.len() as u32;
+    let min = entry.subject.least_nodes;
     let refused = |why: String| Failure::usage(anyhow!("{place}: {why}"));
     if let Some(other) = config.algorithm.as_ref().filter(|it| *it != name) {
         return Err(refused(format!("this is a cluster of {other}, not of {name}")));
     }
-    if nodes < least {
-        return Err(refused(format!("{name} needs at least {least} nodes")));
+    if nodes < min {
+        return Err(refused(format!("{name} needs at least {min} nodes")));
     }
     let knob = |(name, value): &(String, String)| (format!("{}{name}", node_knobs::PREFIX), value.clone());
     let set: Vec<_> = config.settings.iter().map(knob).collect();
-    let turned = |set: &[_]| node_knobs::turned_from(&entry.subject, usual(nodes), nodes, set);
+    let turned = |set: &[_]| node_knobs::turned_from(&entry.subject, default(nodes), nodes, set);
     // Any real node may lose its disk. The config has the last word, and may rule these settings out: a master that is also a server does.
     let for_lost_disks =
         disks::settings(entry, nodes).into_iter().map(|(name, value)| knob(&(name, value.to_string())));

@@ -83,8 +83,10 @@ impl Plot<'_> {
     }
 
     fn draw_panel(&self, panel: &Panel, cell: &Area<'_>) -> Result<(), String> {
-        let (from, to) = (panel.labels.first().copied(), panel.labels.last().copied());
-        let (from, to) = (from.unwrap_or_default(), to.unwrap_or_default());
+        let from = panel.labels.first().copied();
+        let to = panel.labels.last().copied();
+        let from = from.unwrap_or_default();
+        let to = to.unwrap_or_default();
         // Points at the ends of the axis would be cut off without a margin.
         let margin = if to > from { (to - from) / 25.0 } else { 1.0 };
         let name = |x: &f64| self.names.iter().find(|(place, _)| place == x);

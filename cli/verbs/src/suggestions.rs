@@ -114,10 +114,10 @@ fn without_algorithm(verb: &str, flags: &[String]) -> Option<String> {
 }
 
 /// Replaces an error of clap about a missing algorithm with a question that lists the algorithms.
-pub(crate) fn instead_of(told: &clap::Error, words: &[String]) -> Option<String> {
+pub(crate) fn instead_of(error: &clap::Error, words: &[String]) -> Option<String> {
     let (verb, flags) = words.split_first()?;
-    let Some(ContextValue::Strings(missing)) = told.get(ContextKind::InvalidArg) else { return None };
-    let lacks_algorithm = told.kind() == ErrorKind::MissingRequiredArgument && missing == &["<ALGORITHM>"];
+    let Some(ContextValue::Strings(missing)) = error.get(ContextKind::InvalidArg) else { return None };
+    let lacks_algorithm = error.kind() == ErrorKind::MissingRequiredArgument && missing == &["<ALGORITHM>"];
     lacks_algorithm.then(|| without_algorithm(verb, flags)).flatten()
 }
 
@@ -133,23 +133,23 @@ const OTHER_NAMES: [(&[&str], &[&str]); 7] = [
 ];
 
 /// Improves clap's suggestion for an unknown flag.
-pub(crate) fn name_the_flag(told: &mut clap::Error, words: &[String]) {
+pub(crate) fn name_the_flag(error: &mut clap::Error, words: &[String]) {
     let (ErrorKind::UnknownArgument, Some(ContextValue::String(flag))) =
-        (told.kind(), told.get(ContextKind::InvalidArg).cloned())
+        (error.kind(), error.get(ContextKind::InvalidArg).cloned())
     else {
         return;
     };
     // Clap advises to pass the unknown flag as a value, behind `--`. No subcommand takes such a value, so this advice is removed.
-    if let Some(ContextValue::StyledStrs(mut tips)) = told.remove(ContextKind::Suggested) {
+    if let Some(ContextValue::StyledStrs(mut tips)) = error.remove(ContextKind::Suggested) {
         tips.retain(|tip| !tip.to_string().contains("as a value"));
         if !tips.is_empty() {
-            told.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
+            error.insert(ContextKind::Suggested, ContextValue::StyledStrs(tips));
         }
     }
     // Another name of a flag is a better guess than a flag that is spelt like it.
     let near = match (
         words.first().and_then(|verb| by_another_name(verb, &flag)),
-        told.get(ContextKind::SuggestedArg),
+        error.get(ContextKind::SuggestedArg),
     ) {
         (None, Some(ContextValue::String(near))) => Some(near.clone()),
         (meant, _) => meant,
@@ -163,7 +163,7 @@ pub(crate) fn name_the_flag(told: &mut clap::Error, words: &[String]) {
         _ => near,
     };
     if let Some(meant) = meant {
-        told.insert(ContextKind::SuggestedArg, ContextValue::String(meant));
+        error.insert(ContextKind::SuggestedArg, ContextValue::String(meant));
     }
 }
 

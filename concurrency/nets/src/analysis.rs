@@ -72,21 +72,21 @@ pub struct Pump {
 }
 
 /// Explores the markings breadth first, and builds the coverability graph if the net turns out to be unbounded.
-pub fn analyse(net: &Net, conditions: &[Condition], goes_on: GoesOn<'_>) -> Analysis {
-    analyse_with(net, &Rules::default(), conditions, goes_on)
+pub fn analyse(net: &Net, conditions: &[Condition], should_continue: GoesOn<'_>) -> Analysis {
+    analyse_with(net, &Rules::default(), conditions, should_continue)
 }
 
 pub(crate) fn analyse_with(
     net: &Net,
     rules: &Rules,
     conditions: &[Condition],
-    goes_on: GoesOn<'_>,
+    should_continue: GoesOn<'_>,
 ) -> Analysis {
-    let (mut analysis, graph) = search::search(net, rules, conditions, goes_on);
+    let (mut analysis, graph) = search::search(net, rules, conditions, should_continue);
     if analysis.end == End::Covered && !rules.is_plain() {
         analysis.end = End::Stopped;
     } else if analysis.end == End::Covered {
-        coverability::decide(net, conditions, &mut analysis, goes_on);
+        coverability::decide(net, conditions, &mut analysis, should_continue);
     }
     let dead = analysis.dead_transitions.as_ref().and_then(|dead| dead.first());
     analysis.dies = match (dead, &analysis.deadlock) {
@@ -97,7 +97,7 @@ pub(crate) fn analyse_with(
         _ => None,
     };
     if analysis.dies.is_none() && analysis.end == End::Complete {
-        match liveness::dying_transition(net, rules, &graph, goes_on) {
+        match liveness::dying_transition(net, rules, &graph, should_continue) {
             Ok(dies) => analysis.dies = dies,
             Err(end) => analysis.end = end,
         }

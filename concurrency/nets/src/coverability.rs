@@ -8,18 +8,24 @@ use crate::{Analysis, Bound, Condition, End, GoesOn, Net, Reachability, markings
 const OMEGA: u64 = u64::MAX;
 
 /// Adds the graph's verdicts to the analysis. If the caller stops the work, the part that was built still shows what is coverable.
-pub(crate) fn decide(net: &Net, conditions: &[Condition], analysis: &mut Analysis, goes_on: GoesOn<'_>) {
+pub(crate) fn decide(
+    net: &Net,
+    conditions: &[Condition],
+    analysis: &mut Analysis,
+    should_continue: GoesOn<'_>,
+) {
     let effects: Vec<_> = net.transitions.iter().map(|transition| transition.effect()).collect();
     // With 64 bits for a place, a marking is its own packed form.
     let mut markings = Markings::new(net.places.len(), 64);
-    let mut most = net.initial_marking();
-    markings.insert(&most);
-    let (mut parents, mut unexplored) = (vec![None], vec![0]);
+    let mut max = net.initial_marking();
+    markings.insert(&max);
+    let mut parents = vec![None];
+    let mut unexplored = vec![0];
     let mut has_fired = vec![false; net.transitions.len()];
     let mut is_covered = vec![false; conditions.len()];
     let mut must_stop = |markings: &Markings| {
         let all = markings.len();
-        !goes_on(all, markings.bytes() + 24 * all) || all >= Markings::MOST
+        !should_continue(all, markings.bytes() + 24 * all) || all >= Markings::MOST
     };
     'graph: while let Some(current) = unexplored.pop() {
         if must_stop(&markings) {
@@ -27,7 +33,7 @@ pub(crate) fn decide(net: &Net, conditions: &[Condition], analysis: &mut Analysi
             break;
         }
         let marking = markings.get(current).to_vec();
-        most.iter_mut().zip(&marking).for_each(|(most, tokens)| *most = (*most).max(*tokens));
+        max.iter_mut().zip(&marking).for_each(|(max, tokens)| *max = (*max).max(*tokens));
         is_covered.iter_mut().zip(conditions).for_each(|(is, condition)| *is |= condition.holds(&marking));
         for t in (0..effects.len()).filter(|t| net.transitions[*t].is_enabled(&marking)) {
             has_fired[t] = true;
@@ -49,10 +55,10 @@ pub(crate) fn decide(net: &Net, conditions: &[Condition], analysis: &mut Analysi
         }
     }
     let is_whole = analysis.end == End::Covered;
-    for (bound, most) in analysis.bounds.iter_mut().zip(most) {
-        match most {
+    for (bound, max) in analysis.bounds.iter_mut().zip(max) {
+        match max {
             OMEGA => *bound = Bound::Unbounded,
-            most if is_whole => *bound = Bound::Exactly(most),
+            max if is_whole => *bound = Bound::Exactly(max),
             _ => {}
         }
     }
@@ -68,9 +74,8 @@ pub(crate) fn decide(net: &Net, conditions: &[Condition], analysis: &mut Analysi
     // A marking of the graph stands for markings that agree with it on the places without ω. If those places alone always enable a
     // transition, no such marking is a deadlock.
     let is_never_stuck = |number: usize| {
-        let least: Vec<_> =
-            markings.get(number).iter().map(|it| if *it == OMEGA { 0 } else { *it }).collect();
-        net.transitions.iter().any(|transition| transition.is_enabled(&least))
+        let min: Vec<_> = markings.get(number).iter().map(|it| if *it == OMEGA { 0 } else { *it }).collect();
+        net.transitions.iter().any(|transition| transition.is_enabled(&min))
     };
     if is_whole && analysis.deadlock == Reachability::Unknown && (0..parents.len()).all(is_never_stuck) {
         analysis.deadlock = Reachability::Unreachable;

@@ -49,18 +49,21 @@ impl Net {
             None => (self.layers(&arcs, &widths), 0.25),
         };
         let mut body = String::new();
-        let (mut low, mut high) = ((f64::MAX, f64::MAX), (f64::MIN, f64::MIN));
+        let mut low = (f64::MAX, f64::MAX);
+        let mut high = (f64::MIN, f64::MIN);
         let mut include =
             |(x, y): Point| (low, high) = ((low.0.min(x), low.1.min(y)), (high.0.max(x), high.1.max(y)));
         for &Line { from, to, weight, class } in &arcs {
-            let (a, b) = (points[from], points[to]);
+            let a = points[from];
+            let b = points[to];
             // An arc that goes back or skips a layer bends, so that it passes beside the nodes on its way.
             let is_direct = b.1 > a.1 && b.1 - a.1 <= LAYER_HEIGHT;
             let bend = if is_direct { 0.0 } else { bend };
             // An inhibitor arc often runs beside an ordinary arc between the same nodes, and would hide behind it.
             let bend = if class == "arc inhibitor" { bend + 0.15 } else { bend };
             let via = ((a.0 + b.0) / 2.0 + bend * (b.1 - a.1), (a.1 + b.1) / 2.0 - bend * (b.0 - a.0));
-            let (a, b) = (border(a, via, from < places), border(b, via, to < places));
+            let a = border(a, via, from < places);
+            let b = border(b, via, to < places);
             let middle = ((a.0 + b.0) / 4.0 + via.0 / 2.0, (a.1 + b.1) / 4.0 + via.1 / 2.0);
             include(middle);
             body += &format!("<path class=\"{class}\" d=\"M{}Q{} {}\"/>\n", pair(a), pair(via), pair(b));
@@ -75,7 +78,9 @@ impl Net {
                 None => place((x, y), marking[node]),
                 Some(t) => {
                     let class = if is_enabled(t) { "node enabled" } else { "node" };
-                    let (x, y, side) = (x - RADIUS, y - RADIUS, 2.0 * RADIUS);
+                    let x = x - RADIUS;
+                    let y = y - RADIUS;
+                    let side = 2.0 * RADIUS;
                     format!(
                         "<rect class=\"{class}\" x=\"{x:.0}\" y=\"{y:.0}\" width=\"{side}\" height=\"{side}\"/>\n"
                     )
@@ -83,8 +88,10 @@ impl Net {
             };
             body += &text((x + RADIUS + 4.0, y + 12.0), "name", &names[node]);
         }
-        let (x, y, width, height) =
-            (low.0 - 20.0, low.1 - 20.0, high.0 - low.0 + 40.0, high.1 - low.1 + 40.0);
+        let x = low.0 - 20.0;
+        let y = low.1 - 20.0;
+        let width = high.0 - low.0 + 40.0;
+        let height = high.1 - low.1 + 40.0;
         let inhibitor = if rules.inhibitors.is_empty() { "" } else { INHIBITOR };
         let size = format!("width=\"{width:.0}\" height=\"{height:.0}\"");
         format!(
@@ -140,7 +147,8 @@ impl Net {
         let mut pulls = vec![(0.0, 0.0); widths.len()];
         let mut is_placed = vec![false; widths.len()];
         let mut layer: Vec<usize> = (0..self.places.len()).filter(|p| self.places[*p].tokens > 0).collect();
-        let (mut y, mut unreached) = (0.0, 0..widths.len());
+        let mut y = 0.0;
+        let mut unreached = 0..widths.len();
         loop {
             if layer.is_empty() {
                 let Some(node) = unreached.find(|node| !is_placed[*node]) else { return points };
@@ -153,7 +161,8 @@ impl Net {
             let room = |node: i64| 2.0 * RADIUS + 24.0 + widths[node as usize].max(40.0);
             let mut x = -order.iter().rev().skip(1).map(|(_, node)| room(*node)).sum::<f64>() / 2.0;
             for &(_, node) in &order {
-                (points[node as usize], is_placed[node as usize]) = ((x, y), true);
+                points[node as usize] = (x, y);
+                is_placed[node as usize] = true;
                 x += room(node);
             }
             for node in order.iter().map(|(_, node)| *node as usize) {
@@ -192,7 +201,8 @@ fn place((x, y): Point, tokens: u64) -> String {
 
 /// Returns the point where the line from the centre of a node towards `target` leaves the node.
 fn border(centre: Point, target: Point, is_round: bool) -> Point {
-    let (dx, dy) = (target.0 - centre.0, target.1 - centre.1);
+    let dx = target.0 - centre.0;
+    let dy = target.1 - centre.1;
     let length = if is_round { dx.hypot(dy) } else { dx.abs().max(dy.abs()) }.max(1.0);
     (centre.0 + RADIUS * dx / length, centre.1 + RADIUS * dy / length)
 }

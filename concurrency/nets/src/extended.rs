@@ -35,8 +35,8 @@ impl ExtendedNet {
 
     /// Does what [`analyse`](crate::analyse) does. It builds no coverability graph for a net with extensions, so the analysis of such
     /// a net ends with [`End::Stopped`](crate::End::Stopped) if it is unbounded.
-    pub fn analyse(&self, conditions: &[Condition], goes_on: GoesOn<'_>) -> Analysis {
-        analysis::analyse_with(&self.net, &self.rules, conditions, goes_on)
+    pub fn analyse(&self, conditions: &[Condition], should_continue: GoesOn<'_>) -> Analysis {
+        analysis::analyse_with(&self.net, &self.rules, conditions, should_continue)
     }
 
     /// Draws the net as [`Net::to_svg`] does. An inhibitor arc ends in a circle, and capacities and priorities follow the names.
@@ -73,7 +73,7 @@ impl Rules {
             return rules;
         }
         let mut capacity = vec![None; net.places.len()];
-        rules.capacities.iter().for_each(|&(place, most)| capacity[place] = Some(u64::from(most)));
+        rules.capacities.iter().for_each(|&(place, max)| capacity[place] = Some(u64::from(max)));
         for transition in &net.transitions {
             let added = transition.effect().into_iter().filter(|(_, change)| *change > 0);
             let limit = |(place, change): (usize, i64)| {

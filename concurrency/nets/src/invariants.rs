@@ -20,20 +20,20 @@ pub enum NoInvariants {
 ///
 /// # Errors
 /// See [`NoInvariants`].
-pub fn place_invariants(net: &Net, goes_on: GoesOn<'_>) -> Result<Vec<Invariant>, NoInvariants> {
-    farkas(by_place(net), net.transitions.len(), goes_on)
+pub fn place_invariants(net: &Net, should_continue: GoesOn<'_>) -> Result<Vec<Invariant>, NoInvariants> {
+    farkas(by_place(net), net.transitions.len(), should_continue)
 }
 
 /// Returns the minimal multisets of transitions whose firings together change no place.
 ///
 /// # Errors
 /// See [`NoInvariants`].
-pub fn transition_invariants(net: &Net, goes_on: GoesOn<'_>) -> Result<Vec<Invariant>, NoInvariants> {
+pub fn transition_invariants(net: &Net, should_continue: GoesOn<'_>) -> Result<Vec<Invariant>, NoInvariants> {
     let mut matrix = vec![Vec::new(); net.transitions.len()];
     for (place, row) in by_place(net).into_iter().enumerate() {
         row.into_iter().for_each(|(t, change)| matrix[t].push((place, change)));
     }
-    farkas(matrix, net.places.len(), goes_on)
+    farkas(matrix, net.places.len(), should_continue)
 }
 
 /// The entries of a vector that are not zero, by ascending index.
@@ -54,7 +54,11 @@ struct Row {
     rest: Sparse,
 }
 
-fn farkas(matrix: Vec<Sparse>, columns: usize, goes_on: GoesOn<'_>) -> Result<Vec<Invariant>, NoInvariants> {
+fn farkas(
+    matrix: Vec<Sparse>,
+    columns: usize,
+    should_continue: GoesOn<'_>,
+) -> Result<Vec<Invariant>, NoInvariants> {
     let mut rows: Vec<Row> =
         matrix.into_iter().zip(0..).map(|(rest, at)| Row { factors: vec![(at, 1)], rest }).collect();
     let bytes_of = |row: &Row| size_of::<Row>() + 16 * (row.factors.len() + row.rest.len());
@@ -64,14 +68,15 @@ fn farkas(matrix: Vec<Sparse>, columns: usize, goes_on: GoesOn<'_>) -> Result<Ve
         let entries: Vec<i64> = rows.iter().map(entry).collect();
         let with_sign =
             |sign: i64| (0..rows.len()).filter(|at| entries[*at].signum() == sign).collect::<Vec<_>>();
-        let (mut combined, mut bytes) = (Vec::new(), rows.iter().map(bytes_of).sum());
+        let mut combined = Vec::new();
+        let mut bytes = rows.iter().map(bytes_of).sum();
         let negative = with_sign(-1);
-        if !goes_on(rows.len(), bytes) {
+        if !should_continue(rows.len(), bytes) {
             return Err(NoInvariants::Stopped);
         }
         for a in with_sign(1) {
             for &b in &negative {
-                if !goes_on(rows.len() + combined.len(), bytes) {
+                if !should_continue(rows.len() + combined.len(), bytes) {
                     return Err(NoInvariants::Stopped);
                 }
                 // The combination is minimal exactly if no third row lies within the support of the two.
@@ -107,7 +112,8 @@ fn cheapest_column(rows: &[Row], columns: usize) -> Option<usize> {
 /// Returns the least positive combination in which the positive entry of `a` and the negative entry of `b` cancel.
 fn combine(a: &Row, positive: i64, b: &Row, negative: i64) -> Option<Row> {
     let common = gcd(positive, negative.checked_neg()?);
-    let (times_a, times_b) = (-negative / common, positive / common);
+    let times_a = -negative / common;
+    let times_b = positive / common;
     let mut factors = sum(&a.factors, times_a, &b.factors, times_b)?;
     let mut rest = sum(&a.rest, times_a, &b.rest, times_b)?;
     let common = factors.iter().fold(0, |common, entry| gcd(common, entry.1));
@@ -116,7 +122,9 @@ fn combine(a: &Row, positive: i64, b: &Row, negative: i64) -> Option<Row> {
 }
 
 fn sum(a: &[(usize, i64)], times_a: i64, b: &[(usize, i64)], times_b: i64) -> Option<Sparse> {
-    let (mut a, mut b, mut sum) = (a.iter().peekable(), b.iter().peekable(), Vec::new());
+    let mut a = a.iter().peekable();
+    let mut b = b.iter().peekable();
+    let mut sum = Vec::new();
     while let Some(at) = a.peek().into_iter().chain(b.peek()).map(|entry| entry.0).min() {
         let from_a = a.next_if(|entry| entry.0 == at).map_or(0, |entry| entry.1).checked_mul(times_a)?;
         let from_b = b.next_if(|entry| entry.0 == at).map_or(0, |entry| entry.1).checked_mul(times_b)?;

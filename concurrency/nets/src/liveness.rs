@@ -23,12 +23,14 @@ pub(crate) fn dying_transition(
     net: &Net,
     rules: &Rules,
     graph: &Graph,
-    goes_on: GoesOn<'_>,
+    should_continue: GoesOn<'_>,
 ) -> Result<Option<(usize, Witness)>, End> {
     let all = graph.markings.len();
-    let (mut numbers, mut visited) = (vec![UNVISITED; all], 1);
+    let mut numbers = vec![UNVISITED; all];
+    let mut visited = 1;
     numbers[0] = visited;
-    let (mut open, mut path) = (vec![0], vec![Frame { marking: 0, seen: 0, low: visited, has_exit: false }]);
+    let mut open = vec![0];
+    let mut path = vec![Frame { marking: 0, seen: 0, low: visited, has_exit: false }];
     while let Some(frame) = path.last_mut() {
         let marking = frame.marking as usize;
         let successors = &graph.successors[graph.starts[marking]..graph.starts[marking + 1]];
@@ -40,7 +42,7 @@ pub(crate) fn dying_transition(
                     open.push(successor);
                     // `seen` stays, so the successor is looked at again when its own search has ended.
                     path.push(Frame { marking: successor, seen: 0, low: visited, has_exit: false });
-                    if !goes_on(all, graph.bytes() + 4 * (all + open.len()) + size_of_val(&*path)) {
+                    if !should_continue(all, graph.bytes() + 4 * (all + open.len()) + size_of_val(&*path)) {
                         return Err(End::Stopped);
                     }
                     continue;
@@ -51,7 +53,8 @@ pub(crate) fn dying_transition(
             frame.seen += 1;
             continue;
         }
-        let (low, has_exit) = (frame.low, frame.has_exit);
+        let low = frame.low;
+        let has_exit = frame.has_exit;
         path.pop();
         if low == numbers[marking] {
             let root = open.iter().rposition(|open| *open as usize == marking).unwrap_or(0);

@@ -59,7 +59,8 @@ impl Markings {
     }
 
     pub(crate) fn unpack(&self, number: usize, marking: &mut [u64]) {
-        let (packed, mask) = (self.get(number), self.capacity());
+        let packed = self.get(number);
+        let mask = self.capacity();
         for (place, tokens) in marking.iter_mut().enumerate() {
             let bit = place * self.bits;
             *tokens = (packed[bit / 64] >> (bit % 64)) & mask;

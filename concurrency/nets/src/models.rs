@@ -6,8 +6,10 @@ pub fn philosophers(count: usize) -> Net {
     let mut net = Net::new(&format!("{count} philosophers"));
     let forks: Vec<_> = (1..=count).map(|i| net.place(&format!("fork_{i}"), 1)).collect();
     for i in 1..=count {
-        let (left, right) = (forks[i - 1], forks[i % count]);
-        let (thinks, eats) = (net.place(&format!("thinks_{i}"), 1), net.place(&format!("eats_{i}"), 0));
+        let left = forks[i - 1];
+        let right = forks[i % count];
+        let thinks = net.place(&format!("thinks_{i}"), 1);
+        let eats = net.place(&format!("eats_{i}"), 0);
         for (side, first, other_side, second) in
             [("left", left, "right", right), ("right", right, "left", left)]
         {
@@ -50,8 +52,10 @@ pub fn two_phase_commit(participants: usize) -> Net {
     let [voting, committing, forgotten, aborted, commit_sent, abort_sent] =
         ["voting", "committing", "forgotten", "aborted", "commit_sent", "abort_sent"]
             .map(|name| net.place(name, 0));
-    let (mut began, mut all_counted) = (vec![voting], vec![voting]);
-    let (mut decided, mut all_acked) = (vec![committing, commit_sent], vec![committing]);
+    let mut began = vec![voting];
+    let mut all_counted = vec![voting];
+    let mut decided = vec![committing, commit_sent];
+    let mut all_acked = vec![committing];
     for i in 1..=participants {
         let mut place = |name: &str| net.place(&format!("{name}_{i}"), 0);
         let [working, prepared, has_committed, has_aborted] =

@@ -56,7 +56,8 @@ impl Net {
             }
             arcs
         };
-        let (inputs, outputs) = (arcs(inputs), arcs(outputs));
+        let inputs = arcs(inputs);
+        let outputs = arcs(outputs);
         self.transitions.push(Transition { name: name.to_owned(), inputs, outputs, position: None });
     }
 

@@ -58,14 +58,16 @@ impl Net {
             label("name", &self.name)
         );
         for (p, place) in self.places.iter().enumerate() {
-            let (name, tokens) = (label("name", &place.name), number("initialMarking", place.tokens, 0));
+            let name = label("name", &place.name);
+            let tokens = number("initialMarking", place.tokens, 0);
             text += &format!("<place id=\"p{p}\">{name}{tokens}</place>\n");
         }
         for (t, transition) in self.transitions.iter().enumerate() {
             text += &format!("<transition id=\"t{t}\">{}</transition>\n", label("name", &transition.name));
             for (arcs, is_input) in [(&transition.inputs, true), (&transition.outputs, false)] {
                 for arc in arcs {
-                    let (p, t) = (format!("p{}", arc.place), format!("t{t}"));
+                    let p = format!("p{}", arc.place);
+                    let t = format!("t{t}");
                     let (from, to) = if is_input { (p, t) } else { (t, p) };
                     let weight = number("inscription", arc.weight, 1);
                     text += &format!(
@@ -169,7 +171,8 @@ impl<'a> Reader<'a> {
 
     fn node(&mut self, node: Node<'a, 'a>) -> Result<(), ReadError> {
         let id = attribute(node, "id")?;
-        let (name, position) = (id.to_owned(), position_of(node));
+        let name = id.to_owned();
+        let position = position_of(node);
         let named = match tag(node) {
             "place" => {
                 has_only(
@@ -180,11 +183,11 @@ impl<'a> Reader<'a> {
                 let tokens = if is_unmarked { 0 } else { self.number(node, "initialMarking", 0)? };
                 match self.number(node, "capacity", 0)? {
                     0 => {}
-                    most if most >= tokens => self.capacities.push((self.net.places.len(), most)),
-                    most => {
+                    max if max >= tokens => self.capacities.push((self.net.places.len(), max)),
+                    max => {
                         return Err(error(
                             node,
-                            format!("`{id}` has {tokens} tokens and the capacity {most}; raise the capacity"),
+                            format!("`{id}` has {tokens} tokens and the capacity {max}; raise the capacity"),
                         ));
                     }
                 }
@@ -258,11 +261,11 @@ impl<'a> Reader<'a> {
             None => (text, "text"),
         };
         count.parse().ok().filter(|number| *number >= default).ok_or_else(|| {
-            let most = u32::MAX;
+            let max = u32::MAX;
             error(
                 element,
                 format!(
-                    "<{label}> needs a <{inner}> with a whole number from {default} to {most}, not `{text}`"
+                    "<{label}> needs a <{inner}> with a whole number from {default} to {max}, not `{text}`"
                 ),
             )
         })
@@ -299,7 +302,8 @@ impl<'a> Reader<'a> {
             names: self.names.iter().copied().filter_map(of_place).collect(),
             ids: self.place_ids.iter().map(|id| (*id, self.ids[id])).filter_map(of_place).collect(),
         };
-        let (mut places, mut transitions) = (HashMap::new(), HashMap::new());
+        let mut places = HashMap::new();
+        let mut transitions = HashMap::new();
         for (name, named) in self.names {
             match named {
                 Named::Place(_) => places.insert(name, named),

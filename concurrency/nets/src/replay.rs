@@ -42,9 +42,9 @@ pub struct Misfit {
 ///
 /// # Errors
 /// The trace cannot be read, is of another algorithm, has an unknown event, or has no transaction.
-pub fn replay(trace: &mut dyn BufRead, goes_on: GoesOn<'_>) -> Result<Replay, ReadError> {
+pub fn replay(trace: &mut dyn BufRead, should_continue: GoesOn<'_>) -> Result<Replay, ReadError> {
     let mut replay = Replay::default();
-    let events = read(trace, &mut replay, goes_on)?;
+    let events = read(trace, &mut replay, should_continue)?;
     let mut nets: Vec<Net> = Vec::new();
     let mut cases: HashMap<&str, Case<'_>> = HashMap::new();
     // The transactions on which a restart of their coordinator may still have an effect.
@@ -137,7 +137,11 @@ struct Event {
     is_undone: bool,
 }
 
-fn read(trace: &mut dyn BufRead, replay: &mut Replay, goes_on: GoesOn<'_>) -> Result<Vec<Event>, ReadError> {
+fn read(
+    trace: &mut dyn BufRead,
+    replay: &mut Replay,
+    should_continue: GoesOn<'_>,
+) -> Result<Vec<Event>, ReadError> {
     let mut events: Vec<Event> = Vec::new();
     // Each node has its number of records, and the index of the first event of its current incarnation.
     let mut nodes: Vec<(u64, u64, usize)> = Vec::new();
@@ -153,7 +157,7 @@ fn read(trace: &mut dyn BufRead, replay: &mut Replay, goes_on: GoesOn<'_>) -> Re
             check_header(&step).map_err(error)?;
             continue;
         }
-        if step.get("left_out").is_some() || !goes_on(0, 2 * size_of_val(&*events)) {
+        if step.get("left_out").is_some() || !should_continue(0, 2 * size_of_val(&*events)) {
             replay.unread_from = Some(line);
             break;
         }
@@ -167,15 +171,15 @@ fn read(trace: &mut dyn BufRead, replay: &mut Replay, goes_on: GoesOn<'_>) -> Re
             nodes.push((node, 0, 0));
             nodes.len() - 1
         });
-        let (_, records, life) = &mut nodes[known];
+        let (_, records, incarnation) = &mut nodes[known];
         if kind != "handled" {
             *records = what["records"].as_u64().ok_or_else(no_step)?;
         }
         if kind == "crashed" {
-            for event in events[*life..].iter_mut().filter(|event| event.node == node) {
+            for event in events[*incarnation..].iter_mut().filter(|event| event.node == node) {
                 event.is_undone = event.records > *records && event.name != "Restarted";
             }
-            *life = events.len();
+            *incarnation = events.len();
             continue;
         }
         let effects = what["effects"].as_array().ok_or_else(no_step)?;

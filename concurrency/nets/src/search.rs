@@ -26,12 +26,12 @@ pub(crate) fn search(
     net: &Net,
     rules: &Rules,
     conditions: &[Condition],
-    goes_on: GoesOn<'_>,
+    should_continue: GoesOn<'_>,
 ) -> (Analysis, Graph) {
-    let most = net.places.iter().map(|place| place.tokens).max().unwrap_or(0);
-    let mut bits = (most.max(1).ilog2() as usize + 1).next_power_of_two();
+    let max = net.places.iter().map(|place| place.tokens).max().unwrap_or(0);
+    let mut bits = (max.max(1).ilog2() as usize + 1).next_power_of_two();
     loop {
-        let (analysis, graph) = search_with(bits, net, rules, conditions, goes_on);
+        let (analysis, graph) = search_with(bits, net, rules, conditions, should_continue);
         if analysis.end != End::Overflow || bits == 32 || graph.markings.len() >= Markings::MOST {
             return (analysis, graph);
         }
@@ -45,7 +45,7 @@ fn search_with(
     net: &Net,
     rules: &Rules,
     conditions: &[Condition],
-    goes_on: GoesOn<'_>,
+    should_continue: GoesOn<'_>,
 ) -> (Analysis, Graph) {
     let effects: Vec<_> = net.transitions.iter().map(|transition| transition.effect()).collect();
     let adds_tokens: Vec<_> =
@@ -56,24 +56,29 @@ fn search_with(
     let mut next = graph.markings.pack(&marking);
     graph.markings.insert(&next);
 
-    let (mut most, mut most_tokens) = (marking.clone(), 0);
+    let mut max = marking.clone();
+    let mut most_tokens = 0;
     let mut has_fired = vec![false; net.transitions.len()];
-    let (mut deadlocks, mut deadlock, mut found) = (0, None, vec![None; conditions.len()]);
-    let (mut pump, mut comparisons) = (None, FREE_COMPARISONS);
-    let (capacity, mut current) = (graph.markings.capacity(), 0);
+    let mut deadlocks = 0;
+    let mut deadlock = None;
+    let mut found = vec![None; conditions.len()];
+    let mut pump = None;
+    let mut comparisons = FREE_COMPARISONS;
+    let capacity = graph.markings.capacity();
+    let mut current = 0;
     let is_plain = rules.is_plain();
     let end = 'search: loop {
         match graph.parents.len() {
             all if all == current => break End::Complete,
             all if all >= MARKINGS_IF_UNBOUNDED && pump.is_some() => break End::Covered,
             all if all >= Markings::MOST => break End::Overflow,
-            all if !goes_on(all, graph.bytes()) => {
+            all if !should_continue(all, graph.bytes()) => {
                 break if pump.is_some() { End::Covered } else { End::Stopped };
             }
             _ => {}
         }
         graph.markings.unpack(current, &mut marking);
-        most.iter_mut().zip(&marking).for_each(|(most, tokens)| *most = (*most).max(*tokens));
+        max.iter_mut().zip(&marking).for_each(|(max, tokens)| *max = (*max).max(*tokens));
         most_tokens = most_tokens.max(marking.iter().sum());
         for (condition, found) in conditions.iter().zip(&mut found) {
             if found.is_none() && condition.holds(&marking) {
@@ -105,7 +110,7 @@ fn search_with(
                 }
                 // The successors of one marking alone can pass the memory limit.
                 let all = graph.parents.len();
-                if all.is_multiple_of(256) && !goes_on(all, graph.bytes()) {
+                if all.is_multiple_of(256) && !should_continue(all, graph.bytes()) {
                     break 'search if pump.is_some() { End::Covered } else { End::Stopped };
                 }
             }
@@ -126,8 +131,8 @@ fn search_with(
     };
     let bound = |place: usize| match &pump {
         Some(Pump { places, .. }) if places.contains(&place) => Bound::Unbounded,
-        _ if is_complete => Bound::Exactly(most[place]),
-        _ => Bound::AtLeast(most[place]),
+        _ if is_complete => Bound::Exactly(max[place]),
+        _ => Bound::AtLeast(max[place]),
     };
     let unfired: Vec<_> = (0..has_fired.len()).filter(|t| !has_fired[*t]).collect();
     let analysis = Analysis {
@@ -138,7 +143,7 @@ fn search_with(
         deadlocks,
         deadlock: answer(deadlock),
         conditions: found.into_iter().map(answer).collect(),
-        bounds: (0..most.len()).map(bound).collect(),
+        bounds: (0..max.len()).map(bound).collect(),
         pump,
         dead_transitions: (is_complete || unfired.is_empty()).then_some(unfired),
         is_live: None,
@@ -154,7 +159,8 @@ impl Graph {
     }
 
     pub(crate) fn witness(&self, net: &Net, target: usize) -> Witness {
-        let (mut firings, mut at) = (Vec::new(), target);
+        let mut firings = Vec::new();
+        let mut at = target;
         while at != 0 {
             firings.push(self.parents[at].1 as usize);
             at = self.parents[at].0 as usize;
@@ -168,15 +174,19 @@ impl Graph {
     /// Looks for an ancestor that this marking covers. The two differ, so the firings between them can repeat for ever, unless
     /// the rules forbid that.
     fn pump(&self, net: &Net, rules: &Rules, last: usize, comparisons: &mut isize) -> Option<Pump> {
-        let (mut later, mut earlier) = (vec![0; net.places.len()], vec![0; net.places.len()]);
+        let mut later = vec![0; net.places.len()];
+        let mut earlier = vec![0; net.places.len()];
         self.markings.unpack(last, &mut later);
         // The rules need only the set of the transitions since the ancestor.
-        let (mut at, mut length, mut fired) = (last, 0, Vec::new());
+        let mut at = last;
+        let mut length = 0;
+        let mut fired = Vec::new();
         while at != 0 {
             if !rules.is_plain() && !fired.contains(&(self.parents[at].1 as usize)) {
                 fired.push(self.parents[at].1 as usize);
             }
-            (at, length) = (self.parents[at].0 as usize, length + 1);
+            at = self.parents[at].0 as usize;
+            length = length + 1;
             *comparisons -= 1;
             self.markings.unpack(at, &mut earlier);
             if later.iter().zip(&earlier).all(|(later, earlier)| later >= earlier) {

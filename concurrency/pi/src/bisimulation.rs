@@ -64,10 +64,11 @@ pub fn compare(
     program: &Program,
     [left, right]: [Process; 2],
     equivalence: Equivalence,
-    goes_on: GoesOn<'_>,
+    should_continue: GoesOn<'_>,
 ) -> Result<Comparison, Stop> {
-    let mut space = Space::new(program, &[left, right], goes_on);
-    let (sides, silent) = ([space.start(left)?, space.start(right)?], space.lists.number(&[SILENT]));
+    let mut space = Space::new(program, &[left, right], should_continue);
+    let sides = [space.start(left)?, space.start(right)?];
+    let silent = space.lists.number(&[SILENT]);
     let mut game =
         Game { space, equivalence, silent, keys: Table::default(), pairs: vec![], challenges: vec![] };
     game.pair(sides);
@@ -159,7 +160,8 @@ impl Game<'_> {
                 Answer::Lost { best, .. } => {
                     let rounds = 1 + best.map_or(0, |(pair, _)| self.pairs[pair as usize].rounds);
                     let pair = &mut self.pairs[challenge.pair as usize];
-                    (pair.lost_by, pair.rounds) = (Some(number), rounds);
+                    pair.lost_by = Some(number);
+                    pair.rounds = rounds;
                     open.extend(std::iter::successors(pair.relied_on_by.take(), |it| {
                         self.challenges[*it as usize].next
                     }));
@@ -176,7 +178,10 @@ impl Game<'_> {
         // Each state comes with whether the label has been matched on the way to it.
         let mut queue = vec![(sides[usize::from(1 - mover)], is_weak && label == self.silent)];
         let mut seen = HashSet::new();
-        let (mut answers, mut best, mut most_rounds, mut at) = (0, None, 0, 0usize);
+        let mut answers = 0;
+        let mut best = None;
+        let mut most_rounds = 0;
+        let mut at = 0usize;
         while let Some(&(state, is_matched)) = queue.get(at) {
             at += 1;
             // Silent moves can permute n names in n! ways without reaching a new state.
@@ -193,7 +198,8 @@ impl Game<'_> {
                 }
                 answers += 1;
                 if rounds > most_rounds {
-                    (best, most_rounds) = (Some((pair, sides)), rounds);
+                    best = Some((pair, sides));
+                    most_rounds = rounds;
                 }
             } else {
                 next.extend(self.after(state, label, fresh)?.into_iter().map(|state| (state, true)));
@@ -212,7 +218,8 @@ impl Game<'_> {
     /// Returns the labels of a state's moves, within a pair that has this many fresh names. An input also receives the other side's names.
     fn labels(&mut self, from: Instance, fresh: u32) -> Result<Vec<u32>, Stop> {
         let names = self.space.lists.get(from.names).clone();
-        let (mut labels, mut inputs) = (Vec::new(), Vec::new());
+        let mut labels = Vec::new();
+        let mut inputs = Vec::new();
         for edges in self.space.edges(from.state)?.chunk_by(|a, b| a.label == b.label) {
             let own = self.space.lists.get(edges[0].label).clone();
             if own[0] != INPUT {
@@ -261,7 +268,8 @@ impl Game<'_> {
 
     /// Returns the number of a pair, and the names that its fresh names have in `sides`.
     fn pair(&mut self, mut sides: [Instance; 2]) -> (u32, Vec<Name>) {
-        let (lists, mut names) = (&mut self.space.lists, Vec::new());
+        let lists = &mut self.space.lists;
+        let mut names = Vec::new();
         for side in &mut sides {
             let own: Vec<_> =
                 lists.get(side.names).iter().map(|name| FRESH + number_of(*name, &mut names)).collect();
@@ -284,7 +292,9 @@ impl Game<'_> {
 
     /// Plays the winning challenges from the first pair on. Each answer leads to a pair that was lost earlier, so the play ends.
     fn play(&mut self) -> Result<Difference, Stop> {
-        let (mut pair, mut names, mut rounds) = (0, Names::default(), Vec::new());
+        let mut pair = 0;
+        let mut names = Names::default();
+        let mut rounds = Vec::new();
         while let Some(lost_by) = self.pairs[pair].lost_by {
             let challenge = self.challenges[lost_by as usize];
             let Answer::Lost { answers, best } = self.answer(challenge)? else { break };

@@ -98,7 +98,8 @@ impl<'a> Parser<'a> {
         self.expect("=")?;
         let body = self.sum()?;
         self.program.nodes[body].body_of = Some(agent);
-        (self.program.agents[agent].parameters, self.program.agents[agent].body) = (parameters, body);
+        self.program.agents[agent].parameters = parameters;
+        self.program.agents[agent].body = body;
         Ok(())
     }
 
@@ -121,7 +122,8 @@ impl<'a> Parser<'a> {
                 format!("the process is nested more than {MAX_DEPTH} deep; move a part of it into an agent");
             return Err(self.error(self.at, message));
         }
-        let (outer, at) = (self.scope.len(), self.at);
+        let outer = self.scope.len();
+        let at = self.at;
         let term = if self.accept("(") {
             if !self.accept("^") {
                 let inner = self.sum()?;
@@ -132,7 +134,8 @@ impl<'a> Parser<'a> {
         } else if self.accept("0") {
             Term::Nil
         } else if self.accept("[") {
-            let (left, is_equal) = (self.operand()?, !self.accept("!"));
+            let left = self.operand()?;
+            let is_equal = !self.accept("!");
             self.expect("=")?;
             let right = self.operand()?;
             self.expect("]")?;
@@ -150,7 +153,8 @@ impl<'a> Parser<'a> {
             }
             Term::Call { agent, arguments: self.operands()? }
         } else if self.is_at_name() {
-            let (channel, opened) = (self.operand()?, self.accept("("));
+            let channel = self.operand()?;
+            let opened = self.accept("(");
             if self.next == "<" {
                 return Err(self.error(at, "an output begins with an apostrophe, as in `'a<x>`".into()));
             }
@@ -192,7 +196,8 @@ impl<'a> Parser<'a> {
             if self.scope.len() > first && !self.accept(",") {
                 return Err(self.expected("`,` or `)`"));
             }
-            let (at, name) = (self.at, self.name()?);
+            let at = self.at;
+            let name = self.name()?;
             if self.scope[first..].iter().any(|other| other == name) {
                 return Err(self.error(at, format!("the name {name} is bound twice in one list")));
             }
@@ -205,7 +210,8 @@ impl<'a> Parser<'a> {
     }
 
     fn operands(&mut self) -> Parsed<Vec<Operand>> {
-        let (mut operands, opened) = (Vec::new(), self.accept("<"));
+        let mut operands = Vec::new();
+        let opened = self.accept("<");
         while opened && !self.accept(">") {
             if !operands.is_empty() && !self.accept(",") {
                 return Err(self.expected("`,` or `>`"));
@@ -314,8 +320,8 @@ impl<'a> Parser<'a> {
     }
 }
 
-/// Returns how deep a term unfolds until prefixes stop it, if that is at most `most`. `depths` has the known results, and otherwise 0.
-fn unguarded_depth(program: &Program, node: NodeId, most: usize, depths: &mut [usize]) -> Option<usize> {
+/// Returns how deep a term unfolds until prefixes stop it, if that is at most `max`. `depths` has the known results, and otherwise 0.
+fn unguarded_depth(program: &Program, node: NodeId, max: usize, depths: &mut [usize]) -> Option<usize> {
     if depths[node] == 0 {
         let children = match &program.nodes[node].term {
             Term::Silent { .. } | Term::Input { .. } | Term::Output { .. } => &[],
@@ -324,9 +330,9 @@ fn unguarded_depth(program: &Program, node: NodeId, most: usize, depths: &mut [u
         };
         let mut deepest = 0;
         for child in children {
-            deepest = deepest.max(unguarded_depth(program, *child, most.checked_sub(1)?, depths)?);
+            deepest = deepest.max(unguarded_depth(program, *child, max.checked_sub(1)?, depths)?);
         }
         depths[node] = deepest + 1;
     }
-    Some(depths[node]).filter(|depth| *depth <= most)
+    Some(depths[node]).filter(|depth| *depth <= max)
 }

@@ -125,7 +125,8 @@ impl Program {
 
     /// Says for each node whether these processes can reach it, and returns their free names.
     fn reached(&self, processes: &[Process]) -> (Vec<bool>, Vec<u32>) {
-        let (mut is_seen, mut is_used) = (vec![false; self.nodes.len()], vec![false; self.globals.len()]);
+        let mut is_seen = vec![false; self.nodes.len()];
+        let mut is_used = vec![false; self.globals.len()];
         let mut open: Vec<_> = processes.iter().map(|process| process.0).collect();
         while let Some(node) = open.pop() {
             if std::mem::replace(&mut is_seen[node], true) {

@@ -176,7 +176,8 @@ impl<'p> Stepper<'p> {
     fn fire(&mut self, prefix: &Component, received: &[Name], out: &mut Vec<Component>) -> Result<(), Stop> {
         // The normal form of the next state takes time for each component.
         self.work += out.len();
-        let (term, mut environment) = (self.term(prefix), self.environment(prefix));
+        let term = self.term(prefix);
+        let mut environment = self.environment(prefix);
         if let Term::Input { binders, .. } = term {
             environment.resize(binders.first, 0);
             environment.extend(received);
@@ -262,7 +263,8 @@ impl<'p> Stepper<'p> {
 
 /// Returns the label of an output to the environment, and turns the private names that it sends into fresh ones.
 fn extrude(message: &[Name], fresh: u32, components: &mut [Component]) -> Vec<u32> {
-    let (mut label, mut revealed) = (vec![OUTPUT], Vec::new());
+    let mut label = vec![OUTPUT];
+    let mut revealed = Vec::new();
     for &name in message {
         label.push(if name < PRIVATE { name } else { PRIVATE + number_of(name, &mut revealed) });
     }

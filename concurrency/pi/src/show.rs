@@ -20,7 +20,8 @@ impl Names {
         if label[0] == SILENT {
             return "t".into();
         }
-        let (first_new, mut spelt) = (FRESH + self.fresh.len() as u32, Vec::new());
+        let first_new = FRESH + self.fresh.len() as u32;
+        let mut spelt = Vec::new();
         for &written in &label[1..] {
             let name = if written >= PRIVATE { first_new + (written - PRIVATE) } else { written };
             let is_new = name == FRESH + self.fresh.len() as u32;
@@ -42,7 +43,8 @@ impl Names {
     /// Shows a component that is the body of an agent as a call, with `_` for an argument that the agent does not use.
     pub(crate) fn state(&self, program: &Program, state: &[u32]) -> String {
         let components = components(program, state);
-        let (mut parts, mut private) = (Vec::new(), Vec::new());
+        let mut parts = Vec::new();
+        let mut private = Vec::new();
         for component in &components {
             let node = &program.nodes[component[0] as usize];
             let agent = node.body_of.map(|agent| &program.agents[agent]);
@@ -94,7 +96,8 @@ enum Within {
 impl Program {
     /// Returns a spelling like `wish` that captures neither a free name nor one of `taken`.
     pub(crate) fn unused(&self, wish: &str, taken: &[String]) -> String {
-        let (mut name, mut number) = (wish.to_owned(), 1);
+        let mut name = wish.to_owned();
+        let mut number = 1;
         while taken.contains(&name) || self.globals.contains(&name) {
             number += 1;
             name = format!("{wish}_{number}");

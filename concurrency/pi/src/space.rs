@@ -22,7 +22,8 @@ impl Table {
         if let Some(number) = self.numbers.get(list) {
             return *number;
         }
-        let (list, number): (Rc<[u32]>, _) = (list.into(), self.lists.len() as u32);
+        let list: Rc<[u32]> = list.into();
+        let number = self.lists.len() as u32;
         // The allocation has a header, and the map has room to grow.
         self.bytes += size_of_val(&*list) + 112;
         self.numbers.insert(list.clone(), number);
@@ -67,7 +68,9 @@ pub(crate) struct Space<'a> {
 
 impl<'a> Space<'a> {
     pub(crate) fn new(program: &'a Program, processes: &[Process], goes_on: GoesOn<'a>) -> Space<'a> {
-        let (globals, states, lists) = (program.globals_of(processes), Table::default(), Table::default());
+        let globals = program.globals_of(processes);
+        let states = Table::default();
+        let lists = Table::default();
         Space { program, globals, states, lists, edges: Vec::new(), bytes: 0, goes_on }
     }
 
@@ -98,8 +101,8 @@ impl<'a> Space<'a> {
 
     /// Asks the caller whether to go on. The pairs of a comparison count as states if they are more than the states.
     pub(crate) fn ask(&mut self, pairs: usize) -> Result<(), Stop> {
-        let (states, bytes) =
-            (self.states.len().max(pairs), self.bytes + self.states.bytes + self.lists.bytes);
+        let states = self.states.len().max(pairs);
+        let bytes = self.bytes + self.states.bytes + self.lists.bytes;
         if states < 1 << 31 && (self.goes_on)(states, bytes) { Ok(()) } else { Err(Stop::Asked) }
     }
 }

@@ -57,17 +57,17 @@ pub fn step(program: &Program, process: Process, choices: &[usize]) -> Result<Wa
 }
 
 /// Explores all states, breadth first, with an environment that may send and receive on every name that it knows.
-pub fn explore(program: &Program, process: Process, goes_on: GoesOn<'_>) -> Exploration {
-    explore_in(&mut Space::new(program, &[process], goes_on), process)
+pub fn explore(program: &Program, process: Process, should_continue: GoesOn<'_>) -> Exploration {
+    explore_in(&mut Space::new(program, &[process], should_continue), process)
 }
 
 /// Does what [`explore`] does. If that finds all states and no deadlock, it also finds out whether the environment is the reason.
 pub fn explore_restricted(
     program: &Program,
     process: Process,
-    goes_on: GoesOn<'_>,
+    should_continue: GoesOn<'_>,
 ) -> (Exploration, Option<Restricted>) {
-    let mut space = Space::new(program, &[process], goes_on);
+    let mut space = Space::new(program, &[process], should_continue);
     let found = explore_in(&mut space, process);
     let is_free = found.stop.is_none() && found.deadlocks == 0;
     (found, is_free.then(|| restrict(&mut space, process).ok()).flatten())
@@ -75,14 +75,16 @@ pub fn explore_restricted(
 
 /// A restriction of all open channels leaves exactly the silent moves. The space has them already, so no move is computed again.
 fn restrict(space: &mut Space<'_>, process: Process) -> Result<Restricted, Stop> {
-    let (program, mut channels) = (space.program, BTreeSet::new());
+    let program = space.program;
+    let mut channels = BTreeSet::new();
     for state in 0..space.states.len() as u32 {
         let edges = space.edges(state)?;
         let used = edges.iter().filter_map(|edge| space.lists.get(edge.label).get(1).copied());
         channels.extend(used.filter_map(|channel| program.globals.get(channel as usize)));
     }
     let open_channels: Vec<String> = channels.into_iter().cloned().collect();
-    let (mut parents, mut queue) = (HashMap::from([(0, 0)]), vec![0]);
+    let mut parents = HashMap::from([(0, 0)]);
+    let mut queue = vec![0];
     let mut at = 0;
     while let Some(&state) = queue.get(at).filter(|_| !open_channels.is_empty()) {
         let edges = space.edges(state)?;
@@ -104,7 +106,9 @@ fn restrict(space: &mut Space<'_>, process: Process) -> Result<Restricted, Stop>
 
 fn explore_in(space: &mut Space<'_>, process: Process) -> Exploration {
     let program = space.program;
-    let (mut transitions, mut deadlocks, mut first) = (0, 0, None);
+    let mut transitions = 0;
+    let mut deadlocks = 0;
+    let mut first = None;
     let mut parents = vec![0];
     let mut stop = space.start(process).err();
     for state in 0.. {
@@ -159,7 +163,8 @@ fn walk(program: &Program, process: Process, choose: Choose<'_>) -> Result<Walk,
     let mut stepper = Stepper::new(program);
     let start = stepper.start(process.0)?;
     let mut at = arrive(program, &Names::default(), &stepper.opened, start);
-    let (start, mut taken) = (at.names.state(program, &at.words), Vec::new());
+    let start = at.names.state(program, &at.words);
+    let mut taken = Vec::new();
     loop {
         let mut stepper = Stepper::new(program);
         let mut next: Vec<(Step, Position)> = Vec::new();

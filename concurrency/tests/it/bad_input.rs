@@ -41,14 +41,14 @@ fn no_signal_makes_a_process_panic() {
         let mut config = Config::with_parents(&[1, 1, 2]);
         config.place(1).strategy = OneForAll;
         let mut tree: Cluster<Process, ()> = Cluster::with(config, 4, |_| Ok(()));
-        for (from, to, number, link, life, kind) in inputs {
+        for (from, to, number, link, incarnation, kind) in inputs {
             let signal = match kind {
                 0 => Signal::Start,
-                1 => Signal::Started(life),
+                1 => Signal::Started(incarnation),
                 2 => Signal::AlreadyStarted,
                 3 => Signal::Kill,
-                4 => Signal::Exit(life, Reason::Shutdown),
-                5 => Signal::Exit(life, Reason::Error),
+                4 => Signal::Exit(incarnation, Reason::Shutdown),
+                5 => Signal::Exit(incarnation, Reason::Error),
                 6 if tree.is_armed(to, Timer::Limit) => {
                     tree.fire(to, Timer::Limit);
                     continue;

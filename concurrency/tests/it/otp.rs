@@ -68,7 +68,8 @@ fn the_restart_type_and_the_reason_decide_on_a_restart() {
 #[test]
 fn a_siblings_restart_ends_a_temporary_child_and_revives_a_transient_one() {
     let mut config = flat(OneForAll, 1);
-    (config.place(3).restart, config.place(4).restart) = (Restart::Transient, Restart::Temporary);
+    config.place(3).restart = Restart::Transient;
+    config.place(4).restart = Restart::Temporary;
     let tree = &mut started(config);
     check(tree, Finish, 3, "");
     check(tree, Crash, 2, "shutdown n5, shutdown n4, start n2, start n3, start n5");
@@ -77,14 +78,16 @@ fn a_siblings_restart_ends_a_temporary_child_and_revives_a_transient_one() {
 #[test]
 fn a_transient_supervisor_that_gives_up_is_not_restarted() {
     let mut config = Config::with_parents(&[1, 2]);
-    (config.place(2).restart, config.place(2).intensity) = (Restart::Transient, 0);
+    config.place(2).restart = Restart::Transient;
+    config.place(2).intensity = 0;
     check(&mut started(config), Crash, 3, "shutdown n2");
 }
 
 #[test]
 fn nested_intensities_multiply() {
     let mut config = Config::with_parents(&[1, 2]);
-    (config.place(1).intensity, config.place(2).intensity) = (10, 10);
+    config.place(1).intensity = 10;
+    config.place(2).intensity = 10;
     let tree = &mut started(config);
     let mut starts = 1;
     for _ in 0..200 {
@@ -97,7 +100,8 @@ fn nested_intensities_multiply() {
 #[test]
 fn a_slow_child_is_killed_at_its_limit_and_brutal_kill_does_not_wait() {
     let mut config = flat(RestForOne, 1);
-    (config.place(4).cleanup, config.place(5).cleanup) = (Duration::from_secs(9), Duration::from_secs(9));
+    config.place(4).cleanup = Duration::from_secs(9);
+    config.place(5).cleanup = Duration::from_secs(9);
     config.place(5).shutdown = Some(Duration::ZERO);
     let tree = &mut started(config);
     ask(tree, Crash, 3);
@@ -111,9 +115,10 @@ fn a_slow_child_is_killed_at_its_limit_and_brutal_kill_does_not_wait() {
 #[test]
 fn a_supervisor_that_is_killed_at_its_limit_leaves_an_orphan() {
     let mut config = Config::with_parents(&[1, 1, 2]);
-    (config.place(1).strategy, config.place(1).intensity) = (OneForAll, 2);
-    (config.place(2).shutdown, config.place(4).cleanup) =
-        (Some(Duration::from_secs(1)), Duration::from_secs(2));
+    config.place(1).strategy = OneForAll;
+    config.place(1).intensity = 2;
+    config.place(2).shutdown = Some(Duration::from_secs(1));
+    config.place(4).cleanup = Duration::from_secs(2);
     let tree = &mut started(config);
     ask(tree, Crash, 3);
     assert_eq!(log(tree), "");

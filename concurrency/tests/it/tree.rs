@@ -7,7 +7,8 @@ pub(crate) type Tree = Cluster<Process, Watch>;
 /// A supervisor with the workers n2 to n5.
 pub(crate) fn flat(strategy: Strategy, intensity: u32) -> Config {
     let mut config = Config::with_parents(&[1, 1, 1, 1]);
-    (config.place(1).strategy, config.place(1).intensity) = (strategy, intensity);
+    config.place(1).strategy = strategy;
+    config.place(1).intensity = intensity;
     config
 }
 

@@ -38,7 +38,7 @@ impl<T: Document> History<T> {
         let mut news = Vec::new();
         for (process, last) in known.updates.iter() {
             for dot in (due.updates.get(process) + 1..=last).map(|counter| Dot { process, counter }) {
-                let story = match self.made.get(&dot) {
+                let message = match self.made.get(&dot) {
                     Some(update) if update.updates <= known.updates => {
                         news.push(update);
                         continue;
@@ -49,7 +49,7 @@ impl<T: Document> History<T> {
                     ),
                     None => format!("{id} has {dot}, which no replica made"),
                 };
-                return Err(Violation::new(CAUSAL_CONSISTENCY, story));
+                return Err(Violation::new(CAUSAL_CONSISTENCY, message));
             }
         }
         // Any order gives the same document, but a tree has less to undo if causes come first.
@@ -66,8 +66,8 @@ impl<T: Document> History<T> {
         if due.document == known.document {
             return Ok(());
         }
-        let story = format!("{id} has the updates {}, but its document is not their join", known.updates);
-        Err(Violation::new(STRONG_CONVERGENCE, story))
+        let message = format!("{id} has the updates {}, but its document is not their join", known.updates);
+        Err(Violation::new(STRONG_CONVERGENCE, message))
     }
 
     /// Records an update of this replica. It replaces an update with the same dot that was lost in a crash.

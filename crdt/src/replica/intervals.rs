@@ -57,7 +57,8 @@ impl<T: Document> Replica<T> {
     ///
     /// Spec: DeltaSet!SendInterval, DeltaSet!Probe
     pub(super) fn send_intervals(&mut self, out: &mut Effects<Self>) {
-        let (others, version) = (self.others(), self.disk.version);
+        let others = self.others();
+        let version = self.disk.version;
         let Exchange::Intervals(intervals) = &mut self.exchange else { return };
         for member in others {
             let since = intervals.acknowledged(member);

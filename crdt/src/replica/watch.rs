@@ -42,10 +42,12 @@ pub fn converge<T: Document>(
     (one, changed): (NodeId, &Replica<T>),
     (other, replica): (NodeId, &Replica<T>),
 ) -> Result<(), Violation> {
-    let (ours, theirs) = (changed.known(), replica.known());
+    let ours = changed.known();
+    let theirs = replica.known();
     if ours.updates != theirs.updates || ours.document == theirs.document {
         return Ok(());
     }
-    let story = format!("{one} and {other} have the same updates, {}, but different documents", ours.updates);
-    Err(Violation::new(STRONG_CONVERGENCE, story))
+    let message =
+        format!("{one} and {other} have the same updates, {}, but different documents", ours.updates);
+    Err(Violation::new(STRONG_CONVERGENCE, message))
 }

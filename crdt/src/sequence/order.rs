@@ -44,16 +44,16 @@ impl Order {
         while let Some(page) = pages.next_if(|page| page.values <= index) {
             index -= page.values;
         }
-        let is_before = move |(_, is_there): &&(ElementId, bool)| {
-            let is_it = *is_there && index == 0;
-            index = index.saturating_sub(usize::from(*is_there));
+        let is_before = move |(_, exists): &&(ElementId, bool)| {
+            let is_it = *exists && index == 0;
+            index = index.saturating_sub(usize::from(*exists));
             !is_it
         };
         pages.flat_map(|page| &page.elements).skip_while(is_before).map(|(id, _)| *id)
     }
 
     /// Inserts an element next to another one, or at the front.
-    pub(super) fn insert(&mut self, beside: Option<(ElementId, Side)>, id: ElementId, is_there: bool) {
+    pub(super) fn insert(&mut self, beside: Option<(ElementId, Side)>, id: ElementId, exists: bool) {
         if self.pages.is_empty() {
             self.pages.push(Page::default());
             self.numbers.push(0);
@@ -64,8 +64,8 @@ impl Order {
         });
         let (number, at) = found.unwrap_or((self.numbers[0], 0));
         let page = &mut self.pages[number];
-        page.elements.insert(at, (id, is_there));
-        page.values += usize::from(is_there);
+        page.elements.insert(at, (id, exists));
+        page.values += usize::from(exists);
         self.page_of.insert(id, number);
         if page.elements.len() > PAGE {
             self.split(number);
@@ -85,13 +85,14 @@ impl Order {
     }
 
     fn split(&mut self, number: usize) {
-        let (new, elements) = (self.pages.len(), self.pages[number].elements.split_off(PAGE / 2));
-        let values = elements.iter().filter(|(_, is_there)| *is_there).count();
+        let new = self.pages.len();
+        let elements = self.pages[number].elements.split_off(PAGE / 2);
+        let values = elements.iter().filter(|(_, exists)| *exists).count();
         self.pages[number].values -= values;
         self.page_of.extend(elements.iter().map(|(id, _)| (*id, new)));
         self.pages.push(Page { elements, values });
-        let place = self.numbers.iter().rposition(|other| *other == number).map_or(0, |place| place + 1);
-        self.numbers.insert(place, new);
+        let index = self.numbers.iter().rposition(|other| *other == number).map_or(0, |index| index + 1);
+        self.numbers.insert(index, new);
     }
 }
 

@@ -14,7 +14,8 @@ fn at_once<T: Lattice + Debug>(
     anna: impl FnOnce(&mut T) -> Result<T, CrdtError>,
     ben: impl FnOnce(&mut T) -> Result<T, CrdtError>,
 ) -> T {
-    let (mut at_anna, mut at_ben) = (start.clone(), start);
+    let mut at_anna = start.clone();
+    let mut at_ben = start;
     let by_anna = anna(&mut at_anna).expect("Anna can do that");
     let by_ben = ben(&mut at_ben).expect("Ben can do that");
     assert_eq!(joined(&at_anna, &by_ben), joined(&at_ben, &by_anna));

@@ -98,7 +98,8 @@ fn elements_that_hang_on_nothing() {
 
     // The second letter overtakes the first.
     let mut at_anna = Fugue::default();
-    let (first, second) = (at_anna.insert(ANNA, 0, 'a'), at_anna.insert(ANNA, 1, 'b'));
+    let first = at_anna.insert(ANNA, 0, 'a');
+    let second = at_anna.insert(ANNA, 1, 'b');
     let mut at_ben = Fugue::default();
     at_ben.join(&second.expect("an update"));
     assert!(at_ben.is_empty());

@@ -22,7 +22,8 @@ const CHANGES: [Change; 11] = [
 
 /// Each state and each delta of two replicas that take turns with the changes. One hears of the other after the fifth.
 fn boards() -> Vec<Board> {
-    let (mut replicas, mut boards) = ([Board::default(), Board::default()], vec![Board::default()]);
+    let mut replicas = [Board::default(), Board::default()];
+    let mut boards = vec![Board::default()];
     for (turn, change) in CHANGES.iter().enumerate() {
         if turn == 5 {
             replicas[1] = joined(&replicas[1], &replicas[0]);

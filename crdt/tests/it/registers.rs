@@ -14,8 +14,10 @@ use crate::{
 
 #[test]
 fn who_wrote_later_wins_over_who_wrote_more_often() {
-    let (mut anna, mut ben) = (LastWriterWins::default(), LastWriterWins::default());
-    let (mut annas_clock, mut bens_clock) = (HybridClock::new(500), HybridClock::new(500));
+    let mut anna = LastWriterWins::default();
+    let mut ben = LastWriterWins::default();
+    let mut annas_clock = HybridClock::new(500);
+    let mut bens_clock = HybridClock::new(500);
     for (wall_ms, title) in [(1_000, "Monday 1"), (1_001, "Monday 2"), (1_002, "Monday 3")] {
         anna.write_now(ANNA, annas_clock.now(wall_ms).expect("a time"), title).expect("a write");
     }

@@ -18,7 +18,8 @@ fn type_backwards<R: Rule>(text: &mut Sequence<char, R>, who: ProcessId, index: 
 fn typed_back_to_front_at_one_place() {
     fn both_type<R: Rule>() -> String {
         let start: Sequence<char, R> = Sequence::default();
-        let (mut at_anna, mut at_ben) = (start.clone(), start);
+        let mut at_anna = start.clone();
+        let mut at_ben = start;
         type_backwards(&mut at_anna, ProcessId(1), 0, "milk");
         type_backwards(&mut at_ben, ProcessId(2), 0, "EGGS");
         assert_eq!(joined(&at_anna, &at_ben), joined(&at_ben, &at_anna));
@@ -125,7 +126,8 @@ fn has_one_order<R: Rule>(steps: &[(u8, usize, Index)]) -> Result<(), TestCaseEr
     // Each value with one that was read right after it.
     let mut next: BTreeSet<(u32, u32)> = BTreeSet::new();
     for (value, (what, at, which)) in (0..).zip(steps) {
-        let (replica, (inserted, deleted)) = (&mut replicas[*at], &mut known[*at]);
+        let replica = &mut replicas[*at];
+        let (inserted, deleted) = &mut known[*at];
         match what {
             0..3 => {
                 replica
@@ -140,7 +142,8 @@ fn has_one_order<R: Rule>(steps: &[(u8, usize, Index)]) -> Result<(), TestCaseEr
             }
             _ => {
                 let from = which.index(3);
-                let (other, (theirs, gone)) = (replicas[from].clone(), known[from].clone());
+                let other = replicas[from].clone();
+                let (theirs, gone) = known[from].clone();
                 replicas[*at].join(&other);
                 known[*at].0.extend(theirs);
                 known[*at].1.extend(gone);
@@ -169,7 +172,8 @@ fn a_long_text_keeps_its_order() {
     let mut copies: [Fugue<usize>; 3] = Default::default();
     let mut deltas = Vec::new();
     for turn in 0..600 {
-        let (who, text) = (ProcessId(turn as u64 % 3), &mut copies[turn % 3]);
+        let who = ProcessId(turn as u64 % 3);
+        let text = &mut copies[turn % 3];
         let mut due: Vec<usize> = text.iter().copied().collect();
         let index = turn * 7_919 % (due.len() + 1);
         if turn % 5 == 0 && index < due.len() {

@@ -83,7 +83,7 @@ pub(crate) fn steps<Op: Clone + Debug + 'static>(
 
 pub(crate) fn more_steps<Op: Clone + Debug + 'static>(
     op: impl Strategy<Value = Op> + 'static,
-    most: usize,
+    max: usize,
 ) -> impl Strategy<Value = Vec<Step<Op>>> {
     let replica = || 0..REPLICAS;
     let step = prop_oneof![
@@ -91,7 +91,7 @@ pub(crate) fn more_steps<Op: Clone + Debug + 'static>(
         2 => (replica(), any::<Index>()).prop_map(|(to, which)| Step::Delta { to, which }),
         1 => (replica(), replica()).prop_map(|(from, to)| Step::State { from, to }),
     ];
-    prop::collection::vec(step, 0..most)
+    prop::collection::vec(step, 0..max)
 }
 
 pub(crate) fn joined<T: Lattice>(a: &T, b: &T) -> T {

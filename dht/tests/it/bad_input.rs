@@ -7,16 +7,17 @@ use synod_protocol::{Caller, ClientId, Input, NodeId, by_hand::fuzz::feed};
 
 #[test]
 fn settings_that_cannot_work_are_refused_with_the_reason() {
-    let (usual, ms) = (|| Config::new(5, 2), Duration::from_millis);
+    let defaults = || Config::new(5, 2);
+    let ms = Duration::from_millis;
     assert_eq!(Config::new(1_000, 2).validate(), Ok(()));
     for (config, reason) in [
-        (Config { ids: vec![1, 2, 3, 2, 5], ..usual() }, "n2 and n4 both have the identifier 2"),
-        (Config { successors: 0, ..usual() }, "successors is 0"),
-        (Config { base: 2, ..usual() }, "base must be larger"),
-        (Config { base: 6, ..usual() }, "only 5 nodes"),
-        (Config { timeout: ms(0), ..usual() }, "timeout is 0"),
-        (Config { period: ms(900)..ms(800), ..usual() }, "must not end before it begins"),
-        (Config { period: ms(10)..ms(200), ..usual() }, "shorter than a round trip"),
+        (Config { ids: vec![1, 2, 3, 2, 5], ..defaults() }, "n2 and n4 both have the identifier 2"),
+        (Config { successors: 0, ..defaults() }, "successors is 0"),
+        (Config { base: 2, ..defaults() }, "base must be larger"),
+        (Config { base: 6, ..defaults() }, "only 5 nodes"),
+        (Config { timeout: ms(0), ..defaults() }, "timeout is 0"),
+        (Config { period: ms(900)..ms(800), ..defaults() }, "must not end before it begins"),
+        (Config { period: ms(10)..ms(200), ..defaults() }, "shorter than a round trip"),
     ] {
         let refusal = config.validate().expect_err(reason);
         assert!(refusal.contains(reason), "{refusal}");
@@ -46,7 +47,8 @@ fn message() -> impl Strategy<Value = ChordMessage> {
         let call = Purpose::Call(Caller { client: ClientId(1), number, via: successors[0] }, request);
         let purpose = [Purpose::Join, Purpose::Heir, Purpose::Finger(number as u8), call][purpose];
         let lookup = Lookup { point: first, origin: node, purpose, hops: number as u32 };
-        let (values, sessions) = (vec![(0, 1); successors.len() - 1], vec![(ClientId(1), last)]);
+        let values = vec![(0, 1); successors.len() - 1];
+        let sessions = vec![(ClientId(1), last)];
         match kind {
             0 => ChordMessage::Find(lookup),
             1 => ChordMessage::Yours(lookup),

@@ -88,8 +88,8 @@ fn a_base_that_was_down_as_a_whole_comes_back_as_a_second_ring() {
     }
     (1..=3).for_each(|id| cluster.restart(id));
     rounds(&mut cluster, 20);
-    let story = watch::not_ideal(&up(&cluster));
-    assert_eq!(story.as_deref(), Some("the members form 2 rings: [n1 n2 n3] and [n4 n5]"));
+    let message = watch::not_ideal(&up(&cluster));
+    assert_eq!(message.as_deref(), Some("the members form 2 rings: [n1 n2 n3] and [n4 n5]"));
 }
 
 #[test]
@@ -101,8 +101,8 @@ fn two_rings_never_merge() {
     rounds(&mut cluster, 3);
     cluster.heal();
     rounds(&mut cluster, 20);
-    let story = watch::not_ideal(&up(&cluster));
-    assert_eq!(story.as_deref(), Some("the members form 2 rings: [n1 n4 n5 n3] and [n2]"));
+    let message = watch::not_ideal(&up(&cluster));
+    assert_eq!(message.as_deref(), Some("the members form 2 rings: [n1 n4 n5 n3] and [n2]"));
 }
 
 /// Finds 64 keys, checks their owners, and returns the mean number of hops.

@@ -8,7 +8,8 @@ fn time_that_goes_back_stands_still() {
     let steps =
         [(node(1), booted("follower")), (node(2), booted("follower")), (node(1), ticks("leader", json!([])))];
     let with_last_at = |at: u64| film(&trace(&steps).replace("\"at\":2000000", &format!("\"at\":{at}")));
-    let (back, still) = (with_last_at(5), with_last_at(1_000_000));
+    let back = with_last_at(5);
+    let still = with_last_at(1_000_000);
     assert_eq!(document(&page(&back))[4], document(&page(&still))[4]);
     assert!(back.svg(Some((0, 2))).is_ok());
 }

@@ -16,8 +16,8 @@ const HEADER: &str = r#"{"schema":"synod.trace/1","algorithm":"toy","seed":7,"no
 
 /// A line for each step, numbered from 0, a millisecond apart.
 fn trace(steps: &[(Value, Value)]) -> String {
-    let line = |(number, (place, what)): (usize, &(Value, Value))| {
-        json!({ "number": number, "at": number * 1_000_000, "place": place, "what": what }).to_string()
+    let line = |(number, (index, what)): (usize, &(Value, Value))| {
+        json!({ "number": number, "at": number * 1_000_000, "place": index, "what": what }).to_string()
     };
     let lines = steps.iter().enumerate().map(line);
     [HEADER.to_owned()].into_iter().chain(lines).map(|line| line + "\n").collect()
@@ -251,8 +251,8 @@ fn a_request_without_a_name_is_called_one() {
         let caller = json!({ "client": 1, "number": 1, "via": 1 });
         let called = json!({ "called": { "packet": 0, "caller": caller, "request": request } });
         let data = document(&page(&film(&trace(&[(json!({ "client": 1 }), called)]))));
-        let place = data[5][0][3].as_u64().expect("a packet has a name");
-        data[1][place as usize].clone()
+        let index = data[5][0][3].as_u64().expect("a packet has a name");
+        data[1][index as usize].clone()
     };
     assert_eq!(name(json!({ "client": 1, "nth": 1 })), "request");
     assert_eq!(name(json!({ "Put": 1 })), "Put");
@@ -385,7 +385,7 @@ fn what_is_no_trace_is_named_with_its_line() {
         (&foreign, "line 2"),
     ];
     for (text, wanted) in cases {
-        let said = Film::read(text.as_bytes()).expect_err("it is no trace").to_string();
-        assert!(said.contains(wanted), "{said}");
+        let error = Film::read(text.as_bytes()).expect_err("it is no trace").to_string();
+        assert!(error.contains(wanted), "{error}");
     }
 }

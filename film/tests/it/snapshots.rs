@@ -50,7 +50,8 @@ fn film() -> Film {
 #[test]
 fn the_page_has_the_line_and_opens_at_its_end() {
     let document = document(&page(&film()));
-    let (head, names) = (&document[0], &document[1]);
+    let head = &document[0];
+    let names = &document[1];
     assert_eq!(head["snapshots"], json!([["snapshot 1", [[0, 6], [1, 5]], [7], 7]]));
     assert_eq!((&head["opens"], &head["why"]), (&json!(7), &json!("the line of snapshot 1")));
     let name = head["looks"][0][0].as_u64().expect("a message has a look");

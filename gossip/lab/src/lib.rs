@@ -29,18 +29,18 @@ pub const SWIM: Listing = Listing::of(
 #[used]
 static HOT: &[fn()] = &[hot::explored::<Rumour>, hot::explored::<Swim>];
 
-/// Parses a workload that has one parameter, a number up to `most`.
+/// Parses a workload that has one parameter, a number up to `max`.
 fn only_setting(
     words: &load::WorkloadParams,
     known: &'static str,
-    (most, due): (u64, &'static str),
+    (max, due): (u64, &'static str),
 ) -> Result<Option<u64>, simulator::KnobError> {
     if let Some(name) = words.keys().find(|name| *name != known) {
         return Err(simulator::KnobError::Load { name: name.clone(), known });
     }
     let Some(value) = words.get(known) else { return Ok(None) };
     match value.trim().parse() {
-        Ok(number) if number <= most => Ok(Some(number)),
+        Ok(number) if number <= max => Ok(Some(number)),
         _ => Err(simulator::KnobError::Value { name: format!("load.{known}"), value: value.clone(), due }),
     }
 }

@@ -31,7 +31,8 @@ impl Rumour {
         let ours = |key: Key| self.database.get(key).map(|item| item.version);
         let newer = self.database.items.keys().filter(|key| ours(**key) > theirs.get(key).copied());
         let older = theirs.iter().filter(|(key, version)| ours(**key) < Some(**version));
-        let (newer, older): (Vec<Key>, _) = (newer.copied().collect(), older.map(|(key, _)| *key).collect());
+        let newer: Vec<Key> = newer.copied().collect();
+        let older = older.map(|(key, _)| *key).collect();
         self.supply(from, &newer, older, out);
     }
 

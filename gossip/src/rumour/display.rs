@@ -8,7 +8,8 @@ use super::{RumourEvent, RumourMessage, Update, Version};
 /// `k1=7 (2.n3)` is the second version of key 1, written at n3.
 impl fmt::Display for Update {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (key, Version { number, site }) = (self.key, self.item.version);
+        let key = self.key;
+        let Version { number, site } = self.item.version;
         match self.item.value {
             Some(value) => write!(f, "k{key}={value} ({number}.{site})"),
             None => write!(f, "k{key} deleted ({number}.{site})"),

@@ -32,8 +32,8 @@ pub fn check_step(
     let Some(update) = written else { return Ok(()) };
     for (other, site) in others {
         if site.database().get(update.key).is_some_and(|item| item.version == update.item.version) {
-            let story = format!("{id} writes {update}, and {other} already holds that version");
-            return Err(Violation::new(VERSIONS_ARE_UNIQUE, story));
+            let explanation = format!("{id} writes {update}, and {other} already holds that version");
+            return Err(Violation::new(VERSIONS_ARE_UNIQUE, explanation));
         }
     }
     Ok(())

@@ -41,7 +41,8 @@ impl Rumour {
     }
 
     fn arm(&self, timer: Timer, out: &mut Effects<Self>) {
-        let (cycle, every) = (self.config.cycle, self.config.anti_entropy_every);
+        let cycle = self.config.cycle;
+        let every = self.config.anti_entropy_every;
         match timer {
             Timer::Cycle => out.set_timer(timer, cycle..cycle),
             Timer::AntiEntropy if every > 0 => out.set_timer(timer, cycle * every..cycle * every + cycle),

@@ -29,14 +29,15 @@ pub fn check_input(id: NodeId, node: &Swim, input: &Input<Swim>) -> Result<(), V
     let Some(lost) = message.updates.iter().find(|it| node.status(it.member) < it.status) else {
         return Ok(());
     };
-    let story = format!("{id} was told that {lost}, but holds it as {}", node.status(lost.member));
-    Err(Violation::new(NO_UPDATE_IS_LOST, story))
+    let explanation = format!("{id} was told that {lost}, but holds it as {}", node.status(lost.member));
+    Err(Violation::new(NO_UPDATE_IS_LOST, explanation))
 }
 
 /// # Errors
 /// Fails if the first node holds a higher incarnation of the second than the second does.
 pub fn check_owner((id, node): (NodeId, &Swim), (member, owner): (NodeId, &Swim)) -> Result<(), Violation> {
-    let (held, own) = (node.status(member), owner.status(member));
+    let held = node.status(member);
+    let own = owner.status(member);
     if held.incarnation <= own.incarnation {
         return Ok(());
     }

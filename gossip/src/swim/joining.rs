@@ -26,7 +26,8 @@ impl Swim {
     /// Calls the next address that is not on the list. No node probes a failed member, so the sides of a long partition would otherwise
     /// never meet again. A member that has left is called too, because the news of its return may have been lost.
     pub(super) fn reconnect(&mut self, out: &mut Effects<Self>) {
-        let (addresses, last) = (self.config.addresses, self.last_called.0);
+        let addresses = self.config.addresses;
+        let last = self.last_called.0;
         if self.own.has_left || self.members.size() == addresses {
             return;
         }

@@ -137,13 +137,13 @@ fn feedback_about_an_old_version_does_not_cool_the_new_one() {
 
 #[test]
 fn settings_that_cannot_work_are_refused() {
-    let usual = Config::new(3);
-    assert_eq!(usual.validate(), Ok(()));
+    let defaults = Config::new(3);
+    assert_eq!(defaults.validate(), Ok(()));
     let mut messages = Vec::new();
     for config in [
-        Config { k: 0, ..usual.clone() },
-        Config { sites: 0, ..usual.clone() },
-        Config { cycle: Default::default(), ..usual },
+        Config { k: 0, ..defaults.clone() },
+        Config { sites: 0, ..defaults.clone() },
+        Config { cycle: Default::default(), ..defaults },
     ] {
         messages.push(config.validate().unwrap_err().to_owned());
     }

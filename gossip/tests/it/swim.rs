@@ -152,7 +152,7 @@ fn a_suspect_refutes_with_the_next_incarnation_and_keeps_it_over_a_restart() {
 #[test]
 fn updates_override_each_other_by_incarnation_and_then_by_state() {
     let mut group = group(Config::new(3));
-    for (told, expected) in [
+    for (reported, expected) in [
         ((Suspect, 0), (Suspect, 0)),
         ((Alive, 0), (Suspect, 0)),
         ((Alive, 1), (Alive, 1)),
@@ -167,8 +167,8 @@ fn updates_override_each_other_by_incarnation_and_then_by_state() {
         if group.is_up(3) {
             group.crash(3);
         }
-        tell(&mut group, 2, 3, told);
-        assert_eq!(held(&group, 1, 3), expected, "after {told:?}");
+        tell(&mut group, 2, 3, reported);
+        assert_eq!(held(&group, 1, 3), expected, "after {reported:?}");
     }
 }
 
@@ -288,17 +288,17 @@ fn members_that_have_declared_each_other_failed_meet_again() {
 
 #[test]
 fn settings_that_cannot_work_are_refused() {
-    let usual = Config::new(3);
-    assert_eq!(usual.validate(), Ok(()));
+    let defaults = Config::new(3);
+    assert_eq!(defaults.validate(), Ok(()));
     let mut messages = Vec::new();
     for config in [
-        Config { period: Duration::from_millis(149), ..usual.clone() },
-        Config { round_trip: Duration::MAX, ..usual.clone() },
-        Config { period: Duration::MAX, ..usual.clone() },
-        Config { addresses: u32::MAX, ..usual.clone() },
-        Config { founders: 0, ..usual.clone() },
-        Config { lambda: 0, ..usual.clone() },
-        Config { reconnect_every: 0, ..usual },
+        Config { period: Duration::from_millis(149), ..defaults.clone() },
+        Config { round_trip: Duration::MAX, ..defaults.clone() },
+        Config { period: Duration::MAX, ..defaults.clone() },
+        Config { addresses: u32::MAX, ..defaults.clone() },
+        Config { founders: 0, ..defaults.clone() },
+        Config { lambda: 0, ..defaults.clone() },
+        Config { reconnect_every: 0, ..defaults },
     ] {
         messages.push(config.validate().unwrap_err().to_owned());
     }

@@ -161,7 +161,8 @@ fn a_store_without_names_is_written_and_hashed_as_a_plain_map() {
     let map = BTreeMap::from([(1, Value::Number(-5)), (u64::MAX, text("a"))]);
     let pairs = Snapshot(map.clone().into_iter().collect());
     let store = Store::restore(&pairs);
-    let (frozen, hasher) = (StateMachine::snapshot(&store), RandomState::new());
+    let frozen = StateMachine::snapshot(&store);
+    let hasher = RandomState::new();
     assert_eq!(to_string(&store).unwrap(), r#"{"map":{"1":-5,"18446744073709551615":"a"}}"#);
     assert_eq!(to_string(&frozen).unwrap(), to_string(&pairs).unwrap());
     assert_eq!(format!("{store:?} {frozen:?}"), format!("Store {{ map: {map:?} }} {pairs:?}"));
@@ -186,9 +187,11 @@ fn a_history_with_a_call_that_the_model_cannot_express_never_holds() {
         History::new(operations)
             .is_ok_and(|history| matches!(check(&history, &Options::default()), Verdict::Linearizable { .. }))
     };
-    let (get, put) = (Command::named("a", Op::Get), Command::named("a", Op::Put(text("x"))));
+    let get = Command::named("a", Op::Get);
+    let put = Command::named("a", Op::Put(text("x")));
     let create = Command::named("a", Op::Cas { from: None, to: text("y") });
-    let (empty, refused) = (Output::Page(Box::default()), Output::Refused(Refusal::NameCollides));
+    let empty = Output::Page(Box::default());
+    let refused = Output::Refused(Refusal::NameCollides);
     let written = (put.clone(), Some(Output::Done));
     let reads = |value: Option<Value>| (get.clone(), Some(Output::Value(value)));
 

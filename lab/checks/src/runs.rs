@@ -11,8 +11,10 @@ use synod_simulator::{Action, Config, Liveness, Moment, Outcome, Scenario, Who};
 /// Returns the configuration that `synod run` uses for this seed, size and list of faults.
 pub fn config<A: Simulated>(seed: u64, size: &RunDefaults, faults: &[Fault]) -> Config {
     let mut config = Config::new(seed).with_faults(faults);
-    (config.nodes, config.clients) = (size.nodes, size.clients);
-    (config.operations, config.safety) = (size.operations, size.sim_time);
+    config.nodes = size.nodes;
+    config.clients = size.clients;
+    config.operations = size.operations;
+    config.safety = size.sim_time;
     // Clients think so long that the calls, if nothing goes wrong, fill four fifths of the time.
     let per_call = size.sim_time.mul_f64(0.8 * f64::from(size.clients) / size.operations as f64);
     let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;

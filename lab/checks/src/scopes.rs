@@ -49,7 +49,9 @@ fn explored<A: Explored>(
     assert!(explored.is_exhausted || most_states.is_some());
     let never = explored.sometimes.iter().filter(|about| !about.did).map(|about| about.name.to_owned());
     let counts = explored.counts;
-    let (states, steps, depth) = (counts.unique, counts.generated, counts.depth);
+    let states = counts.unique;
+    let steps = counts.generated;
+    let depth = counts.depth;
     Counted { nodes, states, steps, depth, never: never.collect(), violates: None }
 }
 
@@ -69,8 +71,8 @@ fn smallest(algorithm: &str, text: &str) -> (String, Counted) {
 /// Explores each scope that this text of a file in `scopes/` names, and compares the counts. It belongs in a slow test.
 pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
     let pinned = Vec::from_iter(parse(A::NAME, pinned));
-    let wrong = complaints(pinned.len() as u64, &|place| {
-        let (scope, pinned) = &pinned[place as usize];
+    let wrong = complaints(pinned.len() as u64, &|index| {
+        let (scope, pinned) = &pinned[index as usize];
         let found = explored::<A>(scope, pinned.nodes, Engine::Bfs, None);
         (found != *pinned).then(|| format!("{}, scope {scope}: {found:?}\n  and not {pinned:?}", A::NAME))
     });

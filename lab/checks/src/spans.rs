@@ -37,7 +37,7 @@ pub fn has_rows<A: Simulated>(calls: u64, wanted: &[(&str, &str)]) {
         }
     }
     for (above, row) in wanted {
-        let is_there = rows.contains(&((*above).to_owned(), (*row).to_owned()));
-        assert!(is_there, "{} has no {row:?} below {above:?}: {rows:#?}", A::NAME);
+        let exists = rows.contains(&((*above).to_owned(), (*row).to_owned()));
+        assert!(exists, "{} has no {row:?} below {above:?}: {rows:#?}", A::NAME);
     }
 }

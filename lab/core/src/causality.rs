@@ -112,8 +112,8 @@ impl Causality {
     }
 
     fn place(&self, step: usize) -> Result<usize, Unordered> {
-        let place = self.events.binary_search_by_key(&step, |event| event.number);
-        place.map_err(|after| match after == self.events.len() {
+        let index = self.events.binary_search_by_key(&step, |event| event.number);
+        index.map_err(|after| match after == self.events.len() {
             true => Unordered::NoSuchStep(step),
             false => Unordered::LeftOut(step),
         })
@@ -125,7 +125,8 @@ impl Causality {
     /// Fails if the trace omits one of the steps, or steps on which the answer depends.
     pub fn order(&self, a: usize, b: usize) -> Result<Order, Unordered> {
         // Steps are numbered in the order of time, so only the earlier one can have caused the other.
-        let (to, from) = (self.place(a.max(b))?, self.place(a.min(b))?);
+        let to = self.place(a.max(b))?;
+        let from = self.place(a.min(b))?;
         Ok(match (self.path(from, to), a.cmp(&b)) {
             (_, Ordering::Equal) => Order::Same,
             (None, _) if self.may_miss_a_path(from, to) => return Err(Unordered::Gap),

@@ -171,7 +171,9 @@ impl Load {
     fn config(&self, nodes: u32, spared: &[NodeId]) -> Config {
         let us = Duration::from_micros;
         let mut config = Config::new(SEED);
-        (config.nodes, config.clients, config.operations) = (nodes, self.clients, u64::MAX);
+        config.nodes = nodes;
+        config.clients = self.clients;
+        config.operations = u64::MAX;
         config.safety = self.window.end;
         config.liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
         config.client.think = self.think.clone();

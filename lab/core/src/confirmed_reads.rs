@@ -80,12 +80,12 @@ impl Packets {
         if self.words.is_empty() {
             self.first = packet;
         }
-        let Some(place) = packet.checked_sub(self.first) else { return };
-        let place = place as usize;
-        if place >= self.words.len() {
-            self.words.resize(place + 1, None);
+        let Some(index) = packet.checked_sub(self.first) else { return };
+        let index = index as usize;
+        if index >= self.words.len() {
+            self.words.resize(index + 1, None);
         }
-        self.words[place] = Some(stamp);
+        self.words[index] = Some(stamp);
     }
 
     fn get(&self, PacketId(packet): PacketId) -> Option<Stamp> {
@@ -176,18 +176,18 @@ impl Seen {
         let silent: Vec<_> = by.each().filter(|member| !confirms(*member)).map(|id| id.to_string()).collect();
         let silent =
             if silent.is_empty() { "its quorum, which has no members,".into() } else { silent.join(", ") };
-        let story = format!("{id} answered read {number} of {client}, and {silent} had not confirmed it");
-        Err(Violation::new(CONFIRMED_READS, story))
+        let message = format!("{id} answered read {number} of {client}, and {silent} had not confirmed it");
+        Err(Violation::new(CONFIRMED_READS, message))
     }
 }
 
 /// Returns this node's entry.
 fn at<T: Clone + Default>(kept: &mut Vec<T>, id: NodeId) -> &mut T {
-    let place = id.0 as usize;
-    if place >= kept.len() {
-        kept.resize(place + 1, T::default());
+    let index = id.0 as usize;
+    if index >= kept.len() {
+        kept.resize(index + 1, T::default());
     }
-    &mut kept[place]
+    &mut kept[index]
 }
 
 impl<N: Node> Observer<N> for ReadWatch<N> {

@@ -52,7 +52,8 @@ pub struct Headline {
 impl Counterexample {
     /// Describes the timed run of this configuration.
     pub(crate) fn timed(config: Config, node: serde_json::Value, violation: Violation) -> Counterexample {
-        let (seed, nodes) = (Some(config.seed), config.nodes);
+        let seed = Some(config.seed);
+        let nodes = config.nodes;
         Counterexample { seed, nodes, node, violation, course: Course::Timed(Box::new(config)) }
     }
 
@@ -102,10 +103,10 @@ impl Counterexample {
     #[doc(hidden)]
     pub fn headline_parts(&self, before: Option<usize>) -> Headline {
         let seed = self.seed.map(|seed| format!("seed {seed}: ")).unwrap_or_default();
-        let Violation { property, story } = &self.violation;
+        let Violation { property, story: message } = &self.violation;
         let violation = match self.is_violated() {
-            true => format!("{BAD}✗ {seed}{}{BAD:#}: {story}", Violation::heading_of(property, story)),
-            false => format!("  {story}; nothing was violated"),
+            true => format!("{BAD}✗ {seed}{}{BAD:#}: {message}", Violation::heading_of(property, message)),
+            false => format!("  {message}; nothing was violated"),
         };
         let nodes = self.nodes;
         let deviations = self.deviations().unwrap_or_default();
@@ -201,17 +202,17 @@ impl Counterexample {
         ]
     }
 
-    /// Returns the last `most` rows of the diagram, and its total number of steps.
-    pub fn diagram(&self, subject: &Subject, most: usize) -> (Vec<String>, usize) {
-        let (lines, steps, _) = self.drawn(subject, most);
+    /// Returns the last `max` rows of the diagram, and its total number of steps.
+    pub fn diagram(&self, subject: &Subject, max: usize) -> (Vec<String>, usize) {
+        let (lines, steps, _) = self.drawn(subject, max);
         (lines, steps)
     }
 
     /// Returns the diagram, its number of steps, and the node that took the last step.
-    pub(crate) fn drawn(&self, subject: &Subject, most: usize) -> (Vec<String>, usize, Option<NodeId>) {
+    pub(crate) fn drawn(&self, subject: &Subject, max: usize) -> (Vec<String>, usize, Option<NodeId>) {
         match (subject.replay)(self, replay::Until::default()) {
             Ok(replay::Replayed { rows, .. }) => {
-                let lines = if self.needs_timing() { rows.telling(most) } else { rows.end(most) };
+                let lines = if self.needs_timing() { rows.telling(max) } else { rows.end(max) };
                 (lines, rows.len(), rows.last_node())
             }
             Err(error) => (vec![format!("  the run cannot be replayed: {error}")], 0, None),
@@ -234,8 +235,9 @@ mod tests {
         let headline = |needed: u32| {
             let mut config = Config { nodes: 3, deviations: Some(Vec::new()), ..Config::new(0) };
             config.tolerance.needed = Some(needed);
-            let (core, within) = ((1..=needed).map(NodeId).collect(), config.liveness.within);
-            let stuck = synod_simulator::Liveness::Stuck { core, succeeded: 0, wanted: 1, within };
+            let healed = (1..=needed).map(NodeId).collect();
+            let within = config.liveness.within;
+            let stuck = synod_simulator::Liveness::Stuck { core: healed, succeeded: 0, wanted: 1, within };
             let violation = Violation::new("Liveness", crate::verdict::after_the_heal(&stuck));
             let course = Course::Timed(Box::new(config));
             Counterexample { seed: None, nodes: 3, node: ().into(), violation, course }.headline(None)

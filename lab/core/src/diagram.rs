@@ -100,7 +100,8 @@ impl<A: Simulated> Diagram<A> {
 
     /// Describes a node's step, and leaves the drawing to [`Rows`].
     fn node(&mut self, id: NodeId, what: &StepKind<'_, A::Node>) {
-        let (mut records, mut captions) = (0, Vec::new());
+        let mut records = 0;
+        let mut captions = Vec::new();
         for effect in what.effects() {
             match effect {
                 Effect::Persist(_) => records += 1,
@@ -300,11 +301,12 @@ impl Rows {
         [self.header()].into_iter().chain((from..self.rows.len()).map(|place| self.line(place))).collect()
     }
 
-    /// Returns the last `most` lines. A long sequence of timers without records or events is folded to its first and last.
-    pub fn end(&self, most: usize) -> Vec<String> {
+    /// Returns the last `max` lines. A long sequence of timers without records or events is folded to its first and last.
+    pub fn end(&self, max: usize) -> Vec<String> {
         let is_tick = |row: &Row| row.is_quiet && row.is_timer;
         // Each line stands for a range of rows.
-        let (mut ranges, mut start) = (Vec::new(), 0);
+        let mut ranges = Vec::new();
+        let mut start = 0;
         for run in self.rows.chunk_by(|one, next| is_tick(one) && is_tick(next)) {
             let end = start + run.len();
             match run.len() >= FOLDED_FROM {
@@ -313,7 +315,7 @@ impl Rows {
             }
             start = end;
         }
-        let shown = &ranges[ranges.len().saturating_sub(most)..];
+        let shown = &ranges[ranges.len().saturating_sub(max)..];
         let left_out = shown.first().map_or(self.rows.len(), |first| first.start);
         let mut lines = vec![self.header()];
         lines.extend((left_out > 0).then(|| gap(left_out, "before")));
@@ -324,17 +326,18 @@ impl Rows {
         lines
     }
 
-    /// Returns the last `most` rows that have a record, an event or a request, or that end the run. The many heartbeats of a timed run are
+    /// Returns the last `max` rows that have a record, an event or a request, or that end the run. The many heartbeats of a timed run are
     /// only counted. If no client ever got a response, the cause is at the beginning, so this returns the first rows and a few of the last.
-    pub fn telling(&self, most: usize) -> Vec<String> {
+    pub fn telling(&self, max: usize) -> Vec<String> {
         let last = self.rows.len().saturating_sub(1);
         let mut kept: Vec<usize> =
             (0..self.rows.len()).filter(|&place| place == last || !self.rows[place].is_quiet).collect();
-        let surplus = kept.len().saturating_sub(most);
-        let at_the_end = if self.is_answered { most } else { (most / 4).max(1) };
+        let surplus = kept.len().saturating_sub(max);
+        let at_the_end = if self.is_answered { max } else { (max / 4).max(1) };
         let end = kept.len().saturating_sub(at_the_end);
         kept.drain(end - surplus..end);
-        let (mut lines, mut next) = (vec![self.header()], 0);
+        let mut lines = vec![self.header()];
+        let mut next = 0;
         for place in kept {
             if place > next {
                 let is_quiet = self.rows[next..place].iter().all(|row| row.is_quiet);
@@ -361,8 +364,10 @@ impl Rows {
         format!("{}{BOLD}{}{BOLD:#}", " ".repeat(MARGIN), names.trim_end())
     }
 
-    fn line(&self, place: usize) -> String {
-        let (row, number, lane) = (&self.rows[place], place + 1, self.lane());
+    fn line(&self, index: usize) -> String {
+        let row = &self.rows[index];
+        let number = index + 1;
+        let lane = self.lane();
         let drawn = row.drawn(lane);
         let room = WIDTH.saturating_sub(MARGIN + lane * self.is_up.len() + 1);
         let text = clipped(&row.text, room);
@@ -393,7 +398,8 @@ impl Row {
         let Some(here) = self.at.map(middle) else { return cells.into_iter().collect() };
         if let Some(from) = self.from.filter(|from| (1..=self.lanes.len()).contains(&(from.0 as usize))) {
             let there = middle(from);
-            let (left, right) = (here.min(there), here.max(there));
+            let left = here.min(there);
+            let right = here.max(there);
             for cell in &mut cells[left..right] {
                 *cell = if *cell == '│' || *cell == '·' { '┼' } else { '─' };
             }

@@ -37,10 +37,11 @@ pub(crate) fn beside(one: &str, other: &str) -> (String, String) {
 const BEFORE: usize = 20;
 const AFTER: usize = 60;
 
-fn around(text: &str, place: usize) -> String {
-    let begin = place.saturating_sub(BEFORE);
+fn around(text: &str, index: usize) -> String {
+    let begin = index.saturating_sub(BEFORE);
     let length = text.chars().count();
-    let shown: String = text.chars().skip(begin).take(place - begin + AFTER).collect();
-    let (before, after) = (if begin > 0 { "…" } else { "" }, if place + AFTER < length { "…" } else { "" });
+    let shown: String = text.chars().skip(begin).take(index - begin + AFTER).collect();
+    let before = if begin > 0 { "…" } else { "" };
+    let after = if index + AFTER < length { "…" } else { "" };
     format!("{before}{shown}{after}")
 }

@@ -104,9 +104,11 @@ pub fn try_draw(
 
 /// Validates the settings from which others are derived. An algorithm allocates for each node, so this comes before it is asked anything.
 pub(crate) fn check_size(subject: &Subject, config: &Config) -> Result<(), String> {
-    let (name, least, nodes) = (subject.name, subject.least_nodes, config.nodes);
-    if nodes < least {
-        return Err(format!("nodes={nodes}: {name} needs {least} nodes at least"));
+    let name = subject.name;
+    let min = subject.least_nodes;
+    let nodes = config.nodes;
+    if nodes < min {
+        return Err(format!("nodes={nodes}: {name} needs {min} nodes at least"));
     }
     let Config { clients, safety, liveness, client, .. } = config.clone();
     Config { nodes, clients, safety, liveness, client, ..Config::new(0) }
@@ -223,7 +225,8 @@ fn make_room(subject: &Subject, config: &mut Config, scenario: &Scenario) {
     loop {
         let tolerance = (subject.tolerance)(&config.workload(), config.nodes);
         let followed = Config { tolerance, ..config.clone() }.with_scenario(scenario.clone());
-        let (same_nodes, same_time) = (followed.nodes == config.nodes, followed.safety == config.safety);
+        let same_nodes = followed.nodes == config.nodes;
+        let same_time = followed.safety == config.safety;
         match followed.check() {
             Err(ConfigError::NoNode { node, .. }) if same_nodes && node <= MAX_NODES => config.nodes = node,
             // The scenario targets the node that never fails. In a larger cluster, that is another node.
@@ -257,10 +260,10 @@ fn one_of<T: Copy>(draws: &mut Draws, among: &[T]) -> T {
     among[draws.below(among.len() as u64) as usize]
 }
 
-/// Draws a range of times. It ends at `least` milliseconds, or at twice, four times, … as many, up to `most`. It begins at an eighth of
+/// Draws a range of times. It ends at `min` milliseconds, or at twice, four times, … as many, up to `max`. It begins at an eighth of
 /// its end.
-fn span(draws: &mut Draws, least: u64, most: u64) -> Range<Duration> {
-    let doublings = u64::from((most / least).max(1).ilog2());
-    let longest = least << draws.below(doublings + 1);
+fn span(draws: &mut Draws, min: u64, max: u64) -> Range<Duration> {
+    let doublings = u64::from((max / min).max(1).ilog2());
+    let longest = min << draws.below(doublings + 1);
     MS(longest / 8)..MS(longest)
 }

@@ -38,8 +38,8 @@ impl Endless {
     }
 
     /// Returns whether `packets` exceeds a limit, not counting those that the backlog of requests explains.
-    fn exceeds(&self, packets: u64, most: u64) -> bool {
-        packets > most + FOR_EACH_REQUEST * self.unanswered
+    fn exceeds(&self, packets: u64, max: u64) -> bool {
+        packets > max + FOR_EACH_REQUEST * self.unanswered
     }
 
     fn arrived(&mut self, packet: PacketId, step: u64) {
@@ -53,7 +53,7 @@ impl Endless {
     fn sent_itself(&mut self, node: NodeId, packet: PacketId, cause: u64) -> Result<(), Violation> {
         let before = self.last.filter(|(step, _)| *step == cause).map_or(0, |(_, before)| before);
         self.to_itself.insert(packet, before);
-        let story = if before >= MAX_TO_ITSELF {
+        let message = if before >= MAX_TO_ITSELF {
             format!(
                 "{node} sends itself one message after the other, {before} so far, each because of the one before"
             )
@@ -62,7 +62,7 @@ impl Endless {
         } else {
             return Ok(());
         };
-        Err(Violation::new(ENDLESS, story))
+        Err(Violation::new(ENDLESS, message))
     }
 }
 
@@ -100,10 +100,10 @@ impl<N: Node> Observer<N> for Endless {
 fn flood<N: Node>(place: Place, input: &Input<N>) -> Violation {
     let kind = if let Input::Message(_, message) = input { message.kind() } else { "request" };
     let at = if let Place::Node(id) = place { id.to_string() } else { String::new() };
-    let story = format!(
+    let explanation = format!(
         "more than {MAX_IN_FLIGHT} messages are in flight, and the number keeps growing; {at} has just received a {kind}"
     );
-    Violation::new(ENDLESS, story)
+    Violation::new(ENDLESS, explanation)
 }
 
 #[cfg(test)]

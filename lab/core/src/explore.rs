@@ -142,14 +142,14 @@ fn scope<A: Simulated>(
     resized_opening: ResizedOpening<A>,
     options: &Options,
 ) -> Result<Scope<A::Node>, OptionError> {
-    let place = match &options.scope {
+    let index = match &options.scope {
         None => 0,
         Some(asked) => scopes.iter().position(|scope| scope.name == asked).ok_or_else(|| {
             let known = scopes.iter().map(|scope| scope.name).collect::<Vec<_>>().join(", ");
             OptionError::NoSuchScope { asked: asked.clone(), algorithm: A::NAME, known }
         })?,
     };
-    let mut scope = scopes.swap_remove(place);
+    let mut scope = scopes.swap_remove(index);
     if let Some(nodes) = options.nodes {
         if nodes < A::LEAST_NODES {
             return Err(OptionError::TooFew { nodes, algorithm: A::NAME, least: A::LEAST_NODES });
@@ -170,7 +170,8 @@ fn scope<A: Simulated>(
     }
     let (budget, asked) = lies::split(options.budget.as_deref().unwrap_or_default());
     scope.budget = scope.budget.with(&budget)?;
-    let (traits, tolerance) = (liars::Traits::of::<A>(), A::tolerance(scope.nodes));
+    let traits = liars::Traits::of::<A>();
+    let tolerance = A::tolerance(scope.nodes);
     scope.liars =
         lies::plan(&traits, scope.liars, &asked, scope.nodes, &tolerance).map_err(OptionError::Liars)?;
     Ok(scope)
@@ -219,13 +220,13 @@ fn kept<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Option<Violation> {
     }
 }
 
-/// Explores a scope. `goes_on` gets the counts so far, and ends the exploration by returning `false`.
+/// Explores a scope. `should_continue` gets the counts so far, and ends the exploration by returning `false`.
 ///
 /// # Errors
 /// There is no such scope, it needs more nodes, the budget cannot be read, or a node cannot be checked.
 pub fn model_check<A: Explored>(
     options: &Options,
-    goes_on: &(dyn Fn(Counts) -> bool + Sync),
+    should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let scope = scope::<A>(A::scopes(), A::resized_opening, options)?;
     let search: Search<A::Node, A::Memory> = |cluster, event, engine, threads, limits, progress, _| {
@@ -233,15 +234,15 @@ pub fn model_check<A: Explored>(
     };
     // The constant keeps the replay of paths from being compiled for algorithms with invariants of their own.
     if const { !A::Memory::ALWAYS.is_empty() } {
-        return explore_scope::<A, A::Memory>(scope, A::SYMMETRY, search, options, goes_on);
+        return explore_scope::<A, A::Memory>(scope, A::SYMMETRY, search, options, should_continue);
     }
     let reason = match (options.engine, A::Node::clock_bound(&scope.config)) {
         (Engine::Dfs { symmetry: true }, _) => "a search with symmetry does not replay its paths",
         (_, Some(_)) => "the paths of nodes that read a clock cannot be replayed",
-        _ => return explore_replaying::<A, A::Memory>(scope, options, goes_on),
+        _ => return explore_replaying::<A, A::Memory>(scope, options, should_continue),
     };
     let skipped = invariant_names::<A>(&scope.config);
-    let mut explored = explore_scope::<A, A::Memory>(scope, A::SYMMETRY, search, options, goes_on)?;
+    let mut explored = explore_scope::<A, A::Memory>(scope, A::SYMMETRY, search, options, should_continue)?;
     skipped.iter().for_each(|name| explored.exempt(name, reason));
     Ok(explored)
 }
@@ -252,19 +253,20 @@ pub fn model_check<A: Explored>(
 /// It fails as [`model_check`] does.
 pub fn explore<A: Explored>(
     options: &Options,
-    goes_on: &(dyn Fn(Counts) -> bool + Sync),
+    should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<Exploration, OptionError> {
-    model_check::<A>(options, goes_on).map(Exploration::from)
+    model_check::<A>(options, should_continue).map(Exploration::from)
 }
 
 /// Explores a scope under the simulator's invariants, and lists them among the checked properties.
 fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
     scope: Scope<A::Node>,
     options: &Options,
-    goes_on: &(dyn Fn(Counts) -> bool + Sync),
+    should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let invariants = invariant_names::<A>(&scope.config);
-    let mut explored = explore_scope::<A, M>(scope, None, invariants::check::<A, M>, options, goes_on)?;
+    let mut explored =
+        explore_scope::<A, M>(scope, None, invariants::check::<A, M>, options, should_continue)?;
     let exempt = explored.verdicts();
     let is_checked = |name: &&str| !matches!(exempt.get(name), Some(Verdict::NotChecked(_)));
     explored.always.splice(0..0, invariants.into_iter().filter(is_checked));
@@ -338,7 +340,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     symmetry: Option<Symmetry<A::Node, M>>,
     search: Search<A::Node, M>,
     options: &Options,
-    goes_on: &(dyn Fn(Counts) -> bool + Sync),
+    should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let cluster = cluster::<A, M>(scope.clone()).with_symmetry(symmetry);
     let first_steps = cluster.opening().len() as u64;
@@ -346,10 +348,11 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         Some(asked) => event::<A, M>(&cluster, scope.name, asked)?,
         None => "",
     };
-    let (has_settled, mut skipped) = (cluster.has_settled(), Verdicts::default());
+    let has_settled = cluster.has_settled();
+    let mut skipped = Verdicts::default();
     let Options { engine, threads, limits, .. } = options;
     let (checked, way): (Checked<A::Node>, _) =
-        search(cluster, event, *engine, *threads, limits, &|counts| goes_on(counts), &mut skipped)?;
+        search(cluster, event, *engine, *threads, limits, &|counts| should_continue(counts), &mut skipped)?;
     let shown = way.map(|actions| to_actions::shown::<A>(&scope, &actions, event));
     let found = checked.counterexample.as_ref().map(|found| {
         let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(&scope, found);

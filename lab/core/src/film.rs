@@ -73,7 +73,9 @@ pub(crate) fn interpreter_with_spec<A: Conforms>(header: &Header) -> Option<Box<
 
 impl<A: Simulated> Interpreter for Typed<A> {
     fn step(&mut self, line: &[u8]) -> Interpretation {
-        (self.caption, self.rows, self.snapshots) = (None, Vec::new(), Vec::new());
+        self.caption = None;
+        self.rows = Vec::new();
+        self.snapshots = Vec::new();
         let Ok(json) = serde_json::from_slice::<Json>(line) else { return Interpretation::default() };
         let Ok(step) = from_json::<Step<'static, A::Node>>(&json) else { return Interpretation::default() };
         let Place::Node(id) = step.place else { return Interpretation::default() };
@@ -83,7 +85,8 @@ impl<A: Simulated> Interpreter for Typed<A> {
         if let synod_protocol::StepKind::Chose { .. } = step.what {
             return Interpretation::default();
         }
-        let (actions, renamed) = (self.actions(id, &step), A::renamed(&step.what));
+        let actions = self.actions(id, &step);
+        let renamed = A::renamed(&step.what);
         if let Some(captions) = &mut self.captions {
             captions.note(id, &step);
             self.snapshots = captions.snapshots(&step);
@@ -189,30 +192,30 @@ impl<A: Simulated> Typed<A> {
     /// Returns the spec actions of a step, such as `Raft!BecomeLeader`.
     fn actions(&mut self, node: NodeId, step: &Step<'_, A::Node>) -> Vec<String> {
         let Some(spec) = &self.spec else { return Vec::new() };
-        let place = node.0 as usize;
-        if self.views.len() <= place {
-            self.views.resize(place + 1, None);
+        let index = node.0 as usize;
+        if self.views.len() <= index {
+            self.views.resize(index + 1, None);
         }
         let (input, effects, view) = match &step.what {
             StepKind::Booted { effects, view, .. } => (None, effects, view),
             StepKind::Handled { input, effects, view, .. } => (Some(&**input), effects, view),
             _ => {
-                self.views[place] = None;
+                self.views[index] = None;
                 return Vec::new();
             }
         };
-        let before = self.views[place].as_ref().filter(|_| input.is_some());
-        let told = (spec.actions)(&Done { node, input, effects, before });
-        let actions = named(spec.module_of, input.is_none(), &told);
-        self.views[place] = Some(view.clone());
+        let before = self.views[index].as_ref().filter(|_| input.is_some());
+        let mapped = (spec.actions)(&Done { node, input, effects, before });
+        let actions = named(spec.module_of, input.is_none(), &mapped);
+        self.views[index] = Some(view.clone());
         actions
     }
 }
 
 /// Returns the qualified names of a step's actions.
-fn named(module_of: fn(&str) -> &'static str, is_restart: bool, told: &[(usize, Json)]) -> Vec<String> {
+fn named(module_of: fn(&str) -> &'static str, is_restart: bool, mapped: &[(usize, Json)]) -> Vec<String> {
     let restart = is_restart.then_some("Restart");
-    let names = restart.into_iter().chain(told.iter().filter_map(|(_, action)| action["action"].as_str()));
+    let names = restart.into_iter().chain(mapped.iter().filter_map(|(_, action)| action["action"].as_str()));
     let mut actions: Vec<String> = names.map(|name| format!("{}!{name}", module_of(name))).collect();
     // Sending the same request to several nodes counts as one action.
     actions.dedup();

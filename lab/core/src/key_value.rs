@@ -36,7 +36,10 @@ pub fn promise<N: Node<Request = Command, Response = Output>>() -> Promise<N> {
 /// # Errors
 /// Fails on an unknown parameter or an invalid value. The error lists what is allowed.
 pub fn read(words: &WorkloadParams) -> Result<Workload, KnobError> {
-    let (mut keys, mut skew, mut reads, mut values) = (10, Skew::Zipf, 50, Values::Unique);
+    let mut keys = 10;
+    let mut skew = Skew::Zipf;
+    let mut reads = 50;
+    let mut values = Values::Unique;
     for (name, value) in words {
         let wrong = |due| KnobError::Value { name: format!("load.{name}"), value: value.clone(), due };
         match name.as_str() {

@@ -57,13 +57,15 @@ impl Traits {
     /// Turns the `liars.` settings into a plan, and adapts the other faults to it. Without such settings, `by_default` lets the seed decide
     /// whether the algorithm gets the liars that it tolerates. Unsatisfiable settings stay set, and [`Config::check`] rejects them.
     pub fn plan(&self, config: &mut Config, by_default: bool) {
-        let (nodes, draws) = (config.nodes, &mut Draws::new(config.seed, Site::Swarm, LIARS, 0));
+        let nodes = config.nodes;
+        let draws = &mut Draws::new(config.seed, Site::Swarm, LIARS, 0);
         let tolerated = (self.byzantine)(nodes).tolerated;
         let mut asked = config.liars.clone();
         if asked.twins.is_none() && asked.mutations.is_none() && by_default && tolerated > 0 {
             let (twins, mutations) =
                 [(0, 0), (1, 0), (1, 0), (0, 1), (0, 1), (1, 1)][draws.below(6) as usize];
-            (asked.twins, asked.mutations) = (Some(twins * tolerated), Some(mutations * tolerated));
+            asked.twins = Some(twins * tolerated);
+            asked.mutations = Some(mutations * tolerated);
         }
         if !asked.is_asked_for() {
             return;
@@ -94,7 +96,8 @@ impl Traits {
         end: Option<Time>,
         draws: &mut Draws,
     ) -> Option<Liars> {
-        let (twins, mutating) = (asked.twins.unwrap_or(0) as usize, asked.mutations.unwrap_or(0) as usize);
+        let twins = asked.twins.unwrap_or(0) as usize;
+        let mutating = asked.mutations.unwrap_or(0) as usize;
         let mut liars = self.candidates(nodes, tolerance);
         let both = (1..=nodes).map(NodeId).filter(|id| !liars.contains(id)).collect();
         let count = twins.max(mutating);

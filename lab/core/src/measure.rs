@@ -57,7 +57,8 @@ pub fn table(
     interrupted: &AtomicBool,
     progress: &mut dyn FnMut(),
 ) -> Result<Table, String> {
-    let (Over { setting, values }, seeds) = (&plan.over, plan.seeds);
+    let Over { setting, values } = &plan.over;
+    let seeds = plan.seeds;
     let count = count_of(plan)?;
     let configured = |value: &str, seed| {
         let (config, node) = configure(value, seed)?;
@@ -73,7 +74,9 @@ pub fn table(
         let (config, node) = configured(value, seed)?;
         (subject.sample)(&config, &node, plan.bytes).map_err(|error| error.to_string())
     };
-    let (mut rows, mut sum, mut error) = (Vec::new(), Sum::default(), None);
+    let mut rows = Vec::new();
+    let mut sum = Sum::default();
+    let mut error = None;
     hunt(0..count * values.len() as u64, jobs_of(plan), interrupted, &run, &mut |number, sample| {
         let (value, seed) = run_of(number);
         match sample {

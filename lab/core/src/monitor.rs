@@ -61,8 +61,8 @@ impl<N: Node> Clients<N> {
 
     /// Removes and returns this client's pending call.
     fn closed(&mut self, client: ClientId) -> Option<ClientCall<N>> {
-        let place = self.open.iter().position(|call| call.client == client)?;
-        Some(self.open.swap_remove(place))
+        let index = self.open.iter().position(|call| call.client == client)?;
+        Some(self.open.swap_remove(index))
     }
 
     fn gave_up(&mut self, call: &ClientCall<N>) {

@@ -56,15 +56,16 @@ const LATE: u64 = 1_006;
 /// This run draws a cluster of its own, because it takes five servers for two lost disks to leave a majority that knows nothing of them.
 /// Liars are planned for one cluster, so a seed that has them keeps its size.
 fn with_late<A: Simulated>(run: &Config) -> Option<Failing<A>> {
-    let (seed, liars) = (run.seed, run.liars.plan.untimed());
+    let seed = run.seed;
+    let liars = run.liars.plan.untimed();
     let draws = &mut Draws::new(seed, Site::Swarm, LATE, 0);
     let loses_disks = A::FAULTS.contains(&Fault::Wipe) && draws.chance(0.5) && liars.is_empty();
     let nodes = if draws.chance(if loses_disks { 0.8 } else { 0.3 }) { 5 } else { 3 }.max(A::LEAST_NODES);
     let nodes = if liars.is_empty() { nodes } else { run.nodes };
     let mut words = Config { load: A::drawn_load(nodes, draws), ..Config::new(seed) }.workload();
     let nodes = take_size(&mut words).unwrap_or(nodes);
-    let (tolerance, load) =
-        (A::tolerance_under(&words, nodes), A::load(&words).unwrap_or_else(|_| Load::new(A::request)));
+    let tolerance = A::tolerance_under(&words, nodes);
+    let load = A::load(&words).unwrap_or_else(|_| Load::new(A::request));
     let config = A::drawn_config(nodes, draws);
     let config = A::on_clocks(if loses_disks { A::losing_disks(config) } else { config }, Some(0));
     let judge = Judge::<A> { nodes, config, goes_on: false, liars };

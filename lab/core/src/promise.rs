@@ -207,9 +207,9 @@ impl<N: Node> Promise<N> {
         let happened = happened(calls);
         let went_on =
             went_on(&mut calls.iter().map(|call| (call.client, call.number, call.returned.is_some())));
-        let client = |call: &ClientCall<N>, usual| {
+        let client = |call: &ClientCall<N>, default| {
             let own = own_client(call.client, call.number);
-            if went_on.contains(&own) { own } else { usual }
+            if went_on.contains(&own) { own } else { default }
         };
         Ok(match &self.0 {
             Kind::Nothing => History::Nothing(happened.count()),
@@ -247,7 +247,8 @@ fn own_client(client: ClientId, number: u64) -> u64 {
 
 /// Finds the unanswered calls whose clients have called again. The input says of each call whether it was answered.
 fn went_on(calls: &mut dyn Iterator<Item = (ClientId, u64, bool)>) -> BTreeSet<u64> {
-    let (mut open, mut went_on) = (BTreeMap::new(), BTreeSet::new());
+    let mut open = BTreeMap::new();
+    let mut went_on = BTreeSet::new();
     for (client, number, is_answered) in calls {
         let earlier = if is_answered { open.remove(&client) } else { open.insert(client, number) };
         went_on.extend(earlier.map(|number| own_client(client, number)));
@@ -323,7 +324,7 @@ impl History {
                 other => Judged::Undecided(format!("{other:?}")),
             },
             History::Transactions(model, history) => isolated(*model, history),
-            History::Own(judged, _) => judged.clone(),
+            History::Own(result, _) => result.clone(),
         }
     }
 

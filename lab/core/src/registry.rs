@@ -124,15 +124,15 @@ impl Entry {
     pub fn model_check(
         &self,
         options: &Options,
-        goes_on: &(dyn Fn(Counts) -> bool + Sync),
+        should_continue: &(dyn Fn(Counts) -> bool + Sync),
     ) -> Option<Result<CheckReport, OptionError>> {
         let explore = self.check?.explore;
         Some(match (self.subject.liars.model_checker)().downcast_ref::<ModelChecker>() {
             Some(checker) if std::ptr::fn_addr_eq(checker.view.explore, explore) => {
-                (checker.run)(options, goes_on)
+                (checker.run)(options, should_continue)
             }
             // A program may have put a function of its own into the public field.
-            _ => explore(options, goes_on).map(CheckReport::from),
+            _ => explore(options, should_continue).map(CheckReport::from),
         })
     }
 

@@ -160,24 +160,24 @@ pub fn run<A: Simulated>(
     }
     let outcome = simulation.outcome();
     let ((WithFirsts(storyteller, _), mut counting), (counter, (watch, _))) = observers.into_inner();
-    let (mut story, algorithm) = storyteller.finish(outcome.end, counter.counted.finish(outcome.end));
+    let (mut message, algorithm) = storyteller.finish(outcome.end, counter.counted.finish(outcome.end));
     let answered = outcome.calls.iter().filter_map(|call| Some(call.returned.as_ref()?.0.0 - call.called.0));
     let waits = Waits::of(answered.collect());
     let promise = A::promise();
     let history = promise.plain_history(&outcome.calls).map_err(RunError::History)?;
-    let (judged, anomalies) = anomalies::judge(&history, promise.property(), promise.1, CHECKER_STEPS);
+    let (result, anomalies) = anomalies::judge(&history, promise.property(), promise.1, CHECKER_STEPS);
     anomalies.tally(&mut counting.tally);
-    story.is_stopped = config.has_stopped(&outcome.counts, outcome.end);
-    story.verdicts =
-        properties.verdicts(&End::of(config, &outcome), Some(&judged), &|name| watch.not_checked(name));
+    message.is_stopped = config.has_stopped(&outcome.counts, outcome.end);
+    message.verdicts =
+        properties.verdicts(&End::of(config, &outcome), Some(&result), &|name| watch.not_checked(name));
     Ok(Run {
-        story,
+        story: message,
         summary: algorithm.summary(),
         summary_line: algorithm.in_a_line(),
         violation: outcome.violation,
         after_the_heal: with_waiting::<A>(&outcome.liveness, &outcome.calls, outcome.end),
         liveness: outcome.liveness,
-        promise: (promise.name(), judged),
+        promise: (promise.name(), result),
         property: promise.property(),
         history,
         counts: outcome.counts,

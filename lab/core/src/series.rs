@@ -39,11 +39,11 @@ impl Series {
     }
 
     fn column(&mut self, name: &'static str) -> &mut Vec<u64> {
-        let place = self.columns.iter().position(|(known, _)| *known == name).unwrap_or(self.columns.len());
-        if place == self.columns.len() {
+        let index = self.columns.iter().position(|(known, _)| *known == name).unwrap_or(self.columns.len());
+        if index == self.columns.len() {
             self.columns.push((name, Vec::new()));
         }
-        &mut self.columns[place].1
+        &mut self.columns[index].1
     }
 
     /// Returns the names of the counts: first the clients', and then the algorithm's own.
@@ -95,7 +95,8 @@ impl Series {
         other.columns.iter().for_each(|(name, sums)| add(self.column(name), sums));
         add(&mut self.faulty, &other.faulty);
         add(&mut self.runs, &other.runs);
-        (self.width, self.is_of_load) = (other.width, self.is_of_load || other.is_of_load);
+        self.width = other.width;
+        self.is_of_load = self.is_of_load || other.is_of_load;
     }
 
     /// Keeps only these counts, in this order.
@@ -178,13 +179,15 @@ impl Counted {
             is_of_load: config.is_open_loop(),
             ..Series::default()
         };
-        let (end, outages) = (Time::ZERO.after(config.safety).0, Outages::default());
+        let end = Time::ZERO.after(config.safety).0;
+        let outages = Outages::default();
         Counted { of_clients, of_algorithm: Series::default(), newest: Vec::new(), outages, until: 0, end }
     }
 
     /// Advances to this time, and returns whether it is in the main phase.
     fn advance(&mut self, to: Time) -> bool {
-        let (now, series) = (to.0.min(self.end), &mut self.of_clients);
+        let now = to.0.min(self.end);
+        let series = &mut self.of_clients;
         while self.until < now {
             let row_ends = (series.row as u64 + 1) * series.width;
             let next = now.min(row_ends);

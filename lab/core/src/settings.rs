@@ -94,7 +94,9 @@ impl Settings {
             // Calls without a limit cannot be spread over the run, and keep the default pace. An open loop has no limit.
             if config.operations == u64::MAX || config.is_open_loop() {
                 let RunDefaults { clients, operations, sim_time, .. } = self.usual;
-                (paced.clients, paced.operations, paced.safety) = (clients, operations, sim_time);
+                paced.clients = clients;
+                paced.operations = operations;
+                paced.safety = sim_time;
             }
             spread_calls(&mut paced);
             config.client.think = paced.client.think;
@@ -108,8 +110,8 @@ impl Settings {
 /// Returns warnings about settings that cannot do what they say. `set` has those of the command line, and `config` is the result.
 pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
     let mut warnings = Vec::new();
-    for (place, (name, value)) in set.iter().enumerate() {
-        if let Some((_, last)) = set[place + 1..].iter().rfind(|it| it.0 == *name).filter(|it| it.1 != *value)
+    for (index, (name, value)) in set.iter().enumerate() {
+        if let Some((_, last)) = set[index + 1..].iter().rfind(|it| it.0 == *name).filter(|it| it.1 != *value)
         {
             warnings.push(format!("{name} is given twice: {last} replaces {value}"));
         }
@@ -131,7 +133,8 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
         }
     }
     if config.liveness.within < time_for_liveness(config) / 2 {
-        let (within, think) = (span(config.liveness.within), span(config.client.think.end));
+        let within = span(config.liveness.within);
+        let think = span(config.client.think.end);
         warnings.push(format!(
             "clients think for up to {think}, so they may not make {} calls in liveness.within={within}, and a correct cluster may \
              violate Liveness; raise liveness.within, or leave it out",

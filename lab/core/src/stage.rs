@@ -53,7 +53,7 @@ pub(crate) fn scene<A: Simulated>(
     let actions = actions::typed::<A::Node>(played.actions());
     let chance = synod_simulator::untimed::Chance::of(&actions);
     let mut world = judge.world(played.nodes, &observers, chance);
-    let skipped = (0..actions.len()).filter(|place| !world.act(&actions[*place])).collect();
+    let skipped = (0..actions.len()).filter(|index| !world.act(&actions[*index])).collect();
     let more = world.go_on(&go_on.cut_off, go_on.most);
     let violation = world.violation().cloned().or_else(|| judge.verdict(world.calls()));
     let choices = if world.violation().is_some() { Vec::new() } else { choices::<A, _>(&world) };

@@ -116,7 +116,9 @@ impl Reading<'_> {
     /// Reads text up to the next bracket. Brackets inside quotation marks count as text.
     fn text(&mut self) -> String {
         let text = self.0.trim_start();
-        let (mut end, mut is_quoted, mut letters) = (text.len(), false, text.char_indices().peekable());
+        let mut end = text.len();
+        let mut is_quoted = false;
+        let mut letters = text.char_indices().peekable();
         while let Some((place, letter)) = letters.next() {
             let next = letters.peek().map(|(_, next)| *next);
             match letter {
@@ -156,7 +158,8 @@ impl Value {
 
     /// Returns the innermost value of wrappers such as `Stable(Persistent(…))`, and the names of the wrappers and the value.
     fn unwrapped(&self) -> (&Value, Vec<&str>) {
-        let (mut value, mut names) = (self, vec![self.name()]);
+        let mut value = self;
+        let mut names = vec![self.name()];
         while let Some(Group { open: '(', items, .. }) = value.group()
             && let [Item { key: None, value: inner }] = &items[..]
             && inner.group().is_some()

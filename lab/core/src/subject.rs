@@ -122,7 +122,8 @@ pub(crate) fn run<A: Simulated, O: Observer<A::Node>>(
     node: ConfigOf<A>,
     observer: O,
 ) -> Result<(Ended, Verdicts, O), ConfigError> {
-    let (properties, observers) = (Properties::of::<A>(&node), RefCell::new((observer, watch::<A>())));
+    let properties = Properties::of::<A>(&node);
+    let observers = RefCell::new((observer, watch::<A>()));
     let outcome = simulation::<A>(config, node, &observers)?.run();
     let (observer, watch) = observers.into_inner();
     let (ended, verdicts) = Ended::of::<A>(config, &properties, &outcome, &|name| watch.not_checked(name));

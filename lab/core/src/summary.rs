@@ -281,12 +281,12 @@ mod tests {
     use super::*;
 
     fn story(lines: u64, everything: bool) -> Story {
-        let mut story = Story { everything, ..Story::default() };
+        let mut summary = Story { everything, ..Story::default() };
         for number in 0..lines {
-            story.tell(number, Time(number), Line::new(format!("line {number}")));
-            story.tell(number, Time(number), Line::detail("a detail"));
+            summary.tell(number, Time(number), Line::new(format!("line {number}")));
+            summary.tell(number, Time(number), Line::detail("a detail"));
         }
-        story
+        summary
     }
 
     #[test]
@@ -303,7 +303,8 @@ mod tests {
     #[test]
     fn a_long_story_is_cut_while_it_is_told() {
         for lines in [0, 1, 40, 41, 45, 46, 47, 10_000] {
-            let (cut, whole) = (story(lines, false), story(lines, true));
+            let cut = story(lines, false);
+            let whole = story(lines, true);
             assert_eq!(cut.text(false), whole.text(false), "{lines} lines");
             assert!(cut.lines.len() + cut.end.len() <= MAX_LINES + AT_THE_END);
             assert_eq!(whole.text(true).len() as u64, 2 * lines);

@@ -51,7 +51,8 @@ pub struct Options {
 impl Options {
     /// Creates options that run these seeds with all faults that the algorithm tolerates, and stop at the first violation.
     pub fn new(subject: &Subject, seeds: Seeds) -> Options {
-        let (faults, overrides) = (subject.faults.to_vec(), Overrides::default());
+        let faults = subject.faults.to_vec();
+        let overrides = Overrides::default();
         Options { seeds, shard: None, faults, overrides, jobs: None, keep_going: false }
     }
 }
@@ -100,7 +101,8 @@ pub fn sweep_with_coverage(
     let jobs = options.jobs.unwrap_or_else(|| thread::available_parallelism().map_or(1, usize::from));
     // With one thread, the steps of different seeds do not mix in the log.
     let jobs = if step_log::is_enabled() { 1 } else { jobs };
-    let (subscriber, mut refused) = (step_log::subscriber(), None);
+    let subscriber = step_log::subscriber();
+    let mut refused = None;
     let context = context::current();
     hunt(
         options.seeds.of(options.shard),
@@ -150,8 +152,10 @@ fn one(subject: &Subject, seed: u64, options: &Options) -> Result<Run, ConfigErr
         Ok(Value::Object(counts)) => counts,
         _ => Map::new(),
     };
-    let (trace_hash, virtual_ns) = (ended.trace_hash, ended.end.0);
-    let (mut violation, is_undecided) = (ended.violation, ended.is_undecided);
+    let trace_hash = ended.trace_hash;
+    let virtual_ns = ended.end.0;
+    let mut violation = ended.violation;
+    let is_undecided = ended.is_undecided;
     if repeated::is_run_twice(seed, options.seeds)
         && (subject.seed)(&config, node.as_ref())?.0.trace_hash != trace_hash
     {
@@ -204,7 +208,8 @@ pub fn reports(
 ) {
     let mut done = BTreeSet::new();
     for violated in violated {
-        let (seed, kind) = (violated.seed, violated.kind());
+        let seed = violated.seed;
+        let kind = violated.kind();
         if done.contains(&kind) || done.len() == MAX_REPORTS {
             continue;
         }
@@ -268,8 +273,8 @@ impl Report {
             )
         };
         lines.push(String::new());
-        let most = if counterexample.needs_timing() { MAX_TIMED_ROWS } else { MOST_ROWS };
-        let (diagram, steps, last) = counterexample.drawn(subject, most);
+        let max = if counterexample.needs_timing() { MAX_TIMED_ROWS } else { MOST_ROWS };
+        let (diagram, steps, last) = counterexample.drawn(subject, max);
         lines.extend(diagram);
         lines.push(String::new());
         let again = options.again(subject, seed);
@@ -317,8 +322,8 @@ impl Options {
             again += &format!(" --scenario {}", commands::word(&file.display().to_string()));
         }
         again += &commands::knobs(&self.overrides.set);
-        let usual = if self.overrides.scenario.is_some() { &[] } else { subject.faults };
-        if self.faults != usual {
+        let default = if self.overrides.scenario.is_some() { &[] } else { subject.faults };
+        if self.faults != default {
             again += &commands::faults(&self.faults);
         }
         again

@@ -158,15 +158,15 @@ pub(crate) fn clients<A: Simulated>(calls: &[ClientCall<A::Node>]) -> Clients {
 #[inline(never)]
 fn counting<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut Anomalies) -> Clients {
     let promise = A::promise();
-    let judged = promise.judge(calls, CHECKER_STEPS).map(|(judged, found)| {
+    let result = promise.judge(calls, CHECKER_STEPS).map(|(result, found)| {
         *anomalies = found;
-        judged
+        result
     });
-    match judged {
+    match result {
         Err(error) => Clients::Unexplained(Violation::new("Clients call in order", error)),
-        Ok(Judged::Broken(story)) => {
+        Ok(Judged::Broken(message)) => {
             // The first line of the message says what is wrong. The others illustrate it.
-            let first = story.lines().next().unwrap_or_default();
+            let first = message.lines().next().unwrap_or_default();
             Clients::Unexplained(Violation::new(promise.property(), compat::without_line_and_times(first)))
         }
         Ok(Judged::Kept(_)) => Clients::Explained,

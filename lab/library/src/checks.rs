@@ -86,9 +86,9 @@ impl Observer<Hosted> for Agreement {
                             same if same == node => "it did before a crash".to_owned(),
                             other => format!("{other} did"),
                         };
-                        let story =
+                        let message =
                             format!("up to entry {index}, {node} has executed different calls than {other}");
-                        return Err(Violation::new(AGREEMENT, story));
+                        return Err(Violation::new(AGREEMENT, message));
                     }
                 }
                 _ => {}
@@ -155,8 +155,8 @@ impl Observer<Hosted> for LiveMembers {
                     self.mark_healed(nodes);
                     self.has_checked = true;
                     if let Some(wrong) = sees_others(nodes, &live) {
-                        let story = format!("{FINDS_MEMBERS_WITHIN:?} after the heal, {wrong}");
-                        return Err(Violation::new(LIVE_MEMBERS, story));
+                        let message = format!("{FINDS_MEMBERS_WITHIN:?} after the heal, {wrong}");
+                        return Err(Violation::new(LIVE_MEMBERS, message));
                     }
                 }
             }

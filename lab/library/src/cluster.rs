@@ -174,7 +174,8 @@ impl Cluster {
 
     /// Leaves these classes out of the [`faults`](Cluster::faults).
     pub fn without_faults(self, faults: impl IntoIterator<Item = Fault>) -> Cluster {
-        let (all, left_out) = (self.faults, Vec::from_iter(faults));
+        let all = self.faults;
+        let left_out = Vec::from_iter(faults);
         self.faults(all.iter().copied().filter(|fault| !left_out.contains(fault)))
     }
 
@@ -308,7 +309,8 @@ impl Cluster {
     /// Panics if the process has called this before. A program holds one library.
     #[track_caller]
     pub fn entry(self) -> Entry {
-        let (about, subject) = (self.name, self.subject());
+        let about = self.name;
+        let subject = self.subject();
         assert!(
             OF_THE_PROGRAM.set(Arc::new(self)).is_ok(),
             "a program holds one library: give {about} its own"
@@ -324,7 +326,8 @@ impl Cluster {
     fn subject(&self) -> Subject {
         const USUAL: Subject = Subject::of::<AnyLibrary>();
         let least_nodes = self.sizes.iter().copied().min().unwrap_or(USUAL.least_nodes);
-        let (faults, serves_within) = (self.faults, self.serves_within());
+        let faults = self.faults;
+        let serves_within = self.serves_within();
         let subject = Subject { faults, least_nodes, serves_within, ..USUAL };
         if UNTIMED.iter().all(|fault| self.faults.contains(fault)) {
             return subject;

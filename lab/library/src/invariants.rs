@@ -46,7 +46,7 @@ impl Observer<Hosted> for OwnInvariants {
             nodes.iter().filter_map(|(id, it)| Some((id, lock(it.running.as_ref()?)))).collect();
         let adapters: Vec<_> = running.iter().map(|(id, it)| (id.0.into(), it.guest.adapter())).collect();
         self.0.iter_mut().try_for_each(|(name, check)| {
-            inside_node(|| check.check(&adapters)).flatten().map_err(|story| Violation::new(name, story))
+            inside_node(|| check.check(&adapters)).flatten().map_err(|message| Violation::new(name, message))
         })
     }
 }

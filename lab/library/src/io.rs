@@ -134,7 +134,8 @@ impl Io {
     }
 
     pub(crate) fn count_tick(&mut self) {
-        (self.ticks, self.sent) = (self.ticks + 1, (0, 0));
+        self.ticks = self.ticks + 1;
+        self.sent = (0, 0);
     }
 
     /// Puts the records whose sync has begun into the list of effects. This precedes every output, which then waits for them.
@@ -154,8 +155,8 @@ impl Io {
 
     /// Returns the library's number for its oldest sync up to the `nth` one of this life. [`Message::Synced`] may be late,
     /// repeated or from an earlier life, and the library sees none of that.
-    pub(crate) fn next_synced(&mut self, life: u64, nth: u64) -> Option<u64> {
-        while life == self.life && self.synced < nth {
+    pub(crate) fn next_synced(&mut self, incarnation: u64, nth: u64) -> Option<u64> {
+        while incarnation == self.life && self.synced < nth {
             let sync = self.syncs.pop_front()?;
             self.synced += 1;
             match sync {
@@ -177,8 +178,8 @@ impl Io {
         self.out.note(event);
     }
 
-    pub(crate) fn violate(&mut self, property: &'static str, story: fmt::Arguments<'_>) {
-        self.note(Event::Violated(Violation::new(property, format!("n{} {story}", self.id))));
+    pub(crate) fn violate(&mut self, property: &'static str, message: fmt::Arguments<'_>) {
+        self.note(Event::Violated(Violation::new(property, format!("n{} {message}", self.id))));
     }
 }
 

@@ -83,21 +83,25 @@ impl Node for Hosted {
     type View = View;
 
     fn boot(id: NodeId, settings: &Settings, records: Records, out: &mut Effects<Self>) -> Self {
-        let (cluster, id, nodes, life) = (current(), id.0.into(), settings.get(NODES), records.boots);
+        let cluster = current();
+        let id = id.0.into();
+        let nodes = settings.get(NODES);
+        let life = records.boots;
         let disk = Disk::recovered(id, records, &settings.clones);
         let seed = digest(&(settings.get(SEED), id, life));
         let boot = Boot { id, nodes, life, seed, disk, values: settings.values.clone() };
         let mut io = Io::new(&boot, cluster.tick, mem::take(out));
         let mut guest = (cluster.boot)(&boot);
         arm_tick(&mut io);
-        for (place, name) in cluster.chores.iter().enumerate() {
+        for (index, name) in cluster.chores.iter().enumerate() {
             if settings.get(name) != 0 {
-                io.out.set_timer(Timer::Chore(place), until_chore(&cluster));
+                io.out.set_timer(Timer::Chore(index), until_chore(&cluster));
             }
         }
         guest.library().flush(&mut io);
         io.persist();
-        let (view, led_term) = (view(&guest, &io), note_led_term(None, &guest, &mut io));
+        let view = view(&guest, &io);
+        let led_term = note_led_term(None, &guest, &mut io);
         *out = mem::take(&mut io.out);
         let batches_inputs = settings.get(BATCH_INPUTS) != 0;
         Hosted {
@@ -155,9 +159,9 @@ impl Node for Hosted {
                     arm_tick(io);
                     guest.library().tick(io);
                 }
-                Timer::Chore(place) => {
+                Timer::Chore(index) => {
                     io.out.set_timer(timer, until_chore(cluster));
-                    guest.library().chore(cluster.chores[place], io);
+                    guest.library().chore(cluster.chores[index], io);
                 }
             }
             Flush::Soon
@@ -265,7 +269,8 @@ impl Observed {
         }
         if let Guest::Log(log) = guest {
             self.answered_as_leader = io.answer_reads() && self.leads() && led;
-            let (before, now) = (self.decided, log.decided().unwrap_or(self.decided));
+            let before = self.decided;
+            let now = log.decided().unwrap_or(self.decided);
             if now < before {
                 io.violate(NEVER_FALLS, format_args!("had decided {before} entries, and now says {now}"));
             }

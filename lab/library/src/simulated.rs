@@ -54,8 +54,8 @@ impl Algorithm for AnyLibrary {
     }
 
     fn validate(settings: &Settings, nodes: u32) -> Result<(), String> {
-        let usual = Self::config(nodes);
-        if let Some(name) = usual.values.keys().find(|name| !settings.values.contains_key(*name)) {
+        let defaults = Self::config(nodes);
+        if let Some(name) = defaults.values.keys().find(|name| !settings.values.contains_key(*name)) {
             return Err(format!("{} has a setting {name:?}, which is missing here", current().name));
         }
         match settings.get(NODES) {

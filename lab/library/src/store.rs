@@ -129,7 +129,8 @@ impl Io {
             // The ticket names the call, so that an answer to an earlier life can never clear another read.
             self.store.tickets += 1;
             let ticket = format!("{client}.{number}/n{}.{}", self.id, self.store.tickets);
-            let (command, began_as_leader) = (command.clone(), log.leads());
+            let command = command.clone();
+            let began_as_leader = log.leads();
             let read = Read { ticket: ticket.clone(), caller, command, began_as_leader, index: None };
             self.store.reads.insert(client, read);
             if log.read(ticket.as_bytes(), self) {

@@ -89,7 +89,8 @@ pub(crate) fn in_brief(body: &Value) -> String {
 impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let reply = if self.reply.is_some() { in_brief(&self.body()) } else { "timeout".into() };
-        let (began, ended) = (self.began.as_secs_f64(), self.ended.as_secs_f64());
+        let began = self.began.as_secs_f64();
+        let ended = self.ended.as_secs_f64();
         write!(f, "{began:7.3} to {ended:.3} s  {}: {} → {reply}", self.node_name, in_brief(&self.request))
     }
 }

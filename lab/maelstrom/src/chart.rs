@@ -6,8 +6,8 @@ use crate::{Action, CheckedRun, Outcome, Test};
 /// The frame has the legend, and a plot from (60, 330) that is 900 wide. Its latency begins at 0.1 ms, and grows tenfold every 50 up.
 const FRAME: &str = include_str!("chart.svg");
 
-pub(crate) fn write(test: &Test, judged: &CheckedRun, out: &mut dyn io::Write) -> io::Result<()> {
-    let CheckedRun { plan, run, .. } = judged;
+pub(crate) fn write(test: &Test, result: &CheckedRun, out: &mut dyn io::Write) -> io::Result<()> {
+    let CheckedRun { plan, run, .. } = result;
     let x = |at: Duration| 60 + (900.0 * at.div_duration_f64(run.length).min(1.0)) as u32;
     write!(out, "{}", FRAME.trim_end().trim_end_matches("</svg>"))?;
     // The timeline marks its current step in this rectangle.
@@ -16,7 +16,8 @@ pub(crate) fn write(test: &Test, judged: &CheckedRun, out: &mut dyn io::Write) -
     let mut steps = (0..).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
     let length = run.length.as_millis() as u64;
     for millis in (0..=length).step_by(steps.find(|step| length / step < 10).unwrap_or(1) as usize) {
-        let (x, seconds) = (x(Duration::from_millis(millis)), millis as f64 / 1000.0);
+        let x = x(Duration::from_millis(millis));
+        let seconds = millis as f64 / 1000.0;
         writeln!(out, r#"<text class="second" x="{x}" y="350">{seconds} s</text>"#)?;
     }
     for item in &run.played {
@@ -37,6 +38,6 @@ pub(crate) fn write(test: &Test, judged: &CheckedRun, out: &mut dyn io::Write) -
         let path: String = dots.iter().map(|(x, y)| format!("M{x} {y}h0")).collect();
         writeln!(out, r#"<path class="{class}" d="{path}"/>"#)?;
     }
-    let violation = judged.violated_at().map(|at| format!("M{} 30v300", x(at))).unwrap_or_default();
+    let violation = result.violated_at().map(|at| format!("M{} 30v300", x(at))).unwrap_or_default();
     writeln!(out, r#"<path class="violated" d="{violation}"/></svg>"#)
 }

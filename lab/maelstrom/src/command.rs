@@ -77,7 +77,8 @@ fn again(program: &str, words: &[OsString], more: &[&str]) -> String {
     let words: Vec<_> = words.iter().map(|word| word.to_string_lossy()).collect();
     let (options, arguments) =
         words.split_at(words.iter().position(|word| word == "--").unwrap_or(words.len()));
-    let (mut kept, mut options) = (Vec::new(), options.iter().map(AsRef::<str>::as_ref));
+    let mut kept = Vec::new();
+    let mut options = options.iter().map(AsRef::<str>::as_ref);
     while let Some(option) = options.next() {
         let (name, has_value) = option.split_once('=').map_or((option, false), |(name, _)| (name, true));
         if name != "--test-count" && !(name.starts_with("--") && more.contains(&name)) {

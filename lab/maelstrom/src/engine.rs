@@ -187,7 +187,8 @@ impl Test {
         logs: Option<&Path>,
         trace: Trace,
     ) -> Engine<'a> {
-        let (nodes, timing) = (self.nodes.len(), if start.is_some() { self.timing } else { Timing::Fixed });
+        let nodes = self.nodes.len();
+        let timing = if start.is_some() { self.timing } else { Timing::Fixed };
         let mut engine = Engine {
             test: self,
             plan,
@@ -273,7 +274,9 @@ impl<'a> Engine<'a> {
             Event::FinalReads => self.final_reads(),
             Event::Retries(until) => self.retry_final_reads(until),
             Event::Starts(node) => self.end_pause(node)?,
-            Event::Listens(node, life) if self.processes[node].lives == life => self.listen(node)?,
+            Event::Listens(node, incarnation) if self.processes[node].lives == incarnation => {
+                self.listen(node)?
+            }
             Event::Listens(..) => {}
             Event::Arrives(packet) => self.arrives(*packet)?,
             Event::Wake(node, wake) => self.wake(node, wake)?,
@@ -284,8 +287,10 @@ impl<'a> Engine<'a> {
 
     /// Schedules the plan, once all nodes are ready for the first time.
     fn begin_plan(&mut self) {
-        let (origin, plan) = (self.now, self.plan);
-        (self.run.origin, self.has_begun) = (origin, true);
+        let origin = self.now;
+        let plan = self.plan;
+        self.run.origin = origin;
+        self.has_begun = true;
         let at = |time: u64| origin + Duration::from_micros(time.min(plan.end));
         for item in &plan.items {
             self.schedule(at(item.at), Event::Plan(item));

@@ -77,12 +77,12 @@ fn cannot_write(path: &Path, error: &io::Error) -> io::Error {
 
 pub(crate) fn write(
     test: &Test,
-    judged @ CheckedRun { plan, run, findings, verdict, .. }: &CheckedRun,
+    result @ CheckedRun { plan, run, findings, verdict, .. }: &CheckedRun,
     folder: &Path,
 ) -> io::Result<()> {
     let [history, lin, plan_file, trace_file, film_file, otlp, jaeger, chart_file, _] = FILES;
     let mut svg = Vec::new();
-    chart::write(test, judged, &mut svg)?;
+    chart::write(test, result, &mut svg)?;
     create(folder, chart_file, &|out| out.write_all(&svg))?;
     create(folder, history, &|out| {
         for call in &run.calls {
@@ -91,7 +91,9 @@ pub(crate) fn write(
                 Outcome::Failed(_) => "fail",
                 Outcome::Unknown => "unknown",
             };
-            let (began, ended, reply) = (call.began.as_nanos(), call.ended.as_nanos(), call.reply.as_deref());
+            let began = call.began.as_nanos();
+            let ended = call.ended.as_nanos();
+            let reply = call.reply.as_deref();
             write!(
                 out,
                 r#"{{"process":{},"node":"{}","began":{began},"ended":{ended},"#,
@@ -121,12 +123,12 @@ pub(crate) fn write(
         trace.names.len() as u32,
         config,
     );
-    let most = if *verdict == Verdict::Valid { STEPS_IF_VALID } else { STEPS };
-    let violation = judged.violated_at().and_then(|at| trace.step_at(at));
+    let max = if *verdict == Verdict::Valid { STEPS_IF_VALID } else { STEPS };
+    let violation = result.violated_at().and_then(|at| trace.step_at(at));
     let first_fault = trace.steps.iter().position(|step| matches!(step.what, StepKind::Fault { .. }));
     let shown = match violation.or_else(|| run.broken.as_ref().and_then(|_| trace.step_at(run.length))) {
-        Some(step) => trace.excerpt(most, step, most - MARGIN),
-        None => trace.excerpt(most, first_fault.unwrap_or(0), MARGIN),
+        Some(step) => trace.excerpt(max, step, max - MARGIN),
+        None => trace.excerpt(max, first_fault.unwrap_or(0), MARGIN),
     };
     let whole = lines(&header, trace, shown.clone(), trace.length).map_err(io::Error::other)?;
     create(folder, trace_file, &|out| out.write_all(&whole))?;
@@ -135,7 +137,7 @@ pub(crate) fn write(
     let cut = violation.map(|step| lines(&header, trace, shown.start..step + 1, 0));
     let lines = cut.transpose().map_err(io::Error::other)?.unwrap_or(whole);
     let film = Film::interpreted(&lines[..], |_| Some(Box::new(InBrief)));
-    let mut film = film.map_err(io::Error::other)?.with_verdicts(&judged.verdicts(test));
+    let mut film = film.map_err(io::Error::other)?.with_verdicts(&result.verdicts(test));
     if let Some(finding) = findings.violations.first() {
         let violated = if violation.is_some() { Film::violated } else { Film::violated_somewhere };
         film =
@@ -160,11 +162,12 @@ fn lines(
     shown: Range<usize>,
     length: u64,
 ) -> Result<Vec<u8>, TraceFileError> {
-    let (mut writer, mut next) = (Writer::new(Vec::new(), header)?, 0);
-    for (place, step) in trace.steps[..shown.end].iter().enumerate() {
+    let mut writer = Writer::new(Vec::new(), header)?;
+    let mut next = 0;
+    for (index, step) in trace.steps[..shown.end].iter().enumerate() {
         let lasts =
             matches!(step.what, StepKind::Booted { .. } | StepKind::Crashed { .. } | StepKind::Fault { .. });
-        if lasts || place >= shown.start {
+        if lasts || index >= shown.start {
             if step.number > next {
                 writer.leave_out(step.number - next)?;
             }

@@ -95,8 +95,9 @@ struct Real {
 
 impl Host for Real {
     fn start(&mut self, node: usize, launch: &Launch) -> Result<(), Stopped> {
-        let (sender, life) = (self.sender.clone(), self.lives[node]);
-        let printed = Box::new(move |printed| sender.send((node, life, printed)).is_ok());
+        let sender = self.sender.clone();
+        let incarnation = self.lives[node];
+        let printed = Box::new(move |printed| sender.send((node, incarnation, printed)).is_ok());
         self.processes[node] = Some(Process::start(launch, printed)?);
         Ok(())
     }
@@ -120,8 +121,9 @@ impl Host for Real {
     fn wait(&mut self, until: Duration) -> (Duration, Option<Line>) {
         // Events that are due come before output, so that a flood cannot keep the test from ending.
         while let Some(left) = until.checked_sub(self.began.elapsed()) {
-            let Ok((node, life, printed)) = self.printed.recv_timeout(left) else { continue };
-            let Some(process) = self.processes[node].as_mut().filter(|_| life == self.lives[node]) else {
+            let Ok((node, incarnation, printed)) = self.printed.recv_timeout(left) else { continue };
+            let Some(process) = self.processes[node].as_mut().filter(|_| incarnation == self.lives[node])
+            else {
                 continue;
             };
             let line = match printed {

@@ -80,8 +80,8 @@ impl CheckedRun {
         let is_named =
             |(_, call): &&(usize, usize)| finding.is_some_and(|finding| finding.calls.contains(call));
         let named: Vec<usize> = self.run.first_calls.iter().filter(is_named).map(|(item, _)| *item).collect();
-        let is_kept = |(place, item): &(usize, &Planned)| {
-            named.contains(place) || matches!(item.action, Action::Fault(..))
+        let is_kept = |(index, item): &(usize, &Planned)| {
+            named.contains(index) || matches!(item.action, Action::Fault(..))
         };
         self.run.played.iter().enumerate().filter(is_kept).map(|(_, item)| item.clone()).collect()
     }
@@ -126,7 +126,8 @@ impl Test {
                 }
                 Some(what) if test.mode.is_none() => (Mode::Real, format!("because the program {what}")),
                 _ => {
-                    let (took, folder) = (began.elapsed(), folder.map(Path::to_owned));
+                    let took = began.elapsed();
+                    let folder = folder.map(Path::to_owned);
                     let mut report = Report { mode, why, first, took, repeated: None, shrunk: None, folder };
                     test.logs_network = (false, false);
                     test.follow_up(&mut report, mode.driver(), progress)?;
@@ -174,12 +175,12 @@ impl Test {
         let log =
             run.broken.as_ref().zip(logs).map(|(it, logs)| logs.join(format!("{}.log", self.nodes[it.node])));
         let stderr = log.map(|log| files::last_lines(&log)).unwrap_or_default();
-        let judged = CheckedRun { plan: plan.clone(), run, verdict, findings, stderr };
+        let result = CheckedRun { plan: plan.clone(), run, verdict, findings, stderr };
         if let Some(folder) = folder {
             progress("writing files");
-            files::write(self, &judged, folder)?;
+            files::write(self, &result, folder)?;
         }
-        Ok(judged)
+        Ok(result)
     }
 
     /// Runs a failure in virtual time again, and shrinks it if it repeats.
@@ -217,19 +218,21 @@ impl Test {
         if report.repeated == Some(Repeated::No) || self.shrink_for.is_zero() {
             return Ok(());
         }
-        let (began, end) = (Instant::now(), report.first.plan.end);
+        let began = Instant::now();
+        let end = report.first.plan.end;
         let suspects = Plan { items: second.suspects(&failure), end };
         let played = if again(&suspects).fails_with(&failure) {
             suspects
         } else {
             Plan { items: second.run.played, end }
         };
-        let (mut least, mut is_over) = (played.items.len(), false);
+        let mut min = played.items.len();
+        let mut is_over = false;
         let plan = shrink(played, &mut |plan| {
-            progress(&format!("shrinking: {least} requests and faults are left"));
+            progress(&format!("shrinking: {min} requests and faults are left"));
             is_over = began.elapsed() >= self.shrink_for;
             let fails = (!is_over).then(|| again(plan).fails_with(&failure))?;
-            least = if fails { plan.items.len() } else { least };
+            min = if fails { plan.items.len() } else { min };
             Some(fails)
         });
         if plan != report.first.plan {

@@ -85,8 +85,8 @@ impl Fault {
             Fault::Cut(side) => side.contains(&from) != side.contains(&to),
             Fault::OneWay(side) => side.contains(&from) && !side.contains(&to),
             Fault::Ring(ring) => {
-                let place = |node| ring.iter().position(|it| *it == node).unwrap_or(0);
-                let apart = place(from).abs_diff(place(to));
+                let index = |node| ring.iter().position(|it| *it == node).unwrap_or(0);
+                let apart = index(from).abs_diff(index(to));
                 apart.min(ring.len() - apart) > (ring.len() / 2).div_ceil(2)
             }
             _ => false,
@@ -127,7 +127,8 @@ impl Fault {
     pub(crate) fn describe(&self, names: &[String]) -> String {
         let named: Vec<&str> = self.nodes().iter().map(|node| &*names[*node]).collect();
         let others: Vec<&str> = names.iter().map(String::as_str).filter(|it| !named.contains(it)).collect();
-        let (named, others) = (named.join(" "), others.join(" "));
+        let named = named.join(" ");
+        let others = others.join(" ");
         match self {
             Fault::Cut(_) => format!("cut {named} | {others}"),
             Fault::OneWay(_) => format!("one-way cut {named} -> {others}"),
@@ -136,7 +137,7 @@ impl Fault {
             Fault::Pause(_) => format!("pause {named}"),
             Fault::Loss(percent) => format!("lose {percent} % of messages"),
             Fault::Duplicate(percent) => format!("duplicate {percent} % of messages"),
-            Fault::Delay(most) => format!("delay messages by up to {most} ms"),
+            Fault::Delay(max) => format!("delay messages by up to {max} ms"),
             Fault::Clock(_, jump) => format!("the clock of {named} jumps by {jump} ms"),
         }
     }

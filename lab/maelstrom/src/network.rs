@@ -37,12 +37,13 @@ impl<'a> Network<'a> {
         let nth = &mut self.carried[from * self.ends + to];
         *nth += 1;
         let mut random = Random::new(self.test.seed, &[purpose::LINKS, from as u64, to as u64, *nth]);
-        let (mut copies, mut late) = (1, Duration::ZERO);
+        let mut copies = 1;
+        let mut late = Duration::ZERO;
         for fault in self.faults.iter().filter(|_| self.is_between_nodes(from, to)) {
             match **fault {
                 Fault::Loss(percent) if random.below(100) < percent => return Vec::new(),
                 Fault::Duplicate(percent) if random.below(100) < percent => copies = 2,
-                Fault::Delay(most) => late = Duration::from_millis(most as u64),
+                Fault::Delay(max) => late = Duration::from_millis(max as u64),
                 _ => {}
             }
         }

@@ -56,27 +56,32 @@ fn is_alike(request: &Value, sample: &Value) -> bool {
 impl Plan {
     /// Draws requests at the test's rate, and for each class of faults a series of faults with calm times between them.
     pub fn draw(test: &Test) -> Plan {
-        let (end, mut items) = (micros(test.time_limit), Vec::new());
+        let end = micros(test.time_limit);
+        let mut items = Vec::new();
         for &class in &test.nemeses {
-            let (mut random, mut at) = (Random::new(test.seed, &[purpose::FAULTS, class as u64]), 0);
+            let mut random = Random::new(test.seed, &[purpose::FAULTS, class as u64]);
+            let mut at = 0;
             // The first fault comes within the first half, so that no short test passes for lack of faults.
             let mut calm = test.nemesis_interval.min(test.time_limit / 4);
             // A test may have room for only one fault, which then must not be over in a moment.
             let is_short = test.time_limit <= 3 * test.nemesis_interval;
-            let mut least = if is_short { test.time_limit / 4 } else { Duration::ZERO };
+            let mut min = if is_short { test.time_limit / 4 } else { Duration::ZERO };
             loop {
                 at += micros(random.around(calm));
                 if at >= end {
                     break;
                 }
-                let until = end.min(at + 1 + micros(random.around(test.nemesis_interval).max(least)));
+                let until = end.min(at + 1 + micros(random.around(test.nemesis_interval).max(min)));
                 let fault = class.draw(test.nodes.len(), &mut random);
                 items.push(Planned { at, action: Action::Fault(fault, until) });
-                (at, calm, least) = (until, test.nemesis_interval, Duration::ZERO);
+                at = until;
+                calm = test.nemesis_interval;
+                min = Duration::ZERO;
             }
         }
         let mut random = Random::new(test.seed, &[purpose::REQUESTS]);
-        let (mut requests, mut at) = (test.workload.requests(test), Duration::ZERO);
+        let mut requests = test.workload.requests(test);
+        let mut at = Duration::ZERO;
         while test.rate > 0.0 && at < test.time_limit {
             let client = random.below(test.clients);
             items.push(Planned { at: micros(at), action: Action::Request(client, requests(&mut random)) });
@@ -90,7 +95,9 @@ impl Plan {
         let schema = if test.timing == Timing::Fixed { FIXED } else { SEEDED };
         let items: Vec<String> =
             self.items.iter().map(|item| serde_json::to_string(item).unwrap_or_default()).collect();
-        let (workload, end, items) = (test.workload.name(), self.end, items.join(",\n"));
+        let workload = test.workload.name();
+        let end = self.end;
+        let items = items.join(",\n");
         let waits = if test.waits_for_init { "\"waits_for_init\":true," } else { "" };
         format!(
             "{{\"schema\":\"{schema}\",\"workload\":\"{workload}\",\"end\":{end},{waits}\"items\":[\n{items}\n]}}\n"
@@ -127,7 +134,8 @@ impl Plan {
             return Err("the plan is longer than a day".into());
         }
         // A checker must not pass over a request that it does not understand.
-        let (mut random, mut requests) = (Random::new(0, &[]), test.workload.requests(test));
+        let mut random = Random::new(0, &[]);
+        let mut requests = test.workload.requests(test);
         let samples: Vec<Value> = (0..200).map(|_| requests(&mut random)).collect();
         for (number, Planned { at, action }) in plan.items.iter().enumerate() {
             let fits = match action {
@@ -139,9 +147,7 @@ impl Plan {
                     ));
                 }
                 Action::Request(client, _) => *client < test.clients,
-                Action::Fault(Fault::Delay(most) | Fault::Clock(_, most), _)
-                    if *most as u64 > LATEST / 1000 =>
-                {
+                Action::Fault(Fault::Delay(max) | Fault::Clock(_, max), _) if *max as u64 > LATEST / 1000 => {
                     false
                 }
                 Action::Fault(Fault::Ring(ring), _)

@@ -67,8 +67,8 @@ impl CheckedRun {
             verdicts.set(AVAILABILITY, Verdict::unless(of_all));
         }
         for finding in violations.iter().rev() {
-            let story = format!("{}: {}", finding.kind, finding.text.lines().next().unwrap_or_default());
-            verdicts.set(&test.property_of(&finding.kind), Verdict::Violated(story));
+            let message = format!("{}: {}", finding.kind, finding.text.lines().next().unwrap_or_default());
+            verdicts.set(&test.property_of(&finding.kind), Verdict::Violated(message));
         }
         verdicts
     }

@@ -37,8 +37,8 @@ impl Random {
     /// Returns the numbers below `count` in a random order.
     pub fn shuffled(&mut self, count: usize) -> Vec<usize> {
         let mut all: Vec<usize> = (0..count).collect();
-        for place in 1..count {
-            all.swap(place, self.below(place + 1));
+        for index in 1..count {
+            all.swap(index, self.below(index + 1));
         }
         all
     }

@@ -77,7 +77,8 @@ impl CheckedRun {
 
     /// Lists the calls and faults in the order of their start.
     pub fn story(&self) -> String {
-        let (mut text, mut faults) = (String::new(), self.run.faults.iter().peekable());
+        let mut text = String::new();
+        let mut faults = self.run.faults.iter().peekable();
         let mut faults_until = |text: &mut String, until: Duration| {
             while let Some((at, what)) = faults.next_if(|(at, _)| *at <= until) {
                 let _ = writeln!(text, "  {:7.3} s  {what}", at.as_secs_f64());
@@ -101,7 +102,8 @@ impl CheckedRun {
         for (kind, [ok, failed, unknown]) in outcomes(&self.run.calls) {
             operations.insert(kind.into(), json!({"ok": ok, "fail": failed, "unknown": unknown}));
         }
-        let (traffic, broken) = (&self.run.traffic, self.run.broken.as_ref());
+        let traffic = &self.run.traffic;
+        let broken = self.run.broken.as_ref();
         json!({
             "verdict": format!("{:?}", self.verdict).to_lowercase(),
             "violations": findings(&self.findings.violations),
@@ -123,8 +125,10 @@ impl CheckedRun {
 
 /// Says what is wrong with a node, and what to do.
 fn sentence(Broken { node, why, .. }: &Broken, test: &Test) -> String {
-    let (node, program) = (&test.nodes[*node], Path::new(&test.command[0]));
-    let (name, ending) = (program.display(), program.extension().and_then(|it| it.to_str()));
+    let node = &test.nodes[*node];
+    let program = Path::new(&test.command[0]);
+    let name = program.display();
+    let ending = program.extension().and_then(|it| it.to_str());
     let remedy = match why {
         Stopped::NotStarted(error) => match error.kind() {
             _ if program.is_dir() => format!("; {name} is a folder"),
@@ -157,10 +161,12 @@ fn describe(quantiles: &Value) -> String {
 impl Report {
     /// Returns the report for a person. `again` returns the test's command line with more options.
     pub fn text(&self, test: &Test, again: &dyn Fn(&[&str]) -> String) -> String {
-        let (first, mut text) = (&self.first, String::new());
+        let first = &self.first;
+        let mut text = String::new();
         let mut line = |name: &str, value: &str| text += &format!("{name:<11} {value}\n");
         let some = |count: usize, what: &str| format!("{count} {what}{}", if count == 1 { "" } else { "s" });
-        let (nodes, clients) = (some(test.nodes.len(), "node"), some(test.clients, "client"));
+        let nodes = some(test.nodes.len(), "node");
+        let clients = some(test.clients, "client");
         line("test", &format!("{}, {nodes}, {clients}, seed {}", test.workload.name(), test.seed));
         let mode = match self.mode {
             Mode::Virtual => "virtual time",
@@ -172,11 +178,12 @@ impl Report {
             line("", "a seed may not repeat if the program uses files, rdtsc or rdrand (std::random_device)");
         }
         if first.run.broken.is_none() {
-            let (length, took) = (first.run.length.as_secs_f64(), self.took.as_secs_f64());
+            let length = first.run.length.as_secs_f64();
+            let took = self.took.as_secs_f64();
             line("time", &format!("{length:.1} s, which took {took:.1} s"));
-            for (place, (kind, [ok, failed, unknown])) in outcomes(&first.run.calls).into_iter().enumerate() {
+            for (index, (kind, [ok, failed, unknown])) in outcomes(&first.run.calls).into_iter().enumerate() {
                 line(
-                    if place == 0 { "operations" } else { "" },
+                    if index == 0 { "operations" } else { "" },
                     &format!("{kind}: {ok} ok, {failed} failed, {unknown} unknown"),
                 );
             }
@@ -185,7 +192,8 @@ impl Report {
             if faults > 0 {
                 line("faults", &faults.to_string());
             }
-            let (messages, each) = (first.run.traffic.servers, first.messages_per_operation());
+            let messages = first.run.traffic.servers;
+            let each = first.messages_per_operation();
             line("messages", &format!("{messages} between servers, {each:.2} per operation"));
             line("latency", &describe(&first.latencies()));
             if let Some(stable) = first.findings.figures.get("stable_latency_ms").filter(|it| !it.is_null()) {
@@ -218,7 +226,8 @@ impl Report {
         };
         let seed = test.seed.to_string();
         if let Some(shrunk) = &self.shrunk {
-            let (from, to) = (first.run.played.len(), shrunk.plan.items.len());
+            let from = first.run.played.len();
+            let to = shrunk.plan.items.len();
             text += &format!("\nShrunk from {from} requests and faults to {to}:\n");
             if shrunk.run.calls.len() + shrunk.run.faults.len() <= MAX_LISTED {
                 text += &shrunk.story();

@@ -43,7 +43,8 @@ impl Services {
     }
 
     fn answer(&mut self, service: usize, node: usize, request: &Value) -> Value {
-        let (name, changes) = (Services::NAMES[service], &mut self.changes[service]);
+        let name = Services::NAMES[service];
+        let changes = &mut self.changes[service];
         let needs: &[&str] = match (name, request["type"].as_str().unwrap_or_default()) {
             ("lin-tso", "ts") => {
                 *changes += 1;
@@ -62,12 +63,12 @@ impl Services {
         let replicas = if name == "lww-kv" { 2 } else { 1 };
         let versions = self.keys.entry((service, request["key"].to_string()));
         let versions = versions.or_insert_with(|| vec![(0, None); replicas]);
-        let mut place = versions.len() - 1;
+        let mut index = versions.len() - 1;
         if name == "lww-kv" {
-            place = self.random.below(2);
+            index = self.random.below(2);
             // The replica has heard from the other one since the last request in a third of the cases.
-            if self.random.below(3) == 0 && versions[1 - place].0 > versions[place].0 {
-                versions[place] = versions[1 - place].clone();
+            if self.random.below(3) == 0 && versions[1 - index].0 > versions[index].0 {
+                versions[index] = versions[1 - index].clone();
             }
         } else if name == "seq-kv" {
             // A request that changes nothing may take effect in any state that its node has not yet left behind.
@@ -79,7 +80,7 @@ impl Services {
                 return reply;
             }
         }
-        let (reply, written) = apply(request, versions[place].1.as_ref());
+        let (reply, written) = apply(request, versions[index].1.as_ref());
         // A blind write to `lww-kv` must win over the other replica, even if it changes nothing here.
         let is_blind = name == "lww-kv" && request["type"] == "write";
         if let Some(value) = written.or(is_blind.then(|| &request["value"])) {
@@ -89,7 +90,7 @@ impl Services {
                 versions.drain(..versions.len().saturating_sub(STATES_KEPT));
                 versions.push(version);
             } else {
-                versions[place] = version;
+                versions[index] = version;
             }
         }
         if name == "seq-kv" {

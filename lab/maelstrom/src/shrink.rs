@@ -26,7 +26,8 @@ fn search(best: &mut Plan, fails: &mut dyn FnMut(&Plan) -> Option<bool>) -> Opti
     let mut size = best.items.len().div_ceil(2).max(1);
     loop {
         // Later items go first, because they cannot have caused what came before them.
-        let (mut end, before) = (best.items.len(), best.items.len());
+        let mut end = best.items.len();
+        let before = best.items.len();
         while end > 0 {
             let start = end.saturating_sub(size);
             let mut place = 0;

@@ -28,9 +28,9 @@ const STALL: Duration = Duration::from_millis(1);
 
 impl Timing {
     /// Returns how long a node takes to start this life.
-    pub(crate) fn start(self, seed: u64, node: usize, life: u64) -> Option<Duration> {
+    pub(crate) fn start(self, seed: u64, node: usize, incarnation: u64) -> Option<Duration> {
         (self == Timing::Seeded)
-            .then(|| Random::new(seed, &[purpose::STARTS, node as u64, life]).around(START))
+            .then(|| Random::new(seed, &[purpose::STARTS, node as u64, incarnation]).around(START))
     }
 
     /// Returns how far a node's clock is ahead of the test's.

@@ -136,17 +136,18 @@ impl Trace {
     }
 
     /// Chooses up to a given number of steps: the first ones, unless they lack the step `moment`. Then `lead` of them come before it.
-    pub(crate) fn excerpt(&self, most: usize, moment: usize, lead: usize) -> Range<usize> {
-        let first = fitting(&mut self.steps.iter().take(most));
+    pub(crate) fn excerpt(&self, max: usize, moment: usize, lead: usize) -> Range<usize> {
+        let first = fitting(&mut self.steps.iter().take(max));
         if moment < first || moment >= self.steps.len() {
             return 0..first;
         }
         let before = fitting(&mut self.steps[..moment].iter().rev().take(lead));
-        moment - before..moment + fitting(&mut self.steps[moment..].iter().take(most - lead))
+        moment - before..moment + fitting(&mut self.steps[moment..].iter().take(max - lead))
     }
 
     pub(crate) fn booted(&mut self, at: Duration, node: NodeId) {
-        let (clock, effects) = (Time::ZERO.after(at), Cow::Owned(Vec::new()));
+        let clock = Time::ZERO.after(at);
+        let effects = Cow::Owned(Vec::new());
         self.push(
             at,
             Place::Node(node),
@@ -162,7 +163,9 @@ impl Trace {
         effects: Vec<Effect<Foreign>>,
     ) -> u64 {
         let (packet, input) = input.map_or((None, Input::Timer(Timer::Wakes)), |(id, it)| (Some(id), it));
-        let (clock, input, effects) = (Time::ZERO.after(at), Cow::Owned(input), Cow::Owned(effects));
+        let clock = Time::ZERO.after(at);
+        let input = Cow::Owned(input);
+        let effects = Cow::Owned(effects);
         self.push(at, Place::Node(node), StepKind::Handled { clock, packet, input, effects, view: () })
     }
 

@@ -101,7 +101,8 @@ impl Test {
             check_timeouts(run, &mut findings);
         }
         if self.clients < self.nodes.len() {
-            let (clients, nodes) = (self.clients, self.nodes.len());
+            let clients = self.clients;
+            let nodes = self.nodes.len();
             findings.notes.push(format!(
                 "only {clients} of the {nodes} nodes had a client, and the others were not checked; raise --concurrency"
             ));
@@ -123,7 +124,8 @@ impl Test {
     /// Checks the form of the replies, and then what the workload promises.
     pub fn check_calls(&self, calls: &[Call], findings: &mut Findings) {
         for (index, call) in calls.iter().enumerate().filter(|(_, call)| call.reply.is_some()) {
-            let (body, kind) = (call.body(), call.kind());
+            let body = call.body();
+            let kind = call.kind();
             if body["type"] == "error" {
                 if !body["code"].is_u64() {
                     findings.malformed(index, "an integer `code`");
@@ -159,9 +161,10 @@ impl Test {
         let served = calls.iter().filter(|call| call.is_served()).count();
         let availability = served as f64 / calls.len() as f64;
         findings.figures.insert("availability".into(), availability.into());
-        if let Some(least) = self.availability.filter(|least| availability < *least) {
+        if let Some(min) = self.availability.filter(|min| availability < *min) {
             let first: Vec<usize> = calls.iter().position(|call| !call.is_served()).into_iter().collect();
-            let (all, percent) = (calls.len(), 100.0 * least);
+            let all = calls.len();
+            let percent = 100.0 * min;
             let text = || format!("{served} of {all} requests were served, and {percent} % must be");
             findings.violate("unavailable", &first, &text);
         }
@@ -202,11 +205,11 @@ fn check_timeouts(run: &Run, findings: &mut Findings) {
 pub(crate) fn outcomes(calls: &[Call]) -> Vec<(&str, [u64; 3])> {
     let mut counts: Vec<(&str, [u64; 3])> = Vec::new();
     for call in calls {
-        let place = counts.iter().position(|(kind, _)| *kind == call.kind()).unwrap_or_else(|| {
+        let index = counts.iter().position(|(kind, _)| *kind == call.kind()).unwrap_or_else(|| {
             counts.push((call.kind(), [0; 3]));
             counts.len() - 1
         });
-        counts[place].1[match call.outcome {
+        counts[index].1[match call.outcome {
             Outcome::Ok => 0,
             Outcome::Failed(_) => 1,
             Outcome::Unknown => 2,

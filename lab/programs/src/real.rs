@@ -58,8 +58,11 @@ impl Process {
         command.stderr(if log.is_some() { Stdio::piped() } else { Stdio::null() });
         let group = group::Group::for_command(&mut command)?;
         let mut child = command.spawn()?;
-        let (stdin, stdout, stderr) = (child.stdin.take(), child.stdout.take(), child.stderr.take());
-        let ((input, lines), (logging, logged)) = (mpsc::channel::<String>(), mpsc::channel());
+        let stdin = child.stdin.take();
+        let stdout = child.stdout.take();
+        let stderr = child.stderr.take();
+        let (input, lines) = mpsc::channel::<String>();
+        let (logging, logged) = mpsc::channel();
         let process = Process { child, input, logged, group };
         // A program that does not read must not block the caller, so a thread writes for it.
         if let Some(mut stdin) = stdin {
@@ -139,7 +142,8 @@ fn read_lines(stdout: &mut dyn BufRead, mut printed: Box<dyn FnMut(Printed) -> b
 fn keep_log(stderr: &mut dyn Read, mut log: File) -> io::Result<()> {
     // The pipe is drained even if the disk is full, because the program would block otherwise.
     let copied = io::copy(&mut stderr.take(MAX_LOGGED), &mut log);
-    let (mut tail, mut buffer) = (Vec::new(), [0; TAIL]);
+    let mut tail = Vec::new();
+    let mut buffer = [0; TAIL];
     while let Ok(read @ 1..) = stderr.read(&mut buffer) {
         tail.extend_from_slice(&buffer[..read]);
         tail.drain(..tail.len().saturating_sub(TAIL));

@@ -84,9 +84,9 @@ impl Stepped {
             if let Some(key) = self.timers.remove(&name) {
                 self.due.remove(&key);
             }
-            if let Some((least, most)) = delay {
-                let choices = (most - least).as_nanos() as u64 + 1;
-                let delay = least + Duration::from_nanos(self.random.draw() % choices);
+            if let Some((min, max)) = delay {
+                let choices = (max - min).as_nanos() as u64 + 1;
+                let delay = min + Duration::from_nanos(self.random.draw() % choices);
                 let key = (now + delay.max(SHORTEST_TIMER), self.timers_set);
                 self.timers_set += 1;
                 self.due.insert(key, name.clone());

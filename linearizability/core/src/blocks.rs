@@ -77,7 +77,8 @@ pub(crate) fn begin<'a>(history: &'a History, object: &'a Object, plain: Plain<'
 /// Returns whether many of the first writes have the same values: then it is seldom known which write a read saw, and blocks are not worth
 /// the time to build them.
 fn has_few_values(operations: Operations<'_>) -> bool {
-    let (mut writes, mut values) = (0, 0_u64);
+    let mut writes = 0;
+    let mut values = 0_u64;
     for (_, operation) in operations.iter().take(256) {
         let value = match operation.class.function {
             Function::Write | Function::Put | Function::Append => operation.class.arguments[0],
@@ -135,8 +136,8 @@ impl<'a> Blocks<'a> {
     }
 
     /// Returns an operation of the part of the timeline that a search could not get past.
-    fn stuck(&self, place: u32) -> u32 {
-        match self.timeline.parts[place as usize] {
+    fn stuck(&self, index: u32) -> u32 {
+        match self.timeline.parts[index as usize] {
             Part::Whole(block) | Part::First(block) => self.members_of(block)[0],
             Part::Rest(block) => self.members_of(block)[1],
             Part::Single(operation) => operation,
@@ -144,8 +145,8 @@ impl<'a> Blocks<'a> {
     }
 
     /// Returns operations that have no linearization, if the search could not get past this part of the timeline.
-    fn core(&self, place: u32) -> Vec<u32> {
-        let mut until = match self.timeline.parts[place as usize] {
+    fn core(&self, index: u32) -> Vec<u32> {
+        let mut until = match self.timeline.parts[index as usize] {
             Part::Whole(block) | Part::First(block) | Part::Rest(block) => {
                 self.blocks[block as usize].first_return
             }

@@ -138,7 +138,8 @@ impl<'a> Cases<'a> for Objects<'a> {
 
     /// Runs the stages for one object.
     fn begin(&'a self, number: usize) -> Progress<'a, Refutation> {
-        let (history, object) = (self.history, &self.objects[number]);
+        let history = self.history;
+        let object = &self.objects[number];
         match fast::judge(history, object) {
             Shortcut::Order(order) => return Progress::Found(order),
             Shortcut::Core(core) => return Progress::Refuted(Refutation::of(core)),

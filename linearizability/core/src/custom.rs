@@ -109,7 +109,8 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Tied fo
     }
 
     fn check_as_timed(&self, options: &Options) -> Verdict {
-        let (model, calls) = (self.model, &*self.calls);
+        let model = self.model;
+        let calls = &*self.calls;
         let custom = Custom { model, calls, objects: split(model, calls) };
         match turns::decide(&custom, options).0 {
             Decision::Found(orders) => {
@@ -124,7 +125,8 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Tied fo
     }
 
     fn check_in_turn(&self, near: &[usize], options: &Options) -> Verdict {
-        let (model, calls) = (self.model, &*self.calls);
+        let model = self.model;
+        let calls = &*self.calls;
         let custom = Custom { model, calls, objects: split(model, calls) };
         match custom.order_in_turn(near, options) {
             Ok(Some(order)) => Verdict::Linearizable { order },
@@ -161,12 +163,12 @@ pub fn verify_model<M: Model>(
     calls: &[Call<M::Op, M::Output>],
     order: &[usize],
 ) -> Result<(), OrderError> {
-    let mut is_there = vec![false; calls.len()];
+    let mut exists = vec![false; calls.len()];
     let mut latest: Option<usize> = None;
     let mut states = BTreeMap::<u64, Vec<M::State>>::new();
     for &number in order {
         let call = calls.get(number).ok_or(OrderError::NoSuchOperation(number))?;
-        if std::mem::replace(&mut is_there[number], true) {
+        if std::mem::replace(&mut exists[number], true) {
             return Err(OrderError::Twice(number));
         }
         match (latest, &call.returned) {
@@ -187,7 +189,7 @@ pub fn verify_model<M: Model>(
         }
         *before = after;
     }
-    let missing = (0..calls.len()).find(|&number| !is_there[number] && calls[number].returned.is_some());
+    let missing = (0..calls.len()).find(|&number| !exists[number] && calls[number].returned.is_some());
     match (missing, out_of_turn(calls, order)) {
         (Some(number), _) => Err(OrderError::Missing(number)),
         (None, Some((later, earlier))) => Err(OrderError::OutOfTurn { later, earlier }),
@@ -218,14 +220,16 @@ fn well_formed<Op, Output>(calls: &[Call<Op, Output>]) -> Result<bool, HistoryEr
     let mut has_ties = false;
     for (&number, next) in numbers.iter().zip(numbers.iter().skip(1).map(Some).chain([None])) {
         let Call { client, call, returned, .. } = &calls[number];
-        let (client, line) = (*client, number + 1);
+        let client = *client;
+        let line = number + 1;
         if let Some((at, _)) = returned
             && at < call
         {
             return Err(HistoryError::ReturnBeforeCall { line, client, call: *call, returned: *at });
         }
         let Some(next) = next.filter(|next| calls[**next].client == client) else { continue };
-        let (call, next) = (calls[*next].call, next + 1);
+        let call = calls[*next].call;
+        let next = next + 1;
         match returned {
             None => {
                 return Err(HistoryError::CallAfterGivingUp { line: next, client, call, other: line });
@@ -284,18 +288,20 @@ impl<'a, M: Model<Op: Send, Output: Send, State: Send> + Sync> Custom<'a, M> {
         let operations = &self.objects[object];
         let mut kept = refutation.core.iter().map(|&local| operations[local as usize]).collect::<Vec<_>>();
         let mut found = (operations[refutation.stuck as usize], refutation.states);
-        let mut place = if options.explain { kept.len() } else { 0 };
-        while place > 0 && options.has_time() {
-            place -= 1;
-            if self.is_read(kept[place]) {
+        let mut index = if options.explain { kept.len() } else { 0 };
+        while index > 0 && options.has_time() {
+            index -= 1;
+            if self.is_read(kept[index]) {
                 let mut rest = kept.clone();
-                rest.remove(place);
+                rest.remove(index);
                 if let Some(refuted) = self.refute(&rest, options) {
-                    (kept, found) = (rest, refuted);
+                    kept = rest;
+                    found = refuted;
                 }
             }
         }
-        let (stuck, states) = (found.0 as usize, found.1.join(" or "));
+        let stuck = found.0 as usize;
+        let states = found.1.join(" or ");
         let reason = match kept.len() {
             1 => format!("operation {stuck} returned a result that the model does not allow"),
             count => format!(
@@ -309,7 +315,8 @@ impl<'a, M: Model<Op: Send, Output: Send, State: Send> + Sync> Custom<'a, M> {
 
     /// Looks for an order that respects real time, and the order of each client even where its times are equal.
     fn order_in_turn(&self, near: &[usize], options: &Options) -> Result<Option<Vec<usize>>, Why> {
-        let (mut asked, mut classes) = (Vec::new(), Vec::new());
+        let mut asked = Vec::new();
+        let mut classes = Vec::new();
         for (object, operations) in (0..).zip(&self.objects) {
             let (intervals, of_object) = self.task(operations);
             asked.extend(operations.iter().zip(intervals).map(|(&number, interval)| {

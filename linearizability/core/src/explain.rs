@@ -70,9 +70,9 @@ pub(crate) fn explain(
             if cut.since == 0 { "" } else { ", from any earlier state" },
         ),
     };
-    let place = cut.kept.iter().position(|&local| local == operation).expect("the stuck operation is kept");
+    let index = cut.kept.iter().position(|&local| local == operation).expect("the stuck operation is kept");
     let mut violation = Violation::new(stuck, object.key(history), reason, counterexample);
-    violation.prefix = prefix_before(history, &object.only(&cut.kept), place as u32, options);
+    violation.prefix = prefix_before(history, &object.only(&cut.kept), index as u32, options);
     violation
 }
 

@@ -138,7 +138,7 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
         let lane = clients.binary_search(&operation.client).unwrap_or_default();
         let label = operation.key.as_ref().map_or(String::new(), ToString::to_string);
         let (text, line) = text_of(number);
-        let place = moments.get(&number);
+        let index = moments.get(&number);
         (
             lane,
             keys[&label],
@@ -146,8 +146,8 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
             operation.returned.as_ref().map(|returned| returned.at - first),
             text,
             line,
-            place.map(|(moment, _)| *moment - first),
-            place.map(|(_, place)| *place),
+            index.map(|(moment, _)| *moment - first),
+            index.map(|(_, index)| *index),
         )
     };
     let mut operations: Vec<usize> = (0..history.len()).collect();
@@ -163,8 +163,8 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
     let operations = operations.into_iter().map(row).collect::<Vec<_>>();
     let together = stuck.map_or_else(Vec::new, |stuck| together(&operations, &counterexample, stuck));
     let mut labels = vec![String::new(); keys.len()];
-    for (label, place) in &keys {
-        labels[*place].clone_from(label);
+    for (label, index) in &keys {
+        labels[*index].clone_from(label);
     }
     let clients = clients.into_iter().map(|client| history.client_name(client)).collect();
     Page {
@@ -188,17 +188,17 @@ const TOGETHER: usize = 20;
 /// before what, and drop the distances, so that operations that are hours apart fit into one picture.
 fn together(rows: &[Row], counterexample: &[usize], stuck: usize) -> Vec<(usize, usize, usize)> {
     let mut shown = counterexample.to_vec();
-    sort::by_key(&mut shown, |place| place.abs_diff(stuck));
+    sort::by_key(&mut shown, |index| index.abs_diff(stuck));
     shown.truncate(TOGETHER);
     shown.sort_unstable();
-    let ends = |place: usize| {
-        let (_, _, call, returned, ..) = rows[place];
+    let ends = |index: usize| {
+        let (_, _, call, returned, ..) = rows[index];
         [call, returned.unwrap_or(u64::MAX)]
     };
-    let times = distinct(shown.iter().flat_map(|&place| ends(place)));
-    let ranked = |place: usize| {
-        let [call, returned] = ends(place).map(|time| times.partition_point(|&other| other < time));
-        (place, call, returned)
+    let times = distinct(shown.iter().flat_map(|&index| ends(index)));
+    let ranked = |index: usize| {
+        let [call, returned] = ends(index).map(|time| times.partition_point(|&other| other < time));
+        (index, call, returned)
     };
     shown.into_iter().map(ranked).collect()
 }
@@ -207,14 +207,14 @@ fn together(rows: &[Row], counterexample: &[usize], stuck: usize) -> Vec<(usize,
 fn moments(history: &History, order: &[usize]) -> BTreeMap<usize, (u64, usize)> {
     let mut now = 0;
     let mut moments = BTreeMap::new();
-    for (place, &number) in order.iter().enumerate() {
+    for (index, &number) in order.iter().enumerate() {
         let operation = history.operation(number);
         // The prefix of a history that was not decided lists one object after the other: time starts again.
         if operation.returned.as_ref().is_some_and(|returned| returned.at < now) {
             now = 0;
         }
         now = now.max(operation.call);
-        moments.insert(number, (now, place));
+        moments.insert(number, (now, index));
     }
     moments
 }

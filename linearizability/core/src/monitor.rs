@@ -152,8 +152,8 @@ impl Monitor {
             _ => None,
         };
         let name = (key, element);
-        let place = match self.places.get(&name) {
-            Some(&place) => place,
+        let index = match self.places.get(&name) {
+            Some(&index) => index,
             None => {
                 let object = AnyObject::new(self.data_type, self.initial.as_ref(), self.accounts);
                 let watch = Some(Watch::new(self.data_type, object));
@@ -162,8 +162,8 @@ impl Monitor {
                 self.objects.len() - 1
             }
         };
-        self.open.insert(client, (place, event));
-        if let Some(watch) = &mut self.objects[place].watch {
+        self.open.insert(client, (index, event));
+        if let Some(watch) = &mut self.objects[index].watch {
             watch.call(event, op);
         }
         Ok(())
@@ -175,16 +175,16 @@ impl Monitor {
     /// Fails if the client has no open operation, or the operation never returns such a response.
     pub fn returned(&mut self, client: u64, output: Output) -> Result<Option<Alarm>, HistoryError> {
         let event = self.events + 1;
-        let Some(&(place, call)) = self.open.get(&client) else {
+        let Some(&(index, call)) = self.open.get(&client) else {
             return Err(HistoryError::ReturnWithoutCall { line: event as usize, client });
         };
-        let op = self.objects[place].watch.as_ref().and_then(|watch| watch.op(call)).cloned();
+        let op = self.objects[index].watch.as_ref().and_then(|watch| watch.op(call)).cloned();
         if let Some(op) = &op {
             self.check_type(op, Some(&output))?;
         }
         self.events = event;
         self.open.remove(&client);
-        let object = &mut self.objects[place];
+        let object = &mut self.objects[index];
         let (Some(op), Some(watch)) = (op, &mut object.watch) else { return Ok(None) };
         match watch.returned(call, event, output.clone(), self.steps) {
             Found::Order => Ok(None),
@@ -205,8 +205,8 @@ impl Monitor {
     /// call again.
     pub fn gave_up(&mut self, client: u64) {
         self.events += 1;
-        if let Some((place, call)) = self.open.remove(&client)
-            && let Some(watch) = &mut self.objects[place].watch
+        if let Some((index, call)) = self.open.remove(&client)
+            && let Some(watch) = &mut self.objects[index].watch
         {
             watch.gave_up(call);
         }

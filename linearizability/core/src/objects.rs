@@ -28,16 +28,16 @@ pub(crate) fn split(history: &History) -> Vec<Object> {
             continue;
         }
         let name = history.object(number);
-        let place = match last {
-            Some((known, place)) if known == name => place,
+        let index = match last {
+            Some((known, index)) if known == name => index,
             _ => *places.entry(name).or_insert_with(|| {
                 let room = if objects.is_empty() { history.len() } else { 0 };
                 objects.push(Object { key: operation.key, operations: Vec::with_capacity(room) });
                 objects.len() - 1
             }),
         };
-        last = Some((name, place));
-        objects[place].operations.push(number as u32);
+        last = Some((name, index));
+        objects[index].operations.push(number as u32);
     }
     if let [_, _, ..] = objects[..] {
         objects[0].operations.shrink_to_fit();

@@ -192,7 +192,8 @@ fn without_lines(text: &impl ToString) -> String {
 
 fn judge(history: &History, verdict: &Verdict, label: html::Label<'_>) -> Result<(), Rejection> {
     let row = |&number: &usize| {
-        let ((text, name), Operation { call, returned, .. }) = (label(number), history.operation(number));
+        let (text, name) = label(number);
+        let Operation { call, returned, .. } = history.operation(number);
         let end = returned.map_or("∞)".into(), |end| format!("{}]", end.at));
         format!("\n  operation {name}: {text} [{call}, {end}")
     };

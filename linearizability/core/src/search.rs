@@ -181,8 +181,10 @@ impl<'a, K: Mask> Search<'a, K> {
     fn begin(&mut self) -> bool {
         let Some(stage) = self.stages.advance(self.transitions.states()) else { return false };
         let kinds = &self.window.kinds;
-        let (slots, events) = (self.window.slot_count, self.window.events.len());
-        (self.at, self.open.slots) = (Position::start(slots), K::empty(slots));
+        let slots = self.window.slot_count;
+        let events = self.window.events.len();
+        self.at = Position::start(slots);
+        self.open.slots = K::empty(slots);
         self.unanswered = Unanswered::new(kinds.count(), stage == Stage::Unlimited);
         let memory = match (stage.memory(), kinds.operations()) {
             (_, 0) => Memory::Alike,
@@ -240,8 +242,8 @@ impl<'a, K: Mask> Search<'a, K> {
 
     /// Returns whether no operation took effect twice.
     fn has_each_once(&self) -> bool {
-        let mut is_there = vec![false; self.window.slots.len()];
-        self.order.iter().all(|&operation| !std::mem::replace(&mut is_there[operation as usize], true))
+        let mut exists = vec![false; self.window.slots.len()];
+        self.order.iter().all(|&operation| !std::mem::replace(&mut exists[operation as usize], true))
     }
 
     /// Returns whether the current configuration was not entered before.
@@ -258,12 +260,12 @@ impl<'a, K: Mask> Search<'a, K> {
     /// needed.
     fn may_take_unanswered(&mut self) -> bool {
         let is_allowed = match self.stages.current {
-            Stage::InARow(most) => {
+            Stage::InARow(max) => {
                 let is_any_left = self.unanswered.is_any_left();
                 // Another path to here may have used up fewer of them and lead to an order, but this stage does not try it.
                 self.stages.is_held_back |=
-                    self.unanswered.is_any_used_up() || is_any_left && self.at.in_a_row >= most;
-                self.at.in_a_row < most
+                    self.unanswered.is_any_used_up() || is_any_left && self.at.in_a_row >= max;
+                self.at.in_a_row < max
             }
             _ => true,
         };
@@ -382,12 +384,12 @@ impl<'a, K: Mask> Search<'a, K> {
             Representative::EarliestCall => candidates[first..].sort_unstable(),
         }
         let mut kept = first;
-        for place in first..candidates.len() {
-            let class = self.window.classes[candidates[place] as usize] as usize;
+        for index in first..candidates.len() {
+            let class = self.window.classes[candidates[index] as usize] as usize;
             if std::mem::replace(&mut self.candidates.offered[class], self.candidates.configurations)
                 != self.candidates.configurations
             {
-                candidates[kept] = candidates[place];
+                candidates[kept] = candidates[index];
                 kept += 1;
             }
         }
@@ -513,7 +515,8 @@ impl Furthest {
 
     fn reached(&mut self, event: usize, state: u32) {
         if event > self.event {
-            (self.event, self.states) = (event, Vec::new());
+            self.event = event;
+            self.states = Vec::new();
         }
         if event == self.event && self.states.len() < Self::STATES && !self.states.contains(&state) {
             self.states.push(state);

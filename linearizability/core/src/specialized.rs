@@ -85,7 +85,8 @@ enum Backup<'a> {
 
 impl Relay<'_> {
     fn has_stalled(&mut self) -> bool {
-        let (furthest, steps) = (self.general.stuck().unwrap_or(0), self.general.steps());
+        let furthest = self.general.stuck().unwrap_or(0);
+        let steps = self.general.steps();
         if furthest > self.headway.0 {
             self.headway = (furthest, steps);
         }

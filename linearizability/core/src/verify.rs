@@ -56,9 +56,9 @@ pub(crate) fn verify_as_timed(history: &History, order: &[usize]) -> Result<(), 
 }
 
 pub(crate) fn is_complete(history: &History, order: &[usize]) -> Result<(), OrderError> {
-    let mut is_there = vec![false; history.len()];
+    let mut exists = vec![false; history.len()];
     for &number in order {
-        match is_there.get_mut(number) {
+        match exists.get_mut(number) {
             None => return Err(OrderError::NoSuchOperation(number)),
             Some(true) => return Err(OrderError::Twice(number)),
             Some(seen) => *seen = true,
@@ -66,7 +66,7 @@ pub(crate) fn is_complete(history: &History, order: &[usize]) -> Result<(), Orde
     }
     let is_missing = |&number: &usize| {
         let operation = &history.packed()[number];
-        !is_there[number] && !operation.is_open()
+        !exists[number] && !operation.is_open()
     };
     (0..history.len()).find(is_missing).map_or(Ok(()), |number| Err(OrderError::Missing(number)))
 }

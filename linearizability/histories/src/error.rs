@@ -281,7 +281,9 @@ impl HistoryError {
     /// Reports an unsupported field that may change the verdict.
     pub(crate) fn unjudged(line: usize, field: &str, found: impl std::fmt::Display, function: &str) -> Self {
         let remedy = crate::format::fields::remedy(field);
-        let (field, found, function) = (brief(field), brief(found), brief(function));
+        let field = brief(field);
+        let found = brief(found);
+        let function = brief(function);
         let reason = format!(
             "`{field}` of this `{function}` is {found}, which may change the verdict and is not understood; {remedy}; if it \
              makes no difference, remove it"

@@ -101,16 +101,16 @@ impl Entry {
 /// the revision of each entry with a value.
 pub fn shown<'a>(
     request: &Request,
-    told: &'a [Value],
+    reported: &'a [Value],
 ) -> (Option<i64>, impl Iterator<Item = (&'a str, i64)> + use<'a>) {
-    let has = |word: &str| told.iter().any(|it| matches!(it, Value::Text(text) if **text == *word));
+    let has = |word: &str| reported.iter().any(|it| matches!(it, Value::Text(text) if **text == *word));
     let has_written =
         has("deleted") || request.steps(has("failed")).iter().any(|step| step.r#type == Kind::Put);
-    let made = match told {
+    let made = match reported {
         [_, Value::Number(revision), ..] if has_written => Some(*revision),
         _ => None,
     };
-    let entries = told.windows(2).filter_map(|pair| match pair {
+    let entries = reported.windows(2).filter_map(|pair| match pair {
         [Value::Text(text), Value::Number(revision)] if text.contains(" = ") && !text.ends_with(" = ") => {
             Some((&**text, *revision))
         }
@@ -132,24 +132,24 @@ impl Response {
     /// Returns the response to a request of this kind. etcd does not promise that the revision of a compaction or a defragmentation is
     /// current.
     pub fn output(&self, kind: Kind, has_versions: bool) -> Output {
-        let mut told = Vec::<Value>::new();
+        let mut reported = Vec::<Value>::new();
         if !self.client_error.is_empty() {
-            told.push(self.refusal().unwrap_or(&self.client_error).into());
+            reported.push(self.refusal().unwrap_or(&self.client_error).into());
         } else if !matches!(kind, Kind::Compact | Kind::Defragment) {
-            told.extend(["revision".into(), self.revision.into()]);
+            reported.extend(["revision".into(), self.revision.into()]);
         }
-        told.extend(self.txn.failure.then(|| "failed".into()));
+        reported.extend(self.txn.failure.then(|| "failed".into()));
         for found in self.txn.results.iter().chain((kind == Kind::Range).then_some(&self.range)) {
             for entry in &found.entries {
-                told.extend([entry.text().into(), entry.mod_revision.into()]);
-                told.extend(has_versions.then(|| entry.version.into()));
+                reported.extend([entry.text().into(), entry.mod_revision.into()]);
+                reported.extend(has_versions.then(|| entry.version.into()));
             }
             let counts = [("count", found.count), ("deleted", found.deleted)]
                 .into_iter()
                 .filter(|(_, count)| *count != 0);
-            told.extend(counts.flat_map(|(name, count)| [name.into(), count.into()]));
-            told.extend((kind == Kind::Txn).then(|| ";".into()));
+            reported.extend(counts.flat_map(|(name, count)| [name.into(), count.into()]));
+            reported.extend((kind == Kind::Txn).then(|| ";".into()));
         }
-        Output::Array(told)
+        Output::Array(reported)
     }
 }

@@ -428,6 +428,7 @@ impl Kind {
 
 /// Returns all names, for a message.
 pub(crate) fn names() -> String {
-    let (own, synonyms) = (Function::ALL.map(Function::name), SYNONYMS.map(|(name, _)| name));
+    let own = Function::ALL.map(Function::name);
+    let synonyms = SYNONYMS.map(|(name, _)| name);
     format!("{}, and also {}, in upper or lower case", own.join(", "), synonyms.join(", "))
 }

@@ -224,7 +224,8 @@ impl History {
     /// parts split no object.
     #[doc(hidden)]
     pub fn split(&self, parts: &[u64]) -> Option<History> {
-        let (mut history, mut numbers) = (self.clone(), FastMap::default());
+        let mut history = self.clone();
+        let mut numbers = FastMap::default();
         let interner = Arc::make_mut(&mut history.interner);
         for (operation, part) in history.operations.iter_mut().zip(parts) {
             let next = Value::Number(numbers.len() as i64);
@@ -241,9 +242,10 @@ impl History {
     /// Returns the same history where these operations were not answered yet.
     #[doc(hidden)]
     pub fn with_open(mut self, is_open: impl Fn(usize, &Packed) -> bool) -> History {
-        for (place, operation) in self.operations.iter_mut().enumerate() {
-            if is_open(place, operation) {
-                (operation.returned, operation.class.answer) = (u64::MAX, Answer::Open);
+        for (index, operation) in self.operations.iter_mut().enumerate() {
+            if is_open(index, operation) {
+                operation.returned = u64::MAX;
+                operation.class.answer = Answer::Open;
             }
         }
         self
@@ -255,7 +257,8 @@ impl History {
         for Packed { class, .. } in &mut self.operations {
             if let Answer::Array(node) = class.answer {
                 class.answer = Answer::Bool(self.interner.arrays().symbols(node).contains(&element));
-                (class.function, class.arguments[0]) = (Function::Contains, element);
+                class.function = Function::Contains;
+                class.arguments[0] = element;
             }
         }
         History { is_read_whole: false, ..self }
@@ -289,7 +292,8 @@ impl History {
         for (operation, times) in history.operations.iter_mut().zip(times) {
             (operation.call, operation.returned) = *times;
         }
-        (history.has_ties, history.clock) = (false, Some(Arc::new(clock)));
+        history.has_ties = false;
+        history.clock = Some(Arc::new(clock));
         history
     }
 

@@ -240,7 +240,8 @@ impl Operation {
 impl fmt::Display for Operation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let answered = self.returned.as_ref().map(|end| end.output.to_string());
-        let (client, asked) = (self.client.to_string(), self.op.to_string());
+        let client = self.client.to_string();
+        let asked = self.op.to_string();
         f.write_str(&self.sentence(&client, &asked, answered.as_deref(), |time| time.to_string()))
     }
 }

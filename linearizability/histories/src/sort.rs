@@ -37,18 +37,18 @@ fn order(length: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize
     places
 }
 
-/// Moves the item at `order[place]` to `place`, one cycle of the permutation after the other.
+/// Moves the item at `order[place]` to `index`, one cycle of the permutation after the other.
 fn arrange<T>(items: &mut [T], mut order: Vec<usize>) {
     for start in 0..order.len() {
-        let mut place = start;
+        let mut index = start;
         loop {
             // A place that names itself has its item.
-            let from = std::mem::replace(&mut order[place], place);
+            let from = std::mem::replace(&mut order[index], index);
             if from == start {
                 break;
             }
-            items.swap(place, from);
-            place = from;
+            items.swap(index, from);
+            index = from;
         }
     }
 }

@@ -142,7 +142,8 @@ impl Arrays {
 
     /// Returns the symbols that occur in any of these arrays. A prefix that they share is visited once.
     pub fn union(&self, nodes: impl Iterator<Item = u32>) -> FastSet<Symbol> {
-        let (mut visited, mut symbols) = (FastSet::default(), FastSet::default());
+        let mut visited = FastSet::default();
+        let mut symbols = FastSet::default();
         for mut node in nodes {
             while let Some((parent, last)) = self.pop(node).filter(|_| visited.insert(node)) {
                 symbols.insert(last);

@@ -111,8 +111,8 @@ impl fmt::Display for Transaction {
         if self.operations.is_empty() {
             return f.write_str("nothing");
         }
-        for (place, operation) in self.operations.iter().enumerate() {
-            write!(f, "{}{operation}", if place == 0 { "" } else { ", " })?;
+        for (index, operation) in self.operations.iter().enumerate() {
+            write!(f, "{}{operation}", if index == 0 { "" } else { ", " })?;
         }
         Ok(())
     }
@@ -160,8 +160,8 @@ impl fmt::Display for List<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let hidden = self.0.len().saturating_sub(SHOWN);
         f.write_str(if hidden > 0 { "[…" } else { "[" })?;
-        for (place, value) in self.0[hidden..].iter().enumerate() {
-            write!(f, "{}{}", if place == 0 && hidden == 0 { "" } else { " " }, brief(value))?;
+        for (index, value) in self.0[hidden..].iter().enumerate() {
+            write!(f, "{}{}", if index == 0 && hidden == 0 { "" } else { " " }, brief(value))?;
         }
         f.write_str("]")
     }

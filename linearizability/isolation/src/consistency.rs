@@ -162,9 +162,9 @@ pub fn check_consistency(history: &History, model: Consistency, options: &Option
 pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, Judgement)> {
     let options = &options.started();
     let facts = facts::of(history, Time::Ignored);
-    let mut judged: Vec<(Consistency, Judgement)> = Vec::new();
+    let mut result: Vec<(Consistency, Judgement)> = Vec::new();
     for model in &Consistency::ALL[1..] {
-        let implied = judged.iter().find(|(stronger, found)| stronger.implies(*model) && found.holds());
+        let implied = result.iter().find(|(stronger, found)| stronger.implies(*model) && found.holds());
         let judgement = match implied {
             Some((_, found)) => found.clone(),
             None => {
@@ -177,18 +177,18 @@ pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, 
                 }
             }
         };
-        judged.push((*model, judgement));
+        result.push((*model, judgement));
     }
-    for place in 0..judged.len() {
-        let (model, Judgement::Unknown(_)) = judged[place] else { continue };
+    for index in 0..result.len() {
+        let (model, Judgement::Unknown(_)) = result[index] else { continue };
         let refutes = |(weaker, found): &&(Consistency, Judgement)| {
             model.implies(*weaker) && matches!(found, Judgement::Violated(_))
         };
-        if let Some((_, found)) = judged.iter().find(refutes) {
-            judged[place].1 = found.clone();
+        if let Some((_, found)) = result.iter().find(refutes) {
+            result[index].1 = found.clone();
         }
     }
-    judged
+    result
 }
 
 /// Steps that the attempt to find a linearization may take.

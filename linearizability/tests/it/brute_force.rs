@@ -65,7 +65,7 @@ impl Objects {
     }
 
     pub(crate) fn apply(&mut self, operation: &Operation) -> Output {
-        let place = self.objects.iter().position(|(key, _)| *key == operation.key).unwrap_or_else(|| {
+        let index = self.objects.iter().position(|(key, _)| *key == operation.key).unwrap_or_else(|| {
             let initial = match self.data_type {
                 // A fenced lock holds its last fence before its owner.
                 DataType::Counter | DataType::FencedLock => vec![0.into()],
@@ -75,16 +75,16 @@ impl Objects {
             self.objects.push((operation.key.clone(), initial));
             self.objects.len() - 1
         });
-        let held = &mut self.objects[place].1;
-        let said = operation.returned.as_ref().map(|end| &end.output);
+        let held = &mut self.objects[index].1;
+        let reported = operation.returned.as_ref().map(|end| &end.output);
         match &operation.op {
             // An increment may return a bare acknowledgement.
             op @ (Op::Inc(_) | Op::FetchAdd(_)) => {
                 let sum = apply(held, false, op);
-                if said == Some(&Output::Null) { Output::Null } else { sum }
+                if reported == Some(&Output::Null) { Output::Null } else { sum }
             }
             Op::Acquire { owner } | Op::Release { owner } => {
-                lock(held, self.data_type, matches!(operation.op, Op::Acquire { .. }), owner, said)
+                lock(held, self.data_type, matches!(operation.op, Op::Acquire { .. }), owner, reported)
             }
             op => apply(held, self.data_type == DataType::AppendLog, op),
         }
@@ -92,7 +92,13 @@ impl Objects {
 }
 
 /// Stores an owner once for each time that it holds the lock. Any greater fence is valid, so the recorded one is returned.
-fn lock(held: &mut Vec<Value>, kind: DataType, takes: bool, owner: &Value, said: Option<&Output>) -> Output {
+fn lock(
+    held: &mut Vec<Value>,
+    kind: DataType,
+    takes: bool,
+    owner: &Value,
+    reported: Option<&Output>,
+) -> Output {
     let first = usize::from(kind == DataType::FencedLock);
     let is_mine = kind == DataType::Lock || held.get(first) == Some(owner);
     let is_free = held.len() == first;
@@ -110,12 +116,12 @@ fn lock(held: &mut Vec<Value>, kind: DataType, takes: bool, owner: &Value, said:
         return Output::Bool(true);
     }
     let next = number(&held[0]) + 1;
-    let fence = match said {
+    let fence = match reported {
         Some(Output::Value(fence)) if number(fence) >= next => number(fence),
         _ => next,
     };
     held[0] = fence.into();
-    if said == Some(&Output::Bool(true)) { Output::Bool(true) } else { Output::Value(fence.into()) }
+    if reported == Some(&Output::Bool(true)) { Output::Bool(true) } else { Output::Value(fence.into()) }
 }
 
 fn apply(held: &mut Vec<Value>, is_log: bool, op: &Op) -> Output {
@@ -147,8 +153,8 @@ fn apply(held: &mut Vec<Value>, is_log: bool, op: &Op) -> Output {
         Op::Deq => return Output::Value(held.remove(0)),
         Op::Pop => return taken(held.pop()),
         Op::DeleteMin => {
-            let least = (0..held.len()).min_by_key(|&place| held[place].clone());
-            return taken(least.map(|place| held.remove(place)));
+            let min = (0..held.len()).min_by_key(|&index| held[index].clone());
+            return taken(min.map(|index| held.remove(index)));
         }
         Op::Contains(value) => return Output::Bool(held.contains(value)),
         Op::Add(value) | Op::Remove(value) => {

@@ -231,8 +231,8 @@ fn the_order_of_a_client_has_its_name() {
         "client,op,key,value,start,end\nworker-0,put,x,1,0,1\nworker-0,put,x,2,2,3\n\
          worker-1,get,x,2,4,5\nworker-1,get,x,1,6,7",
     );
-    let judged = check_consistency(&history, Consistency::MonotonicReads, &Options::default());
-    let Judgement::Violated(contradiction) = judged else { panic!("{judged:?}") };
+    let result = check_consistency(&history, Consistency::MonotonicReads, &Options::default());
+    let Judgement::Violated(contradiction) = result else { panic!("{result:?}") };
     assert!(contradiction.reason.contains("in the order of client worker-0"), "{}", contradiction.reason);
 }
 

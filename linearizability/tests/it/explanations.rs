@@ -158,12 +158,12 @@ fn a_broadcast_of_maelstrom_is_a_set() {
     let event = |kind: &str, f: &str, value: &str| {
         format!("#jepsen.history.Op{{:type :{kind}, :process 0, :f :{f}, :value {value}}}")
     };
-    let told = |found: &str| {
+    let reason_for = |found: &str| {
         let write = [event("invoke", "broadcast", "3"), event("ok", "broadcast", "3")];
         let read = [event("invoke", "read", "nil"), event("ok", "read", found)];
         self::read(&[write, read].concat().join("\n"))
     };
-    assert_eq!(told("[3]").data_type(), DataType::Set);
-    assert!(crate::is_linearizable(&told("[3]")));
-    assert!(!crate::is_linearizable(&told("[]")));
+    assert_eq!(reason_for("[3]").data_type(), DataType::Set);
+    assert!(crate::is_linearizable(&reason_for("[3]")));
+    assert!(!crate::is_linearizable(&reason_for("[]")));
 }

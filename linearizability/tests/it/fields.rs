@@ -10,7 +10,7 @@ fn table(columns: &str, rows: &str, expected: &str) {
     let rows = rows
         .split(';')
         .enumerate()
-        .map(|(place, row)| format!("1,x,{},{},{}\n", 2 * place, 2 * place + 1, row.trim()));
+        .map(|(index, row)| format!("1,x,{},{},{}\n", 2 * index, 2 * index + 1, row.trim()));
     let text = format!("client,key,start,end,op,{columns}\n{}", rows.collect::<String>());
     expect(&text, expected);
     // The same rows as JSON.
@@ -98,8 +98,9 @@ fn a_column_that_may_matter_is_refused() {
 
 /// Porcupine's operations of one client on the key `x`, one after the other.
 pub(crate) fn porcupine(operations: &[(&str, &str)]) -> String {
-    let line = |(place, (input, output)): (usize, &(&str, &str))| {
-        let (call, end) = (2 * place, 2 * place + 1);
+    let line = |(index, (input, output)): (usize, &(&str, &str))| {
+        let call = 2 * index;
+        let end = 2 * index + 1;
         format!(
             "{{'ClientId':0,'Input':{{'Key':'x',{input}}},'Call':{call},'Output':{{{output}}},'Return':{end}}}\n"
         )

@@ -29,7 +29,8 @@ fn every_operation_takes_place_within_its_interval_and_in_order() {
     assert_eq!(rows.len(), history.len());
     let mut placed: Vec<(u64, u64)> = Vec::new();
     for row in rows {
-        let (call, end) = (row[2].as_u64().expect("a call"), row[3].as_u64());
+        let call = row[2].as_u64().expect("a call");
+        let end = row[3].as_u64();
         let Some(moment) = row[6].as_u64() else {
             assert_eq!(end, None, "what was answered took place");
             continue;

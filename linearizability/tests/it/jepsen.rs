@@ -74,7 +74,8 @@ impl Object {
         match what {
             What::Read(_) if !is_answered => true,
             What::Read(found) if !self.is_known => {
-                (self.is_known, self.held) = (true, found.clone());
+                self.is_known = true;
+                self.held = found.clone();
                 true
             }
             What::Read(found) => *found == self.held,
@@ -250,14 +251,14 @@ fn asked(kind: Kind, number: i64, random: &mut Random) -> What {
 
 /// Replaces one response with another operation's.
 fn spoil(kind: Kind, operations: &mut [Operation], random: &mut Random) {
-    let place = random.below(operations.len() as u64) as usize;
+    let index = random.below(operations.len() as u64) as usize;
     let other = random.below(operations.len() as u64) as usize;
-    if operations[place].end != End::Ok || operations[other].end != End::Ok {
+    if operations[index].end != End::Ok || operations[other].end != End::Ok {
         return;
     }
     let other = operations[other].what.clone();
     let number = random.below(4) as i64;
-    match (&mut operations[place].what, other) {
+    match (&mut operations[index].what, other) {
         (What::Read(found), _) if kind == Kind::Bank => found[0] += number,
         (What::Read(found), _) if found.len() == 1 => *found = vec![number],
         (What::Dequeue(found), _) if number > 0 => *found = Some(number),
@@ -353,7 +354,8 @@ impl Style {
                 (true, 2) => format!("[\"k{}\",{value}]", operation.key),
                 (true, _) => format!("[:k{} {value}]", operation.key),
             };
-            let (asked, found) = (keyed(asked), keyed(found));
+            let asked = keyed(asked);
+            let found = keyed(found);
             let process = self.process(operation.process);
             events.push((operation.call, process.clone(), "invoke", function, asked.clone()));
             let end = match operation.end {
@@ -402,7 +404,8 @@ fn histories_in_jepsens_forms_agree_with_a_search() {
     let count = asked.unwrap_or(6_000).div_ceil(KINDS.len() as u64);
     for kind in KINDS {
         let mut random = Random::new(22);
-        let (mut judged, mut linearizable) = (0, 0);
+        let mut judged = 0;
+        let mut linearizable = 0;
         while judged < count {
             let is_keyed = random.below(3) == 0;
             let operations = record(kind, if is_keyed { 2 } else { 1 }, &mut random);

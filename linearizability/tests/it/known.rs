@@ -38,14 +38,15 @@ fn a_stale_read_is_where_it_gets_stuck() {
 fn an_operation_without_an_answer_may_take_place_at_any_time() {
     let lost = r#"{"client":1,"call":10,"return":null,"op":{"f":"write","value":1},"output":null}"#;
     let read = |client: u64, call: u64, seen: &str| {
-        let (end, op) = (call + 1, r#"{"f":"read"}"#);
+        let end = call + 1;
+        let op = r#"{"f":"read"}"#;
         format!(r#"{{"client":{client},"call":{call},"return":{end},"op":{op},"output":{seen}}}"#)
     };
-    let judged = |reads: &[String]| is_linearizable(&history(&format!("{lost}\n{}", reads.join("\n"))));
-    assert!(judged(&[read(2, 20, "null"), read(2, 30, "null")]));
-    assert!(judged(&[read(2, 20, "null"), read(2, 30, "1")]));
-    assert!(!judged(&[read(2, 20, "1"), read(2, 30, "null")]));
-    assert!(!judged(&[read(2, 5, "1")]));
+    let check = |reads: &[String]| is_linearizable(&history(&format!("{lost}\n{}", reads.join("\n"))));
+    assert!(check(&[read(2, 20, "null"), read(2, 30, "null")]));
+    assert!(check(&[read(2, 20, "null"), read(2, 30, "1")]));
+    assert!(!check(&[read(2, 20, "1"), read(2, 30, "null")]));
+    assert!(!check(&[read(2, 5, "1")]));
 }
 
 /// Equal times are concurrent: an operation that is called when another returns may come first.

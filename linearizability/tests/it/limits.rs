@@ -28,9 +28,9 @@ impl Model for Heavy {
         0
     }
 
-    fn step(&self, sum: &u64, amount: &u64, told: Option<&u64>, next: &mut Vec<u64>) {
+    fn step(&self, sum: &u64, amount: &u64, reported: Option<&u64>, next: &mut Vec<u64>) {
         self.steps.fetch_add(1, Ordering::Relaxed);
-        next.extend(Some(sum + amount).filter(|sum| told.is_none_or(|told| told == sum)));
+        next.extend(Some(sum + amount).filter(|sum| reported.is_none_or(|reported| reported == sum)));
     }
 
     fn is_read_only(&self, amount: &u64, _: Option<&u64>) -> bool {
@@ -43,16 +43,17 @@ impl Model for Heavy {
 }
 
 /// One client adds these amounts and gets these sums.
-fn calls(told: impl Iterator<Item = (u64, u64)>) -> Vec<Call<u64, u64>> {
+fn calls(reported: impl Iterator<Item = (u64, u64)>) -> Vec<Call<u64, u64>> {
     let call =
         |(at, (op, sum)): (u64, _)| Call { client: 0, call: 2 * at, op, returned: Some((2 * at + 1, sum)) };
-    (0..).zip(told).map(call).collect()
+    (0..).zip(reported).map(call).collect()
 }
 
 #[test]
 fn a_search_with_large_states_stops_close_to_its_memory() {
     // A search holds each state twice.
-    let (model, memory) = (Heavy::default(), 200 * 2 * STATE_BYTES);
+    let model = Heavy::default();
+    let memory = 200 * 2 * STATE_BYTES;
     let calls = calls((1..2_000).map(|sum| (1, sum)));
     let verdict = check_model(&model, &calls, &Options::default().memory(memory)).unwrap();
     assert!(matches!(verdict, Verdict::Unknown { why: Why::Memory(_), .. }));
@@ -111,8 +112,8 @@ fn steps_that_copy_a_large_set_count_for_more() {
     };
     let read = Operation::called(0, 10_000, Op::Read).returned(10_001, Output::Array(Vec::new()));
     let history = History::new((0..2_000).map(add).chain([read])).unwrap();
-    let judged = weaker_models(&history, &Options::default().steps(10_000).memory(20_000_000));
-    assert_eq!(judged[0], (Consistency::Sequential, Judgement::Unknown(Why::Steps(10_000))));
+    let result = weaker_models(&history, &Options::default().steps(10_000).memory(20_000_000));
+    assert_eq!(result[0], (Consistency::Sequential, Judgement::Unknown(Why::Steps(10_000))));
 }
 
 /// Each read of one key has to be compared with the last write of each of 400 clients. A table of these would fit the steps.
@@ -121,7 +122,7 @@ fn comparisons_with_many_writers_count_as_steps() {
     let load = Workload { clients: 400, operations: 4_000, ..Workload::default() };
     let history = load.linearizable(DataType::Register, unique_operations(DataType::Register));
     for model in [Consistency::Causal, Consistency::WritesFollowReads] {
-        let judged = check_consistency(&history, model, &Options::default().steps(10_000));
-        assert!(judged == Judgement::Unknown(Why::Steps(10_000)), "{model}");
+        let result = check_consistency(&history, model, &Options::default().steps(10_000));
+        assert!(result == Judgement::Unknown(Why::Steps(10_000)), "{model}");
     }
 }

@@ -248,7 +248,8 @@ fn a_page_counts_its_times_from_the_start() {
 /// Generates rounds in which each client writes every second, and then reads.
 fn rounds(clients: u32, time: impl Fn(u32, u32) -> String) -> String {
     let row = |number: u32| {
-        let (round, client) = (number / clients, number % clients);
+        let round = number / clients;
+        let client = number % clients;
         format!("c{client},put,x,{number},{},{}\n", time(round, client), time(round, client + 1))
     };
     "client,op,key,value,start,end\n".to_owned() + &(0..4 * clients).map(row).collect::<String>()

@@ -29,7 +29,7 @@ fn events(operations: &[Operation]) -> Vec<(u64, Event)> {
 fn alarm(data_type: DataType, operations: &[Operation]) -> (Option<(usize, Alarm)>, Option<usize>) {
     let mut monitor = Monitor::new(data_type).accounts(ACCOUNTS);
     let mut held = 0;
-    for (place, (_, event)) in events(operations).into_iter().enumerate() {
+    for (index, (_, event)) in events(operations).into_iter().enumerate() {
         match event {
             Event::Call(number) => {
                 // An operation of its own for each, so that a client may wait at one and the same time.
@@ -42,7 +42,7 @@ fn alarm(data_type: DataType, operations: &[Operation]) -> (Option<(usize, Alarm
             Event::Return(number) => {
                 let output = operations[number].returned.clone().unwrap().output;
                 if let Some(alarm) = monitor.returned(number as u64, output).unwrap() {
-                    return (Some((place, alarm)), Some(held));
+                    return (Some((index, alarm)), Some(held));
                 }
             }
         }
@@ -113,8 +113,10 @@ fn short_histories_of_all_types_alarm_at_once() {
 /// Returns a wrong response somewhere in a long history: what was forgotten by then must not have mattered.
 fn spoilt(history: &History, random: &mut Random) -> History {
     let mut operations = history.operations().collect::<Vec<_>>();
-    let (one, other) = (random.below(operations.len() as u64), random.below(operations.len() as u64));
-    let (one, other) = (one as usize, other as usize);
+    let one = random.below(operations.len() as u64);
+    let other = random.below(operations.len() as u64);
+    let one = one as usize;
+    let other = other as usize;
     if operations[one].op.name() == operations[other].op.name()
         && let Some(output) = operations[other].returned.as_ref().map(|end| end.output.clone())
         && let Some(end) = &mut operations[one].returned

@@ -230,7 +230,7 @@ fn a_wrong_answer_is_found_in_spite_of_a_few_lost_calls() {
         Some(end) if matches!(end.output, Output::Array(_)) => Some(end.output.clone()),
         _ => None,
     };
-    let late = (900..1000).find(|&place| balances(&operations[place]).is_some()).expect("a late read");
+    let late = (900..1000).find(|&index| balances(&operations[index]).is_some()).expect("a late read");
     let stale = operations[..500].iter().rev().find_map(balances).expect("an early read");
     operations[late].returned.as_mut().expect("it was answered").output = stale;
     let bad = History::new(operations).unwrap();

@@ -23,7 +23,8 @@ impl Model for Tickets {
 
 #[test]
 fn threads_share_a_history_that_a_model_checks() {
-    let (recorder, counter) = (Recorder::default(), Mutex::new(0..));
+    let recorder = Recorder::default();
+    let counter = Mutex::new(0..);
     let take = || {
         let call = recorder.call(());
         let number = counter.lock().unwrap().next().unwrap();

@@ -116,8 +116,8 @@ fn a_swap_is_written_in_many_ways() {
         let rows = format!("1,put,x,1,1,2,\n1,cas,x,{swap},3,4,true\n1,get,x,2,5,6,");
         holds(&format!("client,op,key,value,start,end,ok\n{rows}"), true);
     }
-    for (told, expected) in [("yes", true), ("1", true), ("0", false), ("no", false)] {
-        let rows = format!("1,write,1,,,,1,2\n1,cas,,1,2,{told},3,4\n1,read,,,,2,5,6");
+    for (word, expected) in [("yes", true), ("1", true), ("0", false), ("no", false)] {
+        let rows = format!("1,write,1,,,,1,2\n1,cas,,1,2,{word},3,4\n1,read,,,,2,5,6");
         holds(&format!("client,op,value,from,to,output,start,end\n{rows}"), expected);
     }
 }
@@ -172,7 +172,8 @@ fn a_counter_may_start_with_another_number() {
 #[test]
 fn counters_and_queues_are_read_in_any_form() {
     let porcupine = |function: &str, call: u64, found: &str| {
-        let (input, end) = (format!(r#"{{"Op":"{function}","Key":"k","Value":"a"}}"#), call + 1);
+        let input = format!(r#"{{"Op":"{function}","Key":"k","Value":"a"}}"#);
+        let end = call + 1;
         format!(
             r#"{{"ClientId":0,"Input":{input},"Call":{call},"Output":{{"Value":{found}}},"Return":{end}}}"#
         ) + "\n"
@@ -274,7 +275,7 @@ fn a_text_keeps_the_blanks_in_its_quotes() {
 fn a_table_is_read_as_programs_save_it() {
     let rows = ["1,put,x,5,1,2", "2,get,x,5,3,4", "2,get,x,6,5,6"];
     let check = |header: &str, row: fn(usize, &str) -> String| {
-        let rows: Vec<String> = rows.iter().enumerate().map(|(place, text)| row(place, text)).collect();
+        let rows: Vec<String> = rows.iter().enumerate().map(|(index, text)| row(index, text)).collect();
         let text = format!("{header}\n{}\n", rows.join("\n"));
         let history = read(&text);
         assert_eq!(history.describe(0), "client 1: put(5) of \"x\" → null [1, 2]", "{text}");
@@ -283,8 +284,8 @@ fn a_table_is_read_as_programs_save_it() {
     check("client,op,key,value,start,end", |_, row| row.to_owned());
     check("client,op,key,value,start,end,", |_, row| format!("{row},"));
     check("client,op,key,value,start,end", |_, row| format!("{row},"));
-    check(",client,op,key,value,start,end", |place, row| format!("{place},{row}"));
-    check("client,op,key,value,start,end", |place, row| format!("{place},{row}"));
+    check(",client,op,key,value,start,end", |index, row| format!("{index},{row}"));
+    check("client,op,key,value,start,end", |index, row| format!("{index},{row}"));
     check("Run 5\n\nclient;op;key;value;start;end", |_, row| row.replace(',', ";"));
     check("session_id,command,key,value,startedAt,finished-at", |_, row| row.to_owned());
 }

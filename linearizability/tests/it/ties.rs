@@ -87,12 +87,12 @@ fn an_order_that_exchanges_a_clients_operations_is_no_linearization() {
 
 /// Returns the history on a clock that moves once in this many units.
 fn coarse(history: &History, unit: u64) -> Vec<Operation> {
-    let told = |mut operation: Operation| {
+    let coarsened = |mut operation: Operation| {
         operation.call /= unit;
         operation.returned.iter_mut().for_each(|end| end.at /= unit);
         operation
     };
-    history.operations().map(told).collect()
+    history.operations().map(coarsened).collect()
 }
 
 /// Returns a few operations of few clients, many at the same moment; two thirds of the histories have one replaced response.
@@ -112,7 +112,8 @@ fn random_history(data_type: DataType, random: &mut Random) -> History {
     let mut operations = coarse(&history, 4 + random.below(30));
     if random.below(3) > 0 {
         let mut pick = || random.below(operations.len() as u64) as usize;
-        let (one, other) = (pick(), pick());
+        let one = pick();
+        let other = pick();
         let answer = operations[other].returned.clone().map(|end| end.output);
         if operations[one].op.name() == operations[other].op.name()
             && let (Some(end), Some(answer)) = (&mut operations[one].returned, answer)

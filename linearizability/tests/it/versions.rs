@@ -59,7 +59,8 @@ fn versions_are_judged_in_other_formats() {
     assert!(again.operations().eq(history.operations()));
 
     let jepsen = |swapped: &str, read: &str| {
-        let (swapped, read) = (format!(":value [0 [{swapped} [3 4]]]"), format!(":value [0 [{read} 4]]"));
+        let swapped = format!(":value [0 [{swapped} [3 4]]]");
+        let read = format!(":value [0 [{read} 4]]");
         events(&[
             ("write", "[0 [nil 3]]", ":value [0 [1 3]]"),
             ("cas", "[0 [nil [3 4]]]", &swapped),

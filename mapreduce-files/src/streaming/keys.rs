@@ -66,7 +66,9 @@ impl KeyPart {
                 "{what:?} in {options:?} is not a key option; examples: -k1,1 -k2.3,2.5 -k2,2nr -n -r"
             ))
         };
-        let (mut parts, mut number, mut reverse) = (Vec::new(), false, false);
+        let mut parts = Vec::new();
+        let mut number = false;
+        let mut reverse = false;
         let mut words = options.split_ascii_whitespace();
         while let Some(word) = words.next() {
             match word {
@@ -81,7 +83,8 @@ impl KeyPart {
             }
         }
         for part in parts.iter_mut().filter(|part| !part.is_number && !part.is_reverse) {
-            (part.is_number, part.is_reverse) = (number, reverse);
+            part.is_number = number;
+            part.is_reverse = reverse;
         }
         if parts.is_empty() && (number || reverse) {
             parts.push(KeyPart { from: (1, 1), to: None, is_number: number, is_reverse: reverse });

@@ -153,7 +153,8 @@ impl Task<'_> {
             }
             let (combined, more) = pairs.buffer.finish()?;
             std::fs::remove_file(&printed).map_err(Error::file(printed))?;
-            (run, spills) = (combined, spills + more);
+            run = combined;
+            spills = spills + more;
         }
         counts.extend(counters([("lines", lines), ("spills", spills), ("run_bytes", run.bytes)]));
         Ok((None, counts))
@@ -181,7 +182,8 @@ impl Task<'_> {
     fn feed(&self, mut merge: Merge) -> impl FnOnce(&mut Stdin) -> Result<u64, Error> + Send + 'static {
         let separator = self.separator();
         move |stdin| {
-            let (mut keys, mut pairs) = (0, 0);
+            let mut keys = 0;
+            let mut pairs = 0;
             let mut last = Vec::new();
             while let Some((key, value)) = merge.pair() {
                 if keys == 0 || key != last {

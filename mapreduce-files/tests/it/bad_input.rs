@@ -99,10 +99,10 @@ fn a_program_that_forgets_to_work_is_told() {
     let output = synod_tests_child::Program::test(NAME)
         .env(WORKER_VARIABLE, format!("1 50 {}", process::id()))
         .output();
-    let said = String::from_utf8_lossy(&output.stdout);
+    let printed = String::from_utf8_lossy(&output.stdout);
     assert!(
-        output.status.success() && said.contains("{\"Failed\":\"the program has to call `work_if_asked`"),
-        "{said}"
+        output.status.success() && printed.contains("{\"Failed\":\"the program has to call `work_if_asked`"),
+        "{printed}"
     );
 }
 

@@ -128,7 +128,8 @@ fn programs_report_and_count() {
         folder.path("mark").display()
     );
     let mut job = job(&mapper, "cat");
-    (job.timeout, job.tries) = (2, 2);
+    job.timeout = 2;
+    job.tries = 2;
     let report = stream(&job, &folder.one_part("text")).expect("it succeeds at last");
     let counters = &report.finished.counters;
     assert_eq!((counters["my group,steps"], counters["mine,last"]), (10, 5), "{counters:?}");

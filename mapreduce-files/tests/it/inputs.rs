@@ -67,7 +67,8 @@ fn a_packed_file_that_is_damaged_is_an_error() {
         let at = if name == "gzip" { packed.len() - 5 } else { packed.len() - 1 };
         damaged[5][at] ^= 1;
         for damaged in damaged {
-            let (length, out) = (damaged.len(), folder.path("out"));
+            let length = damaged.len();
+            let out = folder.path("out");
             let error = run_job(&WordCount, &options(&folder.write(name, damaged), out.clone()));
             let error = error.expect_err("it is damaged").to_string();
             assert!(

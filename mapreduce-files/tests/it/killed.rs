@@ -12,7 +12,8 @@ fn workers_may_be_killed_at_any_point() {
     let quiet = folder.path("quiet");
     let of_quiet = run_job(&WordCount, &options(quiet.clone())).expect("it is counted");
     let expected = parts(&quiet);
-    let (mut killed, mut again) = (0, 0);
+    let mut killed = 0;
+    let mut again = 0;
     for first in 1..=8 {
         let out = folder.path(&format!("out-{first}"));
         // Each run has its own points. A worker sends a message when it starts, when it has done a task, and from time to time.

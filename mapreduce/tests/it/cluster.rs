@@ -132,8 +132,8 @@ impl Cluster {
     /// Returns the worker, phase and task number of each attempt in progress.
     pub(crate) fn in_progress(&self) -> Vec<(u32, Phase, u32)> {
         let ledger = self.node(1).coordinator().expect("node 1 coordinates").ledger();
-        let told = |it: synod_mapreduce::Assignment| (it.worker.node.0, it.task.phase, it.task.number);
-        ledger.in_progress().map(|(_, it)| told(it)).collect()
+        let summarize = |it: synod_mapreduce::Assignment| (it.worker.node.0, it.task.phase, it.task.number);
+        ledger.in_progress().map(|(_, it)| summarize(it)).collect()
     }
 
     /// Returns the result of this call, and asserts that it equals that of a sequential run.

@@ -15,10 +15,10 @@ fn words_are_counted() {
     let mut all: Vec<_> = finished.outputs.concat();
     assert!(finished.outputs.iter().all(|output| output.is_sorted()));
     all.sort();
-    let told: Vec<String> = all.iter().map(|(word, count)| format!("{word} {count}")).collect();
+    let lines: Vec<String> = all.iter().map(|(word, count)| format!("{word} {count}")).collect();
     let expected =
         ["be 2", "dream 1", "is 1", "not 1", "or 1", "question 1", "sleep 1", "that 1", "the 1", "to 4"];
-    assert_eq!(told, expected);
+    assert_eq!(lines, expected);
     assert_eq!(finished.counters["lines"], 4);
 }
 

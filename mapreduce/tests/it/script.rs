@@ -35,8 +35,8 @@ impl dialogue::Stage for Stage {
 fn tasks(cluster: &Cluster) -> String {
     let ledger = cluster.node(1).coordinator().expect("node 1 coordinates").ledger();
     let job = |(id, job): (synod_mapreduce::JobId, &synod_mapreduce::OpenJob<TextJob>)| {
-        let ((maps, of_maps), (reduces, of_reduces)) =
-            (job.progress(Phase::Map), job.progress(Phase::Reduce));
+        let (maps, of_maps) = job.progress(Phase::Map);
+        let (reduces, of_reduces) = job.progress(Phase::Reduce);
         let busy = ledger.in_progress().filter(|(_, it)| it.task.job == id);
         let busy: String =
             busy.map(|(_, it)| format!("; {} has {} {}", it.worker, it.task.phase, it.task.number)).collect();

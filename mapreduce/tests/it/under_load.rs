@@ -72,14 +72,14 @@ fn after_a_restart_the_latest_job_comes_first() {
 fn a_job_that_waits_while_many_others_come_is_given_up() {
     let mut cluster = Cluster::new(1);
     let job = count(1, "a");
-    let most = MOST_LATER as u32;
+    let max = MOST_LATER as u32;
     let begun = cluster.call(1, 1, 1, job.clone());
     let waits = cluster.call(1, 2, 1, job.clone());
-    for client in 3..most + 2 {
+    for client in 3..max + 2 {
         cluster.call(1, client, 1, job.clone());
     }
     assert_eq!((cluster.jobs(), cluster.answers_to(waits).len()), (MOST_LATER as usize + 1, 0));
-    cluster.call(1, most + 2, 1, job.clone());
+    cluster.call(1, max + 2, 1, job.clone());
     assert_eq!(cluster.answers_to(waits), [&Answer::Elsewhere(None)]);
     // A client that still waits retries, and its job then comes before all that have not started.
     let again = cluster.call(1, 2, 1, job.clone());

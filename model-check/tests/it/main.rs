@@ -171,7 +171,8 @@ fn a_random_walk_can_be_walked_again() {
 /// Each state appears on one path, and each path is checked from where it leaves the previous one.
 #[test]
 fn a_judge_of_ways_sees_every_state_once() {
-    let (mut states, mut before) = (1, Vec::new());
+    let mut states = 1;
+    let mut before = Vec::new();
     let (checked, _) = voters::<true>("crashes=1,timers=1")
         .check_ways("", Engine::Bfs, 1, &Limits::default(), &|_| true, &mut |same, actions| {
             assert!(actions.starts_with(&before[..same]) && actions.len() > same);
@@ -304,8 +305,9 @@ fn what_clients_were_told_is_judged_in_every_state() {
     let promise = Promise {
         name: "Each call counts once",
         judge: |calls| {
-            let told = calls.iter().filter_map(|call| call.returned);
-            let wrong = told.map(|(_, response)| *response).find(|response| *response > calls.len() as u64);
+            let answers = calls.iter().filter_map(|call| call.returned);
+            let wrong =
+                answers.map(|(_, response)| *response).find(|response| *response > calls.len() as u64);
             wrong.map(|response| Violation::new("Each call counts once", format!("{response} were counted")))
         },
     };
@@ -328,8 +330,8 @@ fn a_request_on_its_way_may_come_twice() {
 fn an_assertion_of_the_node_is_a_violation() {
     let checked = explored(Cluster::<_, ()>::new(counter(&[Ask::Panic], "requests=1"), None), Engine::Bfs);
     assert_eq!(property(&checked), ASSERTION);
-    let story = checked.counterexample.expect("it is violated").violation.story;
-    assert_snapshot!(redacted(&story), @"n1, handling the request Panic (call 1 of c1): Counting: no more numbers (model-check/tests/it/toys.rs:[line])");
+    let message = checked.counterexample.expect("it is violated").violation.story;
+    assert_snapshot!(redacted(&message), @"n1, handling the request Panic (call 1 of c1): Counting: no more numbers (model-check/tests/it/toys.rs:[line])");
 }
 
 #[test]

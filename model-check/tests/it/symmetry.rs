@@ -50,9 +50,9 @@ fn who_tells_nodes_apart_is_refused_and_told_why() {
 
     let liar = Cluster::<Elder, ()>::new(Scope::new("elders", "", 2, (), budget("timers=1")), None);
     let liar = liar.with_symmetry(Some(Symmetry::new()));
-    let said = liar.check(SYMMETRIC, 1, &Limits::default(), &|_| true).expect_err("it is found out");
-    assert!(matches!(said, CheckError::TellsNodesApart(_)), "{said}");
-    assert!(said.to_string().contains("Hello"), "{said}");
+    let error = liar.check(SYMMETRIC, 1, &Limits::default(), &|_| true).expect_err("it is found out");
+    assert!(matches!(error, CheckError::TellsNodesApart(_)), "{error}");
+    assert!(error.to_string().contains("Hello"), "{error}");
 }
 
 #[test]

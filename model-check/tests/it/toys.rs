@@ -77,7 +77,10 @@ impl<const PERSIST: bool, const EARLY: bool> Node for Voter<PERSIST, EARLY> {
     fn on_message(&mut self, from: NodeId, message: &Vote, out: &mut Effects<Self>) {
         let (Vote::Ask(term) | Vote::Yes(term)) = *message;
         if term > self.term {
-            (self.term, self.voted_for, self.votes, self.leads) = (term, None, 0, false);
+            self.term = term;
+            self.voted_for = None;
+            self.votes = 0;
+            self.leads = false;
             self.write(out);
         }
         if term < self.term {
@@ -138,7 +141,8 @@ impl<const PERSIST: bool, const EARLY: bool> Watch<Voter<PERSIST, EARLY>> for Le
 
 impl<const PERSIST: bool> Renamed for Voter<PERSIST> {
     fn renamed(&self, names: &Names) -> Self {
-        let (disk, voted_for) = (self.disk.renamed(names), self.voted_for.renamed(names));
+        let disk = self.disk.renamed(names);
+        let voted_for = self.voted_for.renamed(names);
         Voter { id: names.of(self.id), disk, voted_for, ..self.clone() }
     }
 }

@@ -22,7 +22,8 @@ fn reader() -> Box<dyn Salvage> {
 
 fn read(mut acceptor: Acceptor<Store>) -> Result<Salvaged, String> {
     acceptor.chosen = last_usable(&acceptor);
-    let (id, position) = (NodeId(1), format!("slot {}", acceptor.chosen));
+    let id = NodeId(1);
+    let position = format!("slot {}", acceptor.chosen);
     let mut config = Config::new([id]);
     config.snapshot_every = usize::MAX;
     let mut effects = Effects::<MultiPaxosNode>::default();
@@ -39,9 +40,11 @@ fn read(mut acceptor: Acceptor<Store>) -> Result<Salvaged, String> {
 /// a later ballot than the one before it: that ballot may have chosen other values for the earlier slots. Going on would keep a write and
 /// lose one that was acknowledged before it.
 fn last_usable(acceptor: &Acceptor<Store>) -> Slot {
-    let (mut last, mut ballot) = (acceptor.chosen, acceptor.promised);
+    let mut last = acceptor.chosen;
+    let mut ballot = acceptor.promised;
     while let Some(vote) = acceptor.votes.get(&last.next()).filter(|vote| vote.ballot <= ballot) {
-        (last, ballot) = (last.next(), vote.ballot);
+        last = last.next();
+        ballot = vote.ballot;
     }
     last
 }

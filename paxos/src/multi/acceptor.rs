@@ -13,7 +13,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Spec: MultiPaxos!Accept · §2.2
     pub(crate) fn on_accept(&mut self, from: NodeId, accept: &Accept<S::Command>, out: &mut Effects<Self>) {
         let Accept { ballot, first, values, chosen, round } = accept;
-        let (ballot, first) = (*ballot, *first);
+        let ballot = *ballot;
+        let first = *first;
         self.highest = self.highest.max(ballot);
         if ballot < self.promised() {
             return self.refuse(from, ballot, out);

@@ -34,7 +34,7 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Spec: MultiPaxos!Heartbeat
     pub(crate) fn send_heartbeats(&mut self, out: &mut Effects<Self>) {
         let ballot = self.promised();
-        let most = self.config.max_slots_per_message;
+        let max = self.config.max_slots_per_message;
         let Role::Leader(leadership) = &mut self.role else { return };
         out.note(MultiPaxosEvent::SentHeartbeat { ballot });
         out.set_timer(Timer::Heartbeat, self.config.heartbeat_interval..self.config.heartbeat_interval);
@@ -51,7 +51,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             let first = unvoted.clone().map(|run| run.first).next();
             // At least the whole first run is sent. Every run fits into one message.
             let last = first.and_then(|first| {
-                let fits = |last: &Slot| last.0 - first.0 < most as u64;
+                let fits = |last: &Slot| last.0 - first.0 < max as u64;
                 unvoted.map(|run| run.last).take_while(fits).last()
             });
             lost.push((peer, first.zip(last)));
@@ -86,20 +86,22 @@ impl<S: StateMachine> MultiPaxos<S> {
     ///
     /// Spec: MultiPaxos!SendInstall
     pub(crate) fn catch_up(&mut self, to: NodeId, missing: Option<Slot>, out: &mut Effects<Self>) {
-        let (ballot, chosen) = (self.promised(), self.chosen);
+        let ballot = self.promised();
+        let chosen = self.chosen;
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(progress) = leadership.followers.get_mut(&to) else { return };
         let Some(missing) = missing else { return progress.helped_through = None };
         if progress.helped_through.is_some_and(|through| missing <= through) {
             return;
         }
-        (progress.is_stalled, progress.grace) = (false, 0);
+        progress.is_stalled = false;
+        progress.grace = 0;
         if let Some(snapshot) = self.persistent.snapshot.clone().filter(|_| missing <= self.persistent.cut) {
             progress.helped_through = Some(snapshot.through);
             if let Some(size) = large_size(&self.replicated, out) {
                 // The transfer takes long, and the follower then needs the slots after it, so the next snapshot waits.
-                (progress.grace, self.weights.due) =
-                    (size / out.threshold("bytes_per_heartbeat", BYTES_PER_HEARTBEAT), size);
+                progress.grace = size / out.threshold("bytes_per_heartbeat", BYTES_PER_HEARTBEAT);
+                self.weights.due = size;
             }
             return out.send(to, MultiPaxosMessage::Install { ballot, snapshot });
         }

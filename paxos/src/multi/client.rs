@@ -23,7 +23,8 @@ impl<S: StateMachine> MultiPaxos<S> {
             // The first request under this call number counts, and it will be answered.
             return out.note(MultiPaxosEvent::SawCallAgain { client, number });
         }
-        let (leader, ballot) = (self.leader(), self.promised());
+        let leader = self.leader();
+        let ballot = self.promised();
         let Role::Leader(leadership) = &mut self.role else { return out.redirect(from, leader) };
         if let Request::Command(command) = request
             && S::is_read_only(command)

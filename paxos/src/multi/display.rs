@@ -46,9 +46,10 @@ impl<S: StateMachine> fmt::Display for MultiPaxosMessage<S> {
 
 fn promised<S: StateMachine>(promise: &Promise<S>, f: &mut fmt::Formatter<'_>) -> fmt::Result {
     let Promise { ballot, votes, snapshot } = promise;
-    let told = votes.iter().map(|(slot, vote)| format!("{slot} = {} in {}", kind(&vote.value), vote.ballot));
-    let told = if votes.is_empty() { "no votes".to_owned() } else { first_three(told) };
-    write!(f, "Promise {ballot}: {told}")?;
+    let votes_text =
+        votes.iter().map(|(slot, vote)| format!("{slot} = {} in {}", kind(&vote.value), vote.ballot));
+    let votes_text = if votes.is_empty() { "no votes".to_owned() } else { first_three(votes_text) };
+    write!(f, "Promise {ballot}: {votes_text}")?;
     match snapshot {
         Some(snapshot) => write!(f, " with a snapshot of {}", snapshot.through),
         None => Ok(()),

@@ -57,20 +57,20 @@ pub fn agreement<S: StateMachine>(a: &MultiPaxos<S>, b: &MultiPaxos<S>) -> Check
         if let Some(theirs) = b.acceptor().votes.get(slot)
             && ours.value != theirs.value
         {
-            let story = format!(
+            let message = format!(
                 "for slot {slot}, {} executed {} and {} executed {}",
                 a.id(),
                 ours.value.label(),
                 b.id(),
                 theirs.value.label()
             );
-            return Err(Violation::new(name::AGREEMENT, story));
+            return Err(Violation::new(name::AGREEMENT, message));
         }
     }
     let equal = a.replicated() == b.replicated() && a.schedule() == b.schedule();
     if a.chosen() == b.chosen() && !equal {
-        let story = format!("{} and {} executed {both} slots and differ in their states", a.id(), b.id());
-        return Err(Violation::new(name::AGREEMENT, story));
+        let message = format!("{} and {} executed {both} slots and differ in their states", a.id(), b.id());
+        return Err(Violation::new(name::AGREEMENT, message));
     }
     Ok(())
 }
@@ -88,7 +88,8 @@ pub fn chosen<S: StateMachine>(
     effects: &[Effect<MultiPaxos<S>>],
     is_up: impl Fn(NodeId) -> bool,
 ) -> Checked {
-    let (id, acceptor) = (node.id(), node.acceptor());
+    let id = node.id();
+    let acceptor = node.acceptor();
     let is_lost = |slot: Slot, ballot| {
         slot > acceptor.cut && acceptor.votes.get(&slot).is_none_or(|vote| vote.ballot < ballot)
     };
@@ -139,11 +140,11 @@ impl ClientRequests {
             Value::Command { client, number, command }
                 if !self.0.contains(&(*client, *number, digest(command))) =>
             {
-                let story = format!(
+                let message = format!(
                     "{id} proposed or accepted {} for slot {slot}, with a command which no client asked for",
                     value.label()
                 );
-                Err(Violation::new(name::VALIDITY, story))
+                Err(Violation::new(name::VALIDITY, message))
             }
             _ => Ok(()),
         }
@@ -166,7 +167,7 @@ pub fn one_value_per_ballot<S: StateMachine>(a: &MultiPaxos<S>, b: &MultiPaxos<S
             && ours.ballot == theirs.ballot
             && ours.value != theirs.value
         {
-            let story = format!(
+            let message = format!(
                 "for slot {slot} in ballot {}, {} voted for {} and {} for {}",
                 ours.ballot,
                 a.id(),
@@ -174,7 +175,7 @@ pub fn one_value_per_ballot<S: StateMachine>(a: &MultiPaxos<S>, b: &MultiPaxos<S
                 b.id(),
                 theirs.value.label()
             );
-            return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, story));
+            return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, message));
         }
     }
     Ok(())
@@ -187,9 +188,11 @@ pub fn one_value_per_ballot<S: StateMachine>(a: &MultiPaxos<S>, b: &MultiPaxos<S
 pub fn promises_kept<S: StateMachine>(node: &MultiPaxos<S>) -> Checked {
     match node.acceptor().votes.iter().find(|(_, vote)| vote.ballot > node.promised()) {
         Some((slot, vote)) => {
-            let (id, promised) = (node.id(), node.promised());
-            let story = format!("{id} voted in {} for slot {slot} and promised only {promised}", vote.ballot);
-            Err(Violation::new(name::PROMISES_KEPT, story))
+            let id = node.id();
+            let promised = node.promised();
+            let message =
+                format!("{id} voted in {} for slot {slot} and promised only {promised}", vote.ballot);
+            Err(Violation::new(name::PROMISES_KEPT, message))
         }
         None => Ok(()),
     }

@@ -92,7 +92,8 @@ impl<S: StateMachine> MultiPaxos<S> {
             self.weights.log += weight(vote);
             let Value::Command { client, number, command } = &vote.value else { continue };
             self.weights.log += weight(&**command);
-            let (client, number) = (*client, *number);
+            let client = *client;
+            let number = *number;
             let call = (client, number);
             let reconfigure = |schedule: &mut Schedule, wish: &Reconfiguration| {
                 let outcome = schedule.execute(call, wish, *slot, self.config.window, &self.servers);
@@ -127,14 +128,16 @@ impl<S: StateMachine> MultiPaxos<S> {
     ///
     /// Spec: MultiPaxos!TakeSnapshot
     fn take_snapshot(&mut self, out: &mut Effects<Self>) {
-        let (through, last) = (self.chosen, self.persistent.snapshot.as_ref());
+        let through = self.chosen;
+        let last = self.persistent.snapshot.as_ref();
         let earliest = last.map_or(Slot::ZERO, |last| last.through).plus(self.config.snapshot_every);
         if through < earliest || self.weights.log <= self.weights.due {
             return;
         }
         let cut = through.minus(self.config.kept_behind_snapshot).max(self.persistent.cut);
         out.note(MultiPaxosEvent::TookSnapshot { through, cut });
-        let (schedule, image) = (self.schedule.clone(), self.replicated.image());
+        let schedule = self.schedule.clone();
+        let image = self.replicated.image();
         let snapshot = Arc::new(Snapshot { through, schedule, image });
         self.weights = Weights::after(&snapshot, &self.replicated, out);
         let record = match large_size(&self.replicated, out) {
@@ -157,7 +160,8 @@ impl<S: StateMachine> MultiPaxos<S> {
         out.discard(Arc::new(mem::replace(&mut self.replicated, Replicated::restore(&snapshot.image))));
         self.schedule = snapshot.schedule.clone();
         self.weights = Weights::after(snapshot, &self.replicated, out);
-        (self.chosen, self.executed) = (through, through);
+        self.chosen = through;
+        self.executed = through;
     }
 }
 

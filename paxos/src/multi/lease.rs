@@ -52,7 +52,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     pub(crate) fn lease_asked(&mut self, out: &mut Effects<Self>) {
         self.grant_lease(out);
         let (Some(config), Role::Leader(leadership)) = (&self.config.lease, &mut self.role) else { return };
-        let (sent, now) = (&mut leadership.lease.sent, out.now());
+        let sent = &mut leadership.lease.sent;
+        let now = out.now();
         while sent.front().is_some_and(|(_, sent)| config.believed_until(*sent) <= now) {
             sent.pop_front();
         }

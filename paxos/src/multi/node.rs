@@ -316,7 +316,8 @@ impl<S: StateMachine> MultiPaxos<S> {
 
     /// Returns the other servers of the address book; it borrows nothing, so that a server can change meanwhile.
     pub(crate) fn peers(&self) -> impl Iterator<Item = NodeId> + use<S> {
-        let (me, servers) = (self.id, Arc::clone(&self.servers));
-        (0..servers.len()).map(move |place| servers[place]).filter(move |&server| server != me)
+        let me = self.id;
+        let servers = Arc::clone(&self.servers);
+        (0..servers.len()).map(move |index| servers[index]).filter(move |&server| server != me)
     }
 }

@@ -58,12 +58,14 @@ impl<S: StateMachine> MultiPaxos<S> {
     pub(crate) fn answer_reads(&mut self, out: &mut Effects<Self>) {
         // A phase-2 quorum of one confirms each round at once, hence the loop.
         loop {
-            let (me, ballot) = (self.id, self.promised());
+            let me = self.id;
+            let ballot = self.promised();
             let Role::Leader(leadership) = &mut self.role else { return };
             if leadership.reads.asked.is_empty() || self.chosen < leadership.recovered {
                 return;
             }
-            let (followers, latest) = (&leadership.followers, leadership.round);
+            let followers = &leadership.followers;
+            let latest = leadership.round;
             let round_of = |member| match followers.get(&member) {
                 Some(progress) => progress.round,
                 None if member == me => latest,

@@ -84,7 +84,8 @@ impl Contact {
 impl<S: StateMachine> MultiPaxos<S> {
     /// With each heartbeat, the leader pings the followers that have not answered the one before.
     pub(crate) fn ping_the_late(&mut self, out: &mut Effects<Self>) {
-        let (me, ballot) = (self.id, self.promised());
+        let me = self.id;
+        let ballot = self.promised();
         let Role::Leader(leadership) = &mut self.role else { return };
         // A leader that is a quorum by itself passes every check, also if its disk hangs. Its followers have to notice that.
         if self.schedule.current().quorums.phase_2.reached(|member| member == me) {

@@ -125,14 +125,14 @@ impl<S: StateMachine> Watch<S> {
     }
 
     fn did(&mut self, step: u64, id: NodeId, effects: &[Effect<MultiPaxos<S>>]) -> Checked {
-        for (place, effect) in effects.iter().enumerate() {
+        for (index, effect) in effects.iter().enumerate() {
             match effect {
                 Effect::Send(_, MultiPaxosMessage::Promise(promise)) => {
-                    self.promises.made(step, place, id, promise.ballot);
+                    self.promises.made(step, index, id, promise.ballot);
                 }
                 Effect::Event(MultiPaxosEvent::Accepted { ballot, .. }) if *ballot < self.promises.of(id) => {
-                    let story = format!("{id} promised {} and took part in {ballot}", self.promises.of(id));
-                    return Err(Violation::new(name::PROMISES_KEPT, story));
+                    let message = format!("{id} promised {} and took part in {ballot}", self.promises.of(id));
+                    return Err(Violation::new(name::PROMISES_KEPT, message));
                 }
                 _ => {}
             }
@@ -183,12 +183,13 @@ impl<S: StateMachine> Watch<S> {
             let Effect::Reply(caller, answer) = effect else { continue };
             let Some(settled) = self.reads.remove(caller) else { continue };
             if are_reads && matches!(answer, Answer::Done(_)) && node.chosen() < settled {
-                let (id, executed) = (node.id(), node.chosen());
-                let story = format!(
+                let id = node.id();
+                let executed = node.chosen();
+                let message = format!(
                     "{id} answered a read of {} after slot {executed}, but slot {settled} had been executed before the read arrived",
                     caller.client
                 );
-                return Err(Violation::new(name::READS_ARE_FRESH, story));
+                return Err(Violation::new(name::READS_ARE_FRESH, message));
             }
         }
         Ok(())
@@ -220,12 +221,12 @@ impl<S: StateMachine> Watch<S> {
                     known.owner.is_none()
                 }
                 Some(known) => {
-                    let story = format!(
+                    let message = format!(
                         "for slot {slot}, {id} executed {} where {} had been chosen",
                         vote.value.label(),
                         known.what.label()
                     );
-                    return Err(Violation::new(name::AGREEMENT, story));
+                    return Err(Violation::new(name::AGREEMENT, message));
                 }
             };
             if is_settled {

@@ -47,7 +47,7 @@ pub fn agreement<V: Data>(a: &Paxos<V>, b: &Paxos<V>) -> Checked {
     if let (Some(ours), Some(theirs)) = (a.chosen(), b.chosen())
         && ours.value != theirs.value
     {
-        let story = format!(
+        let message = format!(
             "{} learned in ballot {} that {} is chosen, and {} in ballot {} that {} is",
             a.id(),
             ours.ballot,
@@ -56,7 +56,7 @@ pub fn agreement<V: Data>(a: &Paxos<V>, b: &Paxos<V>) -> Checked {
             theirs.ballot,
             readable(&theirs.value)
         );
-        return Err(Violation::new(name::AGREEMENT, story));
+        return Err(Violation::new(name::AGREEMENT, message));
     }
     Ok(())
 }
@@ -85,8 +85,8 @@ pub fn validity<V: Data>(id: NodeId, value: &V, asked: &[V]) -> Checked {
     if asked.contains(value) {
         return Ok(());
     }
-    let story = format!("{id} proposed or accepted {}, which no client asked for", readable(&value));
-    Err(Violation::new(name::VALIDITY, story))
+    let message = format!("{id} proposed or accepted {}, which no client asked for", readable(&value));
+    Err(Violation::new(name::VALIDITY, message))
 }
 
 /// 3. Votes of one ballot are for one value.
@@ -98,13 +98,15 @@ pub fn one_value_per_ballot<V: Data>(a: &Paxos<V>, b: &Paxos<V>) -> Checked {
         && ours.ballot == theirs.ballot
         && ours.value != theirs.value
     {
-        let (ballot, a, b) = (ours.ballot, a.id(), b.id());
-        let story = format!(
+        let ballot = ours.ballot;
+        let a = a.id();
+        let b = b.id();
+        let message = format!(
             "in ballot {ballot}, {a} voted for {} and {b} for {}",
             readable(&ours.value),
             readable(&theirs.value)
         );
-        return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, story));
+        return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, message));
     }
     Ok(())
 }
@@ -116,9 +118,9 @@ pub fn one_value_per_ballot<V: Data>(a: &Paxos<V>, b: &Paxos<V>) -> Checked {
 pub fn promises_kept<V: Data>(node: &Paxos<V>) -> Checked {
     match node.vote() {
         Some(vote) if vote.ballot > node.promised() => {
-            let story =
+            let message =
                 format!("{} voted in {} and promised only {}", node.id(), vote.ballot, node.promised());
-            Err(Violation::new(name::PROMISES_KEPT, story))
+            Err(Violation::new(name::PROMISES_KEPT, message))
         }
         _ => Ok(()),
     }

@@ -93,20 +93,20 @@ impl<V: Data> Watch<V> {
     }
 
     fn did(&mut self, step: u64, id: NodeId, written: u64, effects: &[Effect<Paxos<V>>]) -> Checked {
-        for (place, effect) in effects.iter().enumerate() {
+        for (index, effect) in effects.iter().enumerate() {
             match effect {
                 Effect::Send(_, PaxosMessage::Accept { ballot, value }) => {
                     self.proposed(*ballot, value, id, written)?;
                 }
                 Effect::Send(_, PaxosMessage::Promise { ballot, .. }) => {
-                    self.promises.made(step, place, id, *ballot);
+                    self.promises.made(step, index, id, *ballot);
                 }
                 Effect::Send(_, PaxosMessage::Accepted { ballot, value }) => {
                     self.proposed(*ballot, value, id, written)?;
                     let promised = self.promises.of(id);
                     if *ballot < promised {
-                        let story = format!("{id} promised {promised} and voted in {ballot}");
-                        return Err(Violation::new(name::PROMISES_KEPT, story));
+                        let message = format!("{id} promised {promised} and voted in {ballot}");
+                        return Err(Violation::new(name::PROMISES_KEPT, message));
                     }
                 }
                 _ => {}
@@ -122,12 +122,12 @@ impl<V: Data> Watch<V> {
             if known.what == *value {
                 return Ok(());
             }
-            let story = format!(
+            let message = format!(
                 "in ballot {ballot}, {} was proposed, but {id} proposed {}",
                 readable(&known.what),
                 readable(&value)
             );
-            return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, story));
+            return Err(Violation::new(name::ONE_VALUE_PER_BALLOT, message));
         }
         invariants::validity(id, value, &self.asked)?;
         let owner = Some((id, written));
@@ -167,13 +167,13 @@ impl<V: Data> Watch<V> {
         }
         let known = self.learned.values().map(|fact| &fact.what).chain(&self.chosen);
         if let Some(other) = known.into_iter().find(|other| **other != learned.value) {
-            let story = format!(
+            let message = format!(
                 "{} learned {}, where {} had been chosen",
                 node.id(),
                 readable(&learned.value),
                 readable(&other)
             );
-            return Err(Violation::new(name::AGREEMENT, story));
+            return Err(Violation::new(name::AGREEMENT, message));
         }
         self.votes.learned(node.id(), None, &learned.value, invariants::label)?;
         let owner = Some((node.id(), written));

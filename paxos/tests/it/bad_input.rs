@@ -92,7 +92,8 @@ fn strangers_are_ignored() {
     let mut replicas = with_leader(3);
     let mine = replicas.node(1).promised();
     let install = |ballot, replicas: &crate::servers::Replicas| {
-        let (schedule, image) = (replicas.node(1).schedule().clone(), replicas.node(1).replicated().image());
+        let schedule = replicas.node(1).schedule().clone();
+        let image = replicas.node(1).replicated().image();
         let snapshot = multi::Snapshot { through: Slot(9), schedule, image };
         Wire::Install { ballot, snapshot: snapshot.into() }
     };
@@ -184,9 +185,9 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
         (multi::Config { snapshot_every: 0, ..many.clone() }, "snapshot_every"),
     ] {
         let error = config.validate().expect_err(why).to_string();
-        let said = why_not::<MultiPaxos<Store>>(&config);
-        assert!(error.contains(why) && said.contains(why), "{error}; {said}");
-        assert!(said.starts_with("a phase-1 and a phase-2 quorum intersect"), "{said}");
+        let message = why_not::<MultiPaxos<Store>>(&config);
+        assert!(error.contains(why) && message.contains(why), "{error}; {message}");
+        assert!(message.starts_with("a phase-1 and a phase-2 quorum intersect"), "{message}");
     }
 }
 

@@ -57,10 +57,10 @@ fn promise<N: Node, W: Observer<N> + Default>(cluster: &mut Cluster<N, W>, propo
 }
 
 #[track_caller]
-fn check_violates_agreement(story: &str, step: impl FnOnce()) {
+fn check_violates_agreement(message: &str, step: impl FnOnce()) {
     let panic = catch_unwind(AssertUnwindSafe(step)).expect_err("this step violates Agreement");
     let found = panic.downcast_ref::<String>().expect("a violation is told");
-    assert!(found.starts_with("Agreement") && found.contains(story), "{found}");
+    assert!(found.starts_with("Agreement") && found.contains(message), "{found}");
 }
 
 /// n1 proposes 10 with the promise of n2.
@@ -112,12 +112,12 @@ fn second_value_for_a_slot<W: Watches>(keeps_its_vote: bool) -> impl FnOnce() {
 
 #[test]
 fn the_vote_that_chooses_a_second_value_violates_agreement() {
-    let story = "two values are chosen: a quorum voted for 10 in ballot 1.1, and one for 30 in ballot 1.3";
-    check_violates_agreement(story, second_value::<single::Watch<u32>>(true));
-    check_violates_agreement(story, second_value::<Checker>(true));
-    let story = "for slot 1, two values are chosen";
-    check_violates_agreement(story, second_value_for_a_slot::<multi::Watch<Store>>(true));
-    check_violates_agreement(story, second_value_for_a_slot::<Checker>(true));
+    let message = "two values are chosen: a quorum voted for 10 in ballot 1.1, and one for 30 in ballot 1.3";
+    check_violates_agreement(message, second_value::<single::Watch<u32>>(true));
+    check_violates_agreement(message, second_value::<Checker>(true));
+    let message = "for slot 1, two values are chosen";
+    check_violates_agreement(message, second_value_for_a_slot::<multi::Watch<Store>>(true));
+    check_violates_agreement(message, second_value_for_a_slot::<Checker>(true));
 }
 
 #[test]

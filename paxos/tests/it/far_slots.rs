@@ -111,7 +111,8 @@ fn a_vote_in_the_last_slot_hinders_nobody() {
 fn a_schedule_does_not_reach_beyond_the_window() {
     for (from, is_taken) in [(Slot::LAST.0, false), (9 + WINDOW + 1, false), (9 + WINDOW, true)] {
         let mut replicas = led_with(config());
-        let (schedule, image) = (replicas.node(1).schedule(), replicas.node(1).replicated().image());
+        let schedule = replicas.node(1).schedule();
+        let image = replicas.node(1).replicated().image();
         let mut schedule = serde_json::to_value(schedule).expect("it is plain data");
         let mut next = schedule["current"].clone();
         next["epoch"] = json!(2);

@@ -149,7 +149,9 @@ fn short_records_expand_to_the_snapshots_that_were_taken() {
     let puts: Vec<_> = (0..12).map(|key| Shared::new(large_put(key))).collect();
     let mut counts = Counts::default();
     for seed in 0..13 {
-        let (mut dice, mut log, mut round) = (Dice(Xoshiro256PlusPlus::seed_from_u64(seed)), Vec::new(), 1);
+        let mut dice = Dice(Xoshiro256PlusPlus::seed_from_u64(seed));
+        let mut log = Vec::new();
+        let mut round = 1;
         // A checkpoint is split only beyond 256 votes. One follower takes no snapshot, so that it gets there whatever is drawn.
         let keeps_votes = seed == 12;
         let snapshot_every = if keeps_votes { 10_000 } else { 60 };
@@ -172,8 +174,8 @@ fn short_records_expand_to_the_snapshots_that_were_taken() {
                         Follower::new(&Config { snapshot_every: 1, ..dice.config() }, Counts::default());
                     log.extend((0..20).map(|_| dice.value(0, &puts)).collect::<Vec<_>>());
                     peer.follow(round, &log);
-                    let (before, snapshot) =
-                        (follower.server.chosen(), peer.disk.snapshot.expect("one was due"));
+                    let before = follower.server.chosen();
+                    let snapshot = peer.disk.snapshot.expect("one was due");
                     follower.hand(Wire::Install { ballot: b(round, 1), snapshot });
                     follower.counts.installed += usize::from(follower.server.chosen() > before);
                 }
@@ -207,8 +209,8 @@ fn the_log_of_a_large_state_stays_near_a_quarter_of_it() {
         write(&mut replicas, [number]);
         replicas.node(1).acceptor().votes.len()
     });
-    let most = votes.max().expect("there were writes");
-    assert!((7..=8).contains(&most), "{most} votes for a state of 32 values");
+    let max = votes.max().expect("there were writes");
+    assert!((7..=8).contains(&max), "{max} votes for a state of 32 values");
 }
 
 #[test]

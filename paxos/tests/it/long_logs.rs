@@ -32,7 +32,8 @@ fn snapshot_weights(replicas: &Replicas) -> Vec<usize> {
 fn snapshots_cost_a_few_times_the_state_however_it_grows() {
     let mut replicas = led_with(cutting(1));
     write(&mut replicas, 1..=1_000);
-    let (weights, state) = (snapshot_weights(&replicas), weight(&replicas.node(1).replicated().image()));
+    let weights = snapshot_weights(&replicas);
+    let state = weight(&replicas.node(1).replicated().image());
     assert!(weights.len() > 5 && weights.iter().sum::<usize>() < 6 * state, "{weights:?} for {state}");
 }
 

@@ -237,7 +237,8 @@ fn a_leader_outbids_a_server_that_comes_back() {
         replicas.deliver();
     }
     replicas.heal();
-    let (leader, stray) = (replicas.node(1).promised(), replicas.node(3).promised());
+    let leader = replicas.node(1).promised();
+    let stray = replicas.node(3).promised();
     assert!(stray > leader);
     settle(&mut replicas, 1);
     assert!(replicas.node(1).is_leader());

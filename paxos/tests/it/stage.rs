@@ -37,9 +37,11 @@ impl Stage for ManySlots {
     fn open(words: &[&str]) -> Option<ManySlots> {
         let (nodes, spares, quorums) = cluster(words)?;
         let mut config = multi::Config { quorums, ..multi::Config::new((1..=nodes).map(n)) };
-        (config.snapshot_every, config.kept_behind_snapshot) = (4, 1);
+        config.snapshot_every = 4;
+        config.kept_behind_snapshot = 1;
         if spares > 0 {
-            (config.spares, config.window) = ((nodes + 1..=nodes + spares).map(n).collect(), 3);
+            config.spares = (nodes + 1..=nodes + spares).map(n).collect();
+            config.window = 3;
         }
         Some(ManySlots(led_with(config)))
     }
@@ -208,9 +210,9 @@ fn plain(response: &impl serde::Serialize) -> String {
 fn fields(event: &impl serde::Serialize) -> String {
     let value = serde_json::to_value(event).expect("events are plain data");
     let fields = value.as_object().and_then(|variant| variant.values().next()?.as_object());
-    let told = |value: &serde_json::Value| match (value.get("round"), value.get("proposer")) {
+    let describe = |value: &serde_json::Value| match (value.get("round"), value.get("proposer")) {
         (Some(round), Some(proposer)) => format!("{round}.{proposer}"),
         _ => value.to_string(),
     };
-    fields.into_iter().flatten().map(|(name, value)| format!(" {name}={}", told(value))).collect()
+    fields.into_iter().flatten().map(|(name, value)| format!(" {name}={}", describe(value))).collect()
 }

@@ -9,7 +9,8 @@ use syn::{Attribute, Data, DeriveInput, Error, Fields, LitStr, Member, Result, T
 
 #[proc_macro_attribute]
 pub fn data(more: TokenStream, item: TokenStream) -> TokenStream {
-    let (more, item) = (Code::from(more), Code::from(item));
+    let more = Code::from(more);
+    let item = Code::from(item);
     TokenStream::from(quote! {
         #[derive(Clone, Debug, PartialEq, Eq, Hash, ::synod::__serde::Serialize, ::synod::__serde::Deserialize, #more)]
         #[serde(crate = "::synod::__serde")]
@@ -58,7 +59,8 @@ fn expand(
 ) -> TokenStream {
     let implement = |input: DeriveInput| {
         let members = members(&cases(&input, &name.to_lowercase())?, protocol);
-        let (name, target) = (quote::format_ident!("{name}"), &input.ident);
+        let name = quote::format_ident!("{name}");
+        let target = &input.ident;
         let (_, arguments, clause) = input.generics.split_for_impl();
         // Type parameters must be `Data`, unless the type tells serde that its declared bounds are enough.
         let is_bounded =

@@ -24,7 +24,8 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
 
     /// Returns an empty list of effects for the next step of this node.
     pub(super) fn effects_for(&self, id: NodeId) -> Effects<N> {
-        let (mut out, source) = (Effects::default(), self.choices.get(&id));
+        let mut out = Effects::default();
+        let source = self.choices.get(&id);
         out.seed_choices(source.and_then(|source| source.seed).unwrap_or(mix64(id.0.into())));
         out.dictate_choices(source.map_or(&[], |source| &source.named));
         out

@@ -12,7 +12,8 @@ pub fn feed<N: Node>(
     inputs: impl IntoIterator<Item = Input<N>>,
     is_member: impl Fn(NodeId) -> bool,
 ) -> (N, N::Durable) {
-    let (mut out, mut disk) = (Effects::<N>::default(), N::Durable::default());
+    let mut out = Effects::<N>::default();
+    let mut disk = N::Durable::default();
     out.seed_choices(seed);
     let mut node = out.boot(Time::ZERO, id, config, disk.clone());
     let mut apply = |out: &Effects<N>, input: Option<&Input<N>>| {

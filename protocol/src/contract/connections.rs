@@ -31,7 +31,8 @@ struct End {
 
 impl End {
     fn tell(&mut self) {
-        (self.sends_next, self.is_told) = ((self.sends_next.0 + 1, 0), true);
+        self.sends_next = (self.sends_next.0 + 1, 0);
+        self.is_told = true;
     }
 }
 
@@ -89,12 +90,13 @@ impl Connections {
             false => Some(format!("message {next} of connection {current}, or a notice")),
         };
         if let Some(due) = due {
-            let story = format!(
+            let explanation = format!(
                 "{id} received message {message} of connection {connection} of {from}, expected {due}"
             );
-            return breach(rule::CONNECTIONS, story);
+            return breach(rule::CONNECTIONS, explanation);
         }
-        (end.expects, end.is_told) = ((connection, message + 1), false);
+        end.expects = (connection, message + 1);
+        end.is_told = false;
         Ok(())
     }
 }

@@ -79,7 +79,8 @@ impl<N: Node> Server<N> {
 
     /// Rule 3.
     pub(super) fn may_boot(&self, records: u64, durable: Option<&N::Durable>) -> Checked {
-        let (id, kept) = (self.id, self.synced);
+        let id = self.id;
+        let kept = self.synced;
         if self.node.is_some() {
             return breach(rule::STREAM, format!("{id} booted while it was up"));
         }
@@ -159,7 +160,8 @@ impl<N: Node> Server<N> {
                 }
                 Effect::Event(_) => continue,
             };
-            let (after_records, is_early) = (self.written(), effects.is_early(number as usize));
+            let after_records = self.written();
+            let is_early = effects.is_early(number as usize);
             self.outputs.push_back(Output {
                 cause: step,
                 effect: number,
@@ -177,7 +179,8 @@ impl<N: Node> Server<N> {
         else {
             return Ok(());
         };
-        let (id, number) = (self.id, step.number);
+        let id = self.id;
+        let number = step.number;
         let choices = core::mem::take(&mut self.choices);
         if choices != ours.choices() {
             return breach(
@@ -214,7 +217,8 @@ impl<N: Node> Server<N> {
 
     /// Checks rule 1: a harness may send any early send, or the oldest other output once the records before it are durable.
     pub(super) fn let_out(&mut self, cause: u64, effect: u32, to: Place) -> Checked<Content<N>> {
-        let (id, synced) = (self.id, self.synced);
+        let id = self.id;
+        let synced = self.synced;
         let what = format!("effect {effect} of step {cause}");
         let place_in_line = self.outputs.iter().position(|o| (o.cause, o.effect) == (cause, effect));
         let Some((place, output)) =
@@ -246,7 +250,9 @@ impl<N: Node> Server<N> {
 
     /// Records the harness's report that all records up to this one are durable.
     pub(super) fn synced(&mut self, records: u64) -> Checked {
-        let (id, synced, written) = (self.id, self.synced, self.written());
+        let id = self.id;
+        let synced = self.synced;
+        let written = self.written();
         if records <= synced || records > written {
             return breach(
                 rule::STREAM,
@@ -260,7 +266,9 @@ impl<N: Node> Server<N> {
     /// Rule 2.
     pub(super) fn crash(&mut self, records: u64) -> Checked {
         self.choices.clear();
-        let (id, synced, written) = (self.id, self.synced, self.written());
+        let id = self.id;
+        let synced = self.synced;
+        let written = self.written();
         if self.node.is_none() {
             return breach(rule::STREAM, format!("{id} crashed while it was down"));
         }
@@ -293,7 +301,8 @@ impl<N: Node> Server<N> {
                 format!("{} was wiped while it was up or had failed permanently", self.id),
             );
         }
-        (self.disk, self.synced) = (N::Durable::default(), 0);
+        self.disk = N::Durable::default();
+        self.synced = 0;
         self.wipes += 1;
         Ok(())
     }

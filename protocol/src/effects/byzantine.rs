@@ -72,11 +72,13 @@ impl<N: Node> Effects<N> {
     #[inline(never)]
     fn rewrite(&mut self, input: Option<&Input<N>>) {
         let Some(Lying { plan, seen }) = self.lying.as_deref_mut() else { return };
-        let (here, me) = (self.place, plan.identity(self.place));
+        let here = self.place;
+        let me = plan.identity(self.place);
         if seen.len() <= here.0 as usize {
             seen.resize(here.0 as usize + 1, Vec::new());
         }
-        let (seen, remembers) = (&mut seen[here.0 as usize], remembers(plan, me));
+        let seen = &mut seen[here.0 as usize];
+        let remembers = remembers(plan, me);
         seen.drain(..seen.len().saturating_sub(remembers.unwrap_or(0)));
         if let (Some(Input::Message(_, message)), Some(_)) = (input, remembers) {
             seen.push(message.clone());

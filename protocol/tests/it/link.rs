@@ -119,7 +119,8 @@ fn settings_with_which_nothing_gets_through_are_refused() {
 
 /// Lets one thing happen, which two numbers choose.
 fn happen(pair: &mut Pair, what: u8, which: usize) {
-    let (node, place) = (1 + which as u32 % 2, which % pair.network.len().max(1));
+    let node = 1 + which as u32 % 2;
+    let place = which % pair.network.len().max(1);
     match (what, pair.network.get(place).cloned()) {
         // A letter whose record a crash took back was never sent, and its number is given again.
         (0 | 1, _) => send(pair, pair.node(1).sent(NodeId(2)) + 1),
@@ -139,7 +140,8 @@ fn happen(pair: &mut Pair, what: u8, which: usize) {
 fn whatever() -> impl Strategy<Value = Whatever<Packet<Letter>, Request<Letter>>> {
     let number = prop_oneof![0..6_u64, Just(u64::MAX)];
     (0..6, (1..3_u32).prop_map(NodeId), number).prop_map(|(what, node, number)| {
-        let (caller, body) = (Caller { client: ClientId(1), number: 1, via: NodeId(1) }, Letter(number));
+        let caller = Caller { client: ClientId(1), number: 1, via: NodeId(1) };
+        let body = Letter(number);
         match what {
             0 => Whatever::Message(node, Packet::Data { number, body }),
             1 => Whatever::Message(node, Packet::Ack { number }),

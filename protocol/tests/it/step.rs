@@ -25,7 +25,8 @@ fn each_step_is_one_line_and_can_be_read_back() {
         Effect::CancelTimer(Timer::Nudge),
         Effect::Event(ToyEvent::Put),
     ];
-    let (clock, packet) = (Time(9), PacketId(7));
+    let clock = Time(9);
+    let packet = PacketId(7);
     let tally = Tally::default();
     let boot = StepKind::Booted {
         clock,
@@ -161,14 +162,14 @@ fn nodes_are_found_by_their_number_and_only_if_they_are_up() {
 
 #[test]
 fn the_heading_of_a_panic_names_the_node_that_panicked() {
-    for (story, heading) in [
+    for (message, heading) in [
         ("n1 is ahead; n2 at term 4, too; n3 at 0.302s, handling Vote from n1 (a.rs:1)", "n3 panicked"),
         ("no log; n12 at 0.000s, booting (a.rs:1)", "n12 panicked"),
         ("n2, handling Vote from n1: stale; n1 leads (a.rs:1)", "n2 panicked"),
         ("n2 at 0.100s, handed Vote: stale (a.rs:1)", "n2 panicked"),
         ("n1 is ahead", "a node panicked"),
     ] {
-        assert_eq!(Violation::new("An assertion of the node", story).heading(), heading);
-        assert_eq!(Violation::new("Agreement", story).heading(), "Agreement violated");
+        assert_eq!(Violation::new("An assertion of the node", message).heading(), heading);
+        assert_eq!(Violation::new("Agreement", message).heading(), "Agreement violated");
     }
 }

@@ -15,7 +15,8 @@ fn main() -> Result<(), HashingError> {
     }
 
     println!("\n| slots | ring | rendezvous | Maglev |");
-    let (ring, rendezvous) = (Ring::new(&thousand, 1_000)?, Rendezvous::new(&thousand));
+    let ring = Ring::new(&thousand, 1_000)?;
+    let rendezvous = Rendezvous::new(&thousand);
     for slots in [65_537, 655_373] {
         let each = |server: &dyn Fn(u64) -> u32| (0..slots.into()).map(server).collect::<Vec<_>>();
         let maglev = Maglev::new(&thousand, slots)?.slots().copied().collect();
@@ -35,8 +36,10 @@ fn main() -> Result<(), HashingError> {
 /// Returns the server of each key, by each method.
 fn placements(count: u32) -> Result<Vec<(&'static str, Vec<u32>)>, HashingError> {
     let servers = Servers::equal(0..count)?;
-    let (sparse, dense) = (Ring::new(&servers, 1)?, Ring::new(&servers, 100)?);
-    let (rendezvous, maglev) = (Rendezvous::new(&servers), Maglev::new(&servers, 65_537)?);
+    let sparse = Ring::new(&servers, 1)?;
+    let dense = Ring::new(&servers, 100)?;
+    let rendezvous = Rendezvous::new(&servers);
+    let maglev = Maglev::new(&servers, 65_537)?;
     let each = |server: &dyn Fn(u64) -> u32| (0..KEYS).map(server).collect();
     Ok(vec![
         ("hash modulo n", each(&|key| (hash(&key) % u64::from(count)) as u32)),

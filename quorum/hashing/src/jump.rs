@@ -14,7 +14,8 @@ pub fn jump(key: u64, buckets: u32) -> Result<u32, HashingError> {
     if buckets == 0 {
         return Err(HashingError::NoServers);
     }
-    let (mut state, mut bucket) = (key, 0);
+    let mut state = key;
+    let mut bucket = 0;
     loop {
         state = state.wrapping_mul(MULTIPLIER).wrapping_add(1);
         // A key in bucket b is still there among n buckets with probability (b + 1) / n. One draw says at which n it leaves.

@@ -22,7 +22,8 @@ impl<S: Hash + Clone> Maglev<S> {
     /// Fails if `slots` is not prime, less than the total weight, or more than [`MOST_PLACES`].
     pub fn new(servers: &Servers<S>, slots: u32) -> Result<Self, HashingError> {
         const FREE: u32 = u32::MAX;
-        let (size, total_weight) = (u64::from(slots), servers.total_weight());
+        let size = u64::from(slots);
+        let total_weight = servers.total_weight();
         if size > MOST_PLACES {
             return Err(HashingError::TooLarge { places: size });
         }

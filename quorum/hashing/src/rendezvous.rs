@@ -38,7 +38,7 @@ impl<S: Ord + Hash + Clone> Rendezvous<S> {
 
     fn ranks(&self, key: u64) -> impl Iterator<Item = (Reverse<u64>, &S)> {
         let key = hash(&key);
-        let highest = move |seeds: &[u64]| seeds.iter().fold(0, |most, seed| mix64(key ^ seed).max(most));
+        let highest = move |seeds: &[u64]| seeds.iter().fold(0, |max, seed| mix64(key ^ seed).max(max));
         self.servers.iter().map(move |(server, seeds)| (Reverse(highest(seeds)), server))
     }
 }

@@ -24,14 +24,14 @@ impl<S: Ord + Hash + Clone> Ring<S> {
         Self::placed_by(servers, points, |server, nth| hash(&(server, nth)))
     }
 
-    /// Builds the ring with the points that `place` gives for the first, second, … virtual node of a server, counted from 0.
+    /// Builds the ring with the points that `position` gives for the first, second, … virtual node of a server, counted from 0.
     ///
     /// # Errors
     /// It fails where [`Ring::new`] does.
     pub fn placed_by(
         servers: &Servers<S>,
         points: u32,
-        place: impl Fn(&S, u64) -> u64,
+        position: impl Fn(&S, u64) -> u64,
     ) -> Result<Self, HashingError> {
         let places = servers.total_weight() * u64::from(points);
         if places == 0 {
@@ -42,7 +42,7 @@ impl<S: Ord + Hash + Clone> Ring<S> {
         }
         let mut all = Vec::with_capacity(places as usize);
         for (index, (server, weight)) in servers.as_slice().iter().enumerate() {
-            all.extend((0..u64::from(weight * points)).map(|nth| (place(server, nth), index)));
+            all.extend((0..u64::from(weight * points)).map(|nth| (position(server, nth), index)));
         }
         all.sort_unstable();
         Ok(Ring { servers: servers.clone(), points: all })

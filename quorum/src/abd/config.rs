@@ -45,8 +45,8 @@ impl Config {
             Quorum::of_size(size, &self.members)
                 .ok_or_else(|| format!("{name} is {size}: use 1 to {servers}"))
         };
-        let (read, write) =
-            (quorum("read_quorum", self.read_quorum)?, quorum("write_quorum", self.write_quorum)?);
+        let read = quorum("read_quorum", self.read_quorum)?;
+        let write = quorum("write_quorum", self.write_quorum)?;
         if !read.intersects(&write) {
             return Err(format!(
                 "a read quorum of {} and a write quorum of {} need not intersect: together they must be more than {servers}",

@@ -42,7 +42,8 @@ impl<V: Data> Node for Abd<V> {
     fn boot(id: NodeId, config: &Config, disk: Disk<V>, _: &mut Effects<Self>) -> Self {
         let (read_quorum, write_quorum) = config.quorums().unwrap_or_else(|error| panic!("{error}"));
         assert!(read_quorum.has(id), "{id} must be a member of its own cluster");
-        let (config, disk) = (config.clone(), Stable::recovered(disk));
+        let config = config.clone();
+        let disk = Stable::recovered(disk);
         Abd { id, config, read_quorum, write_quorum, disk, running: BTreeMap::new() }
     }
 

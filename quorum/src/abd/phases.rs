@@ -29,7 +29,8 @@ pub struct Running<V> {
 impl<V: Data> Abd<V> {
     /// Spec: Abd!Begin, Abd!Resume
     pub(super) fn begin(&mut self, caller: Caller, request: &Request<V>, out: &mut Effects<Self>) {
-        let (call, client) = (CallId::from(caller), caller.client);
+        let call = CallId::from(caller);
+        let client = caller.client;
         let (key, writes) = match request {
             Request::Read { key } => (*key, None),
             Request::Write { key, value } => (*key, Some(value.clone())),
@@ -131,7 +132,8 @@ impl<V: Data> Abd<V> {
     ///
     /// Spec: Abd!StoreOwn
     fn store(&mut self, running: Running<V>, out: &mut Effects<Self>) {
-        let (call, tag) = (CallId::from(running.caller), running.copy.tag);
+        let call = CallId::from(running.caller);
+        let tag = running.copy.tag;
         out.note(AbdEvent::StoredOwn { call, tag, had: self.copy(running.key).tag });
         self.keep_greater(running.key, &running.copy, out);
         let heard = BTreeSet::from([self.id]);
@@ -150,7 +152,8 @@ impl<V: Data> Abd<V> {
     /// Sends the request of the current phase to the servers that have not answered it.
     pub(super) fn ask(&self, client: ClientId, out: &mut Effects<Self>) {
         let Some(running) = self.running.get(&client) else { return };
-        let (call, key) = (running.caller.into(), running.key);
+        let call = running.caller.into();
+        let key = running.key;
         let question = match running.phase {
             Phase::Query => AbdMessage::Query { call, key },
             Phase::Store => AbdMessage::Store { call, key, copy: running.copy.clone() },

@@ -38,10 +38,12 @@ pub fn one_value_per_tag<'a, V: Data, I: Iterator<Item = (NodeId, &'a Abd<V>)>>(
         let mut copies = servers().map(|(other, server)| (other, server.copy(*key)));
         if let Some((other, theirs)) = copies.find(|(_, theirs)| theirs.tag == copy.tag && theirs != copy) {
             let show = |value: &Option<V>| value.as_ref().map_or("no value".into(), |it| readable(it));
-            let (tag, ours, theirs) = (copy.tag, show(&copy.value), show(&theirs.value));
-            let story =
+            let tag = copy.tag;
+            let ours = show(&copy.value);
+            let theirs = show(&theirs.value);
+            let message =
                 format!("under the tag {tag} of key {key}, {id} has {ours}, but {other} has {theirs}");
-            return Err(Violation::new(Watch::PROPERTIES[0], story));
+            return Err(Violation::new(Watch::PROPERTIES[0], message));
         }
     }
     Ok(())
@@ -66,12 +68,13 @@ pub fn quorum_has_the_answer<'a, V: Data, I: Iterator<Item = (NodeId, &'a Abd<V>
         let Effect::Event(AbdEvent::Answered { call, tag }) = effect else { continue };
         let Some((_, Abd { config, .. })) = servers().next() else { continue };
         let lack = servers().filter(|(_, server)| server.copy(*key).tag < *tag).count();
-        let (have, needed) = (config.members.len().saturating_sub(lack), config.write_quorum);
+        let have = config.members.len().saturating_sub(lack);
+        let needed = config.write_quorum;
         if have < needed {
-            let story = format!(
+            let message = format!(
                 "{call} is answered with the tag {tag} of key {key}, but only {have} of the required {needed} servers have it"
             );
-            return Err(Violation::new(Watch::PROPERTIES[1], story));
+            return Err(Violation::new(Watch::PROPERTIES[1], message));
         }
     }
     Ok(())

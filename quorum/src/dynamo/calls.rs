@@ -66,7 +66,8 @@ impl<V: Data> Dynamo<V> {
     /// Asks each home whose slot is empty. Once they have been silent, it also asks a stand-in for each.
     pub(super) fn ask(&mut self, id: CallId, out: &mut Effects<Self>) {
         let Some(call) = self.calls.get(&id) else { return };
-        let (key, is_put) = (call.key, call.work == Work::Put);
+        let key = call.key;
+        let is_put = call.work == Work::Put;
         let silent: Vec<_> =
             self.homes(key).into_iter().filter(|home| !call.filled.contains_key(home)).collect();
         let mut asked: Vec<_> = silent.iter().map(|home| (*home, *home)).collect();
@@ -92,13 +93,16 @@ impl<V: Data> Dynamo<V> {
     pub(super) fn on_silence(&mut self, id: CallId, out: &mut Effects<Self>) {
         let Some(call) = self.calls.get_mut(&id) else { return };
         call.timeouts += 1;
-        let (caller, key, timeouts) = (call.caller, call.key, call.timeouts);
+        let caller = call.caller;
+        let key = call.key;
+        let timeouts = call.timeouts;
         // An answered put has one more try, so that the third copy exists, too.
         let tries =
             if call.is_answered { usize::from(call.work == Work::Put) } else { self.config.members.len() };
         match &call.work {
             Work::Find { value, context } if self.config.sloppy => {
-                let (value, context) = (value.clone(), context.clone());
+                let value = value.clone();
+                let context = context.clone();
                 self.close(id, out);
                 self.write(caller, key, value, context.as_ref(), out);
             }

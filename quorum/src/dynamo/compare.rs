@@ -25,7 +25,8 @@ impl<V: Data> Dynamo<V> {
     }
 
     pub(super) fn on_hashes(&self, from: NodeId, hashes: &[(u32, u64)], out: &mut Effects<Self>) {
-        let (mut below, mut leaves) = (Vec::new(), BTreeSet::new());
+        let mut below = Vec::new();
+        let mut leaves = BTreeSet::new();
         for &(branch, _) in hashes.iter().filter(|(branch, theirs)| self.trees.hash(from, *branch) != *theirs)
         {
             match self.trees.children(branch) {

@@ -43,7 +43,7 @@ impl Config {
     pub fn new(members: impl IntoIterator<Item = NodeId>) -> Config {
         let members: Vec<_> = members.into_iter().collect();
         let replicas = members.len().min(3);
-        let ms = |least, most| Duration::from_millis(least)..Duration::from_millis(most);
+        let ms = |min, max| Duration::from_millis(min)..Duration::from_millis(max);
         Config {
             members,
             points: 16,
@@ -67,14 +67,14 @@ impl Config {
         if let Some(member) = self.members.iter().find(|member| u16::try_from(member.0).is_err()) {
             return Err(format!("members has {member}: number the servers below 65536"));
         }
-        for (name, value, most) in [
+        for (name, value, max) in [
             ("replicas", self.replicas, self.members.len()),
             ("read_quorum", self.read_quorum, self.replicas),
             ("write_quorum", self.write_quorum, self.replicas),
             ("tree_levels", self.tree_levels as usize, MAX_LEVELS as usize),
         ] {
-            if !(1..=most).contains(&value) {
-                return Err(format!("{name} is {value}: use 1 to {most}"));
+            if !(1..=max).contains(&value) {
+                return Err(format!("{name} is {value}: use 1 to {max}"));
             }
         }
         check_pause("patience", &self.patience)?;

@@ -94,22 +94,35 @@ impl Ledger {
         self.acknowledged(key).filter(|(_, write)| write.is_delete).map(|(call, _)| call).collect()
     }
 
-    /// Checks [`READS_ARE_FRESH`] for a get. `due` has the puts that were due when it began.
+    /// Checks [`READS_ARE_FRESH`] for a get. `expected` has the puts that were due when it began.
     ///
     /// # Errors
     /// Names a put that the get has missed.
-    pub fn check_get<V>(&self, get: CallId, due: &[CallId], found: &[Sibling<V>]) -> Result<(), Violation> {
+    pub fn check_get<V>(
+        &self,
+        get: CallId,
+        expected: &[CallId],
+        found: &[Sibling<V>],
+    ) -> Result<(), Violation> {
         let is_missed = |put: &&CallId| !self.replaced.contains(put) && found.iter().all(|it| it.by != **put);
-        fresh(get, due.iter().find(is_missed))
+        fresh(get, expected.iter().find(is_missed))
     }
 
     /// Checks [`READS_ARE_FRESH`] for the deletes that were due. A get returns no tombstones, so only its context shows them.
     ///
     /// # Errors
     /// Names a delete that the get has missed.
-    pub fn check_deletes(&self, get: CallId, due: &[CallId], context: &Context) -> Result<(), Violation> {
+    pub fn check_deletes(
+        &self,
+        get: CallId,
+        expected: &[CallId],
+        context: &Context,
+    ) -> Result<(), Violation> {
         let is_unseen = |delete: &Write| !delete.dots.iter().any(|dot| context.seen.contains(*dot));
-        fresh(get, due.iter().find(|call| self.current.get(&(context.key, **call)).is_some_and(is_unseen)))
+        fresh(
+            get,
+            expected.iter().find(|call| self.current.get(&(context.key, **call)).is_some_and(is_unseen)),
+        )
     }
 
     /// Checks [`NO_WRITE_IS_LOST`], [`WRITES_HAVE_W_COPIES`] and [`DELETED_STAYS_DELETED`] for a key, of which `held` has the versions on all disks.
@@ -127,25 +140,25 @@ impl Ledger {
             let copies =
                 held.iter().filter(|(_, versions)| versions.values().any(|it| it.by == call)).count();
             if copies == 0 {
-                let story =
+                let message =
                     format!("{call} of key {key} was acknowledged and never replaced, but no disk has it");
-                return Err(Violation::new(NO_WRITE_IS_LOST, story));
+                return Err(Violation::new(NO_WRITE_IS_LOST, message));
             }
             let due = write_quorum - write.disks_lost;
             if copies < due {
-                let story = format!(
+                let message = format!(
                     "{call} of key {key} was acknowledged, but is on only {copies} of the required {due} disks"
                 );
-                return Err(Violation::new(WRITES_HAVE_W_COPIES, story));
+                return Err(Violation::new(WRITES_HAVE_W_COPIES, message));
             }
         }
         let Some(buried) = self.buried.get(&key) else { return Ok(()) };
         let back = all().find(|(_, (dot, sibling))| sibling.value.is_some() && buried.contains(*dot));
         back.map_or(Ok(()), |(server, (_, Sibling { by, .. }))| {
-            let story = format!(
+            let message = format!(
                 "{server} has the value that {by} put in key {key}, although its tombstone may already be collected"
             );
-            Err(Violation::new(DELETED_STAYS_DELETED, story))
+            Err(Violation::new(DELETED_STAYS_DELETED, message))
         })
     }
 
@@ -183,10 +196,10 @@ pub(super) fn check_write<V: Data>(
     let spared =
         all.find(|(_, (dot, it))| it.value.is_some() && read.contains(*dot) && !replaced.contains(*dot));
     spared.map_or(Ok(()), |(server, (_, Sibling { by, .. }))| {
-        let story = format!(
+        let message = format!(
             "{server} has the value that {by} put in key {key}, which {call} had read and does not replace"
         );
-        Err(Violation::new(DELETED_STAYS_DELETED, story))
+        Err(Violation::new(DELETED_STAYS_DELETED, message))
     })
 }
 

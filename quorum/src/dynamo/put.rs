@@ -63,7 +63,8 @@ impl<V: Data> Dynamo<V> {
             // The client has gone on to its next put while this server looked for a home.
             return;
         }
-        let (mut entry, homes) = (self.entry(key), self.homes(key));
+        let mut entry = self.entry(key);
+        let homes = self.homes(key);
         let is_stand_in = !homes.contains(&self.id);
         let seen = context.map(|context| without_retired(&context.seen, &entry, &homes)).unwrap_or_default();
         if is_stand_in {

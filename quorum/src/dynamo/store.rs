@@ -73,7 +73,8 @@ impl<V: Data> Dynamo<V> {
 
     /// Brings the trees and the lists of hints and tombstones up to date with the entry of this key.
     pub(super) fn index(&mut self, key: Key, out: &mut Effects<Self>) {
-        let (homes, entry) = (self.homes(key), self.disk.entries.get(&key));
+        let homes = self.homes(key);
+        let entry = self.disk.entries.get(&key);
         let (list, belongs, timer, every) = if homes.contains(&self.id) {
             self.trees.set(key, entry.map(|entry| hash(&entry.versions)), &homes);
             let is_dead = self.config.collects && entry.is_some_and(|entry| !has_value(&entry.versions));

@@ -98,8 +98,8 @@ impl<V: Data> Watch<V> {
     }
 
     fn booted(&mut self, server: &Dynamo<V>) -> Result<(), Violation> {
-        (self.write_quorum, self.reads_are_fresh) =
-            (server.config.write_quorum, server.config.reads_are_fresh());
+        self.write_quorum = server.config.write_quorum;
+        self.reads_are_fresh = server.config.reads_are_fresh();
         self.held.values_mut().for_each(|servers| drop(servers.remove(&server.id)));
         self.postponed.retain(|(id, _), _| *id != server.id);
         for (key, entry) in &server.disk.entries {

@@ -184,6 +184,7 @@ fn settings_that_are_not_safe_are_refused() {
 #[test]
 #[should_panic(expected = "A Quorum Has Each Answer violated: c1#1 is answered with the tag 1.c1")]
 fn the_watch_sees_an_answer_that_no_quorum_has() {
-    let (call, tag) = (CallId { client: ClientId(1), number: 1 }, Tag { number: 1, client: ClientId(1) });
+    let call = CallId { client: ClientId(1), number: 1 };
+    let tag = Tag { number: 1, client: ClientId(1) };
     half_written().hand(2, 1, AbdMessage::Stored { call, key: 0, tag });
 }

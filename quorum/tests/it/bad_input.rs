@@ -33,8 +33,10 @@ fn caller(client: u64, number: u64) -> Caller {
 }
 
 fn of_abd((kind, [from, client, number, key, a, b]): Drawn) -> Input<Abd<u64>> {
-    let (caller, key) = (caller(client, number), key % 2);
-    let (call, tag) = (CallId::from(caller), Tag { number: a, client: ClientId(b as u32) });
+    let caller = caller(client, number);
+    let key = key % 2;
+    let call = CallId::from(caller);
+    let tag = Tag { number: a, client: ClientId(b as u32) };
     let copy = Tagged { tag, value: b.checked_sub(1) };
     let message = match kind % 7 {
         0 => return Input::Request(caller, abd::Request::Read { key }),
@@ -50,7 +52,9 @@ fn of_abd((kind, [from, client, number, key, a, b]): Drawn) -> Input<Abd<u64>> {
 
 fn of_dynamo((kind, [from, era, number, key, a, b]): Drawn) -> Input<Dynamo<u64>> {
     use dynamo::{Request, Timer};
-    let (caller, home, value) = (caller(1, number), NodeId(a as u32), b.checked_sub(2));
+    let caller = caller(1, number);
+    let home = NodeId(a as u32);
+    let value = b.checked_sub(2);
     let call = CallId::from(caller);
     let writer = |server: u64| Writer { server: NodeId(server as u32), disk: 0, epoch: 1 }.into();
     let seen = VersionVector::of([(writer(a), b)]).expect("a vector");

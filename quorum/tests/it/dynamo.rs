@@ -35,9 +35,9 @@ impl Store {
     }
 
     /// A new client asks the server at this place of the ring. The server waits for the others as long as it is willing to.
-    fn call(&mut self, place: usize, request: Request<char>) -> Option<Answer<Response<char>>> {
+    fn call(&mut self, index: usize, request: Request<char>) -> Option<Answer<Response<char>>> {
         self.clients += 1;
-        let caller = self.cluster.call(self.ring[place], self.clients, 1, request);
+        let caller = self.cluster.call(self.ring[index], self.clients, 1, request);
         self.finish(caller)
     }
 
@@ -50,12 +50,12 @@ impl Store {
         self.cluster.answers_to(caller).last().copied().cloned()
     }
 
-    fn put(&mut self, place: usize, value: Option<char>, context: Option<Context>) -> bool {
-        self.call(place, Request::Put { key: 0, value, context }) == Some(Answer::Done(Response::Written))
+    fn put(&mut self, index: usize, value: Option<char>, context: Option<Context>) -> bool {
+        self.call(index, Request::Put { key: 0, value, context }) == Some(Answer::Done(Response::Written))
     }
 
-    fn get(&mut self, place: usize) -> (String, Context) {
-        match self.call(place, Request::Get { key: 0 }) {
+    fn get(&mut self, index: usize) -> (String, Context) {
+        match self.call(index, Request::Get { key: 0 }) {
             Some(Answer::Done(Response::Found { siblings, context })) => {
                 (siblings.iter().map(|sibling| sibling.value).collect(), context)
             }
@@ -65,8 +65,8 @@ impl Store {
 
     /// Only the servers at these places are up.
     fn up(&mut self, places: &[usize]) {
-        for (place, id) in self.ring.clone().into_iter().enumerate() {
-            match (self.cluster.is_up(id), places.contains(&place)) {
+        for (index, id) in self.ring.clone().into_iter().enumerate() {
+            match (self.cluster.is_up(id), places.contains(&index)) {
                 (true, false) => self.cluster.crash(id),
                 (false, true) => self.cluster.restart(id),
                 _ => {}
@@ -188,10 +188,10 @@ fn a_delete_spares_a_put_that_it_has_not_seen() {
 fn a_put_that_is_tried_again_is_one_sibling() {
     let mut store = Store::new(config(3));
     let put = Request::Put { key: 0, value: Some('a'), context: None };
-    for (place, versions) in [(0, "a"), (0, "a"), (1, "aa")] {
+    for (index, versions) in [(0, "a"), (0, "a"), (1, "aa")] {
         store.up(&[]);
         store.up(ALL);
-        let caller = store.cluster.call(store.ring[place], 99, 1, put.clone());
+        let caller = store.cluster.call(store.ring[index], 99, 1, put.clone());
         assert_eq!(store.finish(caller), Some(Answer::Done(Response::Written)));
         assert_eq!(store.held(), [versions; 3]);
         assert_eq!(store.get(2).0, "a");
@@ -384,7 +384,8 @@ fn settings_that_make_no_sense_are_refused_and_quorums_need_not_meet() {
 #[test]
 fn the_ledger_sees_a_put_with_fewer_than_w_copies_before_any_disk_is_lost() {
     let store = Store::with_a(config(3));
-    let (mut ledger, versions) = (store.ledger(), store.cluster.node(1).versions(0));
+    let mut ledger = store.ledger();
+    let versions = store.cluster.node(1).versions(0);
     let held = [(NodeId(1), &versions), (NodeId(2), &versions)];
     assert_eq!(ledger.check_key(0, &held, 2), Ok(()));
     assert!(ledger.check_key(0, &held[..1], 2).is_err_and(|it| it.property == WRITES_HAVE_W_COPIES));
@@ -397,7 +398,8 @@ fn the_ledger_sees_a_get_that_misses_an_acknowledged_delete() {
     let mut store = Store::with_a(config(3));
     let (_, before) = store.get(0);
     assert!(store.put(0, None, Some(before.clone())));
-    let (ledger, get) = (store.ledger(), CallId { client: ClientId(99), number: 1 });
+    let ledger = store.ledger();
+    let get = CallId { client: ClientId(99), number: 1 };
     let due = ledger.due_deletes(0);
     assert_eq!(ledger.check_deletes(get, &due, &store.get(0).1), Ok(()));
     assert!(ledger.check_deletes(get, &due, &before).is_err_and(|it| it.property == READS_ARE_FRESH));

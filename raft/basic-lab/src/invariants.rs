@@ -75,7 +75,8 @@ impl History {
 
     fn check_applied(&mut self, (id, server): Running<'_>, after: Index) -> Verdict {
         for index in after.min(self.committed.len()) + 1..=server.commit_index {
-            let (entry, term) = (&server.disk.log[index - 1], server.disk.current_term);
+            let entry = &server.disk.log[index - 1];
+            let term = server.disk.current_term;
             match self.committed.get_mut(index - 1) {
                 None => self.committed.push((entry.clone(), term)),
                 Some((known, since)) if known == entry => *since = term.min(*since),
@@ -125,7 +126,8 @@ impl History {
 fn check_logs_match((id, one): Running<'_>, (other_id, other): Running<'_>, unchanged: Index) -> Verdict {
     for (before, (a, b)) in one.disk.log.iter().zip(&other.disk.log).enumerate().skip(unchanged) {
         if a.term == b.term && (a != b || one.disk.term_at(before) != other.disk.term_at(before)) {
-            let (index, term) = (before + 1, a.term);
+            let index = before + 1;
+            let term = a.term;
             let message = format!(
                 "{id} and {other_id} both have term {term} at index {index}, but their logs differ up to there"
             );

@@ -16,7 +16,8 @@ pub(crate) fn check(
     after: &View,
 ) -> Result<(), Violation> {
     let Input::Message(_, rpc) = input else { return Ok(()) };
-    let (is_earlier, is_later) = (rpc.term() < before.current_term, rpc.term() > before.current_term);
+    let is_earlier = rpc.term() < before.current_term;
+    let is_later = rpc.term() > before.current_term;
     let is_from_leader = matches!(rpc, Rpc::AppendEntries(_)) && !is_earlier;
     let votes = effects
         .iter()

@@ -22,8 +22,10 @@ fn reader() -> Box<dyn Salvage> {
 /// A log does not say how far it is committed, and its last entry may have been acknowledged. So a follower boots from the log, and
 /// hears that all of it is committed. Sessions then keep a repeated call from taking effect twice, as in the old cluster.
 fn read(durable: Persistent<Command>) -> Result<Salvaged, String> {
-    let (follower, leader) = (NodeId(1), NodeId(2));
-    let (term, last) = (durable.current_term, durable.log.last());
+    let follower = NodeId(1);
+    let leader = NodeId(2);
+    let term = durable.current_term;
+    let last = durable.log.last();
     let mut settings = Settings::new([follower, leader]);
     settings.snapshot_after_bytes = None;
     let mut effects = Effects::<FullNode>::default();

@@ -48,16 +48,19 @@ const MAX_RESERVED_ENTRIES: usize = 1 << 16;
 impl<C: Data> Log<C> {
     /// Stores the snapshot and drops the entries up to `base`. Drops all entries if the log lacks the snapshot's last entry.
     pub(crate) fn compact(&mut self, snapshot: &Snapshot, base: Index) -> Garbage {
-        let (index, is_prefix) = (snapshot.index(), self.has(snapshot.head.last));
+        let index = snapshot.index();
+        let is_prefix = self.has(snapshot.head.last);
         let mut dropped = Vec::new();
         if !is_prefix {
-            (dropped, self.base) = (mem::take(&mut self.entries), snapshot.head.last);
+            dropped = mem::take(&mut self.entries);
+            self.base = snapshot.head.last;
         } else if base > self.base() && base <= index {
             let base = self.up_to(base);
             // The log will soon be as long again, and growing there step by step would copy it several times.
             let mut staying = Vec::with_capacity(self.entries.capacity().min(MAX_RESERVED_ENTRIES));
             staying.extend(self.entries.drain(self.count_up_to(base.last_log_index)..));
-            (dropped, self.base) = (mem::replace(&mut self.entries, staying), base);
+            dropped = mem::replace(&mut self.entries, staying);
+            self.base = base;
         }
         let Compacted { chunks, changes, .. } = &mut self.compacted;
         chunks.retain(|chunk| chunk.head.last.last_log_index > index);
@@ -97,12 +100,15 @@ impl<C: Data> Log<C> {
     /// Splits the log into an empty one and the records that fill it. A log without pieces stays whole.
     pub(crate) fn split(&self) -> Option<(Log<C>, Vec<Record<C>>)> {
         let (last, others) = self.pieces.whole.as_ref()?.split_last()?;
-        let (mut records, mut bytes, mut after) = (Vec::new(), 0, self.base());
+        let mut records = Vec::new();
+        let mut bytes = 0;
+        let mut after = self.base();
         for (index, entry) in self.iter() {
             bytes += entry.weight();
             if bytes >= RECORD_BYTES || index == self.last_index() {
                 records.push(Record::Append { after, entries: self.slice(after, index).into() });
-                (bytes, after) = (0, index);
+                bytes = 0;
+                after = index;
             }
         }
         records.extend(others.iter().cloned().map(Record::Piece));

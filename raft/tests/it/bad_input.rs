@@ -176,16 +176,16 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
         (Config { max_appends_in_flight: 0, ..good.clone() }, "at least 1"),
     ] {
         let error = config.validate().expect_err(why).to_string();
-        let said = says_why(|| boot(1, &config)).expect("it does not start");
-        assert!(error.contains(why) && said.contains(why), "{error}; {said}");
+        let message = says_why(|| boot(1, &config)).expect("it does not start");
+        assert!(error.contains(why) && message.contains(why), "{error}; {message}");
     }
 }
 
 /// Returns the panic message, if there is a panic.
 pub(crate) fn says_why(act: impl FnOnce()) -> Option<String> {
     let panic = catch_unwind(AssertUnwindSafe(act)).err()?;
-    let said = panic.downcast_ref::<String>().cloned();
-    Some(said.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string)).unwrap_or_default())
+    let error = panic.downcast_ref::<String>().cloned();
+    Some(error.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string)).unwrap_or_default())
 }
 
 /// Generates small numbers, so that messages collide, or mostly numbers near `u64::MAX`.

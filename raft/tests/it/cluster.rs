@@ -65,7 +65,9 @@ pub(crate) fn no_ops(terms: &[u64]) -> Arc<[Entry<Command>]> {
 
 /// Builds a request of round 0 with these entries, which follow entry `prev` of `prev_term`.
 pub(crate) fn append_entries<C>(prev: u64, prev_term: u64, entries: Arc<[Entry<C>]>, commit: u64) -> Body<C> {
-    let (prev_log_index, prev_log_term, leader_commit) = (Index(prev), Term(prev_term), Index(commit));
+    let prev_log_index = Index(prev);
+    let prev_log_term = Term(prev_term);
+    let leader_commit = Index(commit);
     Body::AppendEntries(AppendEntries { prev_log_index, prev_log_term, entries, leader_commit, round: 0 })
 }
 
@@ -144,8 +146,8 @@ impl<N: AsServer<Store>> Cluster<N> {
     pub(crate) fn hold_back(&mut self, from: u32, to: u32) -> Wire {
         assert_eq!(self.on_the_way(from, to).len(), 1, "which message from n{from} to n{to}?");
         let on_link = |envelope: &Envelope| envelope.from == n(from) && envelope.to == n(to);
-        let place = self.network.iter().position(on_link).expect("it was counted");
-        self.network.remove(place).message
+        let position = self.network.iter().position(on_link).expect("it was counted");
+        self.network.remove(position).message
     }
 
     /// Times out the leader's quorum checks until it steps down.

@@ -8,8 +8,8 @@ use synod_raft::{Config, Entry, Index, Log, Payload, Persistent, Raft, Record, T
 type Disk = Persistent<u8>;
 
 /// Entries whose terms never decrease, as in any log.
-fn entries(from_term: u64, most: usize) -> impl Strategy<Value = Vec<Entry<u8>>> {
-    prop::collection::vec((0..3u64, any::<u8>()), 0..most).prop_map(move |steps| {
+fn entries(from_term: u64, max: usize) -> impl Strategy<Value = Vec<Entry<u8>>> {
+    prop::collection::vec((0..3u64, any::<u8>()), 0..max).prop_map(move |steps| {
         let mut term = from_term;
         let entry = |(step, _)| {
             term += step;

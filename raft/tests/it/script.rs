@@ -49,7 +49,7 @@ impl Words for Raft {
     }
 
     fn tell(message: &Wire) -> String {
-        let said = match &message.body {
+        let text = match &message.body {
             Body::PreVote(last) | Body::PreVoteAgain { last_log: last, .. } | Body::RequestVote(last) => {
                 format!("log ends at {} of term {}", last.last_log_index, last.last_log_term)
             }
@@ -77,7 +77,7 @@ impl Words for Raft {
             },
             _ => return format!("{} (term {}) {message}", message.kind(), message.term),
         };
-        format!("{} (term {}) {said}", message.kind(), message.term)
+        format!("{} (term {}) {text}", message.kind(), message.term)
     }
 
     fn disk(record: &Record<Command>) -> Option<String> {

@@ -189,7 +189,9 @@ impl Breaker {
     fn enter(&mut self, circuit: Circuit) {
         self.circuit = circuit;
         self.period += 1;
-        (self.recent, self.probes_sent, self.probes_passed) = (0, 0, 0);
+        self.recent = 0;
+        self.probes_sent = 0;
+        self.probes_passed = 0;
         self.to_arm = (circuit == Circuit::Open).then_some(self.settings.open_for);
     }
 }

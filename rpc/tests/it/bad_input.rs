@@ -15,7 +15,7 @@ use crate::pair;
 #[test]
 fn bad_settings_are_refused_with_a_remedy() {
     let backwards = Duration::from_secs(2)..Duration::from_secs(1);
-    for (config, said) in [
+    for (config, expected) in [
         (Config { layers: 2, ..pair() }, "layers is 2: with 2 nodes, give 1 to 1"),
         (Config { attempts: 0, ..pair() }, "attempts is 0"),
         (Config { timeout: Duration::ZERO, ..pair() }, "timeout is 0ns: give a time above zero"),
@@ -24,8 +24,8 @@ fn bad_settings_are_refused_with_a_remedy() {
         (Config { queue: Some(0), ..pair() }, "bound is zero"),
         (Config { backoff: Some(Jitter::Full), backoff_waits: backwards, ..pair() }, "below its base"),
     ] {
-        let why = config.validate().expect_err(said);
-        assert!(why.contains(said), "{why}");
+        let why = config.validate().expect_err(expected);
+        assert!(why.contains(expected), "{why}");
     }
     assert_eq!(Config { attempts: u32::MAX, ..pair() }.validate(), Ok(()));
 }

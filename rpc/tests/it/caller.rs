@@ -96,7 +96,8 @@ fn hedges_do_not_keep_a_breaker_from_closing() {
 
 #[test]
 fn a_hedge_that_the_bulkhead_refuses_costs_no_token() {
-    let (budget, hedge_after) = (Some(Earning::PerSuccess), Some(MS(10)));
+    let budget = Some(Earning::PerSuccess);
+    let hedge_after = Some(MS(10));
     let (mut cluster, _) =
         called(Config { budget, budget_ceiling: 1, hedge_after, bulkhead: Some(1), ..pair() });
     cluster.fire(1, Timer::Hedge(1));

@@ -66,7 +66,8 @@ fn refusals(config: &Config, lefts: &[u64]) -> (Vec<Failure>, u64) {
     let mut server = out.boot(Time::ZERO, NodeId(2), config, Ledger::default());
     let tries = (1..).zip(lefts).map(|(serial, left)| {
         let call = CallId { client: ClientId(1), number: serial, part: 0 };
-        let (attempt, left) = (AttemptId { serial, nth: 1 }, Some(Duration::from_millis(*left)));
+        let attempt = AttemptId { serial, nth: 1 };
+        let left = Some(Duration::from_millis(*left));
         (0, Input::Message(NodeId(1), Message::Try { call, attempt, left }))
     });
     let mut refusals = Vec::new();

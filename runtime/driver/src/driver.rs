@@ -66,8 +66,8 @@ enum Content {
 
 impl Effects for Asked {
     fn send(&mut self, place: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool) {
-        let (after_records, content) =
-            (if is_early { 0 } else { self.written }, Content::Message(to, message));
+        let after_records = if is_early { 0 } else { self.written };
+        let content = Content::Message(to, message);
         self.outputs.push_back(Output { cause: self.cause, place, after_records, content });
     }
 
@@ -171,7 +171,8 @@ impl Driver {
         };
         let packet = self.next_packet();
         let context = self.node.emit(&mut self.steps, Plain::Sent { packet, to, cause, effect: place });
-        let (life, sequence) = (self.life, self.sequence);
+        let life = self.life;
+        let sequence = self.sequence;
         let parcel =
             move |kind: &'static str, payload| Parcel { life, sequence, kind: kind.into(), context, payload };
         let sent =
@@ -270,7 +271,8 @@ impl Machine for Driver {
     }
 
     fn synced(&mut self, now: Time, records: u64, wire: &mut dyn Wire) {
-        (self.steps.now, self.synced) = (now, records);
+        self.steps.now = now;
+        self.synced = records;
         self.node.emit(&mut self.steps, Plain::Synced { records });
         while let Some(output) = self.waiting.pop_front_if(|output| output.after_records <= records) {
             self.let_out(output, wire);
@@ -282,7 +284,8 @@ impl Machine for Driver {
         // A timer that sets itself for the same moment does long work in steps, so the server gets a turn between two of them.
         self.node.begin_tick();
         for _ in 0..STEPS_PER_TICK {
-            let (own, is_due) = (self.to_itself.pop_front(), self.node.take_due_timer(now));
+            let own = self.to_itself.pop_front();
+            let is_due = self.node.take_due_timer(now);
             if own.is_none() && !is_due {
                 break;
             }

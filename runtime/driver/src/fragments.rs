@@ -74,7 +74,8 @@ impl Fragments {
                 Ok(parcel) => {
                     let (fragment, sent) = fragment(&parcel, 0);
                     self.due.push((*to, FRAGMENT, fragment));
-                    (*heard, *outgoing) = (now, Outgoing::Sending { parcel, sent });
+                    *heard = now;
+                    *outgoing = Outgoing::Sending { parcel, sent };
                     true
                 }
                 Err(error) => error == mpsc::TryRecvError::Empty,
@@ -111,7 +112,8 @@ impl Fragments {
         if length > MAX_BYTES || end > length || [FRAGMENT, RECEIPT].contains(&&*kind) {
             return Err("the fragment is not part of a message".to_owned());
         }
-        let (life, context) = (parcel.life, Context::parse(&traceparent));
+        let life = parcel.life;
+        let context = Context::parse(&traceparent);
         let mut whole = match self.incoming.remove(&from) {
             _ if offset == 0 => Parcel { life, sequence, kind: kind.into(), context, payload: Vec::new() },
             Some((_, it)) if (it.life, it.sequence, it.payload.len()) == (life, sequence, offset) => it,
@@ -136,16 +138,17 @@ impl Fragments {
         self.due.push((to, RECEIPT, payload));
     }
 
-    fn on_receipt(&mut self, now: Time, from: NodeId, (life, sequence, received): (u64, u64, usize)) {
+    fn on_receipt(&mut self, now: Time, from: NodeId, (incarnation, sequence, received): (u64, u64, usize)) {
         let Some((heard, Outgoing::Sending { parcel, sent })) = self.outgoing.get_mut(&from) else { return };
-        if (life, sequence) != (parcel.life, parcel.sequence) {
+        if (incarnation, sequence) != (parcel.life, parcel.sequence) {
             return;
         }
         if received != *sent || received == parcel.payload.len() {
             return self.give_up(from);
         }
         let (next, end) = fragment(parcel, received);
-        (*heard, *sent) = (now, end);
+        *heard = now;
+        *sent = end;
         self.due.push((from, FRAGMENT, next));
     }
 }
@@ -155,7 +158,8 @@ fn fragment(parcel: &Parcel, offset: usize) -> (Vec<u8>, usize) {
     let Parcel { sequence, kind, context, payload, .. } = parcel;
     let traceparent = context.as_ref().map(ToString::to_string).unwrap_or_default();
     let label: Label = (*sequence, kind.to_string(), traceparent, payload.len() as u64, offset);
-    let (mut bytes, end) = (Vec::new(), payload.len().min(offset + FRAGMENT_BYTES));
+    let mut bytes = Vec::new();
+    let end = payload.len().min(offset + FRAGMENT_BYTES);
     frame::append(&mut bytes, 0, |bytes| codec::write(bytes, &label));
     bytes.extend_from_slice(&payload[offset..end]);
     (bytes, end)

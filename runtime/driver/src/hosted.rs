@@ -47,8 +47,8 @@ pub(crate) trait Hosted {
 
 /// Takes the effects of a step. `place` is the index of an effect.
 pub(crate) trait Effects {
-    fn send(&mut self, place: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool);
-    fn reply(&mut self, place: u32, caller: Caller, answer: AnyAnswer);
+    fn send(&mut self, index: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool);
+    fn reply(&mut self, index: u32, caller: Caller, answer: AnyAnswer);
     /// Returns the length of the record's frame.
     fn persist(&mut self, encode: &dyn Fn(&mut Vec<u8>)) -> usize;
     /// Draws the delay of a timer. An empty range gives its start.
@@ -168,7 +168,8 @@ impl<N: Node> Typed<N> {
         }
         effects.seed_choices(choices);
         let node = effects.boot(clock, steps.id, &config, durable.clone());
-        let (snapshot_worker, spans) = (SnapshotWorker::start(durable), Spans(tracer));
+        let snapshot_worker = SnapshotWorker::start(durable);
+        let spans = Spans(tracer);
         let mut it = Typed {
             node,
             config,
@@ -228,7 +229,8 @@ impl<N: Node> Hosted for Typed<N> {
         self.effects.step(clock, &mut self.node, &input);
         self.report_choices(steps);
         self.spans.emit(steps, Place::Node(steps.id), parent, &mut || {
-            let (input, effects) = (Cow::Borrowed(&input), self.effects.as_slice().into());
+            let input = Cow::Borrowed(&input);
+            let effects = self.effects.as_slice().into();
             StepKind::Handled { clock, packet, input, effects, view: self.node.view() }
         });
     }

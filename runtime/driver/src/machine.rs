@@ -161,8 +161,8 @@ impl Parcel {
 }
 
 /// Names a packet in recordings, so that sender and receiver agree: 8 bits of the node, 24 of its incarnation, 32 of the sequence.
-pub fn packet(from: NodeId, life: u64, sequence: u64) -> PacketId {
-    PacketId(u64::from(from.0) << 56 | (life & 0xff_ffff) << 32 | sequence & 0xffff_ffff)
+pub fn packet(from: NodeId, incarnation: u64, sequence: u64) -> PacketId {
+    PacketId(u64::from(from.0) << 56 | (incarnation & 0xff_ffff) << 32 | sequence & 0xffff_ffff)
 }
 
 #[derive(Clone, Debug, PartialEq)]

@@ -144,17 +144,17 @@ fn survey(path: &Path, ending: &mut HashSet<u64>, calls: &mut Calls) -> Result<O
             lines.refused(&format!("a recording begins with a line that has \"schema\":\"{SCHEMA}\""))
         );
     }
-    let mut life = Life { path: path.to_owned(), head, booted_with: 0, synced: 0, ends: 0 };
+    let mut incarnation = Life { path: path.to_owned(), head, booted_with: 0, synced: 0, ends: 0 };
     while let Some(step) = lines.step()? {
         let (name, fields) = what(&step);
-        let records = fields["records"].as_u64().unwrap_or(life.synced);
-        life.booted_with = if name == "booted" { records } else { life.booted_with };
-        life.synced = records;
-        life.ends = life.number("booted").saturating_add(step["at"].as_u64().unwrap_or(0));
+        let records = fields["records"].as_u64().unwrap_or(incarnation.synced);
+        incarnation.booted_with = if name == "booted" { records } else { incarnation.booted_with };
+        incarnation.synced = records;
+        incarnation.ends = incarnation.number("booted").saturating_add(step["at"].as_u64().unwrap_or(0));
         ending.extend(ended(&step));
         calls.survey(&step);
     }
-    Ok((life.ends > 0).then_some(life))
+    Ok((incarnation.ends > 0).then_some(incarnation))
 }
 
 /// The steps of one node through all its incarnations, with times since 1970.
@@ -170,30 +170,33 @@ struct Lane {
 impl Lane {
     fn fill(&mut self, run_ends: u64) -> Result<(), MergeError> {
         while self.ready.is_empty() {
-            let Some((life, lines)) = &mut self.reading else {
-                let Some(life) = self.lives.pop_front() else { return Ok(()) };
-                let mut lines = Lines::open(&life.path)?;
+            let Some((incarnation, lines)) = &mut self.reading else {
+                let Some(incarnation) = self.lives.pop_front() else { return Ok(()) };
+                let mut lines = Lines::open(&incarnation.path)?;
                 lines.next()?;
-                self.reading = Some((life, lines));
+                self.reading = Some((incarnation, lines));
                 self.causes.clear();
                 continue;
             };
             if let Some(step) = lines.step()? {
                 self.ready.push_back((
-                    life.number("booted").saturating_add(step["at"].as_u64().unwrap_or(0)),
+                    incarnation.number("booted").saturating_add(step["at"].as_u64().unwrap_or(0)),
                     step,
                 ));
                 continue;
             }
-            let at_node =
-                |what| (life.ends, json!({ "place": { "node": life.number("node") }, "what": what }));
+            let at_node = |what| {
+                (incarnation.ends, json!({ "place": { "node": incarnation.number("node") }, "what": what }))
+            };
             let crashed = |records| at_node(json!({ "crashed": { "records": records } }));
             match self.lives.front() {
-                Some(next) if next.number("disk") != life.number("disk") => {
-                    self.ready.extend([crashed(life.synced), at_node(json!("wiped"))]);
+                Some(next) if next.number("disk") != incarnation.number("disk") => {
+                    self.ready.extend([crashed(incarnation.synced), at_node(json!("wiped"))]);
                 }
                 Some(next) => self.ready.push_back(crashed(next.booted_with)),
-                None if run_ends - life.ends > GRACE => self.ready.push_back(crashed(life.synced)),
+                None if run_ends - incarnation.ends > GRACE => {
+                    self.ready.push_back(crashed(incarnation.synced))
+                }
                 None => {}
             }
             self.reading = None;
@@ -207,34 +210,38 @@ impl Lane {
 /// # Errors
 /// The folder has no recordings, they belong to different clusters, or one is missing or damaged.
 pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
-    let (mut lives, mut ending, mut calls) = (Vec::new(), HashSet::new(), Calls::default());
+    let mut incarnations = Vec::new();
+    let mut ending = HashSet::new();
+    let mut calls = Calls::default();
     for entry in fs::read_dir(folder).map_err(files(folder))? {
         let path = entry.map_err(files(folder))?.path();
         if path.to_string_lossy().ends_with(ENDING) {
-            lives.extend(survey(&path, &mut ending, &mut calls)?);
+            incarnations.extend(survey(&path, &mut ending, &mut calls)?);
         }
     }
-    lives.sort_by_key(|life| (life.number("node"), life.number("life")));
+    incarnations.sort_by_key(|incarnation| (incarnation.number("node"), incarnation.number("life")));
     let none = || {
         refused(folder, format!("it has no file *{ENDING}: start the nodes with --record and this folder"))
     };
-    let head = lives.first().ok_or_else(none)?.head.clone();
-    if let Some(other) = lives.iter().find(|life| life.head["cluster"] != head["cluster"]) {
+    let head = incarnations.first().ok_or_else(none)?.head.clone();
+    if let Some(other) =
+        incarnations.iter().find(|incarnation| incarnation.head["cluster"] != head["cluster"])
+    {
         let why =
             format!("it belongs to the cluster {}, but others to {}", other.head["cluster"], head["cluster"]);
         return Err(refused(&other.path, why + "; give each run a folder of its own"));
     }
-    let begins = lives.iter().map(|life| life.number("booted")).min().unwrap_or(0);
-    let ends = lives.iter().map(|life| life.ends).max().unwrap_or(0);
+    let begins = incarnations.iter().map(|incarnation| incarnation.number("booted")).min().unwrap_or(0);
+    let ends = incarnations.iter().map(|incarnation| incarnation.ends).max().unwrap_or(0);
     let mut merged =
         Merged { algorithm: head["algorithm"].as_str().unwrap_or("").to_owned(), ..Merged::default() };
     let mut lanes = BTreeMap::<u64, Lane>::from([(0, faults(&folder.join(FAULTS))?)]);
-    for life in lives {
-        let lane = lanes.entry(life.number("node")).or_default();
-        merged
-            .began_earlier
-            .extend((lane.lives.is_empty() && life.booted_with > 0).then(|| life.number("node")));
-        lane.lives.push_back(life);
+    for incarnation in incarnations {
+        let lane = lanes.entry(incarnation.number("node")).or_default();
+        merged.began_earlier.extend(
+            (lane.lives.is_empty() && incarnation.booted_with > 0).then(|| incarnation.number("node")),
+        );
+        lane.lives.push_back(incarnation);
     }
     let header = json!({
         "schema": "synod.trace/1", "algorithm": head["algorithm"], "seed": 0, "nodes": head["nodes"],
@@ -264,8 +271,9 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     }
     if let Some(packet) = lanes.values().filter_map(|lane| ended(&lane.ready.front()?.1)).next() {
         let _ = fs::remove_file(trace);
-        let (node, life) = (packet >> 56, packet >> 32 & 0xff_ffff);
-        let why = format!("a node got a message that n{node}-life-{life}{ENDING} does not have");
+        let node = packet >> 56;
+        let incarnation = packet >> 32 & 0xff_ffff;
+        let why = format!("a node got a message that n{node}-life-{incarnation}{ENDING} does not have");
         return Err(refused(folder, why + "; record all nodes, and copy their files into one folder"));
     }
     writer.out.flush().map_err(files(trace))?;
@@ -304,7 +312,8 @@ struct Writer {
 
 impl Writer {
     fn step(&mut self, at: u64, mut step: Json, causes: &mut HashMap<u64, (u64, usize)>) -> io::Result<()> {
-        let (own_number, ends) = (step["number"].as_u64(), ended(&step));
+        let own_number = step["number"].as_u64();
+        let ends = ended(&step);
         if let Some(fields) = step["what"].as_object_mut().and_then(|what| what.values_mut().next()) {
             if let Some(packet) = ends {
                 fields["packet"] = json!(self.on_their_way.remove(&packet));

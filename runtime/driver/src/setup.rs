@@ -77,7 +77,8 @@ impl<N: Node> Unbooted for Replaying<N> {
     }
 
     fn boot(self: Box<Self>, boot: Boot, wire: &mut dyn Wire) -> Box<dyn Machine> {
-        let (origin, mut replaying) = (self.origin, Some(*self));
+        let origin = self.origin;
+        let mut replaying = Some(*self);
         Driver::boot(boot, origin, wire, &mut |booting, steps| {
             Box::new(Typed::boot(replaying.take().expect("a node boots once"), booting, steps))
         })

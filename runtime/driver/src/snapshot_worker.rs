@@ -79,7 +79,8 @@ impl<D: Durable> SnapshotWorker<D> {
 
     /// Returns a closure that waits for the state after all records so far.
     fn copy(&self) -> impl FnOnce() -> Result<D, String> + Send + use<D> {
-        let (copy, batch) = (self.thread.copy(|fold| Box::new(typed::<D>(fold).clone())), self.batch.clone());
+        let copy = self.thread.copy(|fold| Box::new(typed::<D>(fold).clone()));
+        let batch = self.batch.clone();
         move || {
             let mut copy = copy().ok_or("a record could not be applied")?;
             Ok(folded(std::mem::take(typed::<D>(&mut copy)), &batch))

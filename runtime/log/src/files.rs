@@ -137,7 +137,8 @@ impl File for Watched {
 impl File for fs::File {
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
         // With room for a small range, one system call reads all of it.
-        let (mut file, mut bytes) = (self, Vec::with_capacity(range.len().min(64 << 10)));
+        let mut file = self;
+        let mut bytes = Vec::with_capacity(range.len().min(64 << 10));
         file.seek(SeekFrom::Start(range.start as u64))?;
         file.take(range.len() as u64).read_to_end(&mut bytes)?;
         Ok(bytes.into())

@@ -67,7 +67,7 @@ impl Identity {
             ));
         }
         match owner.replaced_disk {
-            Some(said) if said != *disk => Err(format!(
+            Some(recorded) if recorded != *disk => Err(format!(
                 "this folder is already the node's disk {disk}; leave --replaced-disk out, or name a higher number to replace it"
             )),
             _ => Ok(Identity { format: FORMAT, ..identity }),

@@ -165,7 +165,8 @@ impl Log {
     }
 
     fn begin_segment(&mut self) -> Result<(), LogError> {
-        let (at, first) = (&*self.folder, self.end.records);
+        let at = &*self.folder;
+        let first = self.end.records;
         if first == self.first {
             return Ok(());
         }
@@ -173,7 +174,9 @@ impl Log {
         seal(&mut *self.file).map_err(disk(at, &name(SEGMENT, self.first)))?;
         let next = name(SEGMENT, first);
         self.file = at.open(&next).map_err(disk(at, &next))?;
-        (self.first, self.end, self.allocated) = (first, Position::first(first), FRAMES);
+        self.first = first;
+        self.end = Position::first(first);
+        self.allocated = FRAMES;
         Ok(())
     }
 
@@ -209,7 +212,8 @@ impl Snapshot {
         self,
         parts: &mut dyn Iterator<Item = Result<Vec<u8>, String>>,
     ) -> Result<u64, LogError> {
-        let (at, mut bytes) = (&*self.folder, 0);
+        let at = &*self.folder;
+        let mut bytes = 0;
         write_aside(at, &name(SNAPSHOT, self.records), &mut |file| {
             snapshot_file::write(file, self.records, parts).map(|written| bytes = written)
         })?;

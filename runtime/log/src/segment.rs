@@ -82,9 +82,12 @@ pub(crate) fn unpromised(file: &dyn File, first: u64) -> Result<(usize, Vec<u8>)
     let promised = promised(file)?;
     let bytes = file.read(FRAMES..usize::MAX);
     let bytes = bytes.map_err(|error| Damage { offset: FRAMES, what: error.to_string() })?;
-    let (mut start, mut end, mut number) = (0, 0, first);
+    let mut start = 0;
+    let mut end = 0;
+    let mut number = first;
     while let Some(frame) = frame::read(&bytes, end, number, true) {
-        (end, number) = (frame.end, number + 1);
+        end = frame.end;
+        number = number + 1;
         if number <= promised {
             start = end;
         }
@@ -105,7 +108,8 @@ pub fn scan(
 ) -> Result<Scanned, Damage> {
     let bytes = file.read(FRAMES..usize::MAX);
     let bytes = bytes.map_err(|error| Damage { offset: FRAMES, what: error.to_string() })?;
-    let (mut number, mut end) = (from.records, from.offset - FRAMES);
+    let mut number = from.records;
+    let mut end = from.offset - FRAMES;
     let damage = |end, what| Err(Damage { offset: FRAMES + end, what });
     while let Some(frame) = frame::read(&bytes, end, number, verified) {
         match take(frame.payload) {
@@ -113,7 +117,8 @@ pub fn scan(
             Err(error) if verified => return damage(end, format!("record {number} is no record: {error}")),
             Err(_) => break,
         }
-        (number, end) = (number + 1, frame.end);
+        number = number + 1;
+        end = frame.end;
     }
     if number < promised {
         return damage(end, format!("record {number} of the {promised} that were promised is damaged"));

@@ -28,11 +28,15 @@ pub(crate) fn write(
     if parts.peek().is_none() {
         return write_frame(file, 0, records, &first).map(|_| first.len() as u64);
     }
-    let (mut end, mut synced, mut count, mut bytes) = (COUNT_BYTES, 0, 0_u64, 0);
+    let mut end = COUNT_BYTES;
+    let mut synced = 0;
+    let mut count = 0_u64;
+    let mut bytes = 0;
     for part in std::iter::once(Ok(first)).chain(parts) {
         let part = part?;
         end = write_frame(file, end, count, &part)?;
-        (count, bytes) = (count + 1, bytes + part.len() as u64);
+        count = count + 1;
+        bytes = bytes + part.len() as u64;
         if end - synced >= SYNC_BYTES {
             file.sync()?;
             synced = end;

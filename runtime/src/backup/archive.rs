@@ -87,7 +87,8 @@ impl Pieces {
 
 /// The marks of a segment are read before its length and its frames, so they promise no record that the copy lacks.
 fn open(data: &Path, name: &str) -> io::Result<(Listed, Box<dyn Read + Send>)> {
-    let (file, mut marks) = (File::open(data.join(name))?, Vec::new());
+    let file = File::open(data.join(name))?;
+    let mut marks = Vec::new();
     (&file).take(FRAMES as u64).read_to_end(&mut marks)?;
     let bytes = file.metadata()?.len();
     Ok((Listed { name: name.to_owned(), bytes }, Box::new(Cursor::new(marks).chain(file).take(bytes))))
@@ -117,7 +118,8 @@ pub(super) fn check(path: &Path) -> io::Result<Checked> {
     let file = File::open(path)?;
     let content = file.metadata()?.len().saturating_sub(SHA256_OUTPUT_LEN as u64);
     let mut reader = BufReader::with_capacity(PIECE_BYTES as usize, file).take(content);
-    let (mut first, mut manifest) = (Vec::new(), Vec::new());
+    let mut first = Vec::new();
+    let mut manifest = Vec::new();
     (&mut reader).take(32).read_until(b'\n', &mut first)?;
     let format = first.strip_prefix(MAGIC.as_bytes()).and_then(|rest| rest.strip_suffix(b"\n"));
     let format = String::from_utf8_lossy(format.ok_or_else(damaged)?);

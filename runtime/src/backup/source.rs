@@ -36,7 +36,9 @@ impl Source {
             _ => Error::file(path)(error),
         };
         let part = |path: PathBuf, place| Part { path: Some(path), place };
-        let (mut parts, mut taken, mut lock) = (BTreeMap::new(), None, None);
+        let mut parts = BTreeMap::new();
+        let mut taken = None;
+        let mut lock = None;
         if fs::metadata(path).map_err(failed)?.is_dir() {
             lock = fs::File::open(path.join("lock")).ok();
             if let Some(Err(TryLockError::WouldBlock)) = lock.as_ref().map(fs::File::try_lock_shared) {

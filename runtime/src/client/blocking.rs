@@ -43,10 +43,10 @@ impl Client {
     }
 
     /// # Errors
-    /// The call was refused, or not answered within `patience`.
-    pub fn call(&mut self, operation: &Operation, patience: Duration) -> Result<Outcome, CallError> {
+    /// The call was refused, or not answered within `timeout`.
+    pub fn call(&mut self, operation: &Operation, timeout: Duration) -> Result<Outcome, CallError> {
         self.runtime.block_on(async {
-            let deadline = Instant::now() + patience;
+            let deadline = Instant::now() + timeout;
             let attempt = |channel, session| once(channel, Some(session), operation.clone());
             self.connections.call_in_new_session(deadline, operation.may_write(), attempt).await
         })
@@ -55,15 +55,15 @@ impl Client {
     /// Reads one page of the keys that begin with `prefix`. For the next page, `after` is the last key of this one.
     ///
     /// # Errors
-    /// The call was refused, or not answered within `patience`.
+    /// The call was refused, or not answered within `timeout`.
     pub fn list(
         &mut self,
         prefix: &str,
         after: Option<&str>,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<proto::ListResponse, CallError> {
         self.runtime.block_on(async {
-            let deadline = Instant::now() + patience;
+            let deadline = Instant::now() + timeout;
             let list = |channel, session| async move {
                 let request = proto::ListRequest {
                     prefix: prefix.into(),

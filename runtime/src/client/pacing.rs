@@ -33,7 +33,8 @@ impl Pacing {
     }
 
     pub(super) fn begin_call(&mut self) {
-        (self.pauses, self.refusals) = (0, 0);
+        self.pauses = 0;
+        self.refusals = 0;
     }
 
     pub(super) fn on_success(&mut self) {

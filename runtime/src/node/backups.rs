@@ -94,14 +94,16 @@ impl Backup for Service {
     type TakeStream = ReceiverStream<Result<Piece, Status>>;
 
     async fn take(&self, request: Request<TakeRequest>) -> Result<Response<Self::TakeStream>, Status> {
-        let (TakeRequest { cluster, read }, facts) = (request.into_inner(), &self.node.facts);
+        let TakeRequest { cluster, read } = request.into_inner();
+        let facts = &self.node.facts;
         if cluster != facts.config.name {
             return Err(Status::permission_denied(other_cluster(&facts.config.name, &cluster)));
         }
         let busy = |_| Status::resource_exhausted("this node is sending another backup");
         let turn = self.turn.clone().try_acquire_owned().map_err(busy)?;
         self.read(read).await?;
-        let (id, data) = (facts.id, facts.config.nodes[facts.id.0 as usize - 1].data.clone());
+        let id = facts.id;
+        let data = facts.config.nodes[facts.id.0 as usize - 1].data.clone();
         let pieces = from_disk(move || Pieces::of(&data)).await?;
         let (sender, stream) = mpsc::channel(2);
         tokio::spawn(async move {

@@ -87,7 +87,9 @@ fn session_of(caller: Caller) -> Session {
 
 impl Calls {
     pub(super) fn new(id: NodeId, disk: u64, numbers: Range<u64>) -> Calls {
-        let (waiting, latest, backlog) = (HashMap::new(), HashMap::new(), Backlog::new(Instant::now()));
+        let waiting = HashMap::new();
+        let latest = HashMap::new();
+        let backlog = Backlog::new(Instant::now());
         Calls {
             id,
             disk,
@@ -173,10 +175,10 @@ impl Calls {
     fn overload(&mut self, caller: Option<Caller>, left: Duration, now: Instant) -> Option<Status> {
         let expected_wait = self.backlog.expected_wait(now);
         let regained = |then: Instant| MIN_CALLS_IF_LATE + (now - then).as_secs() as usize;
-        let least = self.last_late_answer.map_or(MIN_CALLS, regained).min(MIN_CALLS);
+        let min = self.last_late_answer.map_or(MIN_CALLS, regained).min(MIN_CALLS);
         let why = match expected_wait {
             _ if self.waiting.len() >= MAX_CALLS => format!("{MAX_CALLS} calls wait"),
-            _ if self.waiting.len() < least => return None,
+            _ if self.waiting.len() < min => return None,
             // A retry of an open call adds no work, and has waited already.
             _ if caller.is_some_and(|caller| self.backlog.contains(caller)) => return None,
             Some(wait) if wait > left / 2 => {

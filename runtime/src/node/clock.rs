@@ -27,7 +27,8 @@ impl Clock {
     /// The thread may be preempted between its readings of the two clocks, so this takes the closest of a few pairs.
     pub(super) fn start(bound: Option<Duration>) -> Clock {
         let pair = || {
-            let (moment, wall) = (Instant::now(), wall());
+            let moment = Instant::now();
+            let wall = wall();
             (moment.elapsed(), moment, wall)
         };
         let (_, booted, at_boot) = (0..4).map(|_| pair()).fold(pair(), Ord::min);
@@ -62,7 +63,8 @@ impl Clock {
             let direction = if *offset > 0.0 { "ahead of" } else { "behind" };
             warn(&format!("the clock of {peer} is {:.1} s {direction} this node's", offset.abs()));
         }
-        let (far, needed) = (far.len(), (offsets.len() / 2).max(1));
+        let far = far.len();
+        let needed = (offsets.len() / 2).max(1);
         if self.bound.is_none() || offsets.is_empty() {
             None
         } else if near < far {
@@ -86,7 +88,8 @@ mod tests {
         let serves = |clock: Clock, offsets: &[Option<f64>]| {
             clock.fault(&offsets.iter().map(|it| (NodeId(2), *it)).collect::<Vec<_>>()).is_none()
         };
-        let (near, far) = (Some(-0.09), Some(-0.11));
+        let near = Some(-0.09);
+        let far = Some(-0.11);
         assert!(serves(clock, &[]) && serves(clock, &[near, None]) && serves(clock, &[near, far]));
         assert!(!serves(clock, &[None]) && !serves(clock, &[far, None]) && !serves(clock, &[near, far, far]));
         assert!(!serves(clock, &[near, None, None, None]), "two of five may share an error");

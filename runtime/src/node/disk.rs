@@ -56,8 +56,9 @@ impl Disk {
         least_between_snapshots: u64,
         control: UnboundedSender<Control>,
     ) -> Result<Disk, Error> {
-        let (records, log_bytes, (jobs, queue)) =
-            (log.records(), log.bytes_since_snapshot(), mpsc::channel());
+        let records = log.records();
+        let log_bytes = log.bytes_since_snapshot();
+        let (jobs, queue) = mpsc::channel();
         let presence = Presence::new(data).map_err(Error::file(data))?;
         let thread =
             thread::Builder::new().name("log".into()).spawn(move || work(log, presence, &queue, &control));
@@ -96,7 +97,8 @@ impl Disk {
 
     /// The state must be that of exactly the records that were passed to [`Disk::write`].
     pub(super) fn snapshot(&mut self, state: EncodeParts) {
-        (self.writing, self.log_bytes) = (Some(std::mem::take(&mut self.asking)), 0);
+        self.writing = Some(std::mem::take(&mut self.asking));
+        self.log_bytes = 0;
         let _ = self.jobs.send(Job::Snapshot(state));
     }
 
@@ -104,7 +106,8 @@ impl Disk {
     pub(super) fn take(&mut self, report: Report) -> Result<Option<u64>, LogError> {
         match report {
             Report::Synced { records, bytes, took } => {
-                (self.records, self.unsynced_bytes) = (records, self.unsynced_bytes - bytes);
+                self.records = records;
+                self.unsynced_bytes = self.unsynced_bytes - bytes;
                 self.syncs.add(took);
                 return Ok(Some(records));
             }
@@ -199,7 +202,8 @@ fn work(
                     frames.extend(more);
                     records = up_to;
                 }
-                let (began, bytes) = (Instant::now(), frames.len() as u64);
+                let began = Instant::now();
+                let bytes = frames.len() as u64;
                 let _span = debug_span!("sync", records, bytes).entered();
                 let synced = |()| {
                     drop(control.send(Control::Disk(Report::Synced {
@@ -213,7 +217,8 @@ fn work(
             Ok(Job::Snapshot(encode)) => log.begin_snapshot().map(|snapshot| {
                 let control = control.clone();
                 thread::spawn(move || {
-                    let (records, began) = (snapshot.records(), Instant::now());
+                    let records = snapshot.records();
+                    let began = Instant::now();
                     let span = debug_span!("snapshot", records, bytes = Empty).entered();
                     let written = snapshot.write_in_parts(&mut *encode()).map_err(|error| error.to_string());
                     let written = written.map(|bytes| {

@@ -141,7 +141,8 @@ impl EventLoop {
     }
 
     pub(super) async fn run(mut self, mut inputs: Inputs, serving: Serving) -> Result<(), Error> {
-        let (mut pulse, mut has_led) = (time::interval(PULSE), false);
+        let mut pulse = time::interval(PULSE);
+        let mut has_led = false;
         pulse.set_missed_tick_behavior(time::MissedTickBehavior::Delay);
         let mut timer = std::pin::pin!(sleep(Duration::ZERO));
         self.judge_readiness();
@@ -226,7 +227,8 @@ impl EventLoop {
         if let Some(why) = self.paused.as_ref().filter(|_| self.facts.clock.booted.elapsed() > 10 * PULSE) {
             warn(&format!("{} is paused, because {why}", self.facts.id));
         }
-        let (events, peers) = (self.machine.status().events, self.outputs.peers.reached());
+        let events = self.machine.status().events;
+        let peers = self.outputs.peers.reached();
         self.last_report = self.report();
         for line in
             self.readiness.judge(&self.last_report, &events, &peers, self.paused.as_deref(), Instant::now())

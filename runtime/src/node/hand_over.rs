@@ -31,7 +31,8 @@ impl HandOver {
 impl EventLoop {
     /// Asks the algorithm for a transfer to the voter that is best prepared. Does nothing if the algorithm has no such request.
     pub(super) fn begin_hand_over(&mut self) {
-        let (id, status) = (self.facts.id, self.status());
+        let id = self.facts.id;
+        let status = self.status();
         let voters =
             self.outputs.peers.reached().into_iter().filter(|(peer, _)| status.voters.contains(&peer.0));
         let best =
@@ -67,7 +68,9 @@ impl EventLoop {
     /// Returns whether the transfer is still running. The node stays until it hears from the next leader, which may need its vote.
     pub(super) fn is_handing_over(&mut self) -> bool {
         let Some(hand_over) = &mut self.hand_over else { return false };
-        let (to, until, denial) = (hand_over.to, hand_over.until, hand_over.denial());
+        let to = hand_over.to;
+        let until = hand_over.until;
+        let denial = hand_over.denial();
         let id = self.facts.id;
         if let Some(leader) = self.status().leader_id.filter(|leader| *leader != id.0) {
             tracing::info!("{id} has handed the leadership over to n{leader}");

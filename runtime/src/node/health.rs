@@ -44,10 +44,11 @@ impl Health for Service {
         &self,
         request: Request<HealthCheckRequest>,
     ) -> Result<Response<Self::WatchStream>, Status> {
-        let (service, mut told) = (request.into_inner().service, None);
+        let service = request.into_inner().service;
+        let mut logged = None;
         let changes = WatchStream::new(self.0.clone()).filter_map(move |is_ready| {
             let status = serving(&service, is_ready);
-            (told.replace(status) != Some(status))
+            (logged.replace(status) != Some(status))
                 .then_some(Ok(HealthCheckResponse { status: status.into() }))
         });
         Ok(Response::new(Box::pin(changes)))

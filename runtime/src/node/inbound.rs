@@ -140,7 +140,8 @@ impl Peer for Service {
         }
         let span = debug_span!("inbound", peer = %NodeId(hello.from), address = remote);
         let (end, ending) = mpsc::channel(1);
-        let (stream, to_node) = (Arc::new(Stream { hello, end }), self.to_node.clone());
+        let stream = Arc::new(Stream { hello, end });
+        let to_node = self.to_node.clone();
         tokio::spawn(async move {
             tokio::select! {
                 Err(why) = read(envelopes, &stream, &to_node).instrument(span) => stream.refuse(why),
@@ -156,7 +157,8 @@ async fn read(
     stream: &Arc<Stream>,
     to_node: &mpsc::Sender<Arrival>,
 ) -> Result<(), Status> {
-    let (hello, bytes) = (&stream.hello, Arc::new(Semaphore::new(MAX_ENVELOPE_BYTES)));
+    let hello = &stream.hello;
+    let bytes = Arc::new(Semaphore::new(MAX_ENVELOPE_BYTES));
     while let Some(Envelope { from, to, traceparent, kind, payload, sequence }) = envelopes.message().await? {
         if (from, to) != (hello.from, hello.to) {
             let why = format!(
@@ -167,7 +169,8 @@ async fn read(
             return Err(Status::permission_denied(why));
         }
         let Ok(room) = bytes.clone().acquire_many_owned(payload.len() as u32).await else { break };
-        let (life, context) = (life(hello.disk, hello.boots), Context::from_envelope(&traceparent));
+        let life = life(hello.disk, hello.boots);
+        let context = Context::from_envelope(&traceparent);
         let parcel = Parcel { life, sequence, kind: kind.into(), context, payload };
         if to_node.send(Arrival { stream: stream.clone(), parcel, room }).await.is_err() {
             break;

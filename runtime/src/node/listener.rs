@@ -78,7 +78,8 @@ pub(super) fn serve(
 ) -> Result<Serving, Error> {
     let (health, is_ready) = watch::channel(false);
     let health_service = HealthServer::new(health::Service(is_ready));
-    let (places, latest) = (clients.facts.places.clone(), clients.facts.latest.clone());
+    let places = clients.facts.places.clone();
+    let latest = clients.facts.latest.clone();
     let reflection = || {
         let builder =
             tonic_reflection::server::Builder::configure().register_encoded_file_descriptor_set(DESCRIPTORS);
@@ -86,7 +87,8 @@ pub(super) fn serve(
         builder.register_encoded_file_descriptor_set(tonic_health::pb::FILE_DESCRIPTOR_SET)
     };
     let unreflected = |error| Error::Machine(format!("reflection cannot be served: {error}"));
-    let (facts, measured) = (clients.facts.clone(), clients.facts.calls.clone());
+    let facts = clients.facts.clone();
+    let measured = clients.facts.calls.clone();
     let is_meant = move |request: Request<()>| match request.metadata().get(CLUSTER) {
         Some(meant) if meant.as_bytes() != facts.config.name.as_bytes() => Err(Status::permission_denied(
             other_cluster(&facts.config.name, meant.to_str().unwrap_or_default()),
@@ -162,7 +164,9 @@ async fn accept(
                 continue;
             }
         };
-        let ((place, mut closed), tls, connections) = (places.admit(), tls(), connections.clone());
+        let (place, mut closed) = places.admit();
+        let tls = tls();
+        let connections = connections.clone();
         let is_guest = !place.seat_client();
         tokio::spawn(async move {
             let handshake =

@@ -96,9 +96,9 @@ pub(super) async fn greet(
     config: &Config,
     tls: Option<&Tls>,
     greeting: &Greeting,
-    patience: Duration,
+    timeout: Duration,
 ) -> Result<Vec<super::start::Answer>, Error> {
-    probe(config, tls, greeting, &Vec::from_iter(config.nodes.iter().map(|peer| peer.id)), patience).await
+    probe(config, tls, greeting, &Vec::from_iter(config.nodes.iter().map(|peer| peer.id)), timeout).await
 }
 
 /// Greets only these peers.
@@ -164,7 +164,8 @@ impl Link {
 
     pub(super) fn hear(&self, standing: Option<Standing>, metadata: &MetadataMap) {
         let standings = &mut *self.standings();
-        (standings.peer, standings.is_peer_paused) = (standing, metadata.contains_key(PAUSED));
+        standings.peer = standing;
+        standings.is_peer_paused = metadata.contains_key(PAUSED);
         standings.peer_store_bytes =
             metadata.get(STORE_BYTES).and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
     }
@@ -190,15 +191,19 @@ impl Peers {
         Facts { latest, greeting, clock, .. }: &Facts,
         control: &mpsc::UnboundedSender<Control>,
     ) -> Result<Peers, Error> {
-        let (mut links, now) = (Vec::new(), latest.get());
-        let (config, tls) = (&now.config, now.tls.as_ref());
+        let mut links = Vec::new();
+        let now = latest.get();
+        let config = &now.config;
+        let tls = now.tls.as_ref();
         for peer in &config.nodes {
             let Some((greeting, endpoint)) = greeting.to(peer.id, config, tls).transpose()? else {
                 links.push(None);
                 continue;
             };
             let (sender, queue) = mpsc::channel(QUEUE.0);
-            let (queue, is_up, wake) = (Mutex::new(queue), true.into(), Notify::new());
+            let queue = Mutex::new(queue);
+            let is_up = true.into();
+            let wake = Notify::new();
             let standings = Mutex::new(Standings { peer: Some(Standing::default()), ..Standings::default() });
             let link = Arc::new(Link {
                 queue,
@@ -223,7 +228,9 @@ impl Peers {
     pub(super) fn note_standing(&self, standing: Standing, is_paused: bool, store_bytes: u64) {
         for (_, link) in self.all() {
             let standings = &mut *link.standings();
-            (standings.own, standings.is_paused, standings.store_bytes) = (standing, is_paused, store_bytes);
+            standings.own = standing;
+            standings.is_paused = is_paused;
+            standings.store_bytes = store_bytes;
         }
     }
 
@@ -312,7 +319,8 @@ async fn keep_open(
     greeting: Greeting,
     control: mpsc::UnboundedSender<Control>,
 ) {
-    let (peer, mut pause) = (NodeId(greeting.hello.to), BACK_OFF.0);
+    let peer = NodeId(greeting.hello.to);
+    let mut pause = BACK_OFF.0;
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(u64::from(greeting.hello.from) << 32 | u64::from(peer.0));
     for attempt in 0_u64.. {
         let began = Instant::now();
@@ -395,14 +403,17 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
 /// Reports the log length and the node's standing to the peer, and compares the clocks, until a call fails. A peer of the first release
 /// fails the first one.
 async fn report(link: &Link, channel: Channel, greeting: &Greeting) {
-    let (mut client, mut told, mut compared) = (ProgressClient::new(channel), None, Instant::now());
+    let mut client = ProgressClient::new(channel);
+    let mut logged = None;
+    let mut compared = Instant::now();
     loop {
         let Standings { own, is_paused, store_bytes, .. } = *link.standings();
         let news = Synced { records: link.synced.load(Relaxed), standing: Some(own) };
-        if told.replace((news, is_paused, store_bytes)) != Some((news, is_paused, store_bytes))
+        if logged.replace((news, is_paused, store_bytes)) != Some((news, is_paused, store_bytes))
             || compared.elapsed() > link.clock.interval()
         {
-            let (mut request, before) = (greeting.request(news), link.clock.read());
+            let mut request = greeting.request(news);
+            let before = link.clock.read();
             request.metadata_mut().insert(STORE_BYTES, store_bytes.into());
             if is_paused {
                 request.metadata_mut().insert(PAUSED, MetadataValue::from_static("true"));

@@ -115,8 +115,9 @@ impl PeerTable {
         }
         let turn = self.writing.clone().lock_owned().await;
         let Some(new) = self.check(hello, origin, takes_replaced_disks)? else { return Ok(()) };
-        let (known, &Hello { from, to, .. }, (done, written)) =
-            (self.clone(), hello, tokio::sync::oneshot::channel());
+        let known = self.clone();
+        let &Hello { from, to, .. } = hello;
+        let (done, written) = tokio::sync::oneshot::channel();
         // The event loop must not wait for an fsync, which may hang.
         thread::spawn(move || {
             let (data, mut folders) = known.copy();
@@ -172,14 +173,14 @@ impl PeerTable {
         }
         let began_with = peers.began_with.as_ref().zip(origin.and_then(|origin| origin.began_with.as_ref()));
         if let Some((ours, theirs)) = began_with.filter(|(ours, theirs)| ours != theirs) {
-            let told = |digest: &str| match digest {
+            let describe = |digest: &str| match digest {
                 "" => "began with an empty folder".to_owned(),
                 _ => format!("was restored from data with the digest {}", printable(digest)),
             };
             return Err(Status::aborted(format!(
                 "n{to} {}, and n{from} {}. Run `synod admin restore` for every node, with the same source",
-                told(ours),
-                told(theirs)
+                describe(ours),
+                describe(theirs)
             )));
         }
         let is_known = known.is_some_and(|known| (known.disk, known.boots) == (disk, boots));

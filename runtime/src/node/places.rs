@@ -192,7 +192,8 @@ impl Drop for Unread {
     fn drop(&mut self) {
         let Unread(place, bytes) = self;
         let mut state = lock(&place.state);
-        (state.unread, state.read_at) = (state.unread - *bytes, Instant::now());
+        state.unread = state.unread - *bytes;
+        state.read_at = Instant::now();
         place.places.unread.fetch_sub(*bytes, Relaxed);
     }
 }

@@ -119,7 +119,8 @@ impl Readiness {
                 }
             }
             Need::Chain { masters, servers, least, is_in_chain, last } => {
-                let (epoch, is_in_chain) = (report.term.unwrap_or(0), *is_in_chain);
+                let epoch = report.term.unwrap_or(0);
+                let is_in_chain = *is_in_chain;
                 self.standing =
                     Standing { leads: masters.contains(&self.id), epoch, is_in_chain, ..self.standing };
                 self.judge_chain((masters, servers, *least), *last, peers, now)
@@ -138,14 +139,19 @@ impl Readiness {
     ) -> Result<(), String> {
         let commit = report.commit_index.unwrap_or(0);
         let level = *self.level.get_or_insert(commit);
-        (self.standing.leads, self.standing.commit_index) = (false, commit);
+        self.standing.leads = false;
+        self.standing.commit_index = commit;
         let Some(leader) = report.leader else {
-            (self.is_caught_up, self.round, self.was_away) = (false, None, true);
+            self.is_caught_up = false;
+            self.round = None;
+            self.was_away = true;
             return Err("it knows no leader".into());
         };
         let leadership = (leader, report.term);
         if self.leadership.replace(leadership).is_some_and(|before| before != leadership) {
-            (self.is_caught_up, self.round, self.was_away) = (false, None, false);
+            self.is_caught_up = false;
+            self.round = None;
+            self.was_away = false;
         }
         let leads = leader == self.id;
         let target = match peers.iter().find(|(peer, _)| *peer == leader) {
@@ -165,7 +171,8 @@ impl Readiness {
         let (goal, began) = *self.round.get_or_insert((target, now));
         let is_long = now - began > LAG;
         if commit >= goal {
-            (self.is_caught_up, self.round) = (!is_long || commit >= target, None);
+            self.is_caught_up = !is_long || commit >= target;
+            self.round = None;
         } else if is_long {
             self.is_caught_up = false;
         }
@@ -175,14 +182,15 @@ impl Readiness {
         if !self.is_caught_up {
             return Err(format!("it is catching up: {commit} of {target} entries are committed"));
         }
-        (self.standing.leads, self.was_away) = (leads, false);
+        self.standing.leads = leads;
+        self.was_away = false;
         self.end_catch_up(commit, now);
         Ok(())
     }
 
     fn judge_chain(
         &mut self,
-        (masters, servers, least): (&[NodeId], &[NodeId], usize),
+        (masters, servers, min): (&[NodeId], &[NodeId], usize),
         last: u64,
         peers: &[Reached],
         now: Instant,
@@ -207,8 +215,8 @@ impl Readiness {
             return Err("it has not heard of the chain's latest epoch".into());
         }
         let servers = usize::from(is_in_chain) + count(servers, &|it| it.is_in_chain && it.epoch == epoch);
-        match least {
-            least if servers < least => Err(format!("the chain needs {least} servers, and has {servers}")),
+        match min {
+            min if servers < min => Err(format!("the chain needs {min} servers, and has {servers}")),
             _ => Ok(()),
         }
     }
@@ -341,8 +349,9 @@ mod tests {
     fn a_server_is_ready_in_the_latest_chain_if_that_is_long_enough() {
         let mut node = TestNode::new();
         let view = |role, epoch, last| {
-            let (masters, servers, mut report) =
-                (vec![NodeId(4)], [1, 2, 3].map(NodeId).into(), Report::new().term(epoch));
+            let masters = vec![NodeId(4)];
+            let servers = [1, 2, 3].map(NodeId).into();
+            let mut report = Report::new().term(epoch);
             report.needs.push(Need::Chain {
                 masters,
                 servers,

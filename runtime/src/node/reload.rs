@@ -69,7 +69,9 @@ impl Latest {
 }
 
 fn poll(id: NodeId, file: Option<ConfigFile>, sender: &watch::Sender<Arc<Current>>) {
-    let (mut config_failed, mut tls_failed, mut reminders) = (false, false, Vec::new());
+    let mut config_failed = false;
+    let mut tls_failed = false;
+    let mut reminders = Vec::new();
     while !sender.is_closed() {
         thread::sleep(POLL);
         let old = sender.borrow().clone();
@@ -79,8 +81,8 @@ fn poll(id: NodeId, file: Option<ConfigFile>, sender: &watch::Sender<Arc<Current
         let ignores_other_files =
             (ignores_config, ignores_certificates) != (old.ignores_config, old.ignores_certificates);
         if config.is_some() || tls.is_some() || ignores_other_files {
-            let (config, tls) =
-                (config.unwrap_or_else(|| old.config.clone()), tls.or_else(|| old.tls.clone()));
+            let config = config.unwrap_or_else(|| old.config.clone());
+            let tls = tls.or_else(|| old.tls.clone());
             sender.send_replace(Arc::new(Current { config, tls, ignores_config, ignores_certificates }));
         }
         let current = sender.borrow().clone();

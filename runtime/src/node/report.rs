@@ -40,7 +40,9 @@ impl EventLoop {
     }
 
     pub(super) fn status(&self) -> StatusResponse {
-        let (facts, status, report) = (&self.facts, self.machine.status(), self.report());
+        let facts = &self.facts;
+        let status = self.machine.status();
+        let report = self.report();
         let ids = |list: &[NodeId]| list.iter().map(|id| id.0).collect();
         let leader = report.leader.and_then(|id| facts.config.member(id));
         StatusResponse {
@@ -66,8 +68,10 @@ impl EventLoop {
     }
 
     pub(super) fn metrics(&self) -> Vec<Metric> {
-        let (status, disk, peers, calls) =
-            (self.machine.status(), &self.disk, &self.outputs.peers, &self.outputs.calls);
+        let status = self.machine.status();
+        let disk = &self.disk;
+        let peers = &self.outputs.peers;
+        let calls = &self.outputs.calls;
         let gauge =
             |name, help, value: u64| Metric { name, help, label: None, value: Value::Gauge(value as f64) };
         let counter =
@@ -115,8 +119,8 @@ impl EventLoop {
                 ..gauge("synod_sync_seconds", "Time to write and sync.", 0)
             },
         ];
-        let (report, measured) =
-            (self.report(), self.facts.calls.lock().expect("one thread has the lock").clone());
+        let report = self.report();
+        let measured = self.facts.calls.lock().expect("one thread has the lock").clone();
         for (name, help, value) in [
             ("synod_term", "The node's term, ballot or epoch.", report.term),
             ("synod_commit_index", "How much the node knows to be committed.", report.commit_index),
@@ -166,7 +170,8 @@ impl EventLoop {
                 gauge("synod_peer_up", "1 if the peer is reachable.", is_up.into()),
             ));
         }
-        let (places, current) = (&self.facts.places, self.facts.latest.get());
+        let places = &self.facts.places;
+        let current = self.facts.latest.get();
         all.extend([
             gauge(
                 "synod_ready",

@@ -55,12 +55,14 @@ pub fn restore(
     let first_members = FirstMembers::new(config, &old.algorithm, node_config, Default::default()).text;
     let mut marked = Vec::new();
     for Member { id, data, .. } in members {
-        let (cluster, algorithm) = (config.name.clone(), old.algorithm.clone());
+        let cluster = config.name.clone();
+        let algorithm = old.algorithm.clone();
         let owner = Owner { cluster, algorithm, node: id.0, replaced_disk: None };
         let folder = Arc::new(OsFolder::open(data).map_err(Error::file(data))?);
         let Opened { log, identity, .. } = Log::open(folder, &owner, SEGMENT_BYTES, &mut Unread)?;
         let mut meta = Meta::read(data, &identity)?;
-        let (digest, first_members) = (format!("{:016x}", salvaged.digest), first_members.clone());
+        let digest = format!("{:016x}", salvaged.digest);
+        let first_members = first_members.clone();
         let restored = Restored { digest, first_members, is_finished: false };
         meta.restored = Some(restored.clone());
         meta.stamp(identity.boots);

@@ -112,7 +112,8 @@ impl Services {
         request: String,
     ) -> Result<String, Unanswered> {
         let deadline = of.extensions().get().map(|Deadline(deadline)| deadline.into_std());
-        let (session, parent) = (of.get_ref().session(), parent(of));
+        let session = of.get_ref().session();
+        let parent = parent(of);
         let (reply, answer) = oneshot::channel();
         let busy = |error| match error {
             TrySendError::Closed(_) => gone(),
@@ -207,7 +208,8 @@ impl Services {
             Err(Unanswered::Elsewhere(session, hint)) => (session, hint),
         };
         let current = self.facts.latest.get();
-        let (id, config) = (self.facts.id, &current.config);
+        let id = self.facts.id;
+        let config = &current.config;
         let Some(leader) = hint.and_then(|leader| config.member(leader)) else {
             return Err(
                 Reason::NoLeader.status(format!("{id} knows no leader that takes calls"), facts_of(session))

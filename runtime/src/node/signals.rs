@@ -15,12 +15,14 @@ pub(super) fn listen(
     ends_with_stdin: bool,
 ) -> Result<oneshot::Sender<()>, Error> {
     let unheard = |error| Error::Machine(format!("signals cannot be handled: {error}"));
-    let (runtime, (stop, mut stops), (running, ended)) =
-        (crate::runtime()?, mpsc::unbounded_channel(), oneshot::channel());
+    let runtime = crate::runtime()?;
+    let (stop, mut stops) = mpsc::unbounded_channel();
+    let (running, ended) = oneshot::channel();
     #[cfg(unix)]
     for kind in [tokio::signal::unix::SignalKind::terminate(), tokio::signal::unix::SignalKind::interrupt()] {
         let _inside = runtime.enter();
-        let (mut signal, stop) = (tokio::signal::unix::signal(kind).map_err(unheard)?, stop.clone());
+        let mut signal = tokio::signal::unix::signal(kind).map_err(unheard)?;
+        let stop = stop.clone();
         runtime.spawn(async move { signal.recv().await.map(|()| stop.send(())) });
     }
     if ends_with_stdin {

@@ -125,7 +125,8 @@ impl Start<'_> {
     /// A folder that has no first members yet is compared with those of the peers' folders on this machine, whose nodes may be down.
     fn check_first_members(&self, own: Option<&Meta>) -> Result<(), Error> {
         let check = |data: &Path, stored: &str| {
-            let (folder, ours) = (format!("the data folder {}", data.display()), &*self.members.text);
+            let folder = format!("the data folder {}", data.display());
+            let ours = &*self.members.text;
             match stored == ours {
                 true => Ok(()),
                 false => Err(Error::Setup(self.members.differ((&folder, stored), ("the config", ours)))),
@@ -156,7 +157,8 @@ impl Start<'_> {
     /// an old copy could answer clients, before a refusal arrives.
     fn join(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<Started, Error> {
         let mut started = self.boot(replaced_disk, replay)?;
-        let (id, is_new) = (self.options.id, started.meta.first_members.is_none());
+        let id = self.options.id;
+        let is_new = started.meta.first_members.is_none();
         let is_empty = started.opened.log.records() == 0;
         if is_empty && started.opened.identity.disk > 0 && self.options.algorithm == "raft" {
             warn(&format!(
@@ -185,7 +187,8 @@ impl Start<'_> {
             Owner { cluster: config.name.clone(), algorithm: algorithm.clone(), node: id.0, replaced_disk };
         let span = debug_span!("recovery", node = %id, records = Empty);
         let opened = span.in_scope(|| Log::open(self.folder.clone(), &owner, self.segment_bytes, replay))?;
-        let (&Identity { disk, folder, boots, .. }, records) = (&opened.identity, opened.log.records());
+        let &Identity { disk, folder, boots, .. } = &opened.identity;
+        let records = opened.log.records();
         span.record("records", records);
         let mut meta = Meta::read(self.data, &opened.identity)?;
         for name in ["rejoins", "chain.rejoins"] {

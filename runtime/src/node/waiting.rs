@@ -69,8 +69,10 @@ impl Start<'_> {
     }
 
     async fn greet_until_admitted(&self, started: &mut Started, tls: Option<&Tls>) -> Result<(), Error> {
-        let (id, config) = (self.options.id, &self.options.config);
-        let (mut pause, mut told) = (PAUSES.0, String::new());
+        let id = self.options.id;
+        let config = &self.options.config;
+        let mut pause = PAUSES.0;
+        let mut logged = String::new();
         loop {
             let answers = outbound::greet(config, tls, &started.greeting, PING_TIMEOUT).await?;
             started.heed(&answers)?;
@@ -94,9 +96,9 @@ impl Start<'_> {
                 String::from_iter(reasons)
             );
             // Nodes that start together are not all up at once, which needs no warning.
-            if pause == PAUSES.1 && line != told {
+            if pause == PAUSES.1 && line != logged {
                 tracing::warn!("{line}");
-                told = line;
+                logged = line;
             }
             sleep(pause).await;
             pause = PAUSES.1.min(pause * 2);
@@ -116,7 +118,8 @@ fn refusal(metadata: &MetadataMap, own: &Hello, members: &FirstMembers) -> Statu
     let bytes = |name| metadata.get_bin(name)?.to_bytes().ok();
     let hello = bytes(HELLO).and_then(|bytes| Hello::decode(bytes).ok());
     let origin = bytes(ORIGIN).and_then(|bytes| Origin::decode(bytes).ok());
-    let (id, cluster) = (NodeId(own.from), &own.cluster);
+    let id = NodeId(own.from);
+    let cluster = &own.cluster;
     let mut status =
         Status::unavailable(format!("{id} of {cluster} waits for the first members of its cluster"));
     let is_meant = |it: &Hello| (&it.cluster, &it.algorithm, it.to) == (cluster, &own.algorithm, id.0);
@@ -147,7 +150,8 @@ where
             continue;
         };
         while handshakes.try_join_next().is_some() {}
-        let (handshake, connections) = (timeout(5 * PING_TIMEOUT, handshake(socket)), connections.clone());
+        let handshake = timeout(5 * PING_TIMEOUT, handshake(socket));
+        let connections = connections.clone();
         handshakes.spawn(async move {
             if let Ok(Ok(socket)) = handshake.await {
                 let _ = connections.send(Ok(socket)).await;

@@ -36,7 +36,8 @@ pub(super) async fn add_nodes(
     are_reached: bool,
     ports: Option<std::ops::Range<u16>>,
 ) -> Result<Option<(usize, Vec<String>)>, Error> {
-    let (folder, count) = (launch.logs.join("added"), old.nodes.len() + 1);
+    let folder = launch.logs.join("added");
+    let count = old.nodes.len() + 1;
     let port =
         ports.map_or_else(|| free_ports(count as u16 + 1), |it| (it.len() > count).then_some(it.start));
     let Some(port) = port.filter(|_| old.nodes.len() + count <= MOST_NODES as usize) else {
@@ -50,12 +51,15 @@ pub(super) async fn add_nodes(
     // Without settings, all nodes of the config are its first members, which is the mistake.
     config.settings.clear();
     for member in &mut config.nodes {
-        (member.data, member.routes) = ("elsewhere".into(), Default::default());
+        member.data = "elsewhere".into();
+        member.routes = Default::default();
     }
     for (port, id) in (port..).zip(old.nodes.len() as u32 + 1..).take(count) {
-        let (id, address) = (NodeId(id), format!("127.0.0.1:{port}"));
+        let id = NodeId(id);
+        let address = format!("127.0.0.1:{port}");
         let routes = old.nodes.iter().filter(|_| !are_reached).map(|it| (it.id, nowhere.clone())).collect();
-        let (listen, data) = (address.clone(), id.to_string().into());
+        let listen = address.clone();
+        let data = id.to_string().into();
         config.nodes.push(Member { id, address, listen, metrics: None, data, routes });
     }
     let path = folder.join("cluster.toml");
@@ -105,7 +109,8 @@ impl Added {
     async fn complaint(&mut self) -> Option<String> {
         let began = Instant::now();
         let what = loop {
-            let (end, log) = (self.child.try_wait(), fs::read_to_string(&self.log).unwrap_or_default());
+            let end = self.child.try_wait();
+            let log = fs::read_to_string(&self.log).unwrap_or_default();
             match end.ok().flatten() {
                 _ if log.contains(" listens on ") => break "takes part".to_owned(),
                 Some(status)

@@ -69,7 +69,8 @@ impl Clients {
             answered: 0.into(),
             deadline: OnceLock::new(),
         };
-        let (shared, pace) = (Arc::new(shared), Duration::from_secs(plan.clients.into()) / plan.rate.max(1));
+        let shared = Arc::new(shared);
+        let pace = Duration::from_secs(plan.clients.into()) / plan.rate.max(1);
         let workload = (plan.seed, plan.request, plan.ends_session);
         let caller = |_| tokio::spawn(call(shared.clone(), connections.clone(), workload, pace));
         Clients {
@@ -91,7 +92,8 @@ impl Clients {
     /// Stops the clients. Returns their calls, and whether each got a response to a call that it began after now.
     pub(super) async fn finish(self, deadline: Instant) -> (Calls, bool) {
         let _ = self.shared.deadline.set(deadline);
-        let (mut calls, mut serves) = (Vec::new(), true);
+        let mut calls = Vec::new();
+        let mut serves = true;
         for caller in self.callers {
             let (own, was_served) = caller.await.expect("a client does not panic");
             calls.extend(own);
@@ -118,7 +120,9 @@ async fn call(
     pace: Duration,
 ) -> (Vec<Call>, bool) {
     let (seed, _, ends_session) = workload;
-    let (mut calls, mut session, mut ticks) = (Vec::new(), shared.new_session(), paced(pace));
+    let mut calls = Vec::new();
+    let mut session = shared.new_session();
+    let mut ticks = paced(pace);
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(seed ^ u64::from(session.client) << 32);
     loop {
         ticks.tick().await;
@@ -128,10 +132,10 @@ async fn call(
         }
         session.number += 1;
         let call = one_call(&shared, &mut connections, session, workload, &mut rng).await;
-        let goes_on = call.returned.as_ref().is_some_and(|(_, response)| !ends_session(response));
+        let should_continue = call.returned.as_ref().is_some_and(|(_, response)| !ends_session(response));
         calls.push(call);
-        shared.answered.fetch_add(goes_on.into(), Relaxed);
-        match goes_on {
+        shared.answered.fetch_add(should_continue.into(), Relaxed);
+        match should_continue {
             true if deadline.is_some() => return (calls, true),
             true => {}
             false => session = shared.new_session(),
@@ -146,9 +150,12 @@ async fn one_call(
     (seed, request, _): Workload,
     rng: &mut Xoshiro256PlusPlus,
 ) -> Call {
-    let (client, number) = (ClientId(session.client), session.number);
-    let (request, called) = (request(seed, client, number), shared.now());
-    let (operation, deadline) = (Operation::Call(request.clone()), Instant::now() + TIMEOUT);
+    let client = ClientId(session.client);
+    let number = session.number;
+    let request = request(seed, client, number);
+    let called = shared.now();
+    let operation = Operation::Call(request.clone());
+    let deadline = Instant::now() + TIMEOUT;
     // Clients that all stay with the leader would never ask a node that answers although it must not.
     if number == 1 || rng.random_ratio(1, 3) {
         connections.turn_to(rng.random_range(0..1 << 16));
@@ -173,13 +180,16 @@ async fn visit(
     workload: Workload,
     pace: Duration,
 ) -> Vec<Call> {
-    let (mut calls, mut waiting, mut answered) = (Vec::new(), JoinSet::new(), 0);
+    let mut calls = Vec::new();
+    let mut waiting = JoinSet::new();
+    let mut answered = 0;
     while shared.deadline.get().is_none() {
         sleep(VISITORS.0.max(pace)).await;
         calls.extend(std::iter::from_fn(|| waiting.try_join_next()).flatten());
         let before = std::mem::replace(&mut answered, shared.answered.load(Relaxed));
         if before == answered && waiting.len() < VISITORS.1 {
-            let (shared, mut connections) = (shared.clone(), connections.clone());
+            let shared = shared.clone();
+            let mut connections = connections.clone();
             let session = Session { number: 1, ..shared.new_session() };
             let mut rng = Xoshiro256PlusPlus::seed_from_u64(workload.0 ^ u64::from(session.client) << 32);
             waiting
@@ -191,7 +201,9 @@ async fn visit(
 }
 
 async fn witness(shared: Arc<Shared>, mut connections: Connections, pace: Duration) -> Option<Puts> {
-    let (mut keys, mut session, mut ticks) = (Vec::new(), shared.new_session(), paced(pace));
+    let mut keys = Vec::new();
+    let mut session = shared.new_session();
+    let mut ticks = paced(pace);
     for key in (FIRST_KEY..).take_while(|_| shared.deadline.get().is_none()) {
         ticks.tick().await;
         session.number += 1;
@@ -214,7 +226,9 @@ pub(super) async fn read_back(
     let mut witness =
         Witness { acknowledged: keys.len() as u64, lost: Vec::new(), unread: keys.len() as u64 };
     let read = |keys: &[u64]| {
-        let (keys, mut connections, mut session) = (keys.to_vec(), connections.clone(), shared.new_session());
+        let keys = keys.to_vec();
+        let mut connections = connections.clone();
+        let mut session = shared.new_session();
         tokio::spawn(async move {
             let mut found = Vec::new();
             for key in keys {
@@ -231,9 +245,9 @@ pub(super) async fn read_back(
     let readers: Vec<_> =
         keys.chunks(keys.len().div_ceil(READERS).max(1)).filter(|_| serves).map(read).collect();
     for reader in readers {
-        for (key, is_there) in reader.await.expect("a reader does not panic") {
+        for (key, exists) in reader.await.expect("a reader does not panic") {
             witness.unread -= 1;
-            witness.lost.extend((!is_there).then_some(key));
+            witness.lost.extend((!exists).then_some(key));
         }
     }
     witness

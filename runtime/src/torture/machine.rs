@@ -22,8 +22,10 @@ const NOTICE: Duration = Duration::from_secs(9);
 impl Operator<'_> {
     /// Injects the fault into a cluster without other faults, and says what it was. The node may be down afterwards.
     pub(super) async fn break_machine(&mut self, fault: Fault) -> Result<Option<String>, Error> {
-        let (id, member) = (self.id, &self.config.nodes[self.id.0 as usize - 1]);
-        let (switch, failed) = (member.data.join(fault.name()), Error::file(&member.data));
+        let id = self.id;
+        let member = &self.config.nodes[self.id.0 as usize - 1];
+        let switch = member.data.join(fault.name());
+        let failed = Error::file(&member.data);
         if !self.is_met().await {
             return Ok(None);
         }
@@ -96,7 +98,8 @@ impl Operator<'_> {
 
     /// The node must answer, and must still do so two seconds later.
     async fn must_go_on(&mut self, how: &str) {
-        let (began, mut answers) = (Instant::now(), 0);
+        let began = Instant::now();
+        let mut answers = 0;
         while answers < 2 && began.elapsed() < TIMEOUT {
             answers += u32::from(self.status().await.is_some());
             sleep(if answers == 1 { Duration::from_secs(2) } else { POLL }).await;

@@ -40,10 +40,12 @@ pub(super) struct Operator<'a> {
 impl Operator<'_> {
     /// Makes the mistake in a cluster without other faults, and says what it was. `None`: the cluster was not ready for it.
     pub(super) async fn err(&mut self, fault: Fault) -> Result<Option<String>, Error> {
-        let (id, config) = (self.id, self.config);
+        let id = self.id;
+        let config = self.config;
         let data = &*config.nodes[id.0 as usize - 1].data;
-        let (right, copy, failed) =
-            (data.with_extension("right"), data.with_extension("copy"), Error::file(data));
+        let right = data.with_extension("right");
+        let copy = data.with_extension("copy");
+        let failed = Error::file(data);
         if fault == Fault::OtherCluster {
             return self.call_as_a_stranger().await;
         }
@@ -78,7 +80,9 @@ impl Operator<'_> {
 
     /// The node may refuse the option. If it starts, it must have kept its folder.
     async fn replace_sound_disk(&mut self) -> Result<Option<String>, Error> {
-        let (id, disk, began) = (self.id, next_disk(self.config, self.id), Instant::now());
+        let id = self.id;
+        let disk = next_disk(self.config, self.id);
+        let began = Instant::now();
         if self.status().await.is_none_or(|it| it.records == 0) {
             return Ok(None);
         }
@@ -95,7 +99,9 @@ impl Operator<'_> {
 
     /// The folder comes back only if the node refuses the option, as a master does.
     async fn lose_disk(&mut self, data: &Path, right: &Path) -> Result<Option<String>, Error> {
-        let (id, disk, failed) = (self.id, next_disk(self.config, self.id), Error::file(data));
+        let id = self.id;
+        let disk = next_disk(self.config, self.id);
+        let failed = Error::file(data);
         // The other nodes need all the data, so none of them may still be joining.
         if !self.are_whole().await {
             return Ok(None);
@@ -128,7 +134,8 @@ impl Operator<'_> {
 
     /// Waits until all nodes are up, all servers of a chain are in it, and all members of a log have committed what any had at first.
     async fn are_whole(&self) -> bool {
-        let (began, mut due) = (Instant::now(), None);
+        let began = Instant::now();
+        let mut due = None;
         while began.elapsed() < RECOVERY {
             let statuses: Result<Vec<_>, _> = self.connections.statuses().await.into_iter().collect();
             if let Ok(statuses) = statuses {
@@ -174,8 +181,8 @@ impl Operator<'_> {
                 .missing
                 .extend(is_reached.then(|| "a client of another cluster is served".to_owned()));
         } else {
-            let (session, call) =
-                (Session { client: u32::MAX >> 1, number: 1 }, Operation::Call("stranger".into()));
+            let session = Session { client: u32::MAX >> 1, number: 1 };
+            let call = Operation::Call("stranger".into());
             match connections.call(session, &call, tokio::time::Instant::now() + TIMEOUT / 6).await {
                 Err(CallError::Refused(why)) if why.contains("another cluster") => {}
                 Err(CallError::Unknown(_) | CallError::Unreachable(_)) => return Ok(None),
@@ -209,7 +216,8 @@ impl Operator<'_> {
     }
 
     pub(super) async fn must_end(&mut self, code: i32, how: &str) {
-        let (id, began) = (self.id, Instant::now());
+        let id = self.id;
+        let began = Instant::now();
         let complaint = loop {
             match self.local.end_of(id) {
                 Some(status) if status.code() == Some(code) => return,

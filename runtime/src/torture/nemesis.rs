@@ -158,7 +158,8 @@ impl<'a> Nemesis<'a> {
             if is_over() || !report.missing.is_empty() {
                 break;
             }
-            let (mut resets, mut has_struck) = (Vec::new(), false);
+            let mut resets = Vec::new();
+            let mut has_struck = false;
             for _ in 0..1 + u64::from(self.rng.random_ratio(1, 3)) {
                 let Some(fault) = self.draw() else { break };
                 if !Fault::ALL.contains(&fault) {
@@ -202,7 +203,8 @@ impl<'a> Nemesis<'a> {
         report: &mut Report,
         tell: &mut dyn FnMut(&str),
     ) -> Result<(), Error> {
-        let (config, connections) = (&self.plan.config, self.connections);
+        let config = &self.plan.config;
+        let connections = self.connections;
         let any = NodeId(self.rng.random_range(1..=config.nodes.len() as u32));
         let id = leader.filter(|_| self.rng.random_ratio(2, 3)).unwrap_or(any);
         let mut operator =
@@ -258,12 +260,12 @@ impl<'a> Nemesis<'a> {
         if self.rng.random_ratio(2, 3) {
             nodes.sort_by_key(|node| Some(*node) != leader);
         }
-        let most = if fault == Fault::Crash && self.rng.random_ratio(1, 4) {
+        let max = if fault == Fault::Crash && self.rng.random_ratio(1, 4) {
             nodes.len()
         } else {
             (nodes.len() - 1) / 2
         };
-        nodes.truncate(self.rng.random_range(1..=most.max(1)));
+        nodes.truncate(self.rng.random_range(1..=max.max(1)));
         nodes.sort();
         nodes
     }
@@ -272,7 +274,8 @@ impl<'a> Nemesis<'a> {
     fn inject(&mut self, fault: Fault, victims: &[NodeId], report: &mut Report) -> (InjectedFault, String) {
         let others: Vec<_> = self.all().into_iter().filter(|node| !victims.contains(node)).collect();
         let crosses = |from, to| victims.contains(&from) != victims.contains(&to);
-        let (hit, rest) = (names(victims), names(&others));
+        let hit = names(victims);
+        let rest = names(&others);
         match fault {
             Fault::Crash => {
                 self.note_ended(report);

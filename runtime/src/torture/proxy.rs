@@ -123,8 +123,11 @@ async fn forward(near: TcpStream, target: Arc<str>, mut state: watch::Receiver<S
     let far = TcpStream::connect(&*target).await?;
     near.set_nodelay(true)?;
     far.set_nodelay(true)?;
-    let ((from_near, to_near), (from_far, to_far)) = (near.into_split(), far.into_split());
-    let (resets, there, back) = (state.borrow().resets, state.clone(), state.clone());
+    let (from_near, to_near) = near.into_split();
+    let (from_far, to_far) = far.into_split();
+    let resets = state.borrow().resets;
+    let there = state.clone();
+    let back = state.clone();
     tokio::select! {
         () = pump(from_near, to_far, there) => {}
         () = pump(from_far, to_near, back) => {}
@@ -135,7 +138,8 @@ async fn forward(near: TcpStream, target: Arc<str>, mut state: watch::Receiver<S
 
 /// Ends when all that was read has been written.
 async fn pump(mut from: tcp::OwnedReadHalf, mut to: tcp::OwnedWriteHalf, mut state: watch::Receiver<State>) {
-    let ((chunks, mut queue), delays) = (mpsc::channel(1_024), state.clone());
+    let (chunks, mut queue) = mpsc::channel(1_024);
+    let delays = state.clone();
     let read = async move {
         let mut buffer = vec![0; 16 << 10];
         while let Ok(length @ 1..) = from.read(&mut buffer).await {

@@ -43,7 +43,7 @@ fn a_cluster_begins_with_all_only_if_its_file_says_so() {
 
 #[test]
 fn each_mistake_is_refused_with_its_line() {
-    for (right, wrong, said) in [
+    for (right, wrong, expected) in [
         ("id = 2", "id = 1", "line 9: the id 1 appears twice"),
         ("id = 2", "id = 3", "line 9: the ids of 2 nodes are 1 to 2"),
         ("[::1]:7002", "127.0.0.1:7001", "line 10: n1 has this address too"),
@@ -56,7 +56,7 @@ fn each_mistake_is_refused_with_its_line() {
         ("\"demo\"", "\"My Demo\"", "line 1: the name is part of certificates"),
     ] {
         let error = parse(&TWO.replace(right, wrong)).expect_err(wrong);
-        assert!(error.starts_with(&format!("c.toml, {said}")), "{error}");
+        assert!(error.starts_with(&format!("c.toml, {expected}")), "{error}");
     }
     for permission in ["plaintext = true\n", "certs = \"certs\"\n"] {
         assert!(parse(&(permission.to_owned() + &TWO.replace("[::1]", "10.0.0.2"))).is_ok());

@@ -74,7 +74,8 @@ fn a_timer_fires_once_within_its_range() {
 fn a_node_boots_from_its_frames_or_from_its_snapshot() {
     let (mut node, mut left) = asked();
     let (frames, records) = node.flush(Time::ZERO).expect("nothing is recorded");
-    let (mut from_frames, mut from_snapshot) = (booting(), booting());
+    let mut from_frames = booting();
+    let mut from_snapshot = booting();
     from_frames.record(frame::read(&frames, 0, 0, true).expect("a frame").payload).expect("a record");
     from_snapshot.snapshot(&node.snapshot()().expect("it is encoded")).expect("a snapshot");
     for again in [from_frames, from_snapshot] {

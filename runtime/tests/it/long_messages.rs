@@ -53,10 +53,10 @@ impl Node for Talker {
 struct Side(Box<dyn Machine>, Left);
 
 impl Side {
-    fn new(id: u32, life: u64) -> Side {
-        let (setup, mut left) =
-            (Setup::<Talker> { config: (), leads: |_| false, tracer: None }, Left::default());
-        Side(setup.unbooted().boot(boot(id, life, None), &mut left), left)
+    fn new(id: u32, incarnation: u64) -> Side {
+        let setup = Setup::<Talker> { config: (), leads: |_| false, tracer: None };
+        let mut left = Left::default();
+        Side(setup.unbooted().boot(boot(id, incarnation, None), &mut left), left)
     }
 
     fn ask(&mut self, length: usize) {
@@ -91,7 +91,8 @@ impl Side {
 #[test]
 #[ignore = "slow"]
 fn a_long_message_arrives_once_and_short_ones_pass_it() {
-    let (mut first, mut second) = (Side::new(1, 1), Side::new(2, 1));
+    let mut first = Side::new(1, 1);
+    let mut second = Side::new(2, 1);
     first.ask(LONG);
     first.await_parcel(Time::ZERO);
     first.ask(LONG + 1);
@@ -104,7 +105,8 @@ fn a_long_message_arrives_once_and_short_ones_pass_it() {
 #[test]
 #[ignore = "slow"]
 fn a_transfer_ends_when_its_receiver_restarts_or_falls_silent() {
-    let (mut first, mut second) = (Side::new(1, 1), Side::new(2, 1));
+    let mut first = Side::new(1, 1);
+    let mut second = Side::new(2, 1);
     first.ask(LONG);
     first.await_parcel(Time::ZERO);
     assert!(first.pass(1, &mut second) && second.pass(2, &mut first));

@@ -18,8 +18,9 @@ use crate::{
 };
 
 fn recorded(folder: &Path, id: u32, life: u64, booted: u64) -> Box<dyn Machine> {
-    let (cluster, algorithm, booted) =
-        ("test".into(), "adder".into(), UNIX_EPOCH + Duration::from_secs(booted));
+    let cluster = "test".into();
+    let algorithm = "adder".into();
+    let booted = UNIX_EPOCH + Duration::from_secs(booted);
     let head = Life {
         cluster,
         algorithm,
@@ -36,8 +37,9 @@ fn recorded(folder: &Path, id: u32, life: u64, booted: u64) -> Box<dyn Machine> 
 
 /// n1 sends a message early and is killed before its sync. n2 gets it, and its clock is ten seconds behind.
 fn record(folder: &Path) {
-    let (mut first, mut second, mut left) =
-        (recorded(folder, 1, 1, 100), recorded(folder, 2, 1, 90), Left::default());
+    let mut first = recorded(folder, 1, 1, 100);
+    let mut second = recorded(folder, 2, 1, 90);
+    let mut left = Left::default();
     first.request(Time(5), CALLER, "7", None, &mut left).expect("it is a request");
     first.request(Time(6), CALLER, "7", None, &mut left).expect("it is a request");
     second.deliver(Time(9), NodeId(1), &left.parcels[0], &mut Left::default()).expect("it is a message");
@@ -56,7 +58,7 @@ fn no_packet_arrives_before_it_was_sent_whatever_the_clocks_say() {
     let steps: Vec<Step<'_, Adder>> =
         text.lines().skip(1).map(|line| serde_json::from_str(line).expect(line)).collect();
     assert!(steps.is_sorted_by_key(|step| step.at) && steps.iter().map(|step| step.number).eq(0..13));
-    let told = steps.iter().map(|step| {
+    let lines = steps.iter().map(|step| {
         let what = format!("{:?}", step.what);
         format!(
             "{} {}",
@@ -66,14 +68,15 @@ fn no_packet_arrives_before_it_was_sent_whatever_the_clocks_say() {
     });
     let expected = "2 Booted, 1 Booted, null Called, 1 Handled, 1 Sent, 2 Handled, 2 Crashed, null Called, 1 Handled, 1 Sent, \
                     null Dropped, 1 Crashed, 1 Booted";
-    assert_eq!(told.collect::<Vec<_>>().join(", "), expected);
+    assert_eq!(lines.collect::<Vec<_>>().join(", "), expected);
 }
 
 #[test]
 fn a_torn_last_line_is_left_out_and_a_missing_recording_is_named() {
     let folder = folder("unmerged");
     record(&folder);
-    let (first, trace) = (folder.join("n1-life-1.steps.jsonl"), folder.join("trace.jsonl"));
+    let first = folder.join("n1-life-1.steps.jsonl");
+    let trace = folder.join("trace.jsonl");
     let text = fs::read_to_string(&first).expect("it is there");
     fs::write(&first, format!("{text}{{\"number\":7,\"a")).expect("it is written");
     assert_eq!(merge(&folder, &trace).expect("they make a run").steps, 13);

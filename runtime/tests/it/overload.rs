@@ -106,7 +106,8 @@ fn call(test: &str, seconds: u64, script: fn(usize) -> Option<Status>) -> Called
 }
 
 fn call_at(node: Option<NodeId>, test: &str, seconds: u64, script: fn(usize) -> Option<Status>) -> Called {
-    let (config, tries) = (config(test, false), Tries::default());
+    let config = config(test, false);
+    let tries = Tries::default();
     for (member, id) in config.nodes.iter().zip(1..) {
         let port = std::net::TcpListener::bind(&member.address).expect("it is free");
         port.set_nonblocking(true).expect("it is a socket");

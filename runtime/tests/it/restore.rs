@@ -26,7 +26,8 @@ fn a_restore_that_ends_at_the_first_node_leaves_no_majority_without_folders() {
     let path = folder("interrupted-restore").join("cluster.toml");
     fs::write(&path, text).expect("it is written");
     let config = Config::read(&path).expect("it is a config");
-    let (cluster, algorithm) = ("old".to_owned(), "adder".to_owned());
+    let cluster = "old".to_owned();
+    let algorithm = "adder".to_owned();
     let old = Identity { format: 1, cluster, algorithm, node: 1, disk: 0, folder: 1, boots: 1 };
     let salvage = || Ok(Salvaged { keys: 0, position: String::new(), digest: 1, seed: Box::new(crash) });
     let run = || restore(&old, (&config, &Json::Null), &[1, 2, 3].map(NodeId), salvage);

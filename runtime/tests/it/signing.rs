@@ -39,7 +39,9 @@ fn a_real_signature_binds_its_signer_and_survives_a_second_run_of_certs() {
 fn a_cluster_that_turns_tls_on_keeps_its_keys() {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("signing-then-tls");
     let _ = fs::remove_dir_all(&folder);
-    let (file, certs, keys) = (folder.join("cluster.toml"), folder.join("certs"), folder.join("keys"));
+    let file = folder.join("cluster.toml");
+    let certs = folder.join("certs");
+    let keys = folder.join("keys");
     let config = Config {
         name: "signers".into(),
         algorithm: None,

@@ -32,9 +32,9 @@ impl Config {
         }
         // Rules and scripted faults are numbered in 16 bits.
         let rules = self.scenario.as_ref().map_or(0, |scenario| scenario.rules.len());
-        let told = self.deviations.iter().flatten();
-        let told = told.filter(|deviation| matches!(deviation, Deviation::Strike(_))).count();
-        for (knob, number) in [("the number of rules", rules), ("the number of listed faults", told)] {
+        let deviations = self.deviations.iter().flatten();
+        let deviations = deviations.filter(|deviation| matches!(deviation, Deviation::Strike(_))).count();
+        for (knob, number) in [("the number of rules", rules), ("the number of listed faults", deviations)] {
             within(knob, number.max(1).try_into().unwrap_or(u32::MAX), u16::MAX.into())?;
         }
         if let Some((knob, _)) = self.longest().into_iter().find(|(_, longest)| *longest > A_YEAR) {
@@ -54,7 +54,7 @@ impl Config {
             }
         }
         // If one of these is zero, virtual time may stand still for ever.
-        for (knob, least) in [
+        for (knob, min) in [
             ("network.delay", self.network.delay.least()),
             ("network.to_self", self.network.to_self),
             ("network.flap", self.network.flap.start),
@@ -63,7 +63,7 @@ impl Config {
             ("client.try_for", self.client.try_for),
             ("client.give_up_after", self.client.give_up_after),
         ] {
-            if least < Duration::from_micros(1) {
+            if min < Duration::from_micros(1) {
                 return Err(ConfigError::TooShort { knob });
             }
         }

@@ -233,7 +233,8 @@ fn share(text: &str) -> Option<f64> {
 /// Parses a range such as `2s..10s`, or a single duration.
 pub(crate) fn span(text: &str) -> Option<Range<Duration>> {
     let (start, end) = text.split_once("..").unwrap_or((text, text));
-    let (start, end) = (duration(start)?, duration(end)?);
+    let start = duration(start)?;
+    let end = duration(end)?;
     (start <= end).then_some(start..end)
 }
 

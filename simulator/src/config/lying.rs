@@ -44,7 +44,8 @@ impl Config {
     }
 
     pub(super) fn check_liars(&self) -> Result<(), ConfigError> {
-        let (plan, nodes) = (&self.liars.plan, self.nodes);
+        let plan = &self.liars.plan;
+        let nodes = self.nodes;
         if self.liars.is_asked_for() {
             return Err(ConfigError::Liars(format!(
                 "a cluster of {nodes} cannot have these liars: ask for twins or mutations, name only nodes that may lie, and leave \

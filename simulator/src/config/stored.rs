@@ -122,7 +122,8 @@ impl Config {
             }
         }
         for ScriptedCall { at, via, request, .. } in self.scripted_calls() {
-            let (nodes, safety) = (self.nodes, self.safety);
+            let nodes = self.nodes;
+            let safety = self.safety;
             let why = match (via.0 > nodes, at >= Time::ZERO.after(safety)) {
                 (true, _) => format!("goes to {via}, and the nodes are n1 to n{nodes}"),
                 (_, true) => {

@@ -149,7 +149,8 @@ impl Search<'_> {
 
     /// Removes deviations by an algorithm that works on lists of their indices.
     fn remove(&mut self, algorithm: fn(Vec<u32>, &mut dyn Trial) -> Vec<u32>) {
-        let (base, all) = (self.config.clone(), self.deviations().to_vec());
+        let base = self.config.clone();
+        let all = self.deviations().to_vec();
         let places = (0..all.len() as u32).collect();
         let mut removal = Removal { search: self, base, all };
         let left = algorithm(places, &mut removal);
@@ -248,7 +249,7 @@ struct Removal<'s, 'a> {
 
 impl Removal<'_, '_> {
     fn with(&self, places: &[u32]) -> Config {
-        let deviations = places.iter().map(|&place| self.all[place as usize].clone()).collect();
+        let deviations = places.iter().map(|&index| self.all[index as usize].clone()).collect();
         Config { deviations: Some(deviations), ..self.base.clone() }
     }
 }

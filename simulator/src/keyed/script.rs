@@ -56,7 +56,9 @@ impl Script {
 
     /// Replays the deviations of the configuration, if it has any.
     pub(crate) fn replaying(config: &Config) -> Option<Box<Script>> {
-        let (mut draws, mut calls, mut strikes) = (BTreeMap::new(), BTreeMap::new(), Vec::new());
+        let mut draws = BTreeMap::new();
+        let mut calls = BTreeMap::new();
+        let mut strikes = Vec::new();
         for deviation in config.deviations.as_ref()? {
             match deviation {
                 Deviation::Draw(Draw { site, a, b, k, value }) => {
@@ -156,7 +158,8 @@ impl Script {
 
     /// Nominally, the timers of a node fire at the same share of their ranges, and those of each node at another share.
     pub(crate) fn timer(&mut self, at: [u64; 3], range: &Range<Duration>, drawn: u64) -> u64 {
-        let (start, end) = (nanos(range.start), nanos(range.end));
+        let start = nanos(range.start);
+        let end = nanos(range.end);
         let share = u128::from(end.saturating_sub(start)) * u128::from(2 * at[0] - 1);
         let nominal = start + (share / u128::from(2 * self.nodes)) as u64;
         self.time(Site::Timer, at, drawn, nominal)
@@ -166,19 +169,19 @@ impl Script {
         self.time(Site::Sync, at, drawn, middle(range))
     }
 
-    /// Decides how many records or outputs survive a crash, up to `most`.
-    pub(crate) fn crash(&mut self, at: [u64; 3], drawn: u64, most: u64) -> u64 {
-        self.time(Site::Crash, at, drawn, 0).min(most)
+    /// Decides how many records or outputs survive a crash, up to `max`.
+    pub(crate) fn crash(&mut self, at: [u64; 3], drawn: u64, max: u64) -> u64 {
+        self.time(Site::Crash, at, drawn, 0).min(max)
     }
 
     /// Returns the drift and the offset of the clock in this incarnation of a node. A node has one drift for all its incarnations.
-    fn clock(&mut self, node: NodeId, life: u64, (drift, offset): (i64, u64)) -> (i64, u64) {
+    fn clock(&mut self, node: NodeId, incarnation: u64, (drift, offset): (i64, u64)) -> (i64, u64) {
         let node = node.0.into();
-        let drift = match (&self.mode, life) {
+        let drift = match (&self.mode, incarnation) {
             (Mode::Record { .. }, 2..) => drift,
             _ => self.decide(Site::Clock, [node, 0, 0], drift, 0),
         };
-        (drift, self.time(Site::Clock, [node, life, 0], offset, 0))
+        (drift, self.time(Site::Clock, [node, incarnation, 0], offset, 0))
     }
 
     pub(crate) fn request(&mut self, client: ClientId, number: u64, drawn: Delivery) -> Delivery {

@@ -76,15 +76,15 @@ impl<E> Wheel<E> {
 
     #[inline(always)]
     pub(crate) fn push(&mut self, at: Time, event: impl FnOnce() -> E) -> u64 {
-        let mut place = self.keys.free;
-        if place == NONE {
-            place = self.keys.grow();
+        let mut index = self.keys.free;
+        if index == NONE {
+            index = self.keys.grow();
             self.slab.push(None);
         }
-        self.keys.free = self.keys.links[place as usize].next;
+        self.keys.free = self.keys.links[index as usize].next;
         // The place is empty, so there is no event to drop. Checking that at run time would take time for each event.
-        mem::forget(self.slab[place as usize].replace(event()));
-        let order = self.keys.pushed << SLOT_BITS | u64::from(place);
+        mem::forget(self.slab[index as usize].replace(event()));
+        let order = self.keys.pushed << SLOT_BITS | u64::from(index);
         self.keys.pushed += 1;
         self.keys.push(u128::from(at.0) << 64 | u128::from(order));
         order
@@ -98,9 +98,9 @@ impl<E> Wheel<E> {
     #[inline(always)]
     pub(crate) fn pop(&mut self) -> (Time, Option<E>) {
         let Some(key) = self.keys.pop() else { return (Time(NEVER), None) };
-        let place = (key.get() & SLOT_MASK) as u32;
-        self.keys.set_free(place);
-        (Time((key.get() >> 64) as u64), self.slab[place as usize].take())
+        let index = (key.get() & SLOT_MASK) as u32;
+        self.keys.set_free(index);
+        (Time((key.get() >> 64) as u64), self.slab[index as usize].take())
     }
 
     /// Iterates over the events in no particular order.
@@ -130,23 +130,23 @@ impl Keys {
 
     fn push(&mut self, key: u128) {
         let tick = tick(key);
-        let place = (key & SLOT_MASK) as u32;
+        let index = (key & SLOT_MASK) as u32;
         if (1..=RING).contains(&tick.wrapping_sub(self.hand)) {
             let slot = (tick % RING) as usize;
-            let next = mem::replace(&mut self.ring[slot], place);
-            self.link(place, key, next);
+            let next = mem::replace(&mut self.ring[slot], index);
+            self.link(index, key, next);
             self.marks[slot / 64] |= 1 << (slot % 64);
         } else if tick <= self.hand {
-            let place = self.due.partition_point(|other| *other > key);
-            self.due.insert(place, key);
+            let index = self.due.partition_point(|other| *other > key);
+            self.due.insert(index, key);
         } else if tick / RING - self.hand / RING < RING {
             let slot = (tick / RING % RING) as usize;
-            let next = mem::replace(&mut self.turns[slot], place);
-            self.link(place, key, next);
+            let next = mem::replace(&mut self.turns[slot], index);
+            self.link(index, key, next);
             self.turn_marks[slot / 64] |= 1 << (slot % 64);
             self.next_turn = self.next_turn.min(tick / RING * RING);
         } else {
-            self.links[place as usize] = Link { key, next: NONE, before: NONE };
+            self.links[index as usize] = Link { key, next: NONE, before: NONE };
             self.far.push(Reverse(key));
             self.far_tick = self.far_tick.min(tick);
         }
@@ -154,59 +154,61 @@ impl Keys {
 
     /// Puts a key at the front of a list.
     #[inline(always)]
-    fn link(&mut self, place: u32, key: u128, next: u32) {
-        self.links[place as usize] = Link { key, next, before: NONE };
+    fn link(&mut self, index: u32, key: u128, next: u32) {
+        self.links[index as usize] = Link { key, next, before: NONE };
         // This is written even if there is no next one, because the processor could not predict the branch.
-        self.links[next as usize].before = place;
+        self.links[next as usize].before = index;
     }
 
     /// Removes the key of an event that waits, and returns the event's place.
     fn cancel(&mut self, at: Time, order: u64) -> u32 {
         let key = u128::from(at.0) << 64 | u128::from(order);
-        let (place, tick) = ((key & SLOT_MASK) as u32, tick(key));
+        let index = (key & SLOT_MASK) as u32;
+        let tick = tick(key);
         if tick <= self.hand {
             let at = self.due.partition_point(|other| *other > key);
             debug_assert_eq!(self.due.get(at), Some(&key), "a cancelled event is queued");
             self.due.remove(at);
-        } else if !self.unlink(place, tick) {
-            self.links[place as usize].key = 0;
+        } else if !self.unlink(index, tick) {
+            self.links[index as usize].key = 0;
             self.see_far();
-            return place;
+            return index;
         }
-        self.set_free(place);
-        place
+        self.set_free(index);
+        index
     }
 
     #[inline(always)]
-    fn set_free(&mut self, place: u32) {
-        self.links[place as usize].next = self.free;
-        self.free = place;
+    fn set_free(&mut self, index: u32) {
+        self.links[index as usize].next = self.free;
+        self.free = index;
     }
 
     /// Removes cancelled keys from the front of `far`, and notes the tick of the first one that is left.
     fn see_far(&mut self) {
         while let Some(Reverse(key)) = self.far.peek()
-            && let place = (key & SLOT_MASK) as u32
-            && self.links[place as usize].key == 0
+            && let index = (key & SLOT_MASK) as u32
+            && self.links[index as usize].key == 0
         {
-            self.set_free(place);
+            self.set_free(index);
             self.far.pop();
         }
         self.far_tick = self.far.peek().map_or(NEVER, |Reverse(key)| tick(*key));
     }
 
     /// Removes a key from its list. `false`: it is in none. A turn that is left without keys keeps its mark, which does no harm.
-    fn unlink(&mut self, place: u32, tick: u64) -> bool {
-        let Link { next, before, .. } = self.links[place as usize];
-        let (slot, turn) = ((tick % RING) as usize, (tick / RING % RING) as usize);
+    fn unlink(&mut self, index: u32, tick: u64) -> bool {
+        let Link { next, before, .. } = self.links[index as usize];
+        let slot = (tick % RING) as usize;
+        let turn = (tick / RING % RING) as usize;
         if before != NONE {
             self.links[before as usize].next = next;
-        } else if self.ring[slot] == place {
+        } else if self.ring[slot] == index {
             self.ring[slot] = next;
             if next == NONE {
                 self.marks[slot / 64] &= !(1 << (slot % 64));
             }
-        } else if self.turns[turn] == place {
+        } else if self.turns[turn] == index {
             self.turns[turn] = next;
         } else {
             return false;
@@ -325,7 +327,8 @@ impl Keys {
 #[inline]
 fn next_mark(marks: &[u64; MARKS], hand: u64) -> u64 {
     let from = (hand + 1) % RING;
-    let (word, bit) = ((from / 64) as usize, from % 64);
+    let word = (from / 64) as usize;
+    let bit = from % 64;
     let upper = marks[word] >> bit;
     if upper != 0 {
         return hand + 1 + u64::from(upper.trailing_zeros());

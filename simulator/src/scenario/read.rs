@@ -64,7 +64,8 @@ impl Reader<'_> {
         self.optional(table, "config", |r, value| r.knobs(&r.table_of(value)?, "", &mut knobs))?;
         let calls = self.optional(table, "call", |r, value| r.each(value, Reader::call))?;
         knobs.extend(calls.into_iter().flatten().zip(1..).map(|(call, nth)| (format!("{CALL}{nth}"), call)));
-        let (faults, rules) = (faults.unwrap_or_default(), rules.unwrap_or_default());
+        let faults = faults.unwrap_or_default();
+        let rules = rules.unwrap_or_default();
         Ok(Scenario { name, faults, knobs, rules, heal_at })
     }
 
@@ -153,11 +154,11 @@ impl Reader<'_> {
         let lasts = self.needed(&table, "lasts", Reader::span)?;
         let shape = self.optional(&table, "shape", Reader::shape)?;
         let kind = self.optional(&table, "kind", Reader::kind)?;
-        for (is_there, field, of) in [
+        for (exists, field, of) in [
             (shape.is_some(), "shape", &[Fault::Partition, Fault::Flapping][..]),
             (kind.is_some(), "kind", &[Fault::Filter]),
         ] {
-            if is_there && !of.contains(&does) {
+            if exists && !of.contains(&does) {
                 let of = of.iter().map(|fault| fault.name());
                 return Err(self.error(table.at, format!("{does} has no {field}; {} has", listed(of))));
             }
@@ -220,9 +221,9 @@ impl Reader<'_> {
     /// Parses a share such as `80%`, or a time.
     fn moment(&self, value: Value<'_>) -> Read<Moment> {
         let text = self.text_of(value)?;
-        let due = if text.ends_with('%') { "share; write" } else { "moment; write \"45s\" or" };
+        let expected = if text.ends_with('%') { "share; write" } else { "moment; write \"45s\" or" };
         Moment::parse(text)
-            .ok_or_else(|| self.error(value.span(), format!("\"{text}\" is not a {due} \"80%\"")))
+            .ok_or_else(|| self.error(value.span(), format!("\"{text}\" is not a {expected} \"80%\"")))
     }
 
     /// Parses a range such as `2s..10s`, or a single duration.

@@ -30,7 +30,8 @@ impl Device {
     /// # Errors
     /// The first sector among them that cannot be read.
     pub(crate) fn read(&self, from: usize, to: usize) -> Result<&[u8], Unreadable> {
-        let (first, last) = (from / SECTOR, to.max(from).div_ceil(SECTOR));
+        let first = from / SECTOR;
+        let last = to.max(from).div_ceil(SECTOR);
         match self.unreadable.iter().find(|(sector, ())| (first..last).contains(sector)) {
             Some(&(sector, ())) => Err(Unreadable(sector)),
             None => Ok(&self.bytes[from.min(self.bytes.len())..to.min(self.bytes.len())]),
@@ -39,7 +40,8 @@ impl Device {
 
     /// Records from now on whether a byte of this range is written.
     pub(crate) fn guard(&mut self, range: Range<usize>) {
-        (self.guarded, self.was_touched) = (range, false);
+        self.guarded = range;
+        self.was_touched = false;
     }
 
     /// Returns whether no byte of the range was written since [`guard`](Device::guard).
@@ -60,12 +62,12 @@ impl Device {
     /// Writes as [`write`](Device::write) does, except for one sector: `strays` is written over `victim`, and keeps its old content.
     pub(crate) fn write_misdirected(&mut self, at: usize, bytes: &[u8], strays: usize, victim: usize) {
         self.reach(at + bytes.len());
-        let place = strays * SECTOR..(strays + 1) * SECTOR;
-        let before = self.bytes[place.clone()].to_vec();
+        let index = strays * SECTOR..(strays + 1) * SECTOR;
+        let before = self.bytes[index.clone()].to_vec();
         self.write(at, bytes);
-        let stray = self.bytes[place.clone()].to_vec();
-        self.touch(place.clone());
-        self.bytes[place].copy_from_slice(&before);
+        let stray = self.bytes[index.clone()].to_vec();
+        self.touch(index.clone());
+        self.bytes[index].copy_from_slice(&before);
         self.write(victim * SECTOR, &stray);
     }
 

@@ -80,7 +80,8 @@ fn each_damage_is_missed_without_checksums_and_found_with_them() {
         }),
     ];
     for (name, fault) in faults {
-        let (mut found, mut believed) = (0, 0);
+        let mut found = 0;
+        let mut believed = 0;
         for k in 0..200 {
             let words = words(&[40, 300, 20, 700, 5]);
             let mut store = written(&words, words.len(), k);

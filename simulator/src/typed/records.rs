@@ -78,13 +78,14 @@ impl<N: Node> Records<N> {
         let read = store.recover::<N::Record>(verified, self.folded)?;
         let was_torn = read.was_torn;
         if verified && !self.agrees_with(&read) {
-            let (known, written) = (read.known, self.written());
-            let story = format!(
+            let known = read.known;
+            let written = self.written();
+            let message = format!(
                 "{id} wrote {written} records that make {:?}, and reads back these after the first {known}: {:?}",
                 self.fold(),
                 read.records,
             );
-            let violation = Violation::new("Records are read back as they were written", story);
+            let violation = Violation::new("Records are read back as they were written", message);
             return Ok(ReadBack { records: Err(violation), was_torn });
         }
         // The records that an earlier boot has read are folded already.
@@ -93,7 +94,8 @@ impl<N: Node> Records<N> {
         }
         // Records that agree keep their long form, so that the boot can compare their expansions with it.
         if !verified || read.known != self.folded {
-            (self.folded, self.unfolded) = (read.known, read.records);
+            self.folded = read.known;
+            self.unfolded = read.records;
         }
         Ok(ReadBack { records: Ok(self.written()), was_torn })
     }

@@ -143,7 +143,8 @@ impl<N: Node> Action<N> {
                 *id = node(*id);
             }
             Action::Request { client: who, via, .. } | Action::Retry { client: who, via, .. } => {
-                (*who, *via) = (client(*who), node(*via));
+                *who = client(*who);
+                *via = node(*via);
             }
         }
         renamed

@@ -52,12 +52,13 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     }
 
     /// Runs the cluster on its own: delivers packets oldest first, and fires the earliest timer when none is left. Nodes that are cut off
-    /// neither send nor receive, and their timers wait. It stops after `most` actions, or when the network is quiet after a timer, and
+    /// neither send nor receive, and their timers wait. It stops after `max` actions, or when the network is quiet after a timer, and
     /// returns the actions.
-    pub fn go_on(&mut self, cut_off: &BTreeSet<NodeId>, most: usize) -> Vec<Action<N>> {
+    pub fn go_on(&mut self, cut_off: &BTreeSet<NodeId>, max: usize) -> Vec<Action<N>> {
         let hears = |place| !matches!(place, Place::Node(id) if cut_off.contains(&id));
-        let (mut done, mut has_fired) = (Vec::new(), false);
-        while done.len() < most && self.violation().is_none() {
+        let mut done = Vec::new();
+        let mut has_fired = false;
+        while done.len() < max && self.violation().is_none() {
             let possible = self.possible();
             let arrives = possible.iter().find(|action| match action {
                 Action::Deliver(Address { from, to, .. }) => hears(*from) && hears(*to),

@@ -89,7 +89,8 @@ impl<'a, N: Node, O: Observer<N>> Recording<'a, N, O> {
 
     /// Fires a timer. Returns whether it was a tick that made the node send nothing, so that the node's own timeout is still ahead.
     fn is_idle_after(&mut self, node: NodeId, timer: N::Timer) -> bool {
-        let (ticket, timers) = (self.world.flights().next_ticket, self.world.tick_and_flush);
+        let ticket = self.world.flights().next_ticket;
+        let timers = self.world.tick_and_flush;
         let is_silent = self.act(Action::Fire { node, timer }) && ticket == self.world.flights().next_ticket;
         is_silent && timers.is_some_and(|timers| timers.contains(&timer))
     }
@@ -141,7 +142,7 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
     }
 
     fn timers(&self, node: NodeId) -> Vec<Timer> {
-        self.world.armed_at(node).iter().enumerate().map(|(place, timer)| described(place, timer)).collect()
+        self.world.armed_at(node).iter().enumerate().map(|(index, timer)| described(index, timer)).collect()
     }
 
     fn on_their_way(&self, goes: &dyn Fn(Link) -> bool) -> Vec<Address> {
@@ -167,8 +168,8 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
     }
 
     fn fire(&mut self, node: NodeId, chosen: &dyn Fn(Timer) -> bool) {
-        for (place, timer) in self.world.armed_at(node).into_iter().enumerate() {
-            if chosen(described(place, &timer)) {
+        for (index, timer) in self.world.armed_at(node).into_iter().enumerate() {
+            if chosen(described(index, &timer)) {
                 (0..MAX_TICKS).all(|_| self.is_idle_after(node, timer));
             }
         }

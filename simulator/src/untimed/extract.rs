@@ -61,8 +61,8 @@ impl<N: Node> Extract<N> {
 
     /// Pins the choices of the node's step that is written down next.
     fn pin(&mut self, node: NodeId) {
-        let Some(place) = self.chosen.iter().position(|(id, _)| *id == node) else { return };
-        let (_, values) = self.chosen.remove(place);
+        let Some(index) = self.chosen.iter().position(|(id, _)| *id == node) else { return };
+        let (_, values) = self.chosen.remove(index);
         self.actions.push(match self.has_booted.contains(&node) {
             true => Action::Choose { node, values },
             false => Action::ChooseAtStart { node, values },
@@ -143,7 +143,8 @@ impl<N: Node> Extract<N> {
     fn returned(&mut self, client: ClientId, packet: PacketId, caller: Caller, answer: &Answer<N::Response>) {
         if let Answer::Done(_) = answer {
             let digest = digest(&Content::<N>::Answer(caller, answer.clone()));
-            let (from, to) = (Place::Node(caller.via), Place::Client(client));
+            let from = Place::Node(caller.via);
+            let to = Place::Client(client);
             self.deliver(Some(packet), from, to, Address::ANSWER, digest);
         }
     }

@@ -100,12 +100,12 @@ impl<N: Node> Flights<N> {
         packet: Option<PacketId>,
         content: Content<N>,
     ) -> u64 {
-        let place = self.free.pop().unwrap_or(self.contents.len() as u32);
-        if place as usize == self.contents.len() {
+        let index = self.free.pop().unwrap_or(self.contents.len() as u32);
+        if index as usize == self.contents.len() {
             self.contents.push(None);
         }
-        self.contents[place as usize] = Some(content);
-        self.list.add(link, Flight { ticket: 0, kind, digest, packet, is_early: false, content: place })
+        self.contents[index as usize] = Some(content);
+        self.list.add(link, Flight { ticket: 0, kind, digest, packet, is_early: false, content: index })
     }
 
     /// Adds a message that has left without waiting for records.
@@ -230,19 +230,19 @@ impl List {
     /// Picks a packet in flight by a random number.
     pub(super) fn any(&self, draw: u64) -> Option<Address> {
         let all = || self.iter().flat_map(|(link, flights)| flights.iter().map(move |flight| (link, flight)));
-        let place = draw.checked_rem(all().count() as u64)?;
-        all().nth(place as usize).map(|(link, flight)| flight.address(*link))
+        let index = draw.checked_rem(all().count() as u64)?;
+        all().nth(index as usize).map(|(link, flight)| flight.address(*link))
     }
 
     pub(super) fn get_mut(&mut self, link: Link, ticket: u64) -> Option<&mut Flight> {
         let flights = self.links.get_mut(&key(link))?;
-        let place = flights.binary_search_by_key(&ticket, |flight| flight.ticket).ok()?;
-        Some(&mut flights[place])
+        let index = flights.binary_search_by_key(&ticket, |flight| flight.ticket).ok()?;
+        Some(&mut flights[index])
     }
 
     fn take(&mut self, link: Link, ticket: u64) -> Option<Flight> {
         let flights = self.links.get_mut(&key(link))?;
-        let place = flights.binary_search_by_key(&ticket, |flight| flight.ticket).ok()?;
-        Some(flights.remove(place))
+        let index = flights.binary_search_by_key(&ticket, |flight| flight.ticket).ok()?;
+        Some(flights.remove(index))
     }
 }

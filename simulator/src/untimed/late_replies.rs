@@ -51,8 +51,10 @@ const MAX_HOPS: u32 = 24;
 const MAX_HELD: usize = 24;
 
 fn run(cluster: &mut dyn Cluster, seed: u64) {
-    let (all, mut draws) = (cluster.ids(), Draws::new(seed, Site::Strike, u64::MAX, 1));
-    let (client, episodes) = (cluster.any_client(&mut draws), [1, 1, 2, 3][draws.below(4) as usize]);
+    let all = cluster.ids();
+    let mut draws = Draws::new(seed, Site::Strike, u64::MAX, 1);
+    let client = cluster.any_client(&mut draws);
+    let episodes = [1, 1, 2, 3][draws.below(4) as usize];
     let mut schedule = Schedule { cluster, draws, all, client, sent: Vec::new(), held: Vec::new() };
     schedule.collect();
     if schedule.cluster.counts_ticks() {
@@ -194,7 +196,8 @@ impl Schedule<'_> {
 
     /// Lets a drawn round of the asker's messages reach some nodes, and holds their replies. Returns those requests and nodes.
     fn interrupt(&mut self, episode: &Episode) -> (Vec<Address>, Vec<NodeId>) {
-        let (all, asker) = (self.all.clone(), episode.asker);
+        let all = self.all.clone();
+        let asker = episode.asker;
         let is_request =
             |it: &Address| it.from == Place::Node(asker) && matches!(it.to, Place::Node(to) if to != asker);
         let mut rounds = self.one_of(if episode.wipes { &[0, 0, 1, 1, 2] } else { &[0, 0, 0, 1, 2] });
@@ -214,8 +217,8 @@ impl Schedule<'_> {
         self.draws.shuffle(&mut repliers);
         let any = 1 + self.draws.below(repliers.len() as u64) as usize;
         // The cluster can replace disks only while a majority has not heard the request, unless that is a request to recover.
-        let usual = if episode.wipes && episode.stimulus != Stimulus::Restart { 1 } else { usize::MAX };
-        repliers.truncate(self.one_of(&[usual, usual, 1, any]));
+        let default = if episode.wipes && episode.stimulus != Stimulus::Restart { 1 } else { usize::MAX };
+        repliers.truncate(self.one_of(&[default, default, 1, any]));
         requests.retain(|request| is_among(request.to, &repliers));
         self.hold_replies(asker, &requests, &repliers);
         (requests, repliers)
@@ -278,8 +281,8 @@ impl Schedule<'_> {
         }
         let mut side = without(&without(&all, repliers), &[asker]);
         self.draws.shuffle(&mut side);
-        let (lacking, any) =
-            (majority(all.len()).saturating_sub(1 + repliers.len()), self.draws.below(all.len() as u64));
+        let lacking = majority(all.len()).saturating_sub(1 + repliers.len());
+        let any = self.draws.below(all.len() as u64);
         side.truncate(if self.draws.chance(0.7) { lacking } else { any as usize });
         side.push(asker);
         self.exchange(&side);
@@ -327,9 +330,9 @@ impl Schedule<'_> {
         self.time_passes(group, 4);
     }
 
-    /// Makes up to `most` calls, one after the other.
-    fn calls(&mut self, at: &[NodeId], group: &[NodeId], most: u64) {
-        for _ in 0..if at.is_empty() { 0 } else { 1 + self.draws.below(most) } {
+    /// Makes up to `max` calls, one after the other.
+    fn calls(&mut self, at: &[NodeId], group: &[NodeId], max: u64) {
+        for _ in 0..if at.is_empty() { 0 } else { 1 + self.draws.below(max) } {
             let via = self.node(at, 0.8);
             let client =
                 if self.draws.chance(0.8) { self.client } else { self.cluster.any_client(&mut self.draws) };

@@ -73,12 +73,14 @@ struct LivenessPhase<'a, N: Node, O> {
 
 impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     fn go_on(&mut self) -> Liveness {
-        let (core, within) = (self.world.ids(), self.expected.within);
-        for &node in &core {
+        let healed = self.world.ids();
+        let within = self.expected.within;
+        for &node in &healed {
             self.act(Action::Boot { node });
         }
         let began = self.world.now();
-        let (mut next_try, end) = (began, began.after(within));
+        let mut next_try = began;
+        let end = began.after(within);
         loop {
             self.all_arrives();
             if self.world.violation().is_some() {
@@ -90,20 +92,20 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             let wrong = self.expected.disagreement.and_then(|disagreement| disagreement(nodes));
             if waiting.is_empty() && owing.is_none() && wrong.is_none() {
                 let after = self.world.now() - began;
-                return Liveness::Live { core, first_commit_after: after, all_after: after };
+                return Liveness::Live { core: healed, first_commit_after: after, all_after: after };
             }
             let due = self.world.due_first(&|_| true, true);
             if self.world.now() > end || (due.is_none() && waiting.is_empty()) {
                 if !waiting.is_empty() {
                     let wanted = u64::from(self.expected.clients);
                     let succeeded = wanted - waiting.len() as u64;
-                    return Liveness::Stuck { core, succeeded, wanted, within };
+                    return Liveness::Stuck { core: healed, succeeded, wanted, within };
                 }
                 if let Some((who, owes)) = owing {
-                    return Liveness::Unsettled { core, who, owes, within };
+                    return Liveness::Unsettled { core: healed, who, owes, within };
                 }
-                let story = format!("{within:?} after all were healed, {}", wrong.unwrap_or_default());
-                self.world.fail(Violation::new(CONVERGENCE, story));
+                let message = format!("{within:?} after all were healed, {}", wrong.unwrap_or_default());
+                self.world.fail(Violation::new(CONVERGENCE, message));
                 return Liveness::NotJudged;
             }
             match due.filter(|(at, ..)| waiting.is_empty() || *at < next_try) {
@@ -113,7 +115,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 }
                 None => {
                     self.world.wait_until(next_try);
-                    next_try = next_try.after(TRIES_FOR * SMALL / SMALL.max(core.len() as u32));
+                    next_try = next_try.after(TRIES_FOR * SMALL / SMALL.max(healed.len() as u32));
                     waiting.into_iter().for_each(|client| self.ask(client));
                 }
             }

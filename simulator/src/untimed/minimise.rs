@@ -125,7 +125,7 @@ fn shortest(
         search.shorten(nodes, &mut actions, &|list, trial| pieces(list, trial));
         search.shorten(nodes, &mut actions, &|list, trial| {
             let actions = trial.actions;
-            rounds(list, &|place| part(&actions[place as usize]), trial)
+            rounds(list, &|index| part(&actions[index as usize]), trial)
         });
         remove_with_consequences(search, nodes, &mut actions);
         if actions.len() <= PAIRS_UP_TO {

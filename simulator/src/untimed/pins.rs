@@ -50,7 +50,8 @@ impl Chance {
 
     /// Pins the choices of the next action.
     pub(super) fn pin(&mut self, node: NodeId, values: &[u32]) {
-        (self.pinned, self.made) = (Some((node, values.to_vec())), None);
+        self.pinned = Some((node, values.to_vec()));
+        self.made = None;
     }
 
     /// Pins the choices of a first boot.

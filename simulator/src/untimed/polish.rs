@@ -34,9 +34,9 @@ pub(super) fn arrive_each(search: &mut Search<'_>, nodes: u32, actions: &mut Vec
         if let Some(arrival) = arrival(actions, sent) {
             let mut call = actions[sent].clone();
             arrive(&mut call);
-            for (place, gone) in [(arrival, sent), (sent, arrival)] {
+            for (index, gone) in [(arrival, sent), (sent, arrival)] {
                 let mut candidate = actions.clone();
-                candidate[place] = call.clone();
+                candidate[index] = call.clone();
                 candidate.remove(gone);
                 if search.adopt_whole(nodes, actions, candidate) {
                     break;
@@ -111,7 +111,8 @@ pub(super) fn ask_once(search: &mut Search<'_>, nodes: u32, actions: &mut Vec<Sy
         let mut candidate = actions.clone();
         let mut request = candidate.remove(first);
         if let Action::Request { via: asked, arrives, .. } = &mut request {
-            (*asked, *arrives) = (via, true);
+            *asked = via;
+            *arrives = true;
         }
         candidate[at - 2] = request;
         if search.adopt(nodes, actions, candidate) {
@@ -133,7 +134,8 @@ impl<N: Node> World<N, DynObserver<'_, N>> {
         for action in actions {
             let meant = action.clone();
             if let Action::Deliver(address) | Action::Drop(address) = action {
-                (address.older, address.digest) = (self.age(address).unwrap_or(0), None);
+                address.older = self.age(address).unwrap_or(0);
+                address.digest = None;
             }
             self.act(&meant);
         }
@@ -199,23 +201,23 @@ const MOVED_UP_TO: usize = 40;
 
 /// Tries simpler forms of each action.
 pub(super) fn plainer(search: &mut Search<'_>, nodes: u32, actions: &mut Vec<SymbolicAction>) {
-    for place in 0..actions.len() {
-        for plain in plainer_forms(actions, place) {
-            let Some(action) = actions.get(place) else { return };
+    for index in 0..actions.len() {
+        for plain in plainer_forms(actions, index) {
+            let Some(action) = actions.get(index) else { return };
             if plain == *action {
                 continue;
             }
             let mut candidate = actions.clone();
-            candidate[place] = plain;
+            candidate[index] = plain;
             search.adopt_whole(nodes, actions, candidate);
         }
     }
 }
 
-fn plainer_forms(actions: &[SymbolicAction], place: usize) -> Vec<SymbolicAction> {
+fn plainer_forms(actions: &[SymbolicAction], index: usize) -> Vec<SymbolicAction> {
     let first_client = actions.iter().find_map(Action::client).unwrap_or(ClientId(1));
     let mut forms = Vec::new();
-    match &actions[place] {
+    match &actions[index] {
         Action::Deliver(address) => {
             forms.push(Action::Deliver(Address { again: false, ..address.clone() }));
             forms.push(Action::Deliver(Address { older: 0, ..address.clone() }));

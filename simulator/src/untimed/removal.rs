@@ -33,7 +33,8 @@ pub(crate) fn shortest_end(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
 
 /// Returns the shortest prefix that fails, by bisection. This is for violations of the clients' history, which a longer list cannot repair.
 pub(crate) fn shortest_beginning(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
-    let (mut holds, mut fails) = (0, list.len());
+    let mut holds = 0;
+    let mut fails = list.len();
     let mut best = list.clone();
     while fails - holds > 1 {
         let middle = holds.midpoint(fails);

@@ -61,7 +61,8 @@ fn one_of_each_burst<'a>(list: &[u32], part: &dyn Fn(u32) -> Part<'a>, call: Opt
     for deliveries in between.values() {
         let mut at = 0;
         while at + 3 < deliveries.len() {
-            let (there, back) = (deliveries[at].1, deliveries[at + 1].1);
+            let there = deliveries[at].1;
+            let back = deliveries[at + 1].1;
             let burst: Vec<[u32; 2]> = deliveries[at..]
                 .chunks_exact(2)
                 .take_while(|round| is_same(round[0].1, there) && is_same(round[1].1, back))

@@ -55,14 +55,15 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
         if !self.judge.asks_in_order() {
             return true;
         }
-        let (mut clients, mut asked) = (Vec::new(), Vec::<Vec<N::Request>>::new());
+        let mut clients = Vec::new();
+        let mut asked = Vec::<Vec<N::Request>>::new();
         for call in calls {
-            let place = clients.iter().position(|client| *client == call.client).unwrap_or(clients.len());
-            if place == clients.len() {
+            let index = clients.iter().position(|client| *client == call.client).unwrap_or(clients.len());
+            if index == clients.len() {
                 clients.push(call.client);
                 asked.push(Vec::new());
             }
-            asked[place].push(self.without_answer(&call.request, calls));
+            asked[index].push(self.without_answer(&call.request, calls));
         }
         let original = self.sessions.get_or_init(|| asked.clone());
         asked.iter().all(|asked| original.iter().any(|original| original.starts_with(asked)))
@@ -133,8 +134,8 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         let mut world = self.world(nodes, chance_at(actions, &used), &watch);
         // The pin of the next action counts as used only if a node chooses in that action.
         let mut pin = None;
-        for place in places {
-            let happens = match (&actions[place as usize], self.judge.tick_and_flush()) {
+        for index in places {
+            let happens = match (&actions[index as usize], self.judge.tick_and_flush()) {
                 (&Action::Fire { node, timer: TIMEOUT }, Some(timers)) => (0..MAX_TICKS).any(|_| {
                     let ticket = world.flights().next_ticket;
                     timers.into_iter().for_each(|timer| _ = world.act(&Action::Fire { node, timer }));
@@ -145,11 +146,11 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
                     self.symbols.resolved(action, world.calls()).is_some_and(|action| world.act(&action))
                 }
             };
-            if let Action::Choose { .. } = actions[place as usize] {
-                pin = Some(place);
+            if let Action::Choose { .. } = actions[index as usize] {
+                pin = Some(index);
             } else if happens {
                 used.extend(pin.take().filter(|_| world.has_chosen()));
-                used.push(place);
+                used.push(index);
             } else {
                 pin = None;
                 world.chance.after_action();
@@ -206,11 +207,11 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
 
 /// Splits indices into those that pin the choices of first boots, and the others.
 fn pins_at_start(actions: &[SymbolicAction], places: &mut dyn Iterator<Item = u32>) -> (Vec<u32>, Vec<u32>) {
-    places.partition(|place| matches!(actions[*place as usize], Action::ChooseAtStart { .. }))
+    places.partition(|index| matches!(actions[*index as usize], Action::ChooseAtStart { .. }))
 }
 
 fn chance_at(actions: &[SymbolicAction], places: &[u32]) -> Chance {
-    Chance::of(places.iter().map(|place| &actions[*place as usize]))
+    Chance::of(places.iter().map(|index| &actions[*index as usize]))
 }
 
 /// In which step each packet was sent.

@@ -163,7 +163,7 @@ impl<'a> Search<'a> {
 }
 
 fn picked(actions: &[SymbolicAction], places: &[u32]) -> Vec<SymbolicAction> {
-    places.iter().map(|&place| actions[place as usize].clone()).collect()
+    places.iter().map(|&index| actions[index as usize].clone()).collect()
 }
 
 /// Tries some of these actions at a time.

@@ -58,12 +58,14 @@ impl<N: Node> Symbols<N> {
         repeats: Option<Repeat<N>>,
         repeated: &[Option<usize>],
     ) -> (Self, Vec<SymbolicAction>) {
-        let (mut timers, mut requests, mut digests) = (Vec::new(), Vec::<Asked<N>>::new(), Vec::new());
+        let mut timers = Vec::new();
+        let mut requests = Vec::<Asked<N>>::new();
+        let mut digests = Vec::new();
         for action in actions {
             if let Action::Fire { timer, .. } = action
-                && let Err(place) = timers.binary_search(timer)
+                && let Err(index) = timers.binary_search(timer)
             {
-                timers.insert(place, *timer);
+                timers.insert(index, *timer);
             }
         }
         let number_of_timer = |timer: &N::Timer| timers.binary_search(timer).unwrap_or_default() as u32;
@@ -72,16 +74,16 @@ impl<N: Node> Symbols<N> {
             let is_same = |(other, known): (&u64, &Asked<N>)| {
                 *other == digest && known.repeated == repeated && known.request == *request
             };
-            let place = digests.iter().zip(&requests).position(is_same).unwrap_or(requests.len());
-            if place == requests.len() {
+            let index = digests.iter().zip(&requests).position(is_same).unwrap_or(requests.len());
+            if index == requests.len() {
                 digests.push(digest);
                 requests.push(Asked { request: request.clone(), repeated });
             }
-            place as u32
+            index as u32
         };
         let mut numbered = Vec::new();
-        for (action, place) in actions.iter().zip(0..) {
-            let repeated = repeated.get(place).copied().flatten();
+        for (action, index) in actions.iter().zip(0..) {
+            let repeated = repeated.get(index).copied().flatten();
             let number_of_request = |request: &N::Request| number_of_request(request, repeated);
             numbered.push(translated(action, number_of_timer, number_of_request));
         }
@@ -115,7 +117,7 @@ impl<N: Node> Symbols<N> {
         let exact = self.timers.binary_search(timer).ok();
         exact
             .or_else(|| self.timers.iter().position(|other| name(other) == name(timer)))
-            .map(|place| place as u32)
+            .map(|index| index as u32)
     }
 }
 

@@ -130,7 +130,8 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     pub fn with_liars(nodes: u32, config: N::Config, liars: &Liars, observer: O, chance: Chance) -> Self {
         let nodes = liars.places(nodes);
         install_hook();
-        let (mut down, mut hosts) = (Vec::new(), Vec::new());
+        let mut down = Vec::new();
+        let mut hosts = Vec::new();
         for _ in 0..nodes {
             down.push(None);
             hosts.push(NodeHost::empty(0));
@@ -300,7 +301,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     pub(super) fn armed_at(&self, node: NodeId) -> Vec<N::Timer> {
         let timers = self.hosts[node_index(node)].timers.as_slice();
         let order = ascending(timers.iter().map(|(_, armed)| armed.earliest).collect());
-        order.into_iter().map(|place| timers[place].0).collect()
+        order.into_iter().map(|index| timers[index].0).collect()
     }
 
     /// Returns the timer that is due first among the nodes that count, and when. Without jitter, a timer is due at the start of its range.

@@ -12,7 +12,8 @@ use crate::toys::{Bug, Rules, run, run_with, short};
 fn a_call_that_gets_no_answer_is_tried_at_the_next_node_under_its_number() {
     let mut recording = Recording::default();
     run(short(1).with_faults(&[Fault::Loss, Fault::Crash]), &mut recording);
-    let (mut tries, mut again_after) = (BTreeMap::<_, Vec<_>>::new(), 0);
+    let mut tries = BTreeMap::<_, Vec<_>>::new();
+    let mut again_after = 0;
     for step in recording.steps() {
         if let StepKind::Called { caller, request, .. } = &step.what {
             let earlier = tries.entry((caller.client, caller.number)).or_default();
@@ -65,7 +66,8 @@ fn a_client_that_keeps_its_id_goes_on_with_its_next_number() {
 
 #[test]
 fn a_scripted_call_is_made_once_at_its_time_and_stays_with_its_node() {
-    let (mut config, mut recording) = (Config { clients: 2, ..short(1) }, Recording::default());
+    let mut config = Config { clients: 2, ..short(1) };
+    let mut recording = Recording::default();
     config.set_knob("client.call.1", "100ms n2 anything").unwrap();
     run_with(config.clone(), Rules::with(&config, Bug::Silent), &mut recording);
     let tries = recording.steps().iter().filter_map(|step| match &step.what {
@@ -116,7 +118,8 @@ fn only_a_call_that_reached_no_node_failed_for_certain() {
 fn a_client_follows_a_hint_at_once_and_backs_off_without_one() {
     let mut recording = Recording::default();
     run(short(2), &mut recording);
-    let (mut followed, mut backed_off) = (0, 0);
+    let mut followed = 0;
+    let mut backed_off = 0;
     for (step, next) in recording.steps().iter().zip(1..) {
         let StepKind::Returned { caller, answer, .. } = &step.what else { continue };
         let Answer::Elsewhere(hint) = **answer else { continue };
@@ -146,7 +149,8 @@ fn a_client_follows_a_hint_at_once_and_backs_off_without_one() {
 fn calls_are_what_the_steps_say() {
     let mut recording = Recording::default();
     let outcome = run(short(5).with_faults(&Fault::DEFAULT), &mut recording);
-    let (mut called, mut returned) = (BTreeMap::new(), BTreeMap::new());
+    let mut called = BTreeMap::new();
+    let mut returned = BTreeMap::new();
     for step in recording.steps() {
         match &step.what {
             StepKind::Called { caller, request, .. } => {

@@ -87,20 +87,18 @@ impl Node for Counter {
         node
     }
 
-    fn on_message(&mut self, from: NodeId, said: &Said, out: &mut Effects<Self>) {
+    fn on_message(&mut self, from: NodeId, wanted: &Said, out: &mut Effects<Self>) {
         if self.settings.chooses {
             out.choose(1_000);
         }
         let (next, expected) = self.peers.get_mut(&from).expect("a peer");
-        if let Said::Number(number) = said {
+        if let Said::Number(number) = wanted {
             assert_eq!(number, expected, "numbers arrive in order");
             *expected += 1;
         } else {
-            assert!(
-                self.settings.panics_after.is_none_or(|most| *expected < most),
-                "a used connection broke"
-            );
-            (*next, *expected) = (0, 0);
+            assert!(self.settings.panics_after.is_none_or(|max| *expected < max), "a used connection broke");
+            *next = 0;
+            *expected = 0;
         }
     }
 
@@ -133,7 +131,8 @@ fn stormy(seed: u64) -> Config {
     config.network.priorities = Config::new(seed).swarm_of_all(&[]).network.priorities;
     for (_, strikes) in config.nemesis.strikes.iter_mut().filter(|(fault, _)| !Fault::DAMAGE.contains(fault))
     {
-        (strikes.pause, strikes.lasts) = (MS(100)..MS(3_000), MS(5)..MS(500));
+        strikes.pause = MS(100)..MS(3_000);
+        strikes.lasts = MS(5)..MS(500);
     }
     config
 }
@@ -144,12 +143,13 @@ fn run(config: Config, settings: Settings, observer: &mut dyn Observer<Counter>)
 }
 
 fn dialogue(recording: &Recording<Counter>) -> Vec<(Place, NodeId, Said)> {
-    heard(recording.steps()).into_iter().map(|(_, from, to, said)| (Place::Node(to), from, said)).collect()
+    heard(recording.steps()).into_iter().map(|(_, from, to, text)| (Place::Node(to), from, text)).collect()
 }
 
 #[test]
 fn connections_keep_their_order_under_all_faults_and_a_world_repeats_the_run() {
-    let (mut numbers, mut notices) = (0, 0);
+    let mut numbers = 0;
+    let mut notices = 0;
     for seed in 0..100 {
         let mut watch = (Recording::default(), (Extract::default(), Checker::new(SOUND)));
         let Outcome { violation, counts, .. } = run(stormy(seed), SOUND, &mut watch);
@@ -162,10 +162,10 @@ fn connections_keep_their_order_under_all_faults_and_a_world_repeats_the_run() {
             world.act(action);
         }
         assert_eq!(world.violation(), None, "seed {seed}");
-        let said = dialogue(&watch.0);
-        assert!(dialogue(&world.observer().0) == said, "seed {seed} is another run in a world");
-        notices += said.iter().filter(|(.., said)| *said == Said::Reconnected).count();
-        numbers += said.len();
+        let transcript = dialogue(&watch.0);
+        assert!(dialogue(&world.observer().0) == transcript, "seed {seed} is another run in a world");
+        notices += transcript.iter().filter(|(.., transcript)| *transcript == Said::Reconnected).count();
+        numbers += transcript.len();
     }
     assert!(notices > 500 && numbers > 10 * notices, "{notices} notices in {numbers} messages");
 }
@@ -174,8 +174,8 @@ fn connections_keep_their_order_under_all_faults_and_a_world_repeats_the_run() {
 fn ordinary_links_fail_the_toy_and_the_checker_of_connections() {
     let ordinary = Settings { has_connections: false, ..SOUND };
     let config = short(1).with_faults(&[Fault::Loss]);
-    let story = run(config, ordinary, &mut ()).violation.expect("a number is lost").story;
-    assert_snapshot!(redacted(&story), @"
+    let message = run(config, ordinary, &mut ()).violation.expect("a number is lost").story;
+    assert_snapshot!(redacted(&message), @"
     assertion `left == right` failed: numbers arrive in order
       left: 5
      right: 4; n2 at 0.168s, handling Number(5) from n1 (simulator/tests/it/connections.rs:[line])
@@ -233,8 +233,9 @@ fn heavy_loss_breaks_a_connection_once_a_second_at_most() {
     config.network.loss = 0.5;
     let mut recording = Recording::default();
     assert_eq!(run(config, SOUND, &mut recording).violation, None);
-    let is_notice =
-        |said: &&(Place, NodeId, Said)| **said == (Place::Node(NodeId(1)), NodeId(2), Said::Reconnected);
+    let is_notice = |expected: &&(Place, NodeId, Said)| {
+        **expected == (Place::Node(NodeId(1)), NodeId(2), Said::Reconnected)
+    };
     assert_eq!(dialogue(&recording).iter().filter(is_notice).count(), 2);
 }
 
@@ -254,7 +255,7 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
         assert!(!run_fault_free(&mut world, &expected).0.is_stuck(), "seed {seed}");
         assert_eq!(world.violation(), None, "seed {seed}");
         notices +=
-            dialogue(&world.observer().0).iter().filter(|(.., said)| *said == Said::Reconnected).count();
+            dialogue(&world.observer().0).iter().filter(|(.., text)| *text == Said::Reconnected).count();
 
         // A list that was shuffled and edited, as a replay file may be, keeps the guarantee too.
         let mut draws = Draws::new(seed, synod_simulator::Site::Workload, 0, 0);
@@ -274,7 +275,8 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
 
 #[test]
 fn a_drawn_list_pins_the_choices_of_each_message_of_a_connection() {
-    let (request, settings) = (&|_, _, _: &mut Draws| (), Settings { chooses: true, ..SOUND });
+    let request = &|_, _, _: &mut Draws| ();
+    let settings = Settings { chooses: true, ..SOUND };
     let moves = Moves { clients: 2, spared: &Default::default(), request, is_favourite: &|_| true };
     let chosen = |recording: &Recording<Counter>| {
         let mut all = Vec::new();
@@ -315,18 +317,18 @@ fn a_shrunk_list_names_each_message_of_a_connection_in_its_order() {
     assert!(lists.len() > 5);
     for list in lists {
         let shrunk = minimise(&fragile(), list, 100_000).expect("the list fails").tale;
-        let story = &shrunk.violation.story;
+        let message = &shrunk.violation.story;
         assert!(
-            story.starts_with("a used connection broke; n") && story.contains("connections.rs:"),
-            "{story}"
+            message.starts_with("a used connection broke; n") && message.contains("connections.rs:"),
+            "{message}"
         );
         let (violation, recording) = play(&fragile(), shrunk.nodes, &shrunk.actions, Recording::default());
         assert_eq!(violation.as_ref(), Some(&shrunk.violation));
-        let said: Vec<_> = dialogue(&recording).into_iter().map(|(.., said)| said).collect();
-        assert_eq!(said[..3], [0, 1, 2].map(Said::Number));
+        let text: Vec<_> = dialogue(&recording).into_iter().map(|(.., text)| text).collect();
+        assert_eq!(text[..3], [0, 1, 2].map(Said::Number));
         // The last delivery panics, and leaves no step.
         let deliveries = shrunk.actions.iter().filter(|action| matches!(action, Action::Deliver(_))).count();
-        assert_eq!((shrunk.nodes, deliveries), (2, said.len() + 1), "{:?}", shrunk.actions);
+        assert_eq!((shrunk.nodes, deliveries), (2, text.len() + 1), "{:?}", shrunk.actions);
     }
 }
 

@@ -12,7 +12,8 @@ fn the_same_seed_twice_gives_the_same_steps_and_the_same_outcome() {
             let outcome = run(short(seed).swarm(&Fault::DEFAULT), &mut recording);
             (recording.into_steps(), outcome)
         };
-        let (first, again) = (run(), run());
+        let first = run();
+        let again = run();
         assert_eq!(first.0, again.0, "seed {seed}");
         assert_eq!(first.1, again.1, "seed {seed}");
     }

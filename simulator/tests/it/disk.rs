@@ -20,7 +20,9 @@ fn one_sync_covers_all_records_that_were_written_before_it_began() {
     let mut config = Config { clients: 30, ..slow(short(1)) };
     config.client.think = Duration::ZERO..Duration::from_millis(1);
     let node = Place::Node(NodeId(1));
-    let (mut written, mut synced, mut largest) = (0, 0, 0);
+    let mut written = 0;
+    let mut synced = 0;
+    let mut largest = 0;
     // When the fsync in progress began, and what it must cover.
     let mut under_way = None;
     for step in steps(config).iter().filter(|step| step.place == node) {
@@ -59,13 +61,16 @@ fn an_output_leaves_when_the_records_before_it_are_durable_and_not_before() {
 
 #[test]
 fn a_crash_keeps_what_was_synced_and_a_prefix_of_the_rest() {
-    let (mut none, mut some, mut all) = (0, 0, 0);
+    let mut none = 0;
+    let mut some = 0;
+    let mut all = 0;
     for seed in 0..60 {
         let config = slow(short(seed).with_faults(&[Fault::Crash, Fault::Disk]));
         let nodes = config.nodes;
         let steps = steps(config);
         for id in (1..=nodes).map(NodeId) {
-            let (mut written, mut synced): (u64, u64) = (0, 0);
+            let mut written: u64 = 0;
+            let mut synced: u64 = 0;
             for step in steps.iter().filter(|step| step.place == Place::Node(id)) {
                 match step.what {
                     StepKind::Synced { records } => synced = records,
@@ -76,7 +81,8 @@ fn a_crash_keeps_what_was_synced_and_a_prefix_of_the_rest() {
                             all += u32::from(records == written);
                             some += u32::from(synced < records && records < written);
                         }
-                        (written, synced) = (records, records);
+                        written = records;
+                        synced = records;
                     }
                     StepKind::Booted { records, .. } => assert_eq!(records, written),
                     _ => {}

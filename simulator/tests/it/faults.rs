@@ -36,8 +36,10 @@ fn a_class_that_is_removed_leaves_the_strikes_of_the_others_as_they_were() {
 #[test]
 fn a_loss_that_is_removed_leaves_the_delays_of_the_packets_as_they_were() {
     // Both runs are equal until the first loss, because the delay of a packet depends only on its link and its number.
-    let (lossy, lossless) = (short(1).with_faults(&[Fault::Loss]), short(1));
-    let (lossy, lossless) = (steps(lossy), steps(lossless));
+    let lossy = short(1).with_faults(&[Fault::Loss]);
+    let lossless = short(1);
+    let lossy = steps(lossy);
+    let lossless = steps(lossless);
     let first = lossy.iter().position(|step| matches!(step.what, StepKind::Dropped { .. })).expect("a loss");
     assert!(first > 10);
     assert_eq!(lossy[..first], lossless[..first]);
@@ -106,11 +108,11 @@ fn a_configuration_is_printed_whole_and_read_back() {
 
 #[test]
 fn knobs_that_make_no_sense_are_refused_by_name() {
-    let refused = |turn: fn(&mut Config), told: &str| {
+    let refused = |turn: fn(&mut Config), expected: &str| {
         let mut config = Config::new(1);
         turn(&mut config);
-        let error = config.check().expect_err(told).to_string();
-        assert!(error.contains(told), "{error}");
+        let error = config.check().expect_err(expected).to_string();
+        assert!(error.contains(expected), "{error}");
     };
     refused(|c| c.nodes = 0, "nodes is 0");
     refused(|c| c.nodes = 5_000, "at most 1000");
@@ -164,7 +166,8 @@ fn knobs_that_ask_for_too_much_are_refused_by_name() {
 #[test]
 fn clocks_stay_within_their_bounds_and_differ() {
     let config = short(3).with_faults(&[Fault::Clock, Fault::Crash]);
-    let (bound, offset) = (f64::from(config.clock.drift_ppm) / 1e6, config.clock.offset);
+    let bound = f64::from(config.clock.drift_ppm) / 1e6;
+    let offset = config.clock.offset;
     let mut readings = std::collections::BTreeMap::<Place, Vec<_>>::new();
     for step in steps(config) {
         match step.what {
@@ -181,7 +184,7 @@ fn clocks_stay_within_their_bounds_and_differ() {
     }
     let rates: Vec<f64> = readings
         .values()
-        .filter_map(|life| life.first().zip(life.last()))
+        .filter_map(|incarnation| incarnation.first().zip(incarnation.last()))
         .map(|(first, last)| (last.1 - first.1) as f64 / (last.0 - first.0) as f64 - 1.0)
         .collect();
     assert!(rates.iter().all(|rate| rate.abs() <= bound + 1e-6), "{rates:?}");

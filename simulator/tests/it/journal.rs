@@ -69,7 +69,8 @@ fn a_leak_is_found_at_its_event() {
     let divergence = one.divergence(&other).expect("they differ");
     let first = one.entries().iter().zip(other.entries()).position(|(a, b)| a.hash != b.hash);
     assert_eq!(Some(divergence.event), first);
-    let (one_told, other_told) = (divergence.one.expect("an event"), divergence.other.expect("an event"));
+    let one_told = divergence.one.expect("an event");
+    let other_told = divergence.other.expect("an event");
     assert!(one_told.contains("Done(8)") && other_told.contains("Done(7)"), "{one_told}\n{other_told}");
     // A journal that was printed by another process can be read back and compared.
     assert_eq!(Journal::read(&one.to_string()), one);
@@ -104,8 +105,8 @@ fn a_state_that_differs_is_found_at_its_event() {
     let config = Config { nodes: 1, clients: 1, ..short(3) };
     let [one, other] = run_twice(&config, &Leaky::State { asked: 0, mood: 0 });
     let divergence = one.divergence(&other).expect("they differ");
-    let told = divergence.one.expect("an event");
-    assert!(told.contains("number: 10") && told.contains("Done(10)"), "{told}");
-    assert_eq!(Some(told), divergence.other, "nothing that happened differs");
+    let line = divergence.one.expect("an event");
+    assert!(line.contains("number: 10") && line.contains("Done(10)"), "{line}");
+    assert_eq!(Some(line), divergence.other, "nothing that happened differs");
     assert!(divergence.event < one.entries().len() / 2, "event {}", divergence.event);
 }

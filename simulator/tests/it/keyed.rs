@@ -80,7 +80,8 @@ impl Node for Lease {
                 out.send(from, LeaseMessage::Lend(number + 1, at));
             }
             LeaseMessage::Lend(number, asked) => {
-                (self.held, self.asked) = (Some((number, asked.after(TERM))), false);
+                self.held = Some((number, asked.after(TERM)));
+                self.asked = false;
             }
             LeaseMessage::Wait => self.asked = false,
         }
@@ -122,8 +123,8 @@ impl Observer<Lease> for OneHolder {
             match effect {
                 Effect::Event(LeaseEvent::Borrowed(number)) => self.lent = *number,
                 Effect::Event(LeaseEvent::Served(number)) if *number < self.lent => {
-                    let story = format!("lease {number} served after {} was lent", self.lent);
-                    return Err(Violation::new("One holder", story));
+                    let message = format!("lease {number} served after {} was lent", self.lent);
+                    return Err(Violation::new("One holder", message));
                 }
                 _ => {}
             }
@@ -163,7 +164,7 @@ fn noted(config: &Config, bug: Option<Bug>) -> (Config, Outcome<Lease>) {
 }
 
 fn shrunk(config: &Config, bug: Bug, fails: fn(&Outcome<Lease>) -> bool) -> Minimised {
-    let (told, outcome) = noted(config, Some(bug));
+    let (scripted, outcome) = noted(config, Some(bug));
     assert!(fails(&outcome));
     let judge = |config: &Config| {
         let outcome = run(config, Some(bug));
@@ -171,7 +172,7 @@ fn shrunk(config: &Config, bug: Bug, fails: fn(&Outcome<Lease>) -> bool) -> Mini
     };
     let smaller =
         |config: &Config| (config.nodes > 1).then(|| Config { nodes: config.nodes - 1, ..config.clone() });
-    minimise(told, 4_000_000, smaller, judge).expect("it fails as it is told")
+    minimise(scripted, 4_000_000, smaller, judge).expect("it fails as it is told")
 }
 
 fn words(config: &Config) -> Vec<String> {
@@ -184,17 +185,18 @@ fn deviations_describe_a_run() {
     for seed in 0..40 {
         let mut config = config(seed, 4).swarm_of_all(&Fault::DEFAULT);
         config.nodes = config.nodes.max(3);
-        (config.operations, config.safety) = (60, Duration::from_secs(4));
-        let (told, drawn) = noted(&config, None);
-        let again = run(&told, None);
+        config.operations = 60;
+        config.safety = Duration::from_secs(4);
+        let (scripted, drawn) = noted(&config, None);
+        let again = run(&scripted, None);
         let calls = |outcome: &Outcome<Lease>| -> Vec<_> {
             outcome.calls.iter().map(|call| (call.client, call.called, call.returned)).collect()
         };
-        assert_eq!(calls(&again), calls(&drawn), "seed {seed}: {told}");
+        assert_eq!(calls(&again), calls(&drawn), "seed {seed}: {scripted}");
         assert_eq!(again.counts.crashes, drawn.counts.crashes, "seed {seed}");
         assert_eq!(again.counts.delivered, drawn.counts.delivered, "seed {seed}");
         // In a smaller cluster, faults hit those of their victims that are there.
-        run(&Config { nodes: 2, ..told }, None);
+        run(&Config { nodes: 2, ..scripted }, None);
     }
 }
 
@@ -202,21 +204,24 @@ fn deviations_describe_a_run() {
 #[test]
 fn deviations_describe_a_run_in_which_faults_overlap() {
     let ms = Duration::from_millis;
-    let (mut crashes, mut pauses) = (0, 0);
+    let mut crashes = 0;
+    let mut pauses = 0;
     for seed in 0..40 {
         let mut config = config(seed, 4).with_faults(&Fault::DEFAULT).without_faults(&Fault::DAMAGE);
-        (config.operations, config.safety) = (u64::MAX, Duration::from_secs(6));
+        config.operations = u64::MAX;
+        config.safety = Duration::from_secs(6);
         for strikes in config.nemesis.strikes.values_mut() {
             *strikes = Strikes { pause: ms(100)..ms(900), lasts: ms(50)..ms(900) };
         }
-        let (told, drawn) = noted(&config, None);
-        let again = run(&told, None);
+        let (scripted, drawn) = noted(&config, None);
+        let again = run(&scripted, None);
         let counts = |outcome: &Outcome<Lease>| {
             let counts = outcome.counts;
             [counts.ok, counts.crashes, counts.restarts, counts.delivered, counts.down, counts.timers]
         };
         assert_eq!(counts(&again), counts(&drawn), "seed {seed}");
-        (crashes, pauses) = (crashes + drawn.counts.crashes, pauses + drawn.counts.pauses);
+        crashes = crashes + drawn.counts.crashes;
+        pauses = pauses + drawn.counts.pauses;
     }
     assert!(crashes > 400 && pauses > 150, "{crashes} crashes and {pauses} pauses");
 }

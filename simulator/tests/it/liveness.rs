@@ -10,10 +10,10 @@ fn a_cluster_that_never_answers_is_stuck() {
     let rules = Rules::with(&config, Bug::Silent);
     let within = config.liveness.within;
     let outcome = run_with(config, rules, ());
-    let Liveness::Stuck { core, succeeded, wanted, within: had } = outcome.liveness else {
+    let Liveness::Stuck { core: healed, succeeded, wanted, within: had } = outcome.liveness else {
         panic!("{:?}", outcome.liveness)
     };
-    assert_eq!((core.len(), succeeded, wanted, had), (3, 0, 10, within));
+    assert_eq!((healed.len(), succeeded, wanted, had), (3, 0, 10, within));
 }
 
 #[test]
@@ -21,20 +21,20 @@ fn the_core_is_up_and_whole_and_the_others_are_cut_off() {
     for seed in 0..30 {
         let mut recording = Recording::default();
         let outcome = run(short(seed).with_faults(&Fault::DEFAULT), &mut recording);
-        let Liveness::Live { core, first_commit_after, all_after } = outcome.liveness else {
+        let Liveness::Live { core: healed, first_commit_after, all_after } = outcome.liveness else {
             panic!("seed {seed}: {:?}", outcome.liveness)
         };
         assert!(first_commit_after <= all_after);
-        let names: Vec<String> = core.iter().map(ToString::to_string).collect();
-        let told = format!("liveness phase: {} healed", names.join(" "));
-        let heal = recording.steps().iter().position(|step| announced(step) == Some(&told));
+        let names: Vec<String> = healed.iter().map(ToString::to_string).collect();
+        let text = format!("liveness phase: {} healed", names.join(" "));
+        let heal = recording.steps().iter().position(|step| announced(step) == Some(&text));
         let after = &recording.steps()[heal.expect("an announcement")..];
         for step in after {
             let is_fault = matches!(step.what, StepKind::Crashed { .. } | StepKind::Duplicated { .. });
             assert!(!is_fault, "seed {seed}: {step:?}");
         }
         for (at, from, to, _) in heard(after) {
-            let is_within = from == to || core.contains(&from) && core.contains(&to);
+            let is_within = from == to || healed.contains(&from) && healed.contains(&to);
             assert!(is_within, "seed {seed}: {from} reached {to} at {at}");
         }
         let returned =
@@ -51,10 +51,10 @@ fn what_healed_nodes_owe_is_settled_or_told() {
     let settled = owing(|ledger| ledger.is_pending().then(|| "waits for a majority".to_owned()));
     assert!(matches!(settled.liveness, Liveness::Live { .. }), "{:?}", settled.liveness);
     let for_ever = owing(|ledger| (ledger.id().0 > 1).then(|| "waits for ever".to_owned()));
-    let Liveness::Unsettled { core, who, owes, within } = for_ever.liveness else {
+    let Liveness::Unsettled { core: healed, who, owes, within } = for_ever.liveness else {
         panic!("{:?}", for_ever.liveness)
     };
-    assert_eq!((core.contains(&who), who.0 > 1, &*owes), (true, true, "waits for ever"));
+    assert_eq!((healed.contains(&who), who.0 > 1, &*owes), (true, true, "waits for ever"));
     let last = for_ever.calls.iter().map(|call| call.called).max().expect("there were calls");
     assert!(for_ever.end >= last.after(within), "nobody called while it was waited for");
 }

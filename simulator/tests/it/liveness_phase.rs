@@ -98,7 +98,8 @@ impl Node for Ticker {
 
 #[test]
 fn an_algorithm_may_rely_on_the_jitter_of_its_timers() {
-    let (request, within) = (&|_, _, _: &mut Draws| (), Duration::from_secs(20));
+    let request = &|_, _, _: &mut Draws| ();
+    let within = Duration::from_secs(20);
     let expected = Expected { clients: 1, request, unsettled: |_| None, disagreement: None, within };
     let (liveness, _) = run_fault_free(&mut World::<Ticker, _>::new(2, (), ()), &expected);
     assert!(matches!(liveness, Liveness::Live { .. }), "{liveness:?}");

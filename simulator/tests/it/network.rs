@@ -10,12 +10,12 @@ use crate::toys::{Ledger, announced, heard, run, short, steps};
 /// Returns each announced cut (`cut a | b` or `one-way cut a -> b`), with its beginning and end.
 fn cuts(steps: &[Step<'static, Ledger>]) -> Vec<(Time, Time, String)> {
     let mut cuts = Vec::new();
-    for (step, place) in steps.iter().zip(1..) {
+    for (step, index) in steps.iter().zip(1..) {
         let StepKind::Fault { what } = &step.what else { continue };
         if what.starts_with("cut") || what.starts_with("one-way") || what.starts_with("ring") {
             let healed = format!("healed: {what}");
             let is_end = |what: &str| what == healed || what.starts_with("liveness");
-            let end = steps[place..].iter().find(|later| announced(later).is_some_and(is_end));
+            let end = steps[index..].iter().find(|later| announced(later).is_some_and(is_end));
             cuts.push((step.at, end.map_or(Time(u64::MAX), |step| step.at), what.to_string()));
         }
     }
@@ -33,24 +33,27 @@ fn long(seed: u64) -> Config {
 
 #[test]
 fn a_partition_blocks_both_ways_and_heals() {
-    let (mut seen, mut healed) = (0, 0);
+    let mut seen = 0;
+    let mut healed = 0;
     for seed in 0..8 {
         let steps = steps(long(seed).with_faults(&[Fault::Partition]));
         let arrivals = heard(&steps);
-        for (from, until, story) in cuts(&steps) {
-            let Some((some, others)) = story.strip_prefix("cut ").and_then(|groups| groups.split_once(" | "))
+        for (from, until, message) in cuts(&steps) {
+            let Some((some, others)) =
+                message.strip_prefix("cut ").and_then(|groups| groups.split_once(" | "))
             else {
                 continue;
             };
-            let (some, others) = (group(some), group(others.split(',').next().unwrap_or_default()));
-            assert!(!some.is_empty() && !others.is_empty(), "{story}");
+            let some = group(some);
+            let others = group(others.split(',').next().unwrap_or_default());
+            assert!(!some.is_empty() && !others.is_empty(), "{message}");
             let crosses = |a: NodeId, b: NodeId| {
                 some.contains(&a) && others.contains(&b) || some.contains(&b) && others.contains(&a)
             };
             let crossing = |from, until| {
                 arrivals.iter().find(|(at, a, b, _)| (from..until).contains(at) && crosses(*a, *b))
             };
-            assert_eq!(crossing(from, until), None, "seed {seed}: {story}");
+            assert_eq!(crossing(from, until), None, "seed {seed}: {message}");
             seen += 1;
             healed += u32::from(crossing(until, until.after(Duration::from_millis(200))).is_some());
         }
@@ -66,13 +69,13 @@ fn a_ring_leaves_each_node_a_majority() {
     let mut rings = 0;
     for seed in 0..10 {
         let steps = steps(long(seed).with_faults(&[Fault::Partition]));
-        for (from, until, story) in cuts(&steps) {
-            let Some(circle) = story.strip_prefix("ring of majorities ") else { continue };
+        for (from, until, message) in cuts(&steps) {
+            let Some(circle) = message.strip_prefix("ring of majorities ") else { continue };
             let circle = group(&circle.replace(" - ", " "));
-            let place = |id: &NodeId| circle.iter().position(|other| other == id).expect("a node");
+            let index = |id: &NodeId| circle.iter().position(|other| other == id).expect("a node");
             for (_, a, b, _) in heard(&steps).iter().filter(|(at, ..)| (from..until).contains(at)) {
-                let apart = place(a).abs_diff(place(b));
-                assert!(apart.min(circle.len() - apart) <= 1, "{a} reached {b} in {story}");
+                let apart = index(a).abs_diff(index(b));
+                assert!(apart.min(circle.len() - apart) <= 1, "{a} reached {b} in {message}");
             }
             rings += 1;
         }
@@ -82,20 +85,22 @@ fn a_ring_leaves_each_node_a_majority() {
 
 #[test]
 fn a_one_way_cut_is_one_way() {
-    let (mut blocked, mut open) = (0, 0);
+    let mut blocked = 0;
+    let mut open = 0;
     for seed in 0..8 {
         let steps = steps(long(seed).with_faults(&[Fault::OneWay]));
         let arrivals = heard(&steps);
-        for (from, until, story) in cuts(&steps) {
-            let (senders, receivers) = story
+        for (from, until, message) in cuts(&steps) {
+            let (senders, receivers) = message
                 .strip_prefix("one-way cut ")
                 .and_then(|groups| groups.split_once(" -> "))
                 .expect("two groups");
-            let (senders, receivers) = (group(senders), group(receivers));
+            let senders = group(senders);
+            let receivers = group(receivers);
             for (_, a, b, _) in arrivals.iter().filter(|(at, ..)| (from..until).contains(at)) {
                 assert!(
                     !(senders.contains(a) && receivers.contains(b)),
-                    "seed {seed}: {a} reached {b}: {story}"
+                    "seed {seed}: {a} reached {b}: {message}"
                 );
                 open += u32::from(senders.contains(b) && receivers.contains(a));
             }
@@ -108,7 +113,8 @@ fn a_one_way_cut_is_one_way() {
 #[test]
 fn packets_are_lost_and_doubled_as_often_as_the_knobs_say() {
     let mut config = Config { safety: Duration::from_secs(200), ..long(1) };
-    (config.network.loss, config.network.duplication) = (0.1, 0.2);
+    config.network.loss = 0.1;
+    config.network.duplication = 0.2;
     let counts = run(config, ()).counts;
     let share = |part: u64| part as f64 / counts.sent as f64;
     assert!((0.09..0.11).contains(&share(counts.lost)), "{counts:?}");
@@ -118,7 +124,9 @@ fn packets_are_lost_and_doubled_as_often_as_the_knobs_say() {
 #[test]
 fn later_packets_overtake_those_with_long_delays() {
     let overtaken = |config| {
-        let (mut sent, mut newest, mut overtaken) = (BTreeMap::new(), BTreeMap::new(), 0);
+        let mut sent = BTreeMap::new();
+        let mut newest = BTreeMap::new();
+        let mut overtaken = 0;
         for step in &steps(config) {
             match (&step.what, step.place) {
                 (StepKind::Sent { packet, .. }, Place::Node(from)) => {
@@ -134,7 +142,8 @@ fn later_packets_overtake_those_with_long_delays() {
         }
         overtaken
     };
-    let (few, many) = (overtaken(long(1)), overtaken(long(1).with_faults(&[Fault::Delay])));
+    let few = overtaken(long(1));
+    let many = overtaken(long(1).with_faults(&[Fault::Delay]));
     assert!(many > 2 * few, "{few} without, {many} with tails");
 }
 
@@ -144,7 +153,8 @@ fn delays_keep_to_their_distribution() {
     let delays = |delay| {
         let mut config = Config { safety: Duration::from_secs(60), ..long(1) };
         config.network.delay = delay;
-        let (mut sent, mut delays) = (BTreeMap::new(), Vec::new());
+        let mut sent = BTreeMap::new();
+        let mut delays = Vec::new();
         for step in &steps(config) {
             match &step.what {
                 StepKind::Sent { packet, to: Place::Node(to), .. } if step.place != Place::Node(*to) => {
@@ -159,13 +169,13 @@ fn delays_keep_to_their_distribution() {
         assert!(delays.len() > 2_000);
         let mean = delays.iter().sum::<f64>() / delays.len() as f64;
         let far = delays.iter().filter(|&&delay| delay > 50.0).count() as f64 / delays.len() as f64;
-        let most = delays.iter().copied().fold(0.0, f64::max);
-        (mean, far, most)
+        let max = delays.iter().copied().fold(0.0, f64::max);
+        (mean, far, max)
     };
-    let (mean, _, most) = delays(Delay::Uniform(ms(2)..ms(4)));
-    assert!((2.9..3.1).contains(&mean) && most < 4.0, "uniform: {mean} {most}");
-    let (mean, _, most) = delays(Delay::Exponential { least: ms(1), mean: ms(5), most: ms(40) });
-    assert!((5.6..6.3).contains(&mean) && most > 30.0 && most <= 40.0, "exponential: {mean} {most}");
+    let (mean, _, max) = delays(Delay::Uniform(ms(2)..ms(4)));
+    assert!((2.9..3.1).contains(&mean) && max < 4.0, "uniform: {mean} {max}");
+    let (mean, _, max) = delays(Delay::Exponential { least: ms(1), mean: ms(5), most: ms(40) });
+    assert!((5.6..6.3).contains(&mean) && max > 30.0 && max <= 40.0, "exponential: {mean} {max}");
     let (_, far, _) =
         delays(Delay::Bimodal { near: ms(1)..ms(2), far: ms(60)..ms(90), far_probability: 0.2 });
     assert!((0.18..0.22).contains(&far), "bimodal: {far}");
@@ -187,8 +197,9 @@ fn half_of_the_strikes_are_aimed_at_the_favourite() {
     let strikes = Strikes { pause: ms(100)..ms(200), lasts: ms(100)..ms(200) };
     config.nemesis.strikes.insert(Fault::Disk, strikes);
     let steps = steps(config);
-    let struck = |told| steps.iter().filter(|step| announced(step) == Some(told)).count();
-    let (favourite, other) = (struck("slow disk n1"), struck("slow disk n2"));
+    let struck = |text| steps.iter().filter(|step| announced(step) == Some(text)).count();
+    let favourite = struck("slow disk n1");
+    let other = struck("slow disk n2");
     assert!(favourite > 3 * other && other > 50, "n1 {favourite}, n2 {other}");
 }
 
@@ -196,7 +207,8 @@ fn half_of_the_strikes_are_aimed_at_the_favourite() {
 #[test]
 fn partitions_are_known_while_they_last() {
     for fault in [Fault::Partition, Fault::OneWay, Fault::Flapping] {
-        let (mut cut_off, mut alone) = (0, 0);
+        let mut cut_off = 0;
+        let mut alone = 0;
         for seed in 0..8 {
             let mut partitions = Partitions::default();
             let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };

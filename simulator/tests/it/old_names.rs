@@ -35,9 +35,9 @@ fn earlier_names_mean_the_same() {
 
     let keyed::Verdict { fails, steps } = keyed::TrialResult { fails: true, steps: 1 };
     assert_eq!((fails, steps), (true, 1));
-    let tale: Tale<Ledger> =
+    let counterexample: Tale<Ledger> =
         Counterexample { nodes: 1, actions: Vec::new(), violation: Violation::new("a", "b") };
-    assert_eq!(tale.nodes, 1);
+    assert_eq!(counterexample.nodes, 1);
 }
 
 /// Another field would break programs that name all of them.

@@ -82,7 +82,8 @@ fn every_lasting_fault_begins_and_ends_an_outage() {
         let mut config = open("10", 5);
         config.set_knob(&format!("nemesis.{fault}"), "every 1s for 500ms").expect("it is a schedule");
         config.liveness.operations = 0;
-        let (mut outages, mut changes) = (Outages::default(), 0);
+        let mut outages = Outages::default();
+        let mut changes = 0;
         for step in steps(config) {
             let before = outages.is_any();
             match (&step.what, step.place) {

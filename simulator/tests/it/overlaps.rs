@@ -54,14 +54,14 @@ fn check(faults: &[(Fault, Range<u64>)], expected: &[(Range<u64>, State)]) {
     let faults: Vec<TimedFault> = faults.iter().map(|(fault, when)| (*fault, N1, when.clone())).collect();
     let steps = steps(with_faults(&faults));
     for (window, fares) in expected {
-        let lives = lives(&steps, window.clone());
-        let shortest = lives.windows(2).map(|pair| pair[1] - pair[0]).min();
+        let incarnations = lives(&steps, window.clone());
+        let shortest = incarnations.windows(2).map(|pair| pair[1] - pair[0]).min();
         let seen = match shortest {
             None => Still,
             Some(pause) if pause >= MS(2) => Slowly,
             Some(_) => Well,
         };
-        assert_eq!(seen, *fares, "{faults:?}: {} steps in {window:?}", lives.len());
+        assert_eq!(seen, *fares, "{faults:?}: {} steps in {window:?}", incarnations.len());
     }
 }
 
@@ -140,7 +140,8 @@ fn syncs(steps: &[Step<'static, Ledger>], window: Range<u64>) -> usize {
 fn a_slow_disk_stays_slow_until_its_last_strike_is_over() {
     for also in [(Fault::Disk, 2_000..3_000), (Fault::Crash, 2_000..3_000), (Fault::Wipe, 2_000..3_000)] {
         let steps = steps(with_faults(&[(Fault::Disk, N1, 1_000..7_000), (also.0, N1, also.1)]));
-        let (slow, fast) = (syncs(&steps, 3_100..7_000), syncs(&steps, 7_500..9_500));
+        let slow = syncs(&steps, 3_100..7_000);
+        let fast = syncs(&steps, 7_500..9_500);
         // Each takes 50 ms or more.
         assert!((5..=78).contains(&slow) && fast > 200, "{}: {slow} slow syncs, {fast} fast ones", also.0);
     }
@@ -173,7 +174,8 @@ fn a_clogged_link_stays_so_until_neither_end_is_clogged() {
     let mut heard = heard(&steps);
     heard.retain(|&(_, from, to, _)| [(N1, n2), (n2, N1)].contains(&(from, to)));
     let count = |window| heard.iter().filter(|(at, ..)| within(*at, &window)).count();
-    let (early, late) = (count(1_010..6_000), count(6_000..9_000));
+    let early = count(1_010..6_000);
+    let late = count(6_000..9_000);
     assert!(early == 0 && late > 100, "{early} arrived on the clogged link, and {late} later");
 }
 
@@ -237,22 +239,25 @@ fn a_clock_is_strobed_until_its_last_strike_is_over_and_after_a_restart() {
 
 /// Returns the first and the last step of each announced fault of this kind.
 fn told(steps: &[Step<'static, Ledger>], what: &str) -> Vec<Range<usize>> {
-    let (mut begins, mut told) = (None, Vec::new());
+    let mut begins = None;
+    let mut intervals = Vec::new();
     let healed = format!("healed: {what}");
     for (step, at) in steps.iter().zip(0..) {
         match announced(step) {
-            Some(said) if said == what => begins = Some(at),
-            Some(said) if said == healed => told.extend(begins.take().map(|from| from..at)),
+            Some(text) if text == what => begins = Some(at),
+            Some(text) if text == healed => intervals.extend(begins.take().map(|from| from..at)),
             _ => {}
         }
     }
-    told
+    intervals
 }
 
 /// Many other faults, so that nodes are often down when they are hit.
 #[test]
 fn in_ordinary_runs_nodes_are_paused_and_slow_as_announced() {
-    let (mut pauses, mut slow, mut down) = (0, 0, 0);
+    let mut pauses = 0;
+    let mut slow = 0;
+    let mut down = 0;
     for seed in 0..30 {
         let mut config = Config { operations: u64::MAX, ..short(seed) }.with_faults(&Fault::DEFAULT);
         for fault in [Fault::Pause, Fault::SlowNode] {

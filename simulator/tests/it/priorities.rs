@@ -123,7 +123,8 @@ fn a_message_is_overtaken_by_a_chain_of_seven() {
 
 #[test]
 fn change_points_find_orders_that_change() {
-    let (without, with) = (found(Some(0), 2), found(Some(6), 2));
+    let without = found(Some(0), 2);
+    let with = found(Some(6), 2);
     assert!(with > without + 2, "{without} of 40 without, {with} with change points");
 }
 
@@ -132,7 +133,8 @@ fn with_other_faults_the_contract_holds_and_the_run_is_the_same_again() {
     let mut differ = 0;
     for seed in 0..10 {
         let all = |change_points| config(seed, Some(change_points)).with_faults(&Fault::DEFAULT);
-        let (once, again) = (simulate(all(3), usize::MAX), simulate(all(3), usize::MAX));
+        let once = simulate(all(3), usize::MAX);
+        let again = simulate(all(3), usize::MAX);
         assert_eq!(once.violation, None, "seed {seed}");
         assert_eq!(once, again, "seed {seed}");
         differ += u32::from(once.trace_hash != simulate(all(0), usize::MAX).trace_hash);

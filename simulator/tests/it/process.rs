@@ -28,7 +28,8 @@ fn handled<'a>(
 
 #[test]
 fn a_paused_node_handles_nothing_and_then_all_that_has_arrived() {
-    let (mut pauses, mut burst) = (0, 0);
+    let mut pauses = 0;
+    let mut burst = 0;
     for seed in 0..4 {
         let steps = steps(with(seed, Fault::Pause));
         for (from, until, place) in strikes(&steps, "paused") {
@@ -43,7 +44,7 @@ fn a_paused_node_handles_nothing_and_then_all_that_has_arrived() {
 
 #[test]
 fn a_node_in_a_crash_loop_crashes_again_soon_after_each_boot() {
-    let mut most = 0;
+    let mut max = 0;
     for seed in 0..4 {
         let steps = steps(with(seed, Fault::CrashLoop));
         for (from, until, place) in strikes(&steps, "crash loop") {
@@ -52,7 +53,7 @@ fn a_node_in_a_crash_loop_crashes_again_soon_after_each_boot() {
                     && matches!(step.what, StepKind::Crashed { .. })
                     && (from..=until).contains(&step.at)
             });
-            most = most.max(crashes.count());
+            max = max.max(crashes.count());
         }
         let last = steps.iter().rfind(|step| matches!(step.what, StepKind::Crashed { .. })).expect("crashes");
         let back = |step: &&Step<'_, Ledger>| {
@@ -64,20 +65,20 @@ fn a_node_in_a_crash_loop_crashes_again_soon_after_each_boot() {
             "seed {seed}: it stays down"
         );
     }
-    assert!(most >= 4, "{most} crashes in a loop");
+    assert!(max >= 4, "{max} crashes in a loop");
 }
 
 #[test]
 fn a_clock_that_jumps_goes_forward() {
     let config = with(1, Fault::ClockJump);
-    let most = config.clock.jump.as_nanos() as i64;
+    let max = config.clock.jump.as_nanos() as i64;
     let steps = steps(config);
     let mut jumps = 0;
     for node in (1..=5).map(|id| Place::Node(NodeId(id))) {
         let ahead: Vec<i64> = ahead(&steps, node).into_iter().map(|(_, ahead)| ahead).collect();
         assert!(ahead[0] >= 0 && ahead.is_sorted(), "{node:?}: it never goes back");
         let by = ahead.windows(2).map(|pair| pair[1] - pair[0]).filter(|&by| by > 0);
-        jumps += by.inspect(|&by| assert!(by <= 3 * most)).count();
+        jumps += by.inspect(|&by| assert!(by <= 3 * max)).count();
     }
     assert!(jumps > 5, "{jumps} jumps");
 }
@@ -85,7 +86,8 @@ fn a_clock_that_jumps_goes_forward() {
 #[test]
 fn a_strobed_clock_runs_too_fast_and_too_slow_in_turn() {
     let steps = steps(with(1, Fault::ClockStrobe));
-    let (mut fast, mut slow) = (0, 0);
+    let mut fast = 0;
+    let mut slow = 0;
     for (from, until, node) in strikes(&steps, "strobed clock") {
         let mut during = ahead(&steps, node);
         during.retain(|(at, _)| (from..until).contains(at));
@@ -116,12 +118,12 @@ impl Node for Patient {
     type Durable = Count;
     type View = ();
 
-    fn boot(_: NodeId, _: &(), Count(lives): Count, out: &mut Effects<Self>) -> Self {
-        if lives == 0 {
+    fn boot(_: NodeId, _: &(), Count(incarnations): Count, out: &mut Effects<Self>) -> Self {
+        if incarnations == 0 {
             out.persist(1);
             out.set_timer((), Duration::from_secs(2)..Duration::from_secs(8));
         }
-        Patient { has_lived: lives > 0 }
+        Patient { has_lived: incarnations > 0 }
     }
     fn on_message(&mut self, _: NodeId, _: &Never, _: &mut Effects<Self>) {}
     fn on_timer(&mut self, (): (), _: &mut Effects<Self>) {
@@ -135,7 +137,8 @@ impl Node for Patient {
 
 #[test]
 fn timers_end_with_the_life_that_armed_them() {
-    let (mut crashes, mut fired) = (0, 0);
+    let mut crashes = 0;
+    let mut fired = 0;
     for seed in 0..20 {
         let config = with(seed, Fault::Crash);
         let workload = |_, _, _: &mut synod_simulator::Draws| ();

@@ -39,13 +39,14 @@ fn a_rule_strikes_again_and_again_with_one_of_its_actions() {
             Action::new(Fault::Pause, MS(200)..MS(300)).who(Who::Node(NodeId(4))),
         ],
     );
-    let told = announcements(&steps(config(1, scenario)));
-    let rings = told.iter().filter(|(_, what)| what.starts_with("ring")).count();
-    let pauses = told.iter().filter(|(_, what)| what == "paused n4").count();
-    assert_eq!(told.iter().filter(|(_, what)| !what.starts_with("healed")).count(), rings + pauses);
+    let announced = announcements(&steps(config(1, scenario)));
+    let rings = announced.iter().filter(|(_, what)| what.starts_with("ring")).count();
+    let pauses = announced.iter().filter(|(_, what)| what == "paused n4").count();
+    assert_eq!(announced.iter().filter(|(_, what)| !what.starts_with("healed")).count(), rings + pauses);
     assert!(rings > 3 && pauses > 3 && (15..=29).contains(&(rings + pauses)), "{rings} and {pauses}");
-    for pair in told.windows(2) {
-        let (apart, heals) = (pair[1].0 - pair[0].0, pair[1].1.starts_with("healed"));
+    for pair in announced.windows(2) {
+        let apart = pair[1].0 - pair[0].0;
+        let heals = pair[1].1.starts_with("healed");
         let due = if heals { MS(200)..MS(301) } else { MS(500)..MS(1_001) };
         assert!(due.contains(&apart), "{pair:?}");
     }
@@ -62,9 +63,9 @@ fn actions_hit_the_nodes_that_they_name() {
     ] {
         let scenario = Scenario::new("")
             .every(MS(1_000)..MS(2_000), [Action::new(Fault::Crash, MS(100)..MS(900)).who(who)]);
-        let told = announcements(&steps(config(2, scenario)));
-        assert!(told.len() > 5, "{who:?}: {told:?}");
-        for (_, what) in told {
+        let announced = announcements(&steps(config(2, scenario)));
+        assert!(announced.len() > 5, "{who:?}: {announced:?}");
+        for (_, what) in announced {
             let struck: Vec<&str> = what.strip_prefix("crash ").expect("a crash").split(' ').collect();
             assert!(names.contains(&struck.len()), "{who:?}: {what}");
             assert!(who != Who::Favourite || struck == ["n1"], "{who:?}: {what}");
@@ -77,8 +78,8 @@ fn several_nodes_are_cut_off_together() {
     for (who, side) in [(Who::Minority, 2), (Who::Majority, 3)] {
         let scenario = Scenario::new("")
             .every(MS(1_000)..MS(2_000), [Action::new(Fault::Partition, MS(100)..MS(900)).who(who)]);
-        let told = announcements(&steps(config(2, scenario)));
-        let sides = told.iter().filter_map(|(_, what)| what.strip_prefix("cut ")?.split_once(" | "));
+        let announced = announcements(&steps(config(2, scenario)));
+        let sides = announced.iter().filter_map(|(_, what)| what.strip_prefix("cut ")?.split_once(" | "));
         let sides: Vec<usize> = sides.map(|(some, _)| some.split(' ').count()).collect();
         assert!(sides.len() > 5 && sides.iter().all(|count| *count == side), "{who:?}: {sides:?}");
     }
@@ -107,8 +108,8 @@ fn a_rule_strikes_as_soon_as_its_predicate_holds() {
         [Action::new(Fault::Crash, MS(500)..MS(500)).who(Who::It)],
     );
     let steps = steps(config(3, scenario));
-    let told = announcements(&steps);
-    let (first, what) = told.first().expect("it holds soon");
+    let announced = announcements(&steps);
+    let (first, what) = announced.first().expect("it holds soon");
     let victim = what.strip_prefix("crash ").expect("a crash");
     // The crash follows the step in which the first node got its third value.
     let third = steps.iter().find(|step| match step.what {
@@ -120,10 +121,10 @@ fn a_rule_strikes_as_soon_as_its_predicate_holds() {
         (third.at, third.place),
         (*first, Place::Node(NodeId(victim[1..].parse().expect("a number"))))
     );
-    for pair in told.windows(2) {
+    for pair in announced.windows(2) {
         assert!(pair[1].0 - pair[0].0 >= MS(2_500), "{pair:?}");
     }
-    assert!(told.len() >= 5, "{told:?}");
+    assert!(announced.len() >= 5, "{announced:?}");
 }
 
 #[test]
@@ -183,13 +184,14 @@ fn each_fault_strikes_by_rule() {
 fn a_rule_that_is_taken_away_leaves_the_others_as_they_were() {
     let first = || [Action::new(Fault::Partition, MS(200)..MS(900))];
     let second = || [Action::new(Fault::Disk, MS(200)..MS(900))];
-    let of = |told: &[(Time, String)], what: &str| -> Vec<(Time, String)> {
-        told.iter().filter(|(_, said)| said.contains(what)).cloned().collect()
+    let of = |expected: &[(Time, String)], what: &str| -> Vec<(Time, String)> {
+        expected.iter().filter(|(_, text)| text.contains(what)).cloned().collect()
     };
     let every = || MS(300)..MS(2_000);
     let both = Scenario::new("").every(every(), first()).every(every(), second());
     let one = Scenario::new("").every(every(), first());
-    let (both, one) = (announcements(&steps(config(5, both))), announcements(&steps(config(5, one))));
+    let both = announcements(&steps(config(5, both)));
+    let one = announcements(&steps(config(5, one)));
     assert_eq!(of(&both, "cut"), of(&one, "cut"));
     assert!(!of(&both, "slow disk").is_empty() && of(&one, "slow disk").is_empty());
 }
@@ -212,11 +214,11 @@ fn only_the_kind_that_is_named_is_lost() {
 fn errors_name_the_line_and_what_would_be_right() {
     let vocabulary = Vocabulary { predicates: &["holds_three", "is_sad"], kinds: &["Store"] };
     let rule = "name = \"x\"\n\n[[rule]]\nevery = \"1s\"\npick = [\n  { do = \"crash\", lasts = \"1s\" },\n";
-    let refused = |text: &str, line, said: &str| {
+    let refused = |text: &str, line, expected: &str| {
         let error = Scenario::read(text, vocabulary).expect_err(text);
-        assert!(error.line == line && error.what.contains(said), "{text}\n{error}");
+        assert!(error.line == line && error.what.contains(expected), "{text}\n{error}");
     };
-    for (action, said) in [
+    for (action, expected) in [
         (
             r#"do = "flood", lasts = "1s""#,
             "no injectable fault \"flood\"; valid names: partition, one-way, crash",
@@ -232,14 +234,14 @@ fn errors_name_the_line_and_what_would_be_right() {
         (r#"do = "crash", shape = "ring", lasts = "1s""#, "crash has no shape; partition, flapping has"),
         (r#"do = "filter", kind = "Stor", lasts = "1s""#, "no kind of message \"Stor\"; valid names: Store"),
     ] {
-        refused(&format!("{rule}  {{ {action} }},\n]"), 7, said);
+        refused(&format!("{rule}  {{ {action} }},\n]"), 7, expected);
     }
     let mad = format!("{rule}]\n\n[[rule]]\nwhen = \"is_mad\"\npause = \"1s\"\npick = []\n");
     refused(&mad, 10, "no predicate \"is_mad\"; valid names: holds_three, is_sad");
     refused(&format!("{rule}]\n\n[[rule]]\nwhen = \"is_sad\"\npick = []\n"), 9, "\"when\" needs \"pause\"");
     refused(&format!("{rule}]\nat = \"1s\"\n"), 3, "one of \"every\", \"at\"");
     refused(&(rule.replace("lasts", "who = \"it\", lasts") + "]\n"), 3, "this rule has no \"when\"");
-    for (text, line, said) in [
+    for (text, line, expected) in [
         ("heal_at = \"120%\"\n", 1, "is not a share; write \"80%\""),
         ("\nfaults = [\"loss\", \"rain\"]\n", 2, "no fault class \"rain\"; valid names: loss"),
         (
@@ -273,7 +275,7 @@ fn errors_name_the_line_and_what_would_be_right() {
             "at least a microsecond",
         ),
     ] {
-        refused(text, line, said);
+        refused(text, line, expected);
     }
 }
 
@@ -296,9 +298,9 @@ fn a_scenario_is_part_of_the_configuration() {
         config.network.loss > 0.0 && config.to_string().contains(": crash of the matching node for 1ms..1ms")
     );
     let loss = Scenario::new("").every(MS(1)..MS(1), [Action::new(Fault::Loss, MS(1)..MS(1))]);
-    let refused = |scenario: Scenario, said: &str| {
-        let error = Config::new(1).with_scenario(scenario).check().expect_err(said).to_string();
-        assert!(error.contains(said), "{error}");
+    let refused = |scenario: Scenario, expected: &str| {
+        let error = Config::new(1).with_scenario(scenario).check().expect_err(expected).to_string();
+        assert!(error.contains(expected), "{error}");
     };
     refused(loss, "a continuous fault and cannot be scheduled");
     let crash = |who| [Action::new(Fault::Crash, MS(1)..MS(1)).who(who)];
@@ -315,7 +317,7 @@ fn a_moment_that_never_comes_is_refused_with_what_would_help() {
     let check = |scenario: Scenario| config(1, scenario).check().map_err(|error| error.to_string());
     // The faults end after 20 s.
     let at = |moment| Scenario::new("").every(s(1)..s(2), crash()).at(moment, crash());
-    for (scenario, said) in [
+    for (scenario, expected) in [
         (
             at(Moment::After(s(300))),
             "rule 2 of the scenario fires at 300s, and no fault is injected after 20s; write a share",
@@ -334,8 +336,8 @@ fn a_moment_that_never_comes_is_refused_with_what_would_help() {
             "heal_at of the scenario is 45s, and the faults end by themselves after 20s",
         ),
     ] {
-        let error = check(scenario).expect_err(said);
-        assert!(error.contains(said), "{error}");
+        let error = check(scenario).expect_err(expected);
+        assert!(error.contains(expected), "{error}");
     }
     for scenario in [
         at(Moment::After(s(19))),

@@ -29,7 +29,8 @@ fn ended(steps: &[Step<'static, Ledger>]) -> Vec<(Place, String)> {
 #[test]
 #[ignore = "slow"]
 fn a_torn_record_is_cut_off_and_nothing_else_is_lost() {
-    let (mut torn, mut lost) = (0, 0);
+    let mut torn = 0;
+    let mut lost = 0;
     for seed in 0..15 {
         let mut config = minute(seed).with_faults(&[Fault::Crash, Fault::Disk, Fault::Torn]);
         config.disk.torn = 1.0;
@@ -62,7 +63,8 @@ fn each_kind_of_damage_ends_nodes_for_good_and_no_more_than_a_minority() {
         (Fault::Misdirection, |c| c.misdirected_writes, &["is damaged", "cannot be read"]),
     ];
     for (fault, struck, why) in kinds {
-        let (mut gone, mut strikes) = (0, 0);
+        let mut gone = 0;
+        let mut strikes = 0;
         for seed in 0..12 {
             let mut config = minute(seed).with_faults(&[fault, Fault::Crash]);
             often(&mut config, fault);
@@ -70,8 +72,8 @@ fn each_kind_of_damage_ends_nodes_for_good_and_no_more_than_a_minority() {
             let ended = ended(&steps);
             let places: BTreeSet<Place> = ended.iter().map(|(place, _)| *place).collect();
             assert!(places.len() <= 2 && places.len() == ended.len(), "{fault}, seed {seed}: {ended:?}");
-            for (place, said) in &ended {
-                assert!(why.iter().any(|why| said.contains(why)), "{fault}: {said}");
+            for (place, expected) in &ended {
+                assert!(why.iter().any(|why| expected.contains(why)), "{fault}: {expected}");
                 let end = steps
                     .iter()
                     .position(|step| step.place == *place && matches!(step.what, StepKind::Ended { .. }));
@@ -87,7 +89,8 @@ fn each_kind_of_damage_ends_nodes_for_good_and_no_more_than_a_minority() {
 
 #[test]
 fn a_full_disk_stops_a_node_until_there_is_space() {
-    let (mut stopped, mut back) = (0, 0);
+    let mut stopped = 0;
+    let mut back = 0;
     for seed in 0..15 {
         let (steps, Outcome { counts, .. }) = recorded(minute(seed).with_faults(&[Fault::FullDisk]));
         assert_eq!(counts.ended, 0);
@@ -98,7 +101,8 @@ fn a_full_disk_stops_a_node_until_there_is_space() {
             let told = |what: &str| format!("{what}full disk {}", step.place.name());
             let before = &steps[..step.number as usize];
             let said = |text: String| before.iter().rposition(|step| announced(step) == Some(&text));
-            let (full, healed) = (said(told("")), said(told("healed: ")));
+            let full = said(told(""));
+            let healed = said(told("healed: "));
             assert!(full.is_some() && full > healed, "seed {seed}: {step:?}");
         }
     }
@@ -126,18 +130,18 @@ fn without_checksums_a_sweep_finds_that_something_was_lost() {
 
 #[test]
 fn more_than_a_minority_is_damaged_if_the_run_asks_for_it() {
-    let mut most = 0;
+    let mut max = 0;
     for seed in 0..20 {
         let mut config = short(seed).with_faults(&[Fault::LatentError, Fault::Crash]);
         config.disk.damaged_at_most = Some(4);
         often(&mut config, Fault::LatentError);
         let outcome = run(config, Survival::default());
         assert_eq!(outcome.violation, None, "seed {seed}: who is gone has forgotten nothing");
-        most = most.max(outcome.counts.ended);
+        max = max.max(outcome.counts.ended);
         if outcome.counts.ended > 2 {
             let ended = outcome.counts.ended as u32;
             assert_eq!(outcome.liveness, Liveness::TooFewLeft { ended }, "seed {seed}");
         }
     }
-    assert_eq!(most, 4);
+    assert_eq!(max, 4);
 }

@@ -6,7 +6,9 @@ use crate::toys::{run, short};
 
 #[test]
 fn it_keeps_the_last_steps_in_order_and_describes_them() {
-    let (mut recording, mut all, mut few) = (Recording::default(), Tail::of(1 << 20), Tail::of(100));
+    let mut recording = Recording::default();
+    let mut all = Tail::of(1 << 20);
+    let mut few = Tail::of(100);
     run(short(5).with_faults(&Fault::DEFAULT), (&mut recording, (&mut all, &mut few)));
     let steps = recording.steps();
     assert!(steps.len() > 1_000, "{} steps", steps.len());

@@ -27,15 +27,16 @@ fn is_struck(step: &Step<'static, Ledger>, id: NodeId) -> bool {
 
 #[test]
 fn nodes_that_never_fail_are_not_hit_and_are_healed() {
-    let (mut struck, mut spared) = (0, 0);
+    let mut struck = 0;
+    let mut spared = 0;
     for seed in 0..60 {
         let tolerance = Tolerance { needed: None, spared: BTreeSet::from([MASTER]), ..Tolerance::default() };
         let (steps, Outcome { liveness, .. }) =
             recorded(Config { tolerance, ..short(seed) }.with_faults(&Fault::DEFAULT));
         spared += steps.iter().filter(|step| is_struck(step, MASTER)).count();
         struck += steps.iter().filter(|step| is_struck(step, NodeId(4))).count();
-        if let Liveness::Live { core, .. } | Liveness::Stuck { core, .. } = liveness {
-            assert!(core.contains(&MASTER), "seed {seed}: {core:?} were healed");
+        if let Liveness::Live { core: healed, .. } | Liveness::Stuck { core: healed, .. } = liveness {
+            assert!(healed.contains(&MASTER), "seed {seed}: {healed:?} were healed");
         }
     }
     assert_eq!(spared, 0, "{MASTER} was struck");
@@ -45,7 +46,8 @@ fn nodes_that_never_fail_are_not_hit_and_are_healed() {
 #[test]
 #[ignore = "slow"]
 fn nodes_that_come_back_crash_and_are_never_gone_for_good() {
-    let (mut crashed, mut others_ended) = (0, 0);
+    let mut crashed = 0;
+    let mut others_ended = 0;
     for seed in 0..60 {
         let tolerance = Tolerance { needed: Some(1), ..Tolerance::default() };
         let config = Config { tolerance, ..short(seed) }.with_faults(&Fault::DEFAULT);
@@ -62,8 +64,8 @@ fn nodes_that_come_back_crash_and_are_never_gone_for_good() {
         others_ended += steps.iter().filter(ended).count();
         let is_crash = |step: &&Step<'static, Ledger>| matches!(step.what, StepKind::Crashed { .. });
         crashed += steps.iter().filter(is_crash).filter(|step| step.place == Place::Node(MASTER)).count();
-        if let Liveness::Live { core, .. } | Liveness::Stuck { core, .. } = liveness {
-            assert_eq!(core, [MASTER], "seed {seed}");
+        if let Liveness::Live { core: healed, .. } | Liveness::Stuck { core: healed, .. } = liveness {
+            assert_eq!(healed, [MASTER], "seed {seed}");
         }
     }
     assert!(
@@ -75,7 +77,7 @@ fn nodes_that_come_back_crash_and_are_never_gone_for_good() {
 #[test]
 fn all_that_come_back_are_healed() {
     match simulation(short(3).with_faults(&[Fault::Crash]), ()).comes_back(|_| true).run().liveness {
-        Liveness::Live { core, .. } => assert_eq!(core.len(), 5),
+        Liveness::Live { core: healed, .. } => assert_eq!(healed.len(), 5),
         other => panic!("{other:?}"),
     }
 }
@@ -129,8 +131,8 @@ fn by_rule(fault: Fault, who: Who) -> Config {
 fn a_rule_may_hit_the_links_of_a_node_that_never_fails() {
     for fault in [Fault::Partition, Fault::OneWay, Fault::Flapping, Fault::Clog, Fault::Filter] {
         for who in [Who::Node(MASTER), Who::All] {
-            let told = announcements(&steps(by_rule(fault, who))).into_iter().next().map(|(_, what)| what);
-            assert!(told.is_some_and(|told| told.contains("n5") || who == Who::All), "{fault} of {who:?}");
+            let text = announcements(&steps(by_rule(fault, who))).into_iter().next().map(|(_, what)| what);
+            assert!(text.is_some_and(|text| text.contains("n5") || who == Who::All), "{fault} of {who:?}");
         }
     }
     let steps = steps(by_rule(Fault::Clog, Who::All));

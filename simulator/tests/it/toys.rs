@@ -233,9 +233,9 @@ impl Observer<Ledger> for Survival {
                     let without = nodes.iter().filter(|(_, node)| !node.values.0.contains(value)).count();
                     let all = nodes.iter().next().map_or(0, |(_, node)| node.rules.nodes) as usize;
                     if all - without < majority(all) {
-                        let story =
+                        let message =
                             format!("{value} was acknowledged, and {without} of {all} do not know it");
-                        return Err(Violation::new("Survival", story));
+                        return Err(Violation::new("Survival", message));
                     }
                 }
             }

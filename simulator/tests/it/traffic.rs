@@ -72,7 +72,8 @@ fn a_link_carries_no_more_than_its_bandwidth() {
 
 #[test]
 fn a_clogged_link_holds_what_it_is_given_and_releases_it() {
-    let (mut clogs, mut released) = (0, 0);
+    let mut clogs = 0;
+    let mut released = 0;
     for seed in 0..4 {
         let steps = steps(with(seed, Fault::Clog));
         let carried = carried(&steps);
@@ -91,7 +92,8 @@ fn a_clogged_link_holds_what_it_is_given_and_releases_it() {
 
 #[test]
 fn a_filter_loses_one_kind_and_no_other() {
-    let (mut filtered, mut others) = (0, 0);
+    let mut filtered = 0;
+    let mut others = 0;
     for seed in 0..4 {
         let steps = steps(with(seed, Fault::Filter));
         let carried = carried(&steps);
@@ -117,7 +119,7 @@ fn a_filter_loses_one_kind_and_no_other() {
 
 #[test]
 fn a_flapping_partition_opens_and_closes_many_times() {
-    let mut most = 0;
+    let mut max = 0;
     for seed in 0..4 {
         let mut config = with(seed, Fault::Flapping);
         config.network.flap = MS(20)..MS(80);
@@ -129,11 +131,11 @@ fn a_flapping_partition_opens_and_closes_many_times() {
             // How often a cut link drops something after none did for a while, as long as traffic is dense.
             let dropped = steps.iter().filter(is_cut).map(|step| step.at);
             let dropped: Vec<Time> = dropped.filter(|at| (from..until).contains(at)).collect();
-            most = most.max(dropped.windows(2).filter(|pair| pair[1] - pair[0] > MS(20)).count());
+            max = max.max(dropped.windows(2).filter(|pair| pair[1] - pair[0] > MS(20)).count());
         }
         let (_, last, _) = spans.last().expect("it flapped");
         let next = steps.iter().filter(|s| s.at > *last).take_while(|s| announced(s).is_none());
         assert!(next.filter(is_cut).all(|step| step.at <= last.after(MS(10))), "seed {seed}: still cut");
     }
-    assert!(most >= 4, "{most} times at most");
+    assert!(max >= 4, "{max} times at most");
 }

@@ -44,7 +44,8 @@ fn failing(bug: Bug, below: u64) -> Counterexample<Ledger> {
 #[test]
 #[ignore = "slow"]
 fn a_world_keeps_the_contract_whatever_the_list_says() {
-    let (mut carried_out, mut lost) = (0, 0);
+    let mut carried_out = 0;
+    let mut lost = 0;
     for seed in 0..30 {
         let (actions, violation) = happened(short(seed).with_faults(UNTIMED), None);
         assert_eq!(violation, None);
@@ -68,7 +69,8 @@ fn a_world_keeps_the_contract_whatever_the_list_says() {
 fn a_list_repeats_its_run() {
     for seed in 0..8 {
         let config = short(seed).with_faults(UNTIMED);
-        let (mut timed, mut extract) = (Recording::default(), Extract::default());
+        let mut timed = Recording::default();
+        let mut extract = Extract::default();
         let outcome = run_with(config.clone(), rules(config.nodes, None), (&mut timed, &mut extract));
         assert_eq!(outcome.violation, None);
         let (violation, untimed) = play(&held(None), 5, extract.actions(), Recording::default());
@@ -107,9 +109,9 @@ fn an_acknowledgement_before_its_record_shrinks_to_a_few_actions() {
     assert!(is_same(&minimised.tale.violation, &violation));
     assert!(!minimised.is_cut_short);
     // A call, an acknowledgement, the answer, a crash that loses the record, and a boot to see it.
-    let told: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
-    assert!(told.len() <= 8 && minimised.tale.nodes <= 3, "{} nodes: {told:#?}", minimised.tale.nodes);
-    assert!(told.iter().any(|line| line.contains("loses 1 record")), "{told:#?}");
+    let lines: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
+    assert!(lines.len() <= 8 && minimised.tale.nodes <= 3, "{} nodes: {lines:#?}", minimised.tale.nodes);
+    assert!(lines.iter().any(|line| line.contains("loses 1 record")), "{lines:#?}");
     // The same list fails again.
     let (again, ()) = play(&judge, minimised.tale.nodes, &minimised.tale.actions, ());
     assert_eq!(again, Some(minimised.tale.violation.clone()));
@@ -130,8 +132,8 @@ fn an_assertion_shrinks_to_one_call() {
     let violation = simulation.run().violation.expect("the 13th call");
     let found = Counterexample { nodes: 5, actions: extract.into_actions(), violation };
     let minimised = minimise(&held(Some(bug)), found, PATIENCE).expect("it fails without its times");
-    let told: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
-    assert_eq!((minimised.tale.nodes, told), (1, vec!["c1 asks n1: 13".to_owned()]));
+    let lines: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
+    assert_eq!((minimised.tale.nodes, lines), (1, vec!["c1 asks n1: 13".to_owned()]));
 }
 
 #[test]
@@ -147,7 +149,8 @@ fn patience_ends_the_search_with_what_was_found() {
 }
 
 fn request(client: u32, via: u32, value: u64) -> Action<Ledger> {
-    let (client, via) = (ClientId(client), NodeId(via));
+    let client = ClientId(client);
+    let via = NodeId(via);
     Action::Request { client, via, request: value, arrives: true }
 }
 
@@ -310,7 +313,7 @@ fn a_call_is_removed_with_everything_that_follows_from_it() {
         let (violation, ()) = play(&evenness, 5, &actions, ());
         let found = Counterexample { nodes: 5, actions, violation: violation.expect("all is even") };
         let minimised = minimise(&evenness, found, PATIENCE).expect("it fails");
-        let told: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
-        assert_eq!(told.len(), 6, "{told:#?}");
+        let lines: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
+        assert_eq!(lines.len(), 6, "{lines:#?}");
     }
 }

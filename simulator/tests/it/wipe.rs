@@ -302,7 +302,8 @@ fn runs_with_late_replies_keep_the_contract_and_lose_several_disks() {
 
 #[test]
 fn the_list_of_actions_of_a_run_has_its_lost_disks() {
-    let (config, mut extract) = (config(0), Extract::default());
+    let config = config(0);
+    let mut extract = Extract::default();
     let rules = Rules { nodes: config.nodes, joins: true };
     let lost = run(config, true, Mirror::has_joined, &mut extract).counts.wipes;
     let mut world = World::new(rules.nodes, rules, Checker::new(rules));

@@ -68,8 +68,8 @@ impl<A: Application> Snapshot<A> {
 
     /// A process begins a snapshot only when its inputs have recorded the one before. So none is further ahead than the ring is long.
     fn is_too_far(&self, snapshot: u64) -> Option<String> {
-        let most = self.recorder.recorded + self.config.members.len() as u64;
-        (snapshot > most).then(|| format!("snapshot {snapshot} cannot have begun"))
+        let max = self.recorder.recorded + self.config.members.len() as u64;
+        (snapshot > max).then(|| format!("snapshot {snapshot} cannot have begun"))
     }
 
     /// Delivers a message to the application, and keeps a copy for each snapshot whose cut it crosses.
@@ -88,7 +88,8 @@ impl<A: Application> Snapshot<A> {
         let kept_by = self.recorder.open.iter().filter_map(|(snapshot, open)| {
             open.channels.get(&from)?.keeps(*snapshot, colour).then_some(*snapshot)
         });
-        let (kept_by, sent) = (kept_by.collect(), sends.clone());
+        let kept_by = kept_by.collect();
+        let sent = sends.clone();
         out.note(SnapshotEvent::Received { from, message: message.clone(), kept_by, sent });
         let (to, bodies) = self.wrap(sends);
         self.write(Some(Change::Received { from, message, colour, state, to }), out, |link, inner| {

@@ -87,9 +87,9 @@ impl<S> Config<S> {
 
     /// Returns the other members in ring order, or none if the node is not a member.
     fn others(&self, node: NodeId) -> impl DoubleEndedIterator<Item = NodeId> {
-        let place = self.members.iter().position(|member| *member == node);
+        let index = self.members.iter().position(|member| *member == node);
         let (after, before) =
-            place.map(|it| (&self.members[it + 1..], &self.members[..it])).unwrap_or_default();
+            index.map(|it| (&self.members[it + 1..], &self.members[..it])).unwrap_or_default();
         after.iter().chain(before).copied()
     }
 }

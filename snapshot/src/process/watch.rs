@@ -122,21 +122,21 @@ impl<A: Application> Watch<A> {
                     let Some(passage) =
                         passage.filter(|it| it.message == *message && it.received_after.is_none())
                     else {
-                        let story = format!(
+                        let explanation = format!(
                             "{id} receives {message} from {from}, which is not in their channel",
                             message = readable(&message)
                         );
-                        return Err(Violation::new(EXACTLY_ONCE, story));
+                        return Err(Violation::new(EXACTLY_ONCE, explanation));
                     };
                     passage.received_after = Some(recorded);
                     if passage.sent_after > recorded {
-                        let story = format!(
+                        let explanation = format!(
                             "{from} sent {message} after it recorded snapshot {}, and {id} receives it before it records: \
                              the snapshot has it twice",
                             recorded + 1,
                             message = readable(&message)
                         );
-                        return Err(Violation::new(CONSISTENT_CUT, story));
+                        return Err(Violation::new(CONSISTENT_CUT, explanation));
                     }
                 }
                 _ => {}
@@ -150,25 +150,25 @@ impl<A: Application> Watch<A> {
         let Some(had) = self.at_cut.get(&(snapshot, id)).filter(|had| **had != part.state) else {
             return Ok(());
         };
-        let story = format!(
+        let message = format!(
             "{id} had {had} at the cut of snapshot {snapshot}, but its part has {}",
             readable(&part.state),
             had = readable(&had)
         );
-        Err(Violation::new(CONSISTENT_CUT, story))
+        Err(Violation::new(CONSISTENT_CUT, message))
     }
 
     fn reported(&self, id: NodeId, snapshot: u64, part: &Part<A>) -> Result<(), Violation> {
         let mut unexplained = part.channels.clone();
         let incoming = self.messages.range((id, NodeId(0), 0)..=(id, NodeId(u32::MAX), u64::MAX));
-        let wrong = |story| Err(Violation::new(CHANNEL_STATES, story));
+        let wrong = |explanation| Err(Violation::new(CHANNEL_STATES, explanation));
         for ((_, from, _), Passage { message, sent_after, received_after }) in incoming {
             if *sent_after >= snapshot || received_after.is_some_and(|after| after < snapshot) {
                 continue;
             }
             let kept: &mut Vec<_> = unexplained.entry(*from).or_default();
             match kept.iter().position(|it| it == message).filter(|_| received_after.is_some()) {
-                Some(place) => drop(kept.remove(place)),
+                Some(index) => drop(kept.remove(index)),
                 None => {
                     return wrong(format!(
                         "{message} from {from} is in flight in snapshot {snapshot}, but the part of {id} lacks it",

@@ -67,7 +67,8 @@ impl Stream {
         let Operator { inputs, copying, .. } = &mut self.operator;
         let Some(input) = inputs.get_mut(&from) else { return };
         let copy = copying.as_mut().filter(|(_, open)| open.contains(&from)).map(|(copy, _)| copy);
-        let (is_stored, is_held) = (copy.is_some(), input.is_blocked());
+        let is_stored = copy.is_some();
+        let is_held = input.is_blocked();
         out.note(StreamEvent::Arrived { from, offset: item.offset, is_stored, is_held });
         if let Some(copy) = copy {
             copy.stored.entry(from).or_default().push(item);
@@ -114,8 +115,8 @@ impl Stream {
         }
         operator.epoch += 1;
         operator.inputs.values_mut().for_each(|input| input.barrier = None);
-        let (epoch, copy) =
-            (operator.epoch, Copied { state: operator.state.clone(), stored: BTreeMap::new() });
+        let epoch = operator.epoch;
+        let copy = Copied { state: operator.state.clone(), stored: BTreeMap::new() };
         out.note(StreamEvent::Aligned { epoch, items: copy.state.items });
         self.write_copy(copy, out);
         self.pass_on(&Body::Barrier { epoch }, out);

@@ -42,7 +42,8 @@ impl Stream {
     /// Spec: Stream!Begin
     fn begin(&mut self, out: &mut Effects<Self>) {
         let attempt = Attempt { number: self.disk.attempt.number + 1, base: self.disk.complete.epoch };
-        let (offset, gives_up) = (self.disk.complete.offset, self.pending.take().is_some());
+        let offset = self.disk.complete.offset;
+        let gives_up = self.pending.take().is_some();
         out.note(StreamEvent::Began { attempt, offset, gives_up });
         self.join(attempt, out);
         for operator in self.config.operators() {

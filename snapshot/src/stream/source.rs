@@ -24,7 +24,8 @@ impl Stream {
     /// Spec: Stream!AppendEntry
     pub(super) fn append(&mut self, caller: Caller, entry: Entry, out: &mut Effects<Self>) {
         let offset = self.disk.log.len() as u64 + 1;
-        let (was_settled, was_behind) = (self.is_settled(), self.is_behind());
+        let was_settled = self.is_settled();
+        let was_behind = self.is_behind();
         out.note(StreamEvent::Appended { offset });
         self.disk.write(Record::Appended(entry), out);
         out.reply(caller, Response::Appended { offset });
@@ -50,10 +51,11 @@ impl Stream {
             Barriers::Unaligned => length,
         };
         for offset in self.emitted + 1..=last {
-            let (place, mappers) = (offset as usize - 1, self.config.mappers());
-            let Some(to) = place.checked_rem(mappers.len()).map(|turn| mappers[turn]) else { return };
+            let index = offset as usize - 1;
+            let mappers = self.config.mappers();
+            let Some(to) = index.checked_rem(mappers.len()).map(|turn| mappers[turn]) else { return };
             out.note(StreamEvent::Emitted { offset, to });
-            self.send(to, Body::Item(Item::new(offset, self.disk.log[place])), out);
+            self.send(to, Body::Item(Item::new(offset, self.disk.log[index])), out);
             self.emitted = offset;
         }
     }
@@ -93,7 +95,8 @@ impl Stream {
     ///
     /// Spec: Stream!Trigger
     pub(super) fn trigger(&mut self, out: &mut Effects<Self>) {
-        let (epoch, offset) = (self.disk.complete.epoch + 1, self.emitted);
+        let epoch = self.disk.complete.epoch + 1;
+        let offset = self.emitted;
         out.note(StreamEvent::Triggered { epoch, offset });
         let checkpoint = Checkpoint { epoch, offset, ..Checkpoint::default() };
         self.pending =

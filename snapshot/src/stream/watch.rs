@@ -59,18 +59,19 @@ impl Watch {
     /// Simulates a restore of the last complete checkpoint, and lets its stored items flow to the sink.
     fn checkpoint(&mut self, source: &Stream, operators: &[&Stream]) -> Result<(), Violation> {
         let Checkpoint { epoch, offset, pairs, .. } = &source.disk.complete;
-        let (mut flowing, mut states): (Vec<Item>, _) = (Vec::new(), Vec::new());
+        let mut flowing: Vec<Item> = Vec::new();
+        let mut states = Vec::new();
         for role in [Role::Mapper, Role::Join, Role::Sink] {
             let mut arriving = core::mem::take(&mut flowing);
             for node in operators.iter().filter(|node| node.role == role) {
                 let lacks = || format!("checkpoint {epoch} is complete, but {} has no copy of it", node.id);
                 let mut copy = node.disk.copy(*epoch).ok_or_else(|| Violation::new(CHECKPOINTS, lacks()))?;
                 if role == Role::Sink && copy.state.pairs != *pairs {
-                    let story = format!(
+                    let message = format!(
                         "clients read {pairs:?} of checkpoint {epoch}, but the sink's copy has {:?}",
                         copy.state.pairs
                     );
-                    return Err(Violation::new(CHECKPOINTS, story));
+                    return Err(Violation::new(CHECKPOINTS, message));
                 }
                 let items = copy.stored.into_values().flatten().chain(arriving.drain(..));
                 flowing.extend(items.map(|item| copy.state.process(role, source.config.keys, item)));
@@ -85,12 +86,12 @@ impl Watch {
         if (mapped, join.items, &join.left, &join.right) == (run.items, run.items, &run.left, &run.right) {
             return Ok(());
         }
-        let story = format!(
+        let message = format!(
             "in checkpoint {epoch} the mappers have {mapped} entries, and the join has {}, left {:?} and right {:?}; \
              a sequential run has {}, left {:?} and right {:?}",
             join.items, join.left, join.right, run.items, run.left, run.right
         );
-        Err(Violation::new(CHECKPOINTS, story))
+        Err(Violation::new(CHECKPOINTS, message))
     }
 }
 
@@ -105,11 +106,11 @@ fn compare(property: &'static str, what: &str, sink: &State, run: &State) -> Res
     if (sink.items, &sink.pairs) == (run.items, &run.pairs) {
         return Ok(());
     }
-    let story = format!(
+    let message = format!(
         "{what} counts {} entries and the pairs {:?}; a sequential run counts {} and {:?}",
         sink.items, sink.pairs, run.items, run.pairs
     );
-    Err(Violation::new(property, story))
+    Err(Violation::new(property, message))
 }
 
 impl Observer<Stream> for Watch {

@@ -69,7 +69,8 @@ fn a_key_has_as_many_pairs_as_left_entries_times_right_ones() {
 #[test]
 fn the_join_blocks_an_input_until_all_barriers_have_come() {
     let mut graph = race(Barriers::Aligned);
-    let (join, sink) = (graph.node(4).view(), graph.node(5).view());
+    let join = graph.node(4).view();
+    let sink = graph.node(5).view();
     assert_eq!((join.blocked, join.queued, join.items, sink.epoch), (1, 1, 0, 0));
     graph.deliver();
     assert_eq!((read(&mut graph), graph.node(5).state().items), ([1, 1, 0, 0], 2));
@@ -78,7 +79,8 @@ fn the_join_blocks_an_input_until_all_barriers_have_come() {
 #[test]
 fn an_unaligned_barrier_blocks_nothing_and_stores_what_is_in_flight() {
     let mut graph = race(Barriers::Unaligned);
-    let (join, sink) = (graph.node(4).view(), graph.node(5).view());
+    let join = graph.node(4).view();
+    let sink = graph.node(5).view();
     assert_eq!((join.blocked, join.queued, join.items, sink.epoch), (0, 0, 1, 1));
     graph.deliver();
     assert_eq!(read(&mut graph), [1, 1, 1, 0]);

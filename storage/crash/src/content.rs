@@ -69,7 +69,8 @@ impl Content {
 
     /// Gives the length and each sector any version.
     pub(crate) fn draw(&self, rng: &mut Rng) -> Versions {
-        let (newest, bias) = (self.changes.len(), rng.bias());
+        let newest = self.changes.len();
+        let bias = rng.bias();
         self.versions(bias.pick(rng, newest), |_| bias.pick(rng, newest))
     }
 
@@ -131,7 +132,8 @@ impl Content {
         }
         let mut words = Vec::from_iter(ranges.iter().take(8).map(|range| format!("{range:?}")));
         words.extend((ranges.len() > 8).then(|| format!("{} more ranges", ranges.len() - 8)));
-        let (length, full) = (self.bytes.len(), cached.len());
+        let length = self.bytes.len();
+        let full = cached.len();
         words.extend((length != full).then(|| format!("length {length} instead of {full}")));
         words
     }

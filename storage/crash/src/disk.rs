@@ -56,7 +56,7 @@ impl Disk {
     }
 
     /// Lists the systematic losses. Changes and sectors each have their own limit, so that a large write does not crowd out a small one.
-    pub(crate) fn losses(&self, most: usize, rng: &mut Rng) -> Vec<Kept> {
+    pub(crate) fn losses(&self, max: usize, rng: &mut Rng) -> Vec<Kept> {
         let names = 0..self.unsynced_names.len();
         let mut changes = Vec::from_iter(names.flat_map(|it| [Kept::AllButName(it), Kept::OnlyName(it)]));
         let mut sectors = Vec::new();
@@ -69,8 +69,8 @@ impl Disk {
             let dirty = BTreeSet::from_iter(writes.iter().flat_map(|write| write.sectors()));
             sectors.extend(dirty.into_iter().map(|sector| Kept::AllButSector(file, sector)));
         }
-        let extremes = if changes.is_empty() || most == 0 { vec![] } else { vec![Kept::All, Kept::Nothing] };
-        [extremes, rng.sample(changes, most), rng.sample(sectors, most)].concat()
+        let extremes = if changes.is_empty() || max == 0 { vec![] } else { vec![Kept::All, Kept::Nothing] };
+        [extremes, rng.sample(changes, max), rng.sample(sectors, max)].concat()
     }
 
     /// Returns a description of each loss.
@@ -111,8 +111,8 @@ impl Disk {
                 _ => content.versions(rest, |it| if kept == Kept::AllButSector(file, it) { 0 } else { rest }),
             };
             let cached = content.tear(versions, has_garbage.then_some(rng));
-            let (places, garbage) =
-                (content.differences(&cached), if has_garbage { "; garbage where appended" } else { "" });
+            let places = content.differences(&cached);
+            let garbage = if has_garbage { "; garbage where appended" } else { "" };
             if !places.is_empty() {
                 lost.push(format!("unsynced bytes of {name} ({}{garbage})", places.join(", ")));
             }

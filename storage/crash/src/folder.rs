@@ -83,7 +83,8 @@ impl SimFolder {
     /// # Errors
     /// Fails if the folder exists already or cannot be written, or a file's name is a path.
     pub fn save(&self, folder: impl AsRef<Path>) -> io::Result<()> {
-        let (folder, disk) = (folder.as_ref(), &self.state().disk);
+        let folder = folder.as_ref();
+        let disk = &self.state().disk;
         if let Some(name) =
             disk.names.keys().find(|name| Path::new(&***name).file_name() != Some(name.as_ref().as_ref()))
         {
@@ -91,16 +92,16 @@ impl SimFolder {
                 "cannot save {name:?}: give the file a name that is not a path"
             )));
         }
-        let said = |error: io::Error| {
+        let describe = |error: io::Error| {
             io::Error::new(error.kind(), format!("cannot save to a new folder {folder:?}: {error}"))
         };
         folder
             .parent()
             .map_or(Ok(()), fs::create_dir_all)
             .and_then(|()| fs::create_dir(folder))
-            .map_err(said)?;
+            .map_err(describe)?;
         disk.names.iter().try_for_each(|(name, &file)| {
-            fs::write(folder.join(&**name), &disk.files[file].bytes).map_err(said)
+            fs::write(folder.join(&**name), &disk.files[file].bytes).map_err(describe)
         })
     }
 
@@ -114,7 +115,8 @@ impl SimFolder {
 
     pub(crate) fn begin_call(&self) {
         let state = &mut *self.state();
-        (state.budget, state.refusals) = (Some(MAX_OPERATIONS), 0);
+        state.budget = Some(MAX_OPERATIONS);
+        state.refusals = 0;
     }
 
     /// Counts an operation and runs its effect. The effect gets random numbers if the operation is to fail with an I/O error.
@@ -228,7 +230,8 @@ impl Handle {
     /// Returns the offset, at most `end`, up to which the next operation finds space.
     fn room(&self, what: fmt::Arguments<'_>, end: usize) -> usize {
         let state = &mut *self.folder.state();
-        let (length, number) = (state.disk.files[self.file].bytes.len(), state.changes.len());
+        let length = state.disk.files[self.file].bytes.len();
+        let number = state.changes.len();
         if end <= length || state.is_paused || state.is_dead {
             return end;
         }
@@ -236,10 +239,11 @@ impl Handle {
         if let Some((_, seed)) = state.fills.filter(|fills| fills.0 == number) {
             state.disk.capacity = Some(state.disk.used() + Rng::new(seed).below(end - length));
         }
-        let free = state.disk.capacity.map_or(usize::MAX, |most| most.saturating_sub(state.disk.used()));
+        let free = state.disk.capacity.map_or(usize::MAX, |max| max.saturating_sub(state.disk.used()));
         if free < end - length {
             state.hit.get_or_insert_with(|| what.to_string());
-            (state.is_full, state.refusals) = (true, state.refusals + 1);
+            state.is_full = true;
+            state.refusals = state.refusals + 1;
             state.disk.capacity.take_if(|_| state.budget.is_some() && state.refusals >= MAX_REFUSALS);
         }
         length + free.min(end - length)

@@ -21,9 +21,9 @@ impl Rng {
         ((u128::from(self.next_u64()) * end as u128) >> 64) as usize
     }
 
-    /// Returns all items, or a random choice of `most`.
-    pub(crate) fn sample<T>(&mut self, mut items: Vec<T>, most: usize) -> Vec<T> {
-        while items.len() > most {
+    /// Returns all items, or a random choice of `max`.
+    pub(crate) fn sample<T>(&mut self, mut items: Vec<T>, max: usize) -> Vec<T> {
+        while items.len() > max {
             items.swap_remove(self.below(items.len()));
         }
         items

@@ -52,7 +52,8 @@ impl<'a, S: Subject> Run<'a, S> {
     }
 
     pub(crate) fn fork(&self) -> Self {
-        let (allowed, superseded) = (self.allowed.clone(), self.superseded.clone());
+        let allowed = self.allowed.clone();
+        let superseded = self.superseded.clone();
         Run { disk: self.disk.clone(), allowed, superseded, story: self.story.clone(), ..*self }
     }
 
@@ -70,7 +71,8 @@ impl<'a, S: Subject> Run<'a, S> {
             Some(Event::FullDisk(at)) => folder.state().fills = Some((at, rng.next_u64())),
             None => {}
         }
-        let (mut recovery, mut place) = (0, None);
+        let mut recovery = 0;
+        let mut place = None;
         let mut store: Option<S::Store> = None;
         let ended = panic::catch_unwind(AssertUnwindSafe(|| {
             folder.begin_call();
@@ -128,7 +130,8 @@ impl<'a, S: Subject> Run<'a, S> {
     ) -> Result<(), Error> {
         let found = self.read(store, folder)?;
         let Some(index) = self.allowed.iter().rposition(|state| **state == found) else {
-            let (allowed, was_shown) = (&self.allowed, self.superseded.iter().any(|state| **state == found));
+            let allowed = &self.allowed;
+            let was_shown = self.superseded.iter().any(|state| **state == found);
             let hint = if was_shown { HINT } else { "" };
             let problem = format!("recovery finds {found:?}, but must find one of {allowed:?}{hint}");
             return Err(Error::Wrong(problem));
@@ -138,7 +141,8 @@ impl<'a, S: Subject> Run<'a, S> {
         if S::SYNCS_ON_OPEN {
             self.superseded.extend(self.allowed.drain(..index));
         }
-        let (first, mut errors) = (self.next, 0);
+        let first = self.next;
+        let mut errors = 0;
         while let Some(op) = self.ops.get(self.next) {
             if folder.state().hit.is_none() {
                 *place = Some(self.next);

@@ -214,10 +214,12 @@ impl CrashTest {
 
     /// Removes ever smaller runs of operations, until no single operation can go.
     fn shrink<S: Subject>(&self, subject: &S, mut found: Counterexample<S::Op>) -> Counterexample<S::Op> {
-        let (seed, mut size) = (found.failure.seed, found.failure.ops.len());
+        let seed = found.failure.seed;
+        let mut size = found.failure.ops.len();
         let mut rng = Rng::new(seed);
         while size > 0 {
-            let (length, mut start) = (found.failure.ops.len(), 0);
+            let length = found.failure.ops.len();
+            let mut start = 0;
             while start < found.failure.ops.len() {
                 let mut ops = found.failure.ops.clone();
                 ops.drain(start..ops.len().min(start + size));

@@ -33,7 +33,8 @@ fn false_positives_follow_the_formula() {
 
 #[test]
 fn the_union_of_two_filters_is_the_filter_of_the_union() {
-    let (low, high) = (filter_of(0..60, 100, 10.0), filter_of(40..100, 100, 10.0));
+    let low = filter_of(0..60, 100, 10.0);
+    let high = filter_of(40..100, 100, 10.0);
     assert_eq!(low.union(&high), Some(filter_of(0..100, 100, 10.0)));
     assert_eq!(low.union(&filter_of(0..1, 200, 10.0)), None);
     assert_eq!(low.union(&filter_of(0..1, 200, 5.0)), None, "the size is equal, and the probes differ");

@@ -197,13 +197,14 @@ fn compare(
     get: Get<'_>,
 ) -> Result<(), Error> {
     for key in 0..KEYS {
-        let (found, expected) =
-            (get(key)?.map(|bytes| decode(&bytes)).transpose()?, model.get(&key).copied());
+        let found = get(key)?.map(|bytes| decode(&bytes)).transpose()?;
+        let expected = model.get(&key).copied();
         if found != expected {
             return Err(Error::Wrong(format!("a get of {key} gives {found:?} instead of {expected:?}")));
         }
     }
-    let (found, mut expected) = (collect(scan)?, model.clone());
+    let found = collect(scan)?;
+    let mut expected = model.clone();
     expected.retain(|key, _| std::ops::RangeBounds::contains(&range, &[*key]));
     if found == expected {
         Ok(())
@@ -267,10 +268,8 @@ fn flushes_and_compactions_change_no_answer() {
 #[test]
 fn the_tree_opens_after_its_compaction_has_filled_the_disk() {
     use synod_storage::Folder;
-    let (folder, options) = (
-        SimFolder::default(),
-        Options { memtable_bytes: 8 << 10, table_bytes: 8 << 10, ..Options::default() },
-    );
+    let folder = SimFolder::default();
+    let options = Options { memtable_bytes: 8 << 10, table_bytes: 8 << 10, ..Options::default() };
     let mut tree = Tree::open_in(folder.clone(), options.clone()).unwrap();
     (0..500_u32).for_each(|key| tree.put(key.wrapping_mul(2_654_435_761).to_be_bytes(), [7; 100]).unwrap());
     tree.flush().unwrap();

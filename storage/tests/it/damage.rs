@@ -37,8 +37,8 @@ fn errors(folder: SimFolder) -> Vec<Error> {
         for (key, value) in NEWEST {
             errors.extend(tree.get(key).map(|found| assert_eq!(found, value.map(Vec::from), "{key}")).err());
         }
-        let (mut expected, mut has_failed) =
-            (NEWEST.iter().filter_map(|(key, value)| Some((*key, (*value)?))), false);
+        let mut expected = NEWEST.iter().filter_map(|(key, value)| Some((*key, (*value)?)));
+        let mut has_failed = false;
         for found in tree.iter() {
             assert!(!has_failed, "a scan ends after an error");
             has_failed = found.is_err();
@@ -57,13 +57,13 @@ fn errors(folder: SimFolder) -> Vec<Error> {
 fn is_noticed(folder: SimFolder, name: &str, at: usize) -> bool {
     let errors = errors(folder);
     for error in &errors {
-        let said = error.to_string();
-        let offset = said
+        let message = error.to_string();
+        let offset = message
             .split_once(&format!("{name}, offset "))
             .and_then(|(_, rest)| rest.split(':').next()?.parse().ok());
         assert!(
             offset.is_some_and(|offset: usize| offset <= at || !name.ends_with(".table")),
-            "{name}, byte {at}: {said}"
+            "{name}, byte {at}: {message}"
         );
     }
     !errors.is_empty()
@@ -118,7 +118,8 @@ fn a_table_in_the_place_of_another_is_noticed() -> Result<(), Error> {
         tree.flush()?;
     }
     drop(tree);
-    let (old, new) = (bytes_of(&folder, "000003.table"), bytes_of(&folder, "000005.table"));
+    let old = bytes_of(&folder, "000003.table");
+    let new = bytes_of(&folder, "000005.table");
     // Only the first block is replaced, so that the index stays sound.
     let block = 16 + usize::from(old[0]);
     assert_eq!(old[0], new[0]);

@@ -62,7 +62,8 @@ fn killing_a_process_loses_no_synced_write() -> Result<(), Error> {
     if let Some(path) = env::var_os(FOLDER) {
         return write_batches(Path::new(&path));
     }
-    let (path, mut recovered) = (scratch("kills"), 0);
+    let path = scratch("kills");
+    let mut recovered = 0;
     let kills = env::var("SYNOD_KILLS").map_or(14, |it| it.parse().expect("SYNOD_KILLS is a number"));
     for round in 0..kills {
         let mut program = Program::test(TEST);
@@ -78,8 +79,8 @@ fn killing_a_process_loses_no_synced_write() -> Result<(), Error> {
         child.signal(&["KILL"]);
         let output = child.output();
         assert_eq!(output.status.signal(), Some(9), "{output:?}");
-        let said = String::from_utf8_lossy(&output.stderr);
-        let synced = said
+        let printed = String::from_utf8_lossy(&output.stderr);
+        let synced = printed
             .lines()
             .filter_map(|line| line.strip_prefix("synced ")?.parse().ok())
             .max()

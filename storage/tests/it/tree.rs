@@ -11,7 +11,8 @@ type Outcome = Result<(), Error>;
 
 /// Puts even keys in random order, and finishes all work.
 fn filled(options: Options, keys: usize) -> Result<Tree, Error> {
-    let (mut tree, mut rng) = (simulated(options).1, Rng::new(1));
+    let mut tree = simulated(options).1;
+    let mut rng = Rng::new(1);
     for _ in 0..keys {
         tree.put((rng.next_u64() & !1).to_be_bytes(), "value")?;
     }
@@ -86,14 +87,16 @@ fn monkeys_filters_waste_fewer_reads_with_the_same_memory() -> Outcome {
             filters,
             ..tiny()
         };
-        let (tree, mut rng) = (filled(Options { block_bytes: 200, ..options }, 3_950)?, Rng::new(2));
+        let tree = filled(Options { block_bytes: 200, ..options }, 3_950)?;
+        let mut rng = Rng::new(2);
         for _ in 0..5_000 {
             assert_eq!(tree.get((rng.next_u64() | 1).to_be_bytes())?, None);
         }
         let stats = tree.stats();
         Ok((stats.wasted_reads, stats.runs.iter().map(|run| run.filter_bits).sum()))
     };
-    let (equal, monkey) = (wasted(Filters::Equal)?, wasted(Filters::Monkey)?);
+    let equal = wasted(Filters::Equal)?;
+    let monkey = wasted(Filters::Monkey)?;
     assert!(monkey.0 * 3 < equal.0 * 2 && monkey.1 * 10 < equal.1 * 11, "{monkey:?} {equal:?}");
     Ok(())
 }
@@ -130,7 +133,8 @@ fn frequent_flushes_of_sorted_keys_leave_few_tables() -> Outcome {
 #[test]
 fn a_folder_can_change_its_kind_of_compaction() -> Outcome {
     let (folder, _) = simulated(tiny());
-    let (mut model, mut rng) = ([None; 60], Rng::new(3));
+    let mut model = [None; 60];
+    let mut rng = Rng::new(3);
     for round in 0..8 {
         let compaction = [Compaction::Tiered, Compaction::Levelled][round % 2];
         let mut tree =
@@ -168,16 +172,17 @@ fn after_a_failed_sync_the_tree_refuses_writes_and_still_reads() -> Outcome {
 #[test]
 fn bad_arguments_are_refused_and_change_nothing() -> Outcome {
     let path = scratch("options");
-    for (options, said) in [
+    for (options, expected) in [
         (Options { size_ratio: 1, ..tiny() }, "size_ratio is 1, but must be from 2 to 100"),
         (Options { memtable_bytes: 0, ..tiny() }, "memtable_bytes is 0, but must be from 1 to 1073741824"),
         (Options { bits_per_key: f64::NAN, ..tiny() }, "bits_per_key is NaN, but must be from 0 to 32"),
     ] {
-        assert_eq!(Tree::open(&path, options).expect_err(said).to_string(), said);
+        assert_eq!(Tree::open(&path, options).expect_err(expected).to_string(), expected);
     }
     assert!(!path.exists());
 
-    let (mut tree, mut other) = (simulated(tiny()).1, simulated(tiny()).1);
+    let mut tree = simulated(tiny()).1;
+    let mut other = simulated(tiny()).1;
     let error = tree.put(vec![0; Batch::MAX_KEY_BYTES + 1], "").expect_err("the key is too long");
     assert_eq!(error.to_string(), "a key has 65537 bytes, but the limit is 65536");
     tree.put(vec![0; Batch::MAX_KEY_BYTES], "")?;

@@ -196,10 +196,12 @@ impl Node for Server {
                 let Phase::Querying { heard, tag: newest, value: found } = &mut running.phase else { return };
                 heard.insert(from);
                 if tag > newest {
-                    (*newest, *found) = (*tag, *value);
+                    *newest = *tag;
+                    *found = *value;
                 }
                 if heard.len() >= majority {
-                    let (newest, found) = (*newest, *found);
+                    let newest = *newest;
+                    let found = *found;
                     let running = self.running.remove(client).expect("it was there");
                     self.has_queried(running, newest, found, out);
                 }

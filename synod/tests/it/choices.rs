@@ -222,7 +222,8 @@ fn a_test_names_the_next_choices() {
 fn a_measurement_has_the_common_columns_and_the_algorithms_own() {
     let table =
         synod::measure::<Dice<RIGHT>>("operations=100,400", 0..4, &["network.delay=2ms..2ms", "safety=5s"]);
-    let (calls, messages) = (table.column("calls"), table.column("messages"));
+    let calls = table.column("calls");
+    let messages = table.column("messages");
     assert!((100.0..130.0).contains(&calls[0]) && (350.0..430.0).contains(&calls[1]), "{table}");
     // A third of the calls sends a message, unless n2 is asked.
     assert!((0.2..0.34).contains(&(messages[1] / calls[1])), "{table}");

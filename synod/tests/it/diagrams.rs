@@ -82,7 +82,8 @@ fn a_cluster_that_never_served_is_shown_from_its_beginning() {
         assert!(replayed.rows.len() > 8);
         anstream::adapter::strip_str(&replayed.rows.telling(4)[1]).to_string()
     }
-    let (mute, served) = (first_row::<Toy<MUTE>>(0), first_row::<Toy<NONE>>(0));
+    let mute = first_row::<Toy<MUTE>>(0);
+    let served = first_row::<Toy<NONE>>(0);
     assert!(mute.starts_with("  1 "), "{mute}");
     assert!(served.trim().starts_with('…'), "{served}");
 }

@@ -29,8 +29,8 @@ fn endless_messages_timers_and_effects_are_named() {
     let swells = "has sent itself more than 10000 messages that have not arrived yet";
     assert_says(&violation::<Toy<SWELLS>>(), &[swells]);
     assert_snapshot!(redacted(&violation::<Toy<FLOODS>>()), @"n1 panicked: one step asks for more than a million effects: does it loop?; n1 at 0.010s, handling Get from c1 (protocol/src/effects.rs:[line])");
-    let said = violation::<Toy<TICKS>>();
-    assert_snapshot!(said, @"Time goes on violated: 100000 events in a row happened at 0.010s, and this one comes next: Tick fires at n1");
+    let error = violation::<Toy<TICKS>>();
+    assert_snapshot!(error, @"Time goes on violated: 100000 events in a row happened at 0.010s, and this one comes next: Tick fires at n1");
 }
 
 /// A step that only computes cannot be counted. The sweep is left alone, and the test says which seed it was, and what came before.

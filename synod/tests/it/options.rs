@@ -87,7 +87,8 @@ fn a_model_check_follows_its_options() {
 
 #[test]
 fn an_impossible_opening_is_refused() {
-    let (n1, n2) = (NodeId(1), NodeId(2));
+    let n1 = NodeId(1);
+    let n2 = NodeId(2);
     let after_a_put = |step| {
         let scope = Scope::new("put", "a put is under way", 3, 3, Budget::default());
         ModelCheck::<Three>::of_scope(Scope { opening: vec![Opening::Call(0, n1), step], ..scope })

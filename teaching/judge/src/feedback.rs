@@ -34,8 +34,8 @@ impl Story {
     /// Draws a run, with or without the line that gives its size and its classes of faults.
     pub(crate) fn drawn(subject: &'static Subject, found: Counterexample, describes_run: bool) -> Story {
         let found = Counterexample { seed: None, ..found };
-        let most = if found.needs_timing() { TIMED_ROWS } else { MOST_ROWS };
-        let ((diagram, steps), printed) = recording(|| found.diagram(subject, most));
+        let max = if found.needs_timing() { TIMED_ROWS } else { MOST_ROWS };
+        let ((diagram, steps), printed) = recording(|| found.diagram(subject, max));
         // The notes of a headline are for authors of invariants, so students do not see them.
         let headline = found.headline_parts(None);
         let mut lines = vec![match &*found.violation.property {
@@ -48,7 +48,7 @@ impl Story {
         lines.push(String::new());
         lines.extend(diagram);
         let text = anstream::adapter::strip_str(&lines.join("\n")).to_string();
-        let steps = if found.needs_timing() { steps.min(most) } else { steps };
+        let steps = if found.needs_timing() { steps.min(max) } else { steps };
         Story { text, steps, run: Some(Box::new((subject, found))) }.with_printed(&printed)
     }
 

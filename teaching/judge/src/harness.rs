@@ -54,7 +54,7 @@ pub fn main(functions: Functions, parts: &[Part]) -> ExitCode {
         ["--first-loss", ref first_seeds @ ..] => first_loss(parts, first_seeds),
         ["--status"] => status(parts),
         ["--play", ref words @ ..] => play(parts, words).map_err(|why| eprintln!("error: {why}")).is_ok(),
-        ["--record"] => record(parts).map_err(|story| eprintln!("{}", story.text)).is_ok(),
+        ["--record"] => record(parts).map_err(|feedback| eprintln!("{}", feedback.text)).is_ok(),
         // Editors pass flags that are meant for Rust's own test harness.
         _ => test(parts, words.iter().find(|word| !word.starts_with('-')).unwrap_or(&"")),
     };
@@ -72,8 +72,8 @@ fn test(parts: &[Part], word: &str) -> bool {
     for (part, done) in chosen.iter().zip(1..) {
         let verdict = watched(part);
         println!("{}", row(part, Some(verdict.is_ok())));
-        if let Err(story) = verdict {
-            tell(part, &story);
+        if let Err(feedback) = verdict {
+            tell(part, &feedback);
             if done < chosen.len() {
                 println!("  {DIM}{} more after this one{DIM:#}", chosen.len() - done);
             }
@@ -91,12 +91,12 @@ fn test(parts: &[Part], word: &str) -> bool {
     true
 }
 
-fn tell(part: &Part, story: &Story) {
-    println!("\n{}\n", story.text);
+fn tell(part: &Part, feedback: &Story) {
+    println!("\n{}\n", feedback.text);
     let folder = Path::new(FAILURES);
     // `cargo lab hint` reads which part failed last.
     let kept = fs::create_dir_all(folder).and_then(|()| fs::write(folder.join("last"), part.name));
-    if let Ok(Some(film)) = caught(|| story.film()) {
+    if let Ok(Some(film)) = caught(|| feedback.film()) {
         let path = folder.join(format!("{}.html", part.name));
         // `synod play` has only the reference's code, so the timeline offers the project's own debugger.
         let film = film.replace("`synod play ${word} ", &format!("`cargo lab play {} ", part.name));
@@ -105,7 +105,7 @@ fn tell(part: &Part, story: &Story) {
             Err(error) => println!("  the timeline was not written: {}: {error}", path.display()),
         }
     }
-    if story.run.is_some() {
+    if feedback.run.is_some() {
         println!("  debug: cargo lab play {}", part.name);
     }
     println!("  again: cargo test {}", part.name);
@@ -122,7 +122,8 @@ const OPEN: &str = match (cfg!(target_os = "macos"), cfg!(windows)) {
 };
 
 fn status(parts: &[Part]) -> bool {
-    let (mut held, mut points) = (Vec::new(), 0);
+    let mut held = Vec::new();
+    let mut points = 0;
     for part in parts {
         let holds = part.needs.iter().all(|name| held.contains(name)).then(|| watched(part).is_ok());
         println!("{}", row(part, holds));
@@ -149,9 +150,10 @@ fn grade(part: Option<&Part>) -> Option<()> {
     let line = io::stdin().lines().next()?.ok()?;
     let (first_seed, jobs) = line.split_once(' ')?;
     let trial = Trial::new(first_seed.parse().ok()?, jobs.parse().ok());
-    let story = judged(part?, &trial).err();
-    let story = story.map(|story| serde_json::json!({ "text": story.text, "steps": story.steps }));
-    println!("{}", story.unwrap_or_default());
+    let feedback = judged(part?, &trial).err();
+    let feedback =
+        feedback.map(|feedback| serde_json::json!({ "text": feedback.text, "steps": feedback.steps }));
+    println!("{}", feedback.unwrap_or_default());
     Some(())
 }
 
@@ -161,7 +163,9 @@ fn first_loss(parts: &[Part], first_seeds: &[&str]) -> bool {
     let holds = |part: &Part, first_seed: Option<u64>| {
         println!("{} {}", if first_seed.is_some() { "seeds" } else { "script" }, part.name);
         let verdict = judged(part, &Trial { first_seed, jobs: Some(1), shrinks: false });
-        verdict.map_err(|story| println!("why {}", story.text.lines().next().unwrap_or_default())).is_ok()
+        verdict
+            .map_err(|feedback| println!("why {}", feedback.text.lines().next().unwrap_or_default()))
+            .is_ok()
     };
     let mut seeded = Vec::new();
     for part in parts {

@@ -58,7 +58,7 @@ pub(crate) fn play(parts: &[Part], words: &[&str]) -> Result<(), String> {
             let nodes = options.nodes.unwrap_or(subject.least_nodes.max(3));
             let mut session = Session::new(subject, nodes, 1, &[])?;
             let why = match failed {
-                Some((name, story)) if story.run.is_none() => {
+                Some((name, feedback)) if feedback.run.is_none() => {
                     format!("{name} fails outside of a cluster; `cargo test` shows how. ")
                 }
                 Some(_) => String::new(),
@@ -78,7 +78,8 @@ pub(crate) fn play(parts: &[Part], words: &[&str]) -> Result<(), String> {
 }
 
 fn parse<'a>(words: &[&'a str]) -> Option<Options<'a>> {
-    let (mut options, mut words) = (Options::default(), words.iter().flat_map(|word| word.splitn(2, '=')));
+    let mut options = Options::default();
+    let mut words = words.iter().flat_map(|word| word.splitn(2, '='));
     while let Some(word) = words.next() {
         match word {
             "--step" => options.step = Some(words.next()?.parse().ok()?),

@@ -126,7 +126,7 @@ fn record(function: &str, scenario: Scenario, recording: &mut Recording) -> Resu
             let (values, numbers) = facts.entry(name).or_insert_with(|| (Vec::new(), vec![0; STATES]));
             let known = values.iter().position(|known| *known == value);
             values.extend(known.is_none().then_some(value));
-            numbers[nth] = known.map_or(values.len(), |place| place + 1);
+            numbers[nth] = known.map_or(values.len(), |index| index + 1);
         }
     }
     for (name, (values, numbers)) in facts {
@@ -153,8 +153,8 @@ pub fn durable_at<N: Node>(
 ) -> Option<N::Durable> {
     let effects = out.as_slice();
     let outputs =
-        (0..effects.len()).filter(|place| effects[*place].is_output() && is_chosen(&effects[*place]));
-    let waits_for = outputs.map(|place| if out.is_early(place) { 0 } else { place }).min()?;
+        (0..effects.len()).filter(|index| effects[*index].is_output() && is_chosen(&effects[*index]));
+    let waits_for = outputs.map(|index| if out.is_early(index) { 0 } else { index }).min()?;
     for effect in &effects[..waits_for] {
         if let Effect::Persist(record) = effect {
             disk.apply(record);
@@ -181,7 +181,7 @@ mod tests {
         let text = &*serde_json::to_string(&recording).unwrap().leak();
         let verdicts = |scenarios| {
             let recorded = Recorded(scenarios, text);
-            [recorded.rules(), recorded.details()].map(|it| it.err().map(|story| story.text))
+            [recorded.rules(), recorded.details()].map(|it| it.err().map(|feedback| feedback.text))
         };
         assert_eq!(verdicts(&[("half", halves::<500, 'a'>)]), [None, None]);
         assert!(matches!(verdicts(&[("half", halves::<500, 'b'>)]), [None, Some(_)]));

@@ -115,8 +115,8 @@ impl<N: Node> Script<'_, N> {
         let address = Address { older: 0, again: false, ..self.oldest(from, to, kind, true)? };
         let is_such = |it: &(u32, u32, N::Message)| (it.0, it.1, it.2.kind()) == (from, to, kind);
         let newest = self.outputs.borrow().messages.iter().rposition(is_such);
-        if let Some(place) = newest {
-            self.outputs.borrow_mut().messages.remove(place);
+        if let Some(index) = newest {
+            self.outputs.borrow_mut().messages.remove(index);
         }
         self.must(&Action::Deliver(address), format!("n{to} is down"))
     }

@@ -151,7 +151,7 @@ impl Sweep {
         let Seeds { mut from, to } = self.options.seeds;
         let mut stories: Vec<Story> = Vec::new();
         let mut budget = SHRINKING_STEPS;
-        while stories.len() < MAX_SHRUNK && stories.iter().all(|story| story.steps > SHORT) {
+        while stories.len() < MAX_SHRUNK && stories.iter().all(|feedback| feedback.steps > SHORT) {
             let Some(violated) = self.first_violated(from..to)? else { break };
             let may_shrink = self.shrinks && violated.property != FLOOD;
             match may_shrink.then(|| within(&mut budget, || self.shrunk(violated.seed))).flatten().flatten() {
@@ -161,7 +161,7 @@ impl Sweep {
             }
             from = violated.seed + 1;
         }
-        stories.into_iter().min_by_key(|story| story.steps).map_or(Ok(()), Err)
+        stories.into_iter().min_by_key(|feedback| feedback.steps).map_or(Ok(()), Err)
     }
 
     fn config(&self, seed: u64) -> Config {
@@ -181,7 +181,8 @@ impl Sweep {
         let ended = may_draw.then(|| (self.subject.run)(&config, &node).ok()).flatten();
         match ended.filter(|it| it.counts.steps <= MAX_DRAWN_STEPS).and_then(|it| it.violation) {
             Some(violation) => {
-                let (nodes, course) = (config.nodes, Course::Timed(Box::new(config)));
+                let nodes = config.nodes;
+                let course = Course::Timed(Box::new(config));
                 Story::of(self.subject, Counterexample { seed: None, nodes, node, violation, course })
             }
             None => format!("{}: {story}", Violation::heading_of(property, story)).into(),
@@ -276,7 +277,8 @@ pub fn timed<A: Simulated, O: Observer<A::Node>>(
     let Some(violation) = outcome.violation.clone().or_else(|| judge(observer, &outcome).err()) else {
         return Ok(());
     };
-    let (nodes, course) = (config.nodes, Course::Timed(Box::new(config)));
+    let nodes = config.nodes;
+    let course = Course::Timed(Box::new(config));
     let found = Counterexample { seed: None, nodes, node: settings, violation, course };
     // The description of the run would say "no faults" if a scenario injects them.
     Err(Story::drawn(subject::<A>(), found, false))
@@ -288,14 +290,14 @@ mod tests {
 
     #[test]
     fn the_first_case_that_fails_is_told_and_the_first_seed_decides_what_is_drawn() {
-        let story = |first_seed| {
+        let feedback = |first_seed| {
             let case = |nth, draws: &mut Draws| {
                 if nth < 3 { Ok(()) } else { Err(format!("{nth}: {}", draws.bits())) }
             };
             Trial::new(first_seed, None).cases(10, case).unwrap_err().text
         };
-        assert!(story(0).starts_with("3: "));
-        assert_eq!(story(0), story(0));
-        assert_ne!(story(0), story(1_000));
+        assert!(feedback(0).starts_with("3: "));
+        assert_eq!(feedback(0), feedback(0));
+        assert_ne!(feedback(0), feedback(1_000));
     }
 }

@@ -29,8 +29,8 @@ pub fn install(functions: Functions) {
 /// # Panics
 /// No table is installed, or the given code uses a generic function with other types than `[types]` in `lab.toml` names.
 #[track_caller]
-pub fn yours<F: Copy + 'static>(place: usize) -> F {
-    let function: &dyn Any = FUNCTIONS.get().expect("tests/lab.rs installs the functions")[place];
+pub fn yours<F: Copy + 'static>(index: usize) -> F {
+    let function: &dyn Any = FUNCTIONS.get().expect("tests/lab.rs installs the functions")[index];
     match function.downcast_ref() {
         Some(function) => *function,
         None => {

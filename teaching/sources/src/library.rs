@@ -127,7 +127,8 @@ impl Library {
 fn read(folder: &Path, prefix: &str, files: &mut Files) -> Result {
     for entry in fs::read_dir(folder).map_err(Error::at(folder))? {
         let entry = entry.map_err(Error::at(folder))?;
-        let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
+        let path = entry.path();
+        let name = entry.file_name().to_string_lossy().into_owned();
         // Runs leave folders such as `synod-out` and `synod-failures`.
         let is_left_out = prefix.is_empty() && (LEFT_OUT.contains(&&*name) || name.starts_with("synod-"));
         // pip compiles the Python files of a wheel, and the result has their absolute paths.

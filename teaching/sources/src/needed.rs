@@ -93,10 +93,10 @@ impl Needed {
     /// Returns the features that are turned on, without their weak mentions of dependencies that are not.
     pub(crate) fn features(&self) -> Vec<(String, Vec<String>)> {
         let all = table(&self.manifest, "features");
-        let is_there = |word: &String| {
+        let exists = |word: &String| {
             word.split_once("?/").is_none_or(|(name, _)| self.dependencies().any(|(_, it)| it.name == name))
         };
         let names = all.keys().filter(|name| self.asked.contains(*name));
-        names.map(|name| (name.clone(), strings(&all, name).into_iter().filter(is_there).collect())).collect()
+        names.map(|name| (name.clone(), strings(&all, name).into_iter().filter(exists).collect())).collect()
     }
 }

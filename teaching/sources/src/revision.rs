@@ -130,16 +130,16 @@ mod tests {
 
     #[test]
     fn an_installed_program_has_the_revision_that_cargo_lists_for_its_checkout() {
-        let here = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().unwrap();
         let list = format!("[v1]\n\"synod-cli 0.1.1 (git+{URL}?tag=v1#abc1234ff)\" = [\"synod\"]\n");
-        fs::write(here.path().join(".crates.toml"), list).unwrap();
+        fs::write(dir.path().join(".crates.toml"), list).unwrap();
         for (program, built_from, is_found) in [
             ("bin/synod", "cargo/git/checkouts/synod-1/abc1234", true),
             ("copied/bin/synod", "git/checkouts/synod-1/abc1234", true),
             ("bin/synod", "git/checkouts/synod-1/def5678", false),
             ("bin/synod", "clones/abc", false),
         ] {
-            let found = Revision::of_program(&here.path().join(program), &here.path().join(built_from));
+            let found = Revision::of_program(&dir.path().join(program), &dir.path().join(built_from));
             let expected = Revision { url: URL.into(), commit: "abc1234ff".into() };
             assert_eq!(found, is_found.then_some(expected), "{program} from {built_from}");
         }
@@ -147,8 +147,8 @@ mod tests {
 
     #[test]
     fn a_clone_has_a_revision_while_it_is_clean_and_a_public_remote_has_its_commit() {
-        let here = tempfile::tempdir().unwrap();
-        let root = here.path();
+        let dir = tempfile::tempdir().unwrap();
+        let root = dir.path();
         let run = |line: &str| {
             let line = format!("-c user.name=a -c user.email=a@example.org -c commit.gpgsign=false {line}");
             git(root, &line.split(' ').collect::<Vec<_>>()).expect(&line)

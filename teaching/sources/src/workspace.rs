@@ -43,7 +43,8 @@ impl Workspace {
     pub fn read(root: &Path) -> Result<Workspace> {
         let path = root.join("Cargo.toml");
         let workspace = table(&manifest(&path)?, "workspace");
-        let (package, dependencies) = (table(&workspace, "package"), table(&workspace, "dependencies"));
+        let package = table(&workspace, "package");
+        let dependencies = table(&workspace, "dependencies");
         if dependencies.is_empty() {
             return Err(Error::invalid(
                 &path,
@@ -71,7 +72,8 @@ impl Workspace {
             Value::Table(keys) => keys.clone(),
             version => Table::from_iter([("version".to_owned(), version.clone())]),
         };
-        let (mut keys, mut base) = (keys_of(value), folder);
+        let mut keys = keys_of(value);
+        let mut base = folder;
         if keys.remove("workspace").is_some() {
             let inherited = self.dependencies.get(name);
             let inherited = inherited.ok_or_else(|| wrong("is not among the [workspace.dependencies]"))?;

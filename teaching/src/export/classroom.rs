@@ -67,7 +67,9 @@ fn workflow(labs: &[Lab], open_in: Option<Language>) -> String {
         );
         for part in parts {
             ids.push(format!("part{}", ids.len() + 1));
-            let (id, name, points) = (&ids[ids.len() - 1], &part.name, part.points);
+            let id = &ids[ids.len() - 1];
+            let name = &part.name;
+            let points = part.points;
             text += &format!(
                 "      - id: {id}
         uses: classroom-resources/autograding-command-grader@v1

@@ -25,7 +25,8 @@ pub(super) fn chapters(checkout: &Checkout, labs: &[Lab], book: Option<&str>) ->
 
 /// Points the links of a chapter at the exported handouts, and at the book.
 fn relinked(text: &str, labs: &[Lab], book: Option<&str>) -> String {
-    let (mut done, mut rest) = (String::new(), text);
+    let mut done = String::new();
+    let mut rest = text;
     while let Some((before, after)) = rest.split_once("](")
         && let (Some((before, label)), Some((target, after))) =
             (before.rsplit_once('['), after.split_once(')'))

@@ -46,13 +46,14 @@ impl Grader<'_> {
 
     /// Returns whether each mutant is caught or listed as equivalent. `tell` gets the findings, and a line with the counts.
     pub(crate) fn mutate(&self, how: Mutation, tell: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
-        let (lab, (mutants, parts)) = (&self.lab.name, self.mutants()?);
+        let lab = &self.lab.name;
+        let (mutants, parts) = self.mutants()?;
         let seeds = if how.uses_seeds { self.options.first_seeds() } else { vec![0] };
         let first_loss = |name: &str, edits, seeds: &[u64]| -> Result<Option<(&str, String)>> {
             let program = self.edited(name, edits)?;
             for part in &parts {
-                if let Some(story) = self.judge_with(seeds, &program, part, None)? {
-                    return Ok(Some((&part.name, story.text)));
+                if let Some(feedback) = self.judge_with(seeds, &program, part, None)? {
+                    return Ok(Some((&part.name, feedback.text)));
                 }
             }
             Ok(None)
@@ -60,7 +61,9 @@ impl Grader<'_> {
         if let Some((part, why)) = first_loss("the solution", &[], &seeds)? {
             return tell(&format!("✗ {lab}: the solution itself loses {part}: {why}\n")).map(|()| false);
         }
-        let (mut caught, mut equivalent, mut open) = (0, 0, 0);
+        let mut caught = 0;
+        let mut equivalent = 0;
+        let mut open = 0;
         for Mutant { name, edits, equivalent: reason } in &mutants {
             let loss = first_loss(name, edits, if reason.is_some() { &seeds } else { &[0] })?;
             let (count, verdict) = match (loss, reason) {

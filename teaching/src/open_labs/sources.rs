@@ -14,18 +14,22 @@ pub(crate) struct Sources(pub(super) BTreeMap<String, Vec<u8>>);
 impl Sources {
     /// Reads a folder without its links, hidden files and build output.
     pub(super) fn read(root: &Path) -> std::result::Result<Sources, String> {
-        let (mut files, mut open, mut entries, mut bytes) = (BTreeMap::new(), vec![String::new()], 0, 0);
+        let mut files = BTreeMap::new();
+        let mut open = vec![String::new()];
+        let mut entries = 0;
+        let mut bytes = 0;
         while let Some(folder) = open.pop() {
             let unreadable =
                 |error: std::io::Error| format!("a file in ./{folder} cannot be read: {}", error.kind());
             for entry in fs::read_dir(root.join(&folder)).map_err(unreadable)?.flatten() {
-                let (name, about) =
-                    (entry.file_name().to_string_lossy().into_owned(), entry.metadata().map_err(unreadable)?);
+                let name = entry.file_name().to_string_lossy().into_owned();
+                let about = entry.metadata().map_err(unreadable)?;
                 let ignored = ["target", "venv", "synod-failures", "synod-out", "__pycache__", "__MACOSX"];
                 if name.starts_with('.') || ignored.contains(&&*name) {
                     continue;
                 }
-                (entries, bytes) = (entries + 1, bytes + about.len());
+                entries = entries + 1;
+                bytes = bytes + about.len();
                 if entries > MAX_FILES || bytes > MAX_BYTES {
                     return Err(format!(
                         "it has more than {MAX_FILES} files or {} MiB: hand in the sources alone",
@@ -60,8 +64,8 @@ impl Sources {
             found.extend(above.filter(|it| !it.ends_with("synod_node/")).map(|above| (language, above)));
         }
         let depth = |above: &str| above.matches('/').count();
-        let least = found.iter().map(|(_, above)| depth(above)).min();
-        found.retain(|(_, above)| Some(depth(above)) == least);
+        let min = found.iter().map(|(_, above)| depth(above)).min();
+        found.retain(|(_, above)| Some(depth(above)) == min);
         match found[..] {
             [] => Err("there is no node.py, main.go or src/main.rs".into()),
             [(language, above)] => {

@@ -15,16 +15,16 @@ fn the_list_begins_with_ping_and_says_how_long_our_solution_is() {
 
 #[test]
 fn a_project_has_its_handout_and_is_never_written_over() {
-    let here = folder("start");
-    assert_eq!(lab(&here, "start ping").0, Some(0));
-    let readme = fs::read_to_string(here.join("ping/README.md")).unwrap();
+    let dir = folder("start");
+    assert_eq!(lab(&dir, "start ping").0, Some(0));
+    let readme = fs::read_to_string(dir.join("ping/README.md")).unwrap();
     for piece in ["## What you will learn", "Our solution has 15 lines", "| `a_ping_gets_a_pong` | 10 |"] {
         assert!(readme.contains(piece), "{piece}");
     }
-    let solution = here.join("ping/src/solution.rs");
+    let solution = dir.join("ping/src/solution.rs");
     assert!(fs::read_to_string(&solution).unwrap().contains("todo!(\"write `on_pong`\")"));
     fs::write(&solution, "// A day's work.").unwrap();
-    let (code, _, error) = lab(&here, "start ping");
+    let (code, _, error) = lab(&dir, "start ping");
     assert!(code == Some(2), "{error}");
     assert_snapshot!(error, @"error: ping exists already, and nothing in it was changed; give a new or empty folder");
     assert_eq!(fs::read_to_string(solution).unwrap(), "// A day's work.");
@@ -32,9 +32,9 @@ fn a_project_has_its_handout_and_is_never_written_over() {
 
 #[test]
 fn hints_come_level_by_level_for_the_part_that_failed_last() {
-    let here = folder("hint");
-    lab(&here, "start ping .");
-    let (_, first, _) = lab(&here.join("src"), "hint");
+    let dir = folder("hint");
+    lab(&dir, "start ping .");
+    let (_, first, _) = lab(&dir.join("src"), "hint");
     assert!(!first.contains("\n2. "), "{first}");
     assert_snapshot!(first, @"
     a_ping_gets_a_pong holds if a server that gets a ping sends one pong back.
@@ -43,9 +43,9 @@ fn hints_come_level_by_level_for_the_part_that_failed_last() {
 
     More: add --level 2
     ");
-    fs::create_dir(here.join("synod-failures")).unwrap();
-    fs::write(here.join("synod-failures/last"), "lost_pings_are_sent_again").unwrap();
-    let (_, third, _) = lab(&here, "hint --level 3");
+    fs::create_dir(dir.join("synod-failures")).unwrap();
+    fs::write(dir.join("synod-failures/last"), "lost_pings_are_sent_again").unwrap();
+    let (_, third, _) = lab(&dir, "hint --level 3");
     assert_snapshot!(third, @"
     lost_pings_are_sent_again holds if the client is answered although the same ping is lost twice, and only missing servers are pinged again.
 
@@ -57,7 +57,7 @@ fn hints_come_level_by_level_for_the_part_that_failed_last() {
 
 #[test]
 fn what_makes_no_sense_is_refused_with_a_remedy() {
-    let here = folder("refused");
+    let dir = folder("refused");
     for (line, why) in [
         ("start pong", "there is no lab \"pong\"; the labs are "),
         ("start ../ping", "there is no lab \"../ping\""),
@@ -73,7 +73,7 @@ fn what_makes_no_sense_is_refused_with_a_remedy() {
         ("grade . --lab ping --secret= --build-dir b", "the secret is empty"),
         ("grade . --lab ping --secret= --desk b", "the secret is empty"),
     ] {
-        let (code, _, error) = lab(&here, line);
+        let (code, _, error) = lab(&dir, line);
         assert!(code == Some(2) && error.contains(why), "{line}: {error}");
     }
 }

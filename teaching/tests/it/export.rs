@@ -8,7 +8,8 @@ use crate::{folder, lab};
 
 /// Returns the files below a folder by their paths within it.
 fn files(root: &Path) -> BTreeMap<String, String> {
-    let (mut files, mut open) = (BTreeMap::new(), vec![root.to_owned()]);
+    let mut files = BTreeMap::new();
+    let mut open = vec![root.to_owned()];
     while let Some(path) = open.pop() {
         match fs::read_dir(&path) {
             Ok(entries) => open.extend(entries.map(|entry| entry.unwrap().path())),
@@ -24,12 +25,13 @@ fn files(root: &Path) -> BTreeMap<String, String> {
 #[test]
 #[ignore = "slow"]
 fn a_repository_has_no_solution_no_answer_no_path_and_hints_only_if_wanted() {
-    let (here, checkout) = (folder("export"), Checkout::open(None).unwrap());
+    let dir = folder("export");
+    let checkout = Checkout::open(None).unwrap();
     for line in ["-o a --no-hints", "-o b --no-hints", "-o hints --book https://example.org/"] {
-        let (code, _, error) = lab(&here, &format!("export paxos open-raft clocks paxos {line}"));
+        let (code, _, error) = lab(&dir, &format!("export paxos open-raft clocks paxos {line}"));
         assert_eq!(code, Some(0), "{error}");
     }
-    let [plain, again, with_hints] = ["a", "b", "hints"].map(|name| files(&here.join(name)));
+    let [plain, again, with_hints] = ["a", "b", "hints"].map(|name| files(&dir.join(name)));
     assert!(plain == again, "the files depend on the folder");
     let has = |files: &BTreeMap<String, String>, text: &str| files.values().any(|it| it.contains(text));
     for (path, telling) in [
@@ -42,12 +44,12 @@ fn a_repository_has_no_solution_no_answer_no_path_and_hints_only_if_wanted() {
         assert!(source.contains(telling), "{path} no longer says {telling:?}: name another line here");
         assert!(!has(&with_hints, telling), "the repository says {telling:?}");
     }
-    for path in [checkout.root(), &here] {
+    for path in [checkout.root(), &dir] {
         assert!(!has(&with_hints, &format!("{}/", path.display())), "a file names {}", path.display());
     }
     let hint = &checkout.lab("paxos").unwrap().parts[0].hints[0];
     assert!(has(&with_hints, hint) && !has(&plain, hint) && !plain["paxos/README.md"].contains("lab hint"));
-    assert_snapshot!(lab(&here.join("a/open-raft"), "hint").2, @"error: this course gives no hints");
+    assert_snapshot!(lab(&dir.join("a/open-raft"), "hint").2, @"error: this course gives no hints");
 
     assert!(
         plain["weeks/09-paxos.md"].contains("](../paxos/README.md)") && !has(&plain, "](../playground.md")
@@ -66,15 +68,15 @@ fn a_repository_has_no_solution_no_answer_no_path_and_hints_only_if_wanted() {
 
 #[test]
 fn a_refused_export_writes_nothing() {
-    let here = folder("export-refused");
+    let dir = folder("export-refused");
     for (line, why) in [
         ("raft-election raft-log", "at most one of these into a repository: raft-election, raft-log"),
         ("ping pong", "there is no lab \"pong\""),
         ("ping --language go", "these labs are written in Rust"),
         ("open-raft --wheel synod.whl", "give an https:// address"),
     ] {
-        let (code, _, error) = lab(&here, &format!("export {line} -o out"));
-        assert!(code == Some(2) && error.contains(why) && !here.join("out").exists(), "{line}: {error}");
+        let (code, _, error) = lab(&dir, &format!("export {line} -o out"));
+        assert!(code == Some(2) && error.contains(why) && !dir.join("out").exists(), "{line}: {error}");
     }
 }
 

@@ -3,12 +3,12 @@ use serde_json::{Value, json};
 use synod_teaching::{Format, Grade, Scored};
 
 fn class() -> [Grade; 2] {
-    let part = |name: &str, of, judged, story: Option<&str>| Scored {
+    let part = |name: &str, of, judged, feedback: Option<&str>| Scored {
         name: name.into(),
-        points: if story.is_none() { of } else { 0 },
+        points: if feedback.is_none() { of } else { 0 },
         of,
         judged,
-        story: story.map(|text| text.to_owned().into()),
+        story: feedback.map(|text| text.to_owned().into()),
     };
     let half = Grade {
         submission: "a".into(),
@@ -77,13 +77,13 @@ fn junit_escapes_stories_and_fails_what_was_not_judged() {
 fn json_and_gradescope_have_points_and_stories() {
     let read =
         |format: Format, grades: &[Grade]| serde_json::from_str::<Value>(&format.write(grades)).unwrap();
-    let story = json!({ "text": "1 < 2 & \"so\"\nrow", "steps": 2 });
-    let second = json!({ "name": "second", "points": 0, "of": 20, "judged": true, "story": story });
+    let feedback = json!({ "text": "1 < 2 & \"so\"\nrow", "steps": 2 });
+    let second = json!({ "name": "second", "points": 0, "of": 20, "judged": true, "story": feedback });
     assert_eq!(read(Format::Json, &class())[0]["parts"][1], second);
     let results = read(Format::Gradescope, &class()[..1]);
     let test = &results["tests"][1];
     assert_eq!(
         json!([results["score"], test["score"], test["max_score"], test["status"], test["output"]]),
-        json!([10, 0, 20, "failed", story["text"]])
+        json!([10, 0, 20, "failed", feedback["text"]])
     );
 }

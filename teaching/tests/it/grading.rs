@@ -34,13 +34,13 @@ fn solution(code: &str) -> String {
     solved.replace("let Some(missing)", &format!("{code}\nlet Some(missing)"))
 }
 
-fn hand_in(here: &Path, name: &str, solution: &str) {
-    assert_eq!(lab(here, &format!("start ping {name}")).0, Some(0));
-    fs::write(here.join(name).join("src/solution.rs"), solution).unwrap();
+fn hand_in(dir: &Path, name: &str, solution: &str) {
+    assert_eq!(lab(dir, &format!("start ping {name}")).0, Some(0));
+    fs::write(dir.join(name).join("src/solution.rs"), solution).unwrap();
 }
 
-fn grade(here: &Path, line: &str) -> String {
-    let mut grade = command(here, &format!("grade --format json {line} --build-dir"));
+fn grade(dir: &Path, line: &str) -> String {
+    let mut grade = command(dir, &format!("grade --format json {line} --build-dir"));
     // An optimised release build would take longer than all these tests. The default build has level 1, so the two still differ.
     let (code, grades, error) = ended(grade.arg(desk()).env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0"));
     assert_eq!(code, Some(1), "some points are lost: {error}");
@@ -50,7 +50,7 @@ fn grade(here: &Path, line: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn a_bad_submission_is_told_what_happened_and_the_others_are_graded() {
-    let here = folder("class");
+    let dir = folder("class");
     let grows = "let mut all = vec![]; while from.0 > 0 { all.push(vec![1_u8; 1 << 20]); core::hint::black_box(&all); }";
     let recurses =
         "fn down(n: u64) -> u64 { 1 + core::hint::black_box(down(n + 1)) } core::hint::black_box(down(0));";
@@ -77,21 +77,21 @@ fn a_bad_submission_is_told_what_happened_and_the_others_are_graded() {
     ];
     for (name, solution, ..) in &class {
         if name.contains('.') {
-            fs::write(here.join(name), solution).unwrap();
+            fs::write(dir.join(name), solution).unwrap();
             continue;
         }
-        hand_in(&here, name, solution);
+        hand_in(&dir, name, solution);
     }
-    fs::write(here.join("changes-tests/tests/lab.rs"), "fn main() { println!(\"null\") }").unwrap();
+    fs::write(dir.join("changes-tests/tests/lab.rs"), "fn main() { println!(\"null\") }").unwrap();
     let manifest = "[package]\nname = \"good\"\nmetadata.synod.lab = \"raft-election\"\n";
-    fs::write(here.join("takes-another-name/Cargo.toml"), manifest).unwrap();
+    fs::write(dir.join("takes-another-name/Cargo.toml"), manifest).unwrap();
     for name in ["is-empty", "links"] {
-        fs::remove_file(here.join(name).join("src/solution.rs")).unwrap();
+        fs::remove_file(dir.join(name).join("src/solution.rs")).unwrap();
     }
-    std::os::unix::fs::symlink("../../good/src/solution.rs", here.join("links/src/solution.rs")).unwrap();
+    std::os::unix::fs::symlink("../../good/src/solution.rs", dir.join("links/src/solution.rs")).unwrap();
 
     let names = class.each_ref().map(|(name, ..)| *name).join(" ");
-    let text = grade(&here, &format!("{names} --time-limit 5 --memory-limit 256 --jobs 2"));
+    let text = grade(&dir, &format!("{names} --time-limit 5 --memory-limit 256 --jobs 2"));
     assert!(text.len() < 100_000, "the grades have {} bytes", text.len());
     let grades: Vec<Value> = serde_json::from_str(&text).unwrap();
     assert_eq!(grades.len(), class.len());
@@ -107,16 +107,16 @@ fn a_bad_submission_is_told_what_happened_and_the_others_are_graded() {
 #[test]
 #[ignore = "slow"]
 fn a_submission_gets_the_same_bytes_in_every_build_and_on_any_number_of_cores() {
-    let here = folder("same");
+    let dir = folder("same");
     // Only the sweep has four calls at one server. The subtraction overflows, which a plain release build would let pass.
-    hand_in(&here, "a", &solution("core::hint::black_box(3 - server.waiting.len());"));
-    let first = grade(&here, "a --secret one --jobs 1");
+    hand_in(&dir, "a", &solution("core::hint::black_box(3 - server.waiting.len());"));
+    let first = grade(&dir, "a --secret one --jobs 1");
     assert!(
         first.contains("\"points\": 75,") && first.contains("attempt to subtract with overflow"),
         "{first}"
     );
     for line in ["a --secret one --jobs 1", "a --secret one --jobs 7", "a --secret one --jobs 2 --release"] {
-        assert_eq!(grade(&here, line), first, "{line}");
+        assert_eq!(grade(&dir, line), first, "{line}");
     }
 }
 
@@ -124,44 +124,47 @@ fn a_submission_gets_the_same_bytes_in_every_build_and_on_any_number_of_cores() 
 #[test]
 #[ignore = "slow"]
 fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project() {
-    let here = folder("student");
+    let dir = folder("student");
     let cargo = |project: &str, line: &str| {
         let mut cargo = Program::new(env!("CARGO"));
         cargo.args(line.split(' '));
-        ended(in_project(&mut cargo, &here.join(project)))
+        ended(in_project(&mut cargo, &dir.join(project)))
     };
-    assert_eq!(lab(&here, "start ping elsewhere").0, Some(0));
-    fs::rename(here.join("elsewhere"), here.join("mine")).unwrap();
+    assert_eq!(lab(&dir, "start ping elsewhere").0, Some(0));
+    fs::rename(dir.join("elsewhere"), dir.join("mine")).unwrap();
     let unit_test = "#[cfg(test)] mod tests { #[test] fn mine() { crate::install(); assert!(std::env::args().count() > 0); } }";
-    hand_in(&here, "solved", &(solution("") + unit_test));
-    let (code, told, error) = cargo("solved", "test");
-    assert!(code == Some(0) && told.contains("100 of 100 points"), "{told}{error}");
-    let (code, told, error) = cargo("solved", "test --lib");
-    assert!(code == Some(0) && told.contains("tests::mine ... ok"), "{told}{error}");
+    hand_in(&dir, "solved", &(solution("") + unit_test));
+    let (code, printed, error) = cargo("solved", "test");
+    assert!(code == Some(0) && printed.contains("100 of 100 points"), "{printed}{error}");
+    let (code, printed, error) = cargo("solved", "test --lib");
+    assert!(code == Some(0) && printed.contains("tests::mine ... ok"), "{printed}{error}");
     let status =
-        || ended(command(&here, "status solved").env("CARGO_BUILD_BUILD_DIR", desk().join("target"))).1;
+        || ended(command(&dir, "status solved").env("CARGO_BUILD_BUILD_DIR", desk().join("target"))).1;
     assert!(status().ends_with("\n100 of 100 points\n"));
 
     // A word that the grader refuses costs the same points in `cargo test`.
-    fs::write(here.join("solved/src/solution.rs"), solution("static CALLS: u8 = 0;")).unwrap();
-    for told in [cargo("solved", "test").1, status()] {
-        assert!(told.contains("the word `static`") && told.ends_with("\n0 of 100 points\n"), "{told}");
+    fs::write(dir.join("solved/src/solution.rs"), solution("static CALLS: u8 = 0;")).unwrap();
+    for printed in [cargo("solved", "test").1, status()] {
+        assert!(
+            printed.contains("the word `static`") && printed.ends_with("\n0 of 100 points\n"),
+            "{printed}"
+        );
     }
 
-    let (code, told, error) = cargo("mine", "test --offline");
+    let (code, printed, error) = cargo("mine", "test --offline");
     assert!(
         code != Some(0)
-            && told.contains("not yet implemented: write `on_ping`;")
-            && told.contains("(src/solution.rs:"),
-        "{told}"
+            && printed.contains("not yet implemented: write `on_ping`;")
+            && printed.contains("(src/solution.rs:"),
+        "{printed}"
     );
     assert!(!error.contains("warning"), "{error}");
     assert!(!error.contains("Compiling synod-"), "a second lab reuses the library: {error}");
-    assert!(told.contains(" synod-failures/a_ping_gets_a_pong.html"), "{told}");
-    let film = fs::read_to_string(here.join("mine/synod-failures/a_ping_gets_a_pong.html")).unwrap();
+    assert!(printed.contains(" synod-failures/a_ping_gets_a_pong.html"), "{printed}");
+    let film = fs::read_to_string(dir.join("mine/synod-failures/a_ping_gets_a_pong.html")).unwrap();
     assert!(film.contains("<script"));
 
-    let path = here.join("mine/src/solution.rs");
+    let path = dir.join("mine/src/solution.rs");
     let begun = fs::read_to_string(&path)
         .unwrap()
         .replace("todo!(\"write `on_ping`\")", "out.send(from, Msg::Pong(call));");
@@ -173,19 +176,19 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
         "only the student's crate is compiled: {error}"
     );
     let (code, status, _) =
-        ended(command(&here, "status mine").env("CARGO_BUILD_BUILD_DIR", desk().join("target")));
+        ended(command(&dir, "status mine").env("CARGO_BUILD_BUILD_DIR", desk().join("target")));
     assert!(code == Some(1) && status.ends_with("\n10 of 100 points\n"), "{status}");
     let (own_code, own_status, error) = cargo("mine", "lab status");
     assert_eq!((own_code, own_status), (code, status), "{error}");
 
     // A copy has the same versions, and its solution is older than the build of the original.
-    assert!(Program::shell("cp -Rp mine copy").current_dir(&here).output().status.success());
-    fs::write(here.join("copy/src/solution.rs"), solution("")).unwrap();
-    fs::File::open(here.join("copy/src/solution.rs")).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+    assert!(Program::shell("cp -Rp mine copy").current_dir(&dir).output().status.success());
+    fs::write(dir.join("copy/src/solution.rs"), solution("")).unwrap();
+    fs::File::open(dir.join("copy/src/solution.rs")).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
     assert!(cargo("copy", "lab status").1.ends_with("\n100 of 100 points\n"));
     fs::write(
-        here.join("copy/given/rules.rs"),
-        fs::read_to_string(here.join("mine/given/rules.rs")).unwrap() + "\n",
+        dir.join("copy/given/rules.rs"),
+        fs::read_to_string(dir.join("mine/given/rules.rs")).unwrap() + "\n",
     )
     .unwrap();
     assert!(cargo("copy", "lab status").1.contains("the grader will note: given/rules.rs differs"));
@@ -197,18 +200,22 @@ fn mutation_fails_on_a_mutant_that_survives_or_that_only_seeds_catch() {
     let checkout = Checkout::open(None).unwrap();
     let mut lab = checkout.lab("ping").unwrap();
     let mutated = |lab: &Lab| {
-        let (mut told, how) = (String::new(), Mutation { shows_all: false, uses_seeds: true });
+        let mut printed = String::new();
+        let how = Mutation { shows_all: false, uses_seeds: true };
         let project = Project::cut(&checkout, lab).unwrap();
         let holds = mutate(&project, &DeskOptions::new(desk()), how, &mut |line| {
-            told += line;
+            printed += line;
             Ok(())
         });
-        (holds.unwrap(), told)
+        (holds.unwrap(), printed)
     };
-    let (holds, told) = mutated(&lab);
-    assert!(holds && told.contains("11 mutants tried, 10 caught, 1 equivalent"), "{told}");
+    let (holds, printed) = mutated(&lab);
+    assert!(holds && printed.contains("11 mutants tried, 10 caught, 1 equivalent"), "{printed}");
 
     lab.parts.retain(|part| ["a_ping_gets_a_pong", "it_survives_faults"].contains(&&*part.name));
-    let (holds, told) = mutated(&lab);
-    assert!(!holds && told.contains("only by chance") && told.contains("keeps its points"), "{told}");
+    let (holds, printed) = mutated(&lab);
+    assert!(
+        !holds && printed.contains("only by chance") && printed.contains("keeps its points"),
+        "{printed}"
+    );
 }

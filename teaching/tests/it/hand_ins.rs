@@ -16,10 +16,13 @@ type Files<'a> = &'a [(&'a str, &'a [u8])];
 
 /// Returns a zip archive of deflated files.
 fn zip(files: Files<'_>) -> Vec<u8> {
-    let (mut archive, mut directory) = (Vec::new(), Vec::new());
-    let (short, long) = (|it: usize| (it as u16).to_le_bytes(), |it: usize| (it as u32).to_le_bytes());
+    let mut archive = Vec::new();
+    let mut directory = Vec::new();
+    let short = |it: usize| (it as u16).to_le_bytes();
+    let long = |it: usize| (it as u32).to_le_bytes();
     for (name, content) in files {
-        let (mut encoder, mut crc) = (DeflateEncoder::new(Vec::new(), Compression::fast()), Crc::new());
+        let mut encoder = DeflateEncoder::new(Vec::new(), Compression::fast());
+        let mut crc = Crc::new();
         encoder.write_all(content).unwrap();
         crc.update(content);
         let deflated = encoder.finish().unwrap();
@@ -30,7 +33,9 @@ fn zip(files: Files<'_>) -> Vec<u8> {
         );
         archive.extend([b"PK\x03\x04", &fields[..], name.as_bytes(), &deflated].concat());
     }
-    let (count, size, start) = (short(files.len()), long(directory.len()), long(archive.len()));
+    let count = short(files.len());
+    let size = long(directory.len());
+    let start = long(archive.len());
     [&archive[..], &directory, b"PK\x05\x06\0\0\0\0", &count, &count, &size, &start, &[0; 2]].concat()
 }
 
@@ -41,12 +46,12 @@ fn ping() -> Project {
 
 /// Reads a folder with these files, and returns its notes or its problem.
 fn read(test: &str, project: &Project, files: Files<'_>) -> Result<String, String> {
-    let here = folder(test);
+    let dir = folder(test);
     for (path, content) in files {
-        fs::create_dir_all(here.join(path).parent().unwrap()).unwrap();
-        fs::write(here.join(path), content).unwrap();
+        fs::create_dir_all(dir.join(path).parent().unwrap()).unwrap();
+        fs::write(dir.join(path), content).unwrap();
     }
-    let submission = Submission::read(&here, project);
+    let submission = Submission::read(&dir, project);
     submission.problem().map_or(Ok(submission.notes().concat()), |why| Err(why.to_owned()))
 }
 
@@ -57,7 +62,8 @@ fn a_nested_zipped_or_renamed_solution_is_graded_with_a_note() {
         ("__MACOSX/p/src/solution.rs", OTHER),
         ("p\\src\\solution.rs", SOLUTION),
     ]);
-    let (twice, escapes) = (zip(&[("inner.zip", &project)]), zip(&[("../../solution.rs", SOLUTION)]));
+    let twice = zip(&[("inner.zip", &project)]);
+    let escapes = zip(&[("../../solution.rs", SOLUTION)]);
     let cases: [(Files<'_>, &str); 8] = [
         (
             &[("paxos/src/solution.rs", SOLUTION), ("paxos/target/solution.rs", OTHER)],
@@ -99,7 +105,8 @@ fn the_manifests_of_a_repository_say_which_solution_is_meant() {
 
 #[test]
 fn a_file_in_latin_1_or_utf_16_is_read_like_one_in_utf_8() {
-    let (ping, text) = (ping(), "// Größe\r\nmod größe;");
+    let ping = ping();
+    let text = "// Größe\r\nmod größe;";
     let utf16 =
         |text: &str, bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect::<Vec<u8>>();
     let marked = format!("\u{feff}{text}");
@@ -147,14 +154,16 @@ fn a_hand_in_without_one_readable_solution_is_told_why() {
 
 #[test]
 fn no_damage_to_a_zip_file_causes_a_panic_or_another_solution() {
-    let (ping, here, whole) = (ping(), folder("damaged"), zip(&[("solution.rs", SOLUTION)]));
+    let ping = ping();
+    let dir = folder("damaged");
+    let whole = zip(&[("solution.rs", SOLUTION)]);
     let mut refused = 0;
     for place in 0..whole.len() {
         let mut changed = whole.clone();
         changed[place] ^= 0xff;
         for archive in [&changed, &whole[..place]] {
-            fs::write(here.join("a.zip"), archive).unwrap();
-            let submission = Submission::read(&here.join("a.zip"), &ping);
+            fs::write(dir.join("a.zip"), archive).unwrap();
+            let submission = Submission::read(&dir.join("a.zip"), &ping);
             // The rules never get to see a damaged text.
             assert!(submission.problem().is_none_or(|why| !why.contains("does not compile")));
             refused += usize::from(submission.problem().is_some());

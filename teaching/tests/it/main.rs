@@ -27,9 +27,9 @@ fn folder(name: &str) -> PathBuf {
 }
 
 /// Prepares `cargo lab` with these arguments in this folder.
-fn command(here: &Path, line: &str) -> Program {
+fn command(dir: &Path, line: &str) -> Program {
     let mut command = Program::new(env!("CARGO_BIN_EXE_cargo-lab"));
-    command.args(line.split(' ')).current_dir(here);
+    command.args(line.split(' ')).current_dir(dir);
     command
 }
 
@@ -40,6 +40,6 @@ fn ended(command: &mut Program) -> (Option<i32>, String, String) {
     (status.code(), text(stdout), text(stderr))
 }
 
-fn lab(here: &Path, line: &str) -> (Option<i32>, String, String) {
-    ended(&mut command(here, line))
+fn lab(dir: &Path, line: &str) -> (Option<i32>, String, String) {
+    ended(&mut command(dir, line))
 }

@@ -16,35 +16,36 @@ fn has_text(path: &Path, text: &str) -> bool {
 #[test]
 #[ignore = "slow"]
 fn no_file_names_the_checkout_or_the_projects_folder() {
-    let (here, checkout) = (folder("no-paths"), Checkout::open(None).unwrap());
+    let dir = folder("no-paths");
+    let checkout = Checkout::open(None).unwrap();
     for name in ["raft-election", "open-raft"] {
-        assert_eq!(lab(&here, &format!("start {name}")).0, Some(0));
+        assert_eq!(lab(&dir, &format!("start {name}")).0, Some(0));
     }
-    for path in [checkout.root(), &here] {
-        assert!(!has_text(&here, &format!("{}/", path.display())), "a file names {}", path.display());
+    for path in [checkout.root(), &dir] {
+        assert!(!has_text(&dir, &format!("{}/", path.display())), "a file names {}", path.display());
     }
-    assert!(here.join("raft-election/given/synod/simulator/src/lib.rs").is_file());
-    assert!(!here.join("raft-election/given/synod/raft").exists(), "the solution is not given");
+    assert!(dir.join("raft-election/given/synod/simulator/src/lib.rs").is_file());
+    assert!(!dir.join("raft-election/given/synod/raft").exists(), "the solution is not given");
 }
 
 #[test]
 fn with_a_repository_nothing_is_copied() {
-    let here = folder("git");
-    assert_eq!(lab(&here, "start ping --git https://example.org/synod.git").0, Some(0));
+    let dir = folder("git");
+    assert_eq!(lab(&dir, "start ping --git https://example.org/synod.git").0, Some(0));
     for manifest in ["Cargo.toml", "given/judge/Cargo.toml", "given/ping/Cargo.toml"] {
-        let text = fs::read_to_string(here.join("ping").join(manifest)).unwrap();
+        let text = fs::read_to_string(dir.join("ping").join(manifest)).unwrap();
         assert!(text.contains("\nsynod-protocol = { git = \"https://example.org/synod.git\""), "{text}");
     }
-    assert!(!here.join("ping/given/synod").exists());
+    assert!(!dir.join("ping/given/synod").exists());
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_moved_project_gives_the_same_hints_by_itself() {
-    let here = folder("own-hints");
-    assert_eq!(lab(&here, "start ping").0, Some(0));
-    let project = here.join("moved on");
-    fs::rename(here.join("ping"), &project).unwrap();
+    let dir = folder("own-hints");
+    assert_eq!(lab(&dir, "start ping").0, Some(0));
+    let project = dir.join("moved on");
+    fs::rename(dir.join("ping"), &project).unwrap();
     fs::create_dir(project.join("synod-failures")).unwrap();
     fs::write(project.join("synod-failures/last"), "lost_pings_are_sent_again").unwrap();
     let own = |line: &str| {
@@ -52,7 +53,7 @@ fn a_moved_project_gives_the_same_hints_by_itself() {
         cargo.arg("lab").args(line.split(' ')).current_dir(project.join("src"));
         // In a target folder that the user has set, the project's `cargo-lab` would replace ours.
         cargo.env("CARGO_TARGET_DIR", project.join("target"));
-        ended(cargo.env("CARGO_NET_OFFLINE", "true").env("CARGO_BUILD_BUILD_DIR", here.join("build")))
+        ended(cargo.env("CARGO_NET_OFFLINE", "true").env("CARGO_BUILD_BUILD_DIR", dir.join("build")))
     };
     for line in ["hint", "hint --level=3", "hint it_survives_faults --level 2"] {
         assert_eq!(own(line), lab(&project, line), "{line}");

@@ -7,21 +7,21 @@ use crate::{folder, lab};
 
 #[test]
 fn each_language_gets_an_empty_node_with_its_library_and_no_solution() {
-    let here = folder("open");
+    let dir = folder("open");
     for (language, files) in [
         ("python", ["node.py", "synod_node/runtime.py"]),
         ("go", ["go.mod", "synod/node.go"]),
         ("rust", ["Cargo.toml", "src/synod.rs"]),
     ] {
-        let (code, _, error) = lab(&here, &format!("start open-raft {language} --language {language}"));
-        let project = here.join(language);
+        let (code, _, error) = lab(&dir, &format!("start open-raft {language} --language {language}"));
+        let project = dir.join(language);
         assert_eq!(code, Some(0), "{error}");
         assert!(files.iter().all(|file| project.join(file).is_file()), "{language}");
         assert!(!project.join("raft.py").exists());
         let readme = fs::read_to_string(project.join("README.md")).unwrap();
         assert!(readme.contains("| `partitions` | 15 | the store is linearizable"), "{readme}");
         insta::allow_duplicates! {
-            assert_snapshot!(lab(&here, &format!("hint {language}")).1, @"
+            assert_snapshot!(lab(&dir, &format!("hint {language}")).1, @"
             serves holds if 3 nodes without faults are linearizable, and after 4 s serve 90 % of the requests, whichever node is asked.
 
             1. What should a follower do with a request, given that clients never try again?
@@ -34,8 +34,8 @@ fn each_language_gets_an_empty_node_with_its_library_and_no_solution() {
 
 #[test]
 fn only_open_labs_take_another_language() {
-    let here = folder("open-refused");
-    let (code, _, error) = lab(&here, "start ping --language go");
+    let dir = folder("open-refused");
+    let (code, _, error) = lab(&dir, "start ping --language go");
     assert!(code == Some(2) && error.contains("ping is written in Rust"), "{error}");
 }
 
@@ -93,14 +93,15 @@ mod grading {
     impl Student {
         /// Starts a project, and grades it with this node.
         fn graded(name: &str, node: &str) -> (Student, Value) {
-            let (here, desk) = (folder(name), Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("labs"));
-            assert_eq!(lab(&here, "start open-raft student").0, Some(0));
-            fs::write(here.join("student/node.py"), node).unwrap();
+            let dir = folder(name);
+            let desk = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("labs");
+            assert_eq!(lab(&dir, "start open-raft student").0, Some(0));
+            fs::write(dir.join("student/node.py"), node).unwrap();
             let (code, grades, error) =
-                ended(command(&here, "grade student --format json --build-dir").arg(&desk));
+                ended(command(&dir, "grade student --format json --build-dir").arg(&desk));
             assert_eq!(code, Some(1), "some points are lost: {error}");
             let student =
-                Student { project: here.join("student"), judge: desk.join("open-judge/debug/open-judge") };
+                Student { project: dir.join("student"), judge: desk.join("open-judge/debug/open-judge") };
             (student, serde_json::from_str::<Value>(&grades).unwrap()[0].take())
         }
 
@@ -116,11 +117,12 @@ mod grading {
             for part in case.loses.as_deref().map_or(keeps.to_vec(), |part| vec![part]) {
                 let mut judge = Program::new(&self.judge);
                 judge.args(["open-raft", part, python.trim(), "node.py"]).current_dir(&self.project);
-                let story: Option<String> = serde_json::from_str(&ended(&mut judge).1).unwrap();
-                let is_crash = story.as_ref().is_some_and(|story| story.contains("exited with code"));
+                let feedback: Option<String> = serde_json::from_str(&ended(&mut judge).1).unwrap();
+                let is_crash =
+                    feedback.as_ref().is_some_and(|feedback| feedback.contains("exited with code"));
                 assert!(
-                    story.is_some() == case.loses.is_some() && !is_crash,
-                    "{}, {part}: {story:?}",
+                    feedback.is_some() == case.loses.is_some() && !is_crash,
+                    "{}, {part}: {feedback:?}",
                     case.name
                 );
             }
@@ -132,7 +134,8 @@ mod grading {
         let (student, grade) = Student::graded("open-five-bugs", &read("five_bugs.py"));
         assert!(grade["points"].as_u64() <= Some(80), "{grade:#}");
         assert!(grade.to_string().contains("n0 acts as the leader"), "{grade:#}");
-        let (bugs, repaired) = (cases("five_bugs.toml"), Case::default());
+        let bugs = cases("five_bugs.toml");
+        let repaired = Case::default();
         for left in bugs.iter().chain([&repaired]) {
             let repairs = bugs.iter().filter(|bug| bug.name != left.name).flat_map(|bug| &bug.edit);
             student.check(left, "five_bugs.py", repairs, &SCHEDULES);

@@ -50,7 +50,8 @@ mod tests {
 
     /// Returns all delays for a request that is never accepted.
     fn waits(backoff: &Backoff, asked_for: Option<Duration>) -> Vec<u64> {
-        let (mut waits, mut waited) = (Vec::new(), Duration::ZERO);
+        let mut waits = Vec::new();
+        let mut waited = Duration::ZERO;
         while let Some(wait) = backoff.wait(waits.len() as u32 + 1, waited, asked_for) {
             waited += wait;
             waits.push(wait.as_millis() as u64);
@@ -60,14 +61,21 @@ mod tests {
 
     #[test]
     fn waits_double_up_to_the_longest_and_come_to_an_end() {
-        let usual = Backoff::default();
+        let defaults = Backoff::default();
         let doubled = [500, 1_000, 2_000, 4_000, 8_000, 8_000];
-        assert_eq!(waits(&usual, None), doubled);
-        assert_eq!(waits(&usual, Some(Duration::ZERO)), doubled, "nobody is asked a hundred times a second");
-        assert_eq!(waits(&usual, Some(Duration::from_secs(3))), [3_000, 3_000, 3_000, 4_000, 8_000, 8_000]);
-        assert_eq!(waits(&usual, Some(Duration::from_secs(10))), [10_000; 3]);
-        assert_eq!(waits(&usual, Some(Duration::from_secs(31))), [0; 0], "it asks for more than there is");
-        assert_eq!(waits(&Backoff { first: Duration::ZERO, ..usual }, None).len(), 99);
+        assert_eq!(waits(&defaults, None), doubled);
+        assert_eq!(
+            waits(&defaults, Some(Duration::ZERO)),
+            doubled,
+            "nobody is asked a hundred times a second"
+        );
+        assert_eq!(
+            waits(&defaults, Some(Duration::from_secs(3))),
+            [3_000, 3_000, 3_000, 4_000, 8_000, 8_000]
+        );
+        assert_eq!(waits(&defaults, Some(Duration::from_secs(10))), [10_000; 3]);
+        assert_eq!(waits(&defaults, Some(Duration::from_secs(31))), [0; 0], "it asks for more than there is");
+        assert_eq!(waits(&Backoff { first: Duration::ZERO, ..defaults }, None).len(), 99);
         for wait in [Duration::ZERO, Duration::from_millis(1), Duration::from_secs(8)] {
             assert!((wait / 2..=wait).contains(&jittered(wait)), "{wait:?}");
         }

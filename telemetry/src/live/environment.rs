@@ -156,7 +156,7 @@ mod tests {
     fn what_is_said_counts_more_than_the_environment() {
         use Protocol::{Grpc, Http};
         let elsewhere = ("ENDPOINT", "http://elsewhere:4317");
-        for (said, variables, endpoint, protocol) in [
+        for (given, variables, endpoint, protocol) in [
             (None, &[][..], "http://localhost:4317/", Grpc),
             (None, &[("PROTOCOL", "http/protobuf")], "http://localhost:4318/v1/traces", Http),
             (None, &[elsewhere], "http://elsewhere:4317/", Grpc),
@@ -176,7 +176,7 @@ mod tests {
             (Some("here:1"), &[("PROTOCOL", "http/protobuf")], "http://here:1/v1/traces", Http),
             (Some("http://here/a"), &[("PROTOCOL", "grpc")], "http://here/a", Http),
         ] {
-            assert_eq!(chosen(said, variables), (endpoint.to_owned(), protocol), "{said:?} {variables:?}");
+            assert_eq!(chosen(given, variables), (endpoint.to_owned(), protocol), "{given:?} {variables:?}");
         }
     }
 
@@ -217,9 +217,9 @@ mod tests {
 
     #[test]
     fn a_number_or_choice_that_makes_no_sense_is_ignored_with_a_warning() {
-        let usual = target(None, &[]).expect("it makes sense");
-        assert!(usual.warnings().is_empty());
-        for (variable, value, said) in [
+        let default = target(None, &[]).expect("it makes sense");
+        assert!(default.warnings().is_empty());
+        for (variable, value, expected) in [
             ("PROTOCOL", "http/xml", "use grpc, http/protobuf or http/json"),
             ("COMPRESSION", "zstd", "use gzip or none"),
             ("TIMEOUT", "10s", "\"10s\" is not a number of milliseconds"),
@@ -229,14 +229,14 @@ mod tests {
             let warnings = std::mem::take(&mut target.warnings);
             assert_eq!(warnings.len(), 1, "{warnings:?}");
             let name = format!("OTEL_EXPORTER_OTLP_{variable} is ignored");
-            assert!(warnings[0].starts_with(&name) && warnings[0].contains(said), "{warnings:?}");
-            assert_eq!(target, usual, "it counts as not set");
+            assert!(warnings[0].starts_with(&name) && warnings[0].contains(expected), "{warnings:?}");
+            assert_eq!(target, default, "it counts as not set");
         }
     }
 
     #[test]
     fn a_variable_that_leads_elsewhere_is_an_error_and_a_secret_is_not_shown() {
-        for (variable, value, said) in [
+        for (variable, value, expected) in [
             ("ENDPOINT", "ftp://there:1", "ENDPOINT: \"ftp://there:1\" is not an OTLP endpoint"),
             ("HEADERS", "secret", "HEADERS: part 1 is not of the form name=value"),
             ("HEADERS", "a=1,b c=secret", "part 2: \"b c\" is not a valid header name"),
@@ -245,7 +245,7 @@ mod tests {
             ("CLIENT_CERTIFICATE", "me.pem", "it needs OTEL_EXPORTER_OTLP_CLIENT_KEY beside it"),
         ] {
             let error = target(None, &[(variable, value)]).expect_err(value).to_string();
-            assert!(error.contains(said) && !error.contains("secret"), "{value}: {error}");
+            assert!(error.contains(expected) && !error.contains("secret"), "{value}: {error}");
         }
     }
 }

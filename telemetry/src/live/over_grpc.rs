@@ -180,7 +180,8 @@ mod tests {
             let pairs = pairs.iter();
             pairs.map(|(name, it)| (name.parse().expect("a name"), HeaderValue::from_static(it))).collect()
         };
-        let (status, body) = (StatusCode::from_u16(status).expect("a status"), Bytes::from_static(body));
+        let status = StatusCode::from_u16(status).expect("a status");
+        let body = Bytes::from_static(body);
         let mut answer = Some(Answer { status, headers: map(headers), body, trailers: map(trailers) });
         let service = service_fn(move |_| ready(grpc_response(answer.take().expect("one request"))));
         let mut client = TraceServiceClient::new(BoxService::new(service));

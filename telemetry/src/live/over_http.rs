@@ -173,7 +173,8 @@ fn outcome(answer: &Answer) -> Outcome {
     if !answer.status.is_success() {
         return Err(Refusal::of_http(answer));
     }
-    let (kind, body) = (answer.content_type(), &answer.body);
+    let kind = answer.content_type();
+    let body = &answer.body;
     let read = match &*kind {
         "text/html" => None,
         // An empty body is the message in which every field has its default.

@@ -95,13 +95,13 @@ impl Refusal {
             429 | 502..=504 => Code::Unavailable,
             _ => Code::Unknown,
         };
-        let said = match (answer.header(&LOCATION), tonic_types::Status::decode(&**body)) {
+        let reason = match (answer.header(&LOCATION), tonic_types::Status::decode(&**body)) {
             (Some(location), _) if status.is_redirection() => format!("name {location} instead"),
             (_, Ok(status)) if !status.message.is_empty() => status.message,
             _ if answer.content_type() == "text/html" => "a web page".to_owned(),
             _ => String::from_utf8_lossy(body).into_owned(),
         };
-        let why = format!("HTTP {status}: {}", printable(&said)).trim_end_matches([':', ' ']).to_owned();
+        let why = format!("HTTP {status}: {}", printable(&reason)).trim_end_matches([':', ' ']).to_owned();
         Refusal::said(code, why, code == Code::Unavailable, answer.retry_after())
     }
 }

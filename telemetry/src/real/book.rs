@@ -204,7 +204,9 @@ impl Book {
     }
 
     fn begin(&self, scope: &Scope, parent: Option<u64>, sort: Sort, name: String) -> Root {
-        let (scope, start, events) = (scope.clone(), self.now, Vec::new());
+        let scope = scope.clone();
+        let start = self.now;
+        let events = Vec::new();
         Root { scope, parent, sort, name, start, events, answered: None, method: None, status: None }
     }
 
@@ -281,7 +283,8 @@ impl Book {
             (_, Some(outcome)) => (Service::Node, Kind::Internal, [&*root.name, ": ", outcome]),
             (_, None) => (Service::Node, Kind::Internal, [&*root.name, "", ""]),
         };
-        let (context, tracestate) = (scope.context, scope.tracestate());
+        let context = scope.context;
+        let tracestate = scope.tracestate();
         // A call whose client has gone ends with its answer.
         let unheard = root.answered.filter(|_| outcome == Some(UNKNOWN)).map(|(_, at)| at);
         let end = unheard.unwrap_or(self.now);
@@ -326,7 +329,8 @@ impl Book {
         name: &'static str,
         to: NodeId,
     ) -> &mut Output {
-        let (mut home, mut links) = (None::<Scope>, Vec::new());
+        let mut home = None::<Scope>;
+        let mut links = Vec::new();
         for story in stories {
             let Some(root) = self.story(story) else { continue };
             match &home {
@@ -380,11 +384,15 @@ impl Book {
         let Some((output, end)) = self.leaving.take().filter(|(it, _)| it.scope.context.is_sampled) else {
             return;
         };
-        let (context, tracestate, start) = (output.scope.context, output.scope.tracestate(), output.start);
+        let context = output.scope.context;
+        let tracestate = output.scope.tracestate();
+        let start = output.start;
         if let Some(Note::Asks(question)) = output.note {
             self.elections.has_left(question, context, end, loss);
         }
-        let (service, parent, kind) = (Service::Node, Some(output.parent), Kind::Producer);
+        let service = Service::Node;
+        let parent = Some(output.parent);
+        let kind = Kind::Producer;
         let name = [output.name, " to ", &output.to.to_string()];
         self.batch.add(
             &Head { service, context, tracestate, parent, name: &name, kind, start, end },

@@ -59,7 +59,8 @@ impl Note {
     /// Parses a note. Returns `None` if there is none, or if it comes from a later release.
     pub(super) fn read(text: &str) -> Option<Note> {
         let mut words = text.splitn(4, ' ');
-        let (verb, id) = (words.next()?, words.next()?.parse().ok()?);
+        let verb = words.next()?;
+        let id = words.next()?.parse().ok()?;
         match (verb, words.next().zip(words.next())) {
             ("asks", _) => Some(Note::Asks(id)),
             ("answers", said) => {
@@ -186,7 +187,8 @@ impl Elections {
 
     fn wins(&mut self, term: &str, event: &'static str, out: &mut SpanWriter<'_>) {
         self.write_victory(out);
-        let (node, before) = (self.node, self.leader.take());
+        let node = self.node;
+        let before = self.leader.take();
         let Some(first) = self.campaigns.first() else { return };
         let title = match before {
             Some((leader, _)) if leader == node => format!("{term}: {node} leads again"),
@@ -194,18 +196,21 @@ impl Elections {
             None => format!("{term}: {node} leads"),
         };
         let start = before.and_then(|(_, heard)| heard).unwrap_or(first.began).min(first.began);
-        let (root, campaigns) = (out.new_trace(), mem::take(&mut self.campaigns));
+        let root = out.new_trace();
+        let campaigns = mem::take(&mut self.campaigns);
         self.won = Some(Victory { root, title, start, at: out.now, event, before, campaigns });
     }
 
     /// Records that this node has a quorum of unsolicited votes, and is about to lead.
     pub(super) fn collected(&mut self, round: &Round, epoch: u64, step: Context) {
-        let (began, what) = (epoch + round.began.0, round.what);
+        let began = epoch + round.began.0;
+        let what = round.what;
         let vote = |&(to, at): &(NodeId, Option<Time>)| {
             let fate = at.map_or(Fate::Open, |at| Fate::Answered(epoch + at.0, Some(Verdict::yes())));
             Question { id: 0, to, what, start: began, packet: None, fate }
         };
-        let (election, asked) = (Some(what.to_owned()), round.votes.iter().map(vote).collect());
+        let election = Some(what.to_owned());
+        let asked = round.votes.iter().map(vote).collect();
         self.campaigns.push(Campaign { began, step, question: what, election, asked, ended: None });
     }
 
@@ -262,7 +267,8 @@ impl Elections {
             return;
         };
         if question.packet.is_none() {
-            (question.packet, question.start) = (Some(packet), at);
+            question.packet = Some(packet);
+            question.start = at;
         }
         question.fate = loss.map_or(Fate::Open, Fate::Lost);
     }
@@ -354,7 +360,8 @@ impl Elections {
 /// Writes campaigns that belong to no change of leader, such as those of a node that is cut off.
 fn write_alone(node: NodeId, campaigns: &[Campaign], out: &mut SpanWriter<'_>) {
     let Some((first, last)) = campaigns.first().zip(campaigns.last()) else { return };
-    let (root, end) = (out.new_trace(), last.ended.map_or(out.now, |(at, _)| at));
+    let root = out.new_trace();
+    let end = last.ended.map_or(out.now, |(at, _)| at);
     out.write(root, None, Service::Node, &format!("{node} hears no leader"), (first.began, end), |_| {});
     write_campaigns(campaigns, root, end, false, out);
 }
@@ -400,7 +407,8 @@ impl Campaign {
 
     /// Counts the timely votes and the voters, both including the candidate. Returns `None` if a voter sent no verdict.
     fn votes(&self, end: u64) -> Option<(usize, usize)> {
-        let (mut yes, mut all) = (1, 1);
+        let mut yes = 1;
+        let mut all = 1;
         for question in self.asked.iter().filter(|question| question.what == self.question) {
             all += 1;
             if let Fate::Answered(at, verdict) = &question.fate {
@@ -413,7 +421,7 @@ impl Campaign {
     fn write_questions(&self, row: Context, end: u64, out: &mut SpanWriter<'_>) {
         let mut earliest = self.began;
         for question in &self.asked {
-            let said = match &question.fate {
+            let text = match &question.fate {
                 Fate::Open => "no answer".to_owned(),
                 Fate::Lost(_) => "not reached".to_owned(),
                 Fate::Answered(_, None) => "answered".to_owned(),
@@ -422,7 +430,7 @@ impl Campaign {
                 }
                 Fate::Answered(_, Some(verdict)) => verdict.text.replacen(": ", ", ", 1),
             };
-            let name = format!("{}: {said} ({})", question.to, question.what);
+            let name = format!("{}: {text} ({})", question.to, question.what);
             let start = question.start.min(end).max(earliest);
             earliest = start + MICROSECOND;
             out.row(row, Service::Peer(question.to), &name, (start, question.end(end)), |span| {

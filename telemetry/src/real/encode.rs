@@ -159,9 +159,11 @@ impl Fields<'_> {
         self.0.extend([0; ROOM]);
         let start = self.0.len();
         fill(self);
-        let (end, mut length) = (self.0.len(), self.0.len() - start);
+        let end = self.0.len();
+        let mut length = self.0.len() - start;
         for byte in &mut self.0[start - ROOM..start] {
-            (*byte, length) = (length as u8 | 0x80, length >> 7);
+            *byte = length as u8 | 0x80;
+            length = length >> 7;
         }
         if length == 0 {
             self.0[start - 1] &= 0x7f;

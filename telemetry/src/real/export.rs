@@ -84,8 +84,8 @@ impl Export {
         let mut is_wanted = |exporter| {
             is_on && variables.choices(exporter, &["otlp", "none"]).is_none_or(|it| it.contains(&"otlp"))
         };
-        let (has_traces, has_metrics) =
-            (is_wanted("OTEL_TRACES_EXPORTER"), is_wanted("OTEL_METRICS_EXPORTER"));
+        let has_traces = is_wanted("OTEL_TRACES_EXPORTER");
+        let has_metrics = is_wanted("OTEL_METRICS_EXPORTER");
         let (_, ratio) = variables.rules();
         let interval = variables.millis("OTEL_METRIC_EXPORT_INTERVAL").unwrap_or(INTERVAL.0).max(INTERVAL.1);
         for (target, name) in
@@ -142,11 +142,11 @@ impl Export {
         self.dropped.load(Ordering::Relaxed)
     }
 
-    /// Waits until the queue is sent, but no longer than `patience`.
-    pub fn finish(&self, patience: Duration) {
+    /// Waits until the queue is sent, but no longer than `timeout`.
+    pub fn finish(&self, timeout: Duration) {
         let (done, finished) = mpsc::sync_channel(1);
         if self.jobs.try_send(Job::Finish(done)).is_ok() {
-            let _ = finished.recv_timeout(patience);
+            let _ = finished.recv_timeout(timeout);
         }
     }
 }
@@ -229,7 +229,8 @@ struct Link {
 impl Link {
     fn new(target: &Target, signal: Signal, tell: Log) -> Result<Link, ExportError> {
         let client = Client::new(target).map_err(ExportError::Runtime)?;
-        let (endpoint, timeout) = (target.endpoint(), target.patience.answer);
+        let endpoint = target.endpoint();
+        let timeout = target.patience.answer;
         Ok(Link { client, endpoint, timeout, signal, tell, failed_at: None, is_unwanted: false })
     }
 
@@ -239,8 +240,8 @@ impl Link {
             return None;
         }
         let tell = |line: String| self.tell.lock().unwrap_or_else(PoisonError::into_inner)(&line);
-        let (endpoint, signal) =
-            (&self.endpoint, if self.signal == Signal::Spans { "spans" } else { "metrics" });
+        let endpoint = &self.endpoint;
+        let signal = if self.signal == Signal::Spans { "spans" } else { "metrics" };
         let why = match self.client.send(payload, self.timeout) {
             Some(Ok(partial)) => {
                 if self.failed_at.take().is_some() {

@@ -46,9 +46,9 @@ fn baggage(header: &str) -> String {
     let is_token = |byte: u8| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte);
     let is_octet = |byte: u8| byte.is_ascii_graphic() && !b"\"\\".contains(&byte);
     let is_valid = |member: &&str| {
-        member.split(';').enumerate().all(|(place, part)| {
+        member.split(';').enumerate().all(|(index, part)| {
             // Only a property may lack a value.
-            let Some((key, value)) = part.split_once('=').or((place > 0).then_some((part, ""))) else {
+            let Some((key, value)) = part.split_once('=').or((index > 0).then_some((part, ""))) else {
                 return false;
             };
             !key.trim().is_empty() && key.trim().bytes().all(is_token) && value.trim().bytes().all(is_octet)

@@ -106,7 +106,8 @@ impl Metrics {
 
     /// Registers an instrument for all series of a gauge or a counter.
     fn observe(&self, first: &Measurement) {
-        let (snapshot, wanted) = (self.snapshot.clone(), first.name.clone());
+        let snapshot = self.snapshot.clone();
+        let wanted = first.name.clone();
         let callback = move |instrument: &dyn AsyncInstrument<f64>| {
             for series in snapshot.get().iter().filter(|series| series.name == wanted) {
                 if let Measured::Gauge(value) | Measured::Counter(value) = series.value {
@@ -114,7 +115,8 @@ impl Metrics {
                 }
             }
         };
-        let ((name, unit), help) = (name_and_unit(&first.name), first.help.clone());
+        let (name, unit) = name_and_unit(&first.name);
+        let help = first.help.clone();
         if let Measured::Gauge(_) = first.value {
             let gauge = self.meter.f64_observable_gauge(name);
             gauge.with_unit(unit).with_description(help).with_callback(callback).build();
@@ -138,23 +140,24 @@ impl Metrics {
         for (value, count) in samples(bounds, added, sum - recorded.sum) {
             (0..count).for_each(|_| recorded.instrument.record(value, &attributes));
         }
-        (recorded.counts, recorded.sum) = (counts.to_vec(), sum);
+        recorded.counts = counts.to_vec();
+        recorded.sum = sum;
     }
 }
 
 /// Chooses a value for the samples of each bucket, so that all samples add up to `sum`. Returns each value with its count.
 fn samples(bounds: &[f64], counts: impl Iterator<Item = u64>, sum: f64) -> Vec<(f64, u64)> {
     // A bucket includes its upper bound, and excludes its lower one.
-    let least = [f64::NEG_INFINITY].into_iter().chain(bounds.iter().map(|bound| bound.next_up()));
-    let most = bounds.iter().copied().chain([f64::INFINITY]);
-    let buckets: Vec<_> = least.zip(most).zip(counts).filter(|(_, count)| *count > 0).collect();
-    let nearest_to_zero = |least: f64, most: f64| least.max(0.0).min(most);
-    let start = buckets.iter().map(|&((least, most), count)| nearest_to_zero(least, most) * count as f64);
+    let min = [f64::NEG_INFINITY].into_iter().chain(bounds.iter().map(|bound| bound.next_up()));
+    let max = bounds.iter().copied().chain([f64::INFINITY]);
+    let buckets: Vec<_> = min.zip(max).zip(counts).filter(|(_, count)| *count > 0).collect();
+    let nearest_to_zero = |min: f64, max: f64| min.max(0.0).min(max);
+    let start = buckets.iter().map(|&((min, max), count)| nearest_to_zero(min, max) * count as f64);
     // Each bucket in turn takes as much of the missing sum as its bounds allow.
     let mut missing = sum - start.sum::<f64>();
-    let choose = |((least, most), count): ((f64, f64), u64)| {
-        let start = nearest_to_zero(least, most);
-        let value = (start + missing / count as f64).max(least).min(most);
+    let choose = |((min, max), count): ((f64, f64), u64)| {
+        let start = nearest_to_zero(min, max);
+        let value = (start + missing / count as f64).max(min).min(max);
         missing -= (value - start) * count as f64;
         (value, count)
     };

@@ -28,7 +28,7 @@ pub(super) struct Resources {
 
 impl Resources {
     pub(super) fn new(own: &Resource, variables: &mut Variables<'_>) -> Resources {
-        let usual = [
+        let default = [
             (key::NAMESPACE, &*own.cluster),
             (INSTANCE, &own.node),
             (key::SERVICE_VERSION, VERSION),
@@ -39,7 +39,7 @@ impl Resources {
             ("telemetry.sdk.language", "rust"),
             ("telemetry.sdk.version", VERSION),
         ];
-        let mut attributes = BTreeMap::from(usual.map(|(key, value)| (key.to_owned(), value.to_owned())));
+        let mut attributes = BTreeMap::from(default.map(|(key, value)| (key.to_owned(), value.to_owned())));
         let otherwise = "not a list of percent-encoded key=value pairs";
         attributes.extend(variables.parsed("OTEL_RESOURCE_ATTRIBUTES", otherwise, pairs).unwrap_or_default());
         attributes.extend(variables.text("OTEL_SERVICE_NAME").map(|name| (key::SERVICE.to_owned(), name)));

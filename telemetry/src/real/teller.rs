@@ -92,18 +92,20 @@ impl<N: Node> NodeSpans<N> {
                 self.node_step(step.number, Cause::Own(["boot", ""], None), effects)
             }
             StepKind::Handled { input, effects, view, .. } => {
-                let (node, mut sender) = (book.settings.node, None);
+                let node = book.settings.node;
+                let mut sender = None;
                 let note = headers.as_ref().and_then(|headers| Note::read(&headers.note));
                 let note = note.as_ref();
                 match &**input {
                     Input::Timer(timer) => {
                         let story = self.narrator.timer_story(node, *timer, effects, view);
-                        let (root, title) =
-                            (story.and_then(|it| book.story(it)), self.narrator.timer_title(*timer));
+                        let root = story.and_then(|it| book.story(it));
+                        let title = self.narrator.timer_title(*timer);
                         self.node_step(step.number, Cause::Own(["timer ", class_of(&title)], root), effects);
                     }
                     Input::Message(from, message) => {
-                        let (kind, question) = (message.kind(), self.narrator.question(message));
+                        let kind = message.kind();
+                        let question = self.narrator.question(message);
                         let packet = parent.map(|parent| Scope::of_packet(parent, headers));
                         if let Some((call, packet)) = self.narrator.carried_call(message).zip(packet.as_ref())
                         {
@@ -154,7 +156,8 @@ impl<N: Node> NodeSpans<N> {
 
     fn node_step(&mut self, number: u64, cause: Cause<'_>, effects: &[Effect<N>]) {
         let NodeSpans { narrator, book } = self;
-        let (node, now) = (book.settings.node, book.now);
+        let node = book.settings.node;
+        let now = book.now;
         let (parent, call) = match &cause {
             Cause::Own(_, parent) | Cause::Message { packet: parent, .. } => (parent.as_ref(), None),
             Cause::Request(caller) => (None, book.story(Story::call(caller.client, caller.number))),
@@ -182,7 +185,9 @@ impl<N: Node> NodeSpans<N> {
             Cause::Message { question: Some(_), .. } | Cause::Message { note: Some(Note::Asks(_)), .. }
         );
         // Events come first, because an answer carries the verdict that they give.
-        let (mut events, mut verdict, mut records) = (Vec::new(), None, 0);
+        let mut events = Vec::new();
+        let mut verdict = None;
+        let mut records = 0;
         for effect in effects {
             match effect {
                 Effect::Event(event) => {
@@ -220,7 +225,8 @@ impl<N: Node> NodeSpans<N> {
                         _ => (&scope, stories),
                     };
                     let output = book.output((number, place), scope, stories, message.kind(), *to);
-                    (output.attributes, output.note) = (fields(&output.scope, message), note);
+                    output.attributes = fields(&output.scope, message);
+                    output.note = note;
                 }
                 Effect::Reply(caller, _) => book.reply((number, place), &scope, *caller),
                 _ => {}
@@ -238,8 +244,9 @@ impl<N: Node> NodeSpans<N> {
             }
             (Cause::Message { kind, .. }, _) => ([*kind, " handle", "", ""], Kind::Consumer),
         };
-        let (context, tracestate, parent) =
-            (scope.context, scope.tracestate(), parent.map(|it| it.context.span));
+        let context = scope.context;
+        let tracestate = scope.tracestate();
+        let parent = parent.map(|it| it.context.span);
         let head = Head {
             service: Service::Node,
             context,

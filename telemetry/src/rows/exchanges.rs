@@ -85,7 +85,8 @@ impl<'a> Recorded<'a> {
         if let Some((arrived, taken)) = answer {
             row.end = arrived;
             exchange.yes = verdict.and_then(|verdict| verdict.yes);
-            (exchange.answered, exchange.back) = (Some(arrived), Some(taken));
+            exchange.answered = Some(arrived);
+            exchange.back = Some(taken);
         } else if let Some((end, why)) = replies().find_map(|(reply, _)| Some((reply.end, lost(reply)?))) {
             row.end = end;
             // The name of a lost reply shows why it was lost, and has no room for the reply's own reason.
@@ -113,7 +114,7 @@ impl<'a> Recorded<'a> {
             let mut whole = row(*node, &round.name(), *end);
             whole
                 .rows
-                .extend(round.rows(*end).map(|(voter, said, at)| row(voter, said, at).about(round.what)));
+                .extend(round.rows(*end).map(|(voter, text, at)| row(voter, text, at).about(round.what)));
             if round.votes.is_empty() {
                 // The receivers' replies belong to the next round.
                 let elsewhere = self.shared.get(&self.span(*step).id).into_iter().flatten().copied();
@@ -145,7 +146,8 @@ impl<'a> Recorded<'a> {
         asker: Option<&str>,
         until: Time,
     ) -> Vec<Row> {
-        let (mut rows, mut next) = (Vec::new(), self.exchanges(messages, asker));
+        let mut rows = Vec::new();
+        let mut next = self.exchanges(messages, asker);
         while let Some(Exchange { mut row, by, back, there, .. }) = next.pop() {
             if row.start < until {
                 row.rows =

@@ -51,7 +51,8 @@ pub(super) fn stories(recorded: &Recorded<'_>, algorithm: &str) -> Vec<Row> {
     let mut state =
         Changes { leader: recorded.notes.first_leader.zip(Some(Time::ZERO)), ..Changes::default() };
     for noted in &recorded.notes.turns {
-        let (at, node) = (noted.at, noted.node);
+        let at = noted.at;
+        let node = noted.node;
         match &noted.turn {
             Turn::Asks { question, election } => {
                 state.asks(at, node, Question { what: question, step: noted.step }, election.clone());
@@ -66,7 +67,8 @@ pub(super) fn stories(recorded: &Recorded<'_>, algorithm: &str) -> Vec<Row> {
                 row.links.extend(reign.as_ref().and_then(|story| recorded.messages_of(story)));
                 state.changes.push(row);
                 state.leader = Some((node, at));
-                (state.vacancy, state.campaigns) = (None, Vec::new());
+                state.vacancy = None;
+                state.campaigns = Vec::new();
             }
             Turn::Misses { leader } => {
                 state.missed.insert(node, (at, *leader));
@@ -118,7 +120,8 @@ impl Changes {
 
     fn give_up(&mut self, at: Time, node: NodeId, why: &'static str, went_down: bool) {
         for campaign in self.campaigns.iter_mut().filter(|it| it.node == node && it.ended.is_none()) {
-            (campaign.ended, campaign.went_down) = (Some((at, why)), went_down);
+            campaign.ended = Some((at, why));
+            campaign.went_down = went_down;
         }
     }
 

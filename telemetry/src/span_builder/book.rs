@@ -82,7 +82,8 @@ impl Book {
     }
 
     pub(super) fn add(&mut self, story: usize, span: Span) -> At {
-        let (end, spans) = (span.end, &mut self.traces[story].spans);
+        let end = span.end;
+        let spans = &mut self.traces[story].spans;
         spans.push(span);
         let at = At { story, span: spans.len() - 1 };
         self.extend(at, end);

@@ -14,7 +14,8 @@ use crate::{
 impl<N: Node, R: Narrator<N>> Teller<N, R> {
     /// Skips the next step of the run. It still ends the spans of known packets and the incarnations of nodes.
     pub fn leave_out(&mut self, step: &Step<'_, N>) {
-        (self.number, self.now) = (step.number, step.at);
+        self.number = step.number;
+        self.now = step.at;
         self.narrator.watch(step);
         match self.notes.left_out.last_mut().filter(|_| self.was_left_out) {
             Some((_, until)) => *until = step.at,
@@ -57,8 +58,8 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         if !matches!(step.what, StepKind::Booted { .. }) {
             self.notes.turn(self.now, node, None, Turn::GoesDown { how: "crashed" });
         }
-        let (life, story) = self.lives.entry(node).or_default();
-        *life += u32::from(matches!(step.what, StepKind::Booted { .. }));
+        let (incarnation, story) = self.lives.entry(node).or_default();
+        *incarnation += u32::from(matches!(step.what, StepKind::Booted { .. }));
         if let Some(story) = story.take() {
             self.book.extend(At::root_of(story), self.now);
         }

@@ -27,10 +27,10 @@ pub(super) struct Output {
 impl<N: Node, R: Narrator<N>> Teller<N, R> {
     /// Begins the story of a node's incarnation, with the boot as its first step.
     pub(super) fn booted(&mut self, node: NodeId, effects: &[Effect<N>]) {
-        let (life, _) = self.lives.get(&node).copied().unwrap_or_default();
-        let life = life + 1;
-        let story = self.story(Story::plain(Home::Node(node), format!("life {life} of {node}")));
-        self.lives.insert(node, (life, Some(story)));
+        let (incarnation, _) = self.lives.get(&node).copied().unwrap_or_default();
+        let incarnation = incarnation + 1;
+        let story = self.story(Story::plain(Home::Node(node), format!("life {incarnation} of {node}")));
+        self.lives.insert(node, (incarnation, Some(story)));
         let boot = self.own_step(story, node, "boot".to_owned());
         self.effects(node, boot, effects);
     }
@@ -98,23 +98,24 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         if let Some(verdict) = self.narrator.verdict(node, event) {
             self.notes.verdicts.insert(self.book.id(step), verdict);
         }
-        let told = Event { at: self.now, name: event.name().into(), attributes: Attribute::fields_of(event) };
+        let span_event =
+            Event { at: self.now, name: event.name().into(), attributes: Attribute::fields_of(event) };
         for Milestone { story, outcome } in self.narrator.milestones(node, event) {
             match outcome {
                 None => {
                     let story = self.story(story);
-                    self.book.mark(story, told.clone());
+                    self.book.mark(story, span_event.clone());
                 }
                 Some(outcome) => {
                     let open = self.book.find(&story).filter(|&story| self.book.is_open(story));
                     if let Some(story) = open {
-                        self.book.mark(story, told.clone());
+                        self.book.mark(story, span_event.clone());
                         self.book.end(story, outcome);
                     }
                 }
             }
         }
-        self.book.span_mut(step).events.push(told);
+        self.book.span_mut(step).events.push(span_event);
     }
 
     fn message(&mut self, node: NodeId, step: At, effect: u32, to: NodeId, message: &N::Message) {
@@ -159,7 +160,8 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
     ) {
         let stories: Vec<usize> = stories.into_iter().map(|story| self.story(story)).collect();
         let story = stories.first().copied().unwrap_or(cause.story);
-        let (mut parent, mut links) = (cause, Vec::new());
+        let mut parent = cause;
+        let mut links = Vec::new();
         if story != cause.story {
             parent = At::root_of(story);
             attributes.push(Attribute::new(key::CAUSE, self.book.title(cause.story)));
@@ -170,7 +172,8 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
             links.push(self.book.link(At::root_of(other)));
             self.sent_elsewhere(At::root_of(other), name, story);
         }
-        let (parent, name) = (self.book.id(parent), name.to_owned());
+        let parent = self.book.id(parent);
+        let name = name.to_owned();
         let output = Output { story, parent, cause, name, attributes, links, question };
         self.outputs.entry(node).or_default().insert((self.number, effect), output);
     }
@@ -191,8 +194,8 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
     pub(super) fn went_down(&mut self, node: NodeId, how: &'static str, attributes: Vec<Attribute>) {
         self.notes.turn(self.now, node, None, Turn::GoesDown { how });
         let event = Event { at: self.now, name: how.into(), attributes };
-        if let Some((_, life)) = self.lives.get_mut(&node)
-            && let Some(story) = life.take()
+        if let Some((_, incarnation)) = self.lives.get_mut(&node)
+            && let Some(story) = incarnation.take()
         {
             self.book.mark(story, event.clone());
             self.book.span_mut(At::root_of(story)).error = Some(how.to_owned());

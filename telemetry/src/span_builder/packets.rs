@@ -90,7 +90,8 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         let original = known.producer;
         let mut span = self.book.span(original).clone();
         span.id = self.book.ids.packet(twin);
-        (span.start, span.end) = (self.now, self.now);
+        span.start = self.now;
+        span.end = self.now;
         span.attributes.retain(|attribute| ![key::PACKET, key::DUPLICATE].contains(&&*attribute.key));
         span.attributes.push(Attribute::new(key::PACKET, twin.0));
         span.attributes.push(Attribute::new(key::DUPLICATE, true));

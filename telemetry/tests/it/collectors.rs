@@ -179,7 +179,8 @@ pub(crate) fn serve(
 /// Serves over HTTP. A connection stays open until the other side closes it.
 pub(crate) fn over_http(script: Script) -> (Got, SocketAddr) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let (got, address) = (Got::default(), listener.local_addr().expect("it is bound"));
+    let got = Got::default();
+    let address = listener.local_addr().expect("it is bound");
     let keeper = got.clone();
     thread::spawn(move || {
         for stream in listener.incoming() {
@@ -244,9 +245,9 @@ pub(crate) fn breaking_after(bytes: u64, collector: SocketAddr) -> SocketAddr {
             let inside = TcpStream::connect(collector).expect("it listens");
             let [out, back] = [&inside, &outside].map(|it| it.try_clone().expect("a socket can be shared"));
             thread::spawn(move || io::copy(&mut &inside, &mut &back));
-            let most = if nth == 0 { bytes } else { u64::MAX };
+            let max = if nth == 0 { bytes } else { u64::MAX };
             // Both sides see the cut as an error.
-            let _ = io::copy(&mut (&outside).take(most), &mut &out);
+            let _ = io::copy(&mut (&outside).take(max), &mut &out);
             let _ = (out.shutdown(Shutdown::Both), outside.shutdown(Shutdown::Both));
         }
     });

@@ -33,9 +33,10 @@ fn read(file: &[u8]) -> Vec<ExportTraceServiceRequest> {
 fn otlp_lines_read_back_equal() {
     let spans = tell_run(1, &record(1));
     let requests = read(&otlp_file(&spans));
-    let (back, told) = (seen::received(&requests), seen::told(&spans, Epoch::FILE, 1));
+    let back = seen::received(&requests);
+    let expected = seen::told(&spans, Epoch::FILE, 1);
     assert_eq!(back.len(), spans.count());
-    assert!(back == told, "first difference: {:#?}", back.iter().zip(&told).find(|(a, b)| a != b));
+    assert!(back == expected, "first difference: {:#?}", back.iter().zip(&expected).find(|(a, b)| a != b));
 }
 
 #[test]
@@ -61,13 +62,13 @@ fn otlp_lines_are_one_service_each_and_not_too_long_for_the_collector() {
 fn jaegers_page_gets_the_same_spans_in_microseconds() {
     let spans = tell_run(1, &record(1));
     let back = seen::loaded(&jaeger_file(&spans));
-    let told = seen::told_later(&spans, Epoch::FILE, 1000, |trace| match trace.leads_at() {
+    let expected = seen::told_later(&spans, Epoch::FILE, 1000, |trace| match trace.leads_at() {
         Some(_) => 2,
         None if trace.is_story() => 1,
         None => 0,
     });
     assert_eq!(back.len(), spans.count());
-    assert!(back == told, "first difference: {:#?}", back.iter().zip(&told).find(|(a, b)| a != b));
+    assert!(back == expected, "first difference: {:#?}", back.iter().zip(&expected).find(|(a, b)| a != b));
 }
 
 /// Jaeger's page lists what it loads by time, the latest first. After the last change of leader, this run still has calls.

@@ -80,15 +80,16 @@ pub(crate) fn is_the_run(spans: &Spans, requests: &[ExportTraceServiceRequest]) 
         all
     };
     let got = sorted(seen::received(requests));
-    let told = sorted(seen::told(spans, Epoch::ending_at(moment(), spans), 1));
-    assert_eq!(got.len(), told.len());
+    let expected = sorted(seen::told(spans, Epoch::ending_at(moment(), spans), 1));
+    assert_eq!(got.len(), expected.len());
     let mut others = BTreeMap::new();
-    for (got, told) in got.iter().zip(&told) {
-        assert_eq!(without_ids(got), without_ids(told));
-        let (got, told) = (ids(got), ids(told));
-        assert_eq!(got.len(), told.len());
-        for (got, told) in got.into_iter().zip(told) {
-            let known = others.entry(told).or_insert_with(|| got.clone());
+    for (got, expected) in got.iter().zip(&expected) {
+        assert_eq!(without_ids(got), without_ids(expected));
+        let got = ids(got);
+        let expected = ids(expected);
+        assert_eq!(got.len(), expected.len());
+        for (got, expected) in got.into_iter().zip(expected) {
+            let known = others.entry(expected).or_insert_with(|| got.clone());
             assert_eq!(*known, got, "one id of the run became two");
         }
     }
@@ -102,7 +103,8 @@ pub(crate) fn is_the_run(spans: &Spans, requests: &[ExportTraceServiceRequest]) 
 #[test]
 fn the_collector_gets_exactly_the_spans_of_the_run() {
     let spans = run();
-    let ((grpc, at_grpc), (http, at_http)) = (over_grpc(|_| Reply::Accepts), over_http(|_| Reply::Accepts));
+    let (grpc, at_grpc) = over_grpc(|_| Reply::Accepts);
+    let (http, at_http) = over_http(|_| Reply::Accepts);
     for (got, target) in [(&grpc, at(at_grpc)), (&http, at(format!("http://{at_http}/v1/traces")))] {
         let delivery = deliver(&target, &spans).expect("it accepts");
         assert_eq!((delivery.accepted, delivery.rejected), (spans.count() as u64, 0));
@@ -171,14 +173,14 @@ fn a_collector_that_is_busy_is_asked_again_with_the_same_spans() {
 #[ignore = "slow"]
 fn a_collector_that_stays_busy_is_given_up() {
     let spans = run();
-    let refused = |script, attempts: usize, said: &str| {
+    let refused = |script, attempts: usize, expected: &str| {
         let (got, address) = over_grpc(script);
         let error = deliver(&at(address), &spans).expect_err("it never accepts more than the first");
         let ExportError::Refused { accepted, .. } = &error else { panic!("{error:?}") };
         let requests = got.requests();
         assert_eq!(*accepted, spans_in(&requests[..1]), "{error}");
         assert_eq!(requests.len(), 1 + attempts, "{error}");
-        assert!(error.to_string().contains(said), "{said:?} is not in: {error}");
+        assert!(error.to_string().contains(expected), "{expected:?} is not in: {error}");
     };
     fn later(nth: usize, reply: Reply) -> Reply {
         if nth == 0 { Reply::Accepts } else { reply }
@@ -202,7 +204,8 @@ fn a_rejected_span_does_not_end_an_export() {
         2 => Reply::Rejects(0),
         _ => Reply::Accepts,
     };
-    let ((grpc, at_grpc), (http, at_http)) = (over_grpc(script), over_http(script));
+    let (grpc, at_grpc) = over_grpc(script);
+    let (http, at_http) = over_http(script);
     for (got, target) in [(grpc, at(at_grpc)), (http, at(format!("http://{at_http}/v1/traces")))] {
         let delivery = deliver(&target, &spans).expect("it goes on");
         assert_eq!((delivery.accepted, delivery.rejected), (spans.count() as u64 - 3, 3));
@@ -259,7 +262,8 @@ fn a_large_run_is_split_into_requests_that_a_collector_takes() {
     let mut spans = run();
     // One service gets more than the 4 MiB that the collector takes at once.
     for span in spans.traces.iter_mut().flat_map(|trace| &mut trace.spans).take(5) {
-        (span.service, span.error) = (0, Some("x".repeat(900 << 10)));
+        span.service = 0;
+        span.error = Some("x".repeat(900 << 10));
     }
     let (got, address) = over_grpc(|_| Reply::Accepts);
     assert_eq!(deliver(&at(address), &spans).expect("it accepts").accepted, spans.count() as u64);
@@ -280,7 +284,7 @@ fn a_collector_that_does_not_answer_is_not_waited_for() {
 #[test]
 fn where_nothing_listens_the_error_says_what_to_look_for() {
     let free = TcpListener::bind("127.0.0.1:0").expect("a port").local_addr().expect("it is bound");
-    for (endpoint, said) in [
+    for (endpoint, expected) in [
         (free.to_string(), "nothing accepts OTLP over gRPC at http://127.0.0.1"),
         (free.to_string(), "is Jaeger up, and is this its gRPC port (4317 by default)?"),
         (format!("http://{free}/v1/traces"), "OTLP over HTTP at http://127.0.0.1"),
@@ -288,7 +292,7 @@ fn where_nothing_listens_the_error_says_what_to_look_for() {
     ] {
         let error = Exporter::to(&at(endpoint)).expect_err("nothing listens there any more");
         assert!(matches!(error, ExportError::Unreachable { .. }), "{error:?}");
-        assert!(error.to_string().contains(said), "{said:?} is not in: {error}");
+        assert!(error.to_string().contains(expected), "{expected:?} is not in: {error}");
     }
 }
 
@@ -296,9 +300,9 @@ fn where_nothing_listens_the_error_says_what_to_look_for() {
 fn something_that_does_not_speak_grpc_is_named_as_such() {
     let deaf = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = deaf.local_addr().expect("it is bound");
-    let patience = Patience { answer: Duration::from_millis(1), ..Patience::default() };
+    let timeout = Patience { answer: Duration::from_millis(1), ..Patience::default() };
     let spans = run();
-    let exported = Exporter::connect_within(&address.to_string(), patience)
+    let exported = Exporter::connect_within(&address.to_string(), timeout)
         .and_then(|mut exporter| exporter.export(&spans, moment()));
     let error = exported.expect_err("it takes connections and says nothing");
     assert!(matches!(error, ExportError::NoAnswer { accepted: 0, .. }), "{error:?}");

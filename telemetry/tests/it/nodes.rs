@@ -86,7 +86,8 @@ fn an_election_names_the_last_known_leader_although_the_winner_never_heard_it() 
 
 #[test]
 fn every_protocol_carries_the_same_spans_and_rejected_ones_count_as_dropped() {
-    let (batch, mut all) = (batch(), Vec::new());
+    let batch = batch();
+    let mut all = Vec::new();
     for protocol in ["grpc", "http/protobuf", "http/json"] {
         for compression in ["none", "gzip"] {
             let (got, address) =
@@ -110,13 +111,14 @@ fn every_protocol_carries_the_same_spans_and_rejected_ones_count_as_dropped() {
 #[test]
 fn a_collector_that_fails_costs_spans_and_one_line_of_the_log() {
     let (_, address) = over_grpc(|_| Reply::Refuses(tonic::Code::Unavailable, None));
-    let ((export, log), batch) = (start(&address.to_string(), &[]), batch());
+    let (export, log) = start(&address.to_string(), &[]);
+    let batch = batch();
     export.sink()(batch.clone());
     export.sink()(batch.clone());
     export.finish(LONG);
     assert_eq!(export.dropped(), 2 * batch.count());
-    let said = format!("spans are dropped until http://{address}/ accepts them: no room");
-    assert_eq!(log.try_iter().collect::<Vec<_>>(), [said]);
+    let text = format!("spans are dropped until http://{address}/ accepts them: no room");
+    assert_eq!(log.try_iter().collect::<Vec<_>>(), [text]);
 }
 
 fn measured(name: &str, peer: Option<&str>, value: Measured) -> Measurement {
@@ -203,6 +205,6 @@ fn a_collector_without_metrics_is_asked_once() {
     export.meter()(Vec::new());
     export.meter()(Vec::new());
     export.finish(LONG);
-    let said = format!("http://{address}/ accepts no metrics, so none are sent to it");
-    assert_eq!(log.try_iter().collect::<Vec<_>>(), [said]);
+    let text = format!("http://{address}/ accepts no metrics, so none are sent to it");
+    assert_eq!(log.try_iter().collect::<Vec<_>>(), [text]);
 }

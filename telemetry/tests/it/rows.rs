@@ -67,10 +67,11 @@ fn each_change_of_leader_is_a_story_that_ends_with_the_new_leader() {
     for seed in 1..=5 {
         let steps = record(seed);
         let spans = tell_run(seed, &steps);
-        let (leaders, told) = (leaders(&steps), spans.leaders().collect::<Vec<_>>());
+        let leaders = leaders(&steps);
+        let changes = spans.leaders().collect::<Vec<_>>();
         assert!(leaders.len() > 3, "seed {seed} has too few to show anything");
-        assert_eq!(told.len(), leaders.len());
-        for ((at, leads), (trace, ended, title)) in leaders.iter().zip(&told) {
+        assert_eq!(changes.len(), leaders.len());
+        for ((at, leads), (trace, ended, title)) in leaders.iter().zip(&changes) {
             assert!(ended == at && title.starts_with(leads), "{title} at {ended}, and {leads} at {at}");
             let story = spans.traces.iter().find(|it| it.id == *trace).expect("it is there");
             let is_over = |span: &Span| span.start.0 <= at.0 + 100_000 && span.end.0 <= at.0 + 100_000;
@@ -78,7 +79,7 @@ fn each_change_of_leader_is_a_story_that_ends_with_the_new_leader() {
             assert!(story.spans[0].end.0 + 100_000 > at.0, "it lasts until {at}: {story:#?}");
         }
         // Each is linked to the one before.
-        for pair in told.windows(2) {
+        for pair in changes.windows(2) {
             let story = spans.traces.iter().find(|it| it.id == pair[1].0).expect("it is there");
             assert!(story.spans[0].links.iter().any(|link| link.trace == pair[0].0), "{story:#?}");
         }
@@ -88,7 +89,7 @@ fn each_change_of_leader_is_a_story_that_ends_with_the_new_leader() {
 #[test]
 #[ignore = "slow"]
 fn an_election_tells_its_verdict_and_what_each_server_said() {
-    let mut said = BTreeSet::new();
+    let mut seen = BTreeSet::new();
     for seed in 1..=5 {
         let spans = tell_run(seed, &record(seed));
         let messages = Messages::of(&spans);
@@ -127,13 +128,13 @@ fn an_election_tells_its_verdict_and_what_each_server_said() {
                         _ => vote.error.is_some() || why == "on its way when the run ended",
                     };
                     assert!(is_so, "{why}: {events:?}");
-                    said.insert(why.to_owned());
+                    seen.insert(why.to_owned());
                 }
             }
         }
     }
     for why in ["yes", "no: voted for n1", "lost: receiver down", "lost: partitioned", "lost by the link"] {
-        assert!(said.contains(why), "nobody said {why:?}: {said:?}");
+        assert!(seen.contains(why), "nobody said {why:?}: {seen:?}");
     }
 }
 
@@ -141,8 +142,10 @@ fn an_election_tells_its_verdict_and_what_each_server_said() {
 fn a_vote_leads_to_its_request_and_gives_the_reason_of_the_algorithm() {
     let steps = record(1);
     let spans = tell_run(1, &steps);
-    let (messages, of) = (Messages::of(&spans), |span: &Span| &*spans.services[span.service]);
-    let (mut votes, mut refusals) = (0, 0);
+    let messages = Messages::of(&spans);
+    let of = |span: &Span| &*spans.services[span.service];
+    let mut votes = 0;
+    let mut refusals = 0;
     for vote in all(&spans).filter(|span| span.name.ends_with(" (vote)")) {
         votes += 1;
         let (message, _) = messages.asked(vote);
@@ -153,12 +156,12 @@ fn a_vote_leads_to_its_request_and_gives_the_reason_of_the_algorithm() {
         refusals += 1;
         let step = messages.children[&message.id].iter().find_map(|step| value(step, key::STEP));
         let step = &steps[step.expect("a node handled it").parse::<usize>().expect("a number")];
-        let told = step.what.effects().iter().find_map(|effect| match effect {
+        let refusal = step.what.effects().iter().find_map(|effect| match effect {
             Effect::Event(Event::Refused { voted_for: Some(it), .. }) => Some(format!("voted for {it}")),
             Effect::Event(Event::Refused { .. }) => Some("its term is later".to_owned()),
             _ => None,
         });
-        assert_eq!(why.split([',', '(']).next().map(str::trim_end), told.as_deref(), "{step:?}");
+        assert_eq!(why.split([',', '(']).next().map(str::trim_end), refusal.as_deref(), "{step:?}");
     }
     assert!(votes > 10 && refusals > 0, "{votes} votes, {refusals} refusals");
 }
@@ -185,15 +188,15 @@ fn a_call_lasts_as_long_as_its_client_waited() {
     }
     let calls: Vec<&Trace> = stories(&spans, "clients").collect();
     assert_eq!(calls.len(), waits.len());
-    let mut told: Vec<(Time, Time)> =
+    let mut intervals: Vec<(Time, Time)> =
         calls.iter().map(|call| (call.spans[0].start, call.spans[0].end)).collect();
     let mut waits: Vec<(Time, Time)> =
         waits.into_values().map(|(from, to)| (from, to.unwrap_or(spans.end))).collect();
-    told.sort();
+    intervals.sort();
     waits.sort();
-    for (told, waited) in told.iter().zip(&waits) {
-        let off = told.0.0.abs_diff(waited.0.0).max(told.1.0.abs_diff(waited.1.0));
-        assert!(off < 100_000, "{told:?} is told of {waited:?}");
+    for (intervals, waited) in intervals.iter().zip(&waits) {
+        let off = intervals.0.0.abs_diff(waited.0.0).max(intervals.1.0.abs_diff(waited.1.0));
+        assert!(off < 100_000, "{intervals:?} is told of {waited:?}");
     }
     for call in &calls {
         let messages = call.spans[0].links[0];
@@ -277,7 +280,8 @@ fn it_is_as_viewers_want_it() {
 #[test]
 fn siblings_keep_their_order() {
     let spans = tell_run(1, &record(1));
-    let (messages, mut longest) = (Messages::of(&spans), 0);
+    let messages = Messages::of(&spans);
+    let mut longest = 0;
     for step in of_messages(&spans).filter(|span| span.kind == Kind::Consumer) {
         let Some(below) = messages.children.get(&step.id) else { continue };
         let originals = below.iter().filter(|span| value(span, key::DUPLICATE).is_none());

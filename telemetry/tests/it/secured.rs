@@ -22,7 +22,8 @@ use crate::{
 fn certificate(test: &str) -> (PathBuf, PathBuf) {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test);
     fs::create_dir_all(&folder).expect("a folder can be made");
-    let (certificate, key) = (folder.join("certificate.pem"), folder.join("key.pem"));
+    let certificate = folder.join("certificate.pem");
+    let key = folder.join("key.pem");
     let mut openssl = Program::new("openssl");
     openssl.args("req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=localhost".split(' '));
     openssl.args(["-addext", "subjectAltName=IP:127.0.0.1"]).arg("-keyout").arg(&key).arg("-out");
@@ -55,7 +56,8 @@ fn in_front_of(collector: SocketAddr, certificate: &Path, key: &Path) -> SocketA
 fn a_collector_behind_https_gets_the_run_if_its_certificate_is_trusted() {
     let (certificate, key) = certificate("secured");
     let spans = run();
-    let ((grpc, at_grpc), (http, at_http)) = (over_grpc(|_| Reply::Accepts), over_http(|_| Reply::Accepts));
+    let (grpc, at_grpc) = over_grpc(|_| Reply::Accepts);
+    let (http, at_http) = over_http(|_| Reply::Accepts);
     for (got, collector, path) in [(grpc, at_grpc, ""), (http, at_http, "/v1/traces")] {
         let endpoint = format!("https://{}{path}", in_front_of(collector, &certificate, &key));
         let error = Exporter::connect(&endpoint).expect_err("nobody knows the certificate");
@@ -82,7 +84,8 @@ fn a_collector_that_asks_who_is_there_is_shown_a_certificate() {
     let mut server = Program::new("openssl");
     server.args(["s_server", "-quiet", "-naccept", "1", "-Verify", "1", "-verify_return_error", "-accept"]);
     server.arg(format!("127.0.0.1:{port}")).arg("-CAfile").arg(&certificate).arg("-cert").arg(&certificate);
-    let ((asks, stdout), (stdin, mut answers)) = (io::pipe().expect("a pipe"), io::pipe().expect("a pipe"));
+    let (asks, stdout) = io::pipe().expect("a pipe");
+    let (stdin, mut answers) = io::pipe().expect("a pipe");
     let running = server.arg("-key").arg(&key).stdin(stdin).stdout(stdout).start();
     drop(server);
     let got = Got::default();

@@ -98,7 +98,8 @@ pub(crate) fn has(span: &Span, key: &str, value: &str) -> bool {
 fn every_packet_of_the_run_is_there_with_its_fate() {
     for seed in 1..=5 {
         let steps = record(seed);
-        let (in_steps, in_spans) = (counts_of_steps(&steps), counts_of_spans(&tell_run(seed, &steps)));
+        let in_steps = counts_of_steps(&steps);
+        let in_spans = counts_of_spans(&tell_run(seed, &steps));
         assert_eq!(in_spans, in_steps, "seed {seed}");
         for what in ["sent", "delivered", "dropped", "duplicated", "timer"] {
             assert!(in_steps[what] > 10, "seed {seed} has too few to show anything: {what}");
@@ -153,17 +154,18 @@ fn a_run_can_be_told_in_stretches() {
         .filter(is_taken)
         .map(|step| step.number.to_string())
         .collect();
-    let told: Vec<&Span> =
+    let step_spans: Vec<&Span> =
         all(&spans).filter(|span| span.attributes.iter().any(|it| it.key == key::STEP)).collect();
     assert!(numbers.len() > 100);
-    assert_eq!(told.len(), numbers.len(), "each step that is told has its span, and no other");
-    assert!(numbers.iter().all(|number| told.iter().any(|span| has(span, key::STEP, number))));
+    assert_eq!(step_spans.len(), numbers.len(), "each step that is told has its span, and no other");
+    assert!(numbers.iter().all(|number| step_spans.iter().any(|span| has(span, key::STEP, number))));
     let lives = |spans: &Spans| {
         let messages = spans.traces.iter().filter(|trace| !trace.is_story());
         messages.map(title).filter(|title| title.starts_with("life ")).collect::<Vec<_>>()
     };
-    let (some, every) = (lives(&spans), lives(&tell_run(2, &steps)));
-    assert!(some.iter().all(|life| every.contains(life)), "lives keep their numbers: {some:?}");
+    let some = lives(&spans);
+    let every = lives(&tell_run(2, &steps));
+    assert!(some.iter().all(|incarnation| every.contains(incarnation)), "lives keep their numbers: {some:?}");
 }
 
 fn are_trees(spans: &Spans) {
@@ -226,7 +228,8 @@ fn every_message_of_the_run_is_found_by_its_number_at_its_time() {
     let spans = tell_run(1, &steps);
     let mut by_number = BTreeMap::<Option<String>, Vec<&Span>>::new();
     all(&spans).for_each(|span| by_number.entry(value(span, key::PACKET)).or_default().push(span));
-    let (mut sent, mut kinds) = (0, BTreeSet::new());
+    let mut sent = 0;
+    let mut kinds = BTreeSet::new();
     for step in &steps {
         let (packet, kind) = match &step.what {
             StepKind::Called { packet, .. } => (packet, "request"),
@@ -307,8 +310,8 @@ fn a_run_without_its_beginning_is_refused() {
     let steps = record(1);
     let tell_from = |from: fn(&StepKind<'_, Ballot>) -> bool| {
         let mut teller = Teller::new(&header(1), toy::Teller::default());
-        let mut told = steps.iter().skip_while(|step| !from(&step.what)).map(|step| teller.step(step));
-        told.find_map(Result::err).expect("its beginning is missing")
+        let mut results = steps.iter().skip_while(|step| !from(&step.what)).map(|step| teller.step(step));
+        results.find_map(Result::err).expect("its beginning is missing")
     };
     let error = tell_from(|what| matches!(what, StepKind::Sent { .. }));
     assert!(matches!(error, TellError::UnknownOutput { .. }), "{error}");
@@ -326,11 +329,11 @@ fn a_step_that_cannot_be_is_refused() {
     if let StepKind::Handled { packet, .. } = &mut step.what {
         *packet = None;
     }
-    let told = tell(&header(1), &steps, toy::Teller::default());
-    assert_eq!(told, Err(TellError::NoPacket { step: number }));
+    let expected = tell(&header(1), &steps, toy::Teller::default());
+    assert_eq!(expected, Err(TellError::NoPacket { step: number }));
 
     let step = &mut steps[0];
     step.place = synod_protocol::Place::Network;
-    let told = tell(&header(1), &steps, toy::Teller::default());
-    assert!(matches!(told, Err(TellError::NotANode { step: 0, .. })), "{told:?}");
+    let expected = tell(&header(1), &steps, toy::Teller::default());
+    assert!(matches!(expected, Err(TellError::NotANode { step: 0, .. })), "{expected:?}");
 }

@@ -19,13 +19,13 @@ fn traces(address: SocketAddr) -> String {
 }
 
 /// Asserts that the error suggests the default port, because the server is not a collector.
-fn is_not_a_collector(error: &ExportError, said: &str) {
+fn is_not_a_collector(error: &ExportError, expected: &str) {
     assert!(
         matches!(error, ExportError::Refused { code: Code::Unimplemented, accepted: 0, .. }),
         "{error:?}"
     );
     let text = error.to_string();
-    assert!(text.contains(said) && text.contains(" by default)?"), "{said:?} is not in: {text}");
+    assert!(text.contains(expected) && text.contains(" by default)?"), "{expected:?} is not in: {text}");
 }
 
 #[test]
@@ -37,9 +37,9 @@ fn a_page_is_no_collector_although_it_says_ok() {
         (|_| Reply::Shows("text/plain", "hello"), "HTTP 200 OK with text/plain"),
         (|_| Reply::Shows("application/json", "[]"), "HTTP 200 OK with application/json"),
     ];
-    for (page, said) in pages {
+    for (page, expected) in pages {
         let (got, address) = over_http(page);
-        is_not_a_collector(&deliver(&at(traces(address)), &spans).expect_err(said), said);
+        is_not_a_collector(&deliver(&at(traces(address)), &spans).expect_err(expected), expected);
         assert_eq!(got.requests().len(), 1, "it is final");
     }
     // Collectors send these responses, although not all of them follow the specification.
@@ -92,10 +92,12 @@ fn a_port_that_speaks_otherwise_is_named_as_such_at_once() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("it is bound");
     thread::spawn(move || listener.incoming().for_each(drop));
-    for (endpoint, said) in [(address.to_string(), "gRPC port (4317"), (traces(address), "HTTP port (4318")] {
+    for (endpoint, expected) in
+        [(address.to_string(), "gRPC port (4317"), (traces(address), "HTTP port (4318")]
+    {
         let error = deliver(&at(endpoint), &spans).expect_err("it closes each connection");
         assert!(matches!(error, ExportError::Unreachable { .. }), "{error:?}");
-        assert!(error.to_string().contains(said), "{said:?} is not in: {error}");
+        assert!(error.to_string().contains(expected), "{expected:?} is not in: {error}");
     }
 }
 
@@ -103,7 +105,8 @@ fn a_port_that_speaks_otherwise_is_named_as_such_at_once() {
 #[ignore = "slow"]
 fn a_connection_that_breaks_is_opened_again_and_nothing_is_lost() {
     let spans = run();
-    let ((grpc, at_grpc), (http, at_http)) = (over_grpc(|_| Reply::Accepts), over_http(|_| Reply::Accepts));
+    let (grpc, at_grpc) = over_grpc(|_| Reply::Accepts);
+    let (http, at_http) = over_http(|_| Reply::Accepts);
     for (got, collector, path) in [(grpc, at_grpc, ""), (http, at_http, "/v1/traces")] {
         // Break the connection before the first response, and in the middle of the run.
         for bytes in [1_000, 100_000] {
@@ -133,10 +136,10 @@ fn a_time_that_a_collector_asks_for_is_one_at_least() {
         (|_| Reply::Answers("503 Service Unavailable", DATES), "a retry after 90s"),
         (|_| Reply::Answers("413 Content Too Large", "Retry-After: 1\r\n"), "HTTP 413"),
     ];
-    for (script, said) in asks {
+    for (script, expected) in asks {
         let (got, address) = over_http(script);
         let error = deliver(&at(traces(address)), &spans).expect_err("it never accepts").to_string();
-        assert!(error.contains(said), "{said:?} is not in: {error}");
+        assert!(error.contains(expected), "{expected:?} is not in: {error}");
         assert_eq!(got.requests().len(), 1);
     }
 }
@@ -148,7 +151,8 @@ const DATES: &str = "Date: Wed, 21 Oct 2015 07:28:00 GMT\r\nRetry-After: Wed, 21
 #[ignore = "slow"]
 fn the_environment_chooses_json_compression_and_headers() {
     let spans = run();
-    let ((grpc, at_grpc), (http, at_http)) = (over_grpc(|_| Reply::Accepts), over_http(|_| Reply::Accepts));
+    let (grpc, at_grpc) = over_grpc(|_| Reply::Accepts);
+    let (http, at_http) = over_http(|_| Reply::Accepts);
     for (got, endpoint, protocol, header) in [
         (&grpc, at_grpc.to_string(), "grpc", "grpc-encoding: gzip"),
         (&http, format!("http://{at_http}"), "http/protobuf", "content-encoding: gzip"),

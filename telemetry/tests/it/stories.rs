@@ -158,16 +158,16 @@ fn a_crash_ends_what_the_node_was_doing() {
     for seed in 1..=5 {
         let steps = record(seed);
         let spans = tell_run(seed, &steps);
-        let lives: Vec<&Span> = titled(&spans, "life ")
+        let incarnations: Vec<&Span> = titled(&spans, "life ")
             .map(|trace| &trace.spans[0])
             .filter(|root| root.error.as_deref() == Some("crashed"))
             .collect();
         let crashes: Vec<Time> = steps.iter().filter(|step| is_crash(step)).map(|step| step.at).collect();
         assert_eq!(
-            lives.iter().map(|root| root.end).collect::<BTreeSet<_>>(),
+            incarnations.iter().map(|root| root.end).collect::<BTreeSet<_>>(),
             crashes.iter().copied().collect()
         );
-        assert!(lives.iter().all(|root| events(root) == ["crashed"]));
+        assert!(incarnations.iter().all(|root| events(root) == ["crashed"]));
 
         for step in of_messages(&spans).filter(|span| span.kind != Kind::Producer && span.parent.is_some()) {
             if let Some(error) = &step.error {
@@ -217,12 +217,12 @@ fn faults_are_told_in_order() {
             _ => None,
         })
         .collect();
-    let told = titled(&spans, "faults").next().expect("there were faults");
-    let told: Vec<String> = told.spans[0]
+    let lines = titled(&spans, "faults").next().expect("there were faults");
+    let lines: Vec<String> = lines.spans[0]
         .events
         .iter()
         .map(|event| format!("{} {}", event.at.0, event.attributes[0].value))
         .collect();
     assert!(!faults.is_empty());
-    assert_eq!(told, faults);
+    assert_eq!(lines, faults);
 }

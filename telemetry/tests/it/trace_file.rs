@@ -64,12 +64,15 @@ fn a_damaged_file_is_refused_with_the_line_and_what_to_do() {
         ),
     ];
     let file = String::from_utf8(written(&record(1)[..10])).expect("it is text");
-    for (harm, kind, said) in cases {
+    for (harm, kind, expected) in cases {
         let mut lines: Vec<String> = file.lines().map(|line| format!("{line}\n")).collect();
         harm(&mut lines);
         let error = read(lines.concat().as_bytes()).expect_err(kind);
         assert!(format!("{error:?}").starts_with(kind), "{error:?} is not {kind}");
-        assert!(said.iter().all(|part| error.to_string().contains(part)), "{error} lacks one of {said:?}");
+        assert!(
+            expected.iter().all(|part| error.to_string().contains(part)),
+            "{error} lacks one of {expected:?}"
+        );
     }
 }
 

@@ -229,7 +229,8 @@ impl Child {
         let _ = self.process.kill();
         let [stdout, stderr] = [&self.stdout, &self.stderr]
             .map(|text| String::from_utf8_lossy(&text[text.len().saturating_sub(4_000)..]));
-        let (line, limit) = (&self.line, self.limit);
+        let line = &self.line;
+        let limit = self.limit;
         panic!(
             "`{line}` did not {what} within {limit:?}, and was killed\nstdout:\n{stdout}\nstderr:\n{stderr}"
         )

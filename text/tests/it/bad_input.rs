@@ -62,7 +62,8 @@ fn an_operation_waits_for_what_its_author_had_seen() {
 
 #[test]
 fn a_replica_number_that_two_copies_use_is_found_out() {
-    let (mut at_anna, twin) = (typed(ANNA.0, "one"), typed(ANNA.0, "two!"));
+    let mut at_anna = typed(ANNA.0, "one");
+    let twin = typed(ANNA.0, "two!");
     assert_eq!(refused(&mut at_anna, &all(&twin)[0]), TextError::ReplicaUsedTwice(ANNA));
 
     let mut at_ben = Text::new(BEN);

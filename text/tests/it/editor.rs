@@ -183,12 +183,12 @@ fn one_deletion_is_told_as_one() {
     let mut other = copy_of(&mine, 2);
     let name = mine.name_at(1).expect("there is a letter");
     other.delete(0..3).expect("the range is within the text");
-    let told: Vec<Edit> = other
+    let edits: Vec<Edit> = other
         .since(&mine.version())
         .iter()
         .flat_map(|operation| mine.apply_and_tell(operation).expect("causes came first"))
         .collect();
-    assert!(told.iter().all(|edit| matches!(edit, Edit::Delete { range } if range.start == 0)), "{told:?}");
+    assert!(edits.iter().all(|edit| matches!(edit, Edit::Delete { range } if range.start == 0)), "{edits:?}");
     assert_eq!((mine.len(), mine.index_of(name), mine.place_of(name)), (0, None, Some(0)));
     // Again, it changes nothing, and an unknown name is nowhere.
     for operation in all(&other) {
@@ -211,7 +211,8 @@ fn what_a_copy_made_itself() {
     assert_eq!((mine.made(), other.made()), (3, 4));
     assert_eq!(other.made_since(0), other.since(&mine.version()));
     hear(&mut mine, &other);
-    let (made, version) = (mine.made(), mine.version());
+    let made = mine.made();
+    let version = mine.version();
     mine.delete(0..4).expect("the range is within the text");
     assert_eq!(mine.made_since(made), mine.since(&version));
     assert_eq!(mine.made_since(u64::MAX), []);
@@ -220,7 +221,8 @@ fn what_a_copy_made_itself() {
 
 #[test]
 fn nothing_is_undone_in_another_text() {
-    let (mut text, mut undo) = (Text::new(ProcessId(1)), Undo::default());
+    let mut text = Text::new(ProcessId(1));
+    let mut undo = Undo::default();
     undo.insert(&mut text, 0, "one two").expect("an empty text");
     undo.delete(&mut text, 3..7).expect("the range is within the text");
     let mut other = typed(2, "else");

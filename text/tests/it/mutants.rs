@@ -78,7 +78,8 @@ fn any_damage_is_refused(bytes: &[u8], is_refused: fn(&[u8]) -> bool) {
 #[test]
 fn bytes_that_were_cut_short_or_altered_are_an_error() {
     for text in samples(3) {
-        let (saved, message) = (text.save(), encode(&all(&text)));
+        let saved = text.save();
+        let message = encode(&all(&text));
         any_damage_is_refused(&saved, |bytes| Text::load(ProcessId(9), bytes).is_err());
         any_damage_is_refused(&message, |bytes| decode(bytes).is_err());
         assert_eq!(decode(&saved), Err(DecodeError::OtherKind));
@@ -89,7 +90,8 @@ fn bytes_that_were_cut_short_or_altered_are_an_error() {
 #[ignore = "slow"]
 fn altered_histories_with_a_right_checksum_are_an_error_or_a_text() {
     let mut random = Random(Xoshiro256PlusPlus::seed_from_u64(1));
-    let (mut loaded, mut refused) = (0, 0);
+    let mut loaded = 0;
+    let mut refused = 0;
     for text in samples(20) {
         let saved = text.save();
         // The length in front is one or two bytes long.
@@ -122,7 +124,8 @@ fn altered_histories_with_a_right_checksum_are_an_error_or_a_text() {
 #[ignore = "slow"]
 fn altered_operations_with_a_right_checksum_are_refused_or_carried_out() {
     let mut random = Random(Xoshiro256PlusPlus::seed_from_u64(2));
-    let (mut applied, mut refused) = (0, 0);
+    let mut applied = 0;
+    let mut refused = 0;
     for text in samples(20) {
         let message = encode(&all(&text));
         for _ in 0..200 {

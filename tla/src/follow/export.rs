@@ -17,7 +17,7 @@ use crate::{Engine, SpecDir, TlaError};
 /// # Errors
 /// The folder cannot be written, or the trace has a number that is too large for TLC.
 pub fn export_for_tlc(
-    shelf: &SpecDir,
+    specs: &SpecDir,
     spec: &str,
     constants: &[(&str, Json)],
     events: &[Json],
@@ -25,7 +25,7 @@ pub fn export_for_tlc(
 ) -> Result<(), TlaError> {
     let name = format!("{spec}Trace");
     let (algorithm, module) = name.rsplit_once('/').unwrap_or(("", &name));
-    let source = shelf.folder().join(algorithm);
+    let source = specs.folder().join(algorithm);
     let text_of = |value: Option<Value>| {
         let value = value.ok_or_else(|| bad_spec(&name, "a null in the trace".into()))?;
         literal(&value).ok_or_else(|| TlaError::LimitReached {

@@ -28,14 +28,14 @@ impl Invariant {
 
     pub(super) fn holds(&mut self, spec: &Spec, constants: &Env, state: &State) -> Result<bool, EvalError> {
         loop {
-            let values: Vec<Value> = self.reads.iter().map(|place| state.values[*place].clone()).collect();
+            let values: Vec<Value> = self.reads.iter().map(|index| state.values[*index].clone()).collect();
             if self.held_of.as_ref() == Some(&values) {
                 self.held_of = Some(values);
                 return Ok(true);
             }
             let mut env = constants.clone();
-            for (place, value) in self.reads.iter().zip(&values) {
-                env.insert(spec.vars[*place].clone(), value.clone());
+            for (index, value) in self.reads.iter().zip(&values) {
+                env.insert(spec.vars[*index].clone(), value.clone());
             }
             let error = match eval(&self.body, &mut env, &spec.definitions) {
                 Ok(Value::Bool(holds)) => {
@@ -46,8 +46,8 @@ impl Invariant {
                 Err(error) => error,
             };
             let EvalError::UndefinedVar { name, .. } = &error else { return Err(error) };
-            let place = spec.vars.iter().position(|variable| variable == name);
-            self.reads.push(place.filter(|place| !self.reads.contains(place)).ok_or(error)?);
+            let index = spec.vars.iter().position(|variable| variable == name);
+            self.reads.push(index.filter(|index| !self.reads.contains(index)).ok_or(error)?);
         }
     }
 }

@@ -50,9 +50,9 @@ impl Narrowing<'_> {
             }
             // The engine would build the whole range, which may be as long as a log.
             Expr::In(number, set) if !matches!(**number, Expr::Prime(_)) => match &**set {
-                Expr::SetRange(least, most) => Expr::And(
-                    Box::new(Expr::Le(least.clone(), number.clone())),
-                    Box::new(Expr::Le(number.clone(), most.clone())),
+                Expr::SetRange(min, max) => Expr::And(
+                    Box::new(Expr::Le(min.clone(), number.clone())),
+                    Box::new(Expr::Le(number.clone(), max.clone())),
                 ),
                 _ => formula.clone(),
             },

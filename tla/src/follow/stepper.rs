@@ -79,16 +79,17 @@ const EXTRA_STATES: usize = 10_000;
 const FEW_STATES: usize = 16;
 
 impl Stepper {
-    pub(super) fn new(shelf: &SpecDir, spec: &str, constants: &[(&str, Json)]) -> Result<Self, TlaError> {
+    pub(super) fn new(specs: &SpecDir, spec: &str, constants: &[(&str, Json)]) -> Result<Self, TlaError> {
         let module = format!("{spec}Trace");
         let bad = |why| bad_spec(&module, why);
-        let file = |extension: &str| shelf.folder().join(format!("{module}.{extension}"));
+        let file = |extension: &str| specs.folder().join(format!("{module}.{extension}"));
         let mut values = vec![(Arc::from(TRACE), Value::tuple(Vec::new()))];
         for (name, json) in constants {
             values.push((Arc::from(*name), constant(json).ok_or_else(|| bad(format!("a null in {name}")))?));
         }
-        let (tla, cfg) = (file("tla"), file("follow.cfg"));
-        let (spec, constants, path) = if shelf.is_built_in(&format!("{module}.follow")) {
+        let tla = file("tla");
+        let cfg = file("follow.cfg");
+        let (spec, constants, path) = if specs.is_built_in(&format!("{module}.follow")) {
             read_unvetted(&tla, &cfg, &values)
                 .map(|(spec, constants)| (spec, constants, Some(tla)))
                 .map_err(bad)?
@@ -201,7 +202,9 @@ impl Stepper {
             all.sort_by(|one, other| one.values.cmp(&other.values));
             all.dedup();
         }
-        let (are_few, mut fitting, mut broken) = (all.len() <= FEW_STATES, Vec::new(), None);
+        let are_few = all.len() <= FEW_STATES;
+        let mut fitting = Vec::new();
+        let mut broken = None;
         for state in all {
             match self.violated(&state)? {
                 Some(property) => broken = broken.or(Some(Stepped::Breaks { property, state })),
@@ -219,7 +222,8 @@ impl Stepper {
         at: usize,
         event: &Json,
     ) -> Result<Option<(&'s State, State)>, TlaError> {
-        let (original, mut other) = (self.trace.clone(), self.trace.to_vec());
+        let original = self.trace.clone();
+        let mut other = self.trace.to_vec();
         other[at] = value(event).ok_or_else(|| self.bad("a null in the trace".into()))?;
         self.set_trace(Arc::new(other));
         let mut steps =
@@ -275,7 +279,7 @@ impl Stepper {
 
     /// Drops the messages that no event after this index handles.
     fn forget(&self, state: &mut State, at: usize) {
-        let Some(Value::Set(messages)) = self.messages.map(|place| &mut state.values[place]) else { return };
+        let Some(Value::Set(messages)) = self.messages.map(|index| &mut state.values[index]) else { return };
         let is_needed = |message: &Value| self.last_handled.get(message).is_some_and(|last| *last > at);
         Arc::make_mut(messages).retain(is_needed);
     }

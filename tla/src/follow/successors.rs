@@ -25,7 +25,8 @@ impl Successors {
     }
 
     pub(super) fn after(&self, state: &State, spec: &Spec, constants: &Env) -> Result<Vec<State>, EvalError> {
-        let (mut env, definitions) = (constants.clone(), &spec.definitions);
+        let mut env = constants.clone();
+        let definitions = &spec.definitions;
         eval(&store(Expr::TupleLit(Vec::new())), &mut env, definitions)?;
         next_states(&self.action, state, &spec.vars, &self.primed, &mut env, definitions)?;
         let found = eval(&stored(), &mut env, definitions)?;

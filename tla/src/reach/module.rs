@@ -46,7 +46,8 @@ impl Module {
 impl Definition {
     fn of(mut unit: Vec<Lexeme>) -> Option<Definition> {
         let body = unit.split_off(unit.iter().position(|token| token.text == "==")? + 1);
-        let (first, last) = (body.first()?, body.last()?);
+        let first = body.first()?;
+        let last = body.last()?;
         let place = first.bytes.start..last.bytes.end;
         let is_one =
             is_of_name(unit[0].text.chars().next()?) && unit[0].text != "ASSUME" && first.text != "INSTANCE";

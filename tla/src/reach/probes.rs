@@ -33,10 +33,12 @@ impl Probes {
     pub(super) fn put_into(&mut self, name: &str, module: &Module, chosen: &BTreeMap<&str, bool>) -> String {
         let extends =
             if module.extends_any() { format!("{MODULE}, ") } else { format!("EXTENDS {MODULE}\n") };
-        let (mut text, mut copied) = (format!("{}{extends}", &module.text[..module.head]), module.head);
+        let mut text = format!("{}{extends}", &module.text[..module.head]);
+        let mut copied = module.head;
         for definition in &module.definitions {
             let Some(&is_action) = chosen.get(&*definition.name) else { continue };
-            let (title, first) = (format!("{name}!{}", definition.name), self.0.len());
+            let title = format!("{name}!{}", definition.name);
+            let first = self.0.len();
             let mut writer = Writer {
                 probes: self,
                 module: name,
@@ -131,7 +133,8 @@ impl<'a> Writer<'a> {
     }
 
     fn piece(&mut self, read: fn(&mut Self) -> String) -> Piece {
-        let (start, first) = (self.at, self.probes.count());
+        let start = self.at;
+        let first = self.probes.count();
         Piece { text: read(self), start, first }
     }
 
@@ -190,7 +193,8 @@ impl<'a> Writer<'a> {
 
     /// Reads up to the next `\/` between two operands, or to the end of the expression.
     fn operand(&mut self) -> String {
-        let (mut text, mut is_after_value) = (String::new(), false);
+        let mut text = String::new();
+        let mut is_after_value = false;
         while let Some(next) = self.peek() {
             let is_bullet = ["/\\", "\\/"].contains(&next) && !is_after_value;
             let is_end = next == "\\/" || ENDS.contains(&next) || LOOSER.contains(&next);
@@ -235,10 +239,12 @@ impl<'a> Writer<'a> {
     }
 
     fn list(&mut self) -> String {
-        let (outer, Lexeme { text: sign, column, .. }) = (self.bullet, &self.tokens[self.at]);
+        let outer = self.bullet;
+        let Lexeme { text: sign, column, .. } = &self.tokens[self.at];
         let mut items = Vec::new();
         while self.tokens.get(self.at).is_some_and(|next| next.text == *sign && next.column == *column) {
-            (self.at, self.bullet) = (self.at + 1, *column);
+            self.at = self.at + 1;
+            self.bullet = *column;
             let item = self.piece(Self::expression);
             items.push(if sign == "\\/" { self.disjunct(&item) } else { format!(" ({})", item.text) });
         }

@@ -46,14 +46,17 @@ impl Compiler {
     }
 
     fn binary(&mut self, a: &Expr, b: &Expr, of: fn(Value, Value) -> Run<Value>) -> Code {
-        let (a, b) = (self.value(a), self.value(b));
+        let a = self.value(a);
+        let b = self.value(b);
         Box::new(move |m| of(a(m)?, b(m)?))
     }
 
     fn of_sets(&mut self, a: &Expr, b: &Expr, of: fn(Set, Set) -> Set) -> Code {
-        let (a, b) = (self.set(a), self.set(b));
+        let a = self.set(a);
+        let b = self.set(b);
         Box::new(move |m| {
-            let (a, b) = (a(m)?, b(m)?);
+            let a = a(m)?;
+            let b = b(m)?;
             m.comparable(a.iter().chain(b.iter()))?;
             Ok(Value::Set(of(a, b)))
         })
@@ -65,7 +68,8 @@ impl Compiler {
 
     /// Compiles the set of a bound name and the expression in its scope.
     fn over(&mut self, name: &str, set: &Expr, body: &Expr) -> (Code<Set>, usize, Code) {
-        let (set, (slot, body)) = (self.set(set), self.binding(name, |it| it.inexact(|it| it.value(body))));
+        let set = self.set(set);
+        let (slot, body) = self.binding(name, |it| it.inexact(|it| it.value(body)));
         (set, slot, body)
     }
 
@@ -82,7 +86,8 @@ impl Compiler {
                 });
             }
             (Expr::Lit(sought), Expr::SetMap(name, set, body)) => {
-                let (sought, (set, slot, body)) = (sought.clone(), self.over(name, set, body));
+                let sought = sought.clone();
+                let (set, slot, body) = self.over(name, set, body);
                 return Box::new(move |m| {
                     let set = set(m)?;
                     let may_stop = values::is_ordered(&set) && m.has_assigned_all();
@@ -92,14 +97,16 @@ impl Compiler {
                 });
             }
             (_, Expr::Domain(function)) if !matches!(**function, Expr::FnDef(..)) => {
-                let (key, function) = (self.value(element), self.value(function));
+                let key = self.value(element);
+                let function = self.value(function);
                 return Box::new(move |m| match (key(m)?, function(m)?) {
                     (key, function) if m.mixes_kinds => m.contains(&values::domain(&function)?, &key),
                     (key, function) => values::has_key(&key, &function),
                 });
             }
             (_, Expr::FunctionSet(keys, _)) => {
-                let (element, keys) = (self.value(element), self.set(keys));
+                let element = self.value(element);
+                let keys = self.set(keys);
                 return Box::new(move |m| {
                     let element = element(m)?;
                     let Some(domain) = element.function_domain() else {
@@ -113,7 +120,8 @@ impl Compiler {
             (_, Expr::Powerset(_)) => Box::new(|it| matches!(it, Value::Set(_))),
             (_, Expr::SeqSet(_)) => Box::new(|it| matches!(it, Value::Tuple(_))),
             (_, Expr::Cartesian(sets)) => {
-                let (element, length) = (self.value(element), sets.len());
+                let element = self.value(element);
+                let length = sets.len();
                 return Box::new(move |m| match element(m)? {
                     Value::Tuple(items) => Ok(items.len() == length),
                     other => m.has_other_kind(&other, "a tuple").map(|()| false),
@@ -124,9 +132,11 @@ impl Compiler {
                 Box::new(move |it| matches!(it, Value::Record(fields) if fields.keys().eq(&names)))
             }
             _ => {
-                let (element, whole) = (self.value(element), self.value(whole));
+                let element = self.value(element);
+                let whole = self.value(whole);
                 return Box::new(move |m| {
-                    let (element, whole) = (element(m)?, whole(m)?);
+                    let element = element(m)?;
+                    let whole = whole(m)?;
                     m.contains(&whole, &element)
                 });
             }
@@ -149,7 +159,8 @@ impl Compiler {
                 })
             }
             Expr::SetRange(low, high) => {
-                let (low, high) = (self.number(low), self.number(high));
+                let low = self.number(low);
+                let high = self.number(high);
                 Box::new(move |m| {
                     let range = low(m)?..=high(m)?;
                     m.afford(range.size_hint().0.saturating_mul(2 * size_of::<Value>()))?;
@@ -175,9 +186,11 @@ impl Compiler {
                 })
             }
             Expr::FunctionSet(keys, range) => {
-                let (keys, range) = (self.set(keys), self.set(range));
+                let keys = self.set(keys);
+                let range = self.set(range);
                 Box::new(move |m| {
-                    let (keys, range) = (keys(m)?, range(m)?);
+                    let keys = keys(m)?;
+                    let range = range(m)?;
                     let function = |row: Vec<Value>| Value::func(keys.iter().cloned().zip(row).collect());
                     product(&vec![range; keys.len()], &function, m)
                 })
@@ -196,7 +209,8 @@ impl Compiler {
             Expr::IsFiniteSet(a) => self.unary(a, |it| set(it).map(|_| Value::Bool(true))),
             // The translation has already filtered the candidates, and has put its refusal in the place of the condition.
             Expr::Choose(_, candidates, refusal) => {
-                let (candidates, refusal) = (self.set(candidates), self.value(refusal));
+                let candidates = self.set(candidates);
+                let refusal = self.value(refusal);
                 Box::new(move |m| {
                     let candidates = candidates(m)?;
                     m.least(&candidates).map_or_else(|| refusal(m), Ok)
@@ -217,7 +231,8 @@ impl Compiler {
             m.building(|m| {
                 let mut union = Set::default();
                 for element in base(m)?.iter() {
-                    let (part, before) = (set(m.with(slot, element.clone(), &body)?)?, union.len());
+                    let part = set(m.with(slot, element.clone(), &body)?)?;
+                    let before = union.len();
                     let new =
                         if Arc::strong_count(&part) == 1 { part.iter().map(own_bytes).sum() } else { 0 };
                     let each = ELEMENT_BYTES + new / part.len().max(1);
@@ -249,7 +264,8 @@ impl Compiler {
             Expr::FnApp(function, key) => match &**function {
                 // As in TLC, only the value for this key is computed.
                 Expr::FnDef(name, keys, body) => {
-                    let (key, (keys, slot, body)) = (self.value(key), self.over(name, keys, body));
+                    let key = self.value(key);
+                    let (keys, slot, body) = self.over(name, keys, body);
                     Box::new(move |m| match (key(m)?, keys(m)?) {
                         (key, keys) if keys.contains(&key) => m.with(slot, key, &body),
                         (key, _) => values::no_key(&key, "the function", false),
@@ -258,7 +274,8 @@ impl Compiler {
                 _ => self.binary(function, key, |function, key| apply(&function, &key).cloned()),
             },
             Expr::RecordAccess(record, field) => {
-                let (record, field) = (self.value(record), Value::Str(field.clone()));
+                let record = self.value(record);
+                let field = Value::Str(field.clone());
                 Box::new(move |m| apply(&record(m)?, &field).cloned())
             }
             Expr::Domain(function) => match &**function {
@@ -326,7 +343,8 @@ impl Compiler {
                 self.binary(a, b, |a, b| Ok(Value::tuple([&sequence(a)?[..], &[b]].concat())))
             }
             Expr::Concat(a, b) => {
-                let (a, b) = (self.value(a), self.value(b));
+                let a = self.value(a);
+                let b = self.value(b);
                 Box::new(move |m| {
                     let whole = values::concatenate(a(m)?, b(m)?)?;
                     // A recursion can double a sequence in each call.
@@ -334,14 +352,17 @@ impl Compiler {
                 })
             }
             Expr::SubSeq(items, first, last) => {
-                let (items, first, last) = (self.value(items), self.number(first), self.number(last));
+                let items = self.value(items);
+                let first = self.number(first);
+                let last = self.number(last);
                 Box::new(move |m| values::subsequence(&sequence(items(m)?)?, first(m)?, last(m)?))
             }
             Expr::SelectSeq(items, test) => {
                 let Expr::Lambda(names, test) = &**test else {
                     unreachable!("the translation makes a LAMBDA")
                 };
-                let (items, (slot, test)) = (self.value(items), self.binding(&names[0], |it| it.value(test)));
+                let items = self.value(items);
+                let (slot, test) = self.binding(&names[0], |it| it.value(test));
                 Box::new(move |m| kept(sequence(items(m)?)?.iter(), slot, &test, m).map(Value::tuple))
             }
             _ => Box::new(|_| {

@@ -47,7 +47,9 @@ struct Operator {
 impl Compiler {
     pub(super) fn new(variables: &[Arc<str>]) -> Compiler {
         let (sites, site, primed, slots, free, operators) = Default::default();
-        let (variables, is_exact, is_message) = (variables.to_vec(), true, false);
+        let variables = variables.to_vec();
+        let is_exact = true;
+        let is_message = false;
         let mut compiler =
             Compiler { variables, sites, site, primed, slots, free, operators, is_exact, is_message };
         for name in compiler.variables.clone() {
@@ -79,7 +81,8 @@ impl Compiler {
 
     /// Compiles what is in the scope of a bound name, and returns the slot of the name too.
     pub(super) fn binding<T>(&mut self, name: &str, body: impl FnOnce(&mut Self) -> T) -> (usize, T) {
-        let (slot, first) = (self.slot(name), self.free.len());
+        let slot = self.slot(name);
+        let first = self.free.len();
         let code = body(self);
         let mut within = self.free.split_off(first);
         within.sort_unstable();
@@ -147,7 +150,8 @@ impl Compiler {
     /// Compiles an operator whose value is a Boolean. `None`: the expression is of another form.
     fn connective(&mut self, expr: &Expr) -> Option<Code<bool>> {
         let mut compare = |a, b, holds: fn(&i64, &i64) -> bool| -> Option<Code<bool>> {
-            let (a, b) = (self.number(a), self.number(b));
+            let a = self.number(a);
+            let b = self.number(b);
             Some(Box::new(move |m| Ok(holds(&a(m)?, &b(m)?))))
         };
         Some(match expr {
@@ -156,7 +160,8 @@ impl Compiler {
             Expr::Gt(a, b) => return compare(a, b, i64::gt),
             Expr::Ge(a, b) => return compare(a, b, i64::ge),
             Expr::And(a, b) | Expr::Or(a, b) | Expr::Implies(a, b) | Expr::Equiv(a, b) => {
-                let (a, b) = (self.test(a), self.test(b));
+                let a = self.test(a);
+                let b = self.test(b);
                 match expr {
                     Expr::And(..) => Box::new(move |m| Ok(a(m)? && b(m)?)),
                     Expr::Or(..) => Box::new(move |m| Ok(a(m)? || b(m)?)),
@@ -169,25 +174,32 @@ impl Compiler {
                 Box::new(move |m| Ok(!a(m)?))
             }
             Expr::Eq(a, b) | Expr::Neq(a, b) => {
-                let (a, b, is_equal) = (self.value(a), self.value(b), matches!(expr, Expr::Eq(..)));
+                let a = self.value(a);
+                let b = self.value(b);
+                let is_equal = matches!(expr, Expr::Eq(..));
                 Box::new(move |m| {
-                    let (a, b) = (a(m)?, b(m)?);
+                    let a = a(m)?;
+                    let b = b(m)?;
                     Ok(m.equal(&a, &b)? == is_equal)
                 })
             }
             Expr::In(element, set) => self.membership(element, set),
             Expr::Subset(part, whole) => {
-                let (part, whole) = (self.set(part), self.value(whole));
+                let part = self.set(part);
+                let whole = self.value(whole);
                 Box::new(move |m| {
-                    let (part, whole) = (part(m)?, whole(m)?);
+                    let part = part(m)?;
+                    let whole = whole(m)?;
                     part.iter().try_fold(true, |all, it| Ok(m.contains(&whole, it)? && all))
                 })
             }
             Expr::Exists(name, set, body) | Expr::Forall(name, set, body) => {
-                let (set, decisive) = (self.set(set), matches!(expr, Expr::Exists(..)));
+                let set = self.set(set);
+                let decisive = matches!(expr, Expr::Exists(..));
                 let (slot, body) = self.binding(name, |it| it.test(body));
                 Box::new(move |m| {
-                    let (set, mut is_decided) = (set(m)?, false);
+                    let set = set(m)?;
+                    let mut is_decided = false;
                     for element in set.iter() {
                         is_decided |= m.with(slot, element.clone(), &body)? == decisive;
                         // In its own order, TLC may meet a value of the wrong kind before the deciding element.
@@ -204,10 +216,12 @@ impl Compiler {
                 self.inexact(|it| it.enabled(action))
             }
             Expr::BoxAction(action, subscript) | Expr::DiamondAction(action, subscript) => {
-                let (action, subscript) = (self.test(action), self.value(subscript));
+                let action = self.test(action);
+                let subscript = self.value(subscript);
                 let may_stutter = matches!(expr, Expr::BoxAction(..));
                 Box::new(move |m| {
-                    let (before, after) = (subscript(m)?, m.in_next_state(&subscript)?);
+                    let before = subscript(m)?;
+                    let after = m.in_next_state(&subscript)?;
                     if before == after {
                         return Ok(may_stutter);
                     }
@@ -249,8 +263,9 @@ impl Compiler {
             Expr::Exp(a, b) => self.arithmetic(a, "^", b, |a, b| a.checked_pow(b.try_into().ok()?)),
             Expr::Neg(a) => self.arithmetic(&Expr::Lit(Value::Int(0)), "-", a, i64::checked_sub),
             Expr::If(condition, then, otherwise) => {
-                let (condition, then, otherwise) =
-                    (self.test(condition), self.value(then), self.value(otherwise));
+                let condition = self.test(condition);
+                let then = self.value(then);
+                let otherwise = self.value(otherwise);
                 Box::new(move |m| if condition(m)? { then(m) } else { otherwise(m) })
             }
             Expr::Case(arms) => {
@@ -265,15 +280,18 @@ impl Compiler {
             }
             Expr::Assert(condition, message) => self.assertion(condition, message),
             Expr::Print(shown, result) => {
-                let (shown, result) = (self.message(shown), self.value(result));
+                let shown = self.message(shown);
+                let result = self.value(result);
                 Box::new(move |m| {
-                    let (shown, result) = (shown(m)?, result(m)?);
+                    let shown = shown(m)?;
+                    let result = result(m)?;
                     m.print(&shown);
                     Ok(result)
                 })
             }
             Expr::TLCToString(value) => {
-                let (value, is_message) = (self.value(value), self.is_message);
+                let value = self.value(value);
+                let is_message = self.is_message;
                 Box::new(move |m| match value(m)? {
                     it if is_message || matches!(it, Value::Int(_) | Value::Model(_)) => {
                         Ok(Value::Str(format_value(&it).into()))
@@ -302,9 +320,11 @@ impl Compiler {
         b: &Expr,
         of: fn(i64, i64) -> Option<i64>,
     ) -> Code {
-        let (a, b) = (self.number(a), self.number(b));
+        let a = self.number(a);
+        let b = self.number(b);
         Box::new(move |m| {
-            let (a, b) = (a(m)?, b(m)?);
+            let a = a(m)?;
+            let b = b(m)?;
             of(a, b).map_or_else(
                 || match (sign, b) {
                     (r"\div", 0) => mistake(format!(r"{a} \div 0 is undefined; guard it with `… # 0`")),
@@ -325,7 +345,8 @@ impl Compiler {
             },
             Expr::FnDef(_, _, definition) => (&[][..], definition),
             _ => {
-                let (value, (slot, body)) = (self.value(value), self.binding(name, |it| it.value(body)));
+                let value = self.value(value);
+                let (slot, body) = self.binding(name, |it| it.value(body));
                 return Box::new(move |m| {
                     let value = value(m)?;
                     m.with(slot, value, &body)
@@ -359,7 +380,8 @@ impl Compiler {
     }
 
     fn call(&mut self, name: &Arc<str>, arguments: &[Expr]) -> Code {
-        let (slot, operator) = (self.slot(name), self.operators[name].clone());
+        let slot = self.slot(name);
+        let operator = self.operators[name].clone();
         self.free.push(slot);
         let arguments: Vec<_> = arguments.iter().map(|it| self.value(it)).collect();
         Box::new(move |m| {
@@ -372,7 +394,8 @@ impl Compiler {
 
     fn remembered(&mut self, function: &Expr) -> Code {
         let Expr::Var(name) = function else { unreachable!("the caller has matched the name") };
-        let (slot, compute) = (self.slot(name), self.call(name, &[]));
+        let slot = self.slot(name);
+        let compute = self.call(name, &[]);
         Box::new(move |m| match &m.slots[slot] {
             Some(value) => Ok(value.clone()),
             None => compute(m).map(|value| m.slots[slot].insert(value).clone()),
@@ -386,7 +409,8 @@ impl Compiler {
             _ => (message, None),
         };
         let Expr::Lit(Value::Str(guard)) = guard else { unreachable!("a guard has a string") };
-        let (condition, guard) = (self.test(condition), guard.clone());
+        let condition = self.test(condition);
+        let guard = guard.clone();
         Box::new(move |m| match &message {
             _ if condition(m)? => Ok(Value::Bool(true)),
             Some(message) => Err(Stop::Assertion(format_value(&message(m)?)).into()),

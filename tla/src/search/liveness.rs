@@ -64,13 +64,16 @@ impl Search {
     /// Adds each violated property with a behaviour that violates it, so that a later limit does not lose it.
     pub(super) fn liveness(&mut self, spec: &Spec, violated: &mut Vec<(Arc<str>, LassoIndices)>) -> Run<()> {
         self.machine.meter.open = None;
-        let (states, edges) = (self.edges.len(), self.edges.iter().map(Vec::len).sum::<usize>());
+        let states = self.edges.len();
+        let edges = self.edges.iter().map(Vec::len).sum::<usize>();
         let graph_bytes = states * NODE_BYTES + edges * EDGE_BYTES;
         self.take_memory(graph_bytes)?;
         let graph_work = (states + edges) * ELEMENT_WORK;
         self.machine.meter.spend(graph_work * (1 + spec.fairness.len() + spec.quantified_fairness.len()))?;
-        let (graph, vars) = (self.graph(), [STATE.into()]);
-        let (constants, defs) = (&Env::new(), &Definitions::new());
+        let graph = self.graph();
+        let vars = [STATE.into()];
+        let constants = &Env::new();
+        let defs = &Definitions::new();
         let fairness = self.fairness(spec)?;
         let context = FairnessContext { excluded: &[], vars: &vars, constants, defs, next: None };
         let table = FairnessTable::build(&graph, &fairness, &context).map_err(failed)?;
@@ -85,7 +88,8 @@ impl Search {
                 let mut builder = Builder { atoms: &mut atoms, defs, domain: &mut |_| Ok(Vec::new()) };
                 let negation = builder.build(&conjunct, false).or_else(undefined)?;
                 let negation = ltl_check::compile(&Ltl::And(vec![negation]), &atoms).or_else(undefined)?;
-                let (bytes, stop) = (Cell::new(self.store.bytes), Cell::new(Ok(())));
+                let bytes = Cell::new(self.store.bytes);
+                let stop = Cell::new(Ok(()));
                 let machine = RefCell::new(&mut self.machine);
                 let is_full = || {
                     bytes.set(bytes.get() + NODES_PER_POLL * (graph_bytes / states));
@@ -173,7 +177,8 @@ impl Search {
                 Ok(call2(make, state(), self.steps(step, &enabled)?))
             }
             Expr::Forall(name, set, body) | Expr::Exists(name, set, body) => {
-                let (set, slot) = (self.compiler.set(set), self.compiler.slot(name));
+                let set = self.compiler.set(set);
+                let slot = self.compiler.slot(name);
                 self.compiler.prepare(&mut self.machine);
                 let is_forall = matches!(formula, Expr::Forall(..));
                 let mut all = Expr::Lit(Value::Bool(is_forall));
@@ -203,7 +208,8 @@ impl Search {
     fn steps(&mut self, step: &Expr, enabled: &[bool]) -> Run<Expr> {
         let test = self.compiler.inexact(|it| it.test(step));
         self.compiler.prepare(&mut self.machine);
-        let (mut table, none) = (Vec::new(), Value::tuple(Vec::new()));
+        let mut table = Vec::new();
+        let none = Value::tuple(Vec::new());
         for (from, is_enabled) in (0..self.edges.len()).zip(enabled.iter().chain(iter::repeat(&false))) {
             let mut targets = Vec::from_iter(is_enabled.then_some(Value::Int(0)));
             self.machine.load(false, self.store.values(&self.store.states[from].0));
@@ -216,7 +222,8 @@ impl Search {
             self.take_memory((3 + 2 * targets.capacity()) * size_of::<Value>())?;
             table.push(if targets.is_empty() { none.clone() } else { Value::tuple(targets) });
         }
-        let (targets, place): (_, Arc<str>) = (looked_up(table), "place".into());
+        let targets = looked_up(table);
+        let place: Arc<str> = "place".into();
         let target = call2(Expr::FnApp, targets.clone(), Expr::Var(place.clone()));
         let goes_there = call2(Expr::Eq, Expr::Prime(STATE.into()), target);
         Ok(Expr::Exists(place, call1(Expr::Domain, targets).into(), goes_there.into()))

@@ -66,9 +66,12 @@ pub(super) struct Machine {
 
 impl Machine {
     pub(super) fn new(model: &Translated, limits: Limits) -> Machine {
-        let (variables, ranks, mixes_kinds) = (model.spec.vars.len(), model.ranks.clone(), model.mixes_kinds);
+        let variables = model.spec.vars.len();
+        let ranks = model.ranks.clone();
+        let mixes_kinds = model.mixes_kinds;
         let (slots, actions, printed) = Default::default();
-        let (memory, meter) = (limits.memory, Meter::new(limits));
+        let memory = limits.memory;
+        let meter = Meter::new(limits);
         Machine {
             slots,
             variables,

@@ -109,8 +109,8 @@ impl Machine {
             return candidates.first().cloned();
         }
         let keys: Vec<_> = candidates.iter().map(|it| (Key::of(it, &self.ranks), it)).collect();
-        let (least, value) = keys.iter().min()?;
-        keys.iter().all(|(other, _)| doubt(least, other).is_none()).then(|| (*value).clone())
+        let (min, value) = keys.iter().min()?;
+        keys.iter().all(|(other, _)| doubt(min, other).is_none()).then(|| (*value).clone())
     }
 
     /// Fails if TLC may be unable to compare two of these values.

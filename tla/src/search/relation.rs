@@ -57,7 +57,8 @@ impl Compiler {
         let relation = match expr {
             Expr::And(one, other) => {
                 let at = at.becomes(Position::Conjunct);
-                let (one, other) = (self.relation(one, at), self.relation(other, at));
+                let one = self.relation(one, at);
+                let other = self.relation(other, at);
                 let mut all = if let Relation::And(all) = one { all } else { vec![one] };
                 all.push(other);
                 return Relation::And(all);
@@ -66,7 +67,8 @@ impl Compiler {
                 Relation::Or([one, other].map(|it| self.relation(it, alternative)).into())
             }
             Expr::Exists(name, set, body) => {
-                let (set, (slot, body)) = (self.set(set), self.binding(name, |it| it.relation(body, at)));
+                let set = self.set(set);
+                let (slot, body) = self.binding(name, |it| it.relation(body, at));
                 Relation::Exists(slot, set, body.into())
             }
             Expr::Forall(name, set, body) => {
@@ -106,7 +108,8 @@ impl Compiler {
     }
 
     fn action(&mut self, label: &str, body: &Expr, at: Position) -> Relation {
-        let (number, parent) = (self.sites.len(), self.site);
+        let number = self.sites.len();
+        let parent = self.site;
         self.sites.push(Site {
             action: label.parse().expect("the label of an action is its number"),
             parent,
@@ -117,13 +120,15 @@ impl Compiler {
         });
         self.site = Some(number);
         let body = self.relation(body, at);
-        (self.site, self.sites[number].assigns) = (parent, body.assigns());
+        self.site = parent;
+        self.sites[number].assigns = body.assigns();
         Relation::Action(number, body.into())
     }
 
     /// `ENABLED` rebinds all primed names, even within an action that has assigned some.
     pub(super) fn enabled(&mut self, action: &Expr) -> Code<bool> {
-        let (action, primed) = (self.relation(action, Position::Enabled), self.primed.clone());
+        let action = self.relation(action, Position::Enabled);
+        let primed = self.primed.clone();
         Box::new(move |m| {
             let outer: Vec<_> = primed.iter().map(|slot| m.slots[*slot].take()).collect();
             let target = m.target.take();
@@ -207,8 +212,10 @@ fn branches<T>(
     }
     let mut holds = false;
     for branch in all {
-        let (is_skipped, depth, printed, mut fails_later) =
-            (holds && is_ordered, m.actions.len(), m.printed.len(), false);
+        let is_skipped = holds && is_ordered;
+        let depth = m.actions.len();
+        let printed = m.printed.len();
+        let mut fails_later = false;
         let result = run(branch, m, &mut |m| {
             holds = true;
             then(m).inspect_err(|_| fails_later = true)

@@ -56,7 +56,7 @@ fn get<'a>(function: &'a Value, key: &Value) -> Option<&'a Value> {
     match (function, key) {
         (Value::Fn(pairs), _) => pairs.get(key),
         (Value::Record(fields), Value::Str(name)) => fields.get(name),
-        (Value::Tuple(items), Value::Int(place @ 1..)) => items.get(*place as usize - 1),
+        (Value::Tuple(items), Value::Int(index @ 1..)) => items.get(*index as usize - 1),
         _ => None,
     }
 }
@@ -98,7 +98,7 @@ pub(super) fn part_mut<'a>(function: &'a mut Value, key: &Value) -> Run<&'a mut 
     let found = match (function, key) {
         (Value::Fn(pairs), _) => Arc::make_mut(pairs).get_mut(key),
         (Value::Record(fields), Value::Str(name)) => Arc::make_mut(fields).get_mut(name),
-        (Value::Tuple(items), Value::Int(place)) => Arc::make_mut(items).get_mut(*place as usize - 1),
+        (Value::Tuple(items), Value::Int(index)) => Arc::make_mut(items).get_mut(*index as usize - 1),
         _ => None,
     };
     Ok(found.expect("`get` found the key"))
@@ -106,7 +106,8 @@ pub(super) fn part_mut<'a>(function: &'a mut Value, key: &Value) -> Run<&'a mut 
 
 pub(super) fn merge(one: Value, other: Value) -> Run<Value> {
     let pairs = |it: &Value| it.as_function_map().map_or_else(|| mismatch("a function", it), Ok);
-    let (first, mut all) = (pairs(&one)?, pairs(&other)?);
+    let first = pairs(&one)?;
+    let mut all = pairs(&other)?;
     all.extend(first);
     Ok(Value::func(all))
 }
@@ -138,7 +139,7 @@ pub(super) fn product(sets: &[Set], make: &dyn Fn(Vec<Value>) -> Value) -> Value
 
 pub(super) fn subsets(base: &Set) -> Value {
     let subset = |bits: usize| {
-        let chosen = base.iter().enumerate().filter(|(place, _)| bits >> place & 1 == 1);
+        let chosen = base.iter().enumerate().filter(|(index, _)| bits >> index & 1 == 1);
         Value::set(chosen.map(|(_, element)| element.clone()).collect())
     };
     Value::set((0..1 << base.len()).map(subset).collect())

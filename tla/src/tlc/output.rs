@@ -56,14 +56,17 @@ const SPOILS_THE_VERDICT: &[(u32, &str)] = &[
 pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) -> Result<Report, String> {
     let messages = messages(output);
     let mut violated: Option<Option<String>> = None;
-    let mut story = Vec::new();
-    let (mut distinct, mut depth, mut success) = (None, None, false);
-    let (mut warnings, mut repeats_from) = (Vec::new(), None);
+    let mut states = Vec::new();
+    let mut distinct = None;
+    let mut depth = None;
+    let mut success = false;
+    let mut warnings = Vec::new();
+    let mut repeats_from = None;
     let has_failed_assertion = messages.iter().any(|message| message.code == ASSERTION_FAILED);
-    for (place, message) in messages.iter().enumerate() {
+    for (index, message) in messages.iter().enumerate() {
         // If an initial state is the counterexample, it is part of the message.
         if let Some((_, state)) = message.text.split_once(" by the initial state:") {
-            story.push(moment(state));
+            states.push(moment(state));
         }
         match message.code {
             code if INVARIANT_VIOLATED.contains(&code) => {
@@ -75,10 +78,10 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
             }
             DEADLOCK => violated = Some(Some(Violation::DEADLOCK.into())),
             ASSUMPTION_FALSE => {
-                let place =
+                let index =
                     message.text.trim().trim_start_matches("Assumption ").trim_end_matches(" is false.");
-                let (line, module) =
-                    (place.split(',').next().unwrap_or(place), place.rsplit(' ').next().unwrap_or(place));
+                let line = index.split(',').next().unwrap_or(index);
+                let module = index.rsplit(' ').next().unwrap_or(index);
                 violated = Some(Some(format!("the ASSUME in {line} of {module}")));
             }
             ASSERTION_FAILED => {
@@ -89,20 +92,20 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
             }
             EXCEPTION | NESTED_EXPRESSIONS if has_failed_assertion => {}
             code if has_failed_assertion && EVALUATION_FAILED.contains(&code) => {}
-            STUTTERING => repeats_from = Some(story.len()),
+            STUTTERING => repeats_from = Some(states.len()),
             BACK_TO_STATE => {
                 repeats_from =
                     message.text.split(|c: char| !c.is_ascii_digit()).find_map(|it| it.parse().ok())
             }
             code if BEHAVIOUR_FOLLOWS.contains(&code) => {}
-            STATE => story.push(moment(message.text)),
+            STATE => states.push(moment(message.text)),
             SUCCESS => success = true,
             STATISTICS => distinct = number_before(message.text, " distinct states"),
             DEPTH => depth = number_before(message.text, "."),
             _ if [ERROR, BUG].contains(&message.class) => {
                 let is_wrapped = message.code == EXCEPTION && message.text.trim_end().ends_with(':');
-                let cause = messages.get(place + 1).filter(|_| is_wrapped);
-                let places = messages[place + 1..].iter().filter(|it| it.code == NESTED_EXPRESSIONS).take(1);
+                let cause = messages.get(index + 1).filter(|_| is_wrapped);
+                let places = messages[index + 1..].iter().filter(|it| it.code == NESTED_EXPRESSIONS).take(1);
                 let texts: Vec<_> =
                     [message].into_iter().chain(cause).chain(places).map(|it| it.text.trim()).collect();
                 return Err(format!("{} {}", texts.join("\n"), complaints(output)).trim().to_owned());
@@ -117,9 +120,9 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
     }
     let outcome = match (violated, success, distinct) {
         (Some(property), false, _) => Outcome {
-            depth: story.len() as u64,
-            distinct: distinct.unwrap_or(story.len() as u64),
-            verdict: Verdict::Violated(Violation { property, story }),
+            depth: states.len() as u64,
+            distinct: distinct.unwrap_or(states.len() as u64),
+            verdict: Verdict::Violated(Violation { property, story: states }),
         },
         (None, true, Some(distinct)) => {
             Outcome { verdict: Verdict::Holds, distinct, depth: depth.unwrap_or(0) }
@@ -241,7 +244,7 @@ mod tests {
     #[test]
     fn what_is_violated_has_the_name_that_tlc_gives_it() {
         let place = "line 122, col 23 to line 122, col 41 of module TwoPhase";
-        for (code, text, said) in [
+        for (code, text, expected) in [
             (2107, "Invariant TypeOK is violated by the initial state:\nx = 1", Some("TypeOK")),
             (2110, "Invariant Agreement is violated.", Some("Agreement")),
             (2108, "Property Refines is violated by the initial state:\nx = 1", Some("Refines")),
@@ -252,10 +255,12 @@ mod tests {
             let output = message(code, ERROR, text)
                 + &message(2217, 4, "1: <Initial predicate>\n/\\ x = 1")
                 + &message(2199, 0, "12 states generated, 5 distinct states found, 0 states left on queue.");
-            let found =
-                read(&output, &|said| said.map(str::to_owned)).expect("it is a verdict").outcome.verdict;
+            let found = read(&output, &|expected| expected.map(str::to_owned))
+                .expect("it is a verdict")
+                .outcome
+                .verdict;
             let Verdict::Violated(violation) = found else { panic!("{text}: {found:?}") };
-            assert_eq!(violation.property.as_deref(), said, "{text}");
+            assert_eq!(violation.property.as_deref(), expected, "{text}");
         }
     }
 

@@ -6,18 +6,18 @@ use std::{fs, path::Path};
 
 /// Returns the name of the violated property, as far as it can be known.
 ///
-/// `said` is TLC's description of it, `cfg` is the text of the model's cfg, and `folder` contains the modules.
-pub(super) fn name_of(said: Option<&str>, cfg: &str, folder: &Path) -> Option<String> {
+/// `reported` is TLC's description of it, `cfg` is the text of the model's cfg, and `folder` contains the modules.
+pub(super) fn name_of(reported: Option<&str>, cfg: &str, folder: &Path) -> Option<String> {
     let properties = properties(cfg);
     // With only one candidate, TLC's description does not matter.
     if let [only] = properties[..] {
         return Some(only.to_owned());
     }
-    let said = said?;
-    if properties.contains(&said) {
-        return Some(said.to_owned());
+    let reported = reported?;
+    if properties.contains(&reported) {
+        return Some(reported.to_owned());
     }
-    Some(definition_at(said, folder).unwrap_or_else(|| said.to_owned()))
+    Some(definition_at(reported, folder).unwrap_or_else(|| reported.to_owned()))
 }
 
 /// Returns the names below `PROPERTY` or `PROPERTIES`.
@@ -51,18 +51,18 @@ mod tests {
 
     #[test]
     fn a_property_is_named_whatever_tlc_calls_it() {
-        let shelf = SpecDir::unpack().expect("the specs are packed");
-        let folder = shelf.folder().join("atomic-commit");
+        let specs = SpecDir::unpack().expect("the specs are packed");
+        let folder = specs.folder().join("atomic-commit");
         let spec = fs::read_to_string(folder.join("TwoPhase.tla")).expect("it is there");
         let line = 1 + spec.lines().position(|line| line.starts_with("Refines ==")).expect("it refines");
         let place = format!("line {line}, col 23 to line {line}, col 41 of module TwoPhase");
-        let name = |said: Option<&str>, cfg| name_of(said, cfg, &folder);
+        let name = |reported: Option<&str>, cfg| name_of(reported, cfg, &folder);
 
         assert_eq!(name(Some(&place), SEVERAL).as_deref(), Some("Refines"));
         assert_eq!(name(Some("Agreement"), SEVERAL).as_deref(), Some("Agreement"));
         assert_eq!(name(None, SEVERAL), None, "it may be either");
-        for said in [None, Some("Part"), Some(&*place)] {
-            assert_eq!(name(said, "PROPERTY Whole\nCONSTANT N = 1").as_deref(), Some("Whole"));
+        for reported in [None, Some("Part"), Some(&*place)] {
+            assert_eq!(name(reported, "PROPERTY Whole\nCONSTANT N = 1").as_deref(), Some("Whole"));
         }
         // A location that cannot be resolved is still reported.
         let elsewhere = "line 1, col 1 to line 1, col 2 of module Nowhere";

@@ -43,7 +43,8 @@ fn with_kinds(
     let (names, scope) = Names::of(modules, &root.name)?;
     let replacements = replacements(&names, scope, config, purpose)?;
     let mut lowering = Lowering::new(names, scope, replacements, purpose, &root.at);
-    (lowering.mixes_kinds, lowering.ranks) = (are_mixed, Ranks::of(modules, &root.name, &config.words));
+    lowering.mixes_kinds = are_mixed;
+    lowering.ranks = Ranks::of(modules, &root.name, &config.words);
     let cx = Context { scope, is_primed: false, role: Role::Value, enabling: None };
     let mut model =
         Translated::empty(lowering.names.variables.iter().map(|name| intern(name)).collect(), &root.at);
@@ -71,7 +72,8 @@ fn with_kinds(
         (!mem::take(&mut lowering.primed).is_disjoint(&own)).then(|| name_of(node).into())
     };
     for node in &config.invariants {
-        let (name, invariant) = (name_of(node), lowering.up_to(Level::State, node, cx));
+        let name = name_of(node);
+        let invariant = lowering.up_to(Level::State, node, cx);
         model.about_actions.extend(about_actions(&mut lowering, node));
         let level = lowering.names.lookup(scope, name).map(|it| lowering.names.entries[it].leveled.level);
         if invariant.is_err() && level == Some(Level::Temporal) {
@@ -152,7 +154,8 @@ const NO_SPECIFICATION: &str = r"a SPECIFICATION that is not Init /\ [][Next]_va
 
 impl<'a> Lowering<'a> {
     fn up_to(&mut self, level: Level, node: &'a Node, cx: Context) -> Result<Expr, Fault> {
-        (self.level, self.at) = (Level::Constant, &node.at);
+        self.level = Level::Constant;
+        self.at = &node.at;
         let formula = self.formula(node, cx)?;
         if self.level > level {
             return Err(node
@@ -216,7 +219,8 @@ fn replacements<'a>(
 
 /// Splits a SPECIFICATION into its parts. Returns `None` if its shape is not supported.
 fn specify(spec: &mut Spec, formula: Expr) -> Option<()> {
-    let (mut parts, mut init) = (vec![formula], Vec::new());
+    let mut parts = vec![formula];
+    let mut init = Vec::new();
     while let Some(part) = parts.pop() {
         match part {
             _ if !is_temporal(&part) => init.push(part),

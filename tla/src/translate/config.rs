@@ -38,9 +38,11 @@ pub(super) enum Replacement {
 impl Config {
     pub(super) fn parse(file: &Arc<str>, text: &str) -> Result<Config, Fault> {
         let tokens = tokens::of_cfg(file, text)?;
-        let (mut parser, mut config) = (Parser::new(file, &tokens), Config::default());
+        let mut parser = Parser::new(file, &tokens);
+        let mut config = Config::default();
         while !parser.is(END) {
-            let (at, word) = (parser.place(), &parser.ahead(0).text);
+            let at = parser.place();
+            let word = &parser.ahead(0).text;
             let Some(&section) = SECTIONS.iter().find(|section| *section == word) else {
                 return Err(no_section(&at, word)
                     .unwrap_or_else(|| parser.unexpected("a keyword such as SPECIFICATION")));
@@ -53,7 +55,8 @@ impl Config {
                         "the entries of {section} are separated by spaces; remove the `,`"
                     )));
                 }
-                let (at, name) = (parser.place(), parser.name()?);
+                let at = parser.place();
+                let name = parser.name()?;
                 if section != "CONSTANT" {
                     names.push(Node::new(at, Form::Call(vec![name], Vec::new())));
                 } else if config.constants.iter().any(|(_, other, _)| *other == name) {
@@ -73,8 +76,8 @@ impl Config {
                         if parser.is("<<") || parser.is("[") { None } else { Some(value(&mut parser)?) };
                     config.words.extend(tokens[first..parser.next].iter().map(|it| it.text.clone()));
                     let ends = [",", "CONSTANT", END].into_iter().any(|sign| parser.is(sign));
-                    let goes_on = parser.ahead(0).sort == Sort::Sign && !ends;
-                    let Some(value) = value.filter(|_| !goes_on) else {
+                    let should_continue = parser.ahead(0).sort == Sort::Sign && !ends;
+                    let Some(value) = value.filter(|_| !should_continue) else {
                         return Err(at.mistake(format!(
                             "a cfg has no ranges or other expressions; list a set as in `{name} = {{1, 2, 3}}`, or define \
                              `MC{name} == …` in the module and write `{name} <- MC{name}`"

@@ -81,7 +81,8 @@ impl Parser<'_> {
         if self.depth > MAX_DEPTH {
             return Err(self.place().refuse(format!("an expression that nests more than {MAX_DEPTH} deep")));
         }
-        let (start, mut node) = (self.next, self.prefixed(left)?);
+        let start = self.next;
+        let mut node = self.prefixed(left)?;
         node.span = start..self.next;
         while let Some(right) = self.operator(BUILTIN_INFIX).or_else(|| self.operator(DEFINABLE_INFIX)) {
             match left {
@@ -91,7 +92,8 @@ impl Parser<'_> {
                 Some(left) if right.low <= left.high => return Err(self.conflict(left, right)),
                 _ => {}
             }
-            let (at, is_builtin) = (self.place(), self.operator(BUILTIN_INFIX).is_some());
+            let at = self.place();
+            let is_builtin = self.operator(BUILTIN_INFIX).is_some();
             self.next += 1;
             let mut operands = vec![node, self.operand_of(Some(right))?];
             // `A \X B \X C` is a set of triples.
@@ -153,7 +155,8 @@ impl Parser<'_> {
 
     fn bulleted(&mut self, bullet: &'static str) -> Result<Form, Fault> {
         let column = self.ahead(0).column;
-        let (outer, mut items) = (mem::replace(&mut self.bullet, column), Vec::new());
+        let outer = mem::replace(&mut self.bullet, column);
+        let mut items = Vec::new();
         while self.is_ahead(0, bullet) && self.ahead(0).column == column {
             self.next += 1;
             items.push(self.expression()?);
@@ -228,9 +231,11 @@ impl Parser<'_> {
     }
 
     fn primary(&mut self) -> Result<Node, Fault> {
-        let (at, token) = (self.place(), self.peek().ok_or_else(|| self.unexpected(""))?);
+        let at = self.place();
+        let token = self.peek().ok_or_else(|| self.unexpected(""))?;
         if token.sort == Sort::Name {
-            let (path, mut arguments) = (self.path()?, Vec::new());
+            let path = self.path()?;
+            let mut arguments = Vec::new();
             if self.take("(") {
                 arguments = self.list(Self::expression)?;
                 self.expect(")")?;

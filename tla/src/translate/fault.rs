@@ -57,8 +57,9 @@ impl Fault {
             (0..digits.len()).step_by(2).map(|at| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok());
         let text = String::from_utf8(bytes.collect::<Option<_>>()?).ok()?;
         let mut parts = text.splitn(4, '\n');
-        let (line, is_mistake, what) =
-            (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?, parts.next()?.into());
+        let line = parts.next()?.parse().ok()?;
+        let is_mistake = parts.next()?.parse().ok()?;
+        let what = parts.next()?.into();
         Some(Fault { at: Place { file: parts.next()?.into(), line }, what, is_mistake })
     }
 

@@ -64,7 +64,8 @@ impl Kinds {
     pub(super) fn unify(&mut self, one: Kind, other: Kind) -> bool {
         let mut pairs = vec![(one, other)];
         while let Some((one, other)) = pairs.pop() {
-            let (one, other) = (self.root(one), self.root(other));
+            let one = self.root(one);
+            let other = self.root(other);
             match (&self.0[one.0], &self.0[other.0]) {
                 _ if one == other => continue,
                 (Shape::Unknown, _) => {}

@@ -39,13 +39,13 @@ fn level_error(at: &Place) -> Fault {
 
 impl Names<'_> {
     /// Rejects parts above this level, and applies the same limit to later arguments for their parameters.
-    pub(super) fn limit(&mut self, at: &Place, parts: &[Leveled], most: Level) -> Result<Leveled, Fault> {
+    pub(super) fn limit(&mut self, at: &Place, parts: &[Leveled], max: Level) -> Result<Leveled, Fault> {
         let all = joined(parts);
         for parameter in &all.parameters {
             let entry = &mut self.entries[*parameter];
-            entry.most = entry.most.min(most);
+            entry.most = entry.most.min(max);
         }
-        if all.level > most { Err(level_error(at)) } else { Ok(all) }
+        if all.level > max { Err(level_error(at)) } else { Ok(all) }
     }
 
     pub(super) fn level_of_call(
@@ -57,16 +57,16 @@ impl Names<'_> {
         if matches!(self.entries[entry].meaning, Meaning::Standard(_)) {
             return self.limit(at, arguments, Level::Action);
         }
-        let (body, parameters) =
-            (self.entries[entry].leveled.clone(), self.entries[entry].parameters.clone());
+        let body = self.entries[entry].leveled.clone();
+        let parameters = self.entries[entry].parameters.clone();
         let mut call = body.clone();
         call.parameters.retain(|it| !parameters.contains(it));
         if parameters.is_empty() {
             return Ok(call.join(&joined(arguments)));
         }
         for (parameter, argument) in iter::zip(parameters, arguments) {
-            let most = self.entries[parameter].most;
-            self.limit(at, std::slice::from_ref(argument), most)?;
+            let max = self.entries[parameter].most;
+            self.limit(at, std::slice::from_ref(argument), max)?;
             if body.parameters.contains(&parameter) {
                 call = call.join(argument);
             }

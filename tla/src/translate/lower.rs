@@ -117,7 +117,8 @@ impl<'a> Lowering<'a> {
         purpose: Purpose<'a>,
         at: &'a Place,
     ) -> Self {
-        let (kinds, level) = (Kinds::new(), Level::Constant);
+        let kinds = Kinds::new();
+        let level = Level::Constant;
         let (actions, used, primed, variables, recursions, size, depth) = Default::default();
         Lowering {
             declared: names.entries.len(),
@@ -142,7 +143,8 @@ impl<'a> Lowering<'a> {
     }
 
     pub(super) fn lower(&mut self, node: &'a Node, cx: Context) -> Result<Term, Fault> {
-        (self.size, self.depth) = (self.size + 1, self.depth + 1);
+        self.size = self.size + 1;
+        self.depth = self.depth + 1;
         if self.size > MAX_NODES || self.depth > MAX_DEPTH {
             return Err(node.at.refuse("definitions that grow this large when they are expanded"));
         }
@@ -168,7 +170,9 @@ impl<'a> Lowering<'a> {
         };
         let level = self.level;
         self.is_in_action = was_in_action;
-        (self.level, self.at, self.depth) = (level.max(outer.0), outer.1, self.depth - 1);
+        self.level = level.max(outer.0);
+        self.at = outer.1;
+        self.depth = self.depth - 1;
         Ok(Term { expr, kind, level })
     }
 
@@ -311,15 +315,19 @@ impl<'a> Lowering<'a> {
             self.recursions.iter().find(|it| it.entry == entry && it.is_primed == cx.is_primed)
         {
             values.insert(0, call2(Expr::Add, Expr::Var(outer.depth.clone()), int(1)));
-            let (call, result) = (Expr::FnCall(outer.name.clone(), values), outer.result);
+            let call = Expr::FnCall(outer.name.clone(), values);
+            let result = outer.result;
             iter::zip(outer.parameters.clone(), kinds).for_each(|(one, other)| self.unify(one, other));
             return Ok((call, result));
         }
         let Meaning::Defined { definition, scope, .. } = self.names.entries[entry].meaning else {
             return Err(self.at.refuse("a name without a value"));
         };
-        let (name, depth, result) = (self.fresh(&definition.name), self.fresh("depth"), self.kinds.unknown());
-        let (is_primed, parameters) = (cx.is_primed, kinds.clone());
+        let name = self.fresh(&definition.name);
+        let depth = self.fresh("depth");
+        let result = self.kinds.unknown();
+        let is_primed = cx.is_primed;
+        let parameters = kinds.clone();
         self.recursions.push(Recursion {
             entry,
             is_primed,
@@ -328,14 +336,15 @@ impl<'a> Lowering<'a> {
             parameters,
             result,
         });
-        let (mut cx, mut formals) = (cx.within(scope), vec![Expr::Var(depth.clone())]);
+        let mut cx = cx.within(scope);
+        let mut formals = vec![Expr::Var(depth.clone())];
         let body = match &definition.body.form {
             Form::Binding(_, binders, body) if definition.is_recursive_function => {
                 let (name, domain, key, scope) = self.as_one_binder(binders, cx)?;
                 self.unify(key, kinds[0]);
                 formals.push(Expr::Var(name.clone()));
-                let (is_key, body) =
-                    (self.member(&Expr::Var(name), domain), self.value(body, result, cx.within(scope))?);
+                let is_key = self.member(&Expr::Var(name), domain);
+                let body = self.value(body, result, cx.within(scope))?;
                 or_fail(
                     is_key,
                     body,
@@ -378,7 +387,8 @@ impl<'a> Lowering<'a> {
                         && !it.is_recursive_function
                         && self.names.lookup(cx.scope, &it.name).is_none() =>
                 {
-                    let (name, term) = (self.fresh(&it.name), self.lower(&it.body, cx)?);
+                    let name = self.fresh(&it.name);
+                    let term = self.lower(&it.body, cx)?;
                     let function =
                         Expr::FnDef(self.fresh("key"), Expr::SetEnum(vec![int(0)]).into(), term.expr.into());
                     let expr = call2(Expr::FnApp, Expr::Var(name.clone()), int(0));
@@ -438,7 +448,8 @@ impl<'a> Lowering<'a> {
 
     /// Returns the set of all model values of the cfg.
     pub(super) fn model_values(&self) -> Expr {
-        let (mut all, mut open) = (BTreeSet::new(), Vec::new());
+        let mut all = BTreeSet::new();
+        let mut open = Vec::new();
         for (_, replacement) in &self.replacements {
             if let Replacement::Value(value) = replacement {
                 open.push(value);

@@ -47,13 +47,15 @@ impl Parsed {
     }
 
     pub(crate) fn translate(&self, model: &crate::Module) -> Result<Translated, Fault> {
-        let (root, (file, text)) = (model.tla.file_stem().unwrap_or_default(), read(&model.cfg)?);
+        let root = model.tla.file_stem().unwrap_or_default();
+        let (file, text) = read(&model.cfg)?;
         let root = &self.0[&*root.to_string_lossy()];
         behaviour::translate(&self.0, root, &Config::parse(&file, &text)?, Purpose::Model)
     }
 
     pub(crate) fn with(&self, mutant: &Mutant) -> Result<Parsed, Fault> {
-        let (mut tokens, mut copy) = (self.0[&mutant.module].tokens.clone(), self.clone());
+        let mut tokens = self.0[&mutant.module].tokens.clone();
+        let mut copy = self.clone();
         let Token { line, column, .. } = tokens[mutant.replaced.start];
         let mut new = tokens::of_cfg(&mutant.file, &mutant.by)?;
         new.pop();
@@ -64,7 +66,8 @@ impl Parsed {
 
     /// Returns the files to mutate, each with its mutants in the order of the text. A module `MC…` beside a spec has only its bounds.
     pub(crate) fn mutants(&self) -> Result<BTreeMap<Arc<str>, Vec<Mutant>>, Fault> {
-        let (mut actions, mut all) = (BTreeSet::new(), BTreeMap::new());
+        let mut actions = BTreeSet::new();
+        let mut all = BTreeMap::new();
         let every = || self.0.values().flat_map(|module| definitions(module).map(move |it| (module, it)));
         while let Some((_, (name, _))) = every()
             .find(|(module, (name, body))| !actions.contains(name) && is_action(module, body, &actions))
@@ -75,7 +78,8 @@ impl Parsed {
         let has_spec = specs.clone().any(|it| !it.name.starts_with("MC"));
         for module in specs.filter(|it| !(has_spec && it.name.starts_with("MC"))) {
             let (file, text) = read(module.at.file.as_ref().as_ref())?;
-            let (mut found, states) = (Vec::new(), &States::of(&self.0, &module.name));
+            let mut found = Vec::new();
+            let states = &States::of(&self.0, &module.name);
             for (definition, body) in definitions(module) {
                 let actions = actions.clone();
                 Finder { module, text: &text, definition, actions, states, found: &mut found }
@@ -165,7 +169,8 @@ impl<'a> Finder<'a, '_> {
     fn compare(&mut self, node: &Node, sign: &str, operands: &'a [Node]) {
         let flip = FLIPS.iter().flat_map(|&(a, b)| [(a, b), (b, a)]).find(|(from, _)| *from == sign);
         if let (Some((_, flipped)), [left, right]) = (flip, operands) {
-            let (written, value) = (self.written(left.span.clone()), self.written(right.span.clone()));
+            let written = self.written(left.span.clone());
+            let value = self.written(right.span.clone());
             match written.strip_suffix('\'').filter(|_| ["=", r"\in"].contains(&sign)) {
                 Some(variable) if variable == value => {}
                 Some(variable) => {
@@ -192,13 +197,13 @@ impl<'a> Finder<'a, '_> {
 
     /// Adds the mutant that replaces some of the tokens that are shown.
     fn add(&mut self, shown: &Range<usize>, replaced: Range<usize>, by: &str) {
-        let (left, right) =
-            (self.written(shown.start..replaced.start), self.written(replaced.end..shown.end));
+        let left = self.written(shown.start..replaced.start);
+        let right = self.written(replaced.end..shown.end);
         let space = |is_tight: bool| if is_tight { "" } else { " " };
         let ahead = space(left.ends_with(['(', '{', '[']) || by.is_empty());
         let behind = space(right.starts_with([']', ')', '}', ',']));
-        let (before, after) =
-            (self.written(shown.clone()), format!("{left}{ahead}{by}{behind}{right}").trim().to_owned());
+        let before = self.written(shown.clone());
+        let after = format!("{left}{ahead}{by}{behind}{right}").trim().to_owned();
         if before == after {
             return;
         }

@@ -36,7 +36,8 @@ impl<'a> Lowering<'a> {
             ("'", [inner]) => self.primed(inner, cx),
             ("IF", [condition, then, otherwise]) => {
                 let condition = self.value(condition, Kind::BOOLEAN, cx)?;
-                let (then, otherwise) = (self.lower(then, cx)?, self.lower(otherwise, cx)?);
+                let then = self.lower(then, cx)?;
+                let otherwise = self.lower(otherwise, cx)?;
                 self.unify(then.kind, otherwise.kind);
                 if cx.role == Role::Value && self.level == Level::Temporal {
                     let negation = call1(Expr::Not, condition.clone());
@@ -48,7 +49,8 @@ impl<'a> Lowering<'a> {
                 Ok((if_else(condition, then.expr, otherwise.expr), then.kind))
             }
             ("CASE", _) => {
-                let (kind, mut arms) = (self.kinds.unknown(), Vec::new());
+                let kind = self.kinds.unknown();
+                let mut arms = Vec::new();
                 for arm in operands.chunks(2) {
                     let guard = if let [guard, _] = arm {
                         self.value(guard, Kind::BOOLEAN, cx)?
@@ -86,7 +88,8 @@ impl<'a> Lowering<'a> {
                 Ok((self.sized(Expr::Cartesian(sets)), self.kinds.set(tuple)))
             }
             ("->", [keys, values]) => {
-                let ((keys, key), (values, value)) = (self.set(keys, cx)?, self.set(values, cx)?);
+                let (keys, key) = self.set(keys, cx)?;
+                let (values, value) = self.set(values, cx)?;
                 let function = self.kinds.function(key, value);
                 Ok((self.sized(call2(Expr::FunctionSet, keys, values)), self.kinds.set(function)))
             }
@@ -106,7 +109,8 @@ impl<'a> Lowering<'a> {
                 Ok((self.sized(call1(Expr::Powerset, base)), self.kinds.set(subset)))
             }
             ("UNION", [sets]) => {
-                let ((sets, set), element) = (self.set(sets, cx)?, self.kinds.unknown());
+                let (sets, set) = self.set(sets, cx)?;
+                let element = self.kinds.unknown();
                 let kind = self.kinds.set(element);
                 self.unify(set, kind);
                 Ok((call1(Expr::BigUnion, sets), kind))
@@ -164,7 +168,8 @@ impl<'a> Lowering<'a> {
             }
             ("~", [inner]) => call1(Expr::Not, self.value(inner, Kind::BOOLEAN, cx)?),
             ("=>", [when, then]) => {
-                let (when, then) = (self.value(when, Kind::BOOLEAN, cx)?, self.formula(then, cx)?);
+                let when = self.value(when, Kind::BOOLEAN, cx)?;
+                let then = self.formula(then, cx)?;
                 if cx.role == Role::Value {
                     call2(Expr::Implies, when, then)
                 } else {
@@ -254,10 +259,13 @@ impl<'a> Lowering<'a> {
 
     /// Translates an operator of a standard module.
     pub(super) fn standard(&mut self, name: &str, arguments: &[usize], cx: Context) -> Lowered {
-        let (cx, number, item, key) =
-            (cx.with(Role::Value), Kind::NUMBER, self.kinds.unknown(), self.kinds.unknown());
-        let (sequence, set, function) =
-            (self.kinds.function(number, item), self.kinds.set(item), self.kinds.function(key, item));
+        let cx = cx.with(Role::Value);
+        let number = Kind::NUMBER;
+        let item = self.kinds.unknown();
+        let key = self.kinds.unknown();
+        let sequence = self.kinds.function(number, item);
+        let set = self.kinds.set(item);
+        let function = self.kinds.function(key, item);
         let (parameters, result): (&[Kind], Kind) = match name {
             "TRUE" | "FALSE" => return Ok((truth(name == "TRUE"), Kind::BOOLEAN)),
             "BOOLEAN" => {
@@ -315,7 +323,9 @@ impl<'a> Lowering<'a> {
     fn applied(&self, name: &str, values: Vec<Expr>) -> Expr {
         let mut values = values.into_iter();
         let mut next = || values.next().unwrap_or(Expr::Any);
-        let (a, b, c) = (next(), next(), next());
+        let a = next();
+        let b = next();
+        let c = next();
         let infinite = |domain| self.sized(Expr::Lit(Value::IntSet(domain)));
         let is_positive = |it: &Expr| matches!(it, Expr::Lit(Value::Int(1..)));
         match name {

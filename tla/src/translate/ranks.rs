@@ -55,7 +55,8 @@ impl Ranks {
         });
         // Synod's own text of `Bags` is not the one that TLC reads.
         let own = modules.values().filter(|it| *it.at.file != *"Bags").map(|it| (&*it.name, Words::of(it)));
-        let (all, mut analysed) = (standard.chain(own).collect(), Vec::new());
+        let all = standard.chain(own).collect();
+        let mut analysed = Vec::new();
         analysis_order(&all, root, &mut analysed);
         let built_in = RESERVED.split(' ').chain(BUILT_IN.split(' ')).map(|word| (word, false));
         let names =
@@ -69,7 +70,8 @@ impl Ranks {
                 module.tokens.iter().filter(|it| it.sort == Sort::Sign && it.text == "INSTANCE").count();
             written > module.units.iter().filter(|unit| matches!(unit.what, What::Instance { .. })).count()
         });
-        let (known, mut ranks) = (if has_unread { up_to_root } else { usize::MAX }, HashMap::new());
+        let known = if has_unread { up_to_root } else { usize::MAX };
+        let mut ranks = HashMap::new();
         for (rank, (word, is_certain)) in words.enumerate().take(known) {
             if !ranks.contains_key(word) {
                 // A string may equal a sign or a number, which the two parsers do not split alike, or the name of a node of SANY's trees.
@@ -91,8 +93,8 @@ impl Ranks {
 
 impl<'a> Words<'a> {
     fn of(module: &'a Module) -> Self {
-        let (mut words, mut strings) =
-            (Words { names: vec![(&module.name, true)], ..Words::default() }, Vec::new());
+        let mut words = Words { names: vec![(&module.name, true)], ..Words::default() };
+        let mut strings = Vec::new();
         for unit in &module.units {
             match &unit.what {
                 What::Extends(other) => words.extended.push(other),
@@ -152,7 +154,8 @@ fn strings_of<'a>(node: &'a Node, all: &mut Vec<(&'a str, usize)>) {
 fn reading_order<'a>(all: &HashMap<&str, Words<'a>>, root: &'a str) -> Vec<&'a str> {
     let mut read = vec![root];
     loop {
-        let (mut visited, mut stack) = (Vec::new(), vec![root]);
+        let mut visited = Vec::new();
+        let mut stack = vec![root];
         while let Some(name) = stack.pop() {
             if read.contains(&name) && !visited.contains(&name) {
                 visited.push(name);

@@ -23,7 +23,8 @@ fn is_one_of(signs: &str, token: &Token) -> bool {
 impl Parser<'_> {
     /// Returns the error for the next token. `expected` names what would fit in its place.
     pub(super) fn unexpected(&self, expected: &str) -> Fault {
-        let (at, token @ Token { text, column, sort, .. }) = (self.place(), self.ahead(0));
+        let at = self.place();
+        let token @ Token { text, column, sort, .. } = self.ahead(0);
         let before = &self.tokens[self.next.saturating_sub(3)..self.next];
         let follows = |sign| before.last().is_some_and(|it| is_one_of(sign, it));
         let is_not_equal = text == "!" && self.is_ahead(1, "=") || text == "=" && follows("!");
@@ -73,17 +74,21 @@ impl Parser<'_> {
 
     /// Reads a unit of a module, or skips a definition or a theorem with a construct that the parser does not know.
     pub(super) fn unit_or_skip(&mut self, units: &mut Vec<Unit>) -> Result<(), Fault> {
-        let (start, count) = (self.next, units.len());
+        let start = self.next;
+        let count = units.len();
         // An expression ends before a sign that the parser does not know. Such a definition is only the beginning of the one that is written.
         let read = self.unit(units).and_then(|()| match self.ahead(0) {
             next if next.sort == Sort::Name || is_one_of(STARTS_A_UNIT, next) => Ok(()),
             _ => Err(self.unexpected("")),
         });
         let Err(fault) = read else { return Ok(()) };
-        (self.next, self.bullet, self.depth) = (start, 0, 0);
+        self.next = start;
+        self.bullet = 0;
+        self.depth = 0;
         units.truncate(count);
-        let (at, is_local, is_proof) =
-            (self.place(), self.take("LOCAL"), is_one_of("THEOREM USE HIDE", self.ahead(0)));
+        let at = self.place();
+        let is_local = self.take("LOCAL");
+        let is_proof = is_one_of("THEOREM USE HIDE", self.ahead(0));
         let end = self.end_of_unit(is_proof).filter(|_| !fault.is_mistake).ok_or_else(|| fault.clone())?;
         self.next += usize::from(is_proof);
         match self.head() {
@@ -102,23 +107,28 @@ impl Parser<'_> {
 
     /// Returns the first token after the current unit, or `None` if that is not certain, and to skip too much could drop an assumption.
     fn end_of_unit(&mut self, is_proof: bool) -> Option<usize> {
-        let (start, column) = (self.next, self.ahead(0).column);
-        let (mut lets, mut definitions, mut sequents) = (0, 0, 0);
-        for place in start + 1..self.tokens.len() {
-            let token = &self.tokens[place];
-            self.next = place;
+        let start = self.next;
+        let column = self.ahead(0).column;
+        let mut lets = 0;
+        let mut definitions = 0;
+        let mut sequents = 0;
+        for index in start + 1..self.tokens.len() {
+            let token = &self.tokens[index];
+            self.next = index;
             let begins_a_line =
-                self.tokens[place - 1].line < token.line && (!is_proof || token.column <= column);
-            let continues = is_one_of("== THEOREM", &self.tokens[place - 1]);
+                self.tokens[index - 1].line < token.line && (!is_proof || token.column <= column);
+            let continues = is_one_of("== THEOREM", &self.tokens[index - 1]);
             let is_next = token.text == END
                 || begins_a_line
                     && lets == 0
                     && !continues
                     && (is_one_of(STARTS_A_UNIT, token) || self.head().is_ok());
-            (self.next, self.bullet, self.depth) = (start, 0, 0);
+            self.next = start;
+            self.bullet = 0;
+            self.depth = 0;
             match &*token.text {
                 _ if is_next && token.sort != Sort::Text => {
-                    return (sequents == 0 && (is_proof || definitions == 1)).then_some(place);
+                    return (sequents == 0 && (is_proof || definitions == 1)).then_some(index);
                 }
                 _ if token.sort != Sort::Sign => {}
                 "LET" => lets += 1,

@@ -103,9 +103,11 @@ impl<'a> Names<'a> {
     }
 
     fn module(&mut self, module: &'a Module, family: &mut Family<'a>) -> Result<(Scope, Exports<'a>), Fault> {
-        let (first, instance) = (self.entries.len(), family.instance.map(|(number, ..)| number));
+        let first = self.entries.len();
+        let instance = family.instance.map(|(number, ..)| number);
         let everywhere = self.standard(&[EVERYWHERE]);
-        let (mut scope, mut exports) = (self.import(&module.at, Scope::default(), &everywhere)?, Vec::new());
+        let mut scope = self.import(&module.at, Scope::default(), &everywhere)?;
+        let mut exports = Vec::new();
         for unit in &module.units {
             let new = match &unit.what {
                 What::Extends(name) => self.exports(name, family)?,
@@ -222,7 +224,8 @@ impl<'a> Names<'a> {
             let scope = if *is_recursive_function { inner } else { outer };
             let scope = self.formals(&unit.at, scope, parameters.iter().map(|it| (&*it.name, it.arity)))?;
             let formals = parameters.iter().filter_map(|it| self.lookup(scope, &it.name)).collect();
-            let (entry, leveled) = (self.find(&unit.at, inner, name)?, self.check(body, scope)?);
+            let entry = self.find(&unit.at, inner, name)?;
+            let leveled = self.check(body, scope)?;
             self.entries[entry].parameters = formals;
             self.entries[entry].leveled = leveled;
         }
@@ -244,7 +247,9 @@ impl<'a> Names<'a> {
                     )));
                 }
                 if arities.len() != arguments.len() {
-                    let (name, takes, has) = (path.join("!"), arities.len(), arguments.len());
+                    let name = path.join("!");
+                    let takes = arities.len();
+                    let has = arguments.len();
                     let plural = if takes == 1 { "" } else { "s" };
                     return Err(node
                         .at

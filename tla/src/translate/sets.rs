@@ -196,7 +196,8 @@ impl<'a> Lowering<'a> {
     }
 
     pub(super) fn record(&mut self, is_set: bool, fields: &'a [(String, Node)], cx: Context) -> Lowered {
-        let (mut values, mut kinds) = (Vec::new(), Vec::new());
+        let mut values = Vec::new();
+        let mut kinds = Vec::new();
         for (name, node) in fields {
             let (value, kind) = if is_set { self.set(node, cx)? } else { self.any(node, cx)? };
             values.push((intern(name), value));
@@ -216,7 +217,8 @@ impl<'a> Lowering<'a> {
 
     /// Translates a key, and returns the kind of what a function of this kind has for it.
     pub(super) fn key(&mut self, function: Kind, node: &'a Node, cx: Context) -> Lowered {
-        let ((key, kind), value) = (self.any(node, cx)?, self.kinds.unknown());
+        let (key, kind) = self.any(node, cx)?;
+        let value = self.kinds.unknown();
         let needed = match &key {
             Expr::Lit(literal @ (Value::Int(_) | Value::Str(_))) => {
                 self.kinds.fields(kind, [(literal.clone(), value)])
@@ -233,9 +235,11 @@ impl<'a> Lowering<'a> {
         updates: &'a [(Vec<Node>, Node)],
         cx: Context,
     ) -> Lowered {
-        let ((function, whole), mut all) = (self.any(function, cx)?, Vec::new());
+        let (function, whole) = self.any(function, cx)?;
+        let mut all = Vec::new();
         for (path, value) in updates {
-            let (mut keys, mut kind) = (Vec::new(), whole);
+            let mut keys = Vec::new();
+            let mut kind = whole;
             for node in path {
                 let (key, inner) = self.key(kind, node, cx)?;
                 keys.push(key);
@@ -275,13 +279,15 @@ impl<'a> Lowering<'a> {
             return Ok((bound.into_iter().rfold(Expr::SetEnum(vec![body]), union), self.kinds.set(kind)));
         }
         if sign == r"\A" || sign == r"\E" {
-            let (of_sets, body) = (self.level, self.formula(body, cx)?);
+            let of_sets = self.level;
+            let body = self.formula(body, cx)?;
             if of_sets > Level::Constant && self.level == Level::Temporal {
                 return Err(self
                     .at
                     .refuse("a temporal formula within a quantifier over a set that is not constant"));
             }
-            let (is_guard, is_exists) = (self.tries_all(cx), sign == r"\E");
+            let is_guard = self.tries_all(cx);
+            let is_exists = sign == r"\E";
             let is_value = cx.role == Role::Value && self.level < Level::Temporal && self.purpose.is_model();
             // The engines agree on the order only for numbers. With other values, TLC may fail at any element before it reaches the
             // deciding one.
@@ -309,7 +315,8 @@ impl<'a> Lowering<'a> {
 
     /// TLC chooses the least candidate. The search knows TLC's order, and the evaluator of traces agrees with it only on numbers.
     fn choice(&mut self, fitting: Expr) -> Expr {
-        let (name, element) = (self.fresh("fitting"), self.fresh("element"));
+        let name = self.fresh("fitting");
+        let element = self.fresh("element");
         let all = || Expr::Var(name.clone());
         let count = || call1(Expr::Cardinality, all());
         let are_numbers = call2(Expr::Subset, all(), Expr::Lit(Value::IntSet(IntDomain::Int)));
@@ -344,9 +351,9 @@ impl<'a> Lowering<'a> {
     ) -> Result<(Arc<str>, Expr, Kind, Scope), Fault> {
         let count = binders.iter().map(|it| if it.is_tuple { 1 } else { it.names.len() }).sum::<usize>();
         let whole = self.fresh("key");
-        let part = |place: usize| call2(Expr::FnApp, Expr::Var(whole.clone()), int(place as i64 + 1));
+        let part = |index: usize| call2(Expr::FnApp, Expr::Var(whole.clone()), int(index as i64 + 1));
         let (mut bound, scope) =
-            self.bind_to(binders, cx, &|place, name| if count == 1 { name } else { part(place) })?;
+            self.bind_to(binders, cx, &|index, name| if count == 1 { name } else { part(index) })?;
         if count == 1 {
             let (name, set, kind) = bound.remove(0);
             return Ok((name, set, kind, scope));
@@ -366,13 +373,15 @@ impl<'a> Lowering<'a> {
         cx: Context,
         value: &dyn Fn(usize, Expr) -> Expr,
     ) -> Result<(Vec<Bound>, Scope), Fault> {
-        let (mut bound, mut scope) = (Vec::new(), cx.scope);
+        let mut bound = Vec::new();
+        let mut scope = cx.scope;
         for Binder { names, is_tuple, set } in binders {
             let set = set.as_ref().ok_or_else(|| {
                 self.at.refuse(format!(r"a bound name without a set: `{} \in …`", names[0]))
             })?;
             for group in names.chunks(if *is_tuple { names.len() } else { 1 }) {
-                let (name, (mut set, kind)) = (self.fresh(&group[0]), self.set(set, cx)?);
+                let name = self.fresh(&group[0]);
+                let (mut set, kind) = self.set(set, cx)?;
                 let whole = value(bound.len(), Expr::Var(name.clone()));
                 let mut parts = vec![(whole.clone(), kind)];
                 if *is_tuple {
@@ -385,8 +394,8 @@ impl<'a> Lowering<'a> {
                         set = or_fail(all_fit, set, &refusal);
                     }
                     let tuple = or_fail(fits(whole.clone()), whole, &refusal);
-                    let part = |place: usize| {
-                        (call2(Expr::FnApp, tuple.clone(), int(place as i64)), self.kinds.unknown())
+                    let part = |index: usize| {
+                        (call2(Expr::FnApp, tuple.clone(), int(index as i64)), self.kinds.unknown())
                     };
                     parts = (1..=group.len()).map(part).collect();
                     let needed = self.kinds.tuple(&parts.iter().map(|(_, kind)| *kind).collect::<Vec<_>>());

@@ -150,7 +150,8 @@ impl<'a> Parser<'a> {
 
     /// Reads one declaration or definition. A declaration of several names adds a unit for each.
     pub(super) fn unit(&mut self, units: &mut Vec<Unit>) -> Result<(), Fault> {
-        let (at, is_local) = (self.place(), self.take("LOCAL"));
+        let at = self.place();
+        let is_local = self.take("LOCAL");
         let all = if self.is("INSTANCE") {
             vec![self.instance(None)?]
         } else if is_local {
@@ -186,7 +187,8 @@ impl<'a> Parser<'a> {
     /// Reads a definition up to its `==`: the name, and the parameters of an operator or the binders of a function.
     pub(super) fn head(&mut self) -> Result<Head, Fault> {
         let mut name = self.name()?;
-        let (mut parameters, mut binders) = (Vec::new(), None);
+        let mut parameters = Vec::new();
+        let mut binders = None;
         if self.take("(") {
             parameters = self.list(Self::parameter)?;
             self.expect(")")?;
@@ -205,14 +207,16 @@ impl<'a> Parser<'a> {
     }
 
     fn definition(&mut self) -> Result<What, Fault> {
-        let (at, (name, parameters, binders)) = (self.place(), self.head()?);
+        let at = self.place();
+        let (name, parameters, binders) = self.head()?;
         if self.is("INSTANCE") {
             if !parameters.is_empty() || binders.is_some() {
                 return Err(at.refuse("an INSTANCE with parameters"));
             }
             return self.instance(Some(name));
         }
-        let (from, mut body) = (self.next, self.expression()?);
+        let from = self.next;
+        let mut body = self.expression()?;
         let is_named = |token: &Token| token.sort == Sort::Name && token.text == name;
         let is_recursive_function = binders.is_some() && self.tokens[from..self.next].iter().any(is_named);
         if let Some(binders) = binders {
@@ -234,7 +238,8 @@ impl<'a> Parser<'a> {
     }
 
     pub(super) fn parameter(&mut self) -> Result<Parameter, Fault> {
-        let (name, mut arity) = (self.name()?, 0);
+        let name = self.name()?;
+        let mut arity = 0;
         if self.take("(") {
             arity = self.list(|parser| parser.expect("_"))?.len();
             self.expect(")")?;
@@ -277,9 +282,9 @@ impl<'a> Parser<'a> {
     }
 
     pub(super) fn take(&mut self, sign: &str) -> bool {
-        let is_there = self.is(sign);
-        self.next += usize::from(is_there);
-        is_there
+        let exists = self.is(sign);
+        self.next += usize::from(exists);
+        exists
     }
 
     pub(super) fn expect(&mut self, sign: &str) -> Result<(), Fault> {

@@ -111,7 +111,8 @@ pub(crate) struct Lexeme {
 /// Splits any text into lexemes. A character that begins no token is a lexeme by itself, since TLC may still accept it.
 pub(crate) fn lexemes(text: &str) -> Vec<Lexeme> {
     let file = Arc::from("");
-    let (mut lexer, mut all) = (Lexer::new(&file, text), Vec::<Lexeme>::new());
+    let mut lexer = Lexer::new(&file, text);
+    let mut all = Vec::<Lexeme>::new();
     while lexer.skip_blanks().is_ok()
         && let Some(first) = lexer.rest.chars().next()
     {
@@ -138,7 +139,9 @@ pub(crate) fn lexemes(text: &str) -> Vec<Lexeme> {
 
 /// Returns the names of the modules that any module extends or instantiates.
 pub(crate) fn imports(text: &str) -> Vec<String> {
-    let (mut names, mut is_list, mut is_next) = (Vec::new(), false, false);
+    let mut names = Vec::new();
+    let mut is_list = false;
+    let mut is_next = false;
     for Lexeme { text, is_name, .. } in lexemes(text) {
         match &*text {
             _ if is_name && is_next => {
@@ -209,7 +212,7 @@ impl<'a> Lexer<'a> {
             (Sort::Sign, sign.len(), sign)
         };
         let spelling = SPELLINGS.iter().find(|(other, _)| sort == Sort::Sign && *other == text);
-        Ok(Some(self.take(sort, length, spelling.map_or(text, |(_, usual)| usual))))
+        Ok(Some(self.take(sort, length, spelling.map_or(text, |(_, default)| default))))
     }
 
     /// Consumes the next `length` bytes as one token.
@@ -220,7 +223,8 @@ impl<'a> Lexer<'a> {
     }
 
     fn string(&mut self) -> Result<Token, Fault> {
-        let (mut text, mut is_supported) = (String::new(), true);
+        let mut text = String::new();
+        let mut is_supported = true;
         let mut letters = self.rest.char_indices().skip(1).take_while(|(_, letter)| *letter != '\n');
         while let Some((place, letter)) = letters.next() {
             let letter = match letter {
@@ -245,7 +249,8 @@ impl<'a> Lexer<'a> {
     }
 
     fn skip_blanks(&mut self) -> Result<(), Fault> {
-        let (mut depth, mut opened) = (0, self.line);
+        let mut depth = 0;
+        let mut opened = self.line;
         while let Some(first) = self.rest.chars().next() {
             if self.rest.starts_with("(*") {
                 opened = if depth == 0 { self.line } else { opened };

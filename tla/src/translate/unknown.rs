@@ -29,8 +29,8 @@ impl Names<'_> {
             format!(" yet; its definition in line {} must come first, or be declared RECURSIVE", unit.at.line)
         } else if let Some((module, _)) = standard {
             format!("; add {module} to EXTENDS")
-        } else if let Some((_, usual)) = FOREIGN.iter().find(|(foreign, _)| *foreign == name) {
-            format!("; did you mean `{usual}`?")
+        } else if let Some((_, default)) = FOREIGN.iter().find(|(foreign, _)| *foreign == name) {
+            format!("; did you mean `{default}`?")
         } else {
             // In a cfg, a misspelled keyword is read as one more name of the section before it.
             let keywords = SECTIONS.iter().copied().filter(|_| !at.file.ends_with(".tla"));

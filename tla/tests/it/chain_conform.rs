@@ -122,19 +122,19 @@ fn hasty(config: Config) -> Config {
 }
 
 /// A server takes an update before its predecessor sent it.
-fn heard_before_said(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let late = next(&events, place, |event| is(event, &["HandleUpdate"]))?;
+fn heard_before_said(events: Vec<Json>, position: usize) -> Option<Vec<Json>> {
+    let late = next(&events, position, |event| is(event, &["HandleUpdate"]))?;
     let index = events[late]["index"].clone();
     let sent = (0..late).find(|at| is(&events[*at], &["SendUpdate"]) && events[*at]["upTo"] == index)?;
     Some(moved(events, late, sent))
 }
 
 /// A server treats one more update as answered than its successor acknowledged.
-fn acknowledged_early(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    one_more(events, place, &["HandleAck"], ["index", "acked"])
+fn acknowledged_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    one_more(events, index, &["HandleAck"], ["index", "acked"])
 }
 
 /// A tail answers one update more than it has.
-fn answered_early(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    one_more(events, place, &["Commit"], ["index", "acked"])
+fn answered_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    one_more(events, index, &["Commit"], ["index", "acked"])
 }

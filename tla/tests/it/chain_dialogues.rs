@@ -22,27 +22,28 @@ mod script;
 #[test]
 fn dialogues_are_behaviours_of_the_spec() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../chain-replication/tests/dialogues");
-    let shelf = SpecDir::unpack().expect("a temporary folder");
-    let (mut of_chain, mut of_craq) = (0, 0);
+    let specs = SpecDir::unpack().expect("a temporary folder");
+    let mut of_chain = 0;
+    let mut of_craq = 0;
     for file in fs::read_dir(folder).expect("the dialogues are there") {
         let path = file.expect("it can be listed").path();
         let (script::Stage { cluster, .. }, _) = play(&fs::read_to_string(&path).expect("it can be read"));
         let name = path.file_name().unwrap_or_default().display().to_string();
         if cluster.config.reads == Reads::Tail {
-            is_accepted::<Chain>(&shelf, &name, &cluster);
+            is_accepted::<Chain>(&specs, &name, &cluster);
             of_chain += 1;
         }
         // CRAQ is chain replication where only the tail is asked.
-        is_accepted::<Craq>(&shelf, &name, &cluster);
+        is_accepted::<Craq>(&specs, &name, &cluster);
         of_craq += 1;
     }
     assert!(of_chain >= 6 && of_craq >= 8, "only {of_chain} and {of_craq} dialogues");
 }
 
-fn is_accepted<A: Conforms<Node = cluster::Server>>(shelf: &SpecDir, name: &str, cluster: &cluster::Cluster) {
+fn is_accepted<A: Conforms<Node = cluster::Server>>(specs: &SpecDir, name: &str, cluster: &cluster::Cluster) {
     let events = actions_of::<A>(&cluster.steps);
     assert!(events.len() >= 8, "{name}: only {} actions", events.len());
     let constants = A::constants(&cluster.config, cluster.master());
     // Each event has exactly one successor state.
-    assert_eq!(accepted::<A>(shelf, name, &constants, &events), events.len() as u64 + 1, "{name}");
+    assert_eq!(accepted::<A>(specs, name, &constants, &events), events.len() as u64 + 1, "{name}");
 }

@@ -94,16 +94,16 @@ fn corrupted_copies_of_paxos_commit_are_rejected() {
 }
 
 /// A coordinator decides before the last vote has come.
-fn committed_early(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let decided = next(&events, place, |event| is(event, &["Decide"]) && event["commits"] == true)?;
-    let vote = (0..decided).rfind(|place| is(&events[*place], &["HandleVote", "HandlePreAck"]))?;
+fn committed_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let decided = next(&events, index, |event| is(event, &["Decide"]) && event["commits"] == true)?;
+    let vote = (0..decided).rfind(|index| is(&events[*index], &["HandleVote", "HandlePreAck"]))?;
     Some(moved(events, decided, vote))
 }
 
 /// A node commits an aborted transaction, or the reverse, and persists that too.
-fn the_opposite(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let place = next(&events, place, |event| event["commits"].is_boolean())?;
-    let event = &mut events[place];
+fn the_opposite(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let index = next(&events, index, |event| event["commits"].is_boolean())?;
+    let event = &mut events[index];
     let commits = event["commits"] == false;
     event["commits"] = json!(commits);
     let state = if commits { "committed" } else { "aborted" };
@@ -116,10 +116,10 @@ fn the_opposite(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
 }
 
 /// An acceptor accepts, or a leader proposes or counts, a different vote than was cast.
-fn another_vote(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let place =
-        next(&events, place, |event| event["votes"].as_object().is_some_and(|votes| !votes.is_empty()))?;
-    for (_, vote) in events[place]["votes"].as_object_mut()? {
+fn another_vote(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let index =
+        next(&events, index, |event| event["votes"].as_object().is_some_and(|votes| !votes.is_empty()))?;
+    for (_, vote) in events[index]["votes"].as_object_mut()? {
         *vote = json!(if *vote == "prepared" { "aborted" } else { "prepared" });
     }
     Some(events)

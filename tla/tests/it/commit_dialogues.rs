@@ -45,9 +45,9 @@ fn are_followed<P: CommitProtocol>(names: &[&str])
 where
     Commit<P>: Conforms<Node = P>,
 {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
+    let specs = SpecDir::unpack().expect("a temporary folder");
     for name in names {
-        let (events, followed) = followed::<P>(&shelf, name);
+        let (events, followed) = followed::<P>(&specs, name);
         assert!(events.len() >= 8, "{name}: only {} actions", events.len());
         match followed {
             // A crash is the exception: it leaves open which messages the node had sent.
@@ -56,7 +56,9 @@ where
             }
             Followed::Accepted { states } => assert_eq!(states, events.len() as u64 + 1, "{name}"),
             Followed::Rejected(rejected) => {
-                let (matched, why, conjunct) = (rejected.matched, &rejected.why, &rejected.conjunct);
+                let matched = rejected.matched;
+                let why = &rejected.why;
+                let conjunct = &rejected.conjunct;
                 panic!("{name}, action {matched}: {why}; {conjunct:?}\n{}", events[matched])
             }
         }
@@ -64,15 +66,16 @@ where
 }
 
 /// Returns a dialogue's actions, and the spec's verdict on them.
-fn followed<P: CommitProtocol>(shelf: &SpecDir, name: &str) -> (Vec<serde_json::Value>, Followed)
+fn followed<P: CommitProtocol>(specs: &SpecDir, name: &str) -> (Vec<serde_json::Value>, Followed)
 where
     Commit<P>: Conforms<Node = P>,
 {
     let dialogue = fs::read_to_string(folder().join(format!("{name}.txt"))).expect("the dialogue is there");
     let (cluster, _) = play::<cluster::Cluster<P>>(&dialogue);
-    let (config, events) = (&cluster.config, actions_of::<Commit<P>>(&cluster.steps));
+    let config = &cluster.config;
+    let events = actions_of::<Commit<P>>(&cluster.steps);
     let constants = Commit::<P>::constants(config, config.members.len() as u32);
-    let followed = follow(shelf, Commit::<P>::SPEC, &constants, &events).expect("a verdict");
+    let followed = follow(specs, Commit::<P>::SPEC, &constants, &events).expect("a verdict");
     (events, followed)
 }
 
@@ -90,8 +93,8 @@ fn those_of_three_phase_commit() {
 /// n3, which cannot have acknowledged.
 #[test]
 fn a_partition_is_beyond_the_spec() {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
-    let (events, followed) = followed::<ThreePhase>(&shelf, BEYOND);
+    let specs = SpecDir::unpack().expect("a temporary folder");
+    let (events, followed) = followed::<ThreePhase>(&specs, BEYOND);
     let Followed::Rejected(rejected) = followed else { panic!("the network is not synchronous") };
     let event = &events[rejected.matched];
     assert_eq!(

@@ -89,11 +89,11 @@ pub(crate) fn are_behaviours_under<A: Conforms>(
 ) {
     let seeds =
         env::var("SYNOD_SEEDS").map_or(runs.seeds, |seeds| seeds.parse().expect("SYNOD_SEEDS is a number"));
-    let shelf = SpecDir::unpack().expect("a temporary folder");
+    let specs = SpecDir::unpack().expect("a temporary folder");
     let mut seen = BTreeMap::<String, u64>::new();
     for seed in 0..seeds {
         let (constants, events) = run_with::<A>(runs, setting, seed);
-        accepted::<A>(&shelf, &format!("seed {seed}"), &constants, &events);
+        accepted::<A>(&specs, &format!("seed {seed}"), &constants, &events);
         let is_borne = runs.faults.iter().all(|fault| A::FAULTS.contains(fault));
         for event in events {
             assert!(
@@ -117,15 +117,17 @@ pub(crate) fn are_behaviours_under<A: Conforms>(
 
 /// Asserts that the spec accepts the events, and returns the number of states that this took.
 pub(crate) fn accepted<A: Conforms>(
-    shelf: &SpecDir,
+    specs: &SpecDir,
     name: &str,
     constants: &[(&str, Json)],
     events: &[Json],
 ) -> u64 {
-    match follow(shelf, A::SPEC, constants, events).expect("a verdict") {
+    match follow(specs, A::SPEC, constants, events).expect("a verdict") {
         Followed::Accepted { states } => states,
         Followed::Rejected(rejected) => {
-            let (matched, why, conjunct) = (rejected.matched, &rejected.why, &rejected.conjunct);
+            let matched = rejected.matched;
+            let why = &rejected.why;
+            let conjunct = &rejected.conjunct;
             panic!("{name}, action {matched}: {why}; {conjunct:?}\n{}", events[matched])
         }
     }
@@ -133,9 +135,9 @@ pub(crate) fn accepted<A: Conforms>(
 
 /// Validates one run, which must take one state per action plus the initial one. Returns the number of actions.
 pub(crate) fn followed_at_once<A: Conforms>(runs: &Runs, seed: u64) -> u64 {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
+    let specs = SpecDir::unpack().expect("a temporary folder");
     let (constants, events) = run_with::<A>(runs, &runs.with(A::config), seed);
-    let followed = follow(&shelf, A::SPEC, &constants, &events).expect("a verdict");
+    let followed = follow(&specs, A::SPEC, &constants, &events).expect("a verdict");
     let count = events.len() as u64;
     assert_eq!(followed, Followed::Accepted { states: count + 1 }, "{} seed {seed}", A::NAME);
     count
@@ -155,12 +157,12 @@ pub(crate) fn copies_are_rejected_under<A: Conforms>(
     setting: &Setting<impl Fn(u32) -> <A::Node as Node>::Config>,
     corruptions: &Corruptions,
 ) {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
+    let specs = SpecDir::unpack().expect("a temporary folder");
     let mut tally = BTreeMap::<&str, (u32, u32)>::new();
     let mut survivors = String::new();
     for seed in 0..runs.seeds {
         let (constants, events) = run_with::<A>(runs, setting, seed);
-        let original = Original::follow(&shelf, A::SPEC, &constants, &events).expect("a verdict");
+        let original = Original::follow(&specs, A::SPEC, &constants, &events).expect("a verdict");
         let original = original.unwrap_or_else(|| panic!("seed {seed} is rejected as it is"));
         // Start at a different index in each run, and cover all of it.
         let places = 20 + 7 * seed as usize..events.len().saturating_sub(20);
@@ -219,20 +221,20 @@ pub(crate) fn actions_of<A: Conforms>(steps: &[Step<'_, A::Node>]) -> Vec<Json> 
 }
 
 impl Corruptions {
-    fn copies(&self, events: &[Json], place: usize) -> Vec<(&'static str, Vec<Json>)> {
+    fn copies(&self, events: &[Json], index: usize) -> Vec<(&'static str, Vec<Json>)> {
         let mut copies = vec![
-            ("dropped", self.dropped(events.to_vec(), place)),
-            ("swapped", self.swapped(events.to_vec(), place)),
-            ("changed", changed(events.to_vec(), place)),
+            ("dropped", self.dropped(events.to_vec(), index)),
+            ("swapped", self.swapped(events.to_vec(), index)),
+            ("changed", changed(events.to_vec(), index)),
         ];
-        copies.extend(self.others.iter().map(|(name, corrupt)| (*name, corrupt(events.to_vec(), place))));
+        copies.extend(self.others.iter().map(|(name, corrupt)| (*name, corrupt(events.to_vec(), index))));
         copies.into_iter().filter_map(|(name, copy)| Some((name, copy?))).collect()
     }
 
     /// Drops an action that a later one depends on.
-    fn dropped(&self, mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-        let place = next(&events, place, |event| is(event, self.needed))?;
-        events.remove(place);
+    fn dropped(&self, mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+        let index = next(&events, index, |event| is(event, self.needed))?;
+        events.remove(index);
         Some(events)
     }
 
@@ -258,10 +260,10 @@ impl Corruptions {
 }
 
 /// Changes a field of an observed state.
-fn changed(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let place = next(&events, place, |event| event["post"].is_object())?;
-    let post = events[place]["post"].as_object_mut()?;
-    let which = place % post.len();
+fn changed(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let index = next(&events, index, |event| event["post"].is_object())?;
+    let post = events[index]["post"].as_object_mut()?;
+    let which = index % post.len();
     let (_, field) = post.iter_mut().nth(which)?;
     *field = match field {
         Json::Number(number) => json!(number.as_i64()? + 1),
@@ -282,12 +284,12 @@ pub(crate) fn is(event: &Json, actions: &[&str]) -> bool {
 /// Increments `field` in the next of these actions, and sets `observed` in the state after it to match.
 pub(crate) fn one_more(
     mut events: Vec<Json>,
-    place: usize,
+    index: usize,
     actions: &[&str],
     [field, observed]: [&str; 2],
 ) -> Option<Vec<Json>> {
-    let place = next(&events, place, |event| is(event, actions))?;
-    let event = &mut events[place];
+    let index = next(&events, index, |event| is(event, actions))?;
+    let event = &mut events[index];
     event[field] = json!(event[field].as_u64().unwrap_or_default() + 1);
     if event["post"].is_object() {
         event["post"][observed] = event[field].clone();
@@ -303,19 +305,19 @@ pub(crate) fn moved(mut events: Vec<Json>, from: usize, to: usize) -> Vec<Json> 
 }
 
 /// Repeats the next action of this name.
-pub(crate) fn twice(mut events: Vec<Json>, place: usize, action: &str) -> Option<Vec<Json>> {
-    let place = next(&events, place, |event| is(event, &[action]))?;
-    events.insert(place, events[place].clone());
+pub(crate) fn twice(mut events: Vec<Json>, index: usize, action: &str) -> Option<Vec<Json>> {
+    let index = next(&events, index, |event| is(event, &[action]))?;
+    events.insert(index, events[index].clone());
     Some(events)
 }
 
 /// Returns the index of the first matching event, starting at `from`.
 pub(crate) fn next(events: &[Json], from: usize, holds: impl Fn(&Json) -> bool) -> Option<usize> {
-    (from..events.len()).find(|place| holds(&events[*place]))
+    (from..events.len()).find(|index| holds(&events[*index]))
 }
 
 fn first_difference(events: &[Json], copy: &[Json]) -> String {
-    let place = events.iter().zip(copy).position(|(event, copy)| event != copy).unwrap_or(copy.len());
-    let event = |events: &[Json]| events.get(place).map_or("the end".to_owned(), Json::to_string);
-    format!("action {place} was {} and is {}", event(events), event(copy))
+    let index = events.iter().zip(copy).position(|(event, copy)| event != copy).unwrap_or(copy.len());
+    let event = |events: &[Json]| events.get(index).map_or("the end".to_owned(), Json::to_string);
+    format!("action {index} was {} and is {}", event(events), event(copy))
 }

@@ -26,9 +26,9 @@ struct Exceptions {
 #[test]
 #[ignore = "slow"]
 fn every_constant_is_at_least_two_in_some_model() {
-    let shelf = shelf();
+    let specs = shelf();
     let lacking: Vec<_> =
-        shelf.algorithms().into_iter().flat_map(|folder| too_small(&shelf, folder)).collect();
+        specs.algorithms().into_iter().flat_map(|folder| too_small(&specs, folder)).collect();
     assert!(lacking.is_empty(), "add a model that holds for each of these:\n{}", lacking.join("\n"));
 }
 
@@ -66,10 +66,10 @@ Rich == [k \in {"x", "y"} |-> 2]
 }
 
 /// Returns a line for each constant that no model of the folder makes large enough.
-fn too_small(shelf: &SpecDir, folder: &str) -> Vec<String> {
-    let modules = Module::all(shelf, folder);
+fn too_small(specs: &SpecDir, folder: &str) -> Vec<String> {
+    let modules = Module::all(specs, folder);
     let exceptions =
-        fs::read_to_string(shelf.folder().join(folder).join("exceptions.toml")).unwrap_or_default();
+        fs::read_to_string(specs.folder().join(folder).join("exceptions.toml")).unwrap_or_default();
     let Exceptions { node_names } =
         toml::from_str(&exceptions).unwrap_or_else(|error| panic!("{folder}/exceptions.toml: {error}"));
     // A spec must cover the constants that it inherits, too: `Raft` with two calls shows nothing about `CoreRaft` with two.
@@ -82,11 +82,11 @@ fn too_small(shelf: &SpecDir, folder: &str) -> Vec<String> {
     }
     let counts =
         |model: &&Model| model.algorithm() == folder && model.breaks.is_none() && model.when != When::Asked;
-    for model in shelf.models().iter().filter(counts) {
-        let read = shelf.modules(model).expect("a spec can be read");
+    for model in specs.models().iter().filter(counts) {
+        let read = specs.modules(model).expect("a spec can be read");
         let is_wanted =
             |name: &str| open.keys().any(|(module, it)| *it == name && read.contains_key(*module));
-        let values = constants_of(shelf, model, is_wanted);
+        let values = constants_of(specs, model, is_wanted);
         open.retain(|(module, constant), (modes, seen)| {
             seen.extend(values.get(*constant).filter(|_| read.contains_key(*module)).cloned());
             !is_enough(constant, modes, seen, &node_names)
@@ -119,14 +119,14 @@ fn are_two<'a>(mut values: impl ExactSizeIterator<Item = &'a Value>) -> bool {
 
 /// A cfg may give a constant as a definition (`Start <- TwoEach`). The built-in engine must load the whole spec to evaluate one, so it
 /// does that only if such a constant is wanted.
-fn constants_of(shelf: &SpecDir, model: &Model, is_wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Value> {
+fn constants_of(specs: &SpecDir, model: &Model, is_wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Value> {
     let file = format!("{}.cfg", model.cfg);
-    let cfg = parse_cfg(&shelf.read(&file).expect("a cfg can be read")).expect(&file);
+    let cfg = parse_cfg(&specs.read(&file).expect("a cfg can be read")).expect(&file);
     if !cfg.substitutions.iter().any(|(name, _)| is_wanted(name)) {
         return cfg.constants.into_iter().map(|(name, value)| (name.to_string(), value)).collect();
     }
-    let module = shelf.folder().join(model.algorithm()).join(format!("{}.tla", model.module()));
-    let prepared = prepare_from_path(&module, Some(&shelf.module(model).cfg), &[]).expect(&file);
+    let module = specs.folder().join(model.algorithm()).join(format!("{}.tla", model.module()));
+    let prepared = prepare_from_path(&module, Some(&specs.module(model).cfg), &[]).expect(&file);
     let (values, _) = prepare_spec(&prepared.spec, &prepared.domains, Some(&module), true).expect(&file);
     values.iter().map(|(name, value)| (name.to_string(), value.clone())).collect()
 }
@@ -139,14 +139,14 @@ struct Module {
 
 impl Module {
     /// Returns the modules of a folder, by name. The trace specs are left out, because a recorded run gives them their constants.
-    fn all(shelf: &SpecDir, folder: &str) -> BTreeMap<String, Module> {
+    fn all(specs: &SpecDir, folder: &str) -> BTreeMap<String, Module> {
         let mut modules = BTreeMap::new();
-        for file in fs::read_dir(shelf.folder().join(folder)).expect("a folder of specs can be read") {
+        for file in fs::read_dir(specs.folder().join(folder)).expect("a folder of specs can be read") {
             let file =
                 file.expect("a folder of specs can be read").file_name().to_string_lossy().into_owned();
             let is_trace = |name: &&str| name.ends_with("Trace") || name.ends_with("TraceExample");
             let Some(name) = file.strip_suffix(".tla").filter(|name| !is_trace(name)) else { continue };
-            let text = shelf.read(&format!("{folder}/{file}")).expect("a spec can be read");
+            let text = specs.read(&format!("{folder}/{file}")).expect("a spec can be read");
             let spec = parse(&text).expect(&file);
             let constants = spec.constants.iter().map(ToString::to_string).collect();
             let extends = spec.extends.iter().map(ToString::to_string).collect();

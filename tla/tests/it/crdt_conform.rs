@@ -50,8 +50,8 @@ const CORRUPTIONS: Corruptions = Corruptions {
 };
 
 /// An interval is received before it is sent for the first time.
-fn received_early(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let late = next(&events, place, |event| is(event, &["HandleInterval"]))?;
+fn received_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let late = next(&events, index, |event| is(event, &["HandleInterval"]))?;
     let m = events[late]["m"].clone();
     let sent = next(&events, 0, |event| {
         is(event, &["SendInterval"])
@@ -61,8 +61,8 @@ fn received_early(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
 }
 
 /// A client reads a tag that was never set.
-fn comes_back(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let place = next(&events, place, |event| is(event, &["Read"]))?;
-    events[place]["seen"]["$set"].as_array_mut()?.push(json!({ "topic": 99, "tag": 99 }));
+fn comes_back(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let index = next(&events, index, |event| is(event, &["Read"]))?;
+    events[index]["seen"]["$set"].as_array_mut()?.push(json!({ "topic": 99, "tag": 99 }));
     Some(events)
 }

@@ -212,8 +212,8 @@ fn short_runs_conform<A: Conforms>(nodes: &'static [u32]) {
 fn recorded<A: Conforms>(nodes: u32, faults: &[Fault]) -> Vec<Json> {
     let size =
         RunDefaults { nodes, clients: 3, operations: 24, sim_time: Duration::from_secs(2), scenario: None };
-    let (mut harness, recorder) =
-        (synod_lab_checks::config::<A>(3, &size, faults), RefCell::new(Recorder(Vec::new())));
+    let mut harness = synod_lab_checks::config::<A>(3, &size, faults);
+    let recorder = RefCell::new(Recorder(Vec::new()));
     for (name, value) in CRASHES.iter().filter(|_| !faults.is_empty()) {
         harness.set_knob(name, value).expect("there is such a knob");
     }
@@ -228,7 +228,8 @@ fn events_of<A: Conforms>(nodes: u32, run: &[Json]) -> Vec<Json> {
 }
 
 fn edits_are_rejected<A: Conforms>(nodes: u32, edits: &[Edit]) {
-    let (constants, run) = (A::constants(&A::config(nodes), nodes), recorded::<A>(nodes, &[]));
+    let constants = A::constants(&A::config(nodes), nodes);
+    let run = recorded::<A>(nodes, &[]);
     judge_edits(A::SPEC, &constants, &run, edits, &|run| events_of::<A>(nodes, run));
 }
 
@@ -239,9 +240,9 @@ fn a_run_conforms_with_nothing_but_its_boots_inputs_and_syncs() {
     let mut run = recorded::<FullRaft>(3, &[Fault::Crash]);
     assert!(run.iter().filter(|step| is(&step["what"], "crashed")).count() >= 3, "its nodes crash");
     run.retain(|step| ["booted", "handled", "synced"].iter().any(|kind| is(&step["what"], kind)));
-    let (shelf, constants) =
-        (SpecDir::unpack().expect("a temporary folder"), FullRaft::constants(&FullRaft::config(3), 3));
-    let followed = follow(&shelf, FullRaft::SPEC, &constants, &events_of::<FullRaft>(3, &run));
+    let specs = SpecDir::unpack().expect("a temporary folder");
+    let constants = FullRaft::constants(&FullRaft::config(3), 3);
+    let followed = follow(&specs, FullRaft::SPEC, &constants, &events_of::<FullRaft>(3, &run));
     assert!(matches!(followed, Ok(Followed::Accepted { .. })), "{followed:?}");
 }
 
@@ -252,8 +253,9 @@ fn judge_edits(
     edits: &[Edit],
     events_of: &dyn Fn(&[Json]) -> Vec<Json>,
 ) {
-    let (shelf, events) = (SpecDir::unpack().expect("a temporary folder"), events_of(&fitted(run.to_vec())));
-    let original = Original::follow(&shelf, spec, constants, &events).expect("a verdict");
+    let specs = SpecDir::unpack().expect("a temporary folder");
+    let events = events_of(&fitted(run.to_vec()));
+    let original = Original::follow(&specs, spec, constants, &events).expect("a verdict");
     let original = original.expect("the run conforms as it is");
     let mut unnoticed = Vec::new();
     for (name, edit) in EVERYWHERE.iter().chain(edits) {

@@ -12,16 +12,16 @@ const NO_PROMISES: &[&str] = &["TypeOK", "QuorumsIntersect", "ConfigsIntersect"]
 #[test]
 #[ignore = "slow"]
 fn each_wrong_edit_of_a_spec_is_noticed() {
-    let shelf = shelf();
-    let when = |edit: &Edit| shelf.model(&edit.model).expect(&edit.what).when;
-    let mut edits = Edit::all(&shelf).expect("the lists of edits");
+    let specs = shelf();
+    let when = |edit: &Edit| specs.model(&edit.model).expect(&edit.what).when;
+    let mut edits = Edit::all(&specs).expect("the lists of edits");
     for edit in &edits {
         assert_ne!(when(edit), When::Asked, "{}: CI does not check {}", edit.what, edit.model);
     }
     edits.retain(|edit| when(edit) == When::Test);
     assert!(!edits.is_empty());
     let complaints = complaints(&edits, |edit| {
-        match &edit.unnoticed_by(&shelf, Engine::TlaChecker).map_err(|error| error.to_string())?[..] {
+        match &edit.unnoticed_by(&specs, Engine::TlaChecker).map_err(|error| error.to_string())?[..] {
             [] => Ok(()),
             holding => Err(format!("{}: {holding:?} of {} hold all the same", edit.what, edit.model)),
         }
@@ -31,7 +31,7 @@ fn each_wrong_edit_of_a_spec_is_noticed() {
 
 #[test]
 fn an_edit_that_does_no_harm_or_does_not_fit_is_told() {
-    let shelf = shelf();
+    let specs = shelf();
     let harmless = Edit {
         what: "the same in other words".into(),
         model: "atomic-commit/MCTCommit.small".into(),
@@ -41,14 +41,14 @@ fn an_edit_that_does_no_harm_or_does_not_fit_is_told() {
         replace: "/\\ CanCommit".into(),
         by: "/\\ ~~CanCommit".into(),
     };
-    assert_eq!(harmless.unnoticed_by(&shelf, Engine::TlaChecker).expect("a verdict"), ["Agreement"]);
-    for (edit, said) in [
+    assert_eq!(harmless.unnoticed_by(&specs, Engine::TlaChecker).expect("a verdict"), ["Agreement"]);
+    for (edit, expected) in [
         (Edit { replace: "CanCommit".into(), ..harmless.clone() }, "occurs 2 times"),
         (Edit { breaks: "Peace".into(), ..harmless.clone() }, "does not check Peace"),
         (Edit { model: "atomic-commit/MCTCommit.wit_commits".into(), ..harmless.clone() }, "breaks without"),
     ] {
-        let error = edit.unnoticed_by(&shelf, Engine::TlaChecker).expect_err(said).to_string();
-        assert!(error.contains(said), "{error}");
+        let error = edit.unnoticed_by(&specs, Engine::TlaChecker).expect_err(expected).to_string();
+        assert!(error.contains(expected), "{error}");
     }
 }
 
@@ -56,30 +56,30 @@ fn an_edit_that_does_no_harm_or_does_not_fit_is_told() {
 #[test]
 #[ignore = "slow"]
 fn every_property_is_broken_by_a_bug_or_by_an_edit() {
-    let shelf = shelf();
+    let specs = shelf();
     let mut broken = BTreeSet::new();
-    for model in shelf.models().iter().filter(|model| model.when != When::Asked) {
-        broken.extend(model.breaks.iter().map(|property| with_modules(&shelf, model, property)));
+    for model in specs.models().iter().filter(|model| model.when != When::Asked) {
+        broken.extend(model.breaks.iter().map(|property| with_modules(&specs, model, property)));
     }
-    for edit in Edit::all(&shelf).expect("the lists of edits") {
-        let model = shelf.model(&edit.model).expect(&edit.what);
-        broken.extend(edit.properties().map(|property| with_modules(&shelf, model, property)));
+    for edit in Edit::all(&specs).expect("the lists of edits") {
+        let model = specs.model(&edit.model).expect(&edit.what);
+        broken.extend(edit.properties().map(|property| with_modules(&specs, model, property)));
     }
     let mut checked = BTreeSet::new();
-    for model in shelf.models() {
-        let properties = shelf.properties(model).expect("its cfg can be read");
+    for model in specs.models() {
+        let properties = specs.properties(model).expect("its cfg can be read");
         let promises = properties.iter().filter(|property| !NO_PROMISES.contains(&property.as_str()));
-        checked.extend(promises.map(|property| with_modules(&shelf, model, property)));
+        checked.extend(promises.map(|property| with_modules(&specs, model, property)));
     }
     let unbroken: Vec<_> = checked.difference(&broken).collect();
     assert!(unbroken.is_empty(), "give each an edit in edits.toml, or a model bug_…: {unbroken:#?}");
 }
 
 /// Several specs of a folder have an `Agreement`, so a property goes by the modules of the model that define its name.
-fn with_modules(shelf: &SpecDir, model: &Model, property: &str) -> String {
+fn with_modules(specs: &SpecDir, model: &Model, property: &str) -> String {
     let defines =
         |line: &str| line.strip_prefix(property).is_some_and(|rest| rest.trim_start().starts_with("=="));
-    let modules = shelf.modules(model).expect("a spec can be read").into_iter();
+    let modules = specs.modules(model).expect("a spec can be read").into_iter();
     let defining: Vec<_> =
         modules.filter(|(_, text)| text.lines().any(defines)).map(|(name, _)| name).collect();
     format!("{}: {property} of {}", model.algorithm(), defining.join(", "))

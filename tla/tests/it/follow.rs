@@ -28,9 +28,9 @@ fn a_pre_vote() -> Vec<Value> {
 }
 
 fn followed(events: &[Value]) -> Followed {
-    let shelf = SpecDir::open(Path::new(env!("CARGO_MANIFEST_DIR"))).expect("the specs of this checkout");
+    let specs = SpecDir::open(Path::new(env!("CARGO_MANIFEST_DIR"))).expect("the specs of this checkout");
     let nodes = [("Server", json!(["n1", "n2", "n3"]))];
-    follow(&shelf, "raft/Raft", &nodes, events).expect("a verdict")
+    follow(&specs, "raft/Raft", &nodes, events).expect("a verdict")
 }
 
 /// Asserts that the trace is rejected after `matched` events, with this message, conjunct and state.
@@ -162,11 +162,11 @@ WasSeen == l > 1 => thrown > 0
 "#;
 
 fn dice(invariants: &str) -> SpecDir {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
-    shelf.write("dice/DiceTrace.tla", DICE_TRACE).expect("it can be written");
+    let specs = SpecDir::unpack().expect("a temporary folder");
+    specs.write("dice/DiceTrace.tla", DICE_TRACE).expect("it can be written");
     let cfg = format!("SPECIFICATION TraceSpec\nINVARIANTS {invariants} TraceNotAccepted\n");
-    shelf.write("dice/DiceTrace.follow.cfg", &cfg).expect("it can be written");
-    shelf
+    specs.write("dice/DiceTrace.follow.cfg", &cfg).expect("it can be written");
+    specs
 }
 
 fn throw(faces: u32) -> Value {
@@ -177,8 +177,8 @@ fn throw(faces: u32) -> Value {
 #[test]
 #[ignore = "slow"]
 fn a_trace_that_fits_in_very_many_ways_has_no_verdict() {
-    let shelf = dice("");
-    let followed = |faces| follow(&shelf, "dice/Dice", &[], &[throw(faces), throw(1)]);
+    let specs = dice("");
+    let followed = |faces| follow(&specs, "dice/Dice", &[], &[throw(faces), throw(1)]);
     assert!(matches!(followed(6), Ok(Followed::Accepted { states: 8.. })), "{:?}", followed(6));
     let Err(error) = followed(11_000) else { panic!("that was too much") };
     assert!(matches!(error, TlaError::LimitReached { .. }), "not a defect of the spec: {error}");
@@ -187,10 +187,10 @@ fn a_trace_that_fits_in_very_many_ways_has_no_verdict() {
 
 #[test]
 fn a_property_that_breaks_is_a_rejection() {
-    let shelf = dice("WasSeen NoSix");
+    let specs = dice("WasSeen NoSix");
     let loaded = json!({"action": "Throw", "node": "n1", "faces": 6, "least": 6});
     // As long as another face fits, the six may not have been thrown.
-    let followed = follow(&shelf, "dice/Dice", &[], &[throw(1), throw(6), loaded, throw(1)]);
+    let followed = follow(&specs, "dice/Dice", &[], &[throw(1), throw(6), loaded, throw(1)]);
     let Ok(Followed::Rejected(rejected)) = followed else { panic!("{followed:?}") };
     assert_eq!(
         (rejected.matched, &*rejected.why),
@@ -204,8 +204,8 @@ fn reaches_its_end(module: &Path) -> bool {
     let run = prepare_from_path(module, Some(&module.with_extension("cfg")), &[]).expect("a spec");
     let config = CheckerConfig { allow_deadlock: true, quiet: true, ..run.checker_config };
     match check(&run.spec, &run.domains, &config) {
-        CheckResult::InvariantViolation(story, _) => {
-            run.spec.invariant_names[story.violated_invariant].as_deref() == Some("TraceNotAccepted")
+        CheckResult::InvariantViolation(states, _) => {
+            run.spec.invariant_names[states.violated_invariant].as_deref() == Some("TraceNotAccepted")
         }
         CheckResult::Ok(_) => false,
         other => panic!("{}: {other:?}", module.display()),
@@ -214,10 +214,11 @@ fn reaches_its_end(module: &Path) -> bool {
 
 #[test]
 fn an_exported_trace_has_the_same_verdict() {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
-    let (nodes, folder) = ([("Server", json!(["n1", "n2", "n3"]))], shelf.folder().join("exported"));
+    let specs = SpecDir::unpack().expect("a temporary folder");
+    let nodes = [("Server", json!(["n1", "n2", "n3"]))];
+    let folder = specs.folder().join("exported");
     for (events, is_accepted) in [(&a_leader()[..], true), (&a_leader()[1..], false)] {
-        export_for_tlc(&shelf, "raft/Raft", &nodes, events, &folder).expect("it can be written");
+        export_for_tlc(&specs, "raft/Raft", &nodes, events, &folder).expect("it can be written");
         assert_eq!(reaches_its_end(&folder.join("Run.tla")), is_accepted);
     }
 }
@@ -238,12 +239,12 @@ fn the_examples_for_tlc_are_accepted() {
 /// Only the event after the one choice says which face it was.
 #[test]
 fn a_choice_is_kept_open_wherever_it_falls() {
-    let shelf = dice("");
+    let specs = dice("");
     for choice in 0..10 {
         let mut events = vec![throw(1); 12];
         events[choice] = throw(6);
         events[choice + 1]["was"] = json!(5);
-        let followed = follow(&shelf, "dice/Dice", &[], &events);
+        let followed = follow(&specs, "dice/Dice", &[], &events);
         assert!(matches!(followed, Ok(Followed::Accepted { .. })), "at event {choice}: {followed:?}");
     }
 }
@@ -252,11 +253,11 @@ fn a_choice_is_kept_open_wherever_it_falls() {
 #[test]
 #[ignore = "slow"]
 fn a_copy_is_judged_from_where_it_differs() {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
+    let specs = SpecDir::unpack().expect("a temporary folder");
     let nodes = [("Server", json!(["n1", "n2", "n3"]))];
     let events = a_leader();
     let original =
-        Original::follow(&shelf, "raft/Raft", &nodes, &events).expect("a verdict").expect("accepted");
+        Original::follow(&specs, "raft/Raft", &nodes, &events).expect("a verdict").expect("accepted");
     let mut verdicts = [0, 0];
     for from in 0..events.len() {
         for to in 0..=events.len() {
@@ -271,5 +272,5 @@ fn a_copy_is_judged_from_where_it_differs() {
         }
     }
     assert!(verdicts.iter().all(|times| *times >= 10), "{verdicts:?}");
-    assert!(Original::follow(&shelf, "raft/Raft", &nodes, &events[1..]).expect("a verdict").is_none());
+    assert!(Original::follow(&specs, "raft/Raft", &nodes, &events[1..]).expect("a verdict").is_none());
 }

@@ -17,16 +17,16 @@ const TEAM: &str = "---- MODULE Team ----\nVARIABLE over\nJ == INSTANCE Job WITH
 
 /// Returns the verdict on a worker that retries for ever, or `None` for a refusal.
 fn verdict(lines: &str) -> Option<String> {
-    let shelf = scratch();
+    let specs = scratch();
     let worker = format!(
         "---- MODULE Worker ----\nEXTENDS Naturals\nVARIABLE tries\nRetry == tries' = 1 - tries\n\
          Spec == tries = 0 /\\ [][Retry]_tries /\\ WF_tries(Retry)\n{lines}\n===="
     );
     let cfg = "SPECIFICATION Spec PROPERTY Refines";
     for (name, text) in [("Job.tla", JOB), ("Team.tla", TEAM), ("Worker.tla", &worker), ("Worker.cfg", cfg)] {
-        shelf.write(name, text).expect("it can be written");
+        specs.write(name, text).expect("it can be written");
     }
-    match Module::find(&shelf.folder().join("Worker.tla"), None)
+    match Module::find(&specs.folder().join("Worker.tla"), None)
         .and_then(|it| it.check(Some(Engine::TlaChecker)))
     {
         Err(TlaError::Refused { .. }) => None,

@@ -54,15 +54,15 @@ const CORRUPTIONS: Corruptions = Corruptions {
     ],
 };
 
-fn begun_before_it_is_ordered(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let begun = next(&events, place, |event| is(event, &["Begin"]))?;
+fn begun_before_it_is_ordered(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let begun = next(&events, index, |event| is(event, &["Begin"]))?;
     let ordered = next(&events, 0, |event| is(event, &["Assign"]) && event["n"] == events[begun]["m"]["n"])?;
     Some(moved(events, begun, ordered))
 }
 
 /// The first reduce task of a job is given out before the last of its map tasks is committed.
-fn reduced_too_early(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let reduce = next(&events, place, |event| event["task"]["phase"] == "reduce")?;
-    let committed = (0..reduce).rfind(|place| is(&events[*place], &["Commit"]))?;
+fn reduced_too_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let reduce = next(&events, index, |event| event["task"]["phase"] == "reduce")?;
+    let committed = (0..reduce).rfind(|index| is(&events[*index], &["Commit"]))?;
     Some(moved(events, reduce, committed))
 }

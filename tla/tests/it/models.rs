@@ -14,15 +14,15 @@ use synod_tla::{Engine, Model, SpecDir, When};
 #[test]
 #[ignore = "slow"]
 fn every_quick_model_comes_out_as_expected() {
-    let shelf = shelf();
+    let specs = shelf();
     let is_quick = |model: &&Model| model.when == When::Test && model.engines.contains(&Engine::TlaChecker);
-    let models: Vec<_> = shelf.models().iter().filter(is_quick).collect();
+    let models: Vec<_> = specs.models().iter().filter(is_quick).collect();
     let of = |algorithm: &str| models.iter().filter(|model| model.algorithm() == algorithm).count();
     for algorithm in models.iter().map(|model| model.algorithm()).collect::<BTreeSet<_>>() {
         assert!(of(algorithm) >= 5, "{algorithm} has only {} quick models", of(algorithm));
     }
     let complaints = complaints(&models, |model| {
-        let outcome = Engine::TlaChecker.run(&shelf, model).map_err(|error| error.to_string())?;
+        let outcome = Engine::TlaChecker.run(&specs, model).map_err(|error| error.to_string())?;
         eprintln!("{}: {outcome}", model.cfg);
         model.compare(&outcome).map_err(|difference| format!("{}: {difference}", model.cfg))
     });
@@ -40,22 +40,22 @@ fn published_counts_are_reproduced() {
         ("paxos/MCVoting.small", 599, "tla-checker, SYNTAX_STATUS.md"),
         ("paxos/MCPaxos.small", 3_921, "tlaplus/Examples, MCPaxosTiny"),
     ];
-    let shelf = shelf();
+    let specs = shelf();
     for (cfg, distinct, by) in PUBLISHED {
-        let model = shelf.model(cfg).expect("it is on the list");
+        let model = specs.model(cfg).expect("it is on the list");
         assert_eq!(model.distinct, Some(*distinct), "{cfg}, by {by}");
     }
 }
 
 #[test]
 fn every_cfg_has_an_expectation_and_the_other_way_round() {
-    let shelf = shelf();
-    let expected: BTreeSet<_> = shelf.models().iter().map(|model| model.cfg.clone()).collect();
-    assert_eq!(expected.len(), shelf.models().len(), "a model is listed twice");
+    let specs = shelf();
+    let expected: BTreeSet<_> = specs.models().iter().map(|model| model.cfg.clone()).collect();
+    assert_eq!(expected.len(), specs.models().len(), "a model is listed twice");
     let mut there = BTreeSet::new();
     for algorithm in expected.iter().filter_map(|cfg| cfg.split_once('/')).map(|(folder, _)| folder) {
         let files = |below| {
-            fs::read_dir(shelf.folder().join(algorithm).join(below)).expect("a folder of specs can be read")
+            fs::read_dir(specs.folder().join(algorithm).join(below)).expect("a folder of specs can be read")
         };
         for file in files(".").chain(files("models")) {
             let name = file.expect("a folder of specs can be read").file_name();
@@ -74,18 +74,18 @@ fn every_cfg_has_an_expectation_and_the_other_way_round() {
 /// TLC and the editors take `MCRaft.cfg` by default.
 #[test]
 fn a_cfg_without_a_name_repeats_a_model_that_holds() {
-    let shelf = shelf();
+    let specs = shelf();
     // Its specification may allow the last state to stand still, so that TLC finds no deadlock.
     let bounds = |cfg: &str| {
         let is_bound = |line: &&str| !line.starts_with("\\*") && !line.starts_with("SPECIFICATION");
-        Some(shelf.read(&format!("{cfg}.cfg")).ok()?.lines().filter(is_bound).collect::<Vec<_>>().join("\n"))
+        Some(specs.read(&format!("{cfg}.cfg")).ok()?.lines().filter(is_bound).collect::<Vec<_>>().join("\n"))
     };
     assert!(bounds("raft/MCRaft").is_some());
     let module_of = |model: &Model| format!("{}/{}", model.algorithm(), model.module());
-    for module in shelf.models().iter().map(module_of).collect::<BTreeSet<_>>() {
+    for module in specs.models().iter().map(module_of).collect::<BTreeSet<_>>() {
         let Some(plain) = bounds(&module) else { continue };
         let mut holding =
-            shelf.models().iter().filter(|model| module_of(model) == module && model.breaks.is_none());
+            specs.models().iter().filter(|model| module_of(model) == module && model.breaks.is_none());
         assert!(holding.any(|model| bounds(&model.cfg).as_ref() == Some(&plain)), "{module}.cfg");
     }
 }
@@ -94,17 +94,17 @@ fn a_cfg_without_a_name_repeats_a_model_that_holds() {
 /// them, or must be refined by a spec that has one.
 #[test]
 fn tlc_reads_every_spec_in_ci() {
-    let shelf = shelf();
+    let specs = shelf();
     let mut read = BTreeSet::new();
-    for model in shelf.models().iter().filter(|model| model.when == When::Ci) {
-        let modules = shelf.modules(model).expect("a spec can be read").into_keys();
+    for model in specs.models().iter().filter(|model| model.when == When::Ci) {
+        let modules = specs.modules(model).expect("a spec can be read").into_keys();
         read.extend(modules.map(|module| format!("{}/{module}", model.algorithm())));
     }
     // Models are bounds for a spec, and trace specs are for the built-in engine only.
-    for model in shelf.models() {
+    for model in specs.models() {
         let spec = format!("{}/{}", model.algorithm(), model.module().trim_start_matches("MC"));
         // A model may bound another model's spec and have none of its own name.
-        let has_spec = shelf.folder().join(format!("{spec}.tla")).is_file();
+        let has_spec = specs.folder().join(format!("{spec}.tla")).is_file();
         assert!(!has_spec || read.contains(&spec), "give {spec} a model with `when = \"ci\"`");
     }
 }

@@ -27,8 +27,8 @@ pub(crate) fn scratch() -> SpecDir {
 }
 
 pub(crate) fn check(tla: &str, cfg: &str) -> Result<Report, TlaError> {
-    let shelf = scratch();
-    Module { tla: shelf.write("M.tla", tla)?, cfg: shelf.write("M.cfg", cfg)? }
+    let specs = scratch();
+    Module { tla: specs.write("M.tla", tla)?, cfg: specs.write("M.cfg", cfg)? }
         .check(Some(Engine::TlaChecker))
 }
 
@@ -197,7 +197,8 @@ fn an_error_that_a_short_cut_would_skip_gives_no_verdict() {
 
 #[test]
 fn disjuncts_are_all_tried_only_while_a_variable_has_no_value() {
-    let (holds, fails) = ("2 states", "the Assert 1");
+    let holds = "2 states";
+    let fails = "the Assert 1";
     for (step, verdict) in [
         (r"Next /\ (x >= 0 \/ Assert(FALSE, 1))", holds),
         (r"Next /\ (x' \in 0..1 \/ Assert(FALSE, 1))", holds),
@@ -241,9 +242,9 @@ fn a_level_error_is_reported_also_in_an_unused_definition() {
         "U == {[]Init} = {}",
         "Set(v) == v' = 1  Pass(v) == Set(v)  U == Pass(x')",
     ] {
-        let said = check(&with_line(line), "INIT Init NEXT Next").expect_err(line).to_string();
+        let error = check(&with_line(line), "INIT Init NEXT Next").expect_err(line).to_string();
         insta::allow_duplicates! {
-            assert_snapshot!(redacted(&said), @"[dir]/M.tla:6: a level error: a variable, prime or temporal operator appears where TLA+ allows none");
+            assert_snapshot!(redacted(&error), @"[dir]/M.tla:6: a level error: a variable, prime or temporal operator appears where TLA+ allows none");
         }
     }
     let fine = r"Can(a) == ENABLED a  Put(v, w) == v' = w  U == []<>Can(Put(x, x')) /\ <>[]([Next]_x)";
@@ -283,22 +284,23 @@ fn files_from_windows_are_read() {
 
 #[test]
 fn a_missing_cfg_is_told_with_those_that_are_there() {
-    let said = |module: &str, cfg| Module::find(&specs().join(module), cfg).expect_err(module).to_string();
-    assert_snapshot!(redacted(&said("Clock.tla", None)), @"[dir]/Clock.tla: there is no Clock.cfg; name one with --cfg: Clock.bounded.cfg, Clock.constraint.cfg, Clock.ends.cfg, Clock.initial.cfg, Clock.no_ring.cfg, Clock.steps.cfg, Clock.strong.cfg, Clock.unfair.cfg, Clock.weak.cfg");
-    assert_snapshot!(redacted(&said("Clock.tla", Some("huge"))), @"[dir]/Clock.tla: there is no cfg huge; name one with --cfg: Clock.bounded.cfg, Clock.constraint.cfg, Clock.ends.cfg, Clock.initial.cfg, Clock.no_ring.cfg, Clock.steps.cfg, Clock.strong.cfg, Clock.unfair.cfg, Clock.weak.cfg");
-    assert_snapshot!(redacted(&said("Nowhere.tla", None)), @"[dir]/Nowhere.tla: there is no such file");
+    let error_of =
+        |module: &str, cfg| Module::find(&specs().join(module), cfg).expect_err(module).to_string();
+    assert_snapshot!(redacted(&error_of("Clock.tla", None)), @"[dir]/Clock.tla: there is no Clock.cfg; name one with --cfg: Clock.bounded.cfg, Clock.constraint.cfg, Clock.ends.cfg, Clock.initial.cfg, Clock.no_ring.cfg, Clock.steps.cfg, Clock.strong.cfg, Clock.unfair.cfg, Clock.weak.cfg");
+    assert_snapshot!(redacted(&error_of("Clock.tla", Some("huge"))), @"[dir]/Clock.tla: there is no cfg huge; name one with --cfg: Clock.bounded.cfg, Clock.constraint.cfg, Clock.ends.cfg, Clock.initial.cfg, Clock.no_ring.cfg, Clock.steps.cfg, Clock.strong.cfg, Clock.unfair.cfg, Clock.weak.cfg");
+    assert_snapshot!(redacted(&error_of("Nowhere.tla", None)), @"[dir]/Nowhere.tla: there is no such file");
 }
 
 /// The engine's own reader would compute `(-n)^2`, and end `Nat` at 100.
 #[test]
 fn a_trace_spec_of_ones_own_is_read_as_tlc_reads_it() {
-    let shelf = scratch();
+    let specs = scratch();
     let spec = "---- MODULE OwnTrace ----\nEXTENDS Integers\nCONSTANT Trace\nVARIABLE l\nInit == l = 1\n\
                 Next == l' = l + 1 /\\ Trace[l].n \\in Nat /\\ Trace[l].square = -Trace[l].n^2\n====";
-    shelf.write("own/OwnTrace.tla", spec).expect("it can be written");
-    shelf.write("own/OwnTrace.follow.cfg", "INIT Init NEXT Next").expect("it can be written");
+    specs.write("own/OwnTrace.tla", spec).expect("it can be written");
+    specs.write("own/OwnTrace.follow.cfg", "INIT Init NEXT Next").expect("it can be written");
     let followed = |square: i64| {
-        follow(&shelf, "own/Own", &[], &[json!({"action": "A", "node": "n1", "n": 200, "square": square})])
+        follow(&specs, "own/Own", &[], &[json!({"action": "A", "node": "n1", "n": 200, "square": square})])
     };
     assert!(matches!(followed(-40_000), Ok(Followed::Accepted { .. })), "{:?}", followed(-40_000));
     assert!(matches!(followed(40_000), Ok(Followed::Rejected(_))), "{:?}", followed(40_000));
@@ -308,15 +310,16 @@ fn a_trace_spec_of_ones_own_is_read_as_tlc_reads_it() {
 #[test]
 #[ignore = "slow"]
 fn an_edited_copy_of_a_spec_has_the_same_states() {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
+    let specs = SpecDir::unpack().expect("a temporary folder");
     let unvetted = SpecDir::unpack().expect("a temporary folder").unvetted();
     for cfg in ["atomic-commit/MCTwoPhase.small", "paxos/MCConsensus.live", "paxos/MCVoting.small"] {
-        let (model, file) = (shelf.model(cfg).expect("it is on the list"), format!("{cfg}.cfg"));
-        assert!(shelf.is_built_in(cfg));
-        shelf.write(&file, &(shelf.read(&file).expect("it is there") + "\n")).expect("it can be written");
-        assert!(!shelf.is_built_in(cfg));
-        for shelf in [&shelf, &unvetted] {
-            assert_eq!(model.compare(&Engine::TlaChecker.run(shelf, model).expect(cfg)), Ok(()));
+        let model = specs.model(cfg).expect("it is on the list");
+        let file = format!("{cfg}.cfg");
+        assert!(specs.is_built_in(cfg));
+        specs.write(&file, &(specs.read(&file).expect("it is there") + "\n")).expect("it can be written");
+        assert!(!specs.is_built_in(cfg));
+        for specs in [&specs, &unvetted] {
+            assert_eq!(model.compare(&Engine::TlaChecker.run(specs, model).expect(cfg)), Ok(()));
         }
     }
 }

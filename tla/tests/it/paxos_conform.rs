@@ -62,7 +62,8 @@ fn runs_of_a_log_are_behaviours_of_the_spec() {
 fn runs_with_snapshots_and_flexible_quorums_are_behaviours_of_the_spec() {
     let config = |nodes: u32| {
         let mut config = MultiPaxos::config(nodes);
-        (config.snapshot_every, config.kept_behind_snapshot) = (3, 0);
+        config.snapshot_every = 3;
+        config.kept_behind_snapshot = 0;
         config.max_slots_per_message = 2;
         config.quorums.phase_2 -= 1;
         config.quorums.phase_1 += 1;
@@ -89,7 +90,8 @@ fn churning(runs: &Runs, snapshot_every: usize) -> Setting<impl Fn(u32) -> Confi
     let config = move |nodes: u32| {
         let mut config = MultiPaxos::config(nodes);
         (config.window, config.max_slots_per_message) = if nodes == 5 { (40, 2) } else { (8, 256) };
-        (config.snapshot_every, config.kept_behind_snapshot) = (snapshot_every, 0);
+        config.snapshot_every = snapshot_every;
+        config.kept_behind_snapshot = 0;
         config
     };
     Setting { time: Duration::from_secs(20), set: &[("load.churn", "4")], ..runs.with(config) }
@@ -157,22 +159,24 @@ fn corrupted_copies_of_a_log_that_says_who_decides_are_rejected() {
 }
 
 /// An acceptor takes part in a ballot before its proposer has announced it.
-fn said_too_late(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let late = next(&events, place, |event| event["m"].is_object())?;
+fn said_too_late(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let late = next(&events, index, |event| event["m"].is_object())?;
     let by = if events[late]["m"]["type"] == "1a" { "Phase1a" } else { "Phase2a" };
-    let said = (0..late).find(|at| is(&events[*at], &[by]) && events[*at]["bal"] == events[late]["bal"])?;
-    Some(moved(events, late, said))
+    let sent_at =
+        (0..late).find(|at| is(&events[*at], &[by]) && events[*at]["bal"] == events[late]["bal"])?;
+    Some(moved(events, late, sent_at))
 }
 
 /// A proposer ignores the reported votes and proposes its own value, and all nodes receive that.
-fn bound_by_nothing(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
+fn bound_by_nothing(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
     let proposes = |event: &Json| is(event, &["Phase2a"]);
     let is_bound = |at: usize| {
         proposes(&events[at])
             && events[..at].iter().any(|before| proposes(before) && before["val"] == events[at]["val"])
     };
-    let bound = (place..events.len()).find(|at| is_bound(*at))?;
-    let (ballot, own) = (events[bound]["bal"].clone(), json!("c99#1"));
+    let bound = (index..events.len()).find(|at| is_bound(*at))?;
+    let ballot = events[bound]["bal"].clone();
+    let own = json!("c99#1");
     for event in events.iter_mut().filter(|event| event["bal"] == ballot) {
         if is(event, &["Phase2a"]) {
             event["val"] = own.clone();
@@ -185,45 +189,45 @@ fn bound_by_nothing(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
 }
 
 /// An acceptor votes for something else than what was proposed.
-fn another_value_heard(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let place = next(&events, place, |event| event["m"]["type"] == "2a")?;
-    events[place]["m"]["val"] = json!("c99#1");
+fn another_value_heard(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let index = next(&events, index, |event| event["m"]["type"] == "2a")?;
+    events[index]["m"]["val"] = json!("c99#1");
     Some(events)
 }
 
 /// A server treats one slot too many as chosen.
-fn chosen_early(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    one_more(events, place, &["Choose", "Learn"], ["through", "chosen"])
+fn chosen_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    one_more(events, index, &["Choose", "Learn"], ["through", "chosen"])
 }
 
 /// The leader proposes something else than what it sends.
-fn another_value(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let place = next(&events, place, |event| is(event, &["Propose"]))?;
-    events[place]["values"][0] = json!([99, 1]);
+fn another_value(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let index = next(&events, index, |event| is(event, &["Propose"]))?;
+    events[index]["values"][0] = json!([99, 1]);
     Some(events)
 }
 
 /// A server that executes a reconfiguration gives it too high an epoch.
-fn another_epoch(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    told_otherwise(events, place, "epoch")
+fn another_epoch(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    told_otherwise(events, index, "epoch")
 }
 
 /// A reconfiguration takes effect one slot too late.
-fn another_first_slot(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    told_otherwise(events, place, "from")
+fn another_first_slot(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    told_otherwise(events, index, "from")
 }
 
-fn told_otherwise(mut events: Vec<Json>, place: usize, field: &str) -> Option<Vec<Json>> {
-    let place = next(&events, place, brings_an_epoch)?;
-    let told = &mut events[place]["reconfigured"][0][field];
-    *told = json!(told.as_u64()? + 1);
+fn told_otherwise(mut events: Vec<Json>, index: usize, field: &str) -> Option<Vec<Json>> {
+    let index = next(&events, index, brings_an_epoch)?;
+    let value = &mut events[index]["reconfigured"][0][field];
+    *value = json!(value.as_u64()? + 1);
     Some(events)
 }
 
 /// A server that executes a reconfiguration does not report that it took effect.
-fn an_epoch_unsaid(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let place = next(&events, place, brings_an_epoch)?;
-    events[place]["reconfigured"].as_array_mut()?.remove(0);
+fn an_epoch_unsaid(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let index = next(&events, index, brings_an_epoch)?;
+    events[index]["reconfigured"].as_array_mut()?.remove(0);
     Some(events)
 }
 
@@ -232,9 +236,9 @@ fn brings_an_epoch(event: &Json) -> bool {
 }
 
 /// A successful reconfiguration names other acceptors than those that then decided: one is replaced wherever it appears.
-fn other_members(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
+fn other_members(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
     let wish = |value: &Json| value.get(2).is_some();
-    let proposed = next(&events, place, |event| is(event, &["Propose"]) && values(event).iter().any(wish))?;
+    let proposed = next(&events, index, |event| is(event, &["Propose"]) && values(event).iter().any(wish))?;
     let asked = values(&events[proposed]).iter().find(|value| wish(value))?.clone();
     let kept =
         |event: &Json| epochs(event).iter().any(|era| era["members"]["$set"] == sorted(&asked[2]["members"]));
@@ -249,9 +253,9 @@ fn other_members(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
 }
 
 /// A snapshot stores other acceptors than the log named.
-fn other_members_kept(mut events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    let place = next(&events, place, |event| !epochs(event).is_empty())?;
-    events[place]["schedule"][0]["members"]["$set"].as_array_mut()?.remove(0);
+fn other_members_kept(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    let index = next(&events, index, |event| !epochs(event).is_empty())?;
+    events[index]["schedule"][0]["members"]["$set"].as_array_mut()?.remove(0);
     Some(events)
 }
 

@@ -96,8 +96,8 @@ fn corrupted_copies_of_dynamo_are_rejected() {
 }
 
 /// Changes a field of the next item of this list that has the field.
-fn with_item(mut events: Vec<Json>, place: usize, list: &str, field: &str, wrong: Json) -> Option<Vec<Json>> {
-    let place = next(&events, place, |event| !event[list]["$set"][0][field].is_null())?;
-    events[place][list]["$set"][0][field] = wrong;
+fn with_item(mut events: Vec<Json>, index: usize, list: &str, field: &str, wrong: Json) -> Option<Vec<Json>> {
+    let index = next(&events, index, |event| !event[list]["$set"][0][field].is_null())?;
+    events[index][list]["$set"][0][field] = wrong;
     Some(events)
 }

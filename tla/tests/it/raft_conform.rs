@@ -43,8 +43,8 @@ const CORRUPTIONS: Corruptions = Corruptions {
 };
 
 /// A server commits one entry more than it may.
-fn committed_early(events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
-    one_more(events, place, &["AdvanceCommitIndex"], ["index", "commitIndex"])
+fn committed_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    one_more(events, index, &["AdvanceCommitIndex"], ["index", "commitIndex"])
 }
 
 /// Validation explores exactly one state per action, which bounds its time.

@@ -19,7 +19,7 @@ mod script;
 #[test]
 fn dialogues_are_behaviours_of_the_spec() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../raft/tests/dialogues");
-    let shelf = SpecDir::unpack().expect("a temporary folder");
+    let specs = SpecDir::unpack().expect("a temporary folder");
     let mut played = 0;
     for file in fs::read_dir(folder).expect("the dialogues are there") {
         let path = file.expect("it can be listed").path();
@@ -28,7 +28,7 @@ fn dialogues_are_behaviours_of_the_spec() {
         let constants = [("Server", json!(names(cluster.ids().count() as u32)))];
         // Each event has exactly one successor state.
         assert_eq!(
-            accepted::<Raft>(&shelf, &path.to_string_lossy(), &constants, &events),
+            accepted::<Raft>(&specs, &path.to_string_lossy(), &constants, &events),
             events.len() as u64 + 1
         );
         assert!(events.len() > 10, "{}: only {} actions", path.display(), events.len());

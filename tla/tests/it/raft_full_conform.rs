@@ -74,27 +74,27 @@ fn runs_with_snapshots_in_pieces_are_behaviours_of_the_spec() {
 #[test]
 #[ignore = "slow"]
 fn busy_runs_take_every_action_and_their_edited_copies_are_rejected() {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
+    let specs = SpecDir::unpack().expect("a temporary folder");
     let setting = Setting { set: BUSY, ..BUSY_RUNS.with(with_everything) };
     let mut missing: BTreeSet<_> =
-        actions(&shelf).into_iter().chain(EDITS.iter().map(|it| it.0.to_owned())).collect();
+        actions(&specs).into_iter().chain(EDITS.iter().map(|it| it.0.to_owned())).collect();
     for seed in 0..5 * BUSY_RUNS.seeds {
         // A change of the code changes the runs, and then a rare action may need further seeds.
         if seed >= BUSY_RUNS.seeds && missing.is_empty() {
             break;
         }
         let (constants, events) = run_with::<FullRaft>(&BUSY_RUNS, &setting, seed);
-        let original = Original::follow(&shelf, FullRaft::SPEC, &constants, &events).expect("a verdict");
+        let original = Original::follow(&specs, FullRaft::SPEC, &constants, &events).expect("a verdict");
         let original = original.unwrap_or_else(|| panic!("seed {seed} is rejected as it is"));
         missing.retain(|action| !events.iter().any(|event| is(event, &[action])));
         for (name, action, edit) in EDITS {
-            let Some(place) = next(&events, 0, |event| is(event, &[action]) && !acknowledges_nothing(event))
+            let Some(index) = next(&events, 0, |event| is(event, &[action]) && !acknowledges_nothing(event))
             else {
                 continue;
             };
-            let mut copy = events[..=place].to_vec();
-            copy[place].as_object_mut().expect("an action is an object").remove("post");
-            edit(&mut copy, place);
+            let mut copy = events[..=index].to_vec();
+            copy[index].as_object_mut().expect("an action is an object").remove("post");
+            edit(&mut copy, index);
             assert!(!original.accepts_copy(&copy).expect("a verdict"), "seed {seed}: {name} is accepted");
             missing.remove(*name);
         }
@@ -106,7 +106,7 @@ fn busy_runs_take_every_action_and_their_edited_copies_are_rejected() {
 #[test]
 #[ignore = "slow"]
 fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
+    let specs = SpecDir::unpack().expect("a temporary folder");
     let setting = Setting { set: BUSY, ..BUSY_RUNS.with(with_everything) };
     let is_such_a_vote = |event: &Json| is(event, &["HandleVoteReply"]) && event["m"]["disk"].is_number();
     let found = (0..5 * BUSY_RUNS.seeds).find_map(|seed| {
@@ -116,7 +116,7 @@ fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
     });
     let (constants, mut events) = found.expect("a server stands with a new disk");
     let is_accepted = |events: &[Json]| {
-        Original::follow(&shelf, FullRaft::SPEC, &constants, events).expect("a verdict").is_some()
+        Original::follow(&specs, FullRaft::SPEC, &constants, events).expect("a verdict").is_some()
     };
     assert!(is_accepted(&events));
     for event in &mut events {
@@ -191,22 +191,22 @@ fn without_syncs(run: &mut Vec<Json>, at: usize, since: &str) {
 /// Timelines name each action with its module.
 #[test]
 fn each_action_is_defined_in_the_module_that_the_lab_names() {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
-    for action in actions(&shelf) {
+    let specs = SpecDir::unpack().expect("a temporary folder");
+    for action in actions(&specs) {
         let module = FullRaft::module_of(&action);
-        assert!(text_of(&shelf, module).contains(&format!("\n{action}(")), "{module} lacks {action}");
+        assert!(text_of(&specs, module).contains(&format!("\n{action}(")), "{module} lacks {action}");
     }
 }
 
 /// Returns the actions that the trace spec follows, without the two that only look.
-fn actions(shelf: &SpecDir) -> Vec<String> {
-    let text = text_of(shelf, "FullRaftTrace");
+fn actions(specs: &SpecDir) -> Vec<String> {
+    let text = text_of(specs, "FullRaftTrace");
     let names = text.split("Is(\"").skip(1).filter_map(|rest| rest.split('"').next());
     let names: Vec<_> = names.filter(|name| !["Look", "Receive"].contains(name)).map(str::to_owned).collect();
     assert!(names.len() > 40, "only {names:?}");
     names
 }
 
-fn text_of(shelf: &SpecDir, module: &str) -> String {
-    fs::read_to_string(shelf.folder().join(format!("raft/{module}.tla"))).expect("a module of the spec")
+fn text_of(specs: &SpecDir, module: &str) -> String {
+    fs::read_to_string(specs.folder().join(format!("raft/{module}.tla"))).expect("a module of the spec")
 }

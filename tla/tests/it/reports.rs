@@ -85,8 +85,8 @@ fn actions_that_never_fire_are_listed() {
 
 #[test]
 fn an_action_of_an_instance_is_told_from_its_namesakes() {
-    let shelf = scratch();
-    let write = |name, text: &str| shelf.write(name, text).expect("it can be written");
+    let specs = scratch();
+    let write = |name, text: &str| specs.write(name, text).expect("it can be written");
     write("A.tla", "---- MODULE A ----\nCONSTANT K\nVARIABLE x\nN == x = K /\\ x' = K\n====");
     let line = r"R == INSTANCE A WITH K <- 0  S == INSTANCE A WITH K <- 7  N == x = 9 /\ Next  Step == Next \/ N \/ R!N \/ S!N";
     let module = Module { tla: write("M.tla", &with_line(line)), cfg: write("M.cfg", "INIT Init NEXT Step") };
@@ -105,11 +105,11 @@ fn a_state_predicate_as_a_property_has_a_warning() {
 #[test]
 fn a_search_tells_its_progress() {
     static LINES: Mutex<Vec<String>> = Mutex::new(Vec::new());
-    let shelf = SpecDir::unpack().expect("a temporary folder");
+    let specs = SpecDir::unpack().expect("a temporary folder");
     let options =
         Options::default().progress(Duration::ZERO, |line| LINES.lock().expect("no panic").push(line.into()));
-    shelf
-        .check(shelf.model("atomic-commit/MCTwoPhase.small").expect("it is on the list"), &options)
+    specs
+        .check(specs.model("atomic-commit/MCTwoPhase.small").expect("it is on the list"), &options)
         .expect("a verdict");
     assert!(LINES.lock().expect("no panic")[0].starts_with("MCTwoPhase.small.cfg: 0 distinct states after"));
 }
@@ -150,9 +150,9 @@ fn each_way_to_fill_the_memory_ends_at_the_limit() {
         r"Step == Next /\ {k..k + 999 : k \in 1..60} # {}",
         r"RECURSIVE D(_, _)  D(s, n) == IF n = 0 THEN s ELSE D(s \o s, n - 1)  Step == x' = Len(D(<<1>>, 20))",
     ] {
-        let shelf = scratch();
-        let tla = shelf.write("M.tla", &with_line(line)).expect("it can be written");
-        let cfg = shelf.write("M.cfg", "INIT Init NEXT Step").expect("it can be written");
+        let specs = scratch();
+        let tla = specs.write("M.tla", &with_line(line)).expect("it can be written");
+        let cfg = specs.write("M.cfg", "INIT Init NEXT Step").expect("it can be written");
         let checked = Module { tla, cfg }
             .check_with(&Options::default().engine(Some(Engine::TlaChecker)).memory(1 << 20));
         assert!(
@@ -165,8 +165,8 @@ fn each_way_to_fill_the_memory_ends_at_the_limit() {
 /// A model that the translation refuses is left to a reader that is ten times as slow, and that has no memory limit.
 #[test]
 fn the_large_model_of_the_set_is_translated() {
-    let shelf = SpecDir::unpack().expect("a temporary folder");
-    let model = shelf.model("crdt/MCDeltaSet.large").expect("it is on the list");
-    let checked = shelf.check(model, &Options::default().engine(Some(Engine::TlaChecker)).memory(1 << 18));
+    let specs = SpecDir::unpack().expect("a temporary folder");
+    let model = specs.model("crdt/MCDeltaSet.large").expect("it is on the list");
+    let checked = specs.check(model, &Options::default().engine(Some(Engine::TlaChecker)).memory(1 << 18));
     assert!(matches!(checked, Err(TlaError::LimitReached { limit: "memory", .. })), "{checked:?}");
 }

@@ -78,10 +78,10 @@ fn corrupted_copies_of_a_stream_are_rejected() {
 }
 
 /// Increments one number in this field of an action.
-fn raised(mut events: Vec<Json>, place: usize, field: &str) -> Option<Vec<Json>> {
-    let at = next(&events, place, |event| !numbers(&mut event[field].clone()).is_empty())?;
+fn raised(mut events: Vec<Json>, index: usize, field: &str) -> Option<Vec<Json>> {
+    let at = next(&events, index, |event| !numbers(&mut event[field].clone()).is_empty())?;
     let mut numbers = numbers(&mut events[at][field]);
-    let number = numbers.swap_remove(place % numbers.len());
+    let number = numbers.swap_remove(index % numbers.len());
     *number = json!(number.as_i64()? + 1);
     Some(events)
 }

@@ -22,7 +22,7 @@ pub(crate) fn typo_error(line: &str, cfg: &str) -> String {
 
 #[test]
 fn a_typo_in_a_module_has_its_line_and_a_suggestion() {
-    for (line, said) in [
+    for (line, expected) in [
         ("Inv == Inti", "`Inti` is not defined; did you mean `Init`?"),
         ("Inv == true", "`true` is not defined; did you mean `TRUE`?"),
         ("Inv == TRUE  Unused == y", "`y` is not defined"),
@@ -58,7 +58,7 @@ fn a_typo_in_a_module_has_its_line_and_a_suggestion() {
         ),
         ("CONSTANT N  Inv == TRUE", "the constant N has no value; write `CONSTANT N = …` into the cfg"),
     ] {
-        is_a_typo(line, CFG, &format!("M.tla:6: {said}"));
+        is_a_typo(line, CFG, &format!("M.tla:6: {expected}"));
     }
     let forgets = r"VARIABLE y  First == Init /\ y = 0  Step == x' = x";
     is_a_typo(forgets, "INIT First NEXT Step", "M.tla:6: in Step, a step gives y' no value");
@@ -66,7 +66,7 @@ fn a_typo_in_a_module_has_its_line_and_a_suggestion() {
 
 #[test]
 fn a_typo_in_a_cfg_has_its_line_and_a_suggestion() {
-    for (line, said) in [
+    for (line, expected) in [
         ("INVARIANT TypeOk", "`TypeOk` is not defined; did you mean `TypeOK`?"),
         ("INVARIENT TypeOK", "`INVARIENT` is not a keyword; did you mean `INVARIANT`?"),
         ("INVARIANT TypeOK PROPERTIE TypeOK", "`PROPERTIE` is not defined; did you mean `PROPERTIES`?"),
@@ -81,7 +81,7 @@ fn a_typo_in_a_cfg_has_its_line_and_a_suggestion() {
         is_a_typo(
             "TypeOK == TRUE  Live == <>Init",
             &format!("INIT Init NEXT Next\n{line}"),
-            &format!("M.cfg:2: {said}"),
+            &format!("M.cfg:2: {expected}"),
         );
     }
     assert_snapshot!(redacted(&typo_error("CONSTANT Limit", "INIT Init NEXT Next\nCONSTANT Limt = 1")), @"[dir]/M.cfg:2: there is no constant `Limt`; did you mean `Limit`?");
@@ -110,18 +110,21 @@ fn a_definition_that_cannot_be_read_is_refused_only_if_it_is_used() {
 
 #[test]
 fn a_file_in_utf_16_is_told_to_be_saved_again() {
-    let shelf = scratch();
+    let specs = scratch();
     let [tla, cfg] = [("M.tla", &*with_line("")), ("M.cfg", "INIT Init NEXT Next")]
-        .map(|(name, text)| shelf.write(name, text).expect("it can be written"));
+        .map(|(name, text)| specs.write(name, text).expect("it can be written"));
     for file in [&cfg, &tla] {
         let text = format!("\u{feff}{}", std::fs::read_to_string(file).expect("it is there"));
         std::fs::write(file, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>())
             .expect("it can be written");
-        let said = Module { tla: tla.clone(), cfg: cfg.clone() }
+        let error = Module { tla: tla.clone(), cfg: cfg.clone() }
             .check(Some(Engine::TlaChecker))
             .expect_err("it is not read")
             .to_string();
-        assert!(said.starts_with(&*file.to_string_lossy()) && said.ends_with("save it as UTF-8"), "{said}");
+        assert!(
+            error.starts_with(&*file.to_string_lossy()) && error.ends_with("save it as UTF-8"),
+            "{error}"
+        );
     }
 }
 

@@ -32,7 +32,8 @@ impl Server {
     pub(super) fn relay(&mut self, token: &Token, arrived: Option<Arrived>, out: &mut Effects<Self>) {
         let Some(step) = token.step() else { return };
         let (outcome, change) = self.perform(token.saga, token.task, step, out);
-        let (next, mut changes) = (token.after(&outcome, self.config.marks), Vec::from_iter(change));
+        let next = token.after(&outcome, self.config.marks);
+        let mut changes = Vec::from_iter(change);
         match (&next, arrived) {
             (None, Some(_)) => changes.push(Change::Parked(token.clone())),
             (Some(_), None) => changes.push(Change::Unparked(token.saga.client)),

@@ -57,7 +57,8 @@ impl Marks {
 
 impl Config {
     pub fn new(nodes: u32) -> Config {
-        let (resend, deadline) = (Duration::from_millis(100), Duration::from_millis(500));
+        let resend = Duration::from_millis(100);
+        let deadline = Duration::from_millis(500);
         Config { nodes, style: Style::Orchestrated, marks: Marks::None, stock: 10, resend, deadline }
     }
 

@@ -68,8 +68,8 @@ struct Cluster<'a, 'b> {
     up: &'b dyn Fn(NodeId) -> Option<&'a Server>,
 }
 
-fn forbid(property: &'static str, story: Option<String>) -> Result<(), Violation> {
-    story.map_or(Ok(()), |story| Err(Violation::new(property, story)))
+fn forbid(property: &'static str, message: Option<String>) -> Result<(), Violation> {
+    message.map_or(Ok(()), |message| Err(Violation::new(property, message)))
 }
 
 impl<'a> Cluster<'a, '_> {
@@ -123,8 +123,8 @@ impl<'a> Cluster<'a, '_> {
 
     fn may_end(&self, saga: SagaId, is_completed: bool) -> Result<(), Violation> {
         let Some(Token { plan, task, .. }) = self.logged(saga) else { return Ok(()) };
-        let (odd, how) =
-            (self.find(saga, 0..=plan.last(), !is_completed), if is_completed { "not" } else { "still" });
+        let odd = self.find(saga, 0..=plan.last(), !is_completed);
+        let how = if is_completed { "not" } else { "still" };
         forbid(
             ALL_OR_COMPENSATED,
             odd.map(|index| format!("{saga} is {task:?}, but step {index} is {how} in effect")),
@@ -151,7 +151,7 @@ impl<'a> Cluster<'a, '_> {
     /// Compares the list of the step's key with the appends that the barriers remember.
     fn has_each_effect_once(&self, step: Step) -> Result<(), Violation> {
         let (state, Step::Append { key, .. }) = (&self.server.state, step) else { return Ok(()) };
-        let story = state.steps().find_map(|(id, progress)| {
+        let message = state.steps().find_map(|(id, progress)| {
             let due = match progress {
                 Progress::Done { step: Step::Append { key: to, .. }, .. } if *to == key => 1,
                 Progress::Undone => 0,
@@ -160,6 +160,6 @@ impl<'a> Cluster<'a, '_> {
             let found = state.list(key).iter().filter(|(by, _)| *by == id).count();
             (found != due).then(|| format!("k{key} has {found} elements of {id}, but should have {due}"))
         });
-        forbid(EACH_EFFECT_ONCE, story)
+        forbid(EACH_EFFECT_ONCE, message)
     }
 }

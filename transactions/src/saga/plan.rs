@@ -67,9 +67,11 @@ impl Plan {
     /// # Errors
     /// Returns why such a saga could not always end.
     pub fn validate(&self) -> Result<(), String> {
-        let (steps, pivot, most) = (self.steps.len(), usize::from(self.pivot), Plan::MOST_STEPS);
-        if !(1..=most).contains(&steps) {
-            return Err(format!("a saga has 1 to {most} steps, and this one has {steps}"));
+        let steps = self.steps.len();
+        let pivot = usize::from(self.pivot);
+        let max = Plan::MOST_STEPS;
+        if !(1..=max).contains(&steps) {
+            return Err(format!("a saga has 1 to {max} steps, and this one has {steps}"));
         }
         if pivot >= steps {
             return Err(format!("the pivot is step {pivot}, but the steps are numbered 0 to {}", steps - 1));

@@ -110,7 +110,8 @@ impl State {
     fn remember(&mut self, StepId { saga, index }: StepId, progress: Progress) -> Option<Progress> {
         let (latest, steps) = self.barriers.entry(saga.client).or_default();
         if *latest < saga.number {
-            (*latest, *steps) = (saga.number, BTreeMap::new());
+            *latest = saga.number;
+            *steps = BTreeMap::new();
         }
         steps.insert(index, progress)
     }

@@ -178,7 +178,8 @@ impl Configurations {
         };
         match next {
             Ok(next) => {
-                let (number, owners) = (next.number, next.owners.clone());
+                let number = next.number;
+                let owners = next.owners.clone();
                 self.next = Some(next);
                 (Outcome::note(ShardEvent::Proposed { number, change, owners }), Ok(number))
             }

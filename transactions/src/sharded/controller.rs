@@ -33,7 +33,9 @@ impl<S: StateMachine> Controller<S> {
     pub fn begin(current: &Configuration, next: &Configuration, out: &mut Orders<S>) -> Self {
         let mut controller = Controller { number: next.number, moves: BTreeMap::new() };
         for it in current.moves_to(next) {
-            let (shard, number, group) = (it.shard, next.number, it.from);
+            let shard = it.shard;
+            let number = next.number;
+            let group = it.from;
             out.note(ShardEvent::OrderedFreeze { shard, number, group });
             controller.order(it, Order::Freeze, out);
         }

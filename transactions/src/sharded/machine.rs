@@ -90,7 +90,8 @@ impl<S: StateMachine> StateMachine for Machine<S> {
             (Machine::Configurations(all), Entry::Change { caller, change }) => all.change(*caller, *change),
             (Machine::Configurations(all), Entry::Finish { number }) => all.finish(*number),
             (Machine::Configurations(all), Entry::Query { caller }) => {
-                let (current, next) = (all.current.clone(), all.next.clone());
+                let current = all.current.clone();
+                let next = all.next.clone();
                 Outcome::default().answer(*caller, Response::Configurations { current, next })
             }
             _ => Outcome::default(),

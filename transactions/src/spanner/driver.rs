@@ -59,7 +59,8 @@ enum Phase {
 impl Spanner {
     /// Spec: Spanner!Begin · §4.1.4, §4.2.2
     pub(super) fn begin(&mut self, caller: Caller, request: &Request, out: &mut Effects<Self>) {
-        let (call, now) = (CallId::from(caller), self.now(out));
+        let call = CallId::from(caller);
+        let now = self.now(out);
         let is_paused = self.silence(caller.client, out) > self.config.lock_timeout;
         if let Some(run) = self.runs.get_mut(&caller.client).filter(|run| run.caller.number >= caller.number)
         {
@@ -113,7 +114,8 @@ impl Spanner {
     fn attempt(&mut self, client: ClientId, phase: Phase, out: &mut Effects<Self>) {
         let Some(run) = self.runs.get_mut(&client) else { return };
         self.serial += 1;
-        (run.txn.serial, run.phase) = (self.serial, phase);
+        run.txn.serial = self.serial;
+        run.phase = phase;
         run.lists.clear();
         if run.request.reads().is_empty() {
             self.finish_reads(client, out)

@@ -102,7 +102,8 @@ impl Spanner {
         }
         let entry = self.entry(txn, out);
         entry.renewals = entry.renewals.saturating_add(u8::from(entry.held == locks));
-        (entry.age, entry.wanted) = (age, locks);
+        entry.age = age;
+        entry.wanted = locks;
     }
 
     /// Frees the locks of a transaction unless it has prepared, and has its coordinator abort it.

@@ -66,7 +66,8 @@ impl Node for Spanner {
         let mut group = Stable::recovered(durable);
         group.write(Record::Booted, out);
         let (active, snapshots, runs) = Default::default();
-        let (config, life) = (Shared::new(config.clone()), group.boots);
+        let config = Shared::new(config.clone());
+        let life = group.boots;
         let mut server =
             Spanner { id, config, group, leads: false, active, snapshots, runs, life, serial: 0 };
         if server.config.members(server.own_group()).len() == 1 {

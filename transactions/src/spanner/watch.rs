@@ -95,8 +95,8 @@ impl<N: Node<Request = Request, Response = Response> + AsRef<Spanner>> Observer<
     }
 }
 
-fn ensure(holds: bool, property: &'static str, story: impl FnOnce() -> String) -> Result<(), Violation> {
-    if holds { Ok(()) } else { Err(Violation::new(property, story())) }
+fn ensure(holds: bool, property: &'static str, message: impl FnOnce() -> String) -> Result<(), Violation> {
+    if holds { Ok(()) } else { Err(Violation::new(property, message())) }
 }
 
 impl Watch {
@@ -166,12 +166,11 @@ impl Watch {
         })?;
         let asked = |key: Key, value: Value| self.asked.get(&(key, value)).copied().unwrap_or(0);
         let has = |key: Key, (reader, read_at, list): &(CallId, Timestamp, Vec<Value>), append: &Append| {
-            let is_there = list.contains(&append.value);
+            let exists = list.contains(&append.value);
             // If two appends have the same value, the list may have it from the other one.
-            let holds =
-                if append.at <= *read_at { is_there } else { !is_there || asked(key, append.value) > 1 };
+            let holds = if append.at <= *read_at { exists } else { !exists || asked(key, append.value) > 1 };
             ensure(holds, SNAPSHOTS_ARE_FINAL, || {
-                let with = if is_there { "with" } else { "without" };
+                let with = if exists { "with" } else { "without" };
                 format!(
                     "{reader} read key {key} {read_at} {with} the append of {} {}",
                     append.call, append.at

@@ -27,8 +27,8 @@ impl Events {
         match (&left, &right) {
             (Events::Flat(left), Events::Flat(right)) if left == right => Events::Flat(base + left),
             _ => {
-                let least = left.base().min(right.base());
-                Events::Halves(base + least, Box::new((left.sink(least), right.sink(least))))
+                let min = left.base().min(right.base());
+                Events::Halves(base + min, Box::new((left.sink(min), right.sink(min))))
             }
         }
     }
@@ -69,10 +69,12 @@ impl Events {
     }
 
     fn is_within_above(&self, above: u64, other: &Events, other_above: u64) -> bool {
-        let (base, other_base) = (above + self.base(), other_above + other.base());
+        let base = above + self.base();
+        let other_base = other_above + other.base();
         base <= other_base
             && (matches!(self, Events::Flat(_)) || {
-                let ((left, right), (other_left, other_right)) = (self.parts(), other.parts());
+                let (left, right) = self.parts();
+                let (other_left, other_right) = other.parts();
                 left.is_within_above(base, other_left, other_base)
                     && right.is_within_above(base, other_right, other_base)
             })
@@ -84,11 +86,13 @@ impl Events {
     }
 
     fn join_above(&self, above: u64, other: &Events, other_above: u64) -> Events {
-        let (base, other_base) = (above + self.base(), other_above + other.base());
+        let base = above + self.base();
+        let other_base = other_above + other.base();
         if let (Events::Flat(_), Events::Flat(_)) = (self, other) {
             return Events::Flat(base.max(other_base));
         }
-        let ((left, right), (other_left, other_right)) = (self.parts(), other.parts());
+        let (left, right) = self.parts();
+        let (other_left, other_right) = other.parts();
         Events::halves(
             0,
             left.join_above(base, other_left, other_base),
@@ -108,7 +112,8 @@ impl Events {
             (Id::None, _) | (_, Events::Flat(_)) => self.clone(),
             (Id::All, _) => Events::Flat(self.most()),
             (Id::Halves(ids), Events::Halves(base, halves)) => {
-                let (left, right) = (halves.0.fill(&ids.0), halves.1.fill(&ids.1));
+                let left = halves.0.fill(&ids.0);
+                let right = halves.1.fill(&ids.1);
                 // A half that is owned as a whole can be as high as the other half's lowest point.
                 match &**ids {
                     (Id::All, _) => Events::halves(*base, Events::Flat(left.most().max(right.base())), right),
@@ -131,8 +136,8 @@ impl Events {
             (Id::All, _) => (Events::Flat(self.most() + 1), 0),
             (Id::Halves(ids), _) => {
                 let (left, right) = self.parts();
-                let ((grown_left, left_cost), (grown_right, right_cost)) =
-                    (left.grow(&ids.0), right.grow(&ids.1));
+                let (grown_left, left_cost) = left.grow(&ids.0);
+                let (grown_right, right_cost) = right.grow(&ids.1);
                 let new_branch = if matches!(self, Events::Flat(_)) { NEW_BRANCH } else { 0 };
                 let cost = left_cost.min(right_cost).saturating_add(1 + new_branch);
                 let grown = if left_cost < right_cost {
@@ -168,7 +173,8 @@ impl Events {
             return Ok(Events::Flat(base));
         }
         let depth = depth.checked_sub(1).ok_or(DecodeError::Malformed("a tree is too deep"))?;
-        let (left, right) = (Events::read(input, depth, sum)?, Events::read(input, depth, sum)?);
+        let left = Events::read(input, depth, sum)?;
+        let right = Events::read(input, depth, sum)?;
         let is_normal =
             left.base().min(right.base()) == 0 && !(left == right && matches!(left, Events::Flat(_)));
         match is_normal {

@@ -135,21 +135,21 @@ fn bytes_that_nobody_wrote_are_no_clock() {
     assert_eq!(Clock::from_bytes(&sealed(b"V\x01\x01\x03")), Ok(Clock::of([(ONE, 3)]).expect("sparse")));
     let version = VersionVector::<Sparse>::of([(ONE, 3)]).expect("sparse").to_bytes();
     assert_eq!(Clock::from_bytes(&version), Err(DecodeError::OtherKind { expected: b'V', found: b'U' }));
-    let most = [0xff; 9];
+    let max = [0xff; 9];
     let malformed: [(&str, Vec<u8>); 6] = [
         ("trailing bytes", b"V\x01\x01\x03\x00".to_vec()),
         ("counter of 0", b"V\x01\x01\x00".to_vec()),
         ("leading zeros", b"V\x01\x81\x00\x03".to_vec()),
-        ("number has more than 64 bits", [b"V\x01", &most[..], b"\x02\x03"].concat()),
-        ("process has more than 64 bits", [b"V\x02\x05\x01", &most[..], b"\x01\x01"].concat()),
-        ("process has more than 64 bits", [b"V\x02", &most[..], b"\x01\x01\x00\x01"].concat()),
+        ("number has more than 64 bits", [b"V\x01", &max[..], b"\x02\x03"].concat()),
+        ("process has more than 64 bits", [b"V\x02\x05\x01", &max[..], b"\x01\x01"].concat()),
+        ("process has more than 64 bits", [b"V\x02", &max[..], b"\x01\x01\x00\x01"].concat()),
     ];
     for (reason, content) in malformed {
         let error = Clock::from_bytes(&sealed(&content)).expect_err(reason);
         assert!(error.to_string().contains(reason), "{error}");
     }
     // A count that promises more than there is takes no memory.
-    assert_eq!(Clock::from_bytes(&sealed(&[b"V", &most[..], b"\x01"].concat())), Err(DecodeError::CutShort));
+    assert_eq!(Clock::from_bytes(&sealed(&[b"V", &max[..], b"\x01"].concat())), Err(DecodeError::CutShort));
     let far = VectorClock::<Sparse>::of([(ProcessId(1 << 40), 1)]).expect("sparse").to_bytes();
     let error = VectorClock::<Dense>::from_bytes(&far).expect_err("a dense clock has no such place");
     assert_snapshot!(error, @"malformed clock: a process does not fit a dense clock");
@@ -165,7 +165,8 @@ fn bytes_that_nobody_wrote_are_no_clock() {
 fn few_alterations_pass_for_another_clock() {
     let clock = VectorClock::<Sparse>::of((1..=3).map(|process| (ProcessId(process), 1000 * process)));
     let bytes = clock.expect("sparse").to_bytes();
-    let (mut rng, mut missed) = (Xoshiro256PlusPlus::seed_from_u64(42), 0);
+    let mut rng = Xoshiro256PlusPlus::seed_from_u64(42);
+    let mut missed = 0;
     const ALTERED: u32 = 300_000;
     for _ in 0..ALTERED {
         let mut altered = bytes.clone();

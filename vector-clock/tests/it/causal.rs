@@ -96,7 +96,9 @@ fn a_number_is_not_used_twice() {
 
 #[test]
 fn who_is_silent_holds_the_cut_back_until_it_leaves() {
-    let (one, two, stranger) = (ProcessId(1), ProcessId(2), ProcessId(3));
+    let one = ProcessId(1);
+    let two = ProcessId(2);
+    let stranger = ProcessId(3);
     let updates = VersionVector::of([(one, 5)]).expect("sparse");
     let mut stability = StabilityTracker::new([one, two]);
     stability.has(one, &updates).expect("a member");

@@ -12,7 +12,8 @@ fn values(siblings: &Siblings) -> BTreeSet<u32> {
 
 #[test]
 fn each_current_value_has_the_dot_of_its_write() {
-    let (mut siblings, nothing) = (Siblings::default(), VersionVector::new());
+    let mut siblings = Siblings::default();
+    let nothing = VersionVector::new();
     siblings.write(ProcessId(1), &nothing, 10).expect("it is new");
     let first = siblings.context();
     let dots = [(1, &nothing, 11), (1, &first, 12), (2, &nothing, 13)]
@@ -92,7 +93,8 @@ proptest! {
 /// Two clients of one server write at the same time, and a vector with one counter per server loses one of them.
 #[test]
 fn one_server_and_many_clients_lose_no_write() {
-    let (server, nothing) = (ProcessId(1), VersionVector::default());
+    let server = ProcessId(1);
+    let nothing = VersionVector::default();
     let mut key = Siblings::default();
     key.write(server, &nothing, 1).expect("the first write");
     let read = key.context();
@@ -119,11 +121,13 @@ fn a_server_that_lost_its_state_gives_no_name_twice() {
 /// bring nothing back.
 #[test]
 fn a_forgotten_key_lives_again() {
-    let (server, nothing) = (ProcessId(1), VersionVector::new());
+    let server = ProcessId(1);
+    let nothing = VersionVector::new();
     let mut key = DottedVersionVectorSet::default();
     key.write(server, &nothing, "old").expect("the first write");
     key.write(server, &key.context(), "older than it looks").expect("a client that had read");
-    let (old_context, away) = (key.context(), key.clone());
+    let old_context = key.context();
+    let away = key.clone();
     let mut forgotten = VersionVector::new();
     forgotten.join(&key.context());
 

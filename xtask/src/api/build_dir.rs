@@ -40,7 +40,8 @@ impl<'a> Build<'a> {
             let path = crates.root.join(&file);
             wanted.insert(file, fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?);
         }
-        let (manifest, members) = (crates.root.join("Cargo.toml"), "\nmembers = [");
+        let manifest = crates.root.join("Cargo.toml");
+        let members = "\nmembers = [";
         let text = read(&manifest)?;
         ensure!(text.contains(members), "{} needs a line that begins with `members = [`", manifest.display());
         let text = text.replacen(members, &format!("{members}'{FOLDER}/*',"), 1);

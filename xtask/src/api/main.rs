@@ -123,7 +123,8 @@ fn export(root: &Path, commit: &str, folder: &Path) -> Result<PathBuf> {
             root.display()
         )
     })?;
-    let (files, partial) = (folder.join(format!("release-{commit}")), folder.join("partial"));
+    let files = folder.join(format!("release-{commit}"));
+    let partial = folder.join("partial");
     if !files.exists() {
         remove(&partial)?;
         fs::create_dir_all(&partial)?;

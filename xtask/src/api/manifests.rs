@@ -120,7 +120,8 @@ impl Package {
 
     /// Returns the features of this crate that `feature` turns on, directly or not.
     fn turned_on_by<'a>(&'a self, feature: &'a str) -> BTreeSet<&'a str> {
-        let (mut on, mut next) = (BTreeSet::new(), vec![feature]);
+        let mut on = BTreeSet::new();
+        let mut next = vec![feature];
         while let Some(feature) = next.pop() {
             if let Some(others) = self.features.get(feature)
                 && on.insert(feature)

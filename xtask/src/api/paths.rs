@@ -36,7 +36,9 @@ fn below(crates: &Crates, module: Id<'_>, above: &[Id<'_>]) -> BTreeSet<String> 
         index.get(&module.1).and_then(|it| it.inner.module.as_ref()).filter(|_| !above.contains(&module));
     let Some(Module { items }) = items else { return BTreeSet::new() };
     let above = [above, &[module]].concat();
-    let (mut paths, mut globbed, mut modules) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let mut paths = BTreeSet::new();
+    let mut globbed = BTreeSet::new();
+    let mut modules = BTreeSet::new();
     for (id, item) in items.iter().filter_map(|id| Some((*id, index.get(id)?))) {
         let import = item.inner.import.as_ref();
         let Some(name) = import.map(|it| &it.name).or(item.name.as_ref()) else { continue };

@@ -17,7 +17,8 @@ pub(crate) fn files(crates: &Workspace, released: &Workspace, imports: &str) -> 
     let mut all = header("imports", "2024")
         + "[[example]]\nname = 'imports'\npath = 'imports.rs'\ncrate-type = ['lib']\n[dependencies]\n";
     for package in crates.published() {
-        let (path, features) = (path_to(crates, package), json!(Vec::from_iter(package.features.keys())));
+        let path = path_to(crates, package);
+        let features = json!(Vec::from_iter(package.features.keys()));
         all += &format!("{} = {{ path = {path}, features = {features} }}\n", package.name);
     }
     let file = |package: &str, name: &str| [FOLDER, package, name].iter().collect::<PathBuf>();

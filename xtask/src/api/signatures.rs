@@ -16,7 +16,8 @@ type Signatures = BTreeMap<String, BTreeSet<(String, String)>>;
 
 /// Names what differs between two files of rustdoc's JSON. An item that is gone, or has moved to another module, is not compared.
 pub(crate) fn changed(released: &Path, current: &Path) -> Result<Vec<String>> {
-    let (released, current) = (signatures(released)?, signatures(current)?);
+    let released = signatures(released)?;
+    let current = signatures(current)?;
     let mut changed = Vec::new();
     for (path, old) in &released {
         let lost = current.get(path).into_iter().flat_map(|new| old.difference(new));
@@ -66,8 +67,8 @@ impl Docs {
             }
         }
         for block in list(&inner["impls"]).map(|id| self.item(id)) {
-            let (is_derived, block) =
-                (block["attrs"].to_string().contains("automatically_derived"), &block["inner"]["impl"]);
+            let is_derived = block["attrs"].to_string().contains("automatically_derived");
+            let block = &block["inner"]["impl"];
             if block["is_synthetic"] == false && block["blanket_impl"].is_null() {
                 self.add_impl(block, is_derived, to);
             }

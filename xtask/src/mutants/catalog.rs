@@ -155,7 +155,8 @@ impl Mutant {
 /// Reads all mutants of the repository, in the order of their files.
 pub fn read(root: &Path) -> Result<Vec<Mutant>> {
     let algorithms = Algorithms::read(root)?;
-    let (mut all, mut names) = (Vec::new(), BTreeSet::new());
+    let mut all = Vec::new();
+    let mut names = BTreeSet::new();
     for file in files(root)? {
         let place = file.display();
         let text = fs::read_to_string(root.join(&file)).with_context(|| format!("cannot read {place}"))?;

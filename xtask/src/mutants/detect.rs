@@ -176,9 +176,11 @@ impl<'a> Bench<'a> {
     }
 
     fn sweep(&mut self, mutant: &Mutant, detector: &Detector, unmutated: &Path) -> Result<Verdict> {
-        let (seeds, out) = (self.options.seeds.clone(), self.empty_folder(&mutant.name)?);
+        let seeds = self.options.seeds.clone();
+        let out = self.empty_folder(&mutant.name)?;
         let line = |from: u64, to: u64| format!("sweep {} --seeds {from}..{to}", mutant.algorithm);
-        let (mut from, mut timed_seeds) = (seeds.start, 0);
+        let mut from = seeds.start;
+        let mut timed_seeds = 0;
         let quick_end = seeds.end.min(from.saturating_add(QUICK_SEEDS));
         while from < seeds.end && timed_seeds <= TIMED_SEEDS {
             let (profile, to) = if from < quick_end { ("quick", quick_end) } else { ("release", seeds.end) };
@@ -204,14 +206,14 @@ impl<'a> Bench<'a> {
                 let copied = fs::create_dir_all(folder).and_then(|()| fs::copy(file("rs"), &test));
                 copied.with_context(|| format!("cannot write {}", test.display()))?;
             }
-            let (length, told) = match (story.needs_timing, story.deviations.unwrap_or(0), story.actions) {
+            let (length, text) = match (story.needs_timing, story.deviations.unwrap_or(0), story.actions) {
                 (true, deviations, _) => (deviations, format!("{deviations} deviations")),
                 (false, _, after) => {
                     (after, format!("{} → {after} actions", story.actions_before.unwrap_or(after)))
                 }
             };
             return Ok(Verdict::Caught {
-                how: format!("seed {seed}, {told}, {property}"),
+                how: format!("seed {seed}, {text}, {property}"),
                 shrunk_to: Some(length),
             });
         }
@@ -250,8 +252,8 @@ impl<'a> Bench<'a> {
             self.draw(&synod, file, &out)?;
         }
         let how = format!("{scope}, {} states, {depth} → {actions} actions, {property}", checked.states);
-        let most = mutant.most_actions.unwrap_or(MAX_ACTIONS);
-        ensure!(actions <= most, "{how}, but `most_actions` is {most}");
+        let max = mutant.most_actions.unwrap_or(MAX_ACTIONS);
+        ensure!(actions <= max, "{how}, but `most_actions` is {max}");
         ensure!(replayable || mutant.replays == Some(false), "{how}, but that cannot be replayed");
         Ok(Verdict::Caught { how, shrunk_to: None })
     }
@@ -274,7 +276,8 @@ impl<'a> Bench<'a> {
 
     fn build(&mut self, mutant: Option<&Mutant>, detector: &Detector, profile: &str) -> Result<Built> {
         self.scratch.plant(mutant)?;
-        let (line, what) = (detector.build(), mutant.map_or("the unmutated source", |_| "the mutant"));
+        let line = detector.build();
+        let what = mutant.map_or("the unmutated source", |_| "the mutant");
         eprintln!("    building {what}: cargo {line} --profile {profile}");
         let mut build =
             cargo(&format!("{line} --profile {profile} --locked --message-format json-render-diagnostics"));

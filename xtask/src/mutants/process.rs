@@ -17,7 +17,8 @@ pub(super) struct Ended {
 
 /// The output goes through files in `logs`: a user can watch those, and they cannot fill up as a pipe does.
 pub(super) fn run(command: &mut Command, limit: Duration, logs: &Path) -> Result<Ended> {
-    let (stdout, stderr) = (logs.join("stdout.txt"), logs.join("stderr.txt"));
+    let stdout = logs.join("stdout.txt");
+    let stderr = logs.join("stderr.txt");
     command.stdin(Stdio::null()).stdout(File::create(&stdout)?).stderr(File::create(&stderr)?);
     let program = command.get_program().to_string_lossy().into_owned();
     let mut child = command.spawn().with_context(|| format!("cannot start {program}"))?;

@@ -63,13 +63,15 @@ fn write(file: &Path, content: &[u8]) -> Result<()> {
 
 /// Lists the source files below `root`, relative to it. Links are followed, so that the copy has none.
 pub fn files(root: &Path) -> Result<BTreeSet<PathBuf>> {
-    let (mut folders, mut files) = (vec![PathBuf::new()], BTreeSet::new());
+    let mut folders = vec![PathBuf::new()];
+    let mut files = BTreeSet::new();
     while let Some(folder) = folders.pop() {
         for entry in
             fs::read_dir(root.join(&folder)).with_context(|| format!("cannot list {}", folder.display()))?
         {
             let entry = entry?;
-            let (name, path) = (entry.file_name(), entry.path());
+            let name = entry.file_name();
+            let path = entry.path();
             // Cargo tags its target folder, whatever that is called.
             let is_left_out = name.as_encoded_bytes().starts_with(b".")
                 || LEFT_OUT.iter().any(|it| name == *it)

@@ -37,8 +37,8 @@ fn every_named_test_is_in_its_package() {
         for detector in &mutant.detectors {
             let Detector::Test { package, name } = detector else { continue };
             let function = name.rsplit("::").next().unwrap();
-            let is_there = sources.get(package).is_some_and(|source| source.contains(function));
-            assert!(is_there, "{}: {package} has no test {function}", mutant.name);
+            let exists = sources.get(package).is_some_and(|source| source.contains(function));
+            assert!(exists, "{}: {package} has no test {function}", mutant.name);
         }
     }
 }

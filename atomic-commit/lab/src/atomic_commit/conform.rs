@@ -100,7 +100,8 @@ fn by_call(actions: Vec<(u64, Json)>, complete: impl Fn(&mut Json, &mut [(u64, J
     let mut calls: Vec<Vec<(u64, Json)>> = Vec::new();
     let mut downs: Vec<BTreeSet<String>> = Vec::new();
     // All crashes and boots, and how many of them each call has been given.
-    let (mut faults, mut given) = (Vec::new(), Vec::new());
+    let mut faults = Vec::new();
+    let mut given = Vec::new();
     let mut down = BTreeSet::new();
     let mut places = BTreeMap::<String, usize>::new();
     for (number, action) in actions {
@@ -113,15 +114,15 @@ fn by_call(actions: Vec<(u64, Json)>, complete: impl Fn(&mut Json, &mut [(u64, J
             faults.push((number, action));
             continue;
         };
-        let place = *places.entry(call.to_owned()).or_insert(calls.len());
-        if place == calls.len() {
+        let index = *places.entry(call.to_owned()).or_insert(calls.len());
+        if index == calls.len() {
             calls.push(Vec::new());
             downs.push(down.clone());
             given.push(faults.len());
         }
-        calls[place].extend_from_slice(&faults[given[place]..]);
-        given[place] = faults.len();
-        calls[place].push((number, action));
+        calls[index].extend_from_slice(&faults[given[index]..]);
+        given[index] = faults.len();
+        calls[index].push((number, action));
     }
     let mut sorted = Vec::new();
     for (mut call, down) in calls.into_iter().zip(downs) {

@@ -180,8 +180,8 @@ impl CommitProtocol for PaxosCommit {
     /// The scenario crashes leaders in the middle of their transactions. Other nodes then finish these, which is the purpose of Paxos
     /// Commit.
     fn usual() -> RunDefaults {
-        let usual = RunDefaults::following::<Commit<Self>>(include_str!("lost-leaders.toml"));
-        RunDefaults { operations: 400, sim_time: Duration::from_secs(15), ..usual }
+        let defaults = RunDefaults::following::<Commit<Self>>(include_str!("lost-leaders.toml"));
+        RunDefaults { operations: 400, sim_time: Duration::from_secs(15), ..defaults }
     }
 
     /// Any node may lead a transaction here, whereas the other protocols' lecture crashes the client's home node.

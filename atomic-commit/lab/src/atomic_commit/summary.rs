@@ -81,7 +81,8 @@ impl<N: CommitProtocol> Summary<N> for CommitSummary {
     }
 
     fn in_a_line(&self) -> String {
-        let (committed, decided) = (self.committed(), self.decided.len());
+        let committed = self.committed();
+        let decided = self.decided.len();
         let begun = self.begun;
         let without = match self.ended_without.len() {
             0 => String::new(),
@@ -104,22 +105,22 @@ impl CommitSummary {
             CommitEvent::Refused { .. } => self.refused += 1,
             CommitEvent::Decided { txn, decision } => {
                 let before = self.decided.insert(txn, decision);
-                let told = self.ended(node, txn, decision, before);
+                let line = self.ended(node, txn, decision, before);
                 // A participant also learns the decision, and that event is reported.
                 let is_participant = self.promised.contains(&(txn, node));
                 let ending =
-                    if told.is_some() || !is_participant { self.ending(node, txn, decision) } else { None };
-                return told.or(ending).or_else(|| Line::of(node, note));
+                    if line.is_some() || !is_participant { self.ending(node, txn, decision) } else { None };
+                return line.or(ending).or_else(|| Line::of(node, note));
             }
             CommitEvent::Learned { txn, decision } => {
                 self.decided.insert(txn, decision);
                 self.promised.remove(&(txn, node));
                 let was_blocked = self.doubts.remove(&(node, txn)) && may_block;
                 let ending = self.ending(node, txn, decision);
-                let told = if was_blocked { Line::of(node, note.clone().major()) } else { ending };
-                return match (self.locks_are_free(txn), told) {
-                    (Some(free), Some(told)) => Some(Line::new(format!("{}; {}", told.text, free.text))),
-                    (free, told) => free.or(told).or_else(|| Line::of(node, note)),
+                let line = if was_blocked { Line::of(node, note.clone().major()) } else { ending };
+                return match (self.locks_are_free(txn), line) {
+                    (Some(free), Some(line)) => Some(Line::new(format!("{}; {}", line.text, free.text))),
+                    (free, line) => free.or(line).or_else(|| Line::of(node, note)),
                 };
             }
             CommitEvent::InDoubt { txn } => match self.doubts.insert((node, txn)) && may_block {

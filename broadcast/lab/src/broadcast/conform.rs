@@ -81,8 +81,8 @@ impl Judge<BroadcastNode> for Bodies {
             (Effect::Persist(message), ..) if self.0.get(&message.dot()) != Some(&message.body) => {
                 Err(format!("delivers {}, which no client asked to have broadcast", shown(message)))
             }
-            (Effect::Reply(caller, Answer::Done(told)), _, Some(BroadcastEvent::Sent { message })) => {
-                differs(*caller, told, message)
+            (Effect::Reply(caller, Answer::Done(reported)), _, Some(BroadcastEvent::Sent { message })) => {
+                differs(*caller, reported, message)
             }
             (Effect::Reply(caller, Answer::Done(_)), ..) => {
                 Err(format!("answers {} without broadcasting anything", call(*caller)))

@@ -27,7 +27,7 @@ impl Sometimes<BroadcastNode> for BroadcastCoverage {
         let Place::Node(id) = step.place else { return };
         match &step.what {
             // Each record is a delivery.
-            StepKind::Crashed { records } if self.delivered.get(&id).is_some_and(|most| most > records) => {
+            StepKind::Crashed { records } if self.delivered.get(&id).is_some_and(|max| max > records) => {
                 tally.reach("crash_took_back_a_delivery");
             }
             StepKind::Handled { view, .. } => {

@@ -52,7 +52,8 @@ impl Summary<BroadcastNode> for BroadcastSummary {
         let Place::Node(id) = step.place else { return None };
         if let Some(Early { message: name, before }) = self.watch.early {
             self.early += 1;
-            let (early, late) = (message(name), message(before));
+            let early = message(name);
+            let late = message(before);
             let text = format!("{id} delivers {early} and lacks {late}, which its sender knew");
             return Some(Self::line(self.early, text));
         }

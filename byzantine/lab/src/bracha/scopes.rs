@@ -94,7 +94,7 @@ impl Watch<BrachaNode> for Memory {
     /// A crash loses votes, which only a timer brings back. Totality is therefore checked only in runs without crashes.
     fn settled(&self, nodes: &mut dyn Iterator<Item = &BrachaNode>) -> Result<(), Violation> {
         let lacking = watch::lacking(&nodes.collect::<Vec<_>>()).filter(|_| !self.has_crashed);
-        lacking.map_or(Ok(()), |story| Err(Violation::new(TOTALITY, story)))
+        lacking.map_or(Ok(()), |message| Err(Violation::new(TOTALITY, message)))
     }
 
     fn not_checked(property: &str, search: &Search<'_>) -> Option<&'static str> {

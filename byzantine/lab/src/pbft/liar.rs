@@ -18,7 +18,8 @@ type Change = Shared<Signed<ViewChange<Store>>>;
 
 pub(super) fn composed(parts: Parts<'_, Message<Store>>) -> Option<Message<Store>> {
     let Parts { liar, original, seen, sign, mut strategy, mut draws, .. } = parts;
-    let (censors, rate) = (strategy.chance(0.25), *strategy.pick(&[0.02, 0.1, 0.3])?);
+    let censors = strategy.chance(0.25);
+    let rate = *strategy.pick(&[0.02, 0.1, 0.3])?;
     let is_due = if censors { matches!(original, Message::PrePrepare(..)) } else { draws.chance(rate) };
     if !is_due {
         return None;

@@ -182,8 +182,8 @@ impl Simulated for Pbft {
             .fixed("replicas checkpoint_every window piece_bytes")
             .free("batch in_flight view_timeout doublings retransmit")
             .report(|node, config| {
-                let (view, replicas) =
-                    (synod_protocol::Node::view(node), Vec::from_iter(config.replica_ids()));
+                let view = synod_protocol::Node::view(node);
+                let replicas = Vec::from_iter(config.replica_ids());
                 let report = Report::new()
                     .needs(config.quorum(), &replicas, "replicas")
                     .detail("view", view.view)
@@ -207,6 +207,7 @@ impl Replicates for Pbft {
 /// Checks that all correct replicas eventually execute the same batches.
 fn unequal_progress(nodes: Nodes<'_, PbftNode>) -> Option<String> {
     let executed = || nodes.iter().filter_map(|(id, node)| Some((node.replica()?.status().executed, id)));
-    let ((least, behind), (most, ahead)) = (executed().min()?, executed().max()?);
-    (least < most).then(|| format!("{behind} has executed #{least}, and {ahead} #{most}"))
+    let (min, behind) = executed().min()?;
+    let (max, ahead) = executed().max()?;
+    (min < max).then(|| format!("{behind} has executed #{min}, and {ahead} #{max}"))
 }

@@ -27,7 +27,9 @@ fn put(value: i64) -> Vec<Command> {
 
 /// n1 talks to n2, and its twin to n3 and n4. Neither copy replies to the gateway, which would only add states.
 fn scope(name: &'static str, about: &'static str) -> Scope<PbftNode> {
-    let (liar, kind, to) = (NodeId(1), Some("Reply".to_owned()), vec![GATEWAY]);
+    let liar = NodeId(1);
+    let kind = Some("Reply".to_owned());
+    let to = vec![GATEWAY];
     let silence = Mutation { liar, kind, to, one_in: 1, change: Change::Silence, seed: 0 };
     let twinned = Liars::with_twins(5, &[liar]).split(&[NodeId(3), NodeId(4)]);
     Scope {

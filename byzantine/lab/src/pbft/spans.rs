@@ -115,7 +115,8 @@ impl PbftNarrator {
             }
             _ => return,
         };
-        let (phase, place) = (certificate.vote.phase, (node, certificate.vote.seq));
+        let phase = certificate.vote.phase;
+        let place = (node, certificate.vote.seq);
         let Some(open) = self.open.remove(&place) else { return };
         let came = |voter| open.arrivals.get(&(phase, voter)).map_or(now, |at| open.since.max(*at));
         let votes = certificate.signatures.iter().map(|(voter, _)| (*voter, came(*voter))).collect();

@@ -9,7 +9,8 @@ use super::*;
 #[test]
 fn a_client_that_gives_up_and_calls_again_gets_a_dead_primary_replaced() {
     for deadline_ms in [100, 400, 1000] {
-        let (mut cluster, mut due) = (cluster(), BTreeMap::new());
+        let mut cluster = cluster();
+        let mut due = BTreeMap::new();
         cluster.crash(1);
         for ms in (0..4_000).step_by(10) {
             let now = Duration::from_millis(ms);

@@ -22,7 +22,8 @@ fn a_busy_gateway_signs_once_for_a_group_and_each_request_is_valid_only_with_its
         assert!(callers.iter().all(|caller| busy.answers_to(*caller).len() == 1));
     }
 
-    let (own, (root, proof)) = (&requests[9], requests[9].signature.split());
+    let own = &requests[9];
+    let (root, proof) = requests[9].signature.split();
     let longer = root.with_proof([proof.unwrap(), &[0]].concat());
     for signature in [requests[10].signature.clone(), root.clone(), root.with_proof(vec![0, 0]), longer] {
         let forged = Message::Request(Signed { signature, ..own.clone() });

@@ -90,8 +90,8 @@ impl ChainCoverage {
                         RoleName::Tail => tally.reach("tail_failed"),
                         RoleName::Joining | RoleName::Outside => {}
                     }
-                    let lives = self.views.get(server).is_some_and(|view| view.role == RoleName::Tail);
-                    if lives && nodes.get(*server).is_some() {
+                    let incarnations = self.views.get(server).is_some_and(|view| view.role == RoleName::Tail);
+                    if incarnations && nodes.get(*server).is_some() {
                         tally.reach("old_tail_lived_on");
                     }
                 }

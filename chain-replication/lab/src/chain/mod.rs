@@ -227,9 +227,11 @@ impl<R: Answered> Replicates for ChainReplication<R> {
 #[doc(hidden)]
 pub fn report(node: &ChainNode, config: &Config, masters: &[NodeId]) -> Report {
     use synod_chain_replication::RoleName::{Joining, Outside};
-    let (is_in_chain, last) = (!matches!(node.role(), Joining | Outside), node.last().0);
+    let is_in_chain = !matches!(node.role(), Joining | Outside);
+    let last = node.last().0;
     let mut report = Report::new().term(node.epoch().0).store_bytes(node.state_machine().bytes());
-    let (masters, servers) = (masters.into(), config.servers.clone());
+    let masters = masters.into();
+    let servers = config.servers.clone();
     report.needs.push(Need::Chain { masters, servers, least: config.least, is_in_chain, last });
     report.snapshot_index = Some(last);
     report.list("chain", &node.configuration().chain)

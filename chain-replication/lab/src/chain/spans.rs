@@ -46,10 +46,10 @@ impl Narrator<ChainNode> for ChainNarrator {
                     self.joining.insert(node, (server, story));
                 }
                 // If other servers are excluded while one joins, the join goes on in the next epoch.
-                let goes_on = effects.iter().any(|effect| {
+                let should_continue = effects.iter().any(|effect| {
                     matches!(effect, Effect::Event(ChainEvent::Excluded { joining: Some(_), .. }))
                 });
-                let join = self.joining.get(&node).filter(|_| admitted.is_some() || goes_on);
+                let join = self.joining.get(&node).filter(|_| admitted.is_some() || should_continue);
                 let otherwise = || Story::background(node, format!("detection epoch={} {node}", view.epoch));
                 Some(join.map_or_else(otherwise, |(_, story)| story.clone()))
             }

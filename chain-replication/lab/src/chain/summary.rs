@@ -71,7 +71,8 @@ impl Summary<ChainNode> for ChainSummary {
         let (Place::Node(id), StepKind::Handled { input, effects, .. }) = (step.place, &step.what) else {
             return None;
         };
-        let (mut is_dirty, mut answered) = (false, None);
+        let mut is_dirty = false;
+        let mut answered = None;
         for effect in effects.iter() {
             match (effect, &**input) {
                 (Effect::Event(ChainEvent::TookRead { caller }), Input::Request(_, read)) => {
@@ -96,12 +97,12 @@ impl Summary<ChainNode> for ChainSummary {
     }
 
     fn summary(&self) -> Map<String, Value> {
-        let told = |(at, epoch, chain): &(Time, Epoch, Vec<NodeId>)| json!({ "at": at, "epoch": epoch, "chain": chain.iter().map(NodeId::to_string).collect::<Vec<_>>() });
+        let describe = |(at, epoch, chain): &(Time, Epoch, Vec<NodeId>)| json!({ "at": at, "epoch": epoch, "chain": chain.iter().map(NodeId::to_string).collect::<Vec<_>>() });
         let chain = json!({
             "excluded": self.excluded,
             "lost_disks": self.lost_disks,
             "joined": self.joined,
-            "configurations": self.configurations.iter().map(told).collect::<Vec<_>>(),
+            "configurations": self.configurations.iter().map(describe).collect::<Vec<_>>(),
         });
         let reads = json!({ "clean": self.clean, "dirty": self.dirty });
         Map::from_iter([("chain".to_owned(), chain), ("reads".to_owned(), reads)])
@@ -119,7 +120,8 @@ impl Summary<ChainNode> for ChainSummary {
 impl ChainSummary {
     /// The server may have a later version of the object, which it must not show: the line says so.
     fn answered_dirty(&mut self, node: &ChainNode, read: &Command, output: &Output) -> Line {
-        let (id, acked) = (node.id(), node.acked());
+        let id = node.id();
+        let acked = node.acked();
         let later =
             node.sent().zip(acked.0 + 1..).filter(|(entry, _)| Store::interferes(&entry.command, read));
         let why = match later.last() {

@@ -13,10 +13,12 @@ fn a_write_is_one_trace_from_the_head_to_the_tail() {
     let is_write = |trace: &&Trace| {
         trace.is_story() && ["put", "append", "delete", "cas"].contains(&trace.spans[0].name.as_str())
     };
-    let (mut writes, mut along) = (0, 0);
+    let mut writes = 0;
+    let mut along = 0;
     for trace in spans.traces.iter().filter(is_write) {
         writes += 1;
-        let (stored, committed) = ("stored (update)", "committed (update)");
+        let stored = "stored (update)";
+        let committed = "committed (update)";
         // A server that had it already only answers.
         let is_news = |span: &&Span| span.name == stored || span.name == committed;
         let updates: Vec<&Span> = trace.spans.iter().filter(is_news).collect();

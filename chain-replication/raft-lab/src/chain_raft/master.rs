@@ -58,8 +58,10 @@ impl Master {
             },
         );
         out.set_timer(Timer::Chain(chain::Timer::Detect), config.detection());
-        let (config, detector) = (config.clone(), Detector::default());
-        let (asked, unnamed) = (BTreeMap::new(), BTreeMap::new());
+        let config = config.clone();
+        let detector = Detector::default();
+        let asked = BTreeMap::new();
+        let unnamed = BTreeMap::new();
         Master { id, config, raft, detector, reads: 0, asked, unnamed, proposed: None }
     }
 

@@ -63,11 +63,11 @@ fn masters(nodes: u32) -> u32 {
 }
 
 /// Returns the configuration of the chain, which is made of all nodes after the masters. Everything but the nodes' names is taken from
-/// `usual`.
-fn chain_config(nodes: u32, usual: chain::Config) -> chain::Config {
+/// `defaults`.
+fn chain_config(nodes: u32, defaults: chain::Config) -> chain::Config {
     let masters = masters(nodes);
     let servers = (masters + 1..=nodes).map(NodeId).collect();
-    chain::Config { servers, master: MASTER, ..usual }
+    chain::Config { servers, master: MASTER, ..defaults }
 }
 
 /// Returns the size of a cluster of `Chain` with as many servers: it has one node more, the master.

@@ -126,19 +126,19 @@ impl Watch {
             first.clone_from(latest);
             return Ok(());
         }
-        let story = format!(
+        let message = format!(
             "epoch {} has two configurations: one master decided {first}, and another {latest}",
             latest.epoch
         );
-        Err(Violation::new(of_chain::name::ONE_CONFIGURATION, story))
+        Err(Violation::new(of_chain::name::ONE_CONFIGURATION, message))
     }
 
     /// A server adopts only configurations that a master has applied, and only later ones than its own.
     fn adopted(&mut self, id: NodeId, configuration: &Configuration) -> Result<(), Violation> {
         let before = self.epochs.insert(id, configuration.epoch).unwrap_or_default();
         if configuration.epoch <= before {
-            let story = format!("{id} goes from epoch {before} to epoch {}", configuration.epoch);
-            return Err(Violation::new(EPOCHS_GROW, story));
+            let message = format!("{id} goes from epoch {before} to epoch {}", configuration.epoch);
+            return Err(Violation::new(EPOCHS_GROW, message));
         }
         if let Some((decided, was_seen)) = self.decided.get_mut(&configuration.epoch)
             && decided == configuration
@@ -146,8 +146,8 @@ impl Watch {
             *was_seen = true;
             return Ok(());
         }
-        let story = format!("{id} adopted {configuration}, which no master has decided");
-        Err(Violation::new(ARE_DECIDED, story))
+        let message = format!("{id} adopted {configuration}, which no master has decided");
+        Err(Violation::new(ARE_DECIDED, message))
     }
 }
 
@@ -164,8 +164,8 @@ fn links(id: NodeId, server: &ChainRaftNode, nodes: Nodes<'_, ChainRaftNode>) ->
 /// Checks Raft's pairwise invariants among the masters.
 fn masters(nodes: Nodes<'_, ChainRaftNode>) -> Result<(), Violation> {
     let masters: Vec<_> = nodes.iter().filter_map(|(_, node)| node.master()).collect();
-    for (place, one) in masters.iter().enumerate() {
-        for other in &masters[place + 1..] {
+    for (position, one) in masters.iter().enumerate() {
+        for other in &masters[position + 1..] {
             of_raft::log_matching(one, other)?;
             of_raft::leader_completeness(one, other)?;
             of_raft::leader_completeness(other, one)?;

@@ -29,8 +29,8 @@ fn hold_back(
 ) -> Message {
     let on_link = |it: &by_hand::Envelope<Message>| (it.from, it.to) == (NodeId(from), NodeId(to));
     let is_it = |it: &by_hand::Envelope<Message>| matches!(&it.message, Message::Raft(raft) if which(raft));
-    let place = cluster.network.iter().position(|it| on_link(it) && is_it(it)).expect("it is on its way");
-    cluster.network.remove(place).message
+    let position = cluster.network.iter().position(|it| on_link(it) && is_it(it)).expect("it is on its way");
+    cluster.network.remove(position).message
 }
 
 /// Makes all masters give up their leader, and has `leader` elected by the nodes `who`.
@@ -101,11 +101,11 @@ fn a_tail_of_the_past_is_confirmed_by_no_master_of_the_past() {
     let refusal = hold_back(&mut cluster, (2, 1), is_refusal);
 
     // From here on n1 and n6 hear only each other, and the others go on without them.
-    let most = [2, 3, 4, 5];
-    elect(&mut cluster, 3, &most);
-    (0..3).for_each(|_| look(&mut cluster, 3, &most));
+    let max = [2, 3, 4, 5];
+    elect(&mut cluster, 3, &max);
+    (0..3).for_each(|_| look(&mut cluster, 3, &max));
     assert_eq!(cluster.node(5).chain().map(|server| server.role()), Some(RoleName::Tail));
-    let write = ask(&mut cluster, (4, 1, 2), put(2), &most);
+    let write = ask(&mut cluster, (4, 1, 2), put(2), &max);
     assert_eq!(cluster.answers_to(write), [&Answer::Done(Output::Done)]);
     let read = ask(&mut cluster, (6, 2, 2), GET, &[1, 6]);
     cluster.hand(2, 1, refusal);

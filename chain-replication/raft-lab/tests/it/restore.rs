@@ -12,7 +12,8 @@ use synod_protocol::Durable;
 
 #[test]
 fn a_state_that_has_arrived_in_part_is_refused() {
-    let (mut alone, mut disk) = (Persistent::<Store>::default(), Disk::default());
+    let mut alone = Persistent::<Store>::default();
+    let mut disk = Disk::default();
     let mut keys_after = |piece| {
         let record = Record::Piece(Arc::new(piece));
         alone.apply(&record);

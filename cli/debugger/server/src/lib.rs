@@ -48,7 +48,8 @@ impl Server {
             let found = request.headers().iter().find(|header| header.field.equiv(name));
             found.map(|header| header.value.as_str().to_owned())
         };
-        let (host, origin) = (header("Host"), header("Origin"));
+        let host = header("Host");
+        let origin = header("Origin");
         // Another website may make the browser send requests here, even under a host name of its own that leads to this machine.
         // Port forwarding, as in a dev container, turns the address into `localhost`.
         let is_ours = host.is_some_and(|host| {

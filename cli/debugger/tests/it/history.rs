@@ -51,7 +51,9 @@ fn continuing_from_a_step_takes_back_later_cuts_and_time_and_can_be_undone() {
 /// Three-phase commit is not safe where messages may be late.
 #[test]
 fn a_message_that_arrives_instead_shows_the_cause() {
-    let (entry, scope, limits) = (entry("3pc"), Some("asynchronous".to_owned()), Limits::default());
+    let entry = entry("3pc");
+    let scope = Some("asynchronous".to_owned());
+    let limits = Limits::default();
     let options =
         Options { scope, nodes: None, budget: None, engine: Engine::Bfs, threads: 1, limits, show: None };
     let found =
@@ -61,14 +63,18 @@ fn a_message_that_arrives_instead_shows_the_cause() {
     assert_eq!(violated["violation"]["property"], "AC1 Agreement");
     assert!(!list(&violated["held"]).contains(&json!("AC1 Agreement")));
     assert_snapshot!(refusal(&mut session, "step"), @"the run has ended in a violation: undo, or start again");
-    let told = (0..list(&violated["missing"]).len()).map(|number| {
-        let told = order(&mut session, &format!("instead {number}"))["told"].to_string();
-        assert!(!told.contains("cannot arrive"), "no node is down: {told}");
+    let outcomes = (0..list(&violated["missing"]).len()).map(|number| {
+        let outcomes = order(&mut session, &format!("instead {number}"))["told"].to_string();
+        assert!(!outcomes.contains("cannot arrive"), "no node is down: {outcomes}");
         assert_eq!(order(&mut session, "undo"), violated);
-        told
+        outcomes
     });
-    let (causes, others): (Vec<_>, Vec<_>) = told.partition(|told| told.contains("part of the cause"));
-    assert!(causes.iter().any(|told| told.contains("PreCommit n2 → n1")) && !others.is_empty(), "{causes:?}");
+    let (causes, others): (Vec<_>, Vec<_>) =
+        outcomes.partition(|outcomes| outcomes.contains("part of the cause"));
+    assert!(
+        causes.iter().any(|outcomes| outcomes.contains("PreCommit n2 → n1")) && !others.is_empty(),
+        "{causes:?}"
+    );
     assert_eq!(order(&mut session, "undo")["violation"], Json::Null);
 }
 
@@ -83,7 +89,8 @@ fn a_simulated_run_is_continued_in_the_state_that_its_timeline_shows() {
     use synod_simulator::{Config, Fault};
     let subject = &entry("raft").subject;
     let config = Config { nodes: 3, clients: 2, ..Config::new(3) }.with_faults(&[Fault::Loss, Fault::Crash]);
-    let (node, course) = ((subject.node)(&config), Course::Timed(Box::new(config)));
+    let node = (subject.node)(&config);
+    let course = Course::Timed(Box::new(config));
     let run = Counterexample { seed: Some(3), nodes: 3, node, violation: nothing(""), course };
     let (played, warning) = until(subject, &run, 1_500).expect("it is near");
     assert_eq!(warning, "");

@@ -42,10 +42,12 @@ fn a_step_ends_with_the_next_caption() {
 
 #[test]
 fn participants_stay_in_doubt_until_the_coordinator_is_back() {
-    let story = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/stories/2pc-blocked.replay.jsonl");
-    let (story, subject) = (std::fs::read(story).expect("it is in the repository"), &entry("2pc").subject);
-    let story = Counterexample::read(subject, &mut story.as_slice(), false).expect("it is a replay file");
-    let mut session = Session::open(subject, story);
+    let replay_file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/stories/2pc-blocked.replay.jsonl");
+    let replay_file = std::fs::read(replay_file).expect("it is in the repository");
+    let subject = &entry("2pc").subject;
+    let replay_file =
+        Counterexample::read(subject, &mut replay_file.as_slice(), false).expect("it is a replay file");
+    let mut session = Session::open(subject, replay_file);
     let in_doubt = json!({ "name": "in doubt, asks n2", "of": "c1.1", "rank": "waits" });
     assert_eq!(order(&mut session, "until 2000000")["roles"], json!([in_doubt, null, in_doubt]));
     assert_eq!(order(&mut session, "boot n2; until 4000000")["roles"][0]["name"], "aborted");

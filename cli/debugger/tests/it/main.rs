@@ -26,7 +26,8 @@ fn order(session: &mut Session, commands: &str) -> Json {
 }
 
 fn refusal(session: &mut Session, command: &str) -> String {
-    let (before, answer) = (exported(session), session.order(command));
+    let before = exported(session);
+    let answer = session.order(command);
     assert_eq!((answer.status, exported(session)), (400, before), "{command}");
     String::from_utf8_lossy(&answer.body).into_owned()
 }
@@ -52,7 +53,8 @@ fn leaders(state: &Json) -> Vec<usize> {
 #[ignore = "slow"]
 fn every_algorithm_runs_under_the_clock_and_its_export_replays() {
     for entry in ALGORITHMS {
-        let (name, subject) = (entry.name(), &entry.subject);
+        let name = entry.name();
+        let subject = &entry.subject;
         let mut session = session(name, subject.least_nodes.max(3));
         let state = order(&mut session, "clients on; until 700000");
         assert_eq!((&state["violation"], &state["beyond"]), (&Json::Null, &json!([])), "{name}");
@@ -82,8 +84,8 @@ fn every_algorithm_takes_the_requests_that_it_gives_as_examples() {
                 assert_snapshot!(refusal(&mut session, "ask n2 x=1"), @"write another value, because this request cannot be checked: `promise()` maps the calls to an invalid history: line 4: 1 is appended to 0 again, after line 1; append a value to a key only once, or the checker cannot tell which append was read");
             }
         }
-        let said = refusal(&mut session, "ask n2 what?");
-        assert_eq!(said, format!("“what?” is not a request of {}; examples: {examples}", entry.name()));
+        let error = refusal(&mut session, "ask n2 what?");
+        assert_eq!(error, format!("“what?” is not a request of {}; examples: {examples}", entry.name()));
     }
 }
 
@@ -119,8 +121,8 @@ fn what_cannot_happen_changes_nothing() {
         ("act {", "invalid action"),
         ("instead 0", "no such message"),
     ] {
-        let said = refusal(&mut session, command);
-        assert!(said.contains(why), "{command}: {said}");
+        let error = refusal(&mut session, command);
+        assert!(error.contains(why), "{command}: {error}");
     }
     assert_eq!(session.get("etc/passwd").status, 404);
     for (nodes, setting, why) in [
@@ -129,7 +131,8 @@ fn what_cannot_happen_changes_nothing() {
         (3, "node.no=1", "no"),
     ] {
         assert!(
-            Session::new(&entry("raft").subject, nodes, 1, &[setting]).is_err_and(|said| said.contains(why)),
+            Session::new(&entry("raft").subject, nodes, 1, &[setting])
+                .is_err_and(|error| error.contains(why)),
             "{setting}"
         );
     }

@@ -109,14 +109,15 @@ fn a_leader_does_not_wait_for_a_hand_over_that_is_denied() {
 #[ignore = "slow"]
 fn a_node_follows_new_addresses_and_ignores_other_changes() {
     let cluster = Cluster::new("nodes-addresses", 2);
-    let (mut first, second) = (cluster.start("--id 1"), cluster.start("--id 2"));
+    let mut first = cluster.start("--id 1");
+    let second = cluster.start("--id 2");
     cluster.prints("kv put colour blue");
     let good = read_file(&cluster.folder, "cluster.toml");
-    for (more, said) in
+    for (more, expected) in
         [("[settings]\nsend_early = false\n", "a setting has changed"), ("[[node\n", "line 10")]
     {
         cluster.edit(|_| good.clone() + more);
-        first.says(said);
+        first.says(expected);
     }
     assert_eq!(cluster.metric(1, "synod_file_ignored{file=\"config\"}"), 1);
 
@@ -241,7 +242,8 @@ fn a_node_counts_the_lines_that_it_cannot_log_and_ends_with_goaway() {
         super::Program::shell(script).arg(env!("CARGO_BIN_EXE_synod")).current_dir(&cluster.folder).start();
     until("it serves", || synod(&cluster.folder, "kv put a b").status.success());
     until("it drops lines", || cluster.metric(1, "synod_log_lines_dropped_total") > 0);
-    let (mut socket, mut frames) = (cluster.connection(1, b""), vec![0; 9]);
+    let mut socket = cluster.connection(1, b"");
+    let mut frames = vec![0; 9];
     socket.read_exact(&mut frames).expect("the node sends its settings");
     node.signal(&["TERM"]);
     let _ = socket.read_to_end(&mut frames);

@@ -38,8 +38,8 @@ fn until(what: impl Fn() -> String, mut holds: impl FnMut() -> bool) {
 
 impl Nodes {
     fn new(name: &str, algorithm: &'static str, nodes: u16, settings: &str) -> Nodes {
-        let (folder, port) =
-            (folder(&format!("nodes-{name}")), free_ports(nodes.max(4)).expect("there are ports"));
+        let folder = folder(&format!("nodes-{name}"));
+        let port = free_ports(nodes.max(4)).expect("there are ports");
         let new = Nodes { folder, name: name.into(), algorithm, port, running: BTreeMap::new() };
         new.configure(nodes, settings);
         new

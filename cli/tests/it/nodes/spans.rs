@@ -134,7 +134,7 @@ fn leader(folder: &Path) -> Option<(u64, u64)> {
 
 /// Puts at the leader, with these headers. `synod kv` sends none, so this speaks HTTP/2 itself.
 fn put(cluster: &Cluster, headers: &[(&str, &str)]) {
-    let usual = [
+    let default = [
         (":method", "POST"),
         (":scheme", "http"),
         (":path", "/synod.v1.Kv/Put"),
@@ -143,8 +143,9 @@ fn put(cluster: &Cluster, headers: &[(&str, &str)]) {
     let literal = |(name, value): &(&str, &str)| {
         [&[0, name.len() as u8], name.as_bytes(), &[value.len() as u8], value.as_bytes()].concat()
     };
-    let head: Vec<u8> = usual.iter().chain(headers).flat_map(literal).collect();
-    let (settings, head) = (frame(4, 0, 0, &[]), frame(1, 4, 1, &head));
+    let head: Vec<u8> = default.iter().chain(headers).flat_map(literal).collect();
+    let settings = frame(4, 0, 0, &[]);
+    let head = frame(1, 4, 1, &head);
     let body = frame(0, 1, 1, b"\0\0\0\0\x0d\x0a\x01k\x12\x08a-secret");
     let request = [&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &settings, &head, &body].concat();
     eventually("a put", || {
@@ -178,7 +179,8 @@ const JSON: &str = "export OTEL_EXPORTER_OTLP_PROTOCOL=http/json";
 #[test]
 #[ignore = "slow"]
 fn a_call_is_a_server_span_in_the_trace_of_its_client_with_its_tracestate_on_every_node() {
-    let (collector, cluster) = (Collector::start(), Cluster::new("spans-call", 2));
+    let collector = Collector::start();
+    let cluster = Cluster::new("spans-call", 2);
     // On a busy machine a sync takes longer than the usual election timeout.
     cluster.edit(|text| text + "[settings]\nelection_timeout = \"1s..2s\"\n");
     let variables = format!("{JSON} OTEL_TRACES_SAMPLER=ParentBased_Always_Off");
@@ -217,7 +219,8 @@ fn a_call_is_a_server_span_in_the_trace_of_its_client_with_its_tracestate_on_eve
 #[test]
 #[ignore = "slow"]
 fn variables_name_the_resource_and_choose_the_sampler_and_metrics_have_units() {
-    let (collector, cluster) = (Collector::start(), Cluster::new("spans-variables", 1));
+    let collector = Collector::start();
+    let cluster = Cluster::new("spans-variables", 1);
     let variables = format!(
         "{JSON} OTEL_RESOURCE_ATTRIBUTES=service.name=shop,team=a%20b OTEL_SERVICE_NAME= OTEL_TRACES_SAMPLER=traceidratio \
          OTEL_TRACES_SAMPLER_ARG=0.5 OTEL_METRIC_EXPORT_INTERVAL=100"
@@ -263,7 +266,8 @@ impl Drop for Cuttable {
 #[test]
 #[ignore = "slow"]
 fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_its_last_heartbeat() {
-    let (collector, folder) = (Collector::start(), folder("spans-cut"));
+    let collector = Collector::start();
+    let folder = folder("spans-cut");
     let port = format!("--port={}", synod_runtime::free_ports(103).expect("there are ports"));
     let mut command = program(&folder, "cluster raft --nodes=3 --cuttable --for=5m --otlp-detail=messages");
     command.args(["--set=node.election_timeout=600ms..1200ms", &port, &collector.option()]);
@@ -282,8 +286,8 @@ fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_i
         let found = spans.iter().find(|it| it.service == format!("raft-n{service}") && it.name == name);
         found.unwrap_or_else(|| panic!("n{service} has no {name:?} in {spans:#?}"))
     };
-    let (heartbeat, election) =
-        (row(old, &format!("last heartbeat to n{new}")), row(new, "election: won, 2 of 3 votes"));
+    let heartbeat = row(old, &format!("last heartbeat to n{new}"));
+    let election = row(new, "election: won, 2 of 3 votes");
     let root = path(&spans, heartbeat)[1];
     assert!(
         root.start == heartbeat.start
@@ -311,7 +315,8 @@ fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_i
 #[test]
 #[ignore = "slow"]
 fn a_put_of_pbft_has_three_phases_and_a_view_change_has_its_votes() {
-    let (collector, folder) = (Collector::start(), folder("spans-pbft"));
+    let collector = Collector::start();
+    let folder = folder("spans-pbft");
     let port = format!("--port={}", synod_runtime::free_ports(105).expect("there are ports"));
     let mut command = program(&folder, "cluster pbft --nodes=5 --cuttable --for=5m");
     // On a busy machine, the usual timeout could replace n1 before it is cut off.

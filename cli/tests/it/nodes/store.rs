@@ -93,9 +93,9 @@ fn a_listing_goes_over_pages_and_what_is_too_long_is_refused() {
     for _ in 0..4 {
         append("long", 1_000_000).expect("it fits");
     }
-    for (length, said) in [(1, "past 4000000 bytes"), (2 << 20, "the request is too long")] {
+    for (length, expected) in [(1, "past 4000000 bytes"), (2 << 20, "the request is too long")] {
         let refused = append("long", length);
-        assert!(matches!(&refused, Err(CallError::Refused(why)) if why.contains(said)), "{refused:?}");
+        assert!(matches!(&refused, Err(CallError::Refused(why)) if why.contains(expected)), "{refused:?}");
     }
     cluster.prints("kv delete long");
     cluster.prints("admin snapshot 1");

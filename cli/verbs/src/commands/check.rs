@@ -23,7 +23,8 @@ use report::Report;
 
 pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
     let usage = |what: String| Failure::usage(anyhow::anyhow!(what));
-    let (entry, name) = (args.algorithm, args.algorithm.name());
+    let entry = args.algorithm;
+    let name = args.algorithm.name();
     let Some(check) = entry.check else {
         return Err(usage(format!("{name} has no scopes to explore yet")));
     };
@@ -116,12 +117,13 @@ fn next<'a>(scopes: &'a [Listed], explored: &str) -> Option<&'a Listed> {
 fn explore(entry: &Entry, check: &Check, options: &Options, out: &Path) -> Result<Report, Failure> {
     let folder = Folder::open(out).map_err(Failure::environment)?;
     let interrupted = interruptible("check");
-    let (began, bar) = (Instant::now(), progress());
-    let goes_on = |counts: Counts| {
+    let began = Instant::now();
+    let bar = progress();
+    let should_continue = |counts: Counts| {
         bar.set_message(format!("{} states, depth {}", grouped(counts.unique), counts.depth));
         !interrupted.load(Ordering::Relaxed)
     };
-    let exploration = entry.model_check(options, &goes_on).expect("the entry has a `check`");
+    let exploration = entry.model_check(options, &should_continue).expect("the entry has a `check`");
     bar.finish_and_clear();
     let exploration = exploration.map_err(Failure::usage)?;
     let files = write(entry, &exploration, folder).map_err(Failure::environment)?;

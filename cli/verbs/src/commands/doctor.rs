@@ -43,7 +43,8 @@ pub(crate) fn doctor(args: DoctorArgs) -> Result<Exit, Failure> {
     let program = std::env::current_exe()
         .context("cannot find this program's executable to start a second process")
         .map_err(Failure::environment)?;
-    let (mut exit, mut documents) = (Exit::Holds, Vec::new());
+    let mut exit = Exit::Holds;
+    let mut documents = Vec::new();
     for entry in all {
         eprintln!("{}: seeds {}, each four times", entry.name(), args.seeds);
         let diagnosis = determinism(entry, args.seeds, &program).map_err(Failure::environment)?;
@@ -203,15 +204,15 @@ impl Diagnosis {
             lines.push(format!("✗ {algorithm}, seed {seed}: the run differs when repeated {way}"));
             match divergence {
                 Some(Divergence { event, one, other }) => {
-                    let told = |side: &Option<String>| match side {
-                        Some(told) => told.chars().take(400).collect(),
+                    let describe = |side: &Option<String>| match side {
+                        Some(describe) => describe.chars().take(400).collect(),
                         None => "the run is over".to_owned(),
                     };
                     lines.push(format!("  the runs diverge at event {event}:"));
-                    lines.push(format!("  first: {}", told(one)));
+                    lines.push(format!("  first: {}", describe(one)));
                     lines.push(match one == other {
                         true => "  then:  the same steps, but the state of a node differs".to_owned(),
-                        false => format!("  then:  {}", told(other)),
+                        false => format!("  then:  {}", describe(other)),
                     });
                 }
                 None => {

@@ -58,12 +58,14 @@ struct Watch<'a> {
 
 impl Watch<'_> {
     fn new(limits: &Limits) -> Watch<'_> {
-        let (interrupted, bar) = (interruptible("search"), progress());
+        let interrupted = interruptible("search");
+        let bar = progress();
         Watch { limits, began: Instant::now(), interrupted, bar, shown: Duration::ZERO, stop: None }
     }
 
     fn goes_on(&mut self, states: usize, bytes: usize) -> bool {
-        let (Limits { max_states, timeout, memory }, elapsed) = (self.limits, self.began.elapsed());
+        let Limits { max_states, timeout, memory } = self.limits;
+        let elapsed = self.began.elapsed();
         if elapsed > self.shown {
             self.shown = elapsed + Duration::from_millis(200);
             self.bar.set_message(format!("{} states, {}", grouped(states as u64), ByteSize(bytes as u64)));
@@ -98,7 +100,8 @@ impl Watch<'_> {
             Some(false) => (Exit::Violated, "violated"),
             None => (Exit::Inconclusive, "inconclusive"),
         };
-        (report.json["verdict"], report.json["stopped"]) = (verdict.into(), stop.into());
+        report.json["verdict"] = verdict.into();
+        report.json["stopped"] = stop.into();
         print!("{}", if is_json { format!("{:#}\n", report.json) } else { report.text });
         exit
     }

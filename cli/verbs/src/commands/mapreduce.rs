@@ -139,7 +139,8 @@ pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
 
 /// Refuses options that would change nothing, because a user who gives them expects something else of the job.
 fn refuse_idle_options(args: &MapReduceArgs) -> Result<(), Failure> {
-    let (is_grep, is_streaming) = (args.job == "grep", args.job == STREAMING);
+    let is_grep = args.job == "grep";
+    let is_streaming = args.job == STREAMING;
     let idle = [
         (args.pattern.is_some() && !is_grep, "--pattern", "`grep`"),
         (args.reducers == Some(0) && !is_streaming, "--reducers 0", "`streaming`"),

@@ -57,8 +57,8 @@ pub(crate) fn measure(args: &MeasureArgs) -> Result<Exit, Failure> {
     let mut table = table.map_err(|why| Failure::usage(anyhow!(why)))?;
     let mut verdict = Exit::Holds;
     for row in &table.rows {
-        let (which, command) =
-            (format!("{}={}: ", table.setting, row.value), |seed| options_of(&row.value, seed).command());
+        let which = format!("{}={}: ", table.setting, row.value);
+        let command = |seed| options_of(&row.value, seed).command();
         let exit = report_failures(args, &which, &row.violated, &row.undecided, &command);
         if verdict != Exit::Violated && exit != Exit::Holds {
             verdict = exit;

@@ -71,7 +71,8 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
     }
     differs.iter().for_each(|differs| eprintln!("warning: {differs}"));
     let mut stage = Session::open(subject, played);
-    (stage.told, stage.differs) = (warning, differs);
+    stage.told = warning;
+    stage.differs = differs;
     let port = args.port;
     let server = Server::listen(port).map_err(|error| {
         Failure::environment(anyhow::anyhow!("cannot listen on port {port}: {error}; give another --port"))

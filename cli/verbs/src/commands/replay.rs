@@ -66,7 +66,8 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
     let differs = recording.and_then(|recording| recording.difference(subject, &found));
     differs.iter().for_each(|differs| eprintln!("warning: {differs}"));
     if walk {
-        let (mut input, mut out) = (std::io::stdin().lock(), anstream::stdout().lock());
+        let mut input = std::io::stdin().lock();
+        let mut out = anstream::stdout().lock();
         return match synod_lab_core::walk(subject, &found, &mut input, &mut out) {
             // A closed pipe is not an error: the reader has seen enough.
             Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(Failure::environment(error)),
@@ -109,8 +110,9 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
     };
     let mut headline = found.headline(None);
     if replayed.violation.is_none() && !replayed.stopped && found.is_violated() {
-        let Violation { property, story } = &found.violation;
-        headline[0] = format!("  when this was written: {}: {story}", Violation::heading_of(property, story));
+        let Violation { property, story: message } = &found.violation;
+        headline[0] =
+            format!("  when this was written: {}: {message}", Violation::heading_of(property, message));
     }
     let lines = headline.into_iter().chain([String::new()]).chain(rows);
     lines.for_each(|line| println!("{line}"));
@@ -124,7 +126,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
         }
     }
     match &replayed.violation {
-        Some(Violation { property, story }) => println!("{BAD}✗ {property}{BAD:#}: {story}"),
+        Some(Violation { property, story: message }) => println!("{BAD}✗ {property}{BAD:#}: {message}"),
         None if replayed.stopped => println!("  stopped after step {steps}; nothing is violated yet"),
         None if found.is_violated() => println!("  nothing is violated any more"),
         None => println!("  nothing is violated"),

@@ -81,7 +81,8 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
     args.html.as_deref().map_or(Ok(()), film::check)?;
     let run = simulate(entry, &config, &node, args.verbose || args.lecture)?;
     if config.has_stopped(&run.counts, run.end) {
-        let (steps, end) = (grouped(run.counts.steps), run.end);
+        let steps = grouped(run.counts.steps);
+        let end = run.end;
         let why = match config.load.contains_key("max_steps") {
             true => "which is its max_steps",
             false => {
@@ -130,7 +131,8 @@ fn simulate(
     // The bar counts virtual milliseconds. Without a terminal, a long run prints a line now and then.
     let template = "simulating {bar:30} {pos} of {len} virtual ms{msg}, eta {eta}";
     let bar = progress_bar(Some(config.safety.as_millis() as u64), template);
-    let (mut events, mut last_line) = (0, Instant::now());
+    let mut events = 0;
+    let mut last_line = Instant::now();
     let run = (entry.run)(config, node, verbose, &mut |now| {
         events += synod_lab_core::run::EVENTS_PER_PROGRESS;
         bar.set_message(format!(", {} events", grouped(events)));
@@ -218,7 +220,8 @@ fn again(
     wanted: Wanted<'_>,
     detail: Detail,
 ) -> anyhow::Result<Option<Spans>> {
-    let (seed, first) = (report.config.seed, report.run.trace_hash);
+    let seed = report.config.seed;
+    let first = report.run.trace_hash;
     let mut recorded = (report.entry.record)(&report.config, node, header, wanted)?;
     let hash = recorded.trace_hash;
     anyhow::ensure!(

@@ -60,7 +60,8 @@ pub(crate) fn shrink(args: ShrinkArgs) -> Result<Exit, Failure> {
         let stem = name.trim_end_matches(".jsonl").trim_end_matches(".replay");
         file.with_file_name(format!("{stem}.shrunk.replay.jsonl"))
     });
-    let (parent, name) = (out.parent(), out.file_name());
+    let parent = out.parent();
+    let name = out.file_name();
     let parent = parent.filter(|parent| !parent.as_os_str().is_empty()).map_or("./".into(), PathBuf::from);
     let name = name.map_or_else(|| "story.replay.jsonl".into(), |name| name.to_string_lossy().into_owned());
     film.check()?;
@@ -126,7 +127,8 @@ fn of_trace(entry: &Entry, file: &Path) -> Result<Option<Found>, Failure> {
 }
 
 fn write(entry: &Entry, found: &Found, folder: Folder, name: String) -> Result<Vec<PathBuf>, Failure> {
-    let (subject, found) = (&entry.subject, &found.counterexample);
+    let subject = &entry.subject;
+    let found = &found.counterexample;
     let stem = name.trim_end_matches(".jsonl").trim_end_matches(".replay").to_owned();
     let files = [
         (name, found.recording(subject)),

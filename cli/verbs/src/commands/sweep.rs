@@ -133,7 +133,8 @@ fn execute(
     }
     // The report is written before anything is shrunk, and each counterexample as soon as it is there, because shrinking may be
     // interrupted.
-    let (mut files, mut unwritten) = (Vec::new(), None);
+    let mut files = Vec::new();
+    let mut unwritten = None;
     let mut keep = |written: anyhow::Result<Vec<PathBuf>>| match written {
         Ok(more) => files.extend(more),
         Err(error) => {
@@ -145,12 +146,13 @@ fn execute(
         keep(folder.finish_with(&[(tally.file_name(), text)]));
     }
     let out = out.map_or_else(|| usual_folder(subject), Path::to_path_buf);
-    let (mut reports, mut limit) = (Vec::new(), None);
+    let mut reports = Vec::new();
+    let mut limit = None;
     sweep::reports(subject, options, &out, &tally.violated, interrupted, &mut |shrinking| match shrinking {
         Shrinking::Begins { seed } => {
-            let story =
+            let message =
                 tally.violated.iter().find(|violated| violated.seed == seed).map_or("", |it| &it.story);
-            eprintln!("seed {seed}: shrinking its counterexample: {story}");
+            eprintln!("seed {seed}: shrinking its counterexample: {message}");
             // The old limit must end first, because it puts back the one that came before it.
             drop(limit.take());
             limit = Some(Limit::start(shrinks_for, |line| eprintln!("{line}")));
@@ -212,9 +214,9 @@ struct Bar(ProgressBar);
 
 impl Progress for Bar {
     fn done(&mut self, runs: u64, first: Option<&Violated>) {
-        if let Some(Violated { seed, property, story }) = first {
+        if let Some(Violated { seed, property, story: message }) = first {
             self.0.suspend(|| {
-                eprintln!("seed {seed}: {}", synod_protocol::Violation::heading_of(property, story))
+                eprintln!("seed {seed}: {}", synod_protocol::Violation::heading_of(property, message))
             });
         }
         self.0.set_position(runs);
@@ -239,7 +241,8 @@ impl Outcome {
     /// Returns the report as JSON: the tally, and the files.
     fn json(&self) -> Value {
         let story = |report: &Report| {
-            let (found, before) = (report.counterexample(), report.found.before);
+            let found = report.counterexample();
+            let before = report.found.before;
             json!({
                 "seed": report.seed,
                 "property": found.violation.property,
@@ -312,16 +315,16 @@ fn summary(tally: &Tally, coverage: &Coverage) {
     );
     checked(tally, coverage);
     sometimes(tally);
-    let told = |seeds: &mut dyn ExactSizeIterator<Item = u64>| {
+    let describe = |seeds: &mut dyn ExactSizeIterator<Item = u64>| {
         let more = if seeds.len() > 12 { " …" } else { "" };
         seeds.take(12).map(|seed| seed.to_string()).collect::<Vec<_>>().join(" ") + more
     };
     if tally.violated.len() > 1 {
-        println!("violated by  {}", told(&mut tally.violated.iter().map(|violated| violated.seed)));
+        println!("violated by  {}", describe(&mut tally.violated.iter().map(|violated| violated.seed)));
         tally.failures().iter().for_each(|failure| println!("failures     {failure}"));
     }
     if !tally.undecided.is_empty() {
-        println!("undecided    {}", told(&mut tally.undecided.iter().copied()));
+        println!("undecided    {}", describe(&mut tally.undecided.iter().copied()));
     }
 }
 
@@ -337,7 +340,8 @@ fn checked(tally: &Tally, coverage: &Coverage) {
     for checked in
         others.iter().filter(|checked| checked.holds + checked.not_checked > 0 || checked.violated == 0)
     {
-        let (seeds, property) = (grouped(checked.seeds()), &checked.property);
+        let seeds = grouped(checked.seeds());
+        let property = &checked.property;
         println!(
             "checked      in {seeds} of {} seeds: {property} ({})",
             grouped(tally.runs),
@@ -350,7 +354,8 @@ fn checked(tally: &Tally, coverage: &Coverage) {
 fn sometimes(tally: &Tally) {
     for (name, count) in tally.sometimes.reached() {
         let first = tally.first_seeds.get(name).map(|seed| format!(", first in seed {seed}"));
-        let (count, name) = (grouped(count), name.replace('_', " "));
+        let count = grouped(count);
+        let name = name.replace('_', " ");
         println!("sometimes    {count:>9} × {name}{}", first.unwrap_or_default());
     }
     for name in tally.sometimes.unreached() {
@@ -359,7 +364,8 @@ fn sometimes(tally: &Tally) {
 }
 
 fn merge(args: &SweepArgs) -> Result<Exit, Failure> {
-    let (mut parts, mut coverage) = (Vec::new(), Some(Coverage::default()));
+    let mut parts = Vec::new();
+    let mut coverage = Some(Coverage::default());
     for path in &args.merge {
         let (part, its) = tally_of(path).map_err(Failure::usage)?;
         // The counts of only some shards would say too little about the whole.

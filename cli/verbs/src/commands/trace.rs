@@ -98,7 +98,8 @@ pub(crate) fn trace(args: &TraceArgs) -> Result<Exit, Failure> {
     let mut out = BufWriter::new(anstream::stdout().lock());
     let written = match (&args.before, &args.to) {
         (Some(steps), _) => {
-            let (a, b) = (steps[0], steps[1]);
+            let a = steps[0];
+            let b = steps[1];
             let order = run.order(a, b).map_err(|why| match why {
                 Unordered::NoSuchStep(step) => no_such_step(step, run.steps()),
                 Unordered::LeftOut(step) => missing(format!("step {step} is not in it")),

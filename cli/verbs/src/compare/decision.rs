@@ -37,7 +37,8 @@ impl Page {
 
 fn one_at_a_time(servers: u32) -> Load {
     let ms = Duration::from_millis;
-    let (think, window) = (ms(10)..ms(10), ms(1_000)..ms(1_500));
+    let think = ms(10)..ms(10);
+    let window = ms(1_000)..ms(1_500);
     Load {
         servers,
         clients: 1,

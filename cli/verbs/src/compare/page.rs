@@ -117,7 +117,8 @@ impl Figures {
         for side in &self.0 {
             for (victim, measured) in &side.losses {
                 let gap = |moments: &[_]| measured.longest_gap(moments, CRASH_AT).as_millis();
-                let (reads, writes) = (gap(&measured.read_at), gap(&measured.wrote_at));
+                let reads = gap(&measured.read_at);
+                let writes = gap(&measured.wrote_at);
                 writeln!(out, "| {}, {victim} | {reads} | {writes} |", side.name)?;
             }
         }

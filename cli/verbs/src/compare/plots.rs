@@ -126,7 +126,8 @@ fn latency(figures: &Figures) -> Plot<'static> {
         let points = figures.0.iter().flat_map(|side| lines(of(side))).flatten();
         labels_to(points.fold(1.0, |longest: f64, (ms, _)| longest.max(ms)))
     };
-    let (few, many) = (labels(|side| &side.mixed), labels(Side::loaded));
+    let few = labels(|side| &side.mixed);
+    let many = labels(Side::loaded);
     let panel = |name: &str, load: &str, labels: &[f64], measured: &Measured| Panel {
         title: format!("{name}, {load}"),
         labels: labels.to_vec(),

@@ -33,14 +33,14 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
     let template = "{spinner} {elapsed_precise} {pos} of {len} actions validated";
     let bar = ticking(progress_bar(Some(events.len() as u64), template));
     let mut tell = |matched: usize| bar.set_position(matched as u64);
-    let followed = args.specs.as_deref().map_or_else(SpecDir::unpack, SpecDir::open).and_then(|shelf| {
+    let followed = args.specs.as_deref().map_or_else(SpecDir::unpack, SpecDir::open).and_then(|specs| {
         if let Some(folder) = &args.export {
-            export_for_tlc(&shelf, spec, &constants, &events, folder)?;
+            export_for_tlc(&specs, spec, &constants, &events, folder)?;
             bar.suspend(|| {
                 println!("for TLC, in {}: java -cp tla2tools.jar tlc2.TLC -deadlock Run", folder.display());
             });
         }
-        follow_telling(&shelf, spec, &constants, &events, &mut tell)
+        follow_telling(&specs, spec, &constants, &events, &mut tell)
     });
     bar.finish_and_clear();
     Ok(match followed {
@@ -57,7 +57,8 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
             Exit::Holds
         }
         Ok(Followed::Rejected(rejected)) => {
-            let (matched, event) = (rejected.matched, &events[rejected.matched]);
+            let matched = rejected.matched;
+            let event = &events[rejected.matched];
             if let Some(fault) = event["beyond"].as_str() {
                 println!("beyond what {} promises: {fault}", algorithm.name());
                 println!(

@@ -16,15 +16,15 @@ pub(super) fn counterexample(history: &History, numbers: &[usize], wrong: Option
             let end = |number: usize| history.operation(number).returned.map(|answer| answer.at);
             let until = wrong.and_then(end).unwrap_or(u64::MAX);
             let mut places = (0..count).collect::<Vec<_>>();
-            places.sort_by_cached_key(|&place| {
-                let number = numbers[place];
+            places.sort_by_cached_key(|&index| {
+                let number = numbers[index];
                 let time = end(number).unwrap_or_else(|| history.operation(number).call);
                 (Some(number) == wrong, time <= until, time)
             });
             let last = &mut places[count - FEW..];
             last.sort_unstable();
             let head = format!("  the last {FEW} of {count} operations; --json has the lines of all");
-            [head].into_iter().chain(last.iter().map(|&place| line(&numbers[place]))).collect()
+            [head].into_iter().chain(last.iter().map(|&index| line(&numbers[index]))).collect()
         }
     }
 }
@@ -34,7 +34,8 @@ pub(super) fn undecided(history: &History, why: Why, reached: Option<usize>) -> 
     let position = reached.map(|number| {
         let call = history.operation(number).call;
         let before = history.operations().filter(|operation| operation.call < call).count();
-        let (line, share) = (history.line(number), 100 * before / history.len());
+        let line = history.line(number);
+        let share = 100 * before / history.len();
         format!(
             "  the search reached line {line}: {}, after {share} % of the calls",
             history.describe(number)

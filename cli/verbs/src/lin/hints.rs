@@ -156,7 +156,7 @@ fn average_balance(history: &History) -> Option<i64> {
         Some((total, balances.len() as i64))
     };
     let totals = history.operations().filter_map(total).collect::<Vec<_>>();
-    let (usual, accounts) = *totals.first()?;
-    let is_usual = 2 * totals.iter().filter(|(total, _)| *total == usual).count() > totals.len();
-    (is_usual && usual.checked_rem(accounts)? == 0).then(|| usual / accounts)
+    let (default, accounts) = *totals.first()?;
+    let is_usual = 2 * totals.iter().filter(|(total, _)| *total == default).count() > totals.len();
+    (is_usual && default.checked_rem(accounts)? == 0).then(|| default / accounts)
 }

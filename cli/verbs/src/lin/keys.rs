@@ -66,18 +66,19 @@ impl<'a> Splits<'a> {
         let mut changed: Vec<_> = self.verdicts.iter().filter(changes).collect();
         // The split under which the history holds is the likeliest to be meant.
         changed.sort_by_key(|(names, split)| (*split != Exit::Holds, names.len()));
-        let said = |verdict: Exit| match verdict {
+        let describe = |verdict: Exit| match verdict {
             Exit::Holds => model.to_owned(),
             Exit::Violated => format!("not {model}"),
             _ => "not decided".to_owned(),
         };
         if let Some(((names, split), others)) = changed.split_first() {
-            let (quoted, flag) = (names.join("` and `"), argument(names));
+            let quoted = names.join("` and `");
+            let flag = argument(names);
             let mut reason = format!(
                 "the verdict depends on `{quoted}`, which is not read: the history is {} without it, and {} with it in the \
                  key; pass --key {flag} if it names the object of an operation, or --not-key {flag} if it does not",
-                said(verdict),
-                said(*split)
+                describe(verdict),
+                describe(*split)
             );
             let others = others.iter().filter(|(other, ..)| other.len() == 1 && !names.contains(&other[0]));
             if let others @ [_, ..] = &others.map(|(other, ..)| other[0]).collect::<Vec<_>>()[..] {

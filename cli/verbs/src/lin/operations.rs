@@ -280,7 +280,8 @@ fn remarks(
 
 fn reading(args: &LinArgs) -> ReadOptions {
     let mut reading = ReadOptions::default().define(args.outcome.clone());
-    (reading.format, reading.data_type) = (args.format, args.model);
+    reading.format = args.format;
+    reading.data_type = args.model;
     reading.initial = args.initial.as_deref().map(initial);
     reading
 }

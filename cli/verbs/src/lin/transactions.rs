@@ -120,8 +120,8 @@ impl Judgement {
             );
         }
         let Report { unordered_appends, unordered_keys, .. } = self.report;
-        let (appends, keys) =
-            (styles::count(unordered_appends as u64, "append"), styles::count(unordered_keys as u64, "key"));
+        let appends = styles::count(unordered_appends as u64, "append");
+        let keys = styles::count(unordered_keys as u64, "key");
         format!("no anomaly found against {} (no read shows the order of {appends} to {keys})", names(models))
     }
 
@@ -144,7 +144,8 @@ impl Judgement {
             return write!(text, "\n    … and {hidden} more; --json has them all");
         }
         for &number in &anomaly.transactions {
-            let (line, transaction) = (self.history.line(number), self.history.describe(number));
+            let line = self.history.line(number);
+            let transaction = self.history.describe(number);
             write!(text, "\n    T{number}, line {line}: {transaction}")?;
         }
         Ok(())

@@ -191,8 +191,9 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
             let line = status.as_ref().map_or_else(
                 |why| format!("down: {why}"),
                 |it| {
-                    let ((role, details), term, commit) =
-                        (described(it), number(it.term), number(it.commit_index));
+                    let (role, details) = described(it);
+                    let term = number(it.term);
+                    let commit = number(it.commit_index);
                     let voters = it.voters.iter().map(u32::to_string).collect::<Vec<_>>().join(",");
                     let voters = if voters.is_empty() { "-".into() } else { voters };
                     let details =

@@ -116,7 +116,8 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
         launch.replaced_disk = Some((id, synod_runtime::next_disk(&config, id)));
     }
     let interrupted = interruptible("cluster");
-    let (mut local, client) = (Local::start(launch, &config)?, Client::new(&config)?);
+    let mut local = Local::start(launch, &config)?;
+    let client = Client::new(&config)?;
     introduce(entry, args, &config);
     let mut board = Board::new(&config);
     let mut down_since: Vec<(NodeId, Instant)> = Vec::new();
@@ -208,7 +209,8 @@ fn new_config(entry: &Entry, shape: &Shape, nodes: u32, port: u16) -> Config {
 }
 
 fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
-    let (name, folder) = (entry.name(), args.dir.display().to_string());
+    let name = entry.name();
+    let folder = args.dir.display().to_string();
     let option = if folder == FOLDER { String::new() } else { format!(" --config {}", word(&folder)) };
     // Only a store takes this request.
     let call = match (entry.real.typed)("x=1").is_ok_and(|json| json.starts_with("{\"put\"")) {
@@ -221,7 +223,8 @@ fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
         program()
     );
     if args.cuttable {
-        let (program, option) = (program(), option.replacen("--config", "--dir", 1));
+        let program = program();
+        let option = option.replacen("--config", "--dir", 1);
         println!(
             "{DIM}`{program} cluster cut 1{option}` cuts n1 off, and `{program} cluster heal{option}` heals all links.{DIM:#}"
         );
@@ -280,9 +283,11 @@ impl Board {
             table += &match status {
                 Ok(status) => {
                     let style = if status.leads { GOOD } else { Default::default() };
-                    let (role, term, commit) =
-                        (role(&status), number(status.term), number(status.commit_index));
-                    let (records, [calls, messages]) = (status.records, self.rate(node.id, status));
+                    let role = role(&status);
+                    let term = number(status.term);
+                    let commit = number(status.commit_index);
+                    let records = status.records;
+                    let [calls, messages] = self.rate(node.id, status);
                     format!(
                         "{style}{role:<13}{style:#} {term:>5} {commit:>8} {records:>8} {calls:>7.0} {messages:>10.0}\n"
                     )

@@ -48,7 +48,8 @@ impl Shape {
     pub(super) fn config(&self, entry: &Entry, nodes: u32, port: u16) -> Config {
         let member = |id: u32| {
             let address = format!("127.0.0.1:{}", u32::from(port) + id - 1);
-            let (id, listen) = (NodeId(id), address.clone());
+            let id = NodeId(id);
+            let listen = address.clone();
             Member {
                 id,
                 address,

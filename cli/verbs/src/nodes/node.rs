@@ -69,9 +69,11 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
     let NodeArgs { algorithm: entry, watching, replaced_disk, .. } = args;
     let replaced_disk = replaced_disk.map_or_else(replaced_disk_of_environment, |it| Ok(Some(it)))?;
     let file = ConfigFile::read(&args.config.path()).map_err(Failure::usage)?;
-    let (id, config, algorithm) = (NodeId(args.id), file.config.clone(), entry.name().to_owned());
-    let usual = if args.tortured { entry.real.node_for_tests } else { entry.real.node };
-    let node_config = settings_from(usual, entry, &config, &args.config.path().display().to_string())?;
+    let id = NodeId(args.id);
+    let config = file.config.clone();
+    let algorithm = entry.name().to_owned();
+    let default = if args.tortured { entry.real.node_for_tests } else { entry.real.node };
+    let node_config = settings_from(default, entry, &config, &args.config.path().display().to_string())?;
     if let Some(named) = replaced_disk.and_then(|it| it.node).filter(|node| config.member(*node).is_none()) {
         return Err(Failure::usage(anyhow!("--replaced-disk: the cluster has no {named}")));
     }
@@ -117,7 +119,9 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
             id,
         )?);
     }
-    let (record, is_forgetful, ends_with_stdin) = (watching.record, args.tortured, args.end_with_stdin);
+    let record = watching.record;
+    let is_forgetful = args.tortured;
+    let ends_with_stdin = args.end_with_stdin;
     let options = NodeOptions {
         config,
         id,

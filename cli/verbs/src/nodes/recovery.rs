@@ -87,7 +87,8 @@ fn take(config: &Config, file: &Path, timeout: Duration) -> Result<(), Failure> 
 }
 
 fn ask_for_algorithm(config: &Config, timeout: Duration) -> Result<String, Failure> {
-    let (client, began) = (Client::new(config)?, std::time::Instant::now());
+    let client = Client::new(config)?;
+    let began = std::time::Instant::now();
     loop {
         let statuses = client.statuses();
         if let Some(status) = statuses.iter().flatten().next() {
@@ -114,7 +115,8 @@ fn salvage(source: &Source, path: &Path, algorithm: &Restorable) -> Result<Salva
     let mut log = (algorithm.salvage)();
     source.replay(&mut *log)?;
     let salvaged = log.finish().map_err(|why| Error::Setup(format!("{}: {why}", path.display())))?;
-    let (node, cluster) = (source.identity.node, source.identity.cluster.escape_debug());
+    let node = source.identity.node;
+    let cluster = source.identity.cluster.escape_debug();
     let kind = source.taken.map_or("the data folder of".to_owned(), |taken| {
         format!("a backup of {} from", humantime::format_rfc3339_seconds(taken))
     });
@@ -129,7 +131,8 @@ fn salvage(source: &Source, path: &Path, algorithm: &Restorable) -> Result<Salva
 }
 
 fn restore(path: &Path, config_arg: &ConfigArg, ids: &[u32]) -> Result<(), Failure> {
-    let (config, source) = (config_arg.read()?, Source::open(path)?);
+    let config = config_arg.read()?;
+    let source = Source::open(path)?;
     let name = &source.identity.algorithm;
     let algorithm = restorable(name)?;
     let absent = || Failure::usage(anyhow!("this program runs no nodes of {name}"));

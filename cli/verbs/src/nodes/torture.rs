@@ -170,7 +170,8 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
         |fault: &Fault| own.is_some() && entry.subject.faults.iter().any(|it| it.to_string() == fault.name());
     let faults =
         args.faults.clone().map_or_else(|| Fault::ALL.into_iter().filter(is_borne).collect(), |it| it.0);
-    let (nodes, interrupted) = (config.nodes.len(), interruptible("torture"));
+    let nodes = config.nodes.len();
+    let interrupted = interruptible("torture");
     if !json {
         let names: Vec<_> = faults.iter().map(|fault| fault.name()).collect();
         let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };
@@ -181,8 +182,9 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
         );
         twin.iter().for_each(|twin| println!("{}\n", twin.sentence()));
     }
-    let (request, ends_session, record) =
-        (entry.real.request, entry.real.ends_session, args.watching.record.clone());
+    let request = entry.real.request;
+    let ends_session = entry.real.ends_session;
+    let record = args.watching.record.clone();
     let plan = Plan {
         config,
         own,
@@ -267,7 +269,8 @@ fn prepare(args: &TortureArgs, out: &Path, ports: &mut Option<Range<u16>>) -> Re
         )));
     }
     let nodes = args.shape.count(entry);
-    let (needed, own) = (nodes * nodes + nodes + 4, nodes as u16 + 2);
+    let needed = nodes * nodes + nodes + 4;
+    let own = nodes as u16 + 2;
     let port = match ports {
         Some(ports) if ports.len() < needed as usize => {
             return Err(Failure::usage(anyhow!(

@@ -30,7 +30,8 @@ impl Twin {
         proxies: &mut Proxies,
         port: u16,
     ) -> Result<Twin, Failure> {
-        let (subject, nodes) = (&entry.subject, config.nodes.len() as u32);
+        let subject = &entry.subject;
+        let nodes = config.nodes.len() as u32;
         let candidates = subject.liars.candidates(nodes, &(subject.tolerance)(&Default::default(), nodes));
         let [id, others @ ..] = &candidates[..] else {
             return Err(Failure::usage(anyhow!("--twins: no node of this cluster may be Byzantine")));
@@ -40,14 +41,17 @@ impl Twin {
                 "--twins: each copy needs a node to talk to; use more nodes"
             )));
         }
-        let (id, side) = (*id, others[..(others.len() / 3).max(1)].to_vec());
-        let (address, nowhere) =
-            (format!("127.0.0.1:{port}"), nowhere(port + 1).map_err(Failure::environment)?);
+        let id = *id;
+        let side = others[..(others.len() / 3).max(1)].to_vec();
+        let address = format!("127.0.0.1:{port}");
+        let nowhere = nowhere(port + 1).map_err(Failure::environment)?;
         side.iter().for_each(|from| proxies.redirect((*from, id), &address));
         let mut twin_config = config.clone();
-        let (original, twin) =
-            (&mut config.nodes[id.0 as usize - 1], &mut twin_config.nodes[id.0 as usize - 1]);
-        (twin.address, twin.listen, twin.data) = (address.clone(), address, Path::new(TWIN).join("data"));
+        let original = &mut config.nodes[id.0 as usize - 1];
+        let twin = &mut twin_config.nodes[id.0 as usize - 1];
+        twin.address = address.clone();
+        twin.listen = address;
+        twin.data = Path::new(TWIN).join("data");
         for (member, is_twin) in [(original, false), (twin, true)] {
             let unheard = member.routes.iter_mut().filter(|(to, _)| side.contains(to) != is_twin);
             unheard.for_each(|(_, route)| route.clone_from(&nowhere));
@@ -57,7 +61,8 @@ impl Twin {
 
     /// Starts the twin. It runs until the result is dropped, and no fault kills it.
     pub(super) fn start(&self, launch: &Launch, out: &Path) -> Result<Local, Failure> {
-        let (file, logs) = (out.join(format!("{TWIN}.toml")), out.join(TWIN));
+        let file = out.join(format!("{TWIN}.toml"));
+        let logs = out.join(TWIN);
         let text = format!("begin_with_all = true\n{}", self.config.to_toml());
         let written = fs::create_dir_all(&logs).and_then(|()| fs::write(&file, text));
         written.map_err(|error| Failure::environment(anyhow!("{}: {error}", file.display())))?;

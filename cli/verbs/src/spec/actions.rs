@@ -25,20 +25,20 @@ struct Definitions {
 
 /// Returns the action and arguments of each state after the first, or `None` if the model lacks the expected structure.
 pub(super) fn told(
-    shelf: &SpecDir,
+    specs: &SpecDir,
     engine: Engine,
     model: &Model,
-    story: &[Moment],
+    states: &[Moment],
 ) -> Option<Vec<(String, Vec<Value>)>> {
-    let shelf = shelf.copy(model.algorithm()).ok()?.unvetted();
-    let modules = modules(&shelf, model)?;
-    let cfg = fs::read_to_string(shelf.module(model).cfg).ok()?;
-    let definitions = Definitions::new(story);
+    let specs = specs.copy(model.algorithm()).ok()?.unvetted();
+    let modules = modules(&specs, model)?;
+    let cfg = fs::read_to_string(specs.module(model).cfg).ok()?;
+    let definitions = Definitions::new(states);
     for (name, text) in with_history(&modules, model.module(), &cfg, &definitions)? {
-        shelf.write(&format!("{}/{name}.tla", model.algorithm()), &text).ok()?;
+        specs.write(&format!("{}/{name}.tla", model.algorithm()), &text).ok()?;
     }
-    shelf.write(&format!("{}.cfg", model.cfg), &following(&cfg, &definitions.names)).ok()?;
-    let Verdict::Violated(followed) = engine.run(&shelf, model).ok()?.verdict else { return None };
+    specs.write(&format!("{}.cfg", model.cfg), &following(&cfg, &definitions.names)).ok()?;
+    let Verdict::Violated(followed) = engine.run(&specs, model).ok()?.verdict else { return None };
     let action = |moment: &Moment| {
         let (_, value) = moment.state.iter().find(|(name, _)| name == ACTION)?;
         let Value::Sequence(mut parts) = Value::read(value) else { return None };
@@ -51,8 +51,8 @@ pub(super) fn told(
 }
 
 /// Returns the definition of a property in the spec, on one line.
-pub(super) fn definition(shelf: &SpecDir, model: &Model, name: &str) -> Option<String> {
-    let modules = modules(shelf, model)?;
+pub(super) fn definition(specs: &SpecDir, model: &Model, name: &str) -> Option<String> {
+    let modules = modules(specs, model)?;
     let own = modules.get(model.module()).into_iter().chain(modules.values());
     let body = |module: &'_ Module| {
         let range = module.definitions.get(name)?;
@@ -65,8 +65,8 @@ pub(super) fn definition(shelf: &SpecDir, model: &Model, name: &str) -> Option<S
 }
 
 /// Returns the modules beside the model's, by name.
-fn modules(shelf: &SpecDir, model: &Model) -> Option<BTreeMap<String, Module>> {
-    let files = fs::read_dir(shelf.folder().join(model.algorithm())).ok()?;
+fn modules(specs: &SpecDir, model: &Model) -> Option<BTreeMap<String, Module>> {
+    let files = fs::read_dir(specs.folder().join(model.algorithm())).ok()?;
     let paths = files.flatten().map(|file| file.path());
     let module = |path: PathBuf| {
         let name = path.file_name()?.to_str()?.strip_suffix(".tla")?.to_owned();
@@ -76,15 +76,17 @@ fn modules(shelf: &SpecDir, model: &Model) -> Option<BTreeMap<String, Module>> {
 }
 
 impl Definitions {
-    fn new(story: &[Moment]) -> Definitions {
-        let (mut names, mut states) = (Vec::new(), Vec::new());
-        for moment in story {
+    fn new(behaviour: &[Moment]) -> Definitions {
+        let mut names = Vec::new();
+        let mut states = Vec::new();
+        for moment in behaviour {
             let field =
                 |(variable, value): &(String, String)| format!("{variable} |-> {}", own(value, &mut names));
             states.push(format!("[{}]", moment.state.iter().map(field).collect::<Vec<_>>().join(", ")));
         }
-        let variables = story.first().into_iter().flat_map(|first| &first.state).map(|(name, _)| name);
-        let (mut first, mut next) = ("filmedAt = 1".to_owned(), "filmedAt' = filmedAt + 1".to_owned());
+        let variables = behaviour.first().into_iter().flat_map(|first| &first.state).map(|(name, _)| name);
+        let mut first = "filmedAt = 1".to_owned();
+        let mut next = "filmedAt' = filmedAt + 1".to_owned();
         for variable in variables {
             let _ = write!(first, " /\\ {variable} = filmedStory[1].{variable}");
             let _ = write!(next, " /\\ {variable}' = filmedStory[filmedAt + 1].{variable}");
@@ -93,7 +95,7 @@ impl Definitions {
             "filmedStory == <<{}>>\nFilmedFirst == {ACTION} = <<>> /\\ {first}\nFilmedGoesOn == filmedAt < {}\n\
              FilmedStep == FilmedGoesOn /\\ {next}\n",
             states.join(", "),
-            story.len()
+            behaviour.len()
         );
         Definitions { text, names }
     }
@@ -101,7 +103,9 @@ impl Definitions {
 
 /// Rewrites a value: the model's values (`s1`) become constants that we add (`filmed_s1`), since a module need not declare the former.
 fn own(value: &str, names: &mut Vec<String>) -> String {
-    let (masked, mut text, mut copied) = (masked(value), String::new(), 0);
+    let masked = masked(value);
+    let mut text = String::new();
+    let mut copied = 0;
     while let Some(start) = masked[copied..].find(is_of_name).map(|start| copied + start) {
         let end = masked[start..].find(|letter| !is_of_name(letter)).map_or(value.len(), |end| start + end);
         let word = &value[start..end];
@@ -122,7 +126,8 @@ fn own(value: &str, names: &mut Vec<String>) -> String {
 
 /// Returns the specification and the constants of the model's cfg, with one invariant: it breaks at the end of the counterexample.
 fn following(cfg: &str, names: &[String]) -> String {
-    let (mut text, mut is_kept) = (String::new(), true);
+    let mut text = String::new();
+    let mut is_kept = true;
     for line in cfg.lines() {
         if line.starts_with(|letter: char| letter.is_ascii_uppercase()) {
             is_kept = line.starts_with("SPECIFICATION") || line.starts_with("CONSTANT");
@@ -171,18 +176,19 @@ fn with_history(
         spec = calls(find(spec)?.1).map(|call| call.name).find(|name| name.ends_with("Spec"))?;
     }
     let mut edited = Vec::new();
-    for (place, name) in chain.iter().enumerate() {
+    for (index, name) in chain.iter().enumerate() {
         let module = &modules[*name];
         let mut edits = Vec::new();
         for (definition, range) in &module.definitions {
-            let (start, body) = (range.start, &module.masked[range.clone()]);
+            let start = range.start;
+            let body = &module.masked[range.clone()];
             if definition == spec {
                 let line = module.masked[..start].rfind('\n')? + 1;
                 edits.push((line, added.text.clone()));
                 let next = body.find("[][")?;
                 edits.push((start + next, "FilmedFirst /\\ ".to_owned()));
-                let (close, subscript) =
-                    (next + body[next..].find("]_")?, next + body[next..].find("]_")? + 2);
+                let close = next + body[next..].find("]_")?;
+                let subscript = next + body[next..].find("]_")? + 2;
                 edits.push((start + next + "[][".len(), "(".to_owned()));
                 edits.push((start + close, ") /\\ FilmedStep".to_owned()));
                 // The added variables belong in the subscript, too: TLC warns of variables that may change in a stuttering step.
@@ -196,12 +202,12 @@ fn with_history(
                     let arguments = &module.text[start + call.arguments.0..start + call.arguments.1];
                     let comma = if arguments.is_empty() { "" } else { ", " };
                     edits.push((start + call.start, "(".to_owned()));
-                    let said = format!(" /\\ {ACTION}' = <<\"{}\"{comma}{arguments}>>)", call.name);
-                    edits.push((start + call.end, said));
+                    let message = format!(" /\\ {ACTION}' = <<\"{}\"{comma}{arguments}>>)", call.name);
+                    edits.push((start + call.end, message));
                 }
             }
         }
-        if place == chain.len() - 1 {
+        if index == chain.len() - 1 {
             // The variables are declared after the line with `EXTENDS`, and before all definitions that may use them.
             let head = module.masked.find("\nEXTENDS").map_or(0, |at| at + 1);
             let after = head + module.masked[head..].find('\n')?;
@@ -214,10 +220,10 @@ fn with_history(
             let constants: String = constants.collect();
             edits.push((after, format!("{extends}{constants}\nVARIABLES {ACTION}, filmedAt")));
         }
-        edits.sort_by_key(|(place, _)| std::cmp::Reverse(*place));
+        edits.sort_by_key(|(index, _)| std::cmp::Reverse(*index));
         let mut text = module.text.clone();
-        for (place, addition) in edits {
-            text.insert_str(place, &addition);
+        for (index, addition) in edits {
+            text.insert_str(index, &addition);
         }
         edited.push(((*name).to_owned(), text));
     }
@@ -235,8 +241,8 @@ struct Module {
 impl Module {
     fn new(text: String) -> Module {
         let masked = masked(&text);
-        let (mut definitions, mut open): (BTreeMap<_, Range<usize>>, Option<String>) =
-            (BTreeMap::new(), None);
+        let mut definitions: BTreeMap<_, Range<usize>> = BTreeMap::new();
+        let mut open: Option<String> = None;
         let mut at = 0;
         for line in masked.split_inclusive('\n') {
             if line.starts_with(|letter: char| !letter.is_whitespace()) {
@@ -264,8 +270,10 @@ impl Module {
 }
 
 fn masked(text: &str) -> String {
-    let (mut masked, mut depth, mut is_line, mut is_string) =
-        (String::with_capacity(text.len()), 0, false, false);
+    let mut masked = String::with_capacity(text.len());
+    let mut depth = 0;
+    let mut is_line = false;
+    let mut is_string = false;
     let mut rest = text;
     while let Some(letter) = rest.chars().next() {
         let two = rest.get(..2).unwrap_or_default();
@@ -368,7 +376,7 @@ mod tests {
     #[test]
     #[ignore = "slow"]
     fn each_step_of_a_story_has_its_action() {
-        let shelf = SpecDir::unpack().expect("a folder for it");
+        let specs = SpecDir::unpack().expect("a folder for it");
         for (cfg, last) in [
             ("atomic-commit/MCTwoPhase.wit_blocking", "RMPrepare r3"),
             ("atomic-commit/MCPaxosCommit.wit_commits", "LearnCommit r1"),
@@ -380,15 +388,15 @@ mod tests {
             ("raft/MCRaft.wit_two_leaders", "BecomeLeader s2"),
             ("raft/MCRaftSnapshots.wit_snapshot_installed", "FullAdvanceCommitIndex s1 2 {}"),
         ] {
-            let model = shelf.model(cfg).expect("there is one");
-            let outcome = Engine::TlaChecker.run(&shelf, model).expect("a verdict");
+            let model = specs.model(cfg).expect("there is one");
+            let outcome = Engine::TlaChecker.run(&specs, model).expect("a verdict");
             let Verdict::Violated(violation) = outcome.verdict else { panic!("{cfg} holds") };
-            let mut story = violation.story;
-            story.dedup_by(|next, before| next.state == before.state);
-            let told = told(&shelf, Engine::TlaChecker, model, &story)
+            let mut states = violation.story;
+            states.dedup_by(|next, before| next.state == before.state);
+            let labels = told(&specs, Engine::TlaChecker, model, &states)
                 .unwrap_or_else(|| panic!("{cfg} is not told"));
-            assert_eq!(told.len(), story.len() - 1, "{cfg}");
-            let (name, arguments) = told.last().expect("it has steps");
+            assert_eq!(labels.len(), states.len() - 1, "{cfg}");
+            let (name, arguments) = labels.last().expect("it has steps");
             let words = arguments.iter().fold(name.clone(), |all, argument| format!("{all} {argument}"));
             assert_eq!(words, last, "{cfg}");
         }

@@ -21,8 +21,8 @@ use synod_lab_core::sweep::hunt::hunt;
 use crate::{algorithms, exit::Exit, failure::Failure};
 
 pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
-    let shelf = match shelf(args) {
-        Ok(shelf) => shelf,
+    let specs = match shelf(args) {
+        Ok(specs) => specs,
         Err(error @ TlaError::BadExpectations { .. }) if args.specs.is_some() => {
             return Err(Failure::usage(anyhow!(
                 "{error}\n--specs takes a folder like tla/, with an expected.toml in each of its folders; `synod spec My.tla` needs none"
@@ -31,17 +31,18 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
         Err(error) => return Ok(complain(&error)),
     };
     let engine = engine(args).unwrap_or(Engine::TlaChecker);
-    let models = choose(&shelf, args, engine).map_err(|why| Failure::usage(anyhow!(why)))?;
+    let models = choose(&specs, args, engine).map_err(|why| Failure::usage(anyhow!(why)))?;
     if args.mutate {
-        return Ok(mutate::of_spec_dir(args, &shelf, &models));
+        return Ok(mutate::of_spec_dir(args, &specs, &models));
     }
     let mut filmed = Filmed::new(args)?;
     let mut worst = Exit::Holds;
     let mut documents = Vec::new();
     let width = models.iter().map(|model| model.cfg.len()).max().unwrap_or_default();
-    let run = |place: u64| {
-        let (model, began) = (models[place as usize], Instant::now());
-        (Checked::of(&shelf, model, &options(args)), began.elapsed())
+    let run = |index: u64| {
+        let model = models[index as usize];
+        let began = Instant::now();
+        (Checked::of(&specs, model, &options(args)), began.elapsed())
     };
     let mut tell = |(checked, took): (Checked<'_>, Duration)| {
         worst = worst.max(checked.exit());
@@ -68,12 +69,12 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
                         "{}",
                         story(
                             violation,
-                            actions::told(&shelf, report.engine, checked.model, &violation.story)
+                            actions::told(&specs, report.engine, checked.model, &violation.story)
                         )
                     );
                 }
                 // A list of all of Synod's models stays at one line for each.
-                if !args.cfg.is_empty() || !shelf.is_built_in(&checked.model.cfg) {
+                if !args.cfg.is_empty() || !specs.is_built_in(&checked.model.cfg) {
                     verdicts::print_with_actions(report);
                 }
             }
@@ -93,12 +94,12 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
     hunt(0..models.len() as u64, jobs, &AtomicBool::new(false), &run, &mut |_, checked| tell(checked));
     if args.json {
         println!("{:#}", json!({ "engine": engine.name(), "exit": worst as u8, "models": documents }));
-    } else if models.iter().any(|model| !shelf.checks_deadlock(model)) {
+    } else if models.iter().any(|model| !specs.checks_deadlock(model)) {
         eprintln!(
             "note: deadlocks are checked only with CHECK_DEADLOCK TRUE in a model's cfg, or by `synod spec My.tla`"
         );
     }
-    filmed.write(&shelf, engine).map(|()| worst)
+    filmed.write(&specs, engine).map(|()| worst)
 }
 
 /// Returns the engine that the command line names.
@@ -123,8 +124,8 @@ fn shelf(args: &SpecArgs) -> Result<SpecDir, TlaError> {
 }
 
 /// Returns the models that the arguments select.
-fn choose<'a>(shelf: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec<&'a Model>, String> {
-    let models = shelf.models();
+fn choose<'a>(specs: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec<&'a Model>, String> {
+    let models = specs.models();
     let up_to = match &*args.up_to {
         "ci" => When::Ci,
         "asked" => When::Asked,
@@ -165,7 +166,7 @@ fn choose<'a>(shelf: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
     let is_of = |model: &&Model| match &args.algorithm {
         Some(algorithm) if algorithms.contains(&&**algorithm) => model.algorithm() == algorithm,
         Some(_) => {
-            module.is_some_and(|(folder, spec)| model.algorithm() == folder && uses(shelf, model, spec))
+            module.is_some_and(|(folder, spec)| model.algorithm() == folder && uses(specs, model, spec))
         }
         None => true,
     };
@@ -182,7 +183,8 @@ fn choose<'a>(shelf: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
     if meant.is_empty() {
         if let Some(model) = of_algorithm.iter().copied().find(|model| args.cfg.is_empty() || is_named(model))
         {
-            let (cfg, other) = (&model.cfg, model.engines.first().unwrap_or(&engine));
+            let cfg = &model.cfg;
+            let other = model.engines.first().unwrap_or(&engine);
             return Err(format!(
                 "{engine} has no model to check within --up-to {}; for {cfg}, pass --engine {other} --cfg {}",
                 args.up_to,
@@ -205,11 +207,11 @@ fn choose<'a>(shelf: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
 }
 
 /// Returns whether a model extends or instantiates an algorithm's spec. One that cannot be read counts, so that its error is reported.
-fn uses(shelf: &SpecDir, model: &Model, spec: &str) -> bool {
+fn uses(specs: &SpecDir, model: &Model, spec: &str) -> bool {
     // The textbook's two-phase commit is a second spec of `2pc`, which the one with crashes does not refer to.
     let is_of_algorithm =
         |module: &String| module == spec || (spec, &**module) == ("PresumedAbort", "TwoPhase");
-    shelf.modules(model).map_or(true, |modules| modules.keys().any(is_of_algorithm))
+    specs.modules(model).map_or(true, |modules| modules.keys().any(is_of_algorithm))
 }
 
 /// `paxos` and `MultiPaxos` for the algorithm `multipaxos`.
@@ -225,14 +227,14 @@ struct Checked<'a> {
 }
 
 impl<'a> Checked<'a> {
-    fn of(shelf: &SpecDir, model: &'a Model, options: &Options) -> Self {
-        let report = shelf.check(model, options).map_err(|error| match error {
-            TlaError::BadSpec { why, .. } if !shelf.is_built_in(&model.cfg) => {
-                TlaError::BadModule { path: shelf.module(model).tla, why }
+    fn of(specs: &SpecDir, model: &'a Model, options: &Options) -> Self {
+        let report = specs.check(model, options).map_err(|error| match error {
+            TlaError::BadSpec { why, .. } if !specs.is_built_in(&model.cfg) => {
+                TlaError::BadModule { path: specs.module(model).tla, why }
             }
             error => error,
         });
-        let known = report.as_ref().err().map(|error| shelf.known_after(model, error)).unwrap_or_default();
+        let known = report.as_ref().err().map(|error| specs.known_after(model, error)).unwrap_or_default();
         Checked { model, report, known }
     }
 
@@ -303,13 +305,13 @@ pub(super) fn exit(error: &TlaError) -> Exit {
     }
 }
 
-/// Returns the first state in full, and then what each action changed. Without `told`, actions have the names that the engine gives them.
-pub(super) fn story(violation: &Violation, told: Option<Vec<(String, Vec<Value>)>>) -> String {
+/// Returns the first state in full, and then what each action changed. Without `labels`, actions have the names that the engine gives them.
+pub(super) fn story(violation: &Violation, labels: Option<Vec<(String, Vec<Value>)>>) -> String {
     let call = |(name, arguments): (String, Vec<Value>)| {
         let arguments: Vec<_> = arguments.iter().map(Value::to_string).collect();
         if arguments.is_empty() { name } else { format!("{name}({})", arguments.join(", ")) }
     };
-    let mut calls = told.into_iter().flatten().map(call);
+    let mut calls = labels.into_iter().flatten().map(call);
     let mut text = String::new();
     let mut before: &[(String, String)] = &[];
     for (moment, number) in violation.story.iter().zip(1..) {

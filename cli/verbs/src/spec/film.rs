@@ -36,7 +36,7 @@ impl<'a> Filmed<'a> {
         }
     }
 
-    pub(super) fn write(&self, shelf: &SpecDir, engine: Engine) -> Result<(), Failure> {
+    pub(super) fn write(&self, specs: &SpecDir, engine: Engine) -> Result<(), Failure> {
         if self.args.html.is_none() && self.args.svg.is_none() {
             return Ok(());
         }
@@ -46,7 +46,7 @@ impl<'a> Filmed<'a> {
             );
             return Ok(());
         };
-        self.save(&behaviour(shelf, engine, model, violation), &model.cfg)
+        self.save(&behaviour(specs, engine, model, violation), &model.cfg)
     }
 
     /// Writes the timeline of the counterexample of a user's module.
@@ -85,22 +85,22 @@ impl<'a> Filmed<'a> {
 }
 
 /// Builds the timeline of a model's counterexample.
-fn behaviour(shelf: &SpecDir, engine: Engine, model: &Model, violation: &Violation) -> Film {
-    let mut story = violation.story.clone();
+fn behaviour(specs: &SpecDir, engine: Engine, model: &Model, violation: &Violation) -> Film {
+    let mut states = violation.story.clone();
     // The counterexample of a liveness property ends in a loop. The state at which the loop begins is in it twice in a row.
-    let again = (1..story.len()).find(|place| story[place - 1].state == story[*place].state);
+    let again = (1..states.len()).find(|index| states[index - 1].state == states[*index].state);
     if let Some(again) = again {
-        story.remove(again);
+        states.remove(again);
     }
-    let told = actions::told(shelf, engine, model, &story).unwrap_or_default();
-    let (nodes, acts) = acts(&story, told, again);
+    let labels = actions::told(specs, engine, model, &states).unwrap_or_default();
+    let (nodes, acts) = acts(&states, labels, again);
     let property = violation.property.as_ref().or(model.breaks.as_ref());
     let property: &str = property.map_or("a property of the model", String::as_str);
-    let invariants = invariants(shelf, model);
+    let invariants = invariants(specs, model);
     let is_invariant = invariants.iter().any(|name| name == property);
     let says =
-        actions::definition(shelf, model, property).map_or("it".to_owned(), |says| format!("“{says}”"));
-    let story = match model.name() {
+        actions::definition(specs, model, property).map_or("it".to_owned(), |says| format!("“{says}”"));
+    let states = match model.name() {
         name if name.starts_with("bug_") => {
             format!("{says} is violated because of a bug planted in the spec")
         }
@@ -110,15 +110,20 @@ fn behaviour(shelf: &SpecDir, engine: Engine, model: &Model, violation: &Violati
     };
     let held = invariants.into_iter().take_while(|name| name != property).filter(|_| is_invariant);
     let held: Vec<String> = held.chain([property.to_owned()]).collect();
-    let broken = Broken { property: property.to_owned().into(), story };
+    let broken = Broken { property: property.to_owned().into(), story: states };
     Film::of_behaviour(&model.cfg, &nodes, &acts).held_to(held).violated(broken)
 }
 
-/// Returns the nodes and the steps of a counterexample. `told` has the actions with their arguments, and `again` is where a loop begins.
-fn acts(story: &[Moment], told: Vec<(String, Vec<Value>)>, again: Option<usize>) -> (Vec<String>, Vec<Act>) {
-    let mut moments: Vec<State> = story.iter().map(State::new).collect();
-    for (moment, (name, arguments)) in moments.iter_mut().skip(1).zip(told) {
-        (moment.name, moment.arguments) = (Some(name), arguments);
+/// Returns the nodes and the steps of a counterexample. `labels` has the actions with their arguments, and `again` is where a loop begins.
+fn acts(
+    behaviour: &[Moment],
+    labels: Vec<(String, Vec<Value>)>,
+    again: Option<usize>,
+) -> (Vec<String>, Vec<Act>) {
+    let mut moments: Vec<State> = behaviour.iter().map(State::new).collect();
+    for (moment, (name, arguments)) in moments.iter_mut().skip(1).zip(labels) {
+        moment.name = Some(name);
+        moment.arguments = arguments;
     }
     let nodes = nodes(&moments);
     let mut acts: Vec<Act> = Vec::new();
@@ -231,16 +236,17 @@ fn taker(moment: &State, nodes: &[String], changed: &dyn Fn(usize) -> bool, new:
 /// Returns the message among the arguments, and the action that sent it.
 fn handled(moment: &State, before: &[State]) -> Option<Handled> {
     moment.arguments.iter().find_map(|argument| {
-        let is_there = |state: &State| state.messages().any(|message| message == argument);
-        let sent = before.iter().position(is_there).filter(|sent| *sent > 0)?;
+        let exists = |state: &State| state.messages().any(|message| message == argument);
+        let sent = before.iter().position(exists).filter(|sent| *sent > 0)?;
         Some(Handled { sent, message: argument.json() })
     })
 }
 
 /// Returns the names of the invariants in the model's cfg, in its order.
-fn invariants(shelf: &SpecDir, model: &Model) -> Vec<String> {
-    let cfg = fs::read_to_string(shelf.module(model).cfg).unwrap_or_default();
-    let (mut names, mut is_invariant) = (Vec::new(), false);
+fn invariants(specs: &SpecDir, model: &Model) -> Vec<String> {
+    let cfg = fs::read_to_string(specs.module(model).cfg).unwrap_or_default();
+    let mut names = Vec::new();
+    let mut is_invariant = false;
     for word in cfg.lines().filter_map(|line| line.split("\\*").next()).flat_map(str::split_whitespace) {
         match word {
             "INVARIANT" | "INVARIANTS" => is_invariant = true,

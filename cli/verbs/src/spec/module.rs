@@ -40,7 +40,8 @@ pub(super) fn check(args: &SpecArgs, file: &Path) -> Result<Exit, Failure> {
 
 pub(super) fn without_verdict(args: &SpecArgs, error: &TlaError, known: &Partial) -> Exit {
     if args.json {
-        let (exit, is_refused) = (exit(error) as u8, matches!(error, TlaError::Refused { .. }));
+        let exit = exit(error) as u8;
+        let is_refused = matches!(error, TlaError::Refused { .. });
         let verdicts = verdicts::json(&known.verdicts);
         println!(
             "{:#}",
@@ -61,7 +62,8 @@ pub(super) fn without_verdict(args: &SpecArgs, error: &TlaError, known: &Partial
 
 fn print(name: &str, report: &Report, seconds: f32) {
     verdicts::print_remarks(report);
-    let (outcome, by) = (&report.outcome, format!("({}, {seconds:.1} s)", report.engine));
+    let outcome = &report.outcome;
+    let by = format!("({}, {seconds:.1} s)", report.engine);
     let Verdict::Violated(violation) = &outcome.verdict else {
         let deadlocks = if report.checks_deadlock { "no deadlock" } else { "deadlocks were not checked" };
         if outcome.distinct == 0 {

@@ -26,16 +26,19 @@ pub(super) fn of_module(args: &SpecArgs, file: &Path) -> Exit {
     exit.unwrap_or_else(|error| without_verdict(args, &error, &Partial::default()))
 }
 
-pub(super) fn of_spec_dir(args: &SpecArgs, shelf: &SpecDir, models: &[&Model]) -> Exit {
+pub(super) fn of_spec_dir(args: &SpecArgs, specs: &SpecDir, models: &[&Model]) -> Exit {
     let used: Vec<_> = models.iter().filter(|it| it.breaks.is_none() || it.cfg.contains(".wit_")).collect();
     let folders = used.chunk_by(|one, other| one.algorithm() == other.algorithm());
-    let folders: Vec<_> = folders.map(|models| models.iter().map(|it| shelf.module(it)).collect()).collect();
+    let folders: Vec<_> = folders.map(|models| models.iter().map(|it| specs.module(it)).collect()).collect();
     run(args, &folders, false).unwrap_or_else(|error| without_verdict(args, &error, &Partial::default()))
 }
 
 fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit, TlaError> {
-    let (mut table, mut documents, mut stale) = (BTreeMap::<_, BTreeMap<_, usize>>::new(), vec![], vec![]);
-    let (jobs, mut told) = (thread::available_parallelism().map_or(1, usize::from), Instant::now());
+    let mut table = BTreeMap::<_, BTreeMap<_, usize>>::new();
+    let mut documents = vec![];
+    let mut stale = vec![];
+    let jobs = thread::available_parallelism().map_or(1, usize::from);
+    let mut last_report = Instant::now();
     for models in folders {
         let mutation = Mutation::of(models, deadlocks, &options(args))?;
         let is_wanted = |file: &str, name: &str| {
@@ -44,12 +47,12 @@ fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit
         let mutants: Vec<_> = mutation.mutants.iter().filter(|it| is_wanted(&it.file, &it.name)).collect();
         let mut unused = mutation.harmless.clone();
         unused.retain(|(file, name), _| is_wanted(file, name));
-        let check = |place: u64| mutation.check(mutants[place as usize], args.timeout);
-        hunt(0..mutants.len() as u64, jobs, &AtomicBool::new(false), &check, &mut |place, fate| {
-            let it = mutants[place as usize];
-            if told.elapsed() > BETWEEN_PROGRESS {
-                eprintln!("progress: {} of {} mutants, at {}:{}", place + 1, mutants.len(), it.file, it.line);
-                told = Instant::now();
+        let check = |index: u64| mutation.check(mutants[index as usize], args.timeout);
+        hunt(0..mutants.len() as u64, jobs, &AtomicBool::new(false), &check, &mut |index, fate| {
+            let it = mutants[index as usize];
+            if last_report.elapsed() > BETWEEN_PROGRESS {
+                eprintln!("progress: {} of {} mutants, at {}:{}", index + 1, mutants.len(), it.file, it.line);
+                last_report = Instant::now();
             }
             let is_caught = matches!(fate, Some(Fate::Caught(_)));
             let why = if is_caught { None } else { unused.remove(&(it.file.clone(), it.name.clone())) };

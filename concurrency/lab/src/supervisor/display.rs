@@ -61,7 +61,7 @@ pub(super) fn rows(process: &Process) -> Vec<Row> {
     let mut rows = vec![list("pid", process.whereis().iter().map(ToString::to_string).collect())];
     if !process.children().is_empty() {
         let children = process.children().iter().filter_map(|child| match child.state {
-            ChildState::Up(life) => Some(format!("{}.{life}", child.place)),
+            ChildState::Up(incarnation) => Some(format!("{}.{incarnation}", child.place)),
             ChildState::Restarting => Some(format!("{} failed", child.place)),
             ChildState::Down => None,
         });

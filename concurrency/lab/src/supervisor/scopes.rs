@@ -14,16 +14,19 @@ impl Explored for Supervisor {
     fn scopes() -> Vec<Scope<Process>> {
         let flat = |strategy| {
             let mut config = Config::with_parents(&[1, 1, 1]);
-            (config.place(1).strategy, config.place(1).intensity) = (strategy, 2);
+            config.place(1).strategy = strategy;
+            config.place(1).intensity = 2;
             config
         };
         let mut types = flat(Strategy::OneForAll);
-        (types.place(3).restart, types.place(4).restart) = (Restart::Transient, Restart::Temporary);
+        types.place(3).restart = Restart::Transient;
+        types.place(4).restart = Restart::Temporary;
         let mut orphan = Config::with_parents(&[1, 1, 2]);
         orphan.place(1).strategy = Strategy::OneForAll;
-        (orphan.place(2).shutdown, orphan.place(4).cleanup) =
-            (Some(Duration::from_secs(1)), Duration::from_secs(2));
-        let (crash, finish) = (Command::Crash, Command::Finish);
+        orphan.place(2).shutdown = Some(Duration::from_secs(1));
+        orphan.place(4).cleanup = Duration::from_secs(2);
+        let crash = Command::Crash;
+        let finish = Command::Finish;
         vec![
             scope(
                 "nested",
@@ -95,6 +98,6 @@ impl Watch<Process> for Memory {
         if all.iter().any(|it| it.children().is_empty() && matches!(it.view().phase, Phase::Stopping(_))) {
             return Ok(());
         }
-        at_rest(&all).map_err(|story| Violation::new(AT_REST, story))
+        at_rest(&all).map_err(|message| Violation::new(AT_REST, message))
     }
 }

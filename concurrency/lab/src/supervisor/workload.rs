@@ -48,7 +48,8 @@ pub(super) fn request(places: u32, draws: &mut Draws) -> Request {
 
 /// With a script, each client makes its requests in order, and afterwards only asks `whereis`.
 pub(super) fn load(words: &WorkloadParams) -> Result<Load<Process>, KnobError> {
-    let (mut places, mut script) = (PLACES, None);
+    let mut places = PLACES;
+    let mut script = None;
     for (name, value) in words {
         let wrong = |due| KnobError::Value { name: format!("load.{name}"), value: value.clone(), due };
         match name.as_str() {

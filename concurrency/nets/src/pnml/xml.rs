@@ -7,7 +7,8 @@ use crate::ReadError;
 pub(super) const MAX_DEPTH: usize = 100;
 
 pub(super) fn check_depth(text: &str) -> Result<(), ReadError> {
-    let (mut depth, mut rest) = (0usize, text);
+    let mut depth = 0usize;
+    let mut rest = text;
     while let Some((_, inside)) = rest.split_once('<') {
         let ends = [("!--", "-->"), ("![CDATA[", "]]>"), ("?", "?>")];
         if let Some((start, end)) = ends.iter().find(|(start, _)| inside.starts_with(start)) {

@@ -31,7 +31,8 @@ fn kanban_with_two_cards_is_live() {
 #[test]
 fn a_live_net_need_not_return_to_its_initial_marking() {
     let mut net = Net::new("one way");
-    let (a, b) = (net.place("a", 2), net.place("b", 0));
+    let a = net.place("a", 2);
+    let b = net.place("b", 0);
     net.transition("forth", &[a], &[b]);
     net.transition("back", &[b, b], &[a, b]);
     assert_eq!(analysed(&net, &[]).is_live, Some(true));
@@ -61,7 +62,8 @@ fn a_place_may_outgrow_its_bits() {
 #[test]
 fn too_many_tokens_give_no_verdict() {
     let mut net = Net::new("full");
-    let (one, full) = (net.place("one", 1), net.place("full", u32::MAX));
+    let one = net.place("one", 1);
+    let full = net.place("full", u32::MAX);
     net.transition("spill", &[one], &[full]);
     let found = analysed(&net, &[]);
     assert_eq!((found.end, found.deadlock, found.is_live), (End::Overflow, Reachability::Unknown, None));
@@ -83,7 +85,9 @@ fn coverability_decides_what_lies_beyond_the_search() {
 #[test]
 fn a_deadlock_beyond_the_search_is_not_denied() {
     let mut net = Net::new("late");
-    let (open, heap, closed) = (net.place("open", 1), net.place("heap", 0), net.place("closed", 0));
+    let open = net.place("open", 1);
+    let heap = net.place("heap", 0);
+    let closed = net.place("closed", 0);
     net.transition("fill", &[open], &[open, heap]);
     net.transition("close", &[open, heap], &[closed, heap]);
     net.transition("drain", &[closed, heap], &[closed]);
@@ -119,12 +123,12 @@ fn a_limit_holds_among_the_successors_of_one_marking() {
         let place = net.place(&format!("p{at}"), 0);
         net.transition(&format!("t{at}"), &[], &[place]);
     }
-    let mut most = 0;
+    let mut max = 0;
     let found = analyse(&net, &[], &mut |states, _| {
-        most = states.max(most);
+        max = states.max(max);
         states < 10
     });
-    assert_eq!((found.end, most), (End::Stopped, 256));
+    assert_eq!((found.end, max), (End::Stopped, 256));
 }
 
 #[test]

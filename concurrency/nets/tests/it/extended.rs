@@ -39,7 +39,7 @@ impl Naive {
             }
         }
         all.retain(|_, next: &mut [u64; PLACES]| {
-            next.iter().zip(self.capacities).all(|(it, most)| most == 0 || *it <= most)
+            next.iter().zip(self.capacities).all(|(it, max)| max == 0 || *it <= max)
         });
         let highest = all.keys().map(|t| self.transitions[*t].1).max();
         all.retain(|t, _| Some(self.transitions[*t].1) == highest);
@@ -76,8 +76,8 @@ impl Naive {
             );
         }
         for (t, (weights, priority)) in self.transitions.iter().enumerate() {
-            let (timed, priority) =
-                (label("timed", (*priority == 0).to_string()), label("priority", priority.to_string()));
+            let timed = label("timed", (*priority == 0).to_string());
+            let priority = label("priority", priority.to_string());
             text += &format!("<transition id='t{t}'>{timed}{priority}</transition>");
             for (kind, p) in (0..3)
                 .flat_map(|kind| (0..PLACES).map(move |p| (kind, p)))
@@ -108,7 +108,9 @@ fn pipe(content: &str) -> String {
 #[test]
 #[ignore = "slow"]
 fn verdicts_agree_with_a_naive_search() {
-    let (mut live, mut bounded, mut pumps) = (0, 0, 0);
+    let mut live = 0;
+    let mut bounded = 0;
+    let mut pumps = 0;
     for naive in (0..3_000).map(Naive::new) {
         let net = ExtendedNet::from_pnml(&naive.to_pipe()).unwrap();
         let found = net.analyse(&[net.condition("p0 >= 3").unwrap()], &mut |states, _| states < 200);
@@ -132,9 +134,9 @@ fn verdicts_agree_with_a_naive_search() {
             (End::Complete, counts),
             "{naive:?}"
         );
-        let most = |place: usize| all.iter().map(|marking| marking[place]).max().unwrap();
-        assert_eq!(found.bounds, (0..PLACES).map(|place| Bound::Exactly(most(place))).collect::<Vec<_>>());
-        assert_eq!(found.conditions[0] == Reachability::Unreachable, most(0) < 3);
+        let max = |place: usize| all.iter().map(|marking| marking[place]).max().unwrap();
+        assert_eq!(found.bounds, (0..PLACES).map(|place| Bound::Exactly(max(place))).collect::<Vec<_>>());
+        assert_eq!(found.conditions[0] == Reachability::Unreachable, max(0) < 3);
         let dead_from = |marking| {
             let later = naive.reachable(marking).unwrap();
             (0..naive.transitions.len())
@@ -143,7 +145,8 @@ fn verdicts_agree_with_a_naive_search() {
         };
         assert_eq!(found.dead_transitions, Some(dead_from(naive.tokens)));
         assert_eq!(found.is_live, Some(all.iter().all(|it| dead_from(*it).is_empty())), "{naive:?}");
-        (live, bounded) = (live + usize::from(found.is_live == Some(true)), bounded + 1);
+        live = live + usize::from(found.is_live == Some(true));
+        bounded = bounded + 1;
     }
     assert!(live >= 5 && bounded >= 300 && pumps >= 50, "{live} live, {bounded} bounded, {pumps} pumps");
 }

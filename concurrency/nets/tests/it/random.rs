@@ -28,7 +28,8 @@ fn net(mut seed: u64) -> Net {
 
 /// Returns the markings that are reachable from one, each with its distance, up to about 300 of them.
 fn reachable(net: &Net, from: &[u64]) -> BTreeMap<Vec<u64>, usize> {
-    let (mut distances, mut queue) = (BTreeMap::from([(from.to_vec(), 0)]), vec![from.to_vec()]);
+    let mut distances = BTreeMap::from([(from.to_vec(), 0)]);
+    let mut queue = vec![from.to_vec()];
     for at in 0..300 {
         let Some(marking) = queue.get(at).cloned() else { break };
         for transition in &net.transitions {
@@ -44,10 +45,12 @@ fn reachable(net: &Net, from: &[u64]) -> BTreeMap<Vec<u64>, usize> {
 
 #[test]
 fn verdicts_follow_the_definitions() {
-    let (mut live, mut dying, mut unbounded) = (0, 0, 0);
+    let mut live = 0;
+    let mut dying = 0;
+    let mut unbounded = 0;
     for net in (0..300).map(net) {
         let all = reachable(&net, &net.initial_marking());
-        let most = |place: usize| all.keys().map(|marking| marking[place]).max().unwrap();
+        let max = |place: usize| all.keys().map(|marking| marking[place]).max().unwrap();
         if all.len() >= 300 {
             unbounded += 1;
             let found = analyse(&net, &[], &mut |states, _| states < 500);
@@ -57,7 +60,7 @@ fn verdicts_follow_the_definitions() {
             assert!(!pump.places.is_empty() && pump.places.iter().all(|place| twice[*place] > once[*place]));
             for (place, bound) in found.bounds.iter().enumerate().filter(|_| found.end == End::Covered) {
                 assert!(
-                    *bound == Bound::Exactly(most(place)) || *bound == Bound::Unbounded && most(place) > 3,
+                    *bound == Bound::Exactly(max(place)) || *bound == Bound::Unbounded && max(place) > 3,
                     "{net:?}"
                 );
             }
@@ -67,7 +70,7 @@ fn verdicts_follow_the_definitions() {
         let enabled = |marking: &[u64]| net.transitions.iter().filter(|it| it.is_enabled(marking)).count();
         assert_eq!((found.end, found.markings), (End::Complete, all.len() as u64));
         assert_eq!(found.firings, all.keys().map(|marking| enabled(marking) as u64).sum::<u64>());
-        assert_eq!(found.bounds, (0..PLACES).map(|place| Bound::Exactly(most(place))).collect::<Vec<_>>());
+        assert_eq!(found.bounds, (0..PLACES).map(|place| Bound::Exactly(max(place))).collect::<Vec<_>>());
         let nearest =
             all.iter().filter(|(marking, _)| enabled(marking) == 0).map(|(_, distance)| *distance).min();
         if let Reachability::Reachable(Some(witness)) = &found.deadlock {
@@ -106,7 +109,8 @@ fn invariants_are_all_the_minimal_ones() {
         let change = |place: usize, t: usize| {
             net.transitions[t].effect().iter().find(|it| it.0 == place).map_or(0, |it| it.1)
         };
-        let (places, transitions) = (0..net.places.len(), 0..net.transitions.len());
+        let places = 0..net.places.len();
+        let transitions = 0..net.transitions.len();
         let by_place: Vec<Vec<_>> =
             places.clone().map(|p| transitions.clone().map(|t| change(p, t)).collect()).collect();
         let by_transition = transitions.map(|t| places.clone().map(|p| change(p, t)).collect()).collect();

@@ -71,13 +71,13 @@ fn the_search_for_one_weak_answer_meets_a_limit() {
     let mut program = Program::parse(agents).unwrap();
     let sides = ["done", "Mix<a,b,c,d,e,f,g,h>"]
         .map(|rest| program.process(&format!("(^a,b,c,d,e,f,g,h)'out<a,b,c,d,e,f,g,h>.{rest}")).unwrap());
-    let mut most = 0;
+    let mut max = 0;
     let found = compare(&program, sides, Equivalence::Weak, &mut |_, bytes| {
-        most = bytes;
+        max = bytes;
         bytes < 500_000
     });
     assert_eq!(found, Err(Stop::Asked));
-    assert!(most < 1_000_000, "{most}");
+    assert!(max < 1_000_000, "{max}");
 }
 
 #[test]

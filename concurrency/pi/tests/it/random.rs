@@ -35,7 +35,8 @@ impl Generator {
     fn term(&mut self, size: usize, scope: &[u32]) -> Box<Term> {
         let [a, b] = [(); 2].map(|()| scope[self.below(scope.len())]);
         self.binders += 1;
-        let (x, rest) = (BOUND + self.binders, size.saturating_sub(1));
+        let x = BOUND + self.binders;
+        let rest = size.saturating_sub(1);
         let inner = [scope, &[x, x]].concat();
         Box::new(match self.below(10) {
             _ if size == 0 => Nil,
@@ -67,7 +68,8 @@ impl Term {
     }
 
     fn with(&self, old: u32, new: u32) -> Box<Term> {
-        let (name, term) = (|name: &u32| if *name == old { new } else { *name }, |p: &Term| p.with(old, new));
+        let name = |name: &u32| if *name == old { new } else { *name };
+        let term = |p: &Term| p.with(old, new);
         Box::new(match self {
             Nil => Nil,
             Silent(p) => Silent(term(p)),

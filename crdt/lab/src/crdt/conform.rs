@@ -107,8 +107,8 @@ impl Judge<CrdtNode> for WholeBoard {
             ) if !has_effect_of(joined, part, &at.disk.known.document) => {
                 Err(format!("joins {}, which is not what {from} sent", shown(joined)))
             }
-            (Effect::Reply(caller, Answer::Done(Response::Reading(told))), _) => {
-                differs(*caller, told, &at.disk.known.document.read())
+            (Effect::Reply(caller, Answer::Done(Response::Reading(reported))), _) => {
+                differs(*caller, reported, &at.disk.known.document.read())
             }
             (Effect::Reply(caller, Answer::Done(Response::Changed)), _)
                 if !matches!(at.action, Some(CrdtEvent::Changed { .. })) =>
@@ -127,7 +127,8 @@ fn has_effect_of(record: &Known<Board>, part: &Known<Board>, board: &Board) -> b
 
 /// Converts a message to its form in the spec's `msgs`. The spec has no messages with operations.
 fn sent(from: NodeId, to: NodeId, message: &CrdtMessage<Board>) -> Option<Json> {
-    let (from, to) = (from.to_string(), to.to_string());
+    let from = from.to_string();
+    let to = to.to_string();
     match message {
         CrdtMessage::Interval { up_to, part } => {
             Some(json!({ "type": "Interval", "from": from, "to": to, "upTo": up_to, "part": to_spec(part) }))
@@ -141,7 +142,9 @@ fn sent(from: NodeId, to: NodeId, message: &CrdtMessage<Board>) -> Option<Json> 
 
 /// Returns a change's effect on the tags, and the resulting delta.
 fn changed(change: &Change, delta: &Known<Board>) -> Json {
-    let (mut added, mut removed, mut topics) = (None, None, None);
+    let mut added = None;
+    let mut removed = None;
+    let mut topics = None;
     match change {
         Change::Tag { topic, tag } => added = Some(element(*topic, *tag)),
         Change::Untag { topic, tag } => removed = Some(element(*topic, *tag)),

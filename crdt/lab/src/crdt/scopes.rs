@@ -67,7 +67,8 @@ impl Watch<CrdtNode> for Converge {
     const SOMETIMES: &'static [&'static str] = &[MET, STAYS, WAITS];
 
     fn watch(&mut self, moment: &Moment<'_, CrdtNode>, seen: &mut Seen) -> Result<(), Violation> {
-        let (node, known) = (moment.after, moment.after.known());
+        let node = moment.after;
+        let known = moment.after.known();
         moment.others().try_for_each(|other| converge((moment.node, node), other))?;
         if moment
             .events()

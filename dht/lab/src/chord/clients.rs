@@ -49,7 +49,8 @@ impl Mix {
             let node = NodeId(3 + draws.below(5) as u32);
             return if draws.below(3) == 0 { Request::Leave { node } } else { Request::Join { node } };
         }
-        let (key, sum) = (draws.below(self.keys), u64::from(client.0) + nth);
+        let key = draws.below(self.keys);
+        let sum = u64::from(client.0) + nth;
         match draws.below(10) {
             0 => Request::Find { key },
             1..=5 => Request::Get { key },

@@ -80,7 +80,8 @@ impl Watch<ChordNode> for Memory {
     const SOMETIMES: &'static [&'static str] = &[APPENDAGE, ADOPTED, DROPPED, MOVED, REPEATED];
 
     fn watch(&mut self, moment: &Moment<'_, ChordNode>, seen: &mut Seen) -> Result<(), Violation> {
-        let (node, config) = (moment.after, moment.after.config());
+        let node = moment.after;
+        let config = moment.after.config();
         self.boots_of_base += u32::from(moment.input.is_none() && config.is_base(moment.node));
         for event in moment.events() {
             match event {

@@ -19,7 +19,8 @@ pub(super) fn role(_: NodeId, view: &View) -> Role {
 }
 
 pub(super) fn rows(node: &ChordNode) -> Vec<Row> {
-    let (ring, disk) = (node.pointers(), node.disk());
+    let ring = node.pointers();
+    let disk = node.disk();
     let mut fingers: Vec<_> = ring.iter().flat_map(|ring| ring.fingers.values()).collect();
     fingers.dedup();
     let values =

@@ -75,7 +75,7 @@ impl Judge<RumourNode> for Calls {
 
 /// Keys and values are strings, because TLC's integers have 32 bits.
 fn to_spec(update: &Update) -> Json {
-    let (version, value) =
-        (update.item.version, update.item.value.map_or("deleted".into(), |it| it.to_string()));
+    let version = update.item.version;
+    let value = update.item.value.map_or("deleted".into(), |it| it.to_string());
     json!({ "key": update.key.to_string(), "number": version.number, "seat": version.site.0, "value": value })
 }

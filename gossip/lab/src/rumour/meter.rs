@@ -48,7 +48,8 @@ impl Observer<RumourNode> for Epidemic {
 
 impl Meter<RumourNode> for Epidemic {
     fn report(&mut self, _: Time, readings: &mut Readings) {
-        let (sites, reached) = (f64::from(self.sites), self.delays.len() as f64);
+        let sites = f64::from(self.sites);
+        let reached = self.delays.len() as f64;
         // The site that wrote the update has it too. The residue is in percent, because it is often tiny.
         readings.ratio("residue_percent", 100.0 * (sites - reached - 1.0).max(0.0), sites);
         readings.ratio("traffic", self.sent as f64, sites);

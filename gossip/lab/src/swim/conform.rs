@@ -67,11 +67,15 @@ impl Judge<SwimNode> for Packets {
             Effect::Event(SwimEvent::Learned { member, status }) => was_told(*member, *status),
             Effect::Event(SwimEvent::Refuted { accusation }) => was_told(at.node, *accusation),
             Effect::Reply(caller, Answer::Done(group)) => {
-                let due = if at.view.has_left { 0 } else { at.view.listed as usize + 1 };
+                let expected = if at.view.has_left { 0 } else { at.view.listed as usize + 1 };
                 let wrong = || {
-                    format!("answers {} with {} members, but its list has {due}", call(*caller), group.len())
+                    format!(
+                        "answers {} with {} members, but its list has {expected}",
+                        call(*caller),
+                        group.len()
+                    )
                 };
-                (group.len() == due).then_some(()).ok_or_else(wrong)
+                (group.len() == expected).then_some(()).ok_or_else(wrong)
             }
             _ => Ok(()),
         }

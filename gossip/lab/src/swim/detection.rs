@@ -91,8 +91,8 @@ impl Prober {
         if !self.probed.insert(target) {
             let round = std::mem::replace(&mut self.probed, [target].into());
             if let Some(missed) = others().find(|it| node.status(*it).is_listed() && !round.contains(it)) {
-                let story = format!("{id} probes {target} again, but its round has skipped {missed}");
-                return Err(Violation::new(ROUND_ROBIN, story));
+                let message = format!("{id} probes {target} again, but its round has skipped {missed}");
+                return Err(Violation::new(ROUND_ROBIN, message));
             }
         }
         let bound = 2 * u64::from(addresses - 1);
@@ -103,9 +103,9 @@ impl Prober {
         others().filter(is_silent).find(|it| node.status(*it).state == State::Alive).map_or(
             Ok(()),
             |silent| {
-                let story =
+                let message =
                     format!("{id} still lists {silent} as alive after {bound} periods without an ack");
-                Err(Violation::new(BOUNDED_DETECTION, story))
+                Err(Violation::new(BOUNDED_DETECTION, message))
             },
         )
     }
@@ -117,9 +117,9 @@ fn check_first_ack(id: NodeId, node: &SwimNode, to: NodeId, updates: &[Update]) 
     founders.filter(|it| node.status(*it).state > State::Suspect).find(|it| !is_told(it)).map_or(
         Ok(()),
         |gone| {
-            let story =
+            let message =
                 format!("{to} has booted, and {id} does not tell it that {gone} is {}", node.status(gone));
-            Err(Violation::new(RESTARTS_CATCH_UP, story))
+            Err(Violation::new(RESTARTS_CATCH_UP, message))
         },
     )
 }
@@ -128,7 +128,7 @@ fn check_answer(id: NodeId, node: &SwimNode, group: &[NodeId]) -> Result<(), Vio
     let is_due = |member: &NodeId| node.status(id).is_listed() && node.status(*member).is_listed();
     let due: Vec<_> = (1..=node.config().addresses).map(NodeId).filter(is_due).collect();
     let names = |nodes: &[NodeId]| nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
-    let story =
+    let message =
         || format!("{id} returned the members [{}], but its list has [{}]", names(group), names(&due));
-    if group == due { Ok(()) } else { Err(Violation::new(ANSWERS_ARE_THE_LIST, story())) }
+    if group == due { Ok(()) } else { Err(Violation::new(ANSWERS_ARE_THE_LIST, message())) }
 }

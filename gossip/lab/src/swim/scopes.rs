@@ -66,7 +66,8 @@ impl Watch<SwimNode> for Memory {
                 _ => continue,
             });
         }
-        let (id, node) = (moment.node, moment.after);
+        let id = moment.node;
+        let node = moment.after;
         for other in moment.others() {
             invariants::check_owner((id, node), other)?;
             invariants::check_owner(other, (id, node))?;

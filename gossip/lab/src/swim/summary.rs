@@ -53,8 +53,9 @@ impl Summary<SwimNode> for SwimSummary {
     }
 
     fn in_a_line(&self) -> String {
-        let (suspected, failed, SwimSummary { refuted, indirect, .. }) =
-            (self.suspected.len(), self.failed.len(), self);
+        let suspected = self.suspected.len();
+        let failed = self.failed.len();
+        let SwimSummary { refuted, indirect, .. } = self;
         format!(
             "members      {suspected} suspected, {failed} declared failed, {refuted} refutations; {indirect} probes saved by an indirect ping"
         )

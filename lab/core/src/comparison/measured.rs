@@ -64,7 +64,8 @@ impl Measured {
 
     /// Returns the longest time from `crash` on in which none of these calls returned.
     pub fn longest_gap(&self, moments: &[Time], crash: Duration) -> Duration {
-        let (crash, end) = (Time::ZERO.after(crash), Time::ZERO.after(self.window.end));
+        let crash = Time::ZERO.after(crash);
+        let end = Time::ZERO.after(self.window.end);
         let after = moments.iter().copied().filter(|at| *at >= crash).chain([end]);
         let mut last = moments.iter().copied().filter(|at| *at < crash).max().unwrap_or(crash);
         let mut longest = Duration::ZERO;

@@ -109,11 +109,11 @@ impl<A: Conforms> Actions<A> {
         match &step.what {
             StepKind::Booted { records, view, effects, .. } => {
                 // A process that is killed records no crash.
-                if self.nodes.get(&id).is_some_and(|life| life.is_up) {
+                if self.nodes.get(&id).is_some_and(|incarnation| incarnation.is_up) {
                     self.went_down(step.number, id, *records);
                 }
-                let life = self.nodes.entry(id).or_default();
-                *life = Life { is_up: true, records: *records, synced: *records, ..Life::default() };
+                let incarnation = self.nodes.entry(id).or_default();
+                *incarnation = Life { is_up: true, records: *records, synced: *records, ..Life::default() };
                 self.push(step.number, id, json!({ "action": "Restart" }));
                 self.did(step.number, id, None, effects);
                 self.looked(step.number, id, view);
@@ -175,10 +175,10 @@ impl<A: Conforms> Actions<A> {
     }
 
     fn did(&mut self, number: u64, id: NodeId, input: Option<&Input<A::Node>>, effects: &[Effect<A::Node>]) {
-        let before = self.nodes.get(&id).and_then(|life| life.view.as_ref());
+        let before = self.nodes.get(&id).and_then(|incarnation| incarnation.view.as_ref());
         let mut actions = A::actions(&Done { node: id, input, effects, before }).into_iter().peekable();
         for (at, effect) in effects.iter().enumerate() {
-            while let Some((_, action)) = actions.next_if(|(told, _)| *told <= at) {
+            while let Some((_, action)) = actions.next_if(|(reported, _)| *reported <= at) {
                 self.push(number, id, action);
             }
             if let Effect::Persist(_) = effect {
@@ -192,17 +192,17 @@ impl<A: Conforms> Actions<A> {
 
     fn push(&mut self, number: u64, id: NodeId, mut action: Json) {
         action["node"] = json!(id.to_string());
-        let life = self.nodes.entry(id).or_default();
-        life.actions.push((self.list.len(), life.records));
+        let incarnation = self.nodes.entry(id).or_default();
+        incarnation.actions.push((self.list.len(), incarnation.records));
         self.list.push(Some((number, action)));
     }
 
     /// Counts a record that belongs to the last action.
     fn wrote(&mut self, id: NodeId) {
-        let life = self.nodes.entry(id).or_default();
-        life.records += 1;
-        if let Some(last) = life.actions.last_mut() {
-            last.1 = life.records;
+        let incarnation = self.nodes.entry(id).or_default();
+        incarnation.records += 1;
+        if let Some(last) = incarnation.actions.last_mut() {
+            last.1 = incarnation.records;
         }
     }
 
@@ -213,10 +213,10 @@ impl<A: Conforms> Actions<A> {
         if post.is_null() {
             return;
         }
-        let life = self.nodes.entry(id).or_default();
-        let before = life.view.replace(view.clone());
-        let last = life.actions.last().map(|(place, _)| *place);
-        match last.and_then(|place| self.list[place].as_mut()) {
+        let incarnation = self.nodes.entry(id).or_default();
+        let before = incarnation.view.replace(view.clone());
+        let last = incarnation.actions.last().map(|(index, _)| *index);
+        match last.and_then(|index| self.list[index].as_mut()) {
             Some((of, action)) if *of == number => action["post"] = post,
             _ if before.as_ref() == Some(view) => {}
             _ => self.push(number, id, json!({ "action": "Look", "post": post })),
@@ -225,20 +225,20 @@ impl<A: Conforms> Actions<A> {
 
     /// Reports to the spec that the node's first records are durable. A record that survives a crash without a sync is durable too.
     fn synced(&mut self, number: u64, id: NodeId, durable: u64) {
-        let life = self.nodes.entry(id).or_default();
-        if durable > life.synced {
-            let action = json!({ "action": "Sync", "records": durable - life.synced });
-            life.synced = durable;
+        let incarnation = self.nodes.entry(id).or_default();
+        if durable > incarnation.synced {
+            let action = json!({ "action": "Sync", "records": durable - incarnation.synced });
+            incarnation.synced = durable;
             self.push(number, id, action);
         }
     }
 
     /// Removes the actions whose records did not survive. They were never visible, because outputs wait for the records before them.
     fn crashed(&mut self, id: NodeId, survived: u64) {
-        let Some(life) = self.nodes.get_mut(&id) else { return };
-        for (place, _) in life.actions.iter().skip_while(|(_, records)| *records <= survived) {
-            self.list[*place] = None;
+        let Some(incarnation) = self.nodes.get_mut(&id) else { return };
+        for (index, _) in incarnation.actions.iter().skip_while(|(_, records)| *records <= survived) {
+            self.list[*index] = None;
         }
-        *life = Life::default();
+        *incarnation = Life::default();
     }
 }

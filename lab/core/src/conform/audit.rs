@@ -213,8 +213,10 @@ impl<A: Conforms> Audit<A> {
         effects: &[Effect<A::Node>],
         view: &<A::Node as Node>::View,
     ) -> Result<(), Breach> {
-        let (disk, requests) = (self.disks.entry(node).or_default(), &self.requests);
-        let (mut action, mut has_output) = (None, false);
+        let disk = self.disks.entry(node).or_default();
+        let requests = &self.requests;
+        let mut action = None;
+        let mut has_output = false;
         for effect in effects {
             match effect {
                 Effect::Event(event) if event.action().is_some() => {
@@ -284,18 +286,18 @@ pub fn shown(value: &impl Serialize) -> String {
 }
 
 /// Compares a response with the expected one.
-pub fn differs<T: Serialize + PartialEq>(caller: Caller, told: &T, due: &T) -> Result<(), String> {
-    if told == due {
+pub fn differs<T: Serialize + PartialEq>(caller: Caller, reported: &T, expected: &T) -> Result<(), String> {
+    if reported == expected {
         return Ok(());
     }
-    Err(format!("answers {} with {}, but {} is expected", call(caller), shown(told), shown(due)))
+    Err(format!("answers {} with {}, but {} is expected", call(caller), shown(reported), shown(expected)))
 }
 
 /// Does the same as [`differs`], with a result for each request that was made under the call's number.
 pub fn is_among<T: Serialize + PartialEq>(
     caller: Caller,
-    told: &T,
-    due: impl Iterator<Item = T>,
+    reported: &T,
+    expected: impl Iterator<Item = T>,
 ) -> Result<(), String> {
-    due.map(|due| differs(caller, told, &due)).reduce(Result::or).unwrap_or(Ok(()))
+    expected.map(|expected| differs(caller, reported, &expected)).reduce(Result::or).unwrap_or(Ok(()))
 }

@@ -18,7 +18,8 @@ use crate::{
 /// Fails if the algorithm's description is invalid for this cluster.
 pub fn actions_of_seed<A: Conforms>(seed: u64) -> Result<Recorded, ConfigError> {
     let config = draw(&const { Subject::of::<A>() }, seed, A::FAULTS, &Overrides::default());
-    let (nodes, node) = (config.nodes, A::config(config.nodes));
+    let nodes = config.nodes;
+    let node = A::config(config.nodes);
     let mut actions = Actions::<A>::of(&node).with_liars(&config.liars.plan);
     simulate::<A>(&config, node.clone(), &mut actions)?;
     let actions = actions.finish();

@@ -122,10 +122,17 @@ impl Executed {
         }
     }
 
-    /// Checks the response to a call that goes through the log. `told` is `None` for a call that is not about the store.
-    pub fn answers_write(&self, node: NodeId, caller: Caller, told: Option<&Output>) -> Result<(), String> {
+    /// Checks the response to a call that goes through the log. `reported` is `None` for a call that is not about the store.
+    pub fn answers_write(
+        &self,
+        node: NodeId,
+        caller: Caller,
+        reported: Option<&Output>,
+    ) -> Result<(), String> {
         match self.state.results.get(&(caller.client, caller.number)) {
-            Some((index, due)) if *index <= self.known(node) => differs(caller, &told, &due.as_ref()),
+            Some((index, expected)) if *index <= self.known(node) => {
+                differs(caller, &reported, &expected.as_ref())
+            }
             _ => Err(format!("answers {} before it knows that the call is committed", call(caller))),
         }
     }
@@ -137,17 +144,17 @@ impl Executed {
         node: NodeId,
         caller: Caller,
         asked: impl Iterator<Item = &'c Command>,
-        told: &Output,
+        reported: &Output,
     ) -> Result<(), String> {
         let known = self.known(node);
         let floor = self.floors.get(&(caller.client, caller.number)).map_or(known, |floor| known.min(*floor));
         let mut verdict = Err(format!("answers {} with a value, but the call is not a read", call(caller)));
         for read in asked.filter(|command| Store::is_read_only(command)) {
             let later = self.state.versions_between(read.key(), floor, known);
-            if later.iter().any(|(_, value)| value == told) {
+            if later.iter().any(|(_, value)| value == reported) {
                 return Ok(());
             }
-            verdict = verdict.or(differs(caller, told, &self.state.read(read.key(), floor)));
+            verdict = verdict.or(differs(caller, reported, &self.state.read(read.key(), floor)));
         }
         verdict
     }
@@ -181,7 +188,8 @@ impl State {
             Entry::Call(client, number, command) if self.takes_effect(*client, *number) => {
                 self.sessions.insert(*client, *number);
                 let result = command.as_ref().map(|command| {
-                    let (key, result) = (command.key(), self.store.apply(command));
+                    let key = command.key();
+                    let result = self.store.apply(command);
                     self.versions
                         .entry(key)
                         .or_default()

@@ -58,14 +58,16 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
     if header.algorithm != A::NAME {
         return Err(RecordedError::OtherAlgorithm(header.algorithm.clone()));
     }
-    let (nodes, config) = (header.members(), node_config::<A>(header)?);
+    let nodes = header.members();
+    let config = node_config::<A>(header)?;
     let liars = header.liars.clone();
     if let Some(why) = A::unknown(&config, nodes)
         .or((A::LIARS.is_none() && !liars.is_empty()).then_some("some of its nodes lie"))
     {
         return Err(RecordedError::Unknown { why, algorithm: A::NAME });
     }
-    let (mut actions, mut left_out_from) = (Actions::<A>::of(&config).with_liars(&liars), None);
+    let mut actions = Actions::<A>::of(&config).with_liars(&liars);
+    let mut left_out_from = None;
     let mut values = reader.values();
     while let Some(value) = values.next() {
         let line = values.line();
@@ -78,7 +80,7 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
             }
             step => step?,
         };
-        if steps.is_some_and(|most| step.number >= most) {
+        if steps.is_some_and(|max| step.number >= max) {
             break;
         }
         if let StepKind::Called { request, .. } = &step.what

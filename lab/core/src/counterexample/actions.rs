@@ -38,9 +38,9 @@ pub(crate) fn parsed<'l, N: Node>(
     lines: impl IntoIterator<Item = &'l str>,
 ) -> Result<Vec<Action<N>>, (usize, serde_json::Error)> {
     let mut actions = Vec::new();
-    for (place, line) in lines.into_iter().enumerate() {
-        let value: serde_json::Value = serde_json::from_str(line).map_err(|error| (place, error))?;
-        actions.push(from_json(&value).map_err(|error| (place, error))?);
+    for (index, line) in lines.into_iter().enumerate() {
+        let value: serde_json::Value = serde_json::from_str(line).map_err(|error| (index, error))?;
+        actions.push(from_json(&value).map_err(|error| (index, error))?);
     }
     Ok(actions)
 }

@@ -278,7 +278,8 @@ impl Counterexample {
             return Err(ReplayFileError::OtherAlgorithm { found: header.algorithm });
         }
         let last = lines.len() as u64;
-        let (mut actions, mut end) = (Vec::new(), None);
+        let mut actions = Vec::new();
+        let mut end = None;
         for (line, number) in lines.iter().zip(1..).skip(1) {
             if end.is_some() {
                 return Err(ReplayFileError::AfterTheEnd { line: number });
@@ -312,7 +313,7 @@ impl Counterexample {
         if !edited && (end.actions != found || end.digest != digest(&actions)) {
             return Err(ReplayFileError::Edited { found, said: end.actions });
         }
-        if !edited && end.header.is_some_and(|said| said != digest(&[first])) {
+        if !edited && end.header.is_some_and(|recorded| recorded != digest(&[first])) {
             return Err(ReplayFileError::EditedHeader);
         }
         header.check(subject)?;

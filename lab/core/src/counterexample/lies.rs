@@ -53,7 +53,8 @@ pub(crate) fn with_fewer_lies(subject: &Subject, mut found: Found) -> Found {
             Some(Counterexample { violation, ..other })
         });
         let Some(plainer) = plainer else { break };
-        (found.counterexample, is_plainer) = (plainer, true);
+        found.counterexample = plainer;
+        is_plainer = true;
     }
     if is_plainer
         && !found.counterexample.needs_timing()

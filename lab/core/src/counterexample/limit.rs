@@ -24,12 +24,15 @@ impl Limit {
     /// Starts the clock. `report` gets a line of progress every few seconds.
     pub fn start(most: Duration, report: fn(&str)) -> Limit {
         let is_reached = Rc::new(Cell::new(false));
-        let (began, mut reported, reached) = (Instant::now(), Duration::ZERO, is_reached.clone());
+        let began = Instant::now();
+        let mut reported = Duration::ZERO;
+        let reached = is_reached.clone();
         let monitoring = Monitoring::start(move |Progress { tries, length }| {
             let spent = began.elapsed();
             if spent >= reported + REPORTS_EVERY {
                 reported = spent;
-                let (spent, most) = (spent.as_secs(), most.as_secs());
+                let spent = spent.as_secs();
+                let most = most.as_secs();
                 report(&format!(
                     "  shrinking: length {length} after {tries} tries, {spent} s of at most {most} s"
                 ));
@@ -42,9 +45,9 @@ impl Limit {
 
     /// Returns a line for the report if shrinking reached the limit. `setting` names the option that raises it.
     pub fn note(&self, setting: &str) -> Option<String> {
-        let most = self.most;
+        let max = self.most;
         self.is_reached.get().then(|| {
-            format!("  shrinking stopped at its limit of {most:?}: a shorter run may exist, and {setting} sets the limit")
+            format!("  shrinking stopped at its limit of {max:?}: a shorter run may exist, and {setting} sets the limit")
         })
     }
 }

@@ -82,7 +82,8 @@ impl Recording {
     /// # Errors
     /// Fails if the crates differ. The error names both.
     pub fn check_code(&self, subject: &Subject) -> Result<(), String> {
-        let (name, here) = (subject.name, code((subject.path)()));
+        let name = subject.name;
+        let here = code((subject.path)());
         let whose = |code: &str| {
             if code == OURS { "Synod's own".to_owned() } else { format!("the crate `{code}`'s") }
         };
@@ -99,8 +100,10 @@ impl Recording {
     /// Plays the run with this program's code, and returns where that first differs from the recording.
     pub fn difference(&self, subject: &Subject, run: &Counterexample) -> Option<Difference> {
         let now = Recording::of(subject, run);
-        let (old, new) = (self.steps.as_bytes().chunks(2), now.steps.as_bytes().chunks(2));
-        let (shorter, is_as_long) = (old.len().min(new.len()), old.len() == new.len());
+        let old = self.steps.as_bytes().chunks(2);
+        let new = now.steps.as_bytes().chunks(2);
+        let shorter = old.len().min(new.len());
+        let is_as_long = old.len() == new.len();
         // If only the digests differ, the two digits of the last step are equal by chance.
         let at_the_end = if is_as_long { shorter.saturating_sub(1) } else { shorter };
         let step = old.zip(new).position(|(old, new)| old != new).unwrap_or(at_the_end);

@@ -28,24 +28,28 @@ pub(crate) fn replay<A: Simulated>(found: &Counterexample, until: Until) -> Resu
 
 fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until: Until) -> Replayed {
     let node = typed::<A>(&found.node);
-    let (goes_on, properties) = (is_of_time(&found.violation), Properties::of::<A>(&node));
-    let judge = Judge::<A>::of(found.nodes, node, &found.node, goes_on);
+    let should_continue = is_of_time(&found.violation);
+    let properties = Properties::of::<A>(&node);
+    let judge = Judge::<A>::of(found.nodes, node, &found.node, should_continue);
     let watched = RefCell::new((Diagram::<A>::new(found.places()), watch::<A>()));
     let list = actions::typed(lines);
     let mut world = untimed::Judge::world(&judge, found.nodes, &watched, Chance::of(&list));
-    let most = until.row.unwrap_or(usize::MAX);
-    let (mut stopped, mut skipped) = (false, None);
+    let max = until.row.unwrap_or(usize::MAX);
+    let mut stopped = false;
+    let mut skipped = None;
     for ((action, line), number) in list.iter().zip(lines).zip(1..) {
-        stopped = watched.borrow().0.rows.len() >= most;
+        stopped = watched.borrow().0.rows.len() >= max;
         if stopped || world.violation().is_some() {
             break;
         }
-        let (rows, content) = (watched.borrow().0.rows.len(), content::<A, _>(&world, action));
+        let rows = watched.borrow().0.rows.len();
+        let content = content::<A, _>(&world, action);
         if !world.act(action) {
             skipped.get_or_insert((number, line.text.clone()));
             continue;
         }
-        let (extra_row, is_bad) = (extra_row::<A, _>(&world, action, content), world.violation().is_some());
+        let extra_row = extra_row::<A, _>(&world, action, content);
+        let is_bad = world.violation().is_some();
         let drawn = &mut watched.borrow_mut().0.rows;
         if drawn.len() == rows {
             drawn.add_extra(extra_row, is_bad);
@@ -56,7 +60,7 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
     let mut rows = watched.borrow().0.rows.clone();
     let violation =
         if stopped { world.violation().cloned() } else { untimed::Judge::end(&judge, &mut world) };
-    if violation.as_ref().is_some_and(is_of_service) && rows.len() < most {
+    if violation.as_ref().is_some_and(is_of_service) && rows.len() < max {
         let within = verdict::serves_within::<A>().unwrap_or(A::SERVES_WITHIN);
         let waiting = waiting::<A>(world.calls(), world.now(), within);
         unfinished::<A>(world.nodes()).into_iter().chain(waiting).for_each(|row| rows.add_extra(row, false));
@@ -98,7 +102,8 @@ fn extra_row<A: Simulated, O: Observer<A::Node>>(
         Action::Fire { node, timer } => at(node, format!("{} fires", crate::readable(timer))),
         Action::Boot { node } => at(node, "boots".to_owned()),
         Action::Request { client, via, request, arrives } => {
-            let (client, asked) = (world.caller(*client), A::format_request(request));
+            let client = world.caller(*client);
+            let asked = A::format_request(request);
             match arrives {
                 true => at(via, format!("{client} asks: {asked}")),
                 false => ExtraRow { text: format!("{client} calls {via}: {asked}"), ..ExtraRow::default() },
@@ -126,18 +131,18 @@ fn timed<A: Simulated>(
 ) -> Result<Replayed, ConfigError> {
     let watched = RefCell::new((Diagram::<A>::new(found.places()), watch::<A>()));
     let mut simulation = simulation::<A>(config, typed::<A>(&found.node), &watched)?;
-    let most = until.row.unwrap_or(usize::MAX);
-    let mut goes_on = true;
-    while goes_on && watched.borrow().0.rows.len() < most {
-        goes_on = simulation.step();
+    let max = until.row.unwrap_or(usize::MAX);
+    let mut should_continue = true;
+    while should_continue && watched.borrow().0.rows.len() < max {
+        should_continue = simulation.step();
     }
     let state = until.state.map(|id| describe(simulation.nodes(), id));
     let mut rows = watched.borrow().0.rows.clone();
     // After the last row the run may go on for a while without another one, and is checked at its end.
-    while goes_on && watched.borrow().0.rows.len() == rows.len() {
-        goes_on = simulation.step();
+    while should_continue && watched.borrow().0.rows.len() == rows.len() {
+        should_continue = simulation.step();
     }
-    let stopped = goes_on || watched.borrow().0.rows.len() > rows.len();
+    let stopped = should_continue || watched.borrow().0.rows.len() > rows.len();
     let unfinished = unfinished::<A>(simulation.nodes());
     let violation = if stopped {
         None
@@ -146,12 +151,11 @@ fn timed<A: Simulated>(
         (hash()? != hash()?).then(|| found.violation.clone())
     } else {
         let outcome = simulation.outcome();
-        let (properties, ask) = (Properties::of::<A>(&typed::<A>(&found.node)), |name: &str| {
-            watched.borrow().1.not_checked(name)
-        });
+        let properties = Properties::of::<A>(&typed::<A>(&found.node));
+        let ask = |name: &str| watched.borrow().1.not_checked(name);
         let (Ended { violation, .. }, verdicts) = Ended::of::<A>(config, &properties, &outcome, &ask);
         rows.verdicts = verdicts;
-        if rows.len() < most {
+        if rows.len() < max {
             match &violation {
                 Some(violation) if let ViolationKind::Panic(panic) = violation.kind() => rows.panic(panic),
                 Some(violation) if is_of_service(violation) => {

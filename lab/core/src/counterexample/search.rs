@@ -68,8 +68,8 @@ pub(crate) fn shrink_run<A: Simulated>(config: &Config, node: &Json) -> Shrunk {
 /// end in.
 pub(crate) fn shrink_actions<A: Simulated>(found: &Counterexample) -> Option<Found> {
     let actions = actions::typed(found.actions());
-    let said = Some(found.violation.clone());
-    shrink_list::<A>(found.nodes, typed::<A>(&found.node), found.liars(), actions, said, found.seed)
+    let recorded = Some(found.violation.clone());
+    shrink_list::<A>(found.nodes, typed::<A>(&found.node), found.liars(), actions, recorded, found.seed)
 }
 
 /// Reads a recorded run, and shrinks the list of its actions. A trace does not say what was violated: the actions are played once
@@ -78,12 +78,14 @@ pub(crate) fn shrink_trace<A: Simulated>(
     trace: Reader<Box<dyn BufRead>>,
 ) -> Result<Option<Found>, TraceFileError> {
     let header = trace.header().clone();
-    let (mut extract, mut steps) = (Extract::<A::Node>::default(), trace.values());
+    let mut extract = Extract::<A::Node>::default();
+    let mut steps = trace.values();
     while let Some(step) = steps.next() {
         let step = from_json(&step?).map_err(|why| TraceFileError::BadStep { line: steps.line(), why })?;
         extract.read(step);
     }
-    let (node, actions) = (typed::<A>(&header.node_config), extract.into_actions());
+    let node = typed::<A>(&header.node_config);
+    let actions = extract.into_actions();
     Ok(shrink_list::<A>(header.members(), node, header.liars, actions, None, Some(header.seed)))
 }
 
@@ -92,14 +94,14 @@ fn shrink_list<A: Simulated>(
     node: ConfigOf<A>,
     liars: Liars,
     actions: Vec<Action<A::Node>>,
-    said: Option<Violation>,
+    recorded: Option<Violation>,
     seed: Option<u64>,
 ) -> Option<Found> {
-    let goes_on = said.as_ref().is_some_and(verdict::is_of_time);
+    let goes_on = recorded.as_ref().is_some_and(verdict::is_of_time);
     let judge =
         Judge::<A> { nodes, config: node.clone(), goes_on, liars: liars::armed::<A>(liars.untimed()) };
     // A failed assertion leaves no last step, and is found again while shrinking.
-    let violation = play(&judge, nodes, &actions, ()).0.or(said)?;
+    let violation = play(&judge, nodes, &actions, ()).0.or(recorded)?;
     shrink::<A>(untimed::Counterexample { nodes, actions, violation }, seed, node, &judge.liars, PATIENCE)
 }
 
@@ -183,7 +185,9 @@ fn smaller(subject: &Subject, config: &Config) -> Config {
 /// does not change the others.
 fn in_config(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
     let nodes = config.nodes;
-    let (mut config, mut violation, mut tries) = (config.clone(), violation.clone(), 0);
+    let mut config = config.clone();
+    let mut violation = violation.clone();
+    let mut tries = 0;
     'again: loop {
         for candidate in plainer(subject, &config) {
             if !goes_on(Progress { tries, length: config.faults().len() }) {
@@ -193,7 +197,8 @@ fn in_config(subject: &Subject, config: &Config, node: &Json, violation: &Violat
             let node = (subject.resized)(node, nodes, candidate.nodes);
             let ended = (subject.run)(&candidate, &node).ok().and_then(|ended| ended.violation);
             if let Some(same) = ended.filter(|same| untimed::is_same(same, &violation)) {
-                (config, violation) = (candidate, same);
+                config = candidate;
+                violation = same;
                 continue 'again;
             }
         }

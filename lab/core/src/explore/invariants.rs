@@ -34,7 +34,8 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     if A::Node::clock_bound(&cluster.scope().config).is_some() {
         return Err(CheckError::InvariantsWithClocks);
     }
-    let (scope, opening) = (cluster.scope().clone(), cluster.opening().to_vec());
+    let scope = cluster.scope().clone();
+    let opening = cluster.opening().to_vec();
     let present = RefCell::new(Box::new(simulated::Correct(invariants)) as Box<dyn Invariants<A::Node>>);
     let mut paths = Paths::<A>::new(&scope, &opening, &present);
     let searched = cluster.check_ways(event, engine, threads, limits, progress, &mut |same, actions| {
@@ -94,7 +95,8 @@ impl<'a, A: Simulated> Paths<'a, A> {
     ) -> Self {
         let fresh = present.borrow().clone();
         let mut world = Self::world(scope, present, Chance::default());
-        let (mut translator, mut list) = (Translator::default(), Vec::new());
+        let mut translator = Translator::default();
+        let mut list = Vec::new();
         opening.iter().for_each(|action| translator.add(scope, action, &mut list));
         for action in &list {
             world.act(action);
@@ -118,7 +120,8 @@ impl<'a, A: Simulated> Paths<'a, A> {
         let mut list = Vec::new();
         for (action, length) in actions.iter().zip(1..).skip(same) {
             let Stop { world, memory, translator } = self.stops.last()?;
-            let (mut world, mut translator) = (world.clone(), translator.clone());
+            let mut world = world.clone();
+            let mut translator = translator.clone();
             *self.present.borrow_mut() = memory.clone();
             translator.add(self.scope, action, &mut list);
             if let Action::Start { .. } = action {

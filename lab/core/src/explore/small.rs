@@ -16,7 +16,7 @@ use crate::simulated::Simulated;
 pub(crate) const fn small<A: Simulated>() -> ModelChecker {
     let view = Check {
         scopes: || listed(vec![small_scope::<A>()]),
-        explore: |options, goes_on| check_small::<A>(options, goes_on).map(Exploration::from),
+        explore: |options, should_continue| check_small::<A>(options, should_continue).map(Exploration::from),
         #[cfg(feature = "stateright")]
         serve: |options, address, ready| {
             let scope = scope::<A>(vec![small_scope::<A>()], |_, _| (), options)?;
@@ -30,10 +30,10 @@ pub(crate) const fn small<A: Simulated>() -> ModelChecker {
 
 fn check_small<A: Simulated>(
     options: &Options,
-    goes_on: &(dyn Fn(Counts) -> bool + Sync),
+    should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let scope = scope::<A>(vec![small_scope::<A>()], |_, _| (), options)?;
-    explore_replaying::<A, ()>(scope, options, goes_on)
+    explore_replaying::<A, ()>(scope, options, should_continue)
 }
 
 fn small_scope<A: Simulated>() -> Scope<A::Node> {

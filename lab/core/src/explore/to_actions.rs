@@ -58,7 +58,8 @@ fn judge<A: Simulated>(scope: &Scope<A::Node>) -> Judge<A> {
 
 /// Translates a path, and names each message by its age, as a replay file does.
 fn untimed<A: Simulated>(scope: &Scope<A::Node>, path: &[Action<A::Node>]) -> Vec<untimed::Action<A::Node>> {
-    let (mut translator, mut list) = (Translator::default(), Vec::new());
+    let mut translator = Translator::default();
+    let mut list = Vec::new();
     path.iter().for_each(|action| translator.add(scope, action, &mut list));
     let chance = untimed::Chance::of(&list);
     judge::<A>(scope).world(scope.nodes, &RefCell::new(()), chance).name_by_age(&mut list);
@@ -108,18 +109,18 @@ impl Translator {
             }
             Action::Boot { node } => untimed::Action::Boot { node: *node },
             Action::Call { script, via } => {
-                let place = self.place(*script).unwrap_or_else(|| {
+                let index = self.place(*script).unwrap_or_else(|| {
                     self.clients.push((*script, 0));
                     self.clients.len() - 1
                 });
-                let call = self.clients[place].1;
-                self.clients[place].1 += 1;
+                let call = self.clients[index].1;
+                self.clients[index].1 += 1;
                 let request = scope.scripts[usize::from(*script)][call].clone();
-                untimed::Action::Request { client: client(place), via: *via, request, arrives }
+                untimed::Action::Request { client: client(index), via: *via, request, arrives }
             }
             Action::Retry { script, via } => {
-                let place = self.place(*script).unwrap_or(0);
-                untimed::Action::Retry { client: client(place), via: *via, arrives }
+                let index = self.place(*script).unwrap_or(0);
+                untimed::Action::Retry { client: client(index), via: *via, arrives }
             }
         };
         list.push(action);
@@ -130,8 +131,8 @@ impl Translator {
     }
 }
 
-fn client(place: usize) -> ClientId {
-    ClientId(place as u32 + 1)
+fn client(index: usize) -> ClientId {
+    ClientId(index as u32 + 1)
 }
 
 fn address<N: Node>(packet: &Packet<N>) -> Address {

@@ -94,7 +94,8 @@ const EVENTS: [Did; 7] =
 
 fn steps(view: Option<&str>) -> Vec<Step<'static, Voter>> {
     let step = |(event, number): (Did, u64)| {
-        let (input, effects) = (Cow::Owned(Input::Timer(())), Cow::Owned(vec![Effect::Event(event)]));
+        let input = Cow::Owned(Input::Timer(()));
+        let effects = Cow::Owned(vec![Effect::Event(event)]);
         let view = view.map(str::to_owned);
         let what = StepKind::Handled { clock: Time::ZERO, packet: None, input, effects, view };
         Step { number, at: Time(number), place: Place::Node(NodeId(1)), what }
@@ -105,7 +106,8 @@ fn steps(view: Option<&str>) -> Vec<Step<'static, Voter>> {
 /// Returns the captions of the timeline, and its roles without repetitions.
 fn filmed<A: Simulated<Node = Voter>>(view: Option<&str>) -> (Vec<String>, Vec<Option<Role>>) {
     let mut film = interpreter::<A>(&Header::new(A::NAME, 0, 3, Json::Null)).expect("there is one");
-    let (mut captions, mut roles) = (Vec::new(), Vec::new());
+    let mut captions = Vec::new();
+    let mut roles = Vec::new();
     for step in steps(view) {
         roles.push(film.step(&serde_json::to_vec(&step).expect("a step is JSON")).role);
         captions.extend(film.caption());
@@ -149,7 +151,8 @@ fn a_story_has_the_important_events_and_who_elected_the_leader() {
 
 #[test]
 fn traces_have_the_verdicts_and_the_turns() {
-    let (mut narrator, node) = (Vote::<true>::narrator(), NodeId(1));
+    let mut narrator = Vote::<true>::narrator();
+    let node = NodeId(1);
     assert_eq!(narrator.verdict(node, &Did::Refused), Some(Verdict::no("voted for n1")));
     let asks = Turn::Asks { question: "vote", election: Some("term 4".to_owned()) };
     assert_eq!(narrator.turn(node, &Did::Stood), Some(asks));

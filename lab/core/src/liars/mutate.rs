@@ -128,7 +128,8 @@ fn change_here(
             entries.remove(&key.unwrap_or_default());
         }
         (Change::Repeat, Json::Array(elements)) if !elements.is_empty() => {
-            let (from, to) = (draws.below(elements.len() as u64), draws.below(elements.len() as u64));
+            let from = draws.below(elements.len() as u64);
+            let to = draws.below(elements.len() as u64);
             let copy = elements[from as usize].clone();
             if from == to { elements.insert(to as usize, copy) } else { elements[to as usize] = copy }
         }

@@ -52,14 +52,14 @@ mod tests {
     fn only_ranges_of_whole_numbers_are_expanded() {
         let over: Over = "a = 1..3, 10,1ms..5ms,7..=8".parse().expect("it is a list");
         assert_eq!((&*over.setting, over.values.join(" ")), ("a", "1 2 3 10 1ms..5ms 7 8".to_owned()));
-        for (text, said) in [
+        for (text, expected) in [
             ("nodes", "SETTING=VALUES"),
             ("=3", "SETTING=VALUES"),
             ("nodes=3,,5", "missing"),
             ("nodes=5..3", "write 3..5"),
             ("nodes=0..18446744073709551615", "more than 1000"),
         ] {
-            assert!(text.parse::<Over>().is_err_and(|why| why.contains(said)), "{text}");
+            assert!(text.parse::<Over>().is_err_and(|why| why.contains(expected)), "{text}");
         }
     }
 }

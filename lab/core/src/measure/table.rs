@@ -148,9 +148,11 @@ pub(super) fn aligned(lines: &[Vec<String>], f: &mut fmt::Formatter<'_>) -> fmt:
 
 /// Writes four significant digits, and all digits before the point.
 pub(super) fn rounded(number: f64) -> String {
-    let (mut decimals, mut scaled) = (0, number.abs());
+    let mut decimals = 0;
+    let mut scaled = number.abs();
     while scaled > 0.0 && scaled < 1_000.0 && decimals < 12 {
-        (decimals, scaled) = (decimals + 1, scaled * 10.0);
+        decimals = decimals + 1;
+        scaled = scaled * 10.0;
     }
     format!("{number:.decimals$}")
 }

@@ -47,7 +47,8 @@ pub fn over_time(
     interrupted: &AtomicBool,
     progress: &mut dyn FnMut(),
 ) -> Result<Timeline, String> {
-    let (count, from) = (count_of(plan)?, plan.seeds.from);
+    let count = count_of(plan)?;
+    let from = plan.seeds.from;
     let seeds = Seeds { to: from, ..plan.seeds };
     let mut timeline =
         Timeline { algorithm, seeds, series: Series::default(), violated: Vec::new(), undecided: Vec::new() };
@@ -67,7 +68,9 @@ type Sample = (Series, Option<Violation>, bool);
 fn judged(run: Run) -> Sample {
     let late = run.liveness.is_stuck().then(|| Violation::new(LIVENESS, run.after_the_heal));
     let broken = match &run.promise.1 {
-        Judged::Broken(story) => Some(Violation::new(run.property, story.lines().next().unwrap_or_default())),
+        Judged::Broken(message) => {
+            Some(Violation::new(run.property, message.lines().next().unwrap_or_default()))
+        }
         _ => None,
     };
     let is_undecided = matches!(run.promise.1, Judged::Undecided(_))

@@ -68,15 +68,15 @@ pub(crate) fn judge(
         let committed = all.transactions().iter().filter(|it| it.status == Status::Committed);
         found.commits = Some(committed.count() as u64);
     }
-    let judged = history.judge(steps);
-    if expected.is_empty() || !matches!(judged, Judged::Broken(_)) {
-        return (judged, found);
+    let result = history.judge(steps);
+    if expected.is_empty() || !matches!(result, Judged::Broken(_)) {
+        return (result, found);
     }
-    let judged = match (history, found.counts.get_mut(property)) {
+    let result = match (history, found.counts.get_mut(property)) {
         (History::Transactions(model, all), _) => {
             let mut counter = Counter { model: *model, counts: &mut found.counts };
             match counter.unexpected(all) {
-                Some(story) => Judged::Broken(format!("not {model}: {story}")),
+                Some(message) => Judged::Broken(format!("not {model}: {message}")),
                 None => {
                     Judged::Kept(format!("not {model}, with only expected anomalies: {}", found.in_words()))
                 }
@@ -86,17 +86,17 @@ pub(crate) fn judge(
             *count = 1;
             Judged::Kept(format!("only expected anomalies: {}", found.in_words()))
         }
-        (_, None) => judged,
+        (_, None) => result,
     };
-    (judged, found)
+    (result, found)
 }
 
 /// Turns a checked history into one that carries its verdict, for callers that know only [`History::judge`].
-pub(crate) fn with_verdict(history: &History, judged: Judged) -> Result<History, String> {
+pub(crate) fn with_verdict(history: &History, result: Judged) -> Result<History, String> {
     let mut file = Vec::new();
     history.write(&mut file).map_err(|error| error.to_string())?;
     let lines = serde_json::Deserializer::from_slice(&file).into_iter().collect::<Result<_, _>>();
-    Ok(History::Own(judged, lines.map_err(|error| error.to_string())?))
+    Ok(History::Own(result, lines.map_err(|error| error.to_string())?))
 }
 
 struct Counter<'a> {
@@ -122,8 +122,8 @@ impl Counter<'_> {
         // An aborted read can hide the order of its list, and so any cycle through that list. Those cycles are sought before the
         // counting, which may remove one of their transactions for another anomaly.
         let without_aborted = || only(&all, &|number| all[number].1.status != Status::Aborted);
-        let story = first_unexpected(self, &all).or_else(|| first_unexpected(self, &without_aborted()));
-        story.or_else(|| {
+        let message = first_unexpected(self, &all).or_else(|| first_unexpected(self, &without_aborted()));
+        message.or_else(|| {
             self.remove_expected(&mut all);
             first_unexpected(self, &all)
         })
@@ -144,9 +144,9 @@ impl Counter<'_> {
                 *part = only(part, &|number| kept.contains(&number));
             }
         }
-        while let Some((name, place)) = self.next_expected(part) {
+        while let Some((name, index)) = self.next_expected(part) {
             *self.counts.entry(name).or_default() += 1;
-            let removed = part[place].0;
+            let removed = part[index].0;
             *part = only(part, &|number| number != removed);
         }
     }

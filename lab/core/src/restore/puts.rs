@@ -21,7 +21,8 @@ pub type Seed = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, &mut FirstRec
 /// Packs a recovered store as puts, from which `seed` writes the first records of a new cluster.
 pub fn salvaged(store: &Store, position: String, seed: Seed) -> Salvaged {
     // Only a store from before there were names can be above the limit. With names, it would refuse some of its own puts.
-    let (pairs, keeps_names) = (store.snapshot(), store.bytes() <= Store::MOST_BYTES);
+    let pairs = store.snapshot();
+    let keeps_names = store.bytes() <= Store::MOST_BYTES;
     let mut digest = Digest::new(0);
     pairs.hash(&mut digest);
     Salvaged {
@@ -47,7 +48,8 @@ fn puts(pairs: &Snapshot, keeps_names: bool) -> impl Iterator<Item = Command> {
 fn batches(puts: impl Iterator<Item = Command>) -> impl Iterator<Item = Batch> {
     let mut numbered = (1..).zip(puts);
     std::iter::from_fn(move || {
-        let (mut batch, mut bytes) = (Batch::new(), 0);
+        let mut batch = Batch::new();
+        let mut bytes = 0;
         while bytes < RECORD_BYTES
             && let Some((number, put)) = numbered.next()
         {

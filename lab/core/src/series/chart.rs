@@ -30,9 +30,9 @@ impl Series {
     fn write_svg(&self, out: &mut String, title: &str) -> fmt::Result {
         let lines: Vec<Vec<f64>> = self.names().iter().map(|name| self.per_second(name)).collect();
         let seconds = (self.rows() as u64 * self.seconds_per_row()).max(1) as f64;
-        let most = lines.iter().flatten().copied().fold(1.0, f64::max);
-        let step = round_step(most / 4.0);
-        let top = (most / step).ceil() * step;
+        let max = lines.iter().flatten().copied().fold(1.0, f64::max);
+        let step = round_step(max / 4.0);
+        let top = (max / step).ceil() * step;
         let x = |row: f64| LEFT + WIDTH * row / self.rows().max(1) as f64;
         let y = |count: f64| TOP + HEIGHT * (1.0 - count / top);
         writeln!(
@@ -46,9 +46,11 @@ impl Series {
         )?;
         let mut row = 0.0;
         for band in self.faults().chunk_by(|a, b| a == b) {
-            let (from, to) = (x(row), x(row + band.len() as f64));
+            let from = x(row);
+            let to = x(row + band.len() as f64);
             if band[0] > 0.0 {
-                let (width, opacity) = (to - from, 0.08 + 0.27 * band[0]);
+                let width = to - from;
+                let opacity = 0.08 + 0.27 * band[0];
                 writeln!(
                     out,
                     r#"<rect class="fault" x="{from:.1}" y="{TOP}" width="{width:.1}" height="{HEIGHT}" fill="gray" opacity="{opacity:.2}"/>"#
@@ -57,7 +59,8 @@ impl Series {
             row += band.len() as f64;
         }
         for count in (0..=(top / step) as u32).map(|nth| f64::from(nth) * step) {
-            let (at, label) = (y(count), LEFT - 6.0);
+            let at = y(count);
+            let label = LEFT - 6.0;
             writeln!(out, r#"<path d="M{LEFT} {at:.1}h{WIDTH}" stroke="gray" opacity="0.35"/>"#)?;
             writeln!(out, r#"<text x="{label}" y="{:.1}" text-anchor="end">{count}/s</text>"#, at + 4.0)?;
         }
@@ -67,11 +70,11 @@ impl Series {
             writeln!(out, r#"<text x="{at:.1}" y="207" text-anchor="middle">{second} s</text>"#)?;
         }
         let mut left = LEFT;
-        for (place, (name, line)) in self.names().iter().zip(&lines).enumerate() {
+        for (index, (name, line)) in self.names().iter().zip(&lines).enumerate() {
             // Earlier lines are wider, so that they stay visible where later ones have the same values.
-            let width = [5.0, 3.0].get(place).unwrap_or(&1.5);
-            let dashes = if place < COLOURS.len() { "none" } else { "4 3" };
-            let colour = COLOURS[place % COLOURS.len()];
+            let width = [5.0, 3.0].get(index).unwrap_or(&1.5);
+            let dashes = if index < COLOURS.len() { "none" } else { "4 3" };
+            let colour = COLOURS[index % COLOURS.len()];
             write!(
                 out,
                 r#"<path fill="none" stroke="{colour}" stroke-width="{width}" stroke-dasharray="{dashes}" stroke-linejoin="round" d="M{left} 12h18"#
@@ -101,12 +104,12 @@ impl Series {
         };
         let names = self.names();
         let lines: Vec<Vec<f64>> = names.iter().map(|name| cells(self.per_second(name))).collect();
-        let most = lines.iter().flatten().copied().fold(f64::MIN_POSITIVE, f64::max);
+        let max = lines.iter().flatten().copied().fold(f64::MIN_POSITIVE, f64::max);
         let indent = names.iter().map(|name| name.chars().count()).fold(8, usize::max);
         let mut text = String::new();
         for (name, line) in names.iter().zip(&lines) {
             // Only a count of zero has no bar.
-            let bar = |count: &f64| BARS[((count / most * 8.0).round() as usize).max((*count > 0.0).into())];
+            let bar = |count: &f64| BARS[((count / max * 8.0).round() as usize).max((*count > 0.0).into())];
             let bars: String = line.iter().map(bar).collect();
             text += &format!("{name:>indent$}  {bars}  {:.0}/s at the end\n", line.last().unwrap_or(&0.0));
         }
@@ -117,15 +120,15 @@ impl Series {
         }
         let end = format!("{}s", self.rows() as u64 * self.seconds_per_row());
         let width = faults.chars().count().saturating_sub(3);
-        text + &format!("{:>indent$}  0s {end:>width$}  █ is {most:.0}/s\n", "")
+        text + &format!("{:>indent$}  0s {end:>width$}  █ is {max:.0}/s\n", "")
     }
 }
 
 /// Returns the least of 1, 2, 5, 10, 20, … that is not below this number.
-fn round_step(least: f64) -> f64 {
+fn round_step(min: f64) -> f64 {
     let mut power = 1.0;
-    while power * 5.0 < least {
+    while power * 5.0 < min {
         power *= 10.0;
     }
-    [power, power * 2.0].into_iter().find(|step| *step >= least).unwrap_or(power * 5.0)
+    [power, power * 2.0].into_iter().find(|step| *step >= min).unwrap_or(power * 5.0)
 }

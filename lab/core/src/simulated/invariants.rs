@@ -153,7 +153,8 @@ pub(crate) fn invariant_names<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'stati
 
 /// Returns the names of the algorithm's own properties: the invariants, the promise to clients, and convergence.
 pub(crate) fn properties<A: Simulated>(config: &ConfigOf<A>) -> Vec<&'static str> {
-    let (mut properties, promise) = (invariant_names::<A>(config), A::promise());
+    let mut properties = invariant_names::<A>(config);
+    let promise = A::promise();
     properties.extend((!promise.is_nothing()).then(|| promise.property()));
     properties.extend(A::disagreement().map(|_| synod_simulator::CONVERGENCE));
     properties

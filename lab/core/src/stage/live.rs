@@ -84,7 +84,8 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     let seen =
         Box::leak(Box::new(RefCell::new(Seen { trace, timers: Vec::new(), watch: Some(watch::<A>()) })));
     let chance = Chance::of(&actions::typed::<A::Node>(run.actions()));
-    let (seen, history) = (&*seen, Clients::Explained);
+    let seen = &*seen;
+    let history = Clients::Explained;
     Box::new(Live::<A> {
         world: judge.world(run.nodes, seen, chance),
         seen,
@@ -138,7 +139,8 @@ impl<N: Node> Observer<N> for Seen<N> {
                 let (Effect::SetTimer(timer, _) | Effect::CancelTimer(timer)) = effect else { continue };
                 let value = disarm(&mut self.timers, timer);
                 if let Effect::SetTimer(_, after) = effect {
-                    let (name, set_by) = (crate::readable(timer), (step.number, index));
+                    let name = crate::readable(timer);
+                    let set_by = (step.number, index);
                     self.timers.push(Timer { node, value, name, set_by, after: after.clone() });
                 }
             }
@@ -159,7 +161,8 @@ impl<A: Simulated> Cluster for Live<A> {
         }
         let answered = self.world.calls().iter().filter(|call| call.returned.is_some()).count();
         if answered != self.answered || matches!(action[0], Action::Request { .. }) {
-            (self.history, self.answered) = (clients::<A>(self.world.calls()), answered);
+            self.history = clients::<A>(self.world.calls());
+            self.answered = answered;
         }
         actions::written(&action).pop()
     }
@@ -178,7 +181,8 @@ impl<A: Simulated> Cluster for Live<A> {
         if let (Some((caller, answer)), Place::Client(client)) =
             (self.world.answer_on_its_way(packet), packet.to)
         {
-            let (id, number) = (caller.client, caller.number);
+            let id = caller.client;
+            let number = caller.number;
             let is_open = self
                 .world
                 .calls()

@@ -48,7 +48,8 @@ pub(super) fn missing<A: Simulated>(played: &Counterexample) -> Vec<Missing> {
         _ => None,
     });
     let mut flights: Vec<Flight<A::Node>> = on_their_way.collect();
-    let (mut found, mut deliveries) = (Vec::new(), Vec::new());
+    let mut found = Vec::new();
+    let mut deliveries = Vec::new();
     let mut world = new();
     for after in 0..=list.len() {
         for Flight { address, input, left } in &mut flights {
@@ -76,13 +77,13 @@ pub(super) fn missing<A: Simulated>(played: &Counterexample) -> Vec<Missing> {
         }
     }
     let lines = actions::written::<A::Node>(&deliveries).into_iter();
-    let told = found.into_iter().zip(lines).map(|((after, was_lost, label), line)| Missing {
+    let missing = found.into_iter().zip(lines).map(|((after, was_lost, label), line)| Missing {
         after,
         was_lost,
         action: line.json,
         text: format!("{}: {label}", line.text),
     });
-    last_ones(told.collect())
+    last_ones(missing.collect())
 }
 
 /// Keeps the messages that left last, and puts the latest one first.

@@ -41,19 +41,21 @@ pub(super) fn actions<A: Simulated>(
         &nobody,
         chance,
     );
-    let (mut done, mut lost) = (Vec::new(), losses.lost.into_iter().peekable());
+    let mut done = Vec::new();
+    let mut lost = losses.lost.into_iter().peekable();
     let mut act = |mut action: Action<A::Node>| {
         // The run names a message by a hash of its content, and a replay file names it by its age.
         if let Action::Deliver(address) | Action::Drop(address) = &mut action {
-            (address.older, address.digest) = (world.age(address).unwrap_or_default(), None);
+            address.older = world.age(address).unwrap_or_default();
+            address.digest = None;
         }
         if world.act(&action) {
             done.push(action);
         }
     };
-    for (place, action) in extract.into_actions().into_iter().enumerate() {
+    for (index, action) in extract.into_actions().into_iter().enumerate() {
         act(action);
-        while let Some((_, address)) = lost.next_if(|(after, _)| *after <= place + 1) {
+        while let Some((_, address)) = lost.next_if(|(after, _)| *after <= index + 1) {
             act(Action::Drop(address));
         }
     }

@@ -33,10 +33,12 @@ pub(crate) fn sample<A: Simulated>(config: &Config, node: &Json, bytes: bool) ->
     let node = typed::<A>(node);
     let gauges =
         Gauges { meter: A::meter(&node), watch: watch::<A>(), messages: 0, bytes: bytes.then_some(0) };
-    let (properties, gauges) = (Properties::of::<A>(&node), RefCell::new(gauges));
+    let properties = Properties::of::<A>(&node);
+    let gauges = RefCell::new(gauges);
     let outcome = simulation::<A>(config, node, &gauges)?.run();
     let Gauges { meter, messages, bytes, .. } = gauges.into_inner();
-    let (mut readings, mut waits) = (Readings::default(), Vec::new());
+    let mut readings = Readings::default();
+    let mut waits = Vec::new();
     if let Some(mut meter) = meter {
         meter.report(outcome.end, &mut readings);
     }

@@ -44,11 +44,11 @@ pub(crate) struct WithFirsts<N: Node>(pub(crate) Storyteller<N>, pub(crate) fn(&
 impl<N: Node> Observer<N> for WithFirsts<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         self.0.observe(step, nodes)?;
-        let (Place::Node(node), story) = (step.place, &mut self.0.lines) else { return Ok(()) };
-        if story.everything && story.firsts.major < ENOUGH {
+        let (Place::Node(node), message) = (step.place, &mut self.0.lines) else { return Ok(()) };
+        if message.everything && message.firsts.major < ENOUGH {
             for effect in step.what.effects() {
                 if let Effect::Event(event) = effect {
-                    story.tell_first(step.at, node, event.name(), &|| self.1(event));
+                    message.tell_first(step.at, node, event.name(), &|| self.1(event));
                 }
             }
         }
@@ -77,7 +77,8 @@ impl Story {
         if self.firsts.major >= ENOUGH {
             return self.text(false);
         }
-        let (mut text, mut firsts) = (Vec::new(), self.firsts.lines.iter().peekable());
+        let mut text = Vec::new();
+        let mut firsts = self.firsts.lines.iter().peekable();
         for ((at, line), place) in self.lines.iter().zip(0..) {
             while let Some((_, at, first)) = firsts.next_if(|(before, ..)| *before <= place) {
                 text.push(format!("{at:>8}  {}", first.text));

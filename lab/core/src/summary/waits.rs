@@ -93,23 +93,24 @@ impl<R: Clone> Waits<R> {
         (call.change.is_some() && is_longer).then(|| Wait { client, call: call.clone(), took, is_answered })
     }
 
-    /// Appends a line about the longest wait to `summary`, if a call spanned a change of leader. `said` formats a request.
-    pub fn below(&self, summary: String, said: fn(&R) -> String) -> String {
-        match self.in_a_line(said) {
+    /// Appends a line about the longest wait to `summary`, if a call spanned a change of leader. `describe` formats a request.
+    pub fn below(&self, summary: String, describe: fn(&R) -> String) -> String {
+        match self.in_a_line(describe) {
             Some(line) => format!("{summary}\n{line}"),
             None => summary,
         }
     }
 
-    fn in_a_line(&self, said: fn(&R) -> String) -> Option<String> {
+    fn in_a_line(&self, describe: fn(&R) -> String) -> Option<String> {
         let still = self.open.iter().filter_map(|(client, call)| self.longer(*client, call, false));
         let longest = still.max_by_key(|wait| wait.took).or_else(|| self.longest.clone())?;
         let Wait { client, call: Call { request, change, .. }, took, is_answered } = longest;
         let (before, after) = change?;
-        let (took, said) = (took.as_secs_f64(), said(&request));
+        let took = took.as_secs_f64();
+        let describe = describe(&request);
         let in_vain = if is_answered { "" } else { " without a response" };
         Some(format!(
-            "longest wait over a change of leader: {took:.3} s{in_vain}, by {client} for `{said}`, while {after} took over from {before}"
+            "longest wait over a change of leader: {took:.3} s{in_vain}, by {client} for `{describe}`, while {after} took over from {before}"
         ))
     }
 }

@@ -79,17 +79,18 @@ impl Coverage {
         let rare =
             self.iter().filter(|checked| checked.violated == 0 && checked.holds.saturating_mul(RARE) < seeds);
         let warning = |checked: &Checked| {
-            let (property, reason) = (&checked.property, checked.reason());
+            let property = &checked.property;
+            let reason = checked.reason();
             format!("{property} was checked in only {} of {seeds} seeds: {reason}", checked.holds)
         };
         rare.map(warning).collect()
     }
 
     pub(super) fn entry(&mut self, property: &str) -> &mut Checked {
-        let place = self.0.iter().position(|checked| *checked.property >= *property).unwrap_or(self.0.len());
-        if self.0.get(place).is_none_or(|checked| checked.property != property) {
-            self.0.insert(place, Checked { property: property.to_owned(), ..Checked::default() });
+        let index = self.0.iter().position(|checked| *checked.property >= *property).unwrap_or(self.0.len());
+        if self.0.get(index).is_none_or(|checked| checked.property != property) {
+            self.0.insert(index, Checked { property: property.to_owned(), ..Checked::default() });
         }
-        &mut self.0[place]
+        &mut self.0[index]
     }
 }

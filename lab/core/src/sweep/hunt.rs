@@ -33,7 +33,8 @@ pub fn hunt<R: Send>(
     thread::scope(|scope| {
         let (to_main, results) = mpsc::sync_channel(64 * jobs);
         for _ in 0..jobs {
-            let (to_main, next, run) = (to_main.clone(), &next, run);
+            let to_main = to_main.clone();
+            let next = &next;
             scope.spawn(move || {
                 while let Some((seed, place)) = next() {
                     if to_main.send((place, seed, run(seed))).is_err() {

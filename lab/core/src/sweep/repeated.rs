@@ -21,12 +21,13 @@ pub(super) fn is_run_twice(seed: u64, Seeds { from, .. }: Seeds) -> bool {
 }
 
 pub(super) fn violation(subject: &Subject) -> Violation {
-    let (program, name) = (commands::program(), subject.name);
-    let story = format!(
+    let program = commands::program();
+    let name = subject.name;
+    let message = format!(
         "the same seed gives a different run each time; `{program} doctor --determinism --algorithm {name}` shows where. Look for random \
          numbers, clocks and hash maps, also inside the libraries that a node uses"
     );
-    Violation::new(DETERMINISM, story)
+    Violation::new(DETERMINISM, message)
 }
 
 /// Returns the counterexample of a seed that violates only determinism, or `None` if its runs are equal.

@@ -216,7 +216,9 @@ impl Tally {
         if let Some(Shard { index, of }) = shard.filter(|shard| shard.index >= shard.of) {
             return Err(format!("there is no part {index} of {of}"));
         }
-        let (runs, left, seeds) = (self.runs, self.left, self.seeds.count(shard.copied()));
+        let runs = self.runs;
+        let left = self.left;
+        let seeds = self.seeds.count(shard.copied());
         if runs.checked_add(left) != Some(seeds) {
             return Err(format!("{runs} seeds run and {left} skipped do not add up to {seeds}"));
         }
@@ -237,7 +239,8 @@ impl Tally {
                 let Tally { algorithm, seeds, faults, asked, .. } = tally;
                 format!("{algorithm} {seeds} {} {}", faults.join(","), asked.join(" ")).trim_end().to_owned()
             };
-            let (this, other) = (sweep(&whole), sweep(&part));
+            let this = sweep(&whole);
+            let other = sweep(&part);
             if this != other {
                 return Err(format!("these are parts of different sweeps: {this} and {other}"));
             }

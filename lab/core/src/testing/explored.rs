@@ -57,8 +57,10 @@ pub(super) fn explored_scope<A: Simulated>(
     test: &Test,
     effort: Effort,
 ) -> Result<Option<String>, String> {
-    let (budget, liars) = (scope.budget, crate::liars::armed::<A>(scope.liars.clone()));
-    let (whole, unchecked) = (budget, std::cell::RefCell::new(Vec::new()));
+    let budget = scope.budget;
+    let liars = crate::liars::armed::<A>(scope.liars.clone());
+    let whole = budget;
+    let unchecked = std::cell::RefCell::new(Vec::new());
     let search = |budget: Budget, engine: Engine, states: u64| {
         let scope = Scope { budget, liars: liars.clone(), ..scope.clone() };
         let limits = Limits { states: Some(states), ..Limits::default() };
@@ -173,10 +175,10 @@ fn everything(
 }
 
 /// Finds a smaller budget that can be exhausted, with its number of states. It reduces the requests last, because clients observe nothing
-/// without them. It recommends only budgets of up to `most` states, and gives up after visiting twice as many.
-fn smaller(mut budget: Budget, most: u64, search: &Search<'_>) -> Result<Option<(String, u64)>, String> {
+/// without them. It recommends only budgets of up to `max` states, and gives up after visiting twice as many.
+fn smaller(mut budget: Budget, max: u64, search: &Search<'_>) -> Result<Option<(String, u64)>, String> {
     let mut looked_through = 0;
-    while looked_through < 2 * most {
+    while looked_through < 2 * max {
         let Budget { crashes, drops, duplicates, timers, requests, retries } = &mut budget;
         let parts = [retries, duplicates, drops, timers, crashes];
         match parts.into_iter().find(|part| **part > 0) {
@@ -184,7 +186,7 @@ fn smaller(mut budget: Budget, most: u64, search: &Search<'_>) -> Result<Option<
             None if *requests > 1 => *requests -= 1,
             None => return Ok(None),
         }
-        let searched = search(budget, Engine::Bfs, most)?;
+        let searched = search(budget, Engine::Bfs, max)?;
         if searched.is_exhausted {
             let parts = budget.parts().into_iter().filter(|(_, number)| *number > 0);
             let text: Vec<String> = parts.map(|(name, number)| format!("{name}={number}")).collect();
@@ -210,12 +212,12 @@ mod tests {
     /// In this model, each call multiplies the states by a thousand, and each fault by ten.
     #[test]
     fn the_budget_that_is_recommended_can_be_searched() {
-        let search = |budget: Budget, _, most: u64| {
+        let search = |budget: Budget, _, max: u64| {
             let states = 1_000_u64.pow(budget.requests.into())
                 * 10_u64.pow(u32::from(budget.crashes) + u32::from(budget.timers));
             let counts = Counts { unique: states, ..Counts::default() };
-            let counts = Counts { unique: counts.unique.min(most), ..counts };
-            Ok(Searched { counts, is_exhausted: states <= most, is_answered: true })
+            let counts = Counts { unique: counts.unique.min(max), ..counts };
+            Ok(Searched { counts, is_exhausted: states <= max, is_answered: true })
         };
         let smaller = |budget: &str| smaller(budget.parse().expect("a budget"), 1_500_000, &search);
         assert_eq!(smaller("crashes=1,timers=1,requests=2"), Ok(Some(("requests=2".to_owned(), 1_000_000))));

@@ -54,7 +54,8 @@ pub(super) fn sweep(
     let mut seed = options.seeds.from;
     // The thread takes the test's name, so that a panic is reported under it.
     let name = thread::current().name().unwrap_or("main").to_owned();
-    let (subscriber, context) = (step_log::subscriber(), context::current());
+    let subscriber = step_log::subscriber();
+    let context = context::current();
     let sweep =
         move || sweep::sweep_with_coverage(subject, &options, &AtomicBool::new(false), &mut Beat(beat));
     let sweeping = thread::Builder::new()
@@ -78,9 +79,11 @@ pub(super) fn sweep(
 /// Repeats a run that hangs, and returns the last step that finished.
 pub(super) fn last_step(tell: CollectSteps, config: Config, look: Duration) -> Option<String> {
     let lines: Arc<Mutex<Vec<Line>>> = Arc::default();
-    let (theirs, context) = (lines.clone(), context::current());
+    let theirs = lines.clone();
+    let context = context::current();
     thread::spawn(move || context::with(context, || tell(&config, &theirs)));
-    let (mut known, mut looks) = (0, 0);
+    let mut known = 0;
+    let mut looks = 0;
     while looks < LOOKS / 10 {
         thread::park_timeout(look);
         let now = lines.lock().ok()?.len();

@@ -83,7 +83,8 @@ impl<A: Simulated> ModelCheck<A> {
 
     /// Limits the exhaustive search. The default of three million states needs less than a gigabyte for small nodes.
     pub fn max_states(mut self, states: u64) -> Self {
-        let (Effort { first, walked, .. }, most) = (Effort::default(), states.max(1));
+        let Effort { first, walked, .. } = Effort::default();
+        let most = states.max(1);
         self.effort = Effort { first: first.min(most), walked: walked.min(most), most };
         self
     }
@@ -119,9 +120,10 @@ pub(super) fn conclude(result: Result<Option<String>, String>) {
 const MAX_NODES: u32 = 32;
 
 fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), String> {
-    let (nodes, least) = (scope.nodes, A::LEAST_NODES.max(1));
-    if !(least..=MAX_NODES).contains(&nodes) {
-        return Err(format!("a model check of {} takes {least} to {MAX_NODES} nodes, not {nodes}", A::NAME));
+    let nodes = scope.nodes;
+    let min = A::LEAST_NODES.max(1);
+    if !(min..=MAX_NODES).contains(&nodes) {
+        return Err(format!("a model check of {} takes {min} to {MAX_NODES} nodes, not {nodes}", A::NAME));
     }
     A::validate(&scope.config, nodes).map_err(|why| format!("the configuration is invalid: {why}"))?;
     scope.liars.check(nodes)?;

@@ -62,17 +62,23 @@ mod tests {
     fn the_first_difference_is_told() {
         let boot = step("n1 boots", &["SetTimer"]);
         let one = [boot.clone(), step("n1 is asked", &["Persist", "Send(n2)", "Send(n3)"])];
-        let said = |other: &[Line]| first_difference(&one, other);
-        assert_eq!(said(&one), None);
+        let difference_from = |other: &[Line]| first_difference(&one, other);
+        assert_eq!(difference_from(&one), None);
         let order = [boot.clone(), step("n1 is asked", &["Persist", "Send(n3)", "Send(n2)"])];
         assert_eq!(
-            said(&order).as_deref(),
+            difference_from(&order).as_deref(),
             Some("n1 is asked, and does not do the same each time:\n  once: Send(n2)\n  then: Send(n3)")
         );
         let fewer = [boot.clone(), step("n1 is asked", &["Persist"])];
-        assert!(said(&fewer).is_some_and(|said| said.ends_with("then: nothing more")));
+        assert!(
+            difference_from(&fewer)
+                .is_some_and(|difference_from| difference_from.ends_with("then: nothing more"))
+        );
         let other = [boot.clone(), step("n2 is asked", &[])];
-        assert!(said(&other).is_some_and(|said| said.starts_with("The first step that differs")));
-        assert_eq!(said(&[boot]).as_deref(), Some("one of them is longer"));
+        assert!(
+            difference_from(&other)
+                .is_some_and(|difference_from| difference_from.starts_with("The first step that differs"))
+        );
+        assert_eq!(difference_from(&[boot]).as_deref(), Some("one of them is longer"));
     }
 }

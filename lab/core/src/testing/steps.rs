@@ -16,8 +16,8 @@ pub(super) type Line = (String, Vec<String>);
 pub(super) type CollectSteps = fn(&Config, &Mutex<Vec<Line>>);
 
 pub(super) fn tell<A: Simulated>(config: &Config, lines: &Mutex<Vec<Line>>) {
-    let told = RefCell::new(StepCollector::<A>(lines, PhantomData));
-    if let Ok(run) = simulation::<A>(config, drawn::<A>(config), &told) {
+    let collector = RefCell::new(StepCollector::<A>(lines, PhantomData));
+    if let Ok(run) = simulation::<A>(config, drawn::<A>(config), &collector) {
         run.run();
     }
 }

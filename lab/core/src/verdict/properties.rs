@@ -34,7 +34,8 @@ pub(crate) struct End<'a> {
 
 impl<'a> End<'a> {
     pub(crate) fn of<N: Node>(config: &Config, outcome: &'a Outcome<N>) -> End<'a> {
-        let (counts, end) = (&outcome.counts, outcome.end);
+        let counts = &outcome.counts;
+        let end = outcome.end;
         End {
             violation: outcome.violation.as_ref(),
             stopped: config
@@ -68,15 +69,16 @@ impl Properties {
 
     /// Returns the verdicts on a run. `history` is the verdict on the clients' history, or `None` if that was not checked.
     pub(crate) fn verdicts(&self, end: &End<'_>, history: Option<&Judged>, ask: Ask<'_>) -> Verdicts {
-        let (mut verdicts, early) = (Verdicts::default(), end.early());
+        let mut verdicts = Verdicts::default();
+        let early = end.early();
         for name in &self.invariants {
             verdicts.set(name, Verdict::unless(ask(name).or_else(|| early.clone())));
         }
         if let Some(name) = self.promise {
             let verdict = match history {
                 None => Verdict::NotChecked(ended_at(end.violation.map_or("a property", |it| &it.property))),
-                Some(Judged::Broken(story)) => {
-                    Verdict::Violated(story.lines().next().unwrap_or_default().into())
+                Some(Judged::Broken(message)) => {
+                    Verdict::Violated(message.lines().next().unwrap_or_default().into())
                 }
                 Some(Judged::Undecided(why)) => Verdict::NotChecked(compat::parse_undecided(why).into()),
                 Some(Judged::Kept(_)) if !end.has_answers => {

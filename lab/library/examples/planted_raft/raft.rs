@@ -54,13 +54,19 @@ type Record = (u64, u64, usize, Vec<(u64, String)>);
 
 pub(crate) fn cluster(bug: &'static str) -> Cluster {
     let boot = move |boot: &Boot| {
-        let (mut term, mut vote, mut log) = (0, 0, Vec::new());
+        let mut term = 0;
+        let mut vote = 0;
+        let mut log = Vec::new();
         for record in boot.disk.records() {
             let record: Record = serde_json::from_slice(&record).unwrap();
-            (term, vote) = (record.0, if bug == "vote-not-persisted" { 0 } else { record.1 });
+            term = record.0;
+            vote = if bug == "vote-not-persisted" { 0 } else { record.1 };
             log.splice(record.2.., record.3);
         }
-        let (id, peers, disk, ticks_left) = (boot.id, boot.peers(), boot.disk.clone(), 3 + boot.seed % 4);
+        let id = boot.id;
+        let peers = boot.peers();
+        let disk = boot.disk.clone();
+        let ticks_left = 3 + boot.seed % 4;
         let (votes, progress, reads) = Default::default();
         let batch = boot.setting("batch") as usize;
         Raft {
@@ -117,7 +123,9 @@ impl Raft {
             let from = self.progress[peer].sent;
             let entries: Vec<_> = self.log[from..].iter().take(self.batch).cloned().collect();
             self.progress.entry(*peer).or_default().sent += entries.len();
-            let (after, commit, round) = (self.position(from), self.commit, self.round);
+            let after = self.position(from);
+            let commit = self.commit;
+            let round = self.round;
             self.send(*peer, "Append", Message::Append { after, entries, commit, round }, io);
         }
     }
@@ -128,7 +136,8 @@ impl Raft {
         entries: Vec<(u64, String)>,
         commit: usize,
     ) -> Result<usize, usize> {
-        let (from, end) = (after.1, after.1 + entries.len());
+        let from = after.1;
+        let end = after.1 + entries.len();
         if from > self.log.len() {
             return Err(self.log.len());
         } else if self.position(from) != after && self.bug != "previous-term-not-compared" {
@@ -149,11 +158,14 @@ impl Library for Raft {
     fn receive(&mut self, peer: u64, bytes: &[u8], io: &mut Io) {
         let (term, message): (u64, Message) = serde_json::from_slice(bytes).unwrap();
         if term > self.term {
-            (self.term, self.vote) = (term, 0);
+            self.term = term;
+            self.vote = 0;
             (self.votes, self.progress, self.reads) = Default::default();
             self.store(self.log.len());
         }
-        let (bug, is_current, own) = (self.bug, term == self.term, self.position(self.log.len()));
+        let bug = self.bug;
+        let is_current = term == self.term;
+        let own = self.position(self.log.len());
         match message {
             Message::Vote(last) if is_current && [0, peer].contains(&self.vote) => {
                 let is_up_to_date = if bug == "length-before-term" {
@@ -162,7 +174,8 @@ impl Library for Raft {
                     last >= own
                 };
                 if is_up_to_date || bug == "log-not-compared" {
-                    (self.vote, self.ticks_left) = (peer, 3 + io.random() % 4);
+                    self.vote = peer;
+                    self.ticks_left = 3 + io.random() % 4;
                     self.store(self.log.len());
                     self.send(peer, "Voted", Message::Voted, io);
                 }
@@ -175,7 +188,8 @@ impl Library for Raft {
                 if bug == "step-down-clears-vote" {
                     self.vote = 0;
                 }
-                (self.votes, self.ticks_left) = (Vec::new(), 3 + io.random() % 4);
+                self.votes = Vec::new();
+                self.ticks_left = 3 + io.random() % 4;
                 let result = self.on_append(after, entries, commit);
                 self.send(peer, "Appended", Message::Appended { result, round }, io);
             }
@@ -206,7 +220,9 @@ impl Library for Raft {
         }
         self.ticks_left -= 1;
         if self.ticks_left == 0 {
-            (self.term, self.vote, self.votes) = (self.term + 1, self.id, vec![self.id]);
+            self.term = self.term + 1;
+            self.vote = self.id;
+            self.votes = vec![self.id];
             self.ticks_left = 3 + io.random() % 4;
             self.store(self.log.len());
             for peer in &self.peers {
@@ -224,7 +240,8 @@ impl Library for Raft {
         }
         if self.leads() {
             self.progress.insert(self.id, Progress { sent: 0, matched: self.log.len(), round: self.round });
-            let (index, round) = (self.agreed(|it| it.matched), self.agreed(|it| it.round));
+            let index = self.agreed(|it| it.matched);
+            let round = self.agreed(|it| it.round);
             if self.position(index).0 == self.term || self.bug == "old-term-committed" {
                 self.commit = self.commit.max(index);
             }

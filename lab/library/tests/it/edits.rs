@@ -39,7 +39,7 @@ impl Library for Counts {
     }
 
     fn tick(&mut self, io: &mut Io) {
-        let numbers = self.counts.iter().flat_map(|(life, count)| [*life, *count]);
+        let numbers = self.counts.iter().flat_map(|(incarnation, count)| [*incarnation, *count]);
         let peers = self.boot.peers();
         let peer = peers[io.random() as usize % peers.len()];
         io.send(peer, "Counts", numbers.flat_map(u64::to_le_bytes).collect::<Vec<_>>());

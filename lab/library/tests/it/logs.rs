@@ -143,7 +143,8 @@ impl Library for Paxos {
     fn receive(&mut self, from: u64, bytes: &[u8], io: &mut Io) {
         let (index, ballot, message): (u64, u64, Message) = serde_json::from_slice(bytes).unwrap();
         self.ballot = self.ballot.max(ballot & !LOW_BITS | self.ballot & LOW_BITS);
-        let (is_next, majority) = (index == io.applied() + 1, self.nodes as usize / 2 + 1);
+        let is_next = index == io.applied() + 1;
+        let majority = self.nodes as usize / 2 + 1;
         let round = self.round.as_mut().filter(|round| is_next && round.ballot == ballot);
         let slot = self.slots.entry(index).or_default();
         match (message, round) {

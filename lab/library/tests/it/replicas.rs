@@ -119,7 +119,8 @@ fn tcp_links_have_gaps_only_around_a_reconnection() {
     let cluster = counter(|it, input, _| match input {
         Input::Reconnected(peer) => it.memo[peer as usize] = 0,
         Input::Message(from, message) => {
-            let (before, now) = (it.memo[from as usize], number(&message[8..]));
+            let before = it.memo[from as usize];
+            let now = number(&message[8..]);
             assert!(before == 0 || now == before + 1, "a message is out of order");
             it.memo[from as usize] = now;
         }

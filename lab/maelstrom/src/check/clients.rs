@@ -74,7 +74,8 @@ impl Clients {
 
     /// Returns the first violation as the error.
     pub(super) fn judge(&mut self, steps: &Steps, history: &[Operation]) -> Result<(), String> {
-        let (calls, mut findings) = (calls(steps, history), Findings::default());
+        let calls = calls(steps, history);
+        let mut findings = Findings::default();
         self.test.check_calls(&calls, &mut findings);
         if let Some(finding) = findings.violations.first() {
             let message = format!("{}: {}", finding.kind, finding.text.trim_end_matches(':'));

@@ -25,24 +25,27 @@ pub(super) fn judge(
     nodes: Vec<Local>,
 ) -> Result<(), Violation> {
     let Check { steps, clients, .. } = check;
-    let mut story = String::new();
+    let mut explanation = String::new();
     if let Some(read) = clients.last_read.as_ref().filter(|_| !nodes.is_empty()) {
         let mut ending =
             Ending { steps, nodes, flying: VecDeque::new(), replies: Vec::new(), is_void: false };
         ending.recover();
-        story += "Then the nodes recover: their timers expire again and again, and every message arrives.\n";
+        explanation +=
+            "Then the nodes recover: their timers expire again and again, and every message arrives.\n";
         let mut are_all_read = true;
         for node in 0..ending.nodes.len() {
-            let (call, called) = (node as u64 + 1, 2 * history.len() as u64);
+            let call = node as u64 + 1;
+            let called = 2 * history.len() as u64;
             let message = request(ending.steps, READER, call, read.clone());
             let reply = ending.call(node, call, message);
             are_all_read &= reply.is_some_and(|body| Outcome::of(ending.steps.text(body)) == Outcome::Ok);
             let name = &ending.steps.names[node];
-            story += &match reply {
+            explanation += &match reply {
                 Some(body) => format!("{name} answers the last read with {}.\n", ending.steps.brief(body)),
                 None => format!("{name} does not answer the last read.\n"),
             };
-            let (request, returned) = (ending.steps.id(read.clone()), reply.map(|body| (called + 1, body)));
+            let request = ending.steps.id(read.clone());
+            let returned = reply.map(|body| (called + 1, body));
             history.push(Operation {
                 client: READER + node as u32,
                 request,
@@ -54,15 +57,17 @@ pub(super) fn judge(
         if ending.is_void {
             // The failure is reported where it first happened, which may be in another state.
             let verdict = ending.nodes.iter().try_for_each(Local::verdict);
-            let story = "Then the nodes recover, and each gets a last read.\n".into();
-            return verdict.map_err(|violation| Violation { story, ..violation });
+            let explanation = "Then the nodes recover, and each gets a last read.\n".into();
+            return verdict.map_err(|violation| Violation { story: explanation, ..violation });
         }
         if !are_all_read {
-            return Err(Violation::new(NO_LAST_READ, story));
+            return Err(Violation::new(NO_LAST_READ, explanation));
         }
     }
     // The property of the violation is the checker's finding.
-    clients.judge(steps, &history).map_err(|finding| Violation { property: finding.into(), story })
+    clients
+        .judge(steps, &history)
+        .map_err(|finding| Violation { property: finding.into(), story: explanation })
 }
 
 struct Ending<'a> {

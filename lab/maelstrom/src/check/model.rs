@@ -158,7 +158,8 @@ impl Node for Local {
 
     fn boot(id: NodeId, (): &(), disk: Disk, out: &mut Effects<Local>) -> Local {
         with_check(|Check { steps, clients, .. }| {
-            let (mut now, mut records) = (0, Vec::new());
+            let mut now = 0;
+            let mut records = Vec::new();
             for id in disk.0 {
                 match id {
                     SENT_A_REQUEST => now += 1_000_000_000,

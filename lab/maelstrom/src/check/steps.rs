@@ -87,7 +87,8 @@ impl Steps {
         if let Some(id) = self.ids.get(text) {
             return *id;
         }
-        let (text, id) = (Rc::<str>::from(text), self.texts.len() as Id);
+        let text = Rc::<str>::from(text);
+        let id = self.texts.len() as Id;
         self.texts.push(text.clone());
         self.ids.insert(text, id);
         id
@@ -141,8 +142,8 @@ impl Steps {
     /// outside `state` would develop in the same way in the same order.
     pub(super) fn repeat(&mut self, fresh: Exchange) -> Option<String> {
         self.program = fresh;
-        for place in (0..self.asked.len().min(MAX_REPEATED)).rev() {
-            let input = self.asked[place];
+        for index in (0..self.asked.len().min(MAX_REPEATED)).rev() {
+            let input = self.asked[index];
             let first = self.outcomes[&input].clone();
             let difference = match self.ask(input) {
                 Ok(second) if second == *first => continue,
@@ -159,14 +160,17 @@ impl Steps {
     }
 
     fn about(&self, input: Input, predicate: &str) -> String {
-        let (node, message) = (&self.names[input.node], self.value(input.message));
-        let (body, src) = (in_brief(&message["body"]), message["src"].as_str().unwrap_or_default());
+        let node = &self.names[input.node];
+        let message = self.value(input.message);
+        let body = in_brief(&message["body"]);
+        let src = message["src"].as_str().unwrap_or_default();
         format!("when it handled {body} from {src}, {node} {predicate}")
     }
 
     /// An error has the verdict of a [`Failure`], and the predicate of its sentence.
     fn ask(&mut self, input: Input) -> Result<Outcome, (Verdict, String)> {
-        let (name, mut message) = (self.names[input.node].clone(), self.value(input.message));
+        let name = self.names[input.node].clone();
+        let mut message = self.value(input.message);
         message["dest"] = name.as_str().into();
         let clock = match input.boot {
             Some((now, records)) => format!("\"now\":{now},\"seed\":0,\"records\":{}", self.text(records)),

@@ -74,7 +74,8 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
         args.program.node_count.get_or_insert(3);
     }
     let test = args.program.test().map_err(Error::Usage)?;
-    let (workload, nodes) = (test.workload.name(), test.nodes.len());
+    let workload = test.workload.name();
+    let nodes = test.nodes.len();
     if nodes > MAX_NODES {
         return Err(Error::Usage(format!(
             "the model checker takes at most {MAX_NODES} nodes; try --node-count 3"
@@ -96,7 +97,8 @@ pub(super) fn run(mut args: CheckArgs) -> Result<Verdict, Error> {
         test.check_report(bounds, Some(&log), &|counts| progress(&format!("{} states", counts.unique)));
     progress("");
 
-    let (verdict, properties) = (checked.verdict(), properties(&test, &checked, violated));
+    let verdict = checked.verdict();
+    let properties = properties(&test, &checked, violated);
     let log = if verdict == Verdict::Broken { files::last_lines(&log) } else { Vec::new() };
     if args.json {
         let Checked { counts, steps, problem, path, ending, warnings } = checked;
@@ -146,7 +148,9 @@ fn properties(test: &Test, checked: &Checked, violated: Option<String>) -> Verdi
 
 fn print(Checked { counts, steps, problem, path, ending, warnings }: &Checked, log: &[String]) {
     if *steps > 0 {
-        let (states, transitions, depth) = (counts.unique, counts.generated.saturating_sub(1), counts.depth);
+        let states = counts.unique;
+        let transitions = counts.generated.saturating_sub(1);
+        let depth = counts.depth;
         println!(
             "{states} states, {transitions} transitions, depth {depth}; the program took {steps} different steps"
         );

@@ -185,15 +185,16 @@ pub(super) struct TestArgs {
 }
 
 fn within(option: &str, value: f64, range: RangeInclusive<f64>) -> Result<f64, String> {
-    let (least, most) = (*range.start(), *range.end());
+    let min = *range.start();
+    let max = *range.end();
     range
         .contains(&value)
         .then_some(value)
-        .ok_or_else(|| format!("--{option} {value}: give a number from {least} to {most}"))
+        .ok_or_else(|| format!("--{option} {value}: give a number from {min} to {max}"))
 }
 
-fn seconds(option: &str, value: f64, least: f64) -> Result<Duration, String> {
-    within(option, value, least..=86_400.0).map(Duration::from_secs_f64)
+fn seconds(option: &str, value: f64, min: f64) -> Result<Duration, String> {
+    within(option, value, min..=86_400.0).map(Duration::from_secs_f64)
 }
 
 /// Accepts only the models that the checker has, because [`ProgramArgs`] cannot hold another.
@@ -244,7 +245,8 @@ impl ProgramArgs {
         } else if self.node_count.is_none() {
             test.nodes = (1..=count).map(|node| format!("n{node}")).collect();
         }
-        (test.topology, test.is_strict) = (self.topology, self.strict);
+        test.topology = self.topology;
+        test.is_strict = self.strict;
         test.step_timeout = seconds("step-timeout", self.step_timeout, 0.01)?;
         Ok(test)
     }
@@ -300,10 +302,10 @@ impl TestArgs {
         test.time_limit = seconds("time-limit", self.time_limit, 0.001)?;
         test.rate = if self.rate == 0.0 { 0.0 } else { within("rate", self.rate, 0.001..=20_000.0)? };
         let is_set = matches!(self.program.workload, Name::Broadcast | Name::GSet);
-        let most = if is_set { MAX_REQUESTS_OF_SETS } else { MAX_REQUESTS };
-        if self.rate * self.time_limit > most {
+        let max = if is_set { MAX_REQUESTS_OF_SETS } else { MAX_REQUESTS };
+        if self.rate * self.time_limit > max {
             return Err(format!(
-                "a test of this workload makes at most {most} requests; lower --rate or --time-limit"
+                "a test of this workload makes at most {max} requests; lower --rate or --time-limit"
             ));
         }
         test.latency = Duration::from_secs_f64(within("latency", self.latency, 0.0..=60_000.0)? / 1000.0);
@@ -315,8 +317,9 @@ impl TestArgs {
                 test.nemeses.push(*class);
             }
         }
-        (test.latency_distribution, test.availability, test.mode) =
-            (self.latency_dist, self.availability, self.mode);
+        test.latency_distribution = self.latency_dist;
+        test.availability = self.availability;
+        test.mode = self.mode;
         test.logs_network = (self.log_net_send, self.log_net_recv);
         Ok(test)
     }

@@ -45,9 +45,11 @@ enum Waiting {
 
 impl Client {
     pub(super) fn new(index: usize, test: &Test) -> Client {
-        let (nodes, name) = (test.nodes.len(), client_id(index).to_string());
+        let nodes = test.nodes.len();
+        let name = client_id(index).to_string();
         let process = index.saturating_sub(nodes) as u64;
-        let (answered, session) = (BTreeSet::new(), test.workload.session());
+        let answered = BTreeSet::new();
+        let session = test.workload.session();
         Client { name, node: index % nodes, sent: 0, answered, waits: None, process, session }
     }
 
@@ -95,7 +97,8 @@ impl Engine<'_> {
     }
 
     pub(super) fn request(&mut self, at: u64, preferred: usize, operation: &Value) {
-        let (nodes, clients) = (self.test.nodes.len(), self.test.clients);
+        let nodes = self.test.nodes.len();
+        let clients = self.test.clients;
         let mut all = (0..clients).map(|step| (preferred + step) % clients);
         let Some(client) = all.find(|client| self.clients[nodes + client].is_free()) else { return };
         self.run.first_calls.push((self.run.played.len(), self.run.calls.len()));
@@ -106,7 +109,8 @@ impl Engine<'_> {
 
     pub(super) fn final_reads(&mut self) {
         self.is_over = true;
-        let (nodes, clients) = (self.test.nodes.len(), self.test.clients);
+        let nodes = self.test.nodes.len();
+        let clients = self.test.clients;
         let reads: Vec<_> = (0..clients)
             .map(|client| self.test.workload.final_read(client, clients, &self.run.calls))
             .collect();
@@ -137,7 +141,8 @@ impl Engine<'_> {
     }
 
     pub(super) fn call(&mut self, index: usize, request: Value) {
-        let (packet, began) = (self.packet(index, &request), self.stamp());
+        let packet = self.packet(index, &request);
+        let began = self.stamp();
         let client = &mut self.clients[index];
         client.waits = Some(Waiting::Call(self.run.calls.len()));
         self.run.calls.push(Call {
@@ -162,9 +167,11 @@ impl Engine<'_> {
         client.sent += 1;
         let mut body = request.clone();
         body["msg_id"] = client.sent.into();
-        let (src, dest) = (client.name.clone(), self.test.nodes[client.node].clone());
+        let src = client.name.clone();
+        let dest = self.test.nodes[client.node].clone();
         let message = Message { src, dest, body: body.to_string().into() };
-        let (to, caller) = (End::Server(client.node), self.caller(index));
+        let to = End::Server(client.node);
+        let caller = self.caller(index);
         let request = Cow::Owned(Body(message.body.clone()));
         self.trace(Place::Client(caller.client), StepKind::Called { packet: id, caller, request });
         Packet { id, from: End::Client(index), to, message, caller: Some(caller) }
@@ -172,7 +179,8 @@ impl Engine<'_> {
 
     pub(super) fn replied(&mut self, index: usize, packet: &Packet) -> Result<(), Broken> {
         self.log(self.test.logs_network.1, "recv", packet);
-        let (caller, body) = (self.caller(index), &packet.message.body);
+        let caller = self.caller(index);
+        let body = &packet.message.body;
         let Some(waited) = self.clients[index].waits.take_if(|_| packet.caller == Some(caller)) else {
             self.drop_packet(packet, Loss::Down);
             self.stray(&packet.message, "came after the timeout, or after another reply");
@@ -184,8 +192,11 @@ impl Engine<'_> {
         match waited {
             Waiting::Call(call) => {
                 self.kept_bytes += packet.size();
-                let (stamp, call) = (self.stamp(), &mut self.run.calls[call]);
-                (call.reply, call.outcome, call.ended) = (Some(body.clone()), Outcome::of(body), stamp);
+                let stamp = self.stamp();
+                let call = &mut self.run.calls[call];
+                call.reply = Some(body.clone());
+                call.outcome = Outcome::of(body);
+                call.ended = stamp;
                 let client = &mut self.clients[index];
                 if call.outcome == Outcome::Unknown {
                     client.process += self.test.clients as u64;
@@ -227,7 +238,8 @@ impl Engine<'_> {
         let client = &mut self.clients[index];
         match client.waits.as_ref().filter(|_| client.sent == id) {
             Some(&Waiting::Call(call)) => {
-                (client.waits, client.process) = (None, client.process + self.test.clients as u64);
+                client.waits = None;
+                client.process = client.process + self.test.clients as u64;
                 self.run.calls[call].ended = self.stamp();
                 self.gave_up(index);
             }

@@ -62,8 +62,8 @@ impl<'a> Engine<'a> {
     }
 
     pub(super) fn end_fault(&mut self, fault: &'a Fault) -> Result<(), Broken> {
-        if let Some(place) = self.network.faults.iter().position(|it| *it == fault) {
-            self.network.faults.remove(place);
+        if let Some(index) = self.network.faults.iter().position(|it| *it == fault) {
+            self.network.faults.remove(index);
         }
         if !matches!(fault, Fault::Clock(..)) {
             let names = &self.test.nodes;
@@ -89,7 +89,8 @@ impl<'a> Engine<'a> {
     pub(super) fn kill(&mut self, node: usize) {
         self.host.kill(node);
         let process = &mut self.processes[node];
-        (process.is_ready, process.wake) = (false, None);
+        process.is_ready = false;
+        process.wake = None;
         for packet in self.take_held(node) {
             self.drop_packet(&packet, synod_protocol::Loss::Down);
         }

@@ -222,7 +222,8 @@ impl Engine<'_> {
         // A service does not answer a service, so a request in the name of one goes unanswered.
         let is_service = |end: &End| matches!(end, End::Server(to) if *to >= self.test.nodes.len());
         let replies = self.end(src).filter(|to| !is_service(to)).map(|to| (to, reply)).into_iter().collect();
-        let (id, input) = (self.run.trace.id(self.now, dest), self.input(packet));
+        let id = self.run.trace.id(self.now, dest);
+        let input = self.input(packet);
         self.send(service, id, Some(input), replies);
         Ok(())
     }
@@ -235,7 +236,8 @@ impl Engine<'_> {
         input: Option<(PacketId, Input<Foreign>)>,
         messages: Vec<(End, Message)>,
     ) {
-        let (mut effects, mut packets) = (Vec::new(), Vec::new());
+        let mut effects = Vec::new();
+        let mut packets = Vec::new();
         for (to, message) in messages {
             let body = Body(message.body.clone());
             let (place, caller) = if let End::Client(client) = to {

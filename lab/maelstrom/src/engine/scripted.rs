@@ -41,16 +41,17 @@ impl Test {
         folder: Option<&Path>,
         script: &mut dyn FnMut(&mut Scripted<'_>),
     ) -> io::Result<CheckedRun> {
-        let (plan, logs) = (Plan { items: Vec::new(), end: 0 }, folder.map(files::prepare).transpose()?);
+        let plan = Plan { items: Vec::new(), end: 0 };
+        let logs = folder.map(files::prepare).transpose()?;
         let mut engine = self.engine(&plan, Some(start), logs.as_deref(), Trace::new(folder.is_some()));
         engine.processes[up..].iter_mut().for_each(|process| process.kills = 1);
         let broken = (0..up).try_for_each(|node| engine.boot(node)).err();
         let mut scripted = Scripted { engine, broken };
         script(&mut scripted);
-        let judged = self.conclude(&plan, scripted.engine.finish(scripted.broken), false, folder, &|_| {})?;
+        let result = self.conclude(&plan, scripted.engine.finish(scripted.broken), false, folder, &|_| {})?;
         // The empty plan would not repeat this run.
         folder.map(|folder| fs::remove_file(folder.join(files::PLAN))).transpose()?;
-        Ok(judged)
+        Ok(result)
     }
 }
 
@@ -72,7 +73,8 @@ impl<'a> Scripted<'a> {
 
     /// Lets time pass, and returns the messages between nodes that are due. Only the timers of `awake` fire, overdue ones included.
     pub fn pass(&mut self, time: Duration, awake: &[usize]) -> Vec<Held> {
-        let (until, mut held) = (self.engine.now + time, Vec::new());
+        let until = self.engine.now + time;
+        let mut held = Vec::new();
         awake.iter().for_each(|node| self.engine.schedule_wake(*node));
         while let Some(next) = self.engine.queue.first_entry().filter(|next| next.key().0 <= until) {
             self.engine.now = next.key().0;
@@ -110,7 +112,8 @@ impl<'a> Scripted<'a> {
 
     /// Has the first free client of this node make a request, if there is one.
     pub fn request(&mut self, node: usize, request: Value) {
-        let (nodes, clients) = (self.engine.test.nodes.len(), &self.engine.clients);
+        let nodes = self.engine.test.nodes.len();
+        let clients = &self.engine.clients;
         if let Some(client) = (nodes + node..clients.len()).step_by(nodes).find(|it| clients[*it].is_free()) {
             self.engine.call(client, request);
         }

@@ -22,10 +22,10 @@ impl Workload for Counter {
     }
 
     fn requests(&self, _: &Test) -> Requests {
-        let least = self.least;
+        let min = self.least;
         Box::new(move |random| match random.below(2) {
             0 => json!({"type": "read"}),
-            _ => json!({"type": "add", "delta": least + random.below((5 - least) as usize) as i64}),
+            _ => json!({"type": "add", "delta": min + random.below((5 - min) as usize) as i64}),
         })
     }
 
@@ -38,7 +38,8 @@ impl Workload for Counter {
     }
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
-        let (mut lowest, mut unsure) = (0, Vec::new());
+        let mut lowest = 0;
+        let mut unsure = Vec::new();
         // From each of these times on, the adds that have begun can give a sum from the first number to the second.
         let mut reach = vec![(Duration::ZERO, 0, 0)];
         for call in calls.iter().filter(|call| call.kind() == "add") {
@@ -47,8 +48,8 @@ impl Workload for Counter {
                 return findings.unknown.push("the plan has a delta that is not from -1000 to 1000".into());
             };
             if !matches!(call.outcome, Outcome::Failed(_)) {
-                let (_, least, most) = reach[reach.len() - 1];
-                reach.push((call.began, least + delta.min(0), most + delta.max(0)));
+                let (_, min, max) = reach[reach.len() - 1];
+                reach.push((call.began, min + delta.min(0), max + delta.max(0)));
             }
             match call.outcome {
                 Outcome::Ok => lowest += delta,
@@ -73,16 +74,15 @@ impl Workload for Counter {
                 findings.refused(index, "a value with a decimal point");
             }
             if !call.is_final {
-                let (_, least, most) = reach[reach.partition_point(|(began, ..)| *began <= call.ended) - 1];
-                if !(least..=most).contains(&value) {
-                    let text =
-                        || format!("a read returns {value}, and the adds so far give {least} to {most}");
+                let (_, min, max) = reach[reach.partition_point(|(began, ..)| *began <= call.ended) - 1];
+                if !(min..=max).contains(&value) {
+                    let text = || format!("a read returns {value}, and the adds so far give {min} to {max}");
                     findings.doubt("impossible read", &[index], &text);
                 }
                 continue;
             }
-            let place = value.checked_sub(lowest).and_then(|place| usize::try_from(place).ok());
-            if place.and_then(|place| possible.get(place)) != Some(&true) {
+            let position = value.checked_sub(lowest).and_then(|position| usize::try_from(position).ok());
+            if position.and_then(|position| possible.get(position)) != Some(&true) {
                 let sum = match possible.len() {
                     1 => format!("add up to {lowest}"),
                     sums => {
@@ -106,14 +106,16 @@ fn subset_sums(counts: &[usize]) -> Vec<bool> {
     let mut possible = vec![true];
     for (size, &count) in counts.iter().enumerate() {
         // Bundles of 1, 2, 4, … items and a rest make up every count, in logarithmically many passes.
-        let (mut left, mut bundle) = (count, 1);
+        let mut left = count;
+        let mut bundle = 1;
         while left > 0 {
             let step = size * bundle.min(left);
             possible.resize(possible.len() + step, false);
-            for place in (step..possible.len()).rev() {
-                possible[place] |= possible[place - step];
+            for index in (step..possible.len()).rev() {
+                possible[index] |= possible[index - step];
             }
-            (left, bundle) = (left.saturating_sub(bundle), 2 * bundle);
+            left = left.saturating_sub(bundle);
+            bundle = 2 * bundle;
         }
     }
     possible

@@ -27,7 +27,8 @@ impl Workload for Kafka {
     fn requests(&self, _: &Test) -> Requests {
         let mut keys = Keys::new(self.0.key_count.unwrap_or(10), self.0.max_writes_per_key);
         Box::new(move |random| {
-            let (choice, mut some) = (random.below(8), Vec::new());
+            let choice = random.below(8);
+            let mut some = Vec::new();
             if choice < 4 {
                 let (key, message) = keys.take(random);
                 return json!({"type": "send", "key": key.to_string(), "msg": message});
@@ -110,7 +111,8 @@ impl Consumer {
     fn drain(&mut self, keys: Vec<String>, most_retries: usize) -> Option<Value> {
         // The bound ends the test if a node makes up new messages for ever.
         let most_polls = 2000 + 20 * keys.len();
-        (self.draining, self.most_retries) = (Some((keys, most_polls)), most_retries);
+        self.draining = Some((keys, most_polls));
+        self.most_retries = most_retries;
         self.drain_next()
     }
 
@@ -156,7 +158,8 @@ impl Session for Consumer {
         if call.kind() != "poll" {
             return None;
         }
-        let (body, mut read) = (if call.is_ok("poll") { call.body() } else { Value::Null }, Map::new());
+        let body = if call.is_ok("poll") { call.body() } else { Value::Null };
+        let mut read = Map::new();
         for (key, next) in &mut self.offsets {
             let pairs = body["msgs"][key].as_array().into_iter().flatten();
             let last = pairs.filter_map(|pair| integer(&pair[0])).max();

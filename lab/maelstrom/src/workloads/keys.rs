@@ -20,8 +20,8 @@ impl Keys {
 
     /// Draws a key, and returns it with the number of this use, from 1.
     pub(super) fn take(&mut self, random: &mut Random) -> (u64, u64) {
-        let place = self.place(random);
-        let slot = &mut self.active[place];
+        let index = self.place(random);
+        let slot = &mut self.active[index];
         if slot.1 >= self.most_uses {
             *slot = (self.next, 0);
             self.next += 1;

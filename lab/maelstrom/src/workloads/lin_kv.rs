@@ -24,7 +24,9 @@ impl Workload for LinKv {
         let count = self.0.key_count.unwrap_or(test.clients.div_ceil(2 * test.nodes.len()));
         let mut keys = Keys::new(count, CALLS_PER_KEY);
         Box::new(move |random| {
-            let ((key, _), from, to) = (keys.take(random), random.below(5), random.below(5));
+            let (key, _) = keys.take(random);
+            let from = random.below(5);
+            let to = random.below(5);
             match random.below(6) {
                 0..3 => json!({"type": "read", "key": key}),
                 3 => json!({"type": "write", "key": key, "value": to}),
@@ -44,7 +46,8 @@ impl Workload for LinKv {
     fn check(&self, calls: &[Call], findings: &mut Findings) {
         // Maelstrom takes a failed `cas` for one that did nothing and saw nothing, so what it saw can only raise a doubt.
         for with_failed_cas in [false, true] {
-            let (mut indices, mut operations) = (Vec::new(), Vec::new());
+            let mut indices = Vec::new();
+            let mut operations = Vec::new();
             for (index, call) in calls.iter().enumerate() {
                 if let Some(operation) = operation(call, with_failed_cas) {
                     indices.push(index);

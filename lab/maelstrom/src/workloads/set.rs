@@ -45,7 +45,9 @@ impl Workload for Set {
     }
 
     fn requests(&self, _: &Test) -> Requests {
-        let (add, element, mut added) = (self.add, self.element, 0);
+        let add = self.add;
+        let element = self.element;
+        let mut added = 0;
         Box::new(move |random| {
             if random.below(2) == 0 {
                 return json!({"type": "read"});
@@ -64,7 +66,8 @@ impl Workload for Set {
     }
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
-        let (mut elements, mut places) = (Vec::new(), HashMap::new());
+        let mut elements = Vec::new();
+        let mut places = HashMap::new();
         for (index, call) in calls.iter().enumerate() {
             if let Some(value) = integer(&call.request[self.element]) {
                 if places.insert(value, elements.len()).is_some() {

@@ -116,12 +116,14 @@ impl Txn {
 
     /// Returns `None` if the reply does not repeat the request.
     fn transaction(&self, call: &Call) -> Option<Transaction> {
-        let (asked, body) = (call.request["txn"].as_array()?, call.body());
+        let asked = call.request["txn"].as_array()?;
+        let body = call.body();
         let is_ok = call.outcome == Outcome::Ok;
         let done = if is_ok { body["txn"].as_array().filter(|it| it.len() == asked.len())? } else { asked };
         let mut operations = Vec::new();
         for (asked, done) in asked.iter().zip(done) {
-            let (key, value) = (datum(&done[1]), done.get(2)?);
+            let key = datum(&done[1]);
+            let value = done.get(2)?;
             if done[0] != asked[0] || key != datum(&asked[1]) {
                 return None;
             }

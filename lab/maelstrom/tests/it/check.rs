@@ -51,7 +51,8 @@ fn check_within(workload: Name, nodes: usize, bounds: Bounds, program: fn(&mut T
         Ok(Box::new(move |message: &str, extra: &str| {
             let mut input: Value = serde_json::from_str(message).unwrap();
             input["synod"] = serde_json::from_str(&format!("{{{extra}}}")).unwrap();
-            let (state, steps_of_process) = (input["synod"]["state"].clone(), steps.replace(steps.get() + 1));
+            let state = input["synod"]["state"].clone();
+            let steps_of_process = steps.replace(steps.get() + 1);
             let mut turn = Turn { input, state, steps_of_process, step: Step::default(), has_exited: false };
             program(&mut turn);
             turn.step.done["state"] = turn.state;
@@ -93,7 +94,8 @@ fn insert(set: &mut Value, value: &Value) {
 
 /// The broadcast example of the two libraries.
 fn gossip(turn: &mut Turn) {
-    let (kind, src) = (turn.kind(), turn.input["src"].as_str().unwrap().to_owned());
+    let kind = turn.kind();
+    let src = turn.input["src"].as_str().unwrap().to_owned();
     let values = if kind == "broadcast" { vec![turn.field("message")] } else { list(&turn.field("values")) };
     match &*kind {
         "init" => {
@@ -183,7 +185,8 @@ fn loner(turn: &mut Turn) {
         return;
     }
     let mut log = list(&turn.state);
-    let (before, last) = (log.len(), log.last().cloned().unwrap_or_default());
+    let before = log.len();
+    let last = log.last().cloned().unwrap_or_default();
     let (reply, new) = match &*turn.kind() {
         "echo" => (json!({"echo": turn.field("echo")}), None),
         "generate" => (json!({"id": before}), Some(json!(0))),

@@ -137,8 +137,8 @@ fn a_program_that_cannot_start_gets_a_remedy() {
 #[track_caller]
 fn breaks(name: &str, options: &str, script: &str, code: i32, sentence: &str) {
     let folder = folder(name);
-    let (pipe, prepare) =
-        ("exec 3>alive; sleep 600 >/dev/null 2>&1 &", "mkfifo alive; echo ready >&2; cat alive");
+    let pipe = "exec 3>alive; sleep 600 >/dev/null 2>&1 &";
+    let prepare = "mkfifo alive; echo ready >&2; cat alive";
     fs::write(folder.join("node.sh"), format!("{pipe}{PRELUDE}{script}\n")).unwrap();
     // The reader of the pipe ends when the last process that holds the pipe has ended.
     let mut reader =

@@ -17,8 +17,8 @@ fn hello(millis: u64, client: usize) -> Planned {
     request(millis, client, json!({"type": "echo", "echo": "hello"}))
 }
 
-fn outcomes(judged: &CheckedRun) -> Vec<Outcome> {
-    judged.run.calls.iter().map(|call| call.outcome).collect()
+fn outcomes(result: &CheckedRun) -> Vec<Outcome> {
+    result.run.calls.iter().map(|call| call.outcome).collect()
 }
 
 /// Each node sends one message to each peer during the fault. Returns the messages that arrived, like "01" for n0 to n1.
@@ -61,10 +61,10 @@ fn a_pause_holds_requests_and_a_kill_loses_them() {
         fault(250, 300, Fault::Kill(vec![0])),
         hello(500, 1),
     ];
-    let judged = play(&test(Name::Echo, 1), &Plan { items, end: 600 * MS }, echo);
-    valid(&judged);
-    assert_eq!(outcomes(&judged), [Outcome::Ok, Outcome::Unknown, Outcome::Ok]);
-    assert_eq!(judged.run.calls[0].ended.as_millis(), 100);
+    let result = play(&test(Name::Echo, 1), &Plan { items, end: 600 * MS }, echo);
+    valid(&result);
+    assert_eq!(outcomes(&result), [Outcome::Ok, Outcome::Unknown, Outcome::Ok]);
+    assert_eq!(result.run.calls[0].ended.as_millis(), 100);
 }
 
 #[test]
@@ -81,9 +81,9 @@ fn a_node_that_is_killed_during_its_setup_gets_its_topology_again() {
         let again = Planned { at: 2 * MS + micros, ..fault(0, 5, Fault::Kill(vec![0])) };
         let broadcast = request(10, 0, json!({"type": "broadcast", "message": 1}));
         let plan = Plan { items: vec![fault(1, 2, Fault::Kill(vec![0])), again, broadcast], end: 20 * MS };
-        let judged = play(&test(Name::Broadcast, 4), &plan, forward);
-        valid(&judged);
-        assert_eq!(judged.run.traffic.links[0], [0, 1, 1, 0], "n0 knows its neighbours in the grid");
+        let result = play(&test(Name::Broadcast, 4), &plan, forward);
+        valid(&result);
+        assert_eq!(result.run.traffic.links[0], [0, 1, 1, 0], "n0 knows its neighbours in the grid");
     }
 }
 
@@ -98,10 +98,10 @@ fn a_late_reply_does_not_answer_the_next_request() {
     test.clients = 1;
     // The second request finds the client busy, and is left out.
     let plan = Plan { items: vec![hello(0, 0), hello(1000, 0), hello(5500, 0)], end: 6000 * MS };
-    let judged = play(&test, &plan, slow);
-    assert_eq!(outcomes(&judged), [Outcome::Unknown; 2]);
-    assert_ne!(judged.run.calls[0].process, judged.run.calls[1].process);
-    assert_snapshot!(labelled(&judged.explain(&test), "note:"), @r#"note: clients ignored 1 of the replies; a reply of n0 to c2 came after the timeout, or after another reply: {"echo":"hello","in_reply_to":1,"type":"echo_ok"}"#);
+    let result = play(&test, &plan, slow);
+    assert_eq!(outcomes(&result), [Outcome::Unknown; 2]);
+    assert_ne!(result.run.calls[0].process, result.run.calls[1].process);
+    assert_snapshot!(labelled(&result.explain(&test), "note:"), @r#"note: clients ignored 1 of the replies; a reply of n0 to c2 came after the timeout, or after another reply: {"echo":"hello","in_reply_to":1,"type":"echo_ok"}"#);
 }
 
 #[test]
@@ -109,35 +109,35 @@ fn a_client_that_waits_at_the_end_still_makes_its_final_read() {
     let mut test = test(Name::Broadcast, 1);
     test.clients = 1;
     let items = [0, 1].map(|value| request(value, 0, json!({"type": "broadcast", "message": value}))).into();
-    let judged = play(&test, &Plan { items, end: MS }, |node| {
+    let result = play(&test, &Plan { items, end: MS }, |node| {
         if node.body["message"] != 1 {
             forward(node);
         }
     });
-    valid(&judged);
-    assert_eq!(outcomes(&judged), [Outcome::Ok, Outcome::Unknown, Outcome::Ok]);
+    valid(&result);
+    assert_eq!(outcomes(&result), [Outcome::Ok, Outcome::Unknown, Outcome::Ok]);
 }
 
 #[test]
 fn a_jump_of_the_clock_brings_a_timer_forward() {
     let plan = Plan { items: vec![hello(0, 0), fault(10, 10, Fault::Clock(0, 900))], end: 20 * MS };
-    let judged = play(&test(Name::Echo, 1), &plan, |node| match &*node.kind() {
+    let result = play(&test(Name::Echo, 1), &plan, |node| match &*node.kind() {
         "tick" => node.send("c2", &json!({"type": "echo_ok", "in_reply_to": 1, "echo": "hello"})),
         _ => node.wake_in(1000),
     });
-    assert_eq!(judged.run.calls[0].ended.as_millis(), 100);
+    assert_eq!(result.run.calls[0].ended.as_millis(), 100);
 }
 
 #[test]
 fn a_snapshot_replaces_the_records_before_it() {
     let mut items: Vec<Planned> = (0..3).map(|at| hello(at, 0)).collect();
     items.extend([fault(5, 6, Fault::Kill(vec![0])), hello(10, 0)]);
-    let judged = play(&test(Name::Echo, 1), &Plan { items, end: 20 * MS }, |node| {
+    let result = play(&test(Name::Echo, 1), &Plan { items, end: 20 * MS }, |node| {
         let record = ["1", r#"{"synod_snapshot":2}"#, "3"][node.count("n") as usize - 1];
         node.output.records.push(record.into());
         node.reply(json!({"echo": node.records.join(" ")}));
     });
-    assert_eq!(judged.run.calls[3].body()["echo"], r#"{"synod_snapshot":2} 3"#);
+    assert_eq!(result.run.calls[3].body()["echo"], r#"{"synod_snapshot":2} 3"#);
 }
 
 #[test]
@@ -145,12 +145,12 @@ fn a_seed_repeats_under_all_faults() {
     use Nemesis::{Clock, Delay, Duplicate, Kill, Loss, OneWay, Partition, Pause};
     let digest = |seed| {
         let mut test = test(Name::Broadcast, 5);
-        (test.seed, test.nemeses) =
-            (seed, vec![Partition, Kill, Pause, OneWay, Loss, Duplicate, Delay, Clock]);
+        test.seed = seed;
+        test.nemeses = vec![Partition, Kill, Pause, OneWay, Loss, Duplicate, Delay, Clock];
         test.timing = Timing::Seeded;
-        let judged = run(&test, forward);
-        assert!(judged.run.broken.is_none());
-        judged.run.digest
+        let result = run(&test, forward);
+        assert!(result.run.broken.is_none());
+        result.run.digest
     };
     let digests = [1, 1, 2, 3, 4].map(digest);
     assert!(digests[0] == digests[1] && digests[1] != digests[2]);
@@ -177,8 +177,8 @@ fn seeded_timing_spreads_a_burst_and_keeps_its_order() {
 fn a_run_keeps_a_bounded_amount_of_messages() {
     let mut test = test(Name::Echo, 2);
     test.most_kept_bytes = 1 << 20;
-    let is_flood = |test: &Test, judged: CheckedRun| {
-        judged.verdict == Verdict::Broken && judged.explain(test).contains("may take 1 MiB")
+    let is_flood = |test: &Test, result: CheckedRun| {
+        result.verdict == Verdict::Broken && result.explain(test).contains("may take 1 MiB")
     };
     let chatty = |node: &mut Node| {
         if node.kind() == "echo" {
@@ -202,7 +202,8 @@ fn a_run_keeps_a_bounded_amount_of_messages() {
 fn odd_messages_between_nodes_cost_neither_the_verdict_nor_the_film() {
     let nested = |depth: usize| format!("{}{}", "[".repeat(depth), "]".repeat(depth));
     for odd in [nested(125), nested(500), "1e999".into(), r#""\ud800""#.into(), "\r1".into()] {
-        let (folder, plan) = (folder("odd"), Plan { items: vec![hello(0, 0)], end: 5 * MS });
+        let folder = folder("odd");
+        let plan = Plan { items: vec![hello(0, 0)], end: 5 * MS };
         let report = investigate(&test(Name::Echo, 2), &plan, Some(&folder), move |node| {
             if node.kind() == "echo" {
                 node.print("n1", &format!(r#"{{"type":"odd","odd":{odd}}}"#));

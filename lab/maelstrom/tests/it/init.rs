@@ -21,7 +21,8 @@ struct SlowStarter {
 
 impl Program for SlowStarter {
     fn step(&mut self, now: Duration, line: Option<&str>) -> Result<Output, Stopped> {
-        let (input, mut output): (Value, _) = (line.unwrap_or("null").parse().unwrap(), Output::default());
+        let input: Value = line.unwrap_or("null").parse().unwrap();
+        let mut output = Output::default();
         if self.init.is_null() {
             self.init = input.clone();
         }
@@ -63,7 +64,8 @@ fn restart(test: &Test, asks: Option<&'static str>) -> Run {
 fn a_starting_node_gets_only_what_it_asks_for() {
     let mut test = test(Name::Echo, 2);
     for timing in [Timing::Fixed, Timing::Seeded] {
-        (test.timing, test.waits_for_init) = (timing, true);
+        test.timing = timing;
+        test.waits_for_init = true;
         for asks in [None, Some("lin-kv"), Some("peer")] {
             let run = restart(&test, asks);
             assert!(run.broken.is_none() && run.traffic.links[0][1] > 20, "{asks:?}: {:?}", run.broken);
@@ -76,8 +78,9 @@ fn a_starting_node_gets_only_what_it_asks_for() {
 #[test]
 fn messages_that_waited_arrive_in_their_order() {
     let mut test = test(Name::Broadcast, 3);
-    (test.timing, test.waits_for_init) = (Timing::Seeded, true);
-    let judged = play(&test, &Plan { items: Vec::new(), end: MS }, |node| match &*node.kind() {
+    test.timing = Timing::Seeded;
+    test.waits_for_init = true;
+    let result = play(&test, &Plan { items: Vec::new(), end: MS }, |node| match &*node.kind() {
         "topology" => {
             for (peer, number) in node.peers.clone().iter().flat_map(|peer| [(peer, 1), (peer, 2)]) {
                 node.send(peer, &json!({"type": "hello", "number": number}));
@@ -90,12 +93,13 @@ fn messages_that_waited_arrive_in_their_order() {
             node.reply(json!({"messages": []}));
         }
     });
-    assert!(judged.run.broken.is_none() && !judged.run.calls.is_empty());
+    assert!(result.run.broken.is_none() && !result.run.calls.is_empty());
 }
 
 #[test]
 fn a_plan_says_whether_messages_waited() {
-    let (mut test, folder) = (test(Name::Echo, 1), folder("waits-for-init"));
+    let mut test = test(Name::Echo, 1);
+    let folder = folder("waits-for-init");
     for waits in [true, false] {
         test.waits_for_init = waits;
         crate::node::investigate(&test, &Plan::draw(&test), Some(&folder), crate::workloads::echo);

@@ -6,7 +6,8 @@ use crate::node::{Node, doubted, invalid, list, run, test, unknown, valid};
 
 /// Keeps logs whose offsets have gaps. A poll returns at most three messages of a log.
 fn answer(node: &mut Node) -> Value {
-    let (body, mut found) = (node.body.clone(), json!({}));
+    let body = node.body.clone();
+    let mut found = json!({});
     let offsets = body["offsets"].as_object().into_iter().flatten();
     match &*node.kind() {
         "send" => {
@@ -52,10 +53,10 @@ fn log_of_send(node: &mut Node) -> &mut Vec<Value> {
 
 #[test]
 fn a_right_log_is_valid() {
-    let judged = with("poll", |_, _| {});
-    valid(&judged);
+    let result = with("poll", |_, _| {});
+    valid(&result);
     for kind in ["send", "poll", "commit_offsets", "list_committed_offsets"] {
-        assert!(judged.run.calls.iter().filter(|call| call.is_ok(kind)).count() > 10, "{kind}");
+        assert!(result.run.calls.iter().filter(|call| call.is_ok(kind)).count() > 10, "{kind}");
     }
 }
 
@@ -71,11 +72,11 @@ fn polls_may_be_stale_or_refused_for_a_while() {
 
 #[test]
 fn nodes_that_do_not_share_their_logs_put_two_messages_at_one_offset() {
-    let judged = run(&test(Name::Kafka, 2), |node| {
+    let result = run(&test(Name::Kafka, 2), |node| {
         let reply = answer(node);
         node.reply(reply);
     });
-    invalid(&judged, "two messages at one offset");
+    invalid(&result, "two messages at one offset");
 }
 
 #[test]
@@ -116,22 +117,22 @@ fn errors_of_polls_are_found() {
 
 #[test]
 fn a_log_that_loses_its_end_is_invalid() {
-    let judged = with("send", |node, _| {
+    let result = with("send", |node, _| {
         if node.body["msg"] == 16 {
             log_of_send(node).pop();
         }
     });
-    invalid(&judged, "unseen message");
+    invalid(&result, "unseen message");
 }
 
 #[test]
 fn logs_that_cannot_be_read_at_the_end_are_not_valid() {
-    let judged = with("poll", |node, reply| {
+    let result = with("poll", |node, reply| {
         if node.now.as_secs() >= 3 {
             *reply = json!({"type": "error", "code": 11});
         }
     });
-    unknown(&judged, "the final polls failed");
+    unknown(&result, "the final polls failed");
 }
 
 /// The final polls begin at second 14.
@@ -153,15 +154,16 @@ fn the_final_polls_go_on_for_ten_seconds() {
 #[test]
 fn the_final_polls_end_even_if_the_log_does_not() {
     let mut test = test(Name::Kafka, 1);
-    (test.rate, test.clients) = (2.0, 1);
-    let judged = run(&test, |node| {
+    test.rate = 2.0;
+    test.clients = 1;
+    let result = run(&test, |node| {
         let mut reply = answer(node);
         if let Some((key, from)) = node.body["offsets"].as_object().and_then(|it| it.iter().next()) {
             reply["msgs"] = json!({key: [[from, -1]]});
         }
         node.reply(reply);
     });
-    invalid(&judged, "invented message");
+    invalid(&result, "invented message");
 }
 
 #[test]

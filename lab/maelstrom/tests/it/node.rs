@@ -97,8 +97,9 @@ impl Program for Running {
             }
         };
         assert!(node.now <= now, "a node's clock never goes back");
-        (node.now, node.src, node.body) =
-            (now, input["src"].as_str().unwrap_or("").into(), input["body"].take());
+        node.now = now;
+        node.src = input["src"].as_str().unwrap_or("").into();
+        node.body = input["body"].take();
         if node.kind() == "init" {
             node.id = node.body["node_id"].as_str().unwrap().into();
             node.peers = serde_json::from_value(node.body["node_ids"].clone()).unwrap();
@@ -127,8 +128,11 @@ pub(crate) fn test(workload: Name, nodes: usize) -> Test {
 
 pub(crate) fn test_with(workload: Name, options: Options, nodes: usize) -> Test {
     let mut test = Test::new(vec!["node".into()], workload.with(options), nodes);
-    (test.time_limit, test.rate, test.clients) = (Duration::from_secs(4), 50.0, 2 * nodes);
-    (test.nemesis_interval, test.shrink_for) = (Duration::from_secs(1), Duration::from_secs(3600));
+    test.time_limit = Duration::from_secs(4);
+    test.rate = 50.0;
+    test.clients = 2 * nodes;
+    test.nemesis_interval = Duration::from_secs(1);
+    test.shrink_for = Duration::from_secs(3600);
     test
 }
 
@@ -149,7 +153,9 @@ pub(crate) fn investigate(
 ) -> Report {
     let start = starter(Rc::new(handler));
     let first = test.play(plan, Some(&start), folder, &|_| {}).unwrap();
-    let (why, took, folder) = (String::new(), Duration::ZERO, folder.map(Path::to_owned));
+    let why = String::new();
+    let took = Duration::ZERO;
+    let folder = folder.map(Path::to_owned);
     let mut report = Report { mode: Mode::Stepped, why, first, took, repeated: None, shrunk: None, folder };
     test.follow_up(&mut report, Some(&start), &|_| {}).unwrap();
     report
@@ -173,26 +179,26 @@ pub(crate) fn folder(name: &str) -> PathBuf {
 
 /// Requires a valid run without a warning.
 #[track_caller]
-pub(crate) fn valid(judged: &CheckedRun) {
-    let is_clean = judged.verdict == Verdict::Valid && judged.findings.doubts.is_empty();
-    assert!(is_clean, "{:?} {:?}", judged.findings, judged.run.broken);
+pub(crate) fn valid(result: &CheckedRun) {
+    let is_clean = result.verdict == Verdict::Valid && result.findings.doubts.is_empty();
+    assert!(is_clean, "{:?} {:?}", result.findings, result.run.broken);
 }
 
 #[track_caller]
-pub(crate) fn invalid(judged: &CheckedRun, kind: &str) {
-    let is_found = judged.findings.violations.iter().any(|finding| finding.kind == kind);
-    assert!(judged.verdict == Verdict::Invalid && is_found, "{:?}", judged.findings);
+pub(crate) fn invalid(result: &CheckedRun, kind: &str) {
+    let is_found = result.findings.violations.iter().any(|finding| finding.kind == kind);
+    assert!(result.verdict == Verdict::Invalid && is_found, "{:?}", result.findings);
 }
 
 /// Requires a valid run with this warning.
 #[track_caller]
-pub(crate) fn doubted(judged: &CheckedRun, kind: &str) {
-    let is_found = judged.findings.doubts.iter().any(|finding| finding.kind == kind);
-    assert!(judged.verdict == Verdict::Valid && is_found, "{:?}", judged.findings);
+pub(crate) fn doubted(result: &CheckedRun, kind: &str) {
+    let is_found = result.findings.doubts.iter().any(|finding| finding.kind == kind);
+    assert!(result.verdict == Verdict::Valid && is_found, "{:?}", result.findings);
 }
 
 #[track_caller]
-pub(crate) fn unknown(judged: &CheckedRun, words: &str) {
-    let is_found = judged.findings.unknown.iter().any(|reason| reason.contains(words));
-    assert!(judged.verdict == Verdict::Unknown && is_found, "{:?}", judged.findings);
+pub(crate) fn unknown(result: &CheckedRun, words: &str) {
+    let is_found = result.findings.unknown.iter().any(|reason| reason.contains(words));
+    assert!(result.verdict == Verdict::Unknown && is_found, "{:?}", result.findings);
 }

@@ -13,9 +13,11 @@ use crate::{
 
 #[test]
 fn a_counter_in_memory_fails_under_kill_and_shrinks_to_three_items() {
-    let (mut test, folder) = (test(Name::UniqueIds, 3), folder("shrink"));
+    let mut test = test(Name::UniqueIds, 3);
+    let folder = folder("shrink");
     test.nemeses = vec![Nemesis::Kill];
-    (test.time_limit, test.rate) = (Duration::from_secs(20), 10.0);
+    test.time_limit = Duration::from_secs(20);
+    test.rate = 10.0;
     let report = investigate(&test, &Plan::draw(&test), Some(&folder), ids);
     invalid(&report.first, "duplicate id");
     assert_eq!(report.repeated, Some(Repeated::Exactly));
@@ -53,8 +55,10 @@ fn shrinking_says_when_its_time_is_over() {
 #[test]
 fn a_test_of_the_challenges_has_a_partition_of_five_seconds() {
     let mut test = test(Name::Broadcast, 5);
-    (test.nemeses, test.rate) = (vec![Nemesis::Partition], 0.0);
-    (test.time_limit, test.nemesis_interval) = (Duration::from_secs(20), Duration::from_secs(10));
+    test.nemeses = vec![Nemesis::Partition];
+    test.rate = 0.0;
+    test.time_limit = Duration::from_secs(20);
+    test.nemesis_interval = Duration::from_secs(10);
     for seed in 0..100 {
         test.seed = seed;
         let first = &Plan::draw(&test).items[0];
@@ -67,7 +71,8 @@ fn a_test_of_the_challenges_has_a_partition_of_five_seconds() {
 
 #[test]
 fn a_failure_that_does_not_repeat_is_not_shrunk() {
-    let (test, steps) = (test(Name::Echo, 1), Cell::new(0));
+    let test = test(Name::Echo, 1);
+    let steps = Cell::new(0);
     let report = investigate(&test, &Plan::draw(&test), None, move |node| {
         if steps.replace(steps.get() + 1) == 7 { node.refuse(11) } else { echo(node) }
     });

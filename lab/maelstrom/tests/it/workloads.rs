@@ -20,12 +20,12 @@ fn echo_needs_each_payload_back() {
     valid(&run(&test, echo));
     invalid(&run(&test, |node| node.reply(json!({"echo": "hello"}))), "wrong echo");
     invalid(&run(&test, |node| if node.count("n") == 7 { node.refuse(11) } else { echo(node) }), "no echo");
-    let judged = run(&test, |node| {
+    let result = run(&test, |node| {
         if node.count("n") != 7 {
             echo(node);
         }
     });
-    invalid(&judged, "no reply");
+    invalid(&result, "no reply");
 }
 
 #[test]
@@ -102,8 +102,8 @@ fn ids_are_unique_over_all_nodes() {
 fn ids_of_more_than_64_bits_are_not_rounded() {
     let wide = |period: u64| {
         move |node: &mut Node| {
-            let (id, to) =
-                ((1_u128 << 100) + u128::from(node.count("n") % period), node.body["msg_id"].clone());
+            let id = (1_u128 << 100) + u128::from(node.count("n") % period);
+            let to = node.body["msg_id"].clone();
             node.print(
                 &node.src.clone(),
                 &format!(r#"{{"type":"generate_ok","in_reply_to":{to},"id":{id}}}"#),
@@ -176,7 +176,8 @@ fn replica(field: &'static str, view: fn(Vec<Value>) -> Value) -> impl Fn(&mut N
 
 fn partitioned(workload: Name) -> Test {
     let mut test = test(workload, 3);
-    (test.nemeses, test.rate) = (vec![Nemesis::Partition], 20.0);
+    test.nemeses = vec![Nemesis::Partition];
+    test.rate = 20.0;
     test
 }
 
@@ -192,10 +193,12 @@ fn broadcast_needs_retries_under_partitions() {
 fn plain_forwarding_takes_the_messages_of_the_tutorial() {
     for (topology, expected) in [(Topology::Grid, 27.8), (Topology::Line, 12.0), (Topology::Tree4, 12.0)] {
         let mut test = test(Name::Broadcast, 25);
-        (test.topology, test.rate, test.clients) = (topology, 100.0, 25);
-        let judged = run(&test, forward);
-        valid(&judged);
-        let messages = judged.messages_per_operation();
+        test.topology = topology;
+        test.rate = 100.0;
+        test.clients = 25;
+        let result = run(&test, forward);
+        valid(&result);
+        let messages = result.messages_per_operation();
         assert!((messages / expected - 1.0).abs() < 0.1, "{topology:?}: {messages}");
     }
 }
@@ -206,8 +209,8 @@ fn the_stable_latency_ends_with_the_last_read_that_lacks_the_value() {
     test.latency = Duration::from_millis(100);
     let mut items = vec![request(0, 0, json!({"type": "broadcast", "message": 7}))];
     items.extend([30, 90, 120].map(|at| request(at, 1, json!({"type": "read"}))));
-    let judged = play(&test, &Plan { items, end: 200 * MS }, forward);
-    assert_eq!(judged.findings.figures["stable_latency_ms"]["max"], 89.6);
+    let result = play(&test, &Plan { items, end: 200 * MS }, forward);
+    assert_eq!(result.findings.figures["stable_latency_ms"]["max"], 89.6);
 }
 
 #[test]
@@ -289,7 +292,8 @@ fn proxy(service: &'static str) -> impl Fn(&mut Node) {
 #[test]
 fn only_the_service_lin_kv_is_linearizable() {
     let mut test = test(Name::LinKv, 3);
-    (test.latency, test.availability) = (Duration::from_millis(10), Some(1.0));
+    test.latency = Duration::from_millis(10);
+    test.availability = Some(1.0);
     test.nemeses = vec![Nemesis::Partition, Nemesis::Loss];
     valid(&run(&test, proxy("lin-kv")));
     invalid(&run(&test, proxy("seq-kv")), "not linearizable");
@@ -369,16 +373,16 @@ fn a_missing_register_may_read_as_zero_and_as_nothing_else() {
 #[test]
 fn a_database_that_stores_nothing_is_not_valid() {
     let test = transactions(Name::TxnRwRegister, "read-committed", 1);
-    let judged = run(&test, |node| node.reply(json!({"txn": node.body["txn"]})));
-    unknown(&judged, "no transaction read what another one wrote");
-    assert_eq!(judged.findings.doubts[0].kind, "own write unseen");
+    let result = run(&test, |node| node.reply(json!({"txn": node.body["txn"]})));
+    unknown(&result, "no transaction read what another one wrote");
+    assert_eq!(result.findings.doubts[0].kind, "own write unseen");
 }
 
 #[test]
 fn each_property_has_a_verdict_of_its_own() {
     let test = test(Name::Echo, 1);
-    let verdicts = |judged: synod_lab_maelstrom::CheckedRun| {
-        let all = serde_json::to_value(judged.verdicts(&test)).expect("verdicts are JSON");
+    let verdicts = |result: synod_lab_maelstrom::CheckedRun| {
+        let all = serde_json::to_value(result.verdicts(&test)).expect("verdicts are JSON");
         let line = |it: &Value| format!("{} {}", it["property"], it["verdict"]).replace('"', "");
         all.as_array().into_iter().flatten().map(line).collect::<Vec<_>>().join(", ")
     };

@@ -71,7 +71,9 @@ impl Session {
         let message = message.trim_end();
         let open = message.strip_suffix('}').unwrap_or(message);
         self.process.send(&format!("{open},\"synod\":{{{extra}}}}}"));
-        let (began, mut step, mut bytes) = (Instant::now(), Step::default(), 0);
+        let began = Instant::now();
+        let mut step = Step::default();
+        let mut bytes = 0;
         for _ in 0..MOST_LINES {
             let line = match self.printed.recv_timeout(self.step_timeout.saturating_sub(began.elapsed())) {
                 Ok(Printed::Line(line)) if bytes + line.len() <= MOST_BYTES => line,
@@ -110,9 +112,9 @@ impl Step {
                     let ms = ms.as_f64().filter(|ms| (0.0..=MAX_MS).contains(ms))?;
                     Some(Duration::from_nanos((ms * 1e6).round() as u64))
                 };
-                let least = &body["min_ms"];
-                let range = delay(least).zip(delay(body.get("max_ms").unwrap_or(least)));
-                let range = range.filter(|(least, most)| least <= most);
+                let min = &body["min_ms"];
+                let range = delay(min).zip(delay(body.get("max_ms").unwrap_or(min)));
+                let range = range.filter(|(min, max)| min <= max);
                 let range = range.ok_or("does not have 0 <= `min_ms` <= `max_ms` <= 1e12")?;
                 self.timers.push(Timer { name: name()?, delay: Some(range) });
             }

@@ -108,7 +108,8 @@ pub(super) fn available() -> Result<(), String> {
 pub(super) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
     let (streams, ends) = streams::Streams::new(launch.stderr.as_deref()).map_err(Stopped::NotStarted)?;
     let group = launcher::spawn(launch, ends).map_err(Stopped::NotStarted)?;
-    let (first, mut random) = (group.leader, Random(launch.seed));
+    let first = group.leader;
+    let mut random = Random(launch.seed);
     let mut traced = Traced {
         group,
         streams,

@@ -80,7 +80,8 @@ fn the_seed_decides_delays_and_random_numbers() {
         assert!((ms(105)..=ms(205)).contains(&output.wake.unwrap()));
         (output.wake, inputs(&output)[0]["synod"]["seed"].as_u64().unwrap())
     };
-    let (first, other) = (draws(1), draws(2));
+    let first = draws(1);
+    let other = draws(2);
     assert_eq!(first, draws(1));
     assert!(first.0 != other.0 && first.1 != other.1);
 }
@@ -91,7 +92,8 @@ fn the_next_life_gets_the_records_since_the_last_snapshot() {
         let records = init(&mirror(bodies)).unwrap().1.records;
         inputs(&init(&Launch { records, ..mirror(&[]) }).unwrap().1)[0]["synod"]["records"].clone()
     };
-    let (one, two) = (r#""type":"record","value":1"#, r#""type":"record","value":{"a":null}"#);
+    let one = r#""type":"record","value":1"#;
+    let two = r#""type":"record","value":{"a":null}"#;
     assert_eq!(next_life(&[]), json!([]));
     assert_eq!(next_life(&[one, two]), json!([1, {"a": null}]));
     let snapshot = r#""type":"snapshot","value":{"b":[2]}"#;

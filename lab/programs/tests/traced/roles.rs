@@ -87,7 +87,8 @@ fn threads() {
             let mut bytes = [0; 4];
             File::open("/dev/urandom").unwrap().read_exact(&mut bytes).unwrap();
             pause(u64::from(bytes[0]));
-            let (order, now) = ((0..8).collect::<HashSet<_>>(), UNIX_EPOCH.elapsed().unwrap());
+            let order = (0..8).collect::<HashSet<_>>();
+            let now = UNIX_EPOCH.elapsed().unwrap();
             println!("{line} {index} | {bytes:?} | {order:?} | {} | {} {now:?}", process::id(), parent_id());
         };
         thread::scope(|scope| (0..4).for_each(|index| _ = scope.spawn(move || answer(index))));
@@ -96,7 +97,8 @@ fn threads() {
 
 /// Waits for stdin in each of the three ways: once in vain, and once with success.
 fn waits() {
-    let (stdin, mut byte) = (io::stdin(), [0; 2]);
+    let stdin = io::stdin();
+    let mut byte = [0; 2];
     let epoll = Epoll::new(EpollCreateFlags::empty()).unwrap();
     epoll.add(&stdin, EpollEvent::new(EpollFlags::EPOLLIN, 0)).unwrap();
     println!("{} {}", UNIX_EPOCH.elapsed().unwrap().as_secs(), thread::available_parallelism().unwrap());
@@ -132,7 +134,9 @@ fn timerfd() {
 
 /// One thread blocks on an eventfd, a socket and a pipe, while the other sends more than they hold.
 fn channels() {
-    let (event, sockets, pipe) = (EventFd::new().unwrap(), UnixStream::pair().unwrap(), io::pipe().unwrap());
+    let event = EventFd::new().unwrap();
+    let sockets = UnixStream::pair().unwrap();
+    let pipe = io::pipe().unwrap();
     let bytes: Vec<u8> = (0..=250).collect::<Vec<_>>().repeat(2000);
     thread::scope(|scope| {
         scope.spawn(|| {

@@ -64,7 +64,8 @@ impl<'a> Chains<'a> {
         let mut links =
             Links { readers: vec![(NONE, NONE); count], next_reader: vec![NONE; operations.len()] };
         // Each block begins with one of these.
-        let (mut first, mut unseen_swaps) = (Vec::new(), Vec::new());
+        let mut first = Vec::new();
+        let mut unseen_swaps = Vec::new();
         for (local, &effect) in (0..).zip(&versions.effects) {
             let is_open = operations.get(local).is_open();
             match effect {
@@ -165,7 +166,8 @@ impl<'a> Chains<'a> {
         start: usize,
         (finds, initial): (u32, u32),
     ) -> Result<(), Impossible> {
-        let (mut first_return, mut last_call) = (u64::MAX, 0);
+        let mut first_return = u64::MAX;
+        let mut last_call = 0;
         for &local in &self.order[start..] {
             let operation = operations.get(local);
             if operation.returned < last_call {

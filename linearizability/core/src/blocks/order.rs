@@ -11,8 +11,8 @@ impl Blocks<'_> {
     /// Returns an order of the operations, if the failed swaps fit into this order of the blocks.
     pub(super) fn linearization(&self, order: &[u32]) -> Option<Vec<u32>> {
         let mut operations = Vec::with_capacity(self.operations.len());
-        for &place in order {
-            match self.timeline.parts[place as usize] {
+        for &index in order {
+            match self.timeline.parts[index as usize] {
                 Part::Whole(block) => operations.extend(self.members_of(block)),
                 Part::First(block) => operations.extend(self.members_of(block).first()),
                 Part::Rest(block) => operations.extend(&self.members_of(block)[1..]),
@@ -37,11 +37,11 @@ impl Blocks<'_> {
         places.sort_unstable();
         let mut order = Vec::with_capacity(operations.len() + places.len());
         let mut rest = places.into_iter().peekable();
-        for place in 0..=operations.len() {
-            while let Some((_, miss)) = rest.next_if(|&(here, _)| here == place) {
+        for index in 0..=operations.len() {
+            while let Some((_, miss)) = rest.next_if(|&(here, _)| here == index) {
                 order.push(miss);
             }
-            order.extend(operations.get(place));
+            order.extend(operations.get(index));
         }
         Some(order)
     }
@@ -59,7 +59,8 @@ impl Found {
     fn new(blocks: &Blocks<'_>, operations: &[u32]) -> Self {
         let mut versions = Vec::with_capacity(operations.len() + 1);
         let mut moments = Vec::with_capacity(operations.len());
-        let (mut version, mut moment) = (INITIAL, 0);
+        let mut version = INITIAL;
+        let mut moment = 0;
         for &local in operations {
             versions.push(version);
             version = blocks.versions.left_by(local).unwrap_or(version);

@@ -71,7 +71,8 @@ fn spoilt(history: &History, random: &mut Random) -> History {
     };
     let telling = (0..operations.len()).filter(tells).collect::<Vec<_>>();
     let mut pick = || telling.get(random.below(telling.len().max(1) as u64) as usize).copied().unwrap_or(0);
-    let (one, other) = (pick(), pick());
+    let one = pick();
+    let other = pick();
     let spoilt = match (answer(&operations[one]), answer(&operations[other])) {
         (Some(Output::Bool(was_set)), _) => Some(Output::Bool(!was_set)),
         (Some(Output::Null | Output::Value(_)), Some(other @ (Output::Null | Output::Value(_)))) => {
@@ -94,7 +95,8 @@ fn spoilt(history: &History, random: &mut Random) -> History {
 fn blocks_agree_with_single_operations() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse().expect("a number"));
     let count = asked.unwrap_or(2_000);
-    let (mut verdicts, mut told) = ([0, 0, 0], 0);
+    let mut verdicts = [0, 0, 0];
+    let mut told = 0;
     for seed in 0..count {
         let mut random = Random::new(seed);
         let operations = 4 + random.below(26);

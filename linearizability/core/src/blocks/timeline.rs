@@ -54,7 +54,8 @@ impl Timeline {
         wants_tight: bool,
     ) -> Result<Self, Impossible> {
         let zones = Zones::new(chains)?;
-        let (mut loose, mut tight) = (Vec::new(), Vec::new());
+        let mut loose = Vec::new();
+        let mut tight = Vec::new();
         let overwritten = Overwritten::new(chains);
         for &miss in &chains.misses {
             let fits = fits_anywhere(operations, chains, &zones, &overwritten, miss)?;
@@ -158,18 +159,18 @@ impl Near {
 
     /// Returns whether one of them can take effect between these moments.
     fn any(&self, from: u64, until: u64) -> bool {
-        let place = self.0.partition_point(|&(returned, _)| returned < from);
-        self.0.get(place).is_some_and(|&(_, call)| call <= until)
+        let index = self.0.partition_point(|&(returned, _)| returned < from);
+        self.0.get(index).is_some_and(|&(_, call)| call <= until)
     }
 }
 
 /// Sorts pairs, and replaces each second number with the minimum of its suffix.
 fn with_least_since(mut pairs: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
     pairs.sort_unstable();
-    let mut least = u64::MAX;
+    let mut min = u64::MAX;
     for (_, number) in pairs.iter_mut().rev() {
-        least = least.min(*number);
-        *number = least;
+        min = min.min(*number);
+        *number = min;
     }
     pairs
 }
@@ -227,7 +228,8 @@ impl Zones {
             (0..chains.blocks.len() as u32).filter(|&number| block(number).has_zone()).collect::<Vec<_>>();
         zones.sort_unstable_by_key(|&number| (block(number).first_return, block(number).last_call, number));
         for pair in zones.windows(2) {
-            let (earlier, later) = (block(pair[0]), block(pair[1]));
+            let earlier = block(pair[0]);
+            let later = block(pair[1]);
             if later.first_return < earlier.last_call {
                 return Err(Impossible::core(earlier.operations(chains).chain(later.operations(chains))));
             }
@@ -239,8 +241,8 @@ impl Zones {
     /// Returns the first one that ends at this moment or later.
     fn first_until<'c>(&self, chains: &'c Chains<'_>, moment: u64) -> Option<(u32, &'c Block)> {
         let block = |number: u32| &chains.blocks[number as usize];
-        let place = self.0.partition_point(|&number| block(number).last_call < moment);
-        self.0.get(place).map(|&number| (number, block(number)))
+        let index = self.0.partition_point(|&number| block(number).last_call < moment);
+        self.0.get(index).map(|&number| (number, block(number)))
     }
 
     /// Returns when an operation without a zone can take effect, given its call and return, or `None` if it never can. Moments are counted
@@ -284,8 +286,8 @@ impl Overwritten {
     }
 
     fn by(&self, after: u64) -> u64 {
-        let place = self.0.partition_point(|&(last_call, _)| last_call <= after);
-        self.0.get(place).map_or(u64::MAX, |&(_, first_return)| first_return)
+        let index = self.0.partition_point(|&(last_call, _)| last_call <= after);
+        self.0.get(index).map_or(u64::MAX, |&(_, first_return)| first_return)
     }
 }
 
@@ -301,7 +303,8 @@ fn fits_anywhere(
         return Ok(true);
     }
     let operation = operations.get(miss.operation);
-    let (call, returned) = (operation.call + 1, operation.returned + 1);
+    let call = operation.call + 1;
+    let returned = operation.returned + 1;
     let own = chains.block_of[miss.version as usize];
     let is_replaced = chains.replaced_by[miss.version as usize] != NONE;
     let zone_from =

@@ -92,12 +92,12 @@ impl Versions {
     /// Returns these operations and all possible writers of the values that they saw. Without the writers, a read would have no
     /// explanation.
     pub(super) fn with_writers(&self, core: Vec<u32>) -> Vec<u32> {
-        let mut is_there = vec![false; self.effects.len()];
+        let mut exists = vec![false; self.effects.len()];
         let mut is_needed = vec![false; self.list.len()];
         let mut todo = core;
         let mut ambiguous = false;
         while let Some(operation) = todo.pop() {
-            if std::mem::replace(&mut is_there[operation as usize], true) {
+            if std::mem::replace(&mut exists[operation as usize], true) {
                 continue;
             }
             let (Effect::Read(seen) | Effect::Swap { from: seen, .. }) = self.effects[operation as usize]
@@ -116,7 +116,7 @@ impl Versions {
                 todo.extend((0..self.effects.len() as u32).filter(writes));
             }
         }
-        (0..self.effects.len() as u32).filter(|&operation| is_there[operation as usize]).collect()
+        (0..self.effects.len() as u32).filter(|&operation| exists[operation as usize]).collect()
     }
 
     /// Notes what swaps without a response saw. Such a swap may have taken effect if some operation saw the version that it writes, and

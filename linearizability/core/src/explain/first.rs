@@ -58,7 +58,8 @@ pub(crate) fn violation(
     steps: u64,
     options: &Options,
 ) -> Violation {
-    let (each, steps) = (STEPS.saturating_add(steps), EFFORT.saturating_add(steps.saturating_mul(VERDICTS)));
+    let each = STEPS.saturating_add(steps);
+    let steps = EFFORT.saturating_add(steps.saturating_mul(VERDICTS));
     let mut search = Search { history, options, each, steps };
     let everything = (0..history.len()).collect::<Vec<_>>();
     let mut object = object.operations.iter().map(|&number| number as usize).collect::<Vec<_>>();
@@ -131,12 +132,14 @@ impl Search<'_> {
             last.map_or(0, |last| moments.partition_point(|moment| *moment <= last))
         };
         // The first `right` answers are taken to have an order, and the first `wrong` answers have none.
-        let (mut right, mut wrong) = (0, moments.len());
+        let mut right = 0;
+        let mut wrong = moments.len();
         let mut is_right_proved = true;
         // The first wrong response is usually the last response of a small core, or, of a large core, the one at which the search got
         // stuck. So the probes begin there, and move away in growing strides. Once a stride leaves the range, halving takes over.
         let guess = if found.core.len() > MANY { needed(&[found.stuck]) } else { needed(&found.core) };
-        let (mut guess, mut stride) = (guess.min(wrong - 1), 1_usize);
+        let mut guess = guess.min(wrong - 1);
+        let mut stride = 1_usize;
         while wrong - right > 1 {
             let next =
                 if (right + 1..wrong).contains(&guess) { guess } else { usize::midpoint(right, wrong) };
@@ -144,13 +147,15 @@ impl Search<'_> {
                 Probe::Wrong(earlier) => (wrong, found, guess) = (next, earlier, next.saturating_sub(stride)),
                 probe => {
                     is_right_proved = matches!(probe, Probe::Right);
-                    (right, guess) = (next, next.saturating_add(stride));
+                    right = next;
+                    guess = next.saturating_add(stride);
                 }
             }
             stride = stride.saturating_mul(4);
         }
         if is_right_proved {
-            (found.at, found.is_first) = (moments[wrong - 1], true);
+            found.at = moments[wrong - 1];
+            found.is_first = true;
         }
         found
     }
@@ -185,7 +190,7 @@ impl Past {
     fn new(history: &History, numbers: &[usize], at: Moment) -> Past {
         let is_called = |&&number: &&usize| history.packed()[number].call <= at.0;
         let numbers = numbers.iter().filter(is_called).copied().collect::<Vec<_>>();
-        let is_open = |place: usize, operation: &Packed| (operation.returned, numbers[place]) > at;
+        let is_open = |index: usize, operation: &Packed| (operation.returned, numbers[index]) > at;
         Past { history: history.restricted_to(&numbers).with_open(is_open), numbers }
     }
 

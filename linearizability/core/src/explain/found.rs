@@ -80,7 +80,8 @@ impl Object<'_> {
         let found = found.iter().copied().collect::<FastSet<Symbol>>();
         let mut before = self.puts().filter(|(operation, _)| operation.returned < reader.call);
         let (operation, value) = before.find(|(_, value)| !found.contains(value))?;
-        let (value, verb) = (self.shown(value), self.verb());
+        let value = self.shown(value);
+        let verb = self.verb();
         Some(format!("it lacks {value}, which line {} had {verb}", operation.line))
     }
 
@@ -91,8 +92,8 @@ impl Object<'_> {
             self.operations.iter().filter(|it| put(it.class.function, it.class.arguments) == Some(value));
         let (refused, later): (Vec<&Packed>, Vec<_>) = tried.partition(|it| it.class.put().is_none());
         let failed = self.history.failed_writes(key, value).chain(refused.iter().map(|it| it.line));
-        let (failed, later) =
-            (failed.collect::<Vec<_>>(), later.iter().map(|it| it.line).collect::<Vec<_>>());
+        let failed = failed.collect::<Vec<_>>();
+        let later = later.iter().map(|it| it.line).collect::<Vec<_>>();
         let fate = match (&failed[..], &later[..]) {
             ([], []) => None,
             (_, []) => Some("failed"),

@@ -90,9 +90,9 @@ fn suspects(operations: Operations<'_>, stuck: u32) -> Vec<Symbol> {
     let mut suspects = Vec::new();
     for &(local, operation) in &others {
         let Class { function, arguments: [element, ..], answer } = operation.class;
-        let is_there =
+        let exists =
             function == Function::Add || function == Function::Contains && answer == Answer::Bool(true);
-        if is_there != found.contains(&element) && may_be_last(operation, &element) {
+        if exists != found.contains(&element) && may_be_last(operation, &element) {
             suspects.push((local, element));
         }
     }
@@ -140,6 +140,6 @@ fn of_element(
     refute(&alone, &options.clone().steps(STEPS)).0.ok()??;
     let all = Object { key: object.key, operations: (0..locals.len() as u32).collect() };
     let kept = shrink(&alone, &all, all.operations.clone(), options).kept;
-    Some(kept.into_iter().map(|place| locals[place as usize]).collect::<Vec<_>>())
+    Some(kept.into_iter().map(|index| locals[index as usize]).collect::<Vec<_>>())
         .filter(|core| core.contains(&stuck))
 }

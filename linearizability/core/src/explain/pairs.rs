@@ -15,14 +15,17 @@ pub(super) fn undoing<'a>(kept: impl Iterator<Item = (u32, &'a Packed)>) -> Vec<
     let answered = kept.filter(|(_, operation)| !operation.is_open()).collect::<Vec<_>>();
     let last_but_one =
         (0..answered.len()).rev().filter(|&place| !answered[place].1.class.only_reads()).nth(1).unwrap_or(0);
-    let (mut pairs, mut place, mut last_return) = (Vec::new(), 0, None);
+    let mut pairs = Vec::new();
+    let mut place = 0;
+    let mut last_return = None;
     while let Some(&[(first, one), (second, other)]) = answered[..last_but_one].get(place..place + 2) {
         let end = one.returned.max(other.returned);
         let is_alone =
             last_return < Some(one.call) && answered.get(place + 2).is_none_or(|(_, next)| end < next.call);
         if is_alone && undoes(one, other) {
             pairs.push(vec![first, second]);
-            (place, last_return) = (place + 2, Some(end));
+            place = place + 2;
+            last_return = Some(end);
         } else {
             (place, last_return) = (place + 1, last_return.max(Some(one.returned)));
         }
@@ -31,7 +34,8 @@ pub(super) fn undoing<'a>(kept: impl Iterator<Item = (u32, &'a Packed)>) -> Vec<
 }
 
 fn undoes(one: &Packed, other: &Packed) -> bool {
-    let (one, other) = (one.class, other.class);
+    let one = one.class;
+    let other = other.class;
     matches!(
         (one.function, other.function),
         (Add, Remove) | (Remove, Add) | (Acquire, Release) | (Release, Acquire)

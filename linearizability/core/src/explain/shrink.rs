@@ -120,7 +120,8 @@ impl Cut<'_> {
         let whole = self.kept.clone();
         let mut ends = distinct(whole.iter().map(|&local| self.get(local).returned));
         ends.pop_if(|last| *last == u64::MAX);
-        let (mut too_few, mut enough) = (0, 1);
+        let mut too_few = 0;
+        let mut enough = 1;
         // Keeps only the last `returns` returns, provided that they are still refuted.
         let refuted = |cut: &mut Self, returns: usize| {
             let since = *ends.get(ends.len().checked_sub(returns)?)?;
@@ -204,7 +205,8 @@ impl Cut<'_> {
     /// Pairs each acquisition of a lock with its release. If every client releases only what it has acquired, no other client got the lock
     /// meanwhile, and so the others have an order without these two operations, too.
     fn holds(&self) -> Vec<Vec<u32>> {
-        let (mut acquired, mut holds) = (FastMap::default(), Vec::new());
+        let mut acquired = FastMap::default();
+        let mut holds = Vec::new();
         for &local in &self.kept {
             let &Packed { client, class, .. } = self.get(local);
             match (class.function, class.answer, acquired.remove(&client)) {

@@ -62,7 +62,8 @@ fn total(history: &History, operation: &Packed) -> Option<i128> {
     let mut total = 0;
     while let Some((rest, last)) = history.interner().arrays().pop(node) {
         let Value::Number(balance) = history.interner().value(last)? else { return None };
-        (node, total) = (rest, total + i128::from(balance));
+        node = rest;
+        total = total + i128::from(balance);
     }
     Some(total)
 }

@@ -69,10 +69,12 @@ impl Lives {
                 take_return: NEVER,
             });
         }
-        let (mut empties, mut unanswered) = (Vec::new(), Vec::new());
+        let mut empties = Vec::new();
+        let mut unanswered = Vec::new();
         for (local, operation) in operations.iter().filter(|(_, operation)| operation.class.function == take)
         {
-            let (call, returned) = (operation.call, operation.returned);
+            let call = operation.call;
+            let returned = operation.returned;
             match operation.class.answer {
                 Answer::Value(Symbol::NONE) => empties.push(Empty { take: local, call, returned }),
                 Answer::Value(value) => {
@@ -85,7 +87,7 @@ impl Lives {
             }
         }
         // A put without a response is left out if no operation took its value.
-        lives.retain(|life| life.take.is_some() || !operations.get(life.put).is_open());
+        lives.retain(|incarnation| incarnation.take.is_some() || !operations.get(incarnation.put).is_open());
         lives.iter_mut().for_each(Life::tighten);
         Ok(Lives { lives, empties, unanswered })
     }
@@ -135,7 +137,8 @@ impl Covered {
         if let Some((&before, &its_end)) = self.intervals.range(..=start).next_back()
             && (its_end > start || before == start)
         {
-            (start, end) = (before, end.max(its_end));
+            start = before;
+            end = end.max(its_end);
         }
         while let Some((&next, &its_end)) = self.intervals.range(start..end).next() {
             end = end.max(its_end);
@@ -154,8 +157,10 @@ impl Covered {
 }
 
 /// Returns the operations on values that cover a span without a gap, for a core: a chain of overlapping lives.
-pub(super) fn cover_of(lives: impl Iterator<Item = Life>, from: u64, to: u64) -> Vec<u32> {
-    let mut present = lives.filter_map(|life| life.presence().map(|span| (span, life))).collect::<Vec<_>>();
+pub(super) fn cover_of(incarnations: impl Iterator<Item = Life>, from: u64, to: u64) -> Vec<u32> {
+    let mut present = incarnations
+        .filter_map(|incarnation| incarnation.presence().map(|span| (span, incarnation)))
+        .collect::<Vec<_>>();
     sort::by_key(&mut present, |(span, _)| *span);
     let mut core = Vec::new();
     let mut reached = from;
@@ -163,15 +168,16 @@ pub(super) fn cover_of(lives: impl Iterator<Item = Life>, from: u64, to: u64) ->
     let mut is_first = true;
     loop {
         let mut best: Option<(u64, Life)> = None;
-        while let Some(((_, end), life)) = candidates.next_if(|((start, _), _)| *start < reached) {
+        while let Some(((_, end), incarnation)) = candidates.next_if(|((start, _), _)| *start < reached) {
             if best.as_ref().is_none_or(|(other, _)| *other < end) {
-                best = Some((end, life));
+                best = Some((end, incarnation));
             }
         }
         match best {
-            Some((end, life)) if end > reached || is_first => {
-                core.extend(life.operations());
-                (reached, is_first) = (reached.max(end), false);
+            Some((end, incarnation)) if end > reached || is_first => {
+                core.extend(incarnation.operations());
+                reached = reached.max(end);
+                is_first = false;
             }
             _ => return core,
         }

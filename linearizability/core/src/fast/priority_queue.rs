@@ -11,56 +11,60 @@ use super::{
 use crate::{function::Function, sort};
 
 pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
-    let mut lives = match Lives::new(operations, Function::Insert, Function::DeleteMin) {
-        Ok(lives) => lives,
+    let mut incarnations = match Lives::new(operations, Function::Insert, Function::DeleteMin) {
+        Ok(incarnations) => incarnations,
         Err(finding) => return finding,
     };
     let interner = operations.history.interner();
-    if lives.lives.iter().all(|life| life.value.is_small()) {
-        lives.lives.sort_unstable_by_key(|life| life.value);
+    if incarnations.lives.iter().all(|incarnation| incarnation.value.is_small()) {
+        incarnations.lives.sort_unstable_by_key(|incarnation| incarnation.value);
     } else {
-        sort::by_key(&mut lives.lives, |life| interner.value(life.value));
+        sort::by_key(&mut incarnations.lives, |incarnation| interner.value(incarnation.value));
     }
-    unanswered::judge(lives, deadlines, judge_lives)
+    unanswered::judge(incarnations, deadlines, judge_lives)
 }
 
 /// Returns the deadline of each value: it must be out before a greater one is taken. The lives are sorted by value.
-fn deadlines(lives: &[Life]) -> Vec<Deadline> {
-    let mut first = First::new(lives.iter().map(|life| life.take_call));
-    let mut deadlines = vec![Deadline::NEVER; lives.len()];
-    for (number, life) in lives.iter().enumerate().rev() {
-        deadlines[number] = first.behind(life.put_return);
-        first.add(life.take_call, Deadline::before(life));
+fn deadlines(incarnations: &[Life]) -> Vec<Deadline> {
+    let mut first = First::new(incarnations.iter().map(|incarnation| incarnation.take_call));
+    let mut deadlines = vec![Deadline::NEVER; incarnations.len()];
+    for (number, incarnation) in incarnations.iter().enumerate().rev() {
+        deadlines[number] = first.behind(incarnation.put_return);
+        first.add(incarnation.take_call, Deadline::before(incarnation));
     }
     deadlines
 }
 
-fn judge_lives(lives: &Lives) -> Shortcut {
+fn judge_lives(incarnations: &Lives) -> Shortcut {
     let mut covered = Covered::default();
-    let mut moments = Vec::with_capacity(2 * lives.lives.len() + lives.empties.len());
-    for (rank, life) in lives.lives.iter().enumerate() {
-        let taken = covered.first_gap(life.take_call);
-        if taken > life.take_return {
-            let mut core = cover_of(lives.lives[..rank].iter().copied(), life.take_call, life.take_return);
-            core.extend(life.operations());
+    let mut moments = Vec::with_capacity(2 * incarnations.lives.len() + incarnations.empties.len());
+    for (rank, incarnation) in incarnations.lives.iter().enumerate() {
+        let taken = covered.first_gap(incarnation.take_call);
+        if taken > incarnation.take_return {
+            let mut core = cover_of(
+                incarnations.lives[..rank].iter().copied(),
+                incarnation.take_call,
+                incarnation.take_return,
+            );
+            core.extend(incarnation.operations());
             return refuted(core);
         }
-        let put = life.put_return.min(taken);
+        let put = incarnation.put_return.min(taken);
         // The order within one moment is: removals, smaller values first; then removals that find nothing; then insertions of values that
         // stay.
         let phase = if put == taken { Phase::Take } else { Phase::Put };
-        moments.push((put, phase, rank, life.put));
-        if let Some(take) = life.take {
+        moments.push((put, phase, rank, incarnation.put));
+        if let Some(take) = incarnation.take {
             moments.push((taken, Phase::Take, rank, take));
         }
-        if let Some(span) = life.presence() {
+        if let Some(span) = incarnation.presence() {
             covered.add(span);
         }
     }
-    for empty in &lives.empties {
+    for empty in &incarnations.empties {
         let moment = covered.first_gap(empty.call);
         if moment > empty.returned {
-            let mut core = cover_of(lives.lives.iter().copied(), empty.call, empty.returned);
+            let mut core = cover_of(incarnations.lives.iter().copied(), empty.call, empty.returned);
             core.push(empty.take);
             return refuted(core);
         }

@@ -12,40 +12,47 @@ use crate::function::Function;
 
 pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
     match Lives::new(operations, Function::Enq, Function::Deq) {
-        Ok(lives) => unanswered::judge(lives, deadlines, judge_lives),
+        Ok(incarnations) => unanswered::judge(incarnations, deadlines, judge_lives),
         Err(finding) => finding,
     }
 }
 
 /// Returns the deadline of each value: it must be out before any value that certainly went in later.
-fn deadlines(lives: &[Life]) -> Vec<Deadline> {
-    let later = earliest_since(lives.iter().map(|life| (life.put_call, Deadline::before(life))).collect());
-    let after =
-        |life: &Life| later[later.partition_point(|&(call, _)| call <= life.put_return).min(lives.len())].1;
-    lives.iter().map(after).collect()
+fn deadlines(incarnations: &[Life]) -> Vec<Deadline> {
+    let later = earliest_since(
+        incarnations
+            .iter()
+            .map(|incarnation| (incarnation.put_call, Deadline::before(incarnation)))
+            .collect(),
+    );
+    let after = |incarnation: &Life| {
+        later[later.partition_point(|&(call, _)| call <= incarnation.put_return).min(incarnations.len())].1
+    };
+    incarnations.iter().map(after).collect()
 }
 
-fn judge_lives(lives: &Lives) -> Shortcut {
-    if let Some(core) = out_of_order(&lives.lives) {
+fn judge_lives(incarnations: &Lives) -> Shortcut {
+    if let Some(core) = out_of_order(&incarnations.lives) {
         return refuted(core);
     }
-    let gaps = match lives.empty_moments() {
+    let gaps = match incarnations.empty_moments() {
         Ok(moments) => moments,
         Err(core) => return refuted(core),
     };
     // In theory, there is an order now. Should this code find none all the same, the search decides.
-    in_parts(lives.lives.clone(), gaps).map_or(Shortcut::DoesNotApply, Shortcut::Order)
+    in_parts(incarnations.lives.clone(), gaps).map_or(Shortcut::DoesNotApply, Shortcut::Order)
 }
 
 /// Returns an order in which the queue is empty at every gap: values that can be dequeued by then come before the gap, and the others after
 /// it.
-fn in_parts(mut lives: Vec<Life>, mut gaps: Vec<(u64, u32)>) -> Option<Vec<u32>> {
+fn in_parts(mut incarnations: Vec<Life>, mut gaps: Vec<(u64, u32)>) -> Option<Vec<u32>> {
     gaps.sort_unstable();
-    lives.sort_unstable_by_key(|life| (life.take_call, life.put));
-    let mut order = Vec::with_capacity(2 * lives.len() + gaps.len());
-    let mut rest = &lives[..];
+    incarnations.sort_unstable_by_key(|incarnation| (incarnation.take_call, incarnation.put));
+    let mut order = Vec::with_capacity(2 * incarnations.len() + gaps.len());
+    let mut rest = &incarnations[..];
     for (gap, take) in gaps {
-        let (before, behind) = rest.split_at(rest.partition_point(|life| life.take_call <= gap));
+        let (before, behind) =
+            rest.split_at(rest.partition_point(|incarnation| incarnation.take_call <= gap));
         append_part(before, &mut order)?;
         order.push(take);
         rest = behind;
@@ -54,29 +61,29 @@ fn in_parts(mut lives: Vec<Life>, mut gaps: Vec<(u64, u32)>) -> Option<Vec<u32>>
     Some(order)
 }
 
-fn append_part(lives: &[Life], order: &mut Vec<u32>) -> Option<()> {
-    if !lives.is_empty() {
-        merge(&in_queue_order(lives)?, order)?;
+fn append_part(incarnations: &[Life], order: &mut Vec<u32>) -> Option<()> {
+    if !incarnations.is_empty() {
+        merge(&in_queue_order(incarnations)?, order)?;
     }
     Some(())
 }
 
 /// Returns two values of which one certainly went in first, and the other came out first.
-fn out_of_order(lives: &[Life]) -> Option<Vec<u32>> {
-    let mut by_return = lives.iter().collect::<Vec<_>>();
-    by_return.sort_unstable_by_key(|life| life.put_return);
-    let mut by_call = lives.iter().collect::<Vec<_>>();
-    by_call.sort_unstable_by_key(|life| life.put_call);
+fn out_of_order(incarnations: &[Life]) -> Option<Vec<u32>> {
+    let mut by_return = incarnations.iter().collect::<Vec<_>>();
+    by_return.sort_unstable_by_key(|incarnation| incarnation.put_return);
+    let mut by_call = incarnations.iter().collect::<Vec<_>>();
+    by_call.sort_unstable_by_key(|incarnation| incarnation.put_call);
     let mut earlier = by_return.into_iter().peekable();
     let mut latest: Option<&Life> = None;
-    for life in by_call {
-        while let Some(before) = earlier.next_if(|before| before.put_return < life.put_call) {
+    for incarnation in by_call {
+        while let Some(before) = earlier.next_if(|before| before.put_return < incarnation.put_call) {
             if latest.is_none_or(|latest| latest.take_call < before.take_call) {
                 latest = Some(before);
             }
         }
-        if let Some(before) = latest.filter(|before| life.take_return < before.take_call) {
-            return Some(before.operations().chain(life.operations()).collect());
+        if let Some(before) = latest.filter(|before| incarnation.take_return < before.take_call) {
+            return Some(before.operations().chain(incarnation.operations()).collect());
         }
     }
     None
@@ -85,14 +92,14 @@ fn out_of_order(lives: &[Life]) -> Option<Vec<u32>> {
 /// Returns the values in an order in which they can have gone in and come out.
 ///
 /// A value may be next when no other one that is left went in, or came out, entirely before it.
-fn in_queue_order(lives: &[Life]) -> Option<Vec<Life>> {
-    let mut puts = Front::new(lives, |life| (life.put_call, life.put_return));
-    let mut takes = Front::new(lives, |life| (life.take_call, life.take_return));
-    let mut reached = vec![0_u8; lives.len()];
-    let mut is_done = vec![false; lives.len()];
+fn in_queue_order(incarnations: &[Life]) -> Option<Vec<Life>> {
+    let mut puts = Front::new(incarnations, |incarnation| (incarnation.put_call, incarnation.put_return));
+    let mut takes = Front::new(incarnations, |incarnation| (incarnation.take_call, incarnation.take_return));
+    let mut reached = vec![0_u8; incarnations.len()];
+    let mut is_done = vec![false; incarnations.len()];
     let mut ready = Vec::new();
-    let mut order = Vec::with_capacity(lives.len());
-    while order.len() < lives.len() {
+    let mut order = Vec::with_capacity(incarnations.len());
+    while order.len() < incarnations.len() {
         for front in [&mut puts, &mut takes] {
             front.advance(&is_done, |number| {
                 reached[number] += 1;
@@ -103,7 +110,7 @@ fn in_queue_order(lives: &[Life]) -> Option<Vec<Life>> {
         }
         let next = ready.pop()?;
         is_done[next] = true;
-        order.push(lives[next]);
+        order.push(incarnations[next]);
     }
     Some(order)
 }
@@ -116,9 +123,11 @@ struct Front {
 }
 
 impl Front {
-    fn new(lives: &[Life], interval: impl Fn(&Life) -> (u64, u64)) -> Self {
-        let mut by_call = lives.iter().map(|life| interval(life).0).zip(0..).collect::<Vec<_>>();
-        let mut by_return = lives.iter().map(|life| interval(life).1).zip(0..).collect::<Vec<_>>();
+    fn new(incarnations: &[Life], interval: impl Fn(&Life) -> (u64, u64)) -> Self {
+        let mut by_call =
+            incarnations.iter().map(|incarnation| interval(incarnation).0).zip(0..).collect::<Vec<_>>();
+        let mut by_return =
+            incarnations.iter().map(|incarnation| interval(incarnation).1).zip(0..).collect::<Vec<_>>();
         by_call.sort_unstable();
         by_return.sort_unstable();
         Front { by_call: by_call.into_iter(), by_return, first: 0 }
@@ -139,24 +148,28 @@ impl Front {
 }
 
 /// Adds all operations on these values: they come out as soon as they can, and go in as late as they must.
-fn merge(lives: &[Life], order: &mut Vec<u32>) -> Option<()> {
+fn merge(incarnations: &[Life], order: &mut Vec<u32>) -> Option<()> {
     // By their returns, the operations that are not in the order yet; a put as `2 i`, a take as `2 i + 1`.
-    let takes = (0..).zip(lives).filter(|(_, life)| life.take.is_some());
-    let puts = (0..).zip(lives).map(|(place, life): (usize, &Life)| (life.put_return, 2 * place));
-    let mut returns =
-        puts.chain(takes.map(|(place, life)| (life.take_return, 2 * place + 1))).collect::<Vec<_>>();
+    let takes = (0..).zip(incarnations).filter(|(_, incarnation)| incarnation.take.is_some());
+    let puts = (0..)
+        .zip(incarnations)
+        .map(|(place, incarnation): (usize, &Life)| (incarnation.put_return, 2 * place));
+    let mut returns = puts
+        .chain(takes.map(|(place, incarnation)| (incarnation.take_return, 2 * place + 1)))
+        .collect::<Vec<_>>();
     returns.sort_unstable();
-    let (mut put, mut taken) = (0, 0);
+    let mut put = 0;
+    let mut taken = 0;
     for (deadline, operation) in returns {
         let is_done = |put: usize, taken: usize| {
             if operation % 2 == 0 { operation / 2 < put } else { operation / 2 < taken }
         };
         while !is_done(put, taken) {
-            if taken < put && lives[taken].take_call <= deadline {
-                order.push(lives[taken].take?);
+            if taken < put && incarnations[taken].take_call <= deadline {
+                order.push(incarnations[taken].take?);
                 taken += 1;
             } else {
-                let next = lives.get(put).filter(|life| life.put_call <= deadline)?;
+                let next = incarnations.get(put).filter(|incarnation| incarnation.put_call <= deadline)?;
                 order.push(next.put);
                 put += 1;
             }

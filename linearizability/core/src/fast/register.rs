@@ -188,7 +188,8 @@ impl<'a> Clusters<'a> {
                     end_of_forward.max(self.clusters[zone.cluster as usize].last_call.unwrap_or(0));
             } else if zone.moment < end_of_forward {
                 // The backward zone begins within the forward zone, so it must take effect after it. If it ends too soon, they conflict.
-                (zone.moment, moved) = (end_of_forward, true);
+                zone.moment = end_of_forward;
+                moved = true;
             }
         }
         if moved {
@@ -210,16 +211,16 @@ impl<'a> Clusters<'a> {
         let mut order = vec![0; next];
         for cluster in &self.clusters {
             if let Some(write) = cluster.write.filter(|write| self.of[*write as usize] != DROPPED) {
-                let place = &mut places[self.of[write as usize] as usize];
-                order[*place] = write;
-                *place += 1;
+                let index = &mut places[self.of[write as usize] as usize];
+                order[*index] = write;
+                *index += 1;
             }
         }
         for (local, &cluster) in (0..).zip(&self.of) {
             if cluster != DROPPED && self.clusters[cluster as usize].write != Some(local) {
-                let place = &mut places[cluster as usize];
-                order[*place] = local;
-                *place += 1;
+                let index = &mut places[cluster as usize];
+                order[*index] = local;
+                *index += 1;
             }
         }
         order
@@ -231,10 +232,10 @@ impl<'a> Clusters<'a> {
 fn sort_nearly_sorted<K: Ord>(zones: &mut [Zone], key: impl Fn(&Zone) -> K) {
     let mut steps = 16 * zones.len();
     for end in 1..zones.len() {
-        let mut place = end;
-        while place > 0 && key(&zones[place]) < key(&zones[place - 1]) {
-            zones.swap(place, place - 1);
-            place -= 1;
+        let mut index = end;
+        while index > 0 && key(&zones[index]) < key(&zones[index - 1]) {
+            zones.swap(index, index - 1);
+            index -= 1;
             steps -= 1;
             if steps == 0 {
                 return zones.sort_unstable_by_key(key);
@@ -289,10 +290,12 @@ impl Cluster {
 
     fn add(&mut self, local: u32, read: &Packed) {
         if self.write.is_some() && read.returned < self.first_return {
-            (self.first_return, self.first_to_return) = (read.returned, local);
+            self.first_return = read.returned;
+            self.first_to_return = local;
         }
         if self.last_call.is_none_or(|last| last < read.call) {
-            (self.last_call, self.last_called) = (Some(read.call), local);
+            self.last_call = Some(read.call);
+            self.last_called = local;
         }
     }
 

@@ -64,7 +64,7 @@ impl Set<'_> {
         let mut blocks: Vec<Vec<u32>> = Vec::new();
         let mut is_read = vec![false; self.operations.len()];
         let mut found = 0;
-        for (place, read) in self.reads.iter().enumerate() {
+        for (index, read) in self.reads.iter().enumerate() {
             let mut new = Vec::new();
             for &element in &read.elements {
                 let Some(addition) = self.addition(element) else { return Err(vec![read.local]) };
@@ -76,9 +76,9 @@ impl Set<'_> {
             found += new.len();
             if found != read.elements.len() {
                 // The previous read has every element found so far, and this read lacks one of them.
-                return Err(self.with_additions(&[place - 1, place], &[]));
+                return Err(self.with_additions(&[index - 1, index], &[]));
             }
-            if new.is_empty() && place > 0 {
+            if new.is_empty() && index > 0 {
                 blocks.last_mut().expect("of the read before").push(read.local);
             } else {
                 blocks.push(new);
@@ -120,9 +120,9 @@ impl Set<'_> {
     /// `late` is of an earlier block and was called when `early` had returned. The core also needs the read
     /// that puts their blocks in this order, unless one of the two is that read.
     fn contradiction(&self, late: (usize, u32), early: (usize, u32)) -> Vec<u32> {
-        let place = |local: u32| self.reads.iter().position(|read| read.local == local);
+        let index = |local: u32| self.reads.iter().position(|read| read.local == local);
         let both = [late.1, early.1];
-        let reads: Vec<usize> = both.into_iter().filter_map(place).collect();
+        let reads: Vec<usize> = both.into_iter().filter_map(index).collect();
         match reads[..] {
             // Both are additions. The first read that has the element of `late` lacks that of `early`.
             [] => {
@@ -138,8 +138,8 @@ impl Set<'_> {
     /// Returns these reads, with the additions of all that they found.
     fn with_additions(&self, reads: &[usize], others: &[u32]) -> Vec<u32> {
         let mut core = others.to_vec();
-        for &place in reads {
-            let Read { local, elements } = &self.reads[place];
+        for &index in reads {
+            let Read { local, elements } = &self.reads[index];
             core.push(*local);
             core.extend(elements.iter().filter_map(|&element| self.addition(element)));
         }

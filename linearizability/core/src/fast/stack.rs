@@ -23,39 +23,43 @@ use tree::Tree;
 
 pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
     match Lives::new(operations, Function::Push, Function::Pop) {
-        Ok(lives) => unanswered::judge(lives, deadlines, |lives| judge_lives(operations, lives)),
+        Ok(incarnations) => {
+            unanswered::judge(incarnations, deadlines, |incarnations| judge_lives(operations, incarnations))
+        }
         Err(finding) => finding,
     }
 }
 
 /// Returns the deadline of each value: it must be out before any value that certainly lies below it.
-fn deadlines(lives: &[Life]) -> Vec<Deadline> {
-    let mut below = (0..lives.len()).collect::<Vec<_>>();
-    below.sort_unstable_by_key(|&number| lives[number].put_return);
-    let mut by_call = (0..lives.len()).collect::<Vec<_>>();
-    by_call.sort_unstable_by_key(|&number| lives[number].put_call);
-    let mut first = First::new(lives.iter().map(|life| life.take_call));
-    let mut deadlines = vec![Deadline::NEVER; lives.len()];
+fn deadlines(incarnations: &[Life]) -> Vec<Deadline> {
+    let mut below = (0..incarnations.len()).collect::<Vec<_>>();
+    below.sort_unstable_by_key(|&number| incarnations[number].put_return);
+    let mut by_call = (0..incarnations.len()).collect::<Vec<_>>();
+    by_call.sort_unstable_by_key(|&number| incarnations[number].put_call);
+    let mut first = First::new(incarnations.iter().map(|incarnation| incarnation.take_call));
+    let mut deadlines = vec![Deadline::NEVER; incarnations.len()];
     let mut below = below.into_iter().peekable();
     for number in by_call {
-        while let Some(other) = below.next_if(|&other| lives[other].put_return < lives[number].put_call) {
-            first.add(lives[other].take_call, Deadline::before(&lives[other]));
+        while let Some(other) =
+            below.next_if(|&other| incarnations[other].put_return < incarnations[number].put_call)
+        {
+            first.add(incarnations[other].take_call, Deadline::before(&incarnations[other]));
         }
-        deadlines[number] = first.behind(lives[number].put_return);
+        deadlines[number] = first.behind(incarnations[number].put_return);
     }
     deadlines
 }
 
-fn judge_lives(operations: Operations<'_>, lives: &Lives) -> Shortcut {
-    let mut empties = match lives.empty_moments() {
+fn judge_lives(operations: Operations<'_>, incarnations: &Lives) -> Shortcut {
+    let mut empties = match incarnations.empty_moments() {
         Ok(moments) => moments,
         Err(core) => return refuted(core),
     };
     empties.sort_unstable();
 
     let (mut inside, beside): (Vec<Life>, Vec<Life>) =
-        lives.lives.iter().copied().partition(|life| life.presence().is_some());
-    inside.sort_unstable_by_key(|life| (life.put_return, life.put));
+        incarnations.lives.iter().copied().partition(|incarnation| incarnation.presence().is_some());
+    inside.sort_unstable_by_key(|incarnation| (incarnation.put_return, incarnation.put));
     match nested(&inside, &empties) {
         Ok(order) => Shortcut::Order(with_pairs(operations, &order, &beside)),
         Err(core) => refuted(core),
@@ -73,11 +77,11 @@ enum Todo {
 }
 
 /// Returns an order of the values in which each is inside for some time, and of the pops that find nothing.
-fn nested(lives: &[Life], empties: &[(u64, u32)]) -> Result<Vec<u32>, Vec<u32>> {
-    let mut tree = Tree::new(lives);
-    let mut order = Vec::with_capacity(2 * lives.len() + empties.len());
+fn nested(incarnations: &[Life], empties: &[(u64, u32)]) -> Result<Vec<u32>, Vec<u32>> {
+    let mut tree = Tree::new(incarnations);
+    let mut order = Vec::with_capacity(2 * incarnations.len() + empties.len());
     let mut empties = empties.iter().peekable();
-    let mut todo = vec![Todo::Order { start: 0, end: lives.len() }];
+    let mut todo = vec![Todo::Order { start: 0, end: incarnations.len() }];
     // The stack is empty when this depth is 0.
     let mut depth = 0_usize;
     while let Some(next) = todo.pop() {
@@ -95,16 +99,16 @@ fn nested(lives: &[Life], empties: &[(u64, u32)]) -> Result<Vec<u32>, Vec<u32>> 
                 }
                 if depth == 0 {
                     // A gap at or before the beginning of this part, and behind all parts before it.
-                    let begin = lives[first].put_return;
+                    let begin = incarnations[first].put_return;
                     while let Some((_, pop)) = empties.next_if(|(moment, _)| *moment <= begin) {
                         order.push(*pop);
                     }
                 }
                 let Some(bottom) = tree.bottom(start, end) else { return Err(tree.core(start, end)) };
                 tree.remove(bottom);
-                order.push(lives[bottom].put);
+                order.push(incarnations[bottom].put);
                 depth += 1;
-                todo.push(lives[bottom].take.map_or(Todo::Emit(NOTHING), Todo::Emit));
+                todo.push(incarnations[bottom].take.map_or(Todo::Emit(NOTHING), Todo::Emit));
                 todo.push(Todo::Order { start, end });
             }
         }
@@ -125,8 +129,8 @@ fn with_pairs(operations: Operations<'_>, order: &[u32], beside: &[Life]) -> Vec
         moment = moment.max(operations.get(operation).call);
         moments.push((moment, 0, operation));
     }
-    for (number, life) in (1_u32..).zip(beside) {
-        moments.extend(life.operations().map(|operation| (life.take_call, number, operation)));
+    for (number, incarnation) in (1_u32..).zip(beside) {
+        moments.extend(incarnation.operations().map(|operation| (incarnation.take_call, number, operation)));
     }
     moments.sort_by_key(|&(moment, number, _)| (moment, number));
     moments.into_iter().map(|(.., operation)| operation).collect()

@@ -20,11 +20,13 @@ fn searched(history: &History, object: &Object) -> Outcome {
 fn exchanged(history: &History, random: &mut Random) -> History {
     let mut operations = history.operations().collect::<Vec<_>>();
     let mut pick = || random.below(operations.len() as u64) as usize;
-    let (one, other) = (pick(), pick());
+    let one = pick();
+    let other = pick();
     if operations[one].op.name() == operations[other].op.name()
         && let (Some(a), Some(b)) = (&operations[one].returned, &operations[other].returned)
     {
-        let (a, b) = (a.output.clone(), b.output.clone());
+        let a = a.output.clone();
+        let b = b.output.clone();
         operations[one].returned.as_mut().expect("it returned").output = b;
         operations[other].returned.as_mut().expect("it returned").output = a;
     }

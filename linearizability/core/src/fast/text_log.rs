@@ -88,12 +88,12 @@ impl<'a> Texts<'a> {
         while !rest.is_empty() {
             // Only the entry sorted just before `rest` can be its prefix.
             let behind = self.appended.partition_point(|&(appended, _)| appended <= rest);
-            let found = behind.checked_sub(1).map(|place| (place, self.appended[place]));
-            let Some((place, (appended, append))) = found.filter(|(_, (text, _))| rest.starts_with(text))
+            let found = behind.checked_sub(1).map(|index| (index, self.appended[index]));
+            let Some((index, (appended, append))) = found.filter(|(_, (text, _))| rest.starts_with(text))
             else {
                 return Err(vec![read]);
             };
-            if std::mem::replace(&mut is_used[place], true) {
+            if std::mem::replace(&mut is_used[index], true) {
                 return Err(distinct([append, read]));
             }
             rest = &rest[appended.len()..];

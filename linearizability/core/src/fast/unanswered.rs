@@ -24,8 +24,11 @@ impl Deadline {
     pub(super) const NEVER: Deadline = Deadline { at: NEVER, because_of: [u32::MAX; 2] };
 
     /// Returns the deadline for a value that must be out before this one is; `NEVER` if this one was never taken.
-    pub(super) fn before(life: &Life) -> Self {
-        life.take.map_or(Self::NEVER, |take| Deadline { at: life.take_return, because_of: [life.put, take] })
+    pub(super) fn before(incarnation: &Life) -> Self {
+        incarnation.take.map_or(Self::NEVER, |take| Deadline {
+            at: incarnation.take_return,
+            because_of: [incarnation.put, take],
+        })
     }
 }
 
@@ -43,32 +46,33 @@ pub(super) fn earliest_since(mut deadlines: Vec<(u64, Deadline)>) -> Vec<(u64, D
 
 /// Checks lifetimes when unanswered takes may have removed some values. `judge` checks lifetimes for which that is settled.
 pub(super) fn judge(
-    lives: Lives,
+    incarnations: Lives,
     deadlines: impl Fn(&[Life]) -> Vec<Deadline>,
     judge: impl Fn(&Lives) -> Shortcut,
 ) -> Shortcut {
-    let Some(&(first_call, _)) = lives.unanswered.first() else { return judge(&lives) };
-    let mut relaxed = lives.clone();
-    for life in relaxed.lives.iter_mut().filter(|life| life.take.is_none()) {
-        life.take_call = life.put_call.max(first_call);
+    let Some(&(first_call, _)) = incarnations.unanswered.first() else { return judge(&incarnations) };
+    let mut relaxed = incarnations.clone();
+    for incarnation in relaxed.lives.iter_mut().filter(|incarnation| incarnation.take.is_none()) {
+        incarnation.take_call = incarnation.put_call.max(first_call);
     }
     if let Shortcut::Core(core) = judge(&relaxed) {
         return Shortcut::Core(core);
     }
     // A value must also be out when some operation finds the container empty.
-    let empties = lives.empties.iter();
+    let empties = incarnations.empties.iter();
     let empties =
         empties.map(|empty| (empty.call, Deadline { at: empty.returned, because_of: [empty.take; 2] }));
     let empties = earliest_since(empties.collect());
-    let mut deadlines = deadlines(&lives.lives);
-    for (deadline, life) in deadlines.iter_mut().zip(&lives.lives) {
-        let later = empties.partition_point(|&(call, _)| call <= life.put_return);
+    let mut deadlines = deadlines(&incarnations.lives);
+    for (deadline, incarnation) in deadlines.iter_mut().zip(&incarnations.lives) {
+        let later = empties.partition_point(|&(call, _)| call <= incarnation.put_return);
         *deadline = empties.get(later).map_or(*deadline, |&(_, empty)| empty.min(*deadline));
     }
-    let is_urgent = |&number: &usize| lives.lives[number].take.is_none() && deadlines[number].at < NEVER;
-    let mut urgent = (0..lives.lives.len()).filter(is_urgent).collect::<Vec<_>>();
+    let is_urgent =
+        |&number: &usize| incarnations.lives[number].take.is_none() && deadlines[number].at < NEVER;
+    let mut urgent = (0..incarnations.lives.len()).filter(is_urgent).collect::<Vec<_>>();
     urgent.sort_unstable_by_key(|&number| (deadlines[number], number));
-    let mut settled = lives;
+    let mut settled = incarnations;
     for (place, &number) in urgent.iter().enumerate() {
         let taking = settled.unanswered.get(place).filter(|(call, _)| *call <= deadlines[number].at);
         let Some(&(call, take)) = taking else {
@@ -80,8 +84,8 @@ pub(super) fn judge(
                 too_many.chain(settled.unanswered[..place].iter().map(|&(_, take)| take)).collect(),
             );
         };
-        let life = &mut settled.lives[number];
-        (life.take, life.take_call) = (Some(take), life.put_call.max(call));
+        let incarnation = &mut settled.lives[number];
+        (incarnation.take, incarnation.take_call) = (Some(take), incarnation.put_call.max(call));
     }
     match judge(&settled) {
         Shortcut::Order(order) => Shortcut::Order(order),
@@ -103,19 +107,19 @@ impl First {
 
     pub(super) fn add(&mut self, moment: u64, deadline: Deadline) {
         // Places count backwards, so that the deadlines after a moment form a prefix of the tree.
-        let mut place = self.moments.len() - self.moments.partition_point(|&other| other < moment);
-        while place < self.tree.len() {
-            self.tree[place] = self.tree[place].min(deadline);
-            place += place & place.wrapping_neg();
+        let mut index = self.moments.len() - self.moments.partition_point(|&other| other < moment);
+        while index < self.tree.len() {
+            self.tree[index] = self.tree[index].min(deadline);
+            index += index & index.wrapping_neg();
         }
     }
 
     pub(super) fn behind(&self, moment: u64) -> Deadline {
-        let mut place = self.moments.len() - self.moments.partition_point(|&other| other <= moment);
+        let mut index = self.moments.len() - self.moments.partition_point(|&other| other <= moment);
         let mut first = Deadline::NEVER;
-        while place > 0 {
-            first = first.min(self.tree[place]);
-            place -= place & place.wrapping_neg();
+        while index > 0 {
+            first = first.min(self.tree[index]);
+            index -= index & index.wrapping_neg();
         }
         first
     }

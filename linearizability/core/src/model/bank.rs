@@ -46,11 +46,11 @@ impl Object for Bank {
     fn answered(&self, state: &Vec<i64>, op: &Op, output: Option<&Output>) -> Option<Vec<i64>> {
         let (after, answer) = self.apply(state, op)?;
         // A transfer that took effect had sufficient funds.
-        let said = match (op, output) {
+        let reported = match (op, output) {
             (Op::Transfer { .. }, Some(Output::Null)) => Some(&Output::Bool(true)),
             _ => output,
         };
-        said.is_none_or(|said| *said == answer).then_some(after)
+        reported.is_none_or(|reported| *reported == answer).then_some(after)
     }
 
     fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {

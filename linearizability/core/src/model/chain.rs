@@ -26,7 +26,8 @@ impl Chain {
     pub fn push(&self, last: Value) -> Chain {
         let mut hasher = WordHasher::default();
         (self.hash_word(), &last).hash(&mut hasher);
-        let (length, hash) = (self.len() + 1, hasher.finish());
+        let length = self.len() + 1;
+        let hash = hasher.finish();
         Chain(Some(Arc::new(Node { last, rest: self.clone(), length, hash })))
     }
 
@@ -69,13 +70,15 @@ impl Chain {
 
 impl PartialEq for Chain {
     fn eq(&self, other: &Self) -> bool {
-        let (mut mine, mut theirs) = (self, other);
+        let mut mine = self;
+        let mut theirs = other;
         loop {
             match (&mine.0, &theirs.0) {
                 (None, None) => return true,
                 (Some(a), Some(b)) if Arc::ptr_eq(a, b) => return true,
                 (Some(a), Some(b)) if a.hash == b.hash && a.length == b.length && a.last == b.last => {
-                    (mine, theirs) = (&a.rest, &b.rest);
+                    mine = &a.rest;
+                    theirs = &b.rest;
                 }
                 _ => return false,
             }

@@ -36,10 +36,17 @@ impl Object for Counter {
 }
 
 /// Returns whether a response is correct. An increment may return the new value, the old value, or neither.
-pub(super) fn is_said(op: &Op, said: Option<&Output>, answer: &Output, [before, after]: [i64; 2]) -> bool {
+pub(super) fn is_said(
+    op: &Op,
+    reported: Option<&Output>,
+    answer: &Output,
+    [before, after]: [i64; 2],
+) -> bool {
     let sum = match op {
         Op::Inc(_) => after,
         _ => before,
     };
-    said.is_none_or(|said| said == answer || *answer == Output::Null && *said == Output::Value(sum.into()))
+    reported.is_none_or(|reported| {
+        reported == answer || *answer == Output::Null && *reported == Output::Value(sum.into())
+    })
 }

@@ -30,12 +30,12 @@ impl Etcd {
     pub(crate) fn of(history: &History) -> Etcd {
         let mut etcd = Etcd::default();
         for operation in history.operations() {
-            let (Some(request), Some(Output::Array(told))) =
+            let (Some(request), Some(Output::Array(reported))) =
                 (request(&operation.op), operation.returned.map(|end| end.output))
             else {
                 continue;
             };
-            let (made, entries) = shown(&request, &told);
+            let (made, entries) = shown(&request, &reported);
             etcd.taken.extend(made);
             for (text, revision) in entries {
                 etcd.written.entry(revision).or_insert_with(|| text.to_owned());
@@ -121,7 +121,8 @@ impl Store {
         match step.r#type {
             Kind::Range => found = find(&self.keys, &step.range),
             Kind::Put if step.put.lease == 0 || self.leases.contains(&step.put.lease) => {
-                let (key, value) = (step.put.key.clone(), step.put.value.clone());
+                let key = step.put.key.clone();
+                let value = step.put.value.clone();
                 let version = self.keys.get(&*key).map_or(0, |(entry, _)| entry.version) + 1;
                 let entry = Entry { key, value, mod_revision: self.revision + 1, version };
                 self.change(&step.put.key, Some((entry.into(), step.put.lease)));
@@ -209,13 +210,15 @@ impl Object for Etcd {
     }
 
     fn apply(&self, store: &Store, op: &Op) -> Option<(Store, Output)> {
-        let (mut store, request) = (store.clone(), request(op)?);
+        let mut store = store.clone();
+        let request = request(op)?;
         let output = store.respond(&request)?.output(request.r#type, true);
         Some((store, output))
     }
 
     fn answered(&self, store: &Store, op: &Op, output: Option<&Output>) -> Option<Store> {
-        let (mut store, request) = (store.clone(), request(op)?);
+        let mut store = store.clone();
+        let request = request(op)?;
         let before = store.revision;
         let response = store.respond(&request)?;
         let may_be = || {
@@ -232,7 +235,7 @@ impl Object for Etcd {
 
     fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {
         request(op).is_some_and(|request| match (request.r#type, output) {
-            (Kind::Txn, Some(Output::Array(told))) => shown(&request, told).0.is_none(),
+            (Kind::Txn, Some(Output::Array(reported))) => shown(&request, reported).0.is_none(),
             (kind, _) => matches!(kind, Kind::Range | Kind::Defragment),
         })
     }

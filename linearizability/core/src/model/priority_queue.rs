@@ -17,12 +17,12 @@ impl Object for PriorityQueue {
     fn apply(&self, state: &Vec<Value>, op: &Op) -> Option<(Vec<Value>, Output)> {
         match (op, &state[..]) {
             (Op::Insert(value), _) => {
-                let place = state.partition_point(|other| other > value);
-                let (greater, rest) = state.split_at(place);
+                let index = state.partition_point(|other| other > value);
+                let (greater, rest) = state.split_at(index);
                 Some(([greater, std::slice::from_ref(value), rest].concat(), Output::Null))
             }
             (Op::DeleteMin, []) => Some((Vec::new(), Output::Null)),
-            (Op::DeleteMin, [rest @ .., least]) => Some((rest.to_vec(), Output::Value(least.clone()))),
+            (Op::DeleteMin, [rest @ .., min]) => Some((rest.to_vec(), Output::Value(min.clone()))),
             _ => None,
         }
     }
@@ -38,7 +38,7 @@ impl Object for PriorityQueue {
     fn describe(&self, state: &Vec<Value>) -> String {
         match &state[..] {
             [] => "an empty queue".to_owned(),
-            [.., least] => format!("a queue of length {} with minimum {least}", state.len()),
+            [.., min] => format!("a queue of length {} with minimum {min}", state.len()),
         }
     }
 }

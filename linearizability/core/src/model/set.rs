@@ -39,9 +39,9 @@ impl Object for Set {
 }
 
 /// Returns whether a response is correct, or only acknowledges the change.
-fn is_said(op: &Op, said: Option<&Output>, answer: &Output) -> bool {
+fn is_said(op: &Op, reported: Option<&Output>, answer: &Output) -> bool {
     let is_change = matches!(op, Op::Add(_) | Op::Remove(_));
-    said.is_none_or(|said| said == answer || is_change && *said == Output::Null)
+    reported.is_none_or(|reported| reported == answer || is_change && *reported == Output::Null)
 }
 
 /// A set that is read as a whole: `add`, `remove`, `contains`, `read` of all elements.
@@ -92,7 +92,7 @@ impl Object for WholeSet {
         match &state[..] {
             [] => "an empty set".to_owned(),
             [_, ..] if state.len() <= 8 => format!("{state:?}"),
-            [least, ..] => format!("a set of size {} with minimum {least}", state.len()),
+            [min, ..] => format!("a set of size {} with minimum {min}", state.len()),
         }
     }
 }

@@ -94,8 +94,8 @@ fn replayed(
     let mut end = position.clone();
     for &local in order {
         let call = task.calls[local as usize];
-        let place = window.binary_search_by_key(&call, |entry| entry.call).ok()?;
-        end.state = object.answered(&end.state, &window[place].op, window[place].output())?;
+        let index = window.binary_search_by_key(&call, |entry| entry.call).ok()?;
+        end.state = object.answered(&end.state, &window[index].op, window[index].output())?;
         end.taken.push(call);
     }
     end.taken.sort_unstable();
@@ -106,8 +106,8 @@ fn replayed(
 /// not take effect.
 fn is_as_good(window: &[Entry], better: &Position, other: &Position) -> bool {
     let is_optional = |call: &u64| {
-        let place = window.binary_search_by_key(call, |entry| entry.call);
-        place.is_ok_and(|place| matches!(window[place].end, End::GivenUp))
+        let index = window.binary_search_by_key(call, |entry| entry.call);
+        index.is_ok_and(|index| matches!(window[index].end, End::GivenUp))
     };
     let missing = |from: &[u64], other: &[u64]| {
         from.iter().filter(|call| other.binary_search(call).is_err()).copied().collect::<Vec<_>>()

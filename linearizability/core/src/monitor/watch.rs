@@ -248,8 +248,8 @@ impl Watch {
     }
 
     pub(super) fn returned(&mut self, call: u64, event: u64, output: Output, steps: u64) -> Found {
-        let Some(place) = self.place(call) else { return Found::Order };
-        self.window[place].end = End::Returned(event, output);
+        let Some(index) = self.place(call) else { return Found::Order };
+        self.window[index].end = End::Returned(event, output);
         let found = self.leads_on(steps);
         if matches!(found, Found::Order) {
             self.cut();
@@ -258,16 +258,16 @@ impl Watch {
     }
 
     pub(super) fn gave_up(&mut self, call: u64) {
-        let Some(place) = self.place(call) else { return };
-        if Object::is_read_only(&self.object, &self.window[place].op, None) {
-            self.window.remove(place);
+        let Some(index) = self.place(call) else { return };
+        if Object::is_read_only(&self.object, &self.window[index].op, None) {
+            self.window.remove(index);
         } else {
-            self.window[place].end = End::GivenUp;
+            self.window[index].end = End::GivenUp;
         }
     }
 
     pub(super) fn op(&self, call: u64) -> Option<&Op> {
-        self.place(call).map(|place| &self.window[place].op)
+        self.place(call).map(|index| &self.window[index].op)
     }
 
     pub(super) fn held(&self) -> usize {

@@ -44,7 +44,8 @@ mod tests {
             states.for_each(|state| assert!(transitions.step(state, 0, 0).is_some()));
             transitions.bytes()
         };
-        let (before, after) = (bytes_after(0..FULL - 500), bytes_after(FULL - 500..FULL + 500));
+        let before = bytes_after(0..FULL - 500);
+        let after = bytes_after(FULL - 500..FULL + 500);
         assert!(after <= before, "{before} bytes became {after}");
     }
 }

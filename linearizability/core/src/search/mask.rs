@@ -54,8 +54,8 @@ impl Mask for Box<[u64]> {
         self[slot as usize / 64].remove(slot % 64);
     }
     fn for_each_not_in(&self, other: &Self, mut visit: impl FnMut(u32)) {
-        for (place, (mine, theirs)) in self.iter().zip(other).enumerate() {
-            mine.for_each_not_in(theirs, |slot| visit(place as u32 * 64 + slot));
+        for (index, (mine, theirs)) in self.iter().zip(other).enumerate() {
+            mine.for_each_not_in(theirs, |slot| visit(index as u32 * 64 + slot));
         }
     }
     fn heap_bytes(&self) -> usize {

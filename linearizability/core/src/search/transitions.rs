@@ -205,11 +205,11 @@ impl Memo {
     fn set(&mut self, state: u32, class: u32, entry: u32) {
         match self {
             Memo::Dense { classes, entries } => {
-                let place = state as usize * *classes + class as usize;
-                if entries.len() <= place {
+                let index = state as usize * *classes + class as usize;
+                if entries.len() <= index {
                     entries.resize((state as usize + 1) * *classes, UNKNOWN);
                 }
-                entries[place] = entry;
+                entries[index] = entry;
             }
             Memo::Sparse(map) => {
                 map.insert((state, class), entry);

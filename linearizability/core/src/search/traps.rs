@@ -18,7 +18,8 @@ fn outcome(history: &History, sequence: Sequence, eager: Eager, representative: 
     let model = KeyValue::default();
     let transitions = Transitions::new(&model, task.classes);
     let mut search = Search::<u64>::new(window, transitions, sequence);
-    (search.rules.eager, search.rules.representative) = (eager, representative);
+    search.rules.eager = eager;
+    search.rules.representative = representative;
     search.run(u64::MAX)
 }
 
@@ -59,8 +60,8 @@ fn no_sequence_knows_better() {
         let history = load.linearizable(DataType::CasRegister, operations(DataType::CasRegister, 4));
         let mut operations: Vec<Operation> = history.operations().collect();
         let mut random = Random::new(seed);
-        let place = random.below(operations.len() as u64) as usize;
-        match operations[place].returned.as_mut().map(|end| &mut end.output) {
+        let index = random.below(operations.len() as u64) as usize;
+        match operations[index].returned.as_mut().map(|end| &mut end.output) {
             Some(Output::Value(value)) => *value = (random.below(4) as i64).into(),
             Some(Output::Bool(was_set)) => *was_set = !*was_set,
             _ => {}

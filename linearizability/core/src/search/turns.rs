@@ -236,11 +236,11 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
                 Ok(other?.map(|outcome| (1, outcome)))
             }
             _ => {
-                for (place, search) in searches.iter_mut().enumerate() {
-                    let (outcome, steps) = self.advance(object, place, &mut **search, turn, &is_decided);
+                for (index, search) in searches.iter_mut().enumerate() {
+                    let (outcome, steps) = self.advance(object, index, &mut **search, turn, &is_decided);
                     turn.used.fetch_add(steps, Ordering::Relaxed);
                     if let Some(outcome) = outcome? {
-                        return Ok(Some((place, outcome)));
+                        return Ok(Some((index, outcome)));
                     }
                 }
                 Ok(None)
@@ -252,7 +252,7 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
     fn advance(
         &self,
         object: usize,
-        place: usize,
+        index: usize,
         search: &mut dyn AnySearch,
         turn: &Turn<'_>,
         is_decided: &AtomicBool,
@@ -260,7 +260,7 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
         let since = search.steps();
         let mut bound = None;
         let outcome = run_while(search, turn.steps, &mut |bytes| {
-            bound = self.options.exceeded(self.book(&self.bytes[object][place], bytes));
+            bound = self.options.exceeded(self.book(&self.bytes[object][index], bytes));
             bound.is_none() && !turn.is_over(object) && !is_decided.load(Ordering::Relaxed)
         });
         let outcome = Some(outcome).filter(|outcome| *outcome != Outcome::OutOfSteps);
@@ -274,7 +274,8 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
     }
 
     fn unknown(self, why: Why) -> Decision<C::Refutation> {
-        let (mut stuck, mut furthest) = (Vec::new(), Vec::new());
+        let mut stuck = Vec::new();
+        let mut furthest = Vec::new();
         for (number, object) in self.objects.into_iter().enumerate() {
             if let Some(Progress::Searching(searches)) = object.into_inner().expect(NOT_POISONED) {
                 stuck.extend(searches[0].stuck().map(|operation| (number, operation)));

@@ -44,8 +44,9 @@ impl Unanswered {
     }
 
     fn change(&mut self, kind: u32, change: impl FnOnce(&mut u32, &mut u32)) {
-        let place = kind as usize;
-        let (called, taken) = (&mut self.called[place], &mut self.taken[place]);
+        let index = kind as usize;
+        let called = &mut self.called[index];
+        let taken = &mut self.taken[index];
         let state = |called: u32, taken: u32| (called > taken, called > 0 && called <= taken);
         let before = state(*called, *taken);
         change(called, taken);
@@ -57,17 +58,18 @@ impl Unanswered {
             moved(&mut self.kinds_left, before.0, after.0);
             moved(&mut self.used_up, before.1, after.1);
         }
-        let bit = 1 << (place % 64);
+        let bit = 1 << (index % 64);
         if after.0 || self.is_unlimited && *called > 0 {
-            self.left[place / 64] |= bit;
+            self.left[index / 64] |= bit;
         } else {
-            self.left[place / 64] &= !bit;
+            self.left[index / 64] &= !bit;
         }
     }
 
     /// Returns the next operation of a kind. If all are used, it repeats one.
     pub(crate) fn next(&self, kind: u32) -> u32 {
-        let (called, taken) = (self.called[kind as usize], self.taken[kind as usize]);
+        let called = self.called[kind as usize];
+        let taken = self.taken[kind as usize];
         taken.min(called - 1)
     }
 
@@ -84,12 +86,12 @@ impl Unanswered {
     /// Returns the available kinds, latest first, because operations usually take effect soon after their calls.
     pub(crate) fn kinds(&self) -> impl Iterator<Item = u32> {
         let words = self.left.iter().enumerate().rev();
-        words.flat_map(|(place, &word)| {
+        words.flat_map(|(index, &word)| {
             let mut rest = word;
             std::iter::from_fn(move || {
                 let bit = rest.checked_ilog2()?;
                 rest &= !(1 << bit);
-                Some(place as u32 * 64 + bit)
+                Some(index as u32 * 64 + bit)
             })
         })
     }

@@ -147,9 +147,9 @@ impl Window {
         }
         self.kinds = Kinds { starts: next.clone(), operations: vec![0; unanswered.len()] };
         for operation in unanswered {
-            let place = &mut next[self.slots[operation as usize] as usize];
-            self.kinds.operations[*place as usize] = operation;
-            *place += 1;
+            let index = &mut next[self.slots[operation as usize] as usize];
+            self.kinds.operations[*index as usize] = operation;
+            *index += 1;
         }
     }
 }

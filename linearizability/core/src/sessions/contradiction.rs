@@ -191,11 +191,11 @@ impl Explainer<'_> {
         };
         let demanded = pairs.iter().position(|pair| pair.demand.is_some());
         let demands = pairs.iter().filter(|pair| pair.demand.is_some()).count();
-        let Some(place) = demanded else {
+        let Some(index) = demanded else {
             let steps = pairs.iter().map(|pair| self.step(pair)).collect::<Vec<_>>();
             return format!("a value was read before it was written: {}", steps.join("; "));
         };
-        let (earlier, rest) = pairs.split_at(place);
+        let (earlier, rest) = pairs.split_at(index);
         let (first, later) = rest.split_first().expect("it has a place");
         let demand = first.demand.as_ref().expect("it was looked for");
         let missed = self.name(first.step.from);
@@ -216,7 +216,8 @@ impl Explainer<'_> {
     }
 
     fn unwritten(&self, read: u32) -> String {
-        let (history, number) = (self.history, self.facts.get(read).number as usize);
+        let history = self.history;
+        let number = self.facts.get(read).number as usize;
         let is_same = |other: &usize| history.object(*other) == history.object(number);
         let object = (0..history.len()).filter(is_same).collect::<Vec<_>>();
         match mistake(history, &object, number) {
@@ -226,7 +227,8 @@ impl Explainer<'_> {
     }
 
     fn step(&self, pair: &Pair) -> String {
-        let (from, to) = (self.name(pair.step.from), self.name(pair.step.to));
+        let from = self.name(pair.step.from);
+        let to = self.name(pair.step.to);
         match (&pair.demand, pair.step.link) {
             (Some(demand), _) => {
                 let reason = self.reason(pair.step, demand);
@@ -250,7 +252,8 @@ impl Explainer<'_> {
     }
 
     fn reason(&self, step: Step, demand: &Demand) -> String {
-        let (from, reader) = (self.name(step.from), self.name(demand.reader));
+        let from = self.name(step.from);
+        let reader = self.name(demand.reader);
         match demand.rule {
             Rule::Visible if demand.via.is_empty() => {
                 let facts = self.facts;

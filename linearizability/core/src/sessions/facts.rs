@@ -103,8 +103,8 @@ impl Facts {
         self.starts[client as usize]..self.starts[client as usize + 1]
     }
 
-    pub fn at(&self, client: u32, place: u32) -> u32 {
-        self.starts[client as usize] + place
+    pub fn at(&self, client: u32, index: u32) -> u32 {
+        self.starts[client as usize] + index
     }
 
     /// Returns the next event of the same client.
@@ -218,14 +218,14 @@ impl Facts {
 
 impl Writer {
     /// Returns the latest write before this place.
-    pub fn before(&self, place: u32) -> Option<u32> {
-        let later = self.places.partition_point(|&write| write < place);
+    pub fn before(&self, index: u32) -> Option<u32> {
+        let later = self.places.partition_point(|&write| write < index);
         later.checked_sub(1).map(|latest| self.places[latest])
     }
 
     /// Returns the first write at this place or later.
-    pub(crate) fn from(&self, place: u32) -> Option<u32> {
-        self.places.get(self.places.partition_point(|&write| write < place)).copied()
+    pub(crate) fn from(&self, index: u32) -> Option<u32> {
+        self.places.get(self.places.partition_point(|&write| write < index)).copied()
     }
 }
 

@@ -67,7 +67,8 @@ pub struct Step {
 impl<'f> Relation<'f> {
     pub fn new(facts: &'f Facts, bounds: &'f Bounds) -> Self {
         let outgoing = vec![Vec::new(); facts.events.len() + 1];
-        let (readers, later) = (facts.readers(), facts.later_in_time());
+        let readers = facts.readers();
+        let later = facts.later_in_time();
         Relation { facts, bounds, readers, later, derived: Vec::new(), outgoing }
     }
 
@@ -210,14 +211,14 @@ impl<'f> Relation<'f> {
                 return Some(walk_back(&came, here));
             }
             self.for_each_step(node, known, |next_link, next| {
-                let goes_on = link == Link::Session && next_link == Link::Session;
+                let should_continue = link == Link::Session && next_link == Link::Session;
                 let there = place(next, next_link);
-                let cost = cost + u32::from(!goes_on);
+                let cost = cost + u32::from(!should_continue);
                 if cost < came[there].cost {
                     let step = Some(Step { from: node, to: next, link: next_link });
                     came[there] = Came { cost, before: here, step };
                     let entry = (cost, there, next, next_link);
-                    if goes_on { queue.push_front(entry) } else { queue.push_back(entry) }
+                    if should_continue { queue.push_front(entry) } else { queue.push_back(entry) }
                 }
             });
         }
@@ -241,17 +242,17 @@ struct Came {
     step: Option<Step>,
 }
 
-fn walk_back(came: &[Came], mut place: usize) -> Vec<Step> {
+fn walk_back(came: &[Came], mut index: usize) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
-    while place != START {
-        let step = came[place].step.expect("every place was reached by a step");
+    while index != START {
+        let step = came[index].step.expect("every place was reached by a step");
         match steps.last_mut() {
             Some(later) if later.link == Link::Session && step.link == Link::Session => {
                 later.from = step.from;
             }
             _ => steps.push(step),
         }
-        place = came[place].before;
+        index = came[index].before;
     }
     steps.reverse();
     steps

@@ -136,7 +136,8 @@ impl FirstAfter {
             relation.for_each_successor(event, |to| {
                 let (own, after) = two_rows(&mut first.places, clients, event, to);
                 own.iter_mut().zip(after).for_each(|(own, after)| *own = (*own).min(*after));
-                let (client, place) = (facts.get(to).client as usize, facts.get(to).place);
+                let client = facts.get(to).client as usize;
+                let place = facts.get(to).place;
                 own[client] = own[client].min(place);
             });
         }

@@ -71,8 +71,8 @@ fn kind(owner: u32, acquires: bool) -> usize {
 }
 
 /// Removes one bit from a set of places, and moves the higher ones down.
-pub(super) fn without(places: u64, place: usize) -> u64 {
-    let lower = (1 << place) - 1;
+pub(super) fn without(places: u64, index: usize) -> u64 {
+    let lower = (1 << index) - 1;
     places & lower | places >> 1 & !lower
 }
 
@@ -180,34 +180,35 @@ impl Stepper {
         &mut self,
         frontier: &mut Vec<Configuration>,
         calls: &Calls,
-        place: usize,
+        index: usize,
     ) -> Option<()> {
-        let is_done = |at: &Configuration, place: usize| at.done >> place & 1 == 1;
-        let mut waiting = frontier.extract_if(.., |at| !is_done(at, place)).collect::<Vec<_>>();
-        let (mut next, mut expanded) = (Vec::new(), 0);
+        let is_done = |at: &Configuration, index: usize| at.done >> index & 1 == 1;
+        let mut waiting = frontier.extract_if(.., |at| !is_done(at, index)).collect::<Vec<_>>();
+        let mut next = Vec::new();
+        let mut expanded = 0;
         // Those with the fewest operations come first, so all paths to a configuration are merged before it is expanded.
         while let Some(first) = (0..waiting.len()).min_by_key(|&number| waiting[number].done.count_ones()) {
             let from = waiting.swap_remove(first);
-            let left = || calls.open.iter().enumerate().filter(|(place, _)| !is_done(&from, *place));
+            let left = || calls.open.iter().enumerate().filter(|(index, _)| !is_done(&from, *index));
             for (candidate, open) in left() {
                 // Of equal operations only the one that returns first is tried, as in the general search.
                 let is_sooner =
                     |other: &Open| (other.returns, other.operation) < (open.returns, open.operation);
-                if candidate == place
+                if candidate == index
                     || !left().any(|(_, other)| other.action == open.action && is_sooner(other))
                 {
                     self.linearize(from.clone(), calls, candidate, &mut next);
                 }
             }
             for at in next.drain(..) {
-                self.insert(if is_done(&at, place) { frontier } else { &mut waiting }, at);
+                self.insert(if is_done(&at, index) { frontier } else { &mut waiting }, at);
             }
             expanded += 1;
             if expanded + waiting.len() + frontier.len() > MAX_CONFIGURATIONS {
                 return None;
             }
         }
-        frontier.iter_mut().for_each(|at| at.done = without(at.done, place));
+        frontier.iter_mut().for_each(|at| at.done = without(at.done, index));
         Some(())
     }
 
@@ -216,19 +217,20 @@ impl Stepper {
         &mut self,
         mut at: Configuration,
         calls: &Calls,
-        place: usize,
+        index: usize,
         next: &mut Vec<Configuration>,
     ) {
-        let Open { operation, action, .. } = calls.open[place];
+        let Open { operation, action, .. } = calls.open[index];
         if let Some(state) = self.step(at.state, action) {
-            (at.state, at.done) = (state, at.done | 1 << place);
+            at.state = state;
+            at.done = at.done | 1 << index;
             self.trails.push(&mut at.last, operation);
             self.read_eagerly(&mut at, calls, 0);
             next.push(at);
         } else if let Some((holder, times)) = at.state.holder {
             if let Some(mut free) = self.with_unanswered(&at, calls, kind(holder, false), times) {
                 free.state.holder = None;
-                self.linearize(free, calls, place, next);
+                self.linearize(free, calls, index, next);
             }
         } else {
             for owner in 0..calls.unanswered.len() as u32 / 2 {
@@ -236,7 +238,7 @@ impl Stepper {
                 if self.step(state, action).is_some()
                     && let Some(held) = self.with_unanswered(&at, calls, kind(owner, true), 1)
                 {
-                    self.linearize(Configuration { state, ..held }, calls, place, next);
+                    self.linearize(Configuration { state, ..held }, calls, index, next);
                 }
             }
         }
@@ -259,10 +261,10 @@ impl Stepper {
 
     /// Linearizes the open operations from place `first` on that only read, and are right in this state.
     fn read_eagerly(&mut self, at: &mut Configuration, calls: &Calls, first: usize) {
-        for (place, open) in calls.open.iter().enumerate().skip(first) {
+        for (index, open) in calls.open.iter().enumerate().skip(first) {
             let only_reads = matches!(open.action, Action::Held { .. } | Action::NotHeldBy(_));
-            if at.done >> place & 1 == 0 && only_reads && self.step(at.state, open.action).is_some() {
-                at.done |= 1 << place;
+            if at.done >> index & 1 == 0 && only_reads && self.step(at.state, open.action).is_some() {
+                at.done |= 1 << index;
                 self.trails.push(&mut at.last, open.operation);
             }
         }
@@ -305,7 +307,7 @@ impl Stepper {
         let Some(dearest) = alike.max_by_key(|&number| cost(&known[number])) else { return known.push(new) };
         let old = &mut known[dearest];
         match self.keep {
-            Keep::Cheapest(most) if count < most => return known.push(new),
+            Keep::Cheapest(max) if count < max => return known.push(new),
             Keep::Cheapest(_) if cost(&new) < cost(old) => *old = new,
             Keep::Cheapest(_) => {}
             Keep::Common => {

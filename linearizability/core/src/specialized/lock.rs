@@ -33,7 +33,8 @@ struct Pass {
 
 impl Pass {
     fn new(keep: Keep, data_type: DataType, owners: usize) -> Self {
-        let (owners, stepper) = (owners.max(1), Stepper::new(keep, data_type == DataType::FencedLock));
+        let owners = owners.max(1);
+        let stepper = Stepper::new(keep, data_type == DataType::FencedLock);
         Pass { event: 0, calls: Calls::new(owners), frontier: vec![Configuration::start(owners)], stepper }
     }
 }
@@ -62,7 +63,8 @@ impl<'a> Sweep<'a> {
     /// Returns `None` if the response is not understood, or too many operations are open.
     fn call(&mut self, operation: u32) -> Option<()> {
         let Pass { calls, frontier, stepper, .. } = &mut self.pass;
-        let (history, packed) = (self.operations.history, self.operations.get(operation));
+        let history = self.operations.history;
+        let packed = self.operations.get(operation);
         let owner = self.owners.get(&packed.class.arguments[0]).copied().unwrap_or(0);
         let is_reentrant = history.data_type() == DataType::ReentrantLock;
         let action = match (packed.class.function == Function::Acquire, packed.class.answer) {
@@ -96,7 +98,8 @@ impl<'a> Sweep<'a> {
 
     /// Returns the first acquisition whose fence was given before, or is below one that had been given when it was called.
     fn wrong_fence(&self) -> Option<u32> {
-        let (mut given, mut too_low) = (BTreeSet::new(), BTreeSet::new());
+        let mut given = BTreeSet::new();
+        let mut too_low = BTreeSet::new();
         self.events.iter().find_map(|event| {
             let (Event::Call(operation) | Event::Return(operation)) = *event;
             let Answer::Value(fence) = self.operations.get(operation).class.answer else { return None };
@@ -120,7 +123,7 @@ impl<'a> Sweep<'a> {
                 ));
             }
             (None, Keep::Cheapest(1)) if !stepper.is_exact => Keep::Common,
-            (None, Keep::Cheapest(most)) if !stepper.is_exact => Keep::Cheapest(4 * most),
+            (None, Keep::Cheapest(max)) if !stepper.is_exact => Keep::Cheapest(4 * max),
             (None, _) => return Some(End::Refuted),
         };
         self.pass = Pass::new(keep, self.operations.history.data_type(), self.owners.len());

@@ -78,7 +78,8 @@ impl Branch {
 
 impl<'a> Sweep<'a> {
     pub(super) fn new(operations: Operations<'a>) -> Self {
-        let (mut numbers, mut elements) = (FastMap::default(), Vec::new());
+        let mut numbers = FastMap::default();
+        let mut elements = Vec::new();
         let start = Configuration::start(1);
         for (_, operation) in operations.iter().filter(|(_, it)| it.class.function != Function::Read) {
             numbers.entry(operation.class.arguments[0]).or_insert_with(|| {
@@ -143,17 +144,17 @@ impl<'a> Sweep<'a> {
             self.branch()?;
         }
         self.stepper.trails.now.1 = u32::MAX;
-        if let Some(place) = self.reads.iter().position(|read| read.operation == operation) {
-            self.reads.remove(place);
-            self.branches.retain(|branch| branch.done >> place & 1 == 1);
-            self.branches.iter_mut().for_each(|branch| branch.done = without(branch.done, place));
+        if let Some(index) = self.reads.iter().position(|read| read.operation == operation) {
+            self.reads.remove(index);
+            self.branches.retain(|branch| branch.done >> index & 1 == 1);
+            self.branches.iter_mut().for_each(|branch| branch.done = without(branch.done, index));
         } else {
             let element = self.numbers[&self.operations.get(operation).class.arguments[0]];
             let Element { calls, frontier } = &mut self.elements[element];
-            let place = calls.place(operation);
+            let index = calls.place(operation);
             let own = self.branches.iter_mut().filter_map(|branch| branch.own.get_mut(&element));
-            own.chain([frontier]).try_for_each(|frontier| self.stepper.returned(frontier, calls, place))?;
-            calls.open.remove(place);
+            own.chain([frontier]).try_for_each(|frontier| self.stepper.returned(frontier, calls, index))?;
+            calls.open.remove(index);
             self.branches.retain(|branch| !branch.frontier(&self.elements, element).is_empty());
         }
         self.merge();
@@ -164,8 +165,8 @@ impl<'a> Sweep<'a> {
     fn branch(&mut self) -> Option<()> {
         let mut next = 0;
         while let Some(&Branch { done, .. }) = self.branches.get(next) {
-            for place in (0..self.reads.len()).filter(|place| done >> place & 1 == 0) {
-                self.read(next, place)?;
+            for index in (0..self.reads.len()).filter(|index| done >> index & 1 == 0) {
+                self.read(next, index)?;
             }
             next += 1;
         }
@@ -173,8 +174,8 @@ impl<'a> Sweep<'a> {
     }
 
     /// Adds the branch in which the read at this place follows branch `from` now, if that is possible and new.
-    fn read(&mut self, from: usize, place: usize) -> Option<()> {
-        let Read { operation, found: Some(ref found) } = self.reads[place] else { return Some(()) };
+    fn read(&mut self, from: usize, index: usize) -> Option<()> {
+        let Read { operation, found: Some(ref found) } = self.reads[index] else { return Some(()) };
         let mut branch = self.branches[from].clone();
         self.stepper.trails.now.1 = 2 * branch.done.count_ones();
         self.stepper.steps += 1 + found.len() as u64 / 32;
@@ -195,7 +196,7 @@ impl<'a> Sweep<'a> {
             }
             branch.own.insert(element, frontier);
         }
-        branch.done |= 1 << place;
+        branch.done |= 1 << index;
         self.stepper.trails.now.1 += 1;
         self.stepper.trails.push(&mut branch.last, operation);
         if !self.branches.iter().any(|known| known.subsumes(&branch, &self.elements)) {

@@ -54,11 +54,13 @@ impl Specialist for Sums {
             }
             return None;
         }
-        let (furthest, before) = (self.furthest(), *steps);
+        let furthest = self.furthest();
+        let before = *steps;
         let end = self.walk.advance(steps);
         self.stalled += *steps - before;
         if self.furthest() != furthest {
-            (self.stalled, self.excerpts) = (0, 0);
+            self.stalled = 0;
+            self.excerpts = 0;
         } else if self.stalled >> (2 * self.excerpts) > STALL {
             let ledger = self.walk.ledger.excerpt(furthest, EXCERPT << self.excerpts);
             self.excerpt = ledger.map(|ledger| (Walk::refuting(ledger), *steps + self.stalled / 2));
@@ -83,7 +85,8 @@ pub(crate) fn refuted_excerpt(operations: Operations<'_>, last: u32, options: &O
         return Some(earlier.into_iter().chain([last]).collect());
     }
     [1, 2, 4, 8, 16, 32, 64, 128].into_iter().find_map(|length| {
-        let (mut walk, mut steps) = (Walk::refuting(whole.excerpt(last, length)?), 0);
+        let mut walk = Walk::refuting(whole.excerpt(last, length)?);
+        let mut steps = 0;
         while steps < 5 * STALL && options.exceeded(walk.bytes()).is_none() {
             if let Some(end) = walk.advance(&mut steps) {
                 let locals = walk.ledger.entries.iter().map(|entry| entry.local);

@@ -36,7 +36,8 @@ fn random_op(data_type: DataType, variant: u64, random: &mut Random) -> Op {
 
 /// Returns a history in which a quarter of the calls has no response, and a few responses come from a state of the past.
 fn random_history(data_type: DataType, length: u64, random: &mut Random) -> History {
-    let (variant, overlap) = (random.below(3), 1 + random.below(5));
+    let variant = random.below(3);
+    let overlap = 1 + random.below(5);
     let mut builder = HistoryBuilder::default().data_type(data_type);
     if data_type == DataType::Bank && variant == 0 {
         builder = builder.open_start();
@@ -86,7 +87,8 @@ fn brute_force(model: &AnyObject, state: &AnyState, left: &[&Operation]) -> bool
 /// Checks random histories of each type, and compares each verdict, order and excerpt with `oracle`.
 fn check(count: u64, length: u64, oracle: impl Fn(&History) -> bool) {
     for data_type in TYPES {
-        let (mut random, mut refuted) = (Random::new(length), 0);
+        let mut random = Random::new(length);
+        let mut refuted = 0;
         for _ in 0..count {
             let history = random_history(data_type, length, &mut random);
             for object in objects::split(&history) {
@@ -134,7 +136,8 @@ fn count() -> u64 {
 #[test]
 fn specialists_agree_with_brute_force() {
     check(count(), 8, |history| {
-        let (model, operations) = (AnyObject::of(history), history.operations().collect::<Vec<_>>());
+        let model = AnyObject::of(history);
+        let operations = history.operations().collect::<Vec<_>>();
         brute_force(&model, &model.initial(), &operations.iter().collect::<Vec<_>>())
     });
 }
@@ -142,7 +145,8 @@ fn specialists_agree_with_brute_force() {
 #[test]
 fn specialists_agree_with_the_general_search() {
     check(count() / 5, 24, |history| {
-        let (model, task) = (AnyObject::of(history), objects::split(history)[0].task(history));
+        let model = AnyObject::of(history);
+        let task = objects::split(history)[0].task(history);
         task.problem(&model).search(Sequence::Exhaustive).run(u64::MAX) == Outcome::Found
     });
 }

@@ -89,7 +89,8 @@ impl Moments {
         for (moment, plan) in self.moments.iter().zip(plans) {
             let mut length = 0;
             for (turn, place) in moment.turns.iter().zip(moment.places(plan)) {
-                (places[turn.answered].1, places[turn.called].0) = (place, place + 1);
+                places[turn.answered].1 = place;
+                places[turn.called].0 = place + 1;
                 length = length.max(place + 1);
             }
             lengths.push((moment.at, length));
@@ -123,7 +124,7 @@ impl Moments {
         for (number, turn) in turns.iter().enumerate() {
             let answered = places[turn.answered];
             // An operation that is missing from the order did not take effect, so its call can come right after the response.
-            let called = Some(places[turn.called]).filter(|&place| place < u64::MAX).unwrap_or(answered);
+            let called = Some(places[turn.called]).filter(|&index| index < u64::MAX).unwrap_or(answered);
             let key = match attempt {
                 _ if answered <= called => answered + called,
                 0 | 1 => 2 * called,
@@ -137,7 +138,7 @@ impl Moments {
         }
         keys.sort_unstable();
         let mut order = vec![0; turns.len()];
-        (0..).zip(keys).for_each(|(place, (_, number))| order[number] = place);
+        (0..).zip(keys).for_each(|(index, (_, number))| order[number] = index);
         Plan::InOrder(order)
     }
 

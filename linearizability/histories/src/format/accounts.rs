@@ -30,8 +30,8 @@ impl Name {
     }
 
     /// Returns the name of an account that stands at this place of a vector.
-    fn numbered(place: usize) -> Name {
-        Name(Value::Number(place as i64))
+    fn numbered(index: usize) -> Name {
+        Name(Value::Number(index as i64))
     }
 }
 

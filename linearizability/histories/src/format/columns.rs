@@ -141,8 +141,8 @@ impl Column {
     fn ranked(name: &str) -> Option<(Column, usize)> {
         let name = letters(name);
         let is_it = |known: &&str| known.bytes().filter(|letter| *letter != b'_').eq(name.bytes());
-        let place = |names: &[&str]| names.iter().position(is_it);
-        let found = COLUMNS.iter().find_map(|(column, names)| Some((*column, place(names)?)));
+        let index = |names: &[&str]| names.iter().position(is_it);
+        let found = COLUMNS.iter().find_map(|(column, names)| Some((*column, index(names)?)));
         found.filter(|(column, _)| *column != Column::Latency)
     }
 
@@ -246,7 +246,7 @@ impl Header {
 
     /// Returns a column's name in the file, or an empty string if it is absent.
     pub(super) fn name(&self, column: Column) -> &str {
-        self.place(column).map_or("", |place| &self.names[place])
+        self.place(column).map_or("", |index| &self.names[index])
     }
 
     /// Refuses a table without the required columns, and one whose times have different units.
@@ -284,7 +284,8 @@ impl Header {
         };
         match (self.units[start], self.units[end]) {
             (Some(one), Some(other)) if one != other => {
-                let (start, end) = (brief(&self.names[start]), brief(&self.names[end]));
+                let start = brief(&self.names[start]);
+                let end = brief(&self.names[end]);
                 let reason = format!(
                     "the columns `{start}` and `{end}` have different units; use the same unit for both"
                 );

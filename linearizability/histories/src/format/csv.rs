@@ -91,8 +91,8 @@ impl<'a> Csv<'a> {
 
     /// Returns whether the header has no place for the first column. R writes the names of rows there.
     fn lacks_first_name(&self, records: &[Record]) -> bool {
-        let is_operation = |cells: &[Option<String>], place: usize| {
-            cells.get(place).and_then(Option::as_deref).is_some_and(|name| Function::named(name).is_some())
+        let is_operation = |cells: &[Option<String>], index: usize| {
+            cells.get(index).and_then(Option::as_deref).is_some_and(|name| Function::named(name).is_some())
         };
         let Some(op) = self.names.iter().position(|name| Column::named(name) == Some(Column::Op)) else {
             return false;

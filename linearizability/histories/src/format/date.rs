@@ -39,7 +39,8 @@ fn moment([year, month, day]: [i64; 3], rest: &str) -> Result<Date, &'static str
         if offset.is_some() && seconds % DAY != 0 {
             return Err("there is no such time of day");
         }
-        (seconds, fraction) = (seconds - 1, SECOND - 1);
+        seconds = seconds - 1;
+        fraction = SECOND - 1;
     }
     let nanoseconds = seconds.checked_mul(SECOND).and_then(|whole| whole.checked_add(fraction));
     match nanoseconds.map(u64::try_from) {
@@ -50,8 +51,10 @@ fn moment([year, month, day]: [i64; 3], rest: &str) -> Result<Date, &'static str
 
 /// Formats a date so that it can be parsed again, in UTC or in an unspecified time zone.
 pub(super) fn text(nanoseconds: u64, has_offset: bool) -> String {
-    let (seconds, fraction) = (nanoseconds as i64 / SECOND, nanoseconds as i64 % SECOND);
-    let (day, second) = (seconds / DAY, seconds % DAY);
+    let seconds = nanoseconds as i64 / SECOND;
+    let fraction = nanoseconds as i64 % SECOND;
+    let day = seconds / DAY;
+    let second = seconds % DAY;
     // No year has more than 366 days, so the year is this one or later.
     let mut year = 1970 + day / 366;
     while days_before(year + 1, 1, 1) <= day {
@@ -59,7 +62,9 @@ pub(super) fn text(nanoseconds: u64, has_offset: bool) -> String {
     }
     let month = (2..=12).take_while(|&month| days_before(year, month, 1) <= day).last().unwrap_or(1);
     let day = day - days_before(year, month, 1) + 1;
-    let (hour, minute, second) = (second / 3_600, second / 60 % 60, second % 60);
+    let hour = second / 3_600;
+    let minute = second / 60 % 60;
+    let second = second % 60;
     let mut text = format!("{year}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}");
     if fraction > 0 {
         text += format!(".{fraction:09}").trim_end_matches('0');

@@ -40,13 +40,13 @@ pub(super) fn is_answered(word: &str) -> bool {
 /// A column such as `result` may have the responses, or words like `success`. It has no responses if the values that reads found stand in
 /// another column.
 pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, Cells)], glossary: &Glossary) {
-    let place = |column| columns.iter().position(|known| *known == Some(column));
+    let index = |column| columns.iter().position(|known| *known == Some(column));
     let (Some(output), Some(value), Some(op), None) =
-        (place(Column::Output), place(Column::Value), place(Column::Op), place(Column::Status))
+        (index(Column::Output), index(Column::Value), index(Column::Op), index(Column::Status))
     else {
         return;
     };
-    let cell = |cells: &Cells, place| cell(cells, place).map(str::to_lowercase).unwrap_or_default();
+    let cell = |cells: &Cells, index| cell(cells, index).map(str::to_lowercase).unwrap_or_default();
     let function = |cells: &Cells| Function::named(&cell(cells, op));
     let values = |of_reads: bool| {
         let rows = rows.iter().filter(move |(_, cells)| {
@@ -115,7 +115,8 @@ pub(super) fn written_failures<'a>(rows: &'a [Row<'_>]) -> FastSet<&'a str> {
     let mut written = written_by(&[]);
     if !written.is_empty() {
         // A read finds what was appended or added among other things, and one cell may have both values of a swap.
-        let (parts, pairs) = (written_by(&[Function::Append, Function::Add]), written_by(&[Function::Cas]));
+        let parts = written_by(&[Function::Append, Function::Add]);
+        let pairs = written_by(&[Function::Cas]);
         let found = rows.iter().flat_map(|row| like_failures(row, [Column::Value, Column::Output]));
         written.extend(found.filter(|cell| {
             parts.iter().any(|part| cell.contains(part)) || pairs.iter().any(|pair| pair.contains(cell))

@@ -76,8 +76,8 @@ impl fmt::Display for Edn {
             Edn::Other(text) => f.write_str(&fraction(text)),
             Edn::Vector(elements) => {
                 f.write_char('[')?;
-                for (place, element) in elements.iter().enumerate() {
-                    write!(f, "{}{element}", if place == 0 { "" } else { " " })?;
+                for (index, element) in elements.iter().enumerate() {
+                    write!(f, "{}{element}", if index == 0 { "" } else { " " })?;
                 }
                 f.write_char(']')
             }
@@ -227,10 +227,10 @@ impl<'a> Reader<'a> {
     fn string(&mut self) -> Result<Edn, HistoryError> {
         let mut text = String::new();
         let mut characters = self.rest.char_indices().skip(1);
-        while let Some((place, character)) = characters.next() {
+        while let Some((index, character)) = characters.next() {
             match character {
                 '"' => {
-                    self.take(place + 1);
+                    self.take(index + 1);
                     return Ok(Edn::Scalar(text.into()));
                 }
                 '\\' => text.push(match characters.next() {
@@ -240,8 +240,8 @@ impl<'a> Reader<'a> {
                     Some((_, 'b')) => '\u{8}',
                     Some((_, 'f')) => '\u{c}',
                     Some((_, escaped @ ('"' | '\\' | '/'))) => escaped,
-                    Some((place, 'u')) => {
-                        let Some((character, length)) = escaped(&self.rest[place + 1..]) else {
+                    Some((index, 'u')) => {
+                        let Some((character, length)) = escaped(&self.rest[index + 1..]) else {
                             return Err(self.bad("a string has a `\\u` that is not a character"));
                         };
                         // The rest of the escape is ASCII, so it has as many characters as bytes.

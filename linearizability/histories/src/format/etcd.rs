@@ -35,7 +35,9 @@ struct Line {
 pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, HistoryError> {
     let mut clients = Clients::default();
     // The revisions that writes were answered with, how many other requests may have made one, and the greatest that was seen.
-    let (mut made, mut unknown, mut greatest) = (FastSet::default(), 0, (1, 0));
+    let mut made = FastSet::default();
+    let mut unknown = 0;
+    let mut greatest = (1, 0);
     for (line, object) in Objects::new(text) {
         let bad = |what: String| {
             let reason = format!(

@@ -27,21 +27,21 @@ pub(super) fn of(text: &str) -> Result<Option<String>, HistoryError> {
     let Some(mut table) = table else { return Ok(None) };
     let records = table.records()?;
     let header = Header::new(Some(table.line), table.names);
-    let place = |name: &str| header.names.iter().position(|known| known.eq_ignore_ascii_case(name));
+    let index = |name: &str| header.names.iter().position(|known| known.eq_ignore_ascii_case(name));
     let column = |column| header.place(column);
     // These columns get Jepsen's names. The others keep their own.
     let known = [
-        ("time", place("time")),
-        ("index", place("index")),
+        ("time", index("time")),
+        ("index", index("index")),
         ("process", column(Column::Client)),
         ("f", column(Column::Op)),
         ("key", column(Column::Key)),
         ("value", column(Column::Value)),
     ];
-    let kind = place("type");
-    let name = |(place, name): (usize, &String)| match known.iter().find(|(_, known)| *known == Some(place)) {
+    let kind = index("type");
+    let name = |(index, name): (usize, &String)| match known.iter().find(|(_, known)| *known == Some(index)) {
         Some((name, _)) => Some(Edn::Keyword((*name).to_owned())),
-        None => (!name.is_empty() && Some(place) != kind).then(|| Edn::Scalar(name.as_str().into())),
+        None => (!name.is_empty() && Some(index) != kind).then(|| Edn::Scalar(name.as_str().into())),
     };
     let names = header.names.iter().enumerate().map(name).collect::<Vec<_>>();
     let mut events = String::new();
@@ -49,7 +49,7 @@ pub(super) fn of(text: &str) -> Result<Option<String>, HistoryError> {
     for (line, cells) in records {
         (lines..line).for_each(|_| events.push('\n'));
         lines = line;
-        let cell = |place: Option<usize>| cells.get(place?)?.as_deref();
+        let cell = |index: Option<usize>| cells.get(index?)?.as_deref();
         let kind = cell(kind).unwrap_or("nil").to_lowercase();
         events += &format!("{{:type :{kind}");
         for (name, found) in names.iter().zip(&cells) {

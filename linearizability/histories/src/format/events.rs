@@ -161,7 +161,8 @@ impl<'a> Events<'a> {
 
     fn next_row(&mut self, is_log: bool) -> Result<Option<(usize, Edn)>, HistoryError> {
         loop {
-            let (rest, line) = (self.reader.rest(), self.reader.line_number());
+            let rest = self.reader.rest();
+            let line = self.reader.line_number();
             let Some(content) = rest.lines().next() else { return Ok(None) };
             let next = rest.find('\n').map_or("", |end| &rest[end + 1..]);
             self.reader = self.reader.moved_to(next, line + 1);
@@ -246,9 +247,14 @@ impl Event {
     ) -> Result<Option<Event>, HistoryError> {
         let bad = |reason: String| HistoryError::Log { line, reason };
         let Edn::Map(entries) = form else { return Err(bad(format!("{} is not an event", brief(&form)))) };
-        let (mut process, mut kind, mut function, mut key, mut value) = (None, None, None, None, None);
+        let mut process = None;
+        let mut kind = None;
+        let mut function = None;
+        let mut key = None;
+        let mut value = None;
         // Members may have other names than Jepsen's. If an event has both, Jepsen's name counts.
-        let (mut others, mut keys) = (Vec::new(), Vec::new());
+        let mut others = Vec::new();
+        let mut keys = Vec::new();
         for (name, entry) in entries {
             let Some(name) = name.word() else { continue };
             if unread.is_key(name) && entry != Edn::Nil && Column::named(name) != Some(Column::Key) {
@@ -267,13 +273,15 @@ impl Event {
             }
         }
         let mut take = |column| {
-            let place = others.iter().position(|(known, ..)| *known == Some(column))?;
-            let (_, name, entry) = others.remove(place);
+            let index = others.iter().position(|(known, ..)| *known == Some(column))?;
+            let (_, name, entry) = others.remove(index);
             Some((name, entry))
         };
         let mut or = |own: Option<Edn>, column| own.or_else(|| Some(take(column)?.1));
-        (process, function) = (or(process, Column::Client), or(function, Column::Op));
-        (key, value) = (or(key, Column::Key), or(value, Column::Value));
+        process = or(process, Column::Client);
+        function = or(function, Column::Op);
+        key = or(key, Column::Key);
+        value = or(value, Column::Value);
         let output = take(Column::Output);
         let process = process.ok_or_else(|| bad("the event has no :process".to_owned()))?;
         if process.word() == Some("nemesis") {
@@ -410,8 +418,8 @@ fn is_like_event(line: &str) -> bool {
     };
     let begins = matches!(words[..], [process, kind, ..] if kind.starts_with(':') && (process.parse::<u64>().is_ok() || process == ":nemesis"));
     begins
-        || words.windows(3).enumerate().any(|(place, row)| {
-            (place == 0 || row[0].parse::<u64>().is_ok())
+        || words.windows(3).enumerate().any(|(index, row)| {
+            (index == 0 || row[0].parse::<u64>().is_ok())
                 && !row[0].contains('{')
                 && row[1].starts_with(':')
                 && is_operation(row[2])
@@ -456,8 +464,8 @@ pub(crate) fn is_json(text: &str) -> bool {
 /// what it finds may be a part of a value: then sorting finds the events in order.
 fn may_run_backwards(text: &str) -> bool {
     let numbers = |name: &'static str| {
-        text.match_indices(name).filter_map(move |(place, _)| {
-            let rest = text[place + name.len()..].trim_start_matches(['"', ':', ' ']);
+        text.match_indices(name).filter_map(move |(index, _)| {
+            let rest = text[index + name.len()..].trim_start_matches(['"', ':', ' ']);
             let end = rest.find(|c: char| !c.is_ascii_digit()).unwrap_or(rest.len());
             rest[..end].parse::<u64>().ok()
         })

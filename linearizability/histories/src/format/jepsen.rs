@@ -34,7 +34,8 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
     let mut events = Events::new(text)?;
     events.unread = Unread::new(builder.declared());
     let mut recorder = Recorder::new(builder);
-    let (mut is_choice_known, mut empty) = (false, None);
+    let mut is_choice_known = false;
+    let mut empty = None;
     while let Some(event) = events.next_event()? {
         if event.kind == Happened::Invoke {
             reader.function(&event)?;
@@ -42,9 +43,9 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
         } else if let Some(called) = recorder.called(&event) {
             let mut end = reader.end(&called.event, Some(&event))?;
             if let End::Answered { key, op, output } = &mut end {
-                if let Some((name, told)) = event.told.as_deref() {
+                if let Some((name, reported)) = event.told.as_deref() {
                     recorder.builder.answers_in(name);
-                    *output = Output::from(told.value());
+                    *output = Output::from(reported.value());
                 } else if !is_choice_known && reader.is_changed(&called.event, op) {
                     reader.refuse_old_value(text, &event, key.as_ref(), op)?;
                     is_choice_known = true;
@@ -330,16 +331,17 @@ impl Reader {
             }
         };
         let mut arguments: Arguments = [None, None, None];
-        for (place, &(field, kind)) in wanted.iter().enumerate() {
-            let argument = given.get(place).copied().flatten();
-            arguments[place] = Some(match argument {
+        for (index, &(field, kind)) in wanted.iter().enumerate() {
+            let argument = given.get(index).copied().flatten();
+            arguments[index] = Some(match argument {
                 Some(account) if function == Function::Transfer && field != "amount" => {
                     self.survey.accounts.number(account).into()
                 }
                 Some(form) => match form.value().filter(|value| fits(function, kind, form, value)) {
                     Some(value) => value,
                     None => {
-                        let (expected, found) = (kind.name(), brief(form));
+                        let expected = kind.name();
+                        let found = brief(form);
                         return Err(HistoryError::WrongType { line, function: name, field, expected, found });
                     }
                 },

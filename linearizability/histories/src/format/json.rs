@@ -209,8 +209,10 @@ fn end_of_object(text: &str) -> Option<usize> {
     if !text.starts_with('{') {
         return text.find('\n');
     }
-    let (mut depth, mut in_string, mut is_escaped) = (0_usize, false, false);
-    for (place, byte) in text.bytes().enumerate() {
+    let mut depth = 0_usize;
+    let mut in_string = false;
+    let mut is_escaped = false;
+    for (index, byte) in text.bytes().enumerate() {
         match byte {
             _ if is_escaped => is_escaped = false,
             b'\\' if in_string => is_escaped = true,
@@ -220,7 +222,7 @@ fn end_of_object(text: &str) -> Option<usize> {
             b'}' | b']' => {
                 depth = depth.saturating_sub(1);
                 if depth == 0 {
-                    return Some(place + 1);
+                    return Some(index + 1);
                 }
             }
             _ => {}

@@ -217,13 +217,13 @@ impl Fields<'_> {
         for (field, json) in given {
             let wanted = function.arguments().iter().position(|&(argument, _)| argument == field);
             match (wanted, json) {
-                (Some(place), Some(json)) => {
-                    arguments[place] = Some(typed(field, json, function.arguments()[place].1)?);
+                (Some(index), Some(json)) => {
+                    arguments[index] = Some(typed(field, json, function.arguments()[index].1)?);
                 }
-                (Some(place), None) if function.counts() => arguments[place] = Some(1.into()),
+                (Some(index), None) if function.counts() => arguments[index] = Some(1.into()),
                 // The owner of a lock defaults to the caller.
-                (Some(place), None) if field == "owner" => {
-                    arguments[place] = Some(
+                (Some(index), None) if field == "owner" => {
+                    arguments[index] = Some(
                         i64::try_from(client).map_or_else(|_| Value::from(client.to_string()), Value::Number),
                     );
                 }

@@ -114,12 +114,12 @@ impl Columns {
             self.key_cells[part].get_or_insert_with(|| text.to_owned());
             return;
         }
-        let place = self.places.get(name).copied().unwrap_or_else(|| {
+        let index = self.places.get(name).copied().unwrap_or_else(|| {
             self.places.insert(name.to_owned(), self.unread.len());
             self.unread.push(UnreadColumn { name: name.to_owned(), ..UnreadColumn::default() });
             self.unread.len() - 1
         });
-        let column = &mut self.unread[place];
+        let column = &mut self.unread[index];
         if column.cells.last().is_none_or(|(row, _)| *row != self.rows) {
             column.cells.push((self.rows, hash(text)));
             column.has_words = column.has_words || text.parse::<f64>().is_err();
@@ -180,7 +180,8 @@ impl Columns {
 
     fn suspicion(&self, column: &UnreadColumn) -> Option<Suspicion> {
         let cells: Vec<u64> = self.cells(column).into_iter().flatten().collect();
-        let (all, distinct) = (self.operations.len(), cells.iter().collect::<FastSet<_>>().len());
+        let all = self.operations.len();
+        let distinct = cells.iter().collect::<FastSet<_>>().len();
         let word = last_word(&column.name);
         let is_time = Meaning::of(&column.name)
             .is_some_and(|it| matches!(it.column, Column::Start | Column::End | Column::Latency));
@@ -199,8 +200,8 @@ impl Columns {
     /// Returns a number for each operation, which is the same for operations that agree in these columns.
     pub fn parts(&self, names: &[&str]) -> Vec<u64> {
         let mut parts = vec![0; self.operations.len()];
-        for place in names.iter().filter_map(|name| self.places.get(*name)) {
-            let cells = self.cells(&self.unread[*place]);
+        for index in names.iter().filter_map(|name| self.places.get(*name)) {
+            let cells = self.cells(&self.unread[*index]);
             parts.iter_mut().zip(cells).for_each(|(part, cell)| *part = hash((*part, cell)));
         }
         parts

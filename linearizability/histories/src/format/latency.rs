@@ -46,8 +46,8 @@ pub(super) fn add_ends(header: &mut Header, rows: &mut [(usize, Cells)]) -> Resu
         let client = cell(cells, client).map(str::to_owned);
         calls.push(Call { client, start, number, latency: latency.transpose()? });
     }
-    let digits = |place: usize| rows.iter().filter_map(|(_, cells)| cell(cells, place)).map(digits).max();
-    let digits = [start, latency].map(|place| digits(place).unwrap_or(0));
+    let digits = |index: usize| rows.iter().filter_map(|(_, cells)| cell(cells, index)).map(digits).max();
+    let digits = [start, latency].map(|index| digits(index).unwrap_or(0));
     sort::by(&mut calls, |one, next| (&one.client, one.start).cmp(&(&next.client, next.start)));
     let units = units(header, [start, latency], &calls, digits)?;
     let slack = resolution(units[0], digits[0]) + resolution(units[1], digits[1]);
@@ -56,9 +56,9 @@ pub(super) fn add_ends(header: &mut Header, rows: &mut [(usize, Cells)]) -> Resu
         Start::Date(date) => Some(date.has_offset),
         Start::Number(_) => None,
     });
-    for (place, call) in calls.iter().enumerate() {
+    for (index, call) in calls.iter().enumerate() {
         let Some(took) = call.latency else { continue };
-        let next = calls.get(place + 1).filter(|next| next.client == call.client);
+        let next = calls.get(index + 1).filter(|next| next.client == call.client);
         let next = next.and_then(|next| next.start.nanoseconds(units[0]));
         let (line, cells) = &mut rows[call.number];
         let end =
@@ -111,7 +111,7 @@ fn units(
         return Ok([start, latency]);
     }
     let doubtful = places.into_iter().zip([start_unit, latency_unit]).filter(|(_, unit)| unit.is_none());
-    let names = doubtful.map(|(place, _)| brief(&header.names[place])).collect::<Vec<_>>();
+    let names = doubtful.map(|(index, _)| brief(&header.names[index])).collect::<Vec<_>>();
     let what = match &names[..] {
         [name] => format!("the column `{name}` does not say its unit"),
         names => format!("the columns `{}` do not say their units", names.join("` and `")),
@@ -184,7 +184,8 @@ fn digits(text: &str) -> u32 {
 
 /// Returns a time as a number of this unit.
 fn text(nanoseconds: u64, unit: u64) -> String {
-    let (whole, rest) = (nanoseconds / unit, nanoseconds % unit);
+    let whole = nanoseconds / unit;
+    let rest = nanoseconds % unit;
     if rest == 0 {
         return whole.to_string();
     }

@@ -48,7 +48,8 @@ pub struct Definition {
 impl Definition {
     /// Returns whether it is about this word, in any case. A `*` stands for any text.
     pub fn matches(&self, word: &str) -> bool {
-        let (pattern, word) = (self.word.to_ascii_lowercase(), word.to_ascii_lowercase());
+        let pattern = self.word.to_ascii_lowercase();
+        let word = word.to_ascii_lowercase();
         let Some((first, others)) = pattern.split_once('*') else { return pattern == word };
         let (middle, last) = others.rsplit_once('*').unwrap_or(("", others));
         let between = word.strip_prefix(first).and_then(|rest| rest.strip_suffix(last));
@@ -106,7 +107,8 @@ const AROUND: &str = "error err errno exception request context client socket se
 /// Returns whether a text says that the outcome is unknown, and nothing else. Any further word might change that, as in `ok after timeout`.
 pub(super) fn is_indefinite(text: &str) -> bool {
     let letters = letters(text).replace(char::is_numeric, "");
-    let (mut rest, mut is_lost) = (&*letters, false);
+    let mut rest = &*letters;
+    let mut is_lost = false;
     let known = || LOST.split(' ').chain(AROUND.split(' '));
     while let Some(word) = known().filter(|word| rest.starts_with(word)).max_by_key(|word| word.len()) {
         is_lost |= LOST.split(' ').any(|lost| lost == word);

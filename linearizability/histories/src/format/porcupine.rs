@@ -38,7 +38,8 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
     }
     let mut clients = Clients::default();
     // Porcupine does not need clients, so a file may have the same one everywhere.
-    let (mut first_client, mut has_clients) = (None, false);
+    let mut first_client = None;
+    let mut has_clients = false;
     let has_events = for_each_call(text, Unread::new(builder.declared()), |call| {
         if let Some(columns) = builder.columns() {
             columns.begin_row();
@@ -101,7 +102,8 @@ fn for_each_call(
 ) -> Result<bool, HistoryError> {
     const MEMBERS: [&str; 8] = ["ClientId", "Input", "Call", "Output", "Return", "Kind", "Value", "Id"];
     // The events that are calls and did not return yet, by their `Id`s, and how many events there were.
-    let (mut open, mut now) = (FastMap::<String, Call>::default(), 0);
+    let mut open = FastMap::<String, Call>::default();
+    let mut now = 0;
     for (line, object) in Objects::new(text) {
         let form = Reader::json(object).moved_to(object, line).next_form()?.unwrap_or(Edn::Nil);
         let mut others = Vec::new();
@@ -121,7 +123,8 @@ fn for_each_call(
                     Err(HistoryError::Log { line, reason })
                 }
             };
-            let (client, input) = (client()?, needed(line, &form, &["Input", "input"])?.clone());
+            let client = client()?;
+            let input = needed(line, &form, &["Input", "input"])?.clone();
             let at = time(needed(line, &form, &["Call", "call"])?)?;
             let returned = any(&form, &["Return", "return"]).map(time).transpose()?;
             let returned = returned.filter(|&returned| returned < i64::MAX as u64);

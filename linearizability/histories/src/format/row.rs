@@ -19,8 +19,8 @@ use crate::{
 pub(super) type Cells = Vec<Option<String>>;
 
 /// Returns the trimmed text of a cell.
-pub(super) fn cell(cells: &Cells, place: usize) -> Option<&str> {
-    cells.get(place)?.as_deref().map(str::trim).filter(|cell| !is_nothing(cell))
+pub(super) fn cell(cells: &Cells, index: usize) -> Option<&str> {
+    cells.get(index)?.as_deref().map(str::trim).filter(|cell| !is_nothing(cell))
 }
 
 pub(super) struct Row<'a> {
@@ -75,7 +75,8 @@ impl Row<'_> {
     fn incomplete(&self, lacks: &[Column]) -> HistoryError {
         let name = |column: Column| brief(self.header.name(column));
         let lacks = lacks.iter().map(|column| format!("no `{}`", name(*column))).collect::<Vec<_>>();
-        let (line, lacks) = (self.line, lacks.join(" and "));
+        let line = self.line;
+        let lacks = lacks.join(" and ");
         match self.header.line {
             Some(_) => HistoryError::NoOperation {
                 line,
@@ -106,18 +107,18 @@ impl Row<'_> {
             function.arguments().iter().any(|(field, _)| Column::named(field) == Some(column))
                 || column == Column::Version && function == Function::GetVersioned
         };
-        let is_read = |place: usize| match self.header.columns[place] {
+        let is_read = |index: usize| match self.header.columns[index] {
             Some(column @ (Column::From | Column::To | Column::Amount | Column::Version)) => is_taken(column),
             Some(Column::Value) if function == Function::Delete => false,
-            Some(column) => self.header.place(column) == Some(place),
-            None => self.header.names[place].is_empty(),
+            Some(column) => self.header.place(column) == Some(index),
+            None => self.header.names[index].is_empty(),
         };
         // A field cannot cast more doubt on an operation of unknown outcome, and a failed read changed nothing.
         let is_moot = |name: &str| {
             *outcome == Outcome::Unknown && (function.is_read() || !fields::qualifies_write(name))
         };
-        let places = (0..self.header.columns.len()).filter(|place| !is_read(*place));
-        let cells = places.filter_map(|place| Some((&*self.header.names[place], cell(&self.cells, place)?)));
+        let places = (0..self.header.columns.len()).filter(|index| !is_read(*index));
+        let cells = places.filter_map(|index| Some((&*self.header.names[index], cell(&self.cells, index)?)));
         let operation = [Column::Op, Column::Key].map(|column| self.get(column).unwrap_or_default());
         for (name, text) in cells.chain(self.others.iter().map(|(name, text)| (&**name, &**text))) {
             let is_copy = |column| self.get(column) == Some(text) && Column::named(name) == Some(column);
@@ -151,16 +152,16 @@ impl Row<'_> {
     pub(super) fn pass_unread(&self, function: Function, columns: &mut Columns) {
         columns.begin_row();
         let is_of_lock = matches!(function, Function::Acquire | Function::Release);
-        for (place, (column, name)) in self.header.columns.iter().zip(&self.header.names).enumerate() {
-            let Some(text) = self.cells.get(place).and_then(Option::as_deref) else { continue };
-            let is_unread = match column.filter(|column| self.header.place(*column) == Some(place)) {
+        for (index, (column, name)) in self.header.columns.iter().zip(&self.header.names).enumerate() {
+            let Some(text) = self.cells.get(index).and_then(Option::as_deref) else { continue };
+            let is_unread = match column.filter(|column| self.header.place(*column) == Some(index)) {
                 Some(Column::Key) => continue,
                 Some(Column::Owner) => !is_of_lock,
                 Some(Column::Value) => is_of_lock && self.header.place(Column::Output).is_some(),
                 read => read.is_none(),
             };
             if name.is_empty() && is_unread {
-                columns.cell(&format!("column-{}", place + 1), text);
+                columns.cell(&format!("column-{}", index + 1), text);
             } else if is_unread || columns.declared.is_key(name) {
                 columns.cell(name, text);
             }
@@ -265,8 +266,8 @@ impl Row<'_> {
         // A swap succeeded if its row says only that it went well, and so did a call on a lock.
         let succeeded = |cell| http::number(cell).is_some_and(|code| (200..=299).contains(&code));
         let says_so = || {
-            let said = self.get(Column::Ok).or(self.get(Column::Status));
-            said.or(self.get(Column::Code).filter(|cell| succeeded(cell))).is_some()
+            let word = self.get(Column::Ok).or(self.get(Column::Status));
+            word.or(self.get(Column::Code).filter(|cell| succeeded(cell))).is_some()
         };
         let is_told = matches!(
             function,

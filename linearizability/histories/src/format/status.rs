@@ -123,7 +123,7 @@ impl Statuses<'_> {
 /// Returns the text that explains a failure, from a column that rows of successes may use for anything.
 fn reason<'r>(row: &'r Row<'_>) -> Option<&'r str> {
     let names = row.header.names.iter().enumerate();
-    let cells = names.filter_map(|(place, name)| Some((name, cell(&row.cells, place)?)));
+    let cells = names.filter_map(|(index, name)| Some((name, cell(&row.cells, index)?)));
     let mut cells = cells.chain(row.others.iter().map(|(name, text)| (name, &**text)));
     let is_reason = |name: &str| {
         ["err", "exc", "message", "msg", "reason", "detail", "cause"].iter().any(|it| name.contains(it))

@@ -94,7 +94,8 @@ fn read_objects(mut builder: HistoryBuilder, text: &str, first: &str) -> Result<
         units: vec![None; Column::COUNT],
     };
     let mut meanings = FastMap::<String, Option<Meaning>>::default();
-    let (mut rows, mut all_others) = (Vec::<(usize, Cells)>::new(), Vec::new());
+    let mut rows = Vec::<(usize, Cells)>::new();
+    let mut all_others = Vec::new();
     for (line, text) in Objects::new(text) {
         let object = serde_json::from_str::<Object>(text).map_err(|error| no_object(line, text, &error))?;
         let mut row = [const { None::<(Meaning, String, serde_json::Value)> }; Column::COUNT];
@@ -120,19 +121,20 @@ fn read_objects(mut builder: HistoryBuilder, text: &str, first: &str) -> Result<
             continue;
         }
         let mut cells = vec![None; Column::COUNT];
-        for (place, cell) in row.into_iter().enumerate() {
+        for (index, cell) in row.into_iter().enumerate() {
             let Some((Meaning { column, unit, .. }, name, value)) = cell else { continue };
-            if header.columns[place].replace(column).is_none() {
-                (header.names[place], header.units[place]) = (name.clone(), unit);
-            } else if header.units[place] != unit {
-                let other = brief(&header.names[place]);
+            if header.columns[index].replace(column).is_none() {
+                header.names[index] = name.clone();
+                header.units[index] = unit;
+            } else if header.units[index] != unit {
+                let other = brief(&header.names[index]);
                 let reason = format!(
                     "`{}` has a different unit from the earlier `{other}`; use one unit for all",
                     brief(&name)
                 );
                 return Err(HistoryError::Time { line, reason });
             }
-            cells[place] = match value {
+            cells[index] = match value {
                 // A fraction was rounded to 64 bits when it was parsed, and may have lost digits.
                 time if matches!(column, Column::Start | Column::End | Column::Latency) && time.is_f64() => {
                     Some(as_written(text, &name).unwrap_or_else(|| time.to_string()))
@@ -209,7 +211,8 @@ fn history(
         Row { line, header: &header, cells, values: Values::Whole, found_in: Column::Output, others }
     };
     let mut rows = rows.into_iter().map(row).collect::<Vec<_>>();
-    let (values, found_in) = (doubts::values(&rows), doubts::found_in(&rows));
+    let values = doubts::values(&rows);
+    let found_in = doubts::found_in(&rows);
     rows.iter_mut().for_each(|row| (row.values, row.found_in) = (values, found_in));
     let has_codes = |column: &Column| http::are_codes(rows.iter().filter_map(|row| row.get(*column)));
     let codes = [Column::Code, Column::Status].into_iter().filter(has_codes).collect::<Vec<_>>();

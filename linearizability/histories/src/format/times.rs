@@ -48,7 +48,9 @@ impl Times {
     /// Looks at all times of a file, each with its line. Wrong ones are refused when they are read.
     pub(super) fn of<'a>(times: impl Iterator<Item = (usize, &'a str)>, unit: Option<u64>) -> Self {
         let mut first = None;
-        let (mut has_point, mut greatest, mut needed) = (false, 0, 0);
+        let mut has_point = false;
+        let mut greatest = 0;
+        let mut needed = 0;
         for (line, text) in times {
             if let Some(Decimal { whole, billionths }) = decimal(text) {
                 has_point |= text.contains(['.', 'e', 'E']);

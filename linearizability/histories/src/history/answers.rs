@@ -43,7 +43,7 @@ impl HistoryBuilder {
         let interner = Arc::make_mut(&mut self.history.interner);
         let mut symbol = |value: Option<&Value>| value.map_or(Symbol::NONE, |value| interner.symbol(value));
         let arguments = op.arguments();
-        let arguments = [0, 1, 2].map(|place| symbol(arguments[place].as_ref()));
+        let arguments = [0, 1, 2].map(|index| symbol(arguments[index].as_ref()));
         if let Some(value) = put(op.function(), arguments) {
             let failed = Failed { key: symbol(key.as_ref()), value, line: line as u32 };
             Arc::make_mut(&mut self.history.failed).push(failed);

@@ -82,7 +82,8 @@ impl HistoryBuilder {
         if self.history.start != Start::Open || !is_one {
             return;
         }
-        let (mut reads, mut transfers) = (Vec::new(), Vec::new());
+        let mut reads = Vec::new();
+        let mut transfers = Vec::new();
         for Operation { op, call, returned, .. } in self.history.operations() {
             match (op, returned) {
                 (Op::Transfer { from, to, amount }, returned) => {
@@ -124,7 +125,8 @@ impl HistoryBuilder {
         let mut read: Option<(usize, usize)> = None;
         let mut paid = 0;
         for number in 0..history.len() {
-            let (line, operation) = (history.line(number), history.operation(number));
+            let line = history.line(number);
+            let operation = history.operation(number);
             match (operation.op, operation.returned) {
                 (Op::Transfer { from, to, .. }, _) => paid = paid.max(from.max(to) as usize + 1),
                 (_, Some(Return { output: Output::Array(balances), .. })) => match read {

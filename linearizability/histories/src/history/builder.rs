@@ -99,7 +99,7 @@ impl HistoryBuilder {
         if function.needs_key() && key.is_none() {
             return Err(HistoryError::MissingField { line, function: function.name(), field: "key" });
         }
-        let told =
+        let reported =
             returned.as_mut().map(|end| self.take_told(line, function, &mut end.output)).transpose()?;
         if let Some(Return { at, output }) = &returned {
             function.admits(output).map_err(|expected| HistoryError::WrongOutput {
@@ -122,7 +122,7 @@ impl HistoryBuilder {
         let arguments = op.arguments().map(symbol);
         let (returned, answer) = match returned {
             None => (u64::MAX, Answer::Open),
-            Some(Return { at, output }) => (at, pack(interner, &told.flatten().unwrap_or(output))),
+            Some(Return { at, output }) => (at, pack(interner, &reported.flatten().unwrap_or(output))),
         };
         let class = Class { function, arguments, answer };
         self.history.operations.push(Packed { call, returned, client, key, line: line as u32, class });
@@ -177,7 +177,8 @@ impl HistoryBuilder {
     /// Lets objects start with whatever explains the responses: a bank, or objects that are only read.
     #[doc(hidden)]
     pub fn open_start(mut self) -> Self {
-        (self.history.start, self.history.is_start_inferred) = (Start::Open, true);
+        self.history.start = Start::Open;
+        self.history.is_start_inferred = true;
         self
     }
 
@@ -335,7 +336,8 @@ impl HistoryBuilder {
 
     fn check_initial(&self) -> Result<(), HistoryError> {
         use DataType::*;
-        let (data_type, initial) = (self.history.data_type, self.history.initial.as_ref());
+        let data_type = self.history.data_type;
+        let initial = self.history.initial.as_ref();
         let expected = match (data_type, initial) {
             // A map of accounts, which are counted first.
             (Bank, Some(Value::Text(text))) if text.starts_with('{') => return Ok(()),
@@ -392,7 +394,8 @@ impl HistoryBuilder {
     }
 
     fn check_in_turn(&self, last: &Packed, next: &Packed) -> Result<(), HistoryError> {
-        let (line, other) = (next.line as usize, last.line as usize);
+        let line = next.line as usize;
+        let other = last.line as usize;
         let client = || name_of(self.history.clients[next.client as usize], &self.history.names.clients);
         if last.is_open() {
             let error = |client| HistoryError::CallAfterGivingUp { line, client, call: next.call, other };

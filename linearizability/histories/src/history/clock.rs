@@ -23,20 +23,20 @@ impl History {
     /// ```
     pub fn remark_on_times(&self, verdict: &Verdict) -> Option<String> {
         let all = self.len();
-        let said = |count: usize, what: &str| format!("{count} of {all} operations {what}; {REMEDY}");
+        let describe = |count: usize, what: &str| format!("{count} of {all} operations {what}; {REMEDY}");
         match verdict {
             Verdict::NotLinearizable(_) => None,
             Verdict::Unknown { .. } => {
                 let shared = self.sharing_times(false);
                 let reason = "begin at a time stamp at which others end, so their order is unknown: that is \
                               likely why nothing was decided";
-                (shared > 0 && shared >= all / 2).then(|| said(shared, reason))
+                (shared > 0 && shared >= all / 2).then(|| describe(shared, reason))
             }
             Verdict::Linearizable { .. } => {
                 let shared = self.sharing_times(true);
                 let reason = "begin and end at a time stamp that others have, too, and so count as concurrent: that may \
                               hide a violation";
-                (shared >= FEW && shared >= all / 2).then(|| said(shared, reason))
+                (shared >= FEW && shared >= all / 2).then(|| describe(shared, reason))
             }
         }
     }

@@ -39,7 +39,8 @@ impl History {
     /// Returns the clause that begins a violation: `line 4: client 2 [15, 20]: read returned null`.
     #[doc(hidden)]
     pub fn blamed(&self, number: usize) -> String {
-        let (operation, line) = (self.operation(number), self.line(number));
+        let operation = self.operation(number);
+        let line = self.line(number);
         let (Some(end), (asked, Some(answered))) =
             (&operation.returned, self.request_and_response(&operation))
         else {

@@ -40,11 +40,11 @@ impl Clock {
     }
 
     /// Returns a place within a moment, or its end if it is not that long.
-    pub fn stretched(&self, at: u64, place: u64) -> u64 {
+    pub fn stretched(&self, at: u64, index: u64) -> u64 {
         let later = self.moments.partition_point(|&(moment, ..)| moment <= at);
         match later.checked_sub(1).map(|last| self.moments[last]) {
             None => at - self.least,
-            Some((moment, start, length)) if moment == at => start + place.min(length),
+            Some((moment, start, length)) if moment == at => start + index.min(length),
             Some((moment, start, length)) => start + length + (at - moment),
         }
     }

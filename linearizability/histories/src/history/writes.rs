@@ -34,16 +34,16 @@ impl HistoryBuilder {
     ) -> Result<Option<Output>, HistoryError> {
         let is_surplus = function.admits(output).is_err() && function.admits(&Output::Null).is_ok();
         let Some(field) = self.answer_field.as_ref().filter(|_| is_surplus) else { return Ok(None) };
-        let told = match std::mem::replace(output, Output::Null) {
+        let reported = match std::mem::replace(output, Output::Null) {
             Output::Value(value) => value,
             other => other.to_string().into(),
         };
         if matches!(function, Function::Write | Function::Put) {
-            Ok(Some(Output::Value(told)))
-        } else if !function.is_read() && is_acknowledgement(&told.characters()) {
+            Ok(Some(Output::Value(reported)))
+        } else if !function.is_read() && is_acknowledgement(&reported.characters()) {
             Ok(None)
         } else {
-            Err(HistoryError::unjudged(line, field, &told, function.name()))
+            Err(HistoryError::unjudged(line, field, &reported, function.name()))
         }
     }
 
@@ -53,43 +53,48 @@ impl HistoryBuilder {
             matches!(operation.class.function, Function::Write | Function::Put) && !operation.is_open()
         };
         let Some(field) = self.answer_field.as_deref().map(brief) else { return Ok(()) };
-        let (interner, operations) = (&self.history.interner, &self.history.operations);
+        let interner = &self.history.interner;
+        let operations = &self.history.operations;
         let answers =
             operations.iter().filter(|write| is_write(write)).map(|write| match write.class.answer {
-                Answer::Value(told) => (write, told, interner.value(told).map(|told| told.characters())),
+                Answer::Value(reported) => {
+                    (write, reported, interner.value(reported).map(|reported| reported.characters()))
+                }
                 _ => unreachable!("a write is answered with a value, or with null"),
             });
-        let told = || answers.clone().filter_map(|(write, told, text)| Some((write, told, text?)));
-        let Some((first, first_told, first_text)) = told().next() else { return Ok(()) };
-        let is_echo = |write: &Packed, told: Symbol| write.class.arguments[0] == told;
+        let reported =
+            || answers.clone().filter_map(|(write, reported, text)| Some((write, reported, text?)));
+        let Some((first, first_told, first_text)) = reported().next() else { return Ok(()) };
+        let is_echo = |write: &Packed, reported: Symbol| write.class.arguments[0] == reported;
         // Return codes, and counts of rows.
         let is_code = is_zero(&first_text) || ["1", "200", "201", "204"].contains(&&*first_text);
-        let says_nothing = told().all(|(.., text)| is_acknowledgement(&text))
-            || answers.clone().all(|(write, told, _)| is_echo(write, told))
-            || is_code && answers.clone().all(|(_, told, _)| told == first_told);
+        let says_nothing = reported().all(|(.., text)| is_acknowledgement(&text))
+            || answers.clone().all(|(write, reported, _)| is_echo(write, reported))
+            || is_code && answers.clone().all(|(_, reported, _)| reported == first_told);
         let initial = self.history.initial.clone().or_else(|| self.absent.clone());
         if !says_nothing {
             let written = operations.iter().filter_map(|it| Some((it.key, it.class.put()?)));
             let written = written.collect::<FastSet<_>>();
-            let is_written = |key: Symbol, told: Symbol| {
+            let is_written = |key: Symbol, reported: Symbol| {
                 let is_put =
                     |value: &Value| interner.known(value).is_some_and(|it| written.contains(&(key, it)));
                 interner
-                    .value(told)
-                    .is_some_and(|told| is_put(&told) || meant(&told, false, is_put).is_some())
+                    .value(reported)
+                    .is_some_and(|reported| is_put(&reported) || meant(&reported, false, is_put).is_some())
             };
             let is_start =
                 |text: &str| is_nothing(text) || initial.as_ref().is_some_and(|it| it.characters() == text);
-            let strange =
-                told().filter(|(write, told, text)| !is_written(write.key, *told) && !is_start(text));
+            let strange = reported()
+                .filter(|(write, reported, text)| !is_written(write.key, *reported) && !is_start(text));
             let strange = strange.min_by_key(|(.., text)| is_acknowledgement(text));
             // Some write must have been the first, and echoes alone prove nothing.
             let is_plausible = answers.clone().any(|(.., text)| text.is_none_or(|text| is_start(&text)))
-                && told().any(|(write, told, _)| !is_echo(write, told));
+                && reported().any(|(write, reported, _)| !is_echo(write, reported));
             if let Some((write, _, text)) =
                 strange.or((!is_plausible).then_some((first, first_told, first_text)))
             {
-                let (name, text) = (write.class.function.name(), brief(text));
+                let name = write.class.function.name();
+                let text = brief(text);
                 let reason = format!(
                     "`{name}` returned `{text}` in `{field}`, which is ambiguous; if it is the value that was \
                      there before, call the operation `get-and-set`; if it is a status, define it with `synod lin --outcome`; \

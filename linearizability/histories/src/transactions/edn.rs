@@ -134,7 +134,8 @@ fn nothing(kind: Kind) -> Found {
 /// `[:append key value]`, `[:w key value]`, `[:r key found]`, or `[:r key]` before it is known.
 fn access(form: &Edn, kind: Kind) -> Option<Access> {
     let parts = form.elements()?;
-    let (function, key) = (parts.first()?.word()?, key(parts.get(1)?)?);
+    let function = parts.first()?.word()?;
+    let key = key(parts.get(1)?)?;
     match (function, &parts[2..]) {
         ("append", [value]) => Some(Access::Append { key, value: scalar(value)? }),
         ("w" | "write", [value]) => Some(Access::Write { key, value: value.value()? }),
@@ -177,7 +178,8 @@ struct Recorder {
 
 impl Recorder {
     fn record(&mut self, event: Event) -> Result<(), TransactionError> {
-        let (line, kind) = (event.line, event.kind);
+        let line = event.line;
+        let kind = event.kind;
         let now = self.clock.tick(event.at);
         let client = self.clients.of(&event.process);
         if kind == Kind::Info && !self.open.contains_key(&client) {
@@ -211,8 +213,8 @@ impl Recorder {
             }
         };
         if kind == Kind::Invoke {
-            if let Some(&place) = self.open.get(&client) {
-                let other = self.transactions[place].1;
+            if let Some(&index) = self.open.get(&client) {
+                let other = self.transactions[index].1;
                 let error = |client| TransactionError::CalledTwice { line, client, other };
                 return Err(TransactionError::of_client(brief(&event.process), error));
             }
@@ -226,11 +228,11 @@ impl Recorder {
             self.transactions.push((Transaction::called(client, now, operations), line));
             return Ok(());
         }
-        let Some(place) = self.open.remove(&client) else {
+        let Some(index) = self.open.remove(&client) else {
             let error = |client| TransactionError::ReturnWithoutCall { line, client };
             return Err(TransactionError::of_client(brief(&event.process), error));
         };
-        let (transaction, called) = &mut self.transactions[place];
+        let (transaction, called) = &mut self.transactions[index];
         if let Some(operations) = operations {
             if !transaction.operations.is_empty() && !is_same(&transaction.operations, &operations) {
                 let process = brief(&event.process);

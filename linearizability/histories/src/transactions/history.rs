@@ -96,7 +96,8 @@ impl TransactionHistory {
         let (history, columns) = if !jsonl::is_recognised(text) && edn::is_recognised(text) {
             edn::read(text, declared)?
         } else {
-            let (history, mut columns) = (jsonl::read(text)?, Columns::new(declared.unwrap_or_default()));
+            let history = jsonl::read(text)?;
+            let mut columns = Columns::new(declared.unwrap_or_default());
             history.transactions.iter().for_each(|_| columns.add_operation());
             (history, columns)
         };
@@ -108,7 +109,8 @@ impl TransactionHistory {
     /// split no key.
     #[doc(hidden)]
     pub fn split(&self, parts: &[u64]) -> Option<Self> {
-        let (mut history, mut numbers) = (self.clone(), FastMap::default());
+        let mut history = self.clone();
+        let mut numbers = FastMap::default();
         for (transaction, part) in history.transactions.iter_mut().zip(parts) {
             for Operation::Append { key, .. } | Operation::Read { key, .. } in &mut transaction.operations {
                 let next = numbers.len() as i64;
@@ -166,14 +168,14 @@ impl TransactionHistory {
         if self.store == Store::Lists || transaction.operations.is_empty() {
             return transaction.to_string();
         }
-        let told = transaction.operations.iter().map(|operation| match operation {
+        let steps = transaction.operations.iter().map(|operation| match operation {
             Operation::Append { key, value } => format!("write {} {}", Name(key), brief(value)),
             Operation::Read { key, list: None } => format!("read {}", Name(key)),
             Operation::Read { key, list: Some(found) } => {
                 format!("read {} {}", Name(key), Held(found.last()))
             }
         });
-        told.collect::<Vec<_>>().join(", ")
+        steps.collect::<Vec<_>>().join(", ")
     }
 
     /// Returns how many different keys there are.
@@ -186,7 +188,8 @@ impl TransactionHistory {
         for pair in self.by_client().windows(2) {
             let [other, next] = [pair[0], pair[1]].map(|number| &self.transactions[number as usize]);
             let [other_line, line] = [pair[0], pair[1]].map(|number| self.line(number as usize));
-            let (client, call) = (next.client, next.call);
+            let client = next.client;
+            let call = next.call;
             if other.client != client {
                 continue;
             }
@@ -231,8 +234,10 @@ impl TransactionHistory {
             for operation in &transaction.operations {
                 let Operation::Append { key, value } = operation else { continue };
                 if let Some(other) = seen.insert((key, value), number as u32) {
-                    let (line, other) = (self.line(number), self.line(other as usize));
-                    let (key, value) = (key.clone(), value.clone());
+                    let line = self.line(number);
+                    let other = self.line(other as usize);
+                    let key = key.clone();
+                    let value = value.clone();
                     return Err(TransactionError::AppendedTwice { line, key, value, other });
                 }
             }

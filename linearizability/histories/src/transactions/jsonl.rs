@@ -57,7 +57,8 @@ pub(super) fn is_recognised(text: &str) -> bool {
 }
 
 pub(super) fn read(text: &str) -> Result<TransactionHistory, TransactionError> {
-    let (mut clients, mut stores) = (Clients::default(), Stores::default());
+    let mut clients = Clients::default();
+    let mut stores = Stores::default();
     let mut transactions = Vec::new();
     for (line, record) in records(text) {
         transactions.push((parse(line, record, &mut clients, &mut stores)?, line));
@@ -190,8 +191,8 @@ fn write_line(sink: &mut impl Write, transaction: &Transaction, is_list: bool) -
         None => sink.write_all(b"null")?,
     }
     sink.write_all(b",\"txn\":[")?;
-    for (place, operation) in operations.iter().enumerate() {
-        let comma = if place == 0 { "" } else { "," };
+    for (index, operation) in operations.iter().enumerate() {
+        let comma = if index == 0 { "" } else { "," };
         match operation {
             Operation::Append { key, value } => {
                 let function = if is_list { "append" } else { "w" };

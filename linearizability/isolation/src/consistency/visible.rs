@@ -161,11 +161,11 @@ fn earlier_writes(relation: &mut Relation<'_>) {
 fn require_earlier(relation: &mut Relation<'_>, seen: &BTreeMap<u32, u32>, event: u32) {
     let facts = relation.facts;
     let writers = &facts.writers[facts.get(event).key as usize];
-    for (client, &place) in seen {
+    for (client, &index) in seen {
         let Ok(found) = writers.binary_search_by_key(client, |writer| writer.client) else { continue };
         let writer = &writers[found];
-        if let Some(place) = writer.before(place) {
-            require(relation, facts.at(writer.client, place), event);
+        if let Some(index) = writer.before(index) {
+            require(relation, facts.at(writer.client, index), event);
         }
     }
 }
@@ -251,12 +251,12 @@ fn join(known: &mut Latest, more: &Rc<[u32]>) {
     }
 }
 
-fn raise(known: &mut Latest, slots: usize, slot: usize, place: u32) {
-    if known.as_ref().is_some_and(|known| known[slot] >= place) {
+fn raise(known: &mut Latest, slots: usize, slot: usize, index: u32) {
+    if known.as_ref().is_some_and(|known| known[slot] >= index) {
         return;
     }
     let mut raised = known.as_ref().map_or_else(|| vec![0; slots], |known| known.to_vec());
-    raised[slot] = place;
+    raised[slot] = index;
     *known = Some(raised.into());
 }
 

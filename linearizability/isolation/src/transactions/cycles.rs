@@ -39,10 +39,10 @@ pub(super) fn cycles(versions: &Versions<'_>, graph: &Graph) -> Vec<Anomaly> {
     sort::by_key(&mut best.cycles, |(kind, ..)| *kind);
     let anomaly = |(kind, mut walk, is_shortest): (AnomalyKind, Walk, bool)| {
         // Rotate the cycle so that it starts at its lowest transaction.
-        let first = (0..walk.len()).min_by_key(|&place| walk[place].0).unwrap_or(0);
+        let first = (0..walk.len()).min_by_key(|&index| walk[index].0).unwrap_or(0);
         walk.rotate_left(first);
-        let next = |place: usize| walk[(place + 1) % walk.len()].0;
-        let edge = |(place, &(from, kind)): (usize, &(u32, Kinds))| versions.edge(from, next(place), kind);
+        let next = |index: usize| walk[(index + 1) % walk.len()].0;
+        let edge = |(index, &(from, kind)): (usize, &(u32, Kinds))| versions.edge(from, next(index), kind);
         Anomaly::cycle(kind, walk.iter().enumerate().map(edge).collect(), is_shortest)
     };
     best.cycles.into_iter().map(anomaly).collect()
@@ -191,8 +191,8 @@ pub(super) fn kind_of(walk: &Walk) -> AnomalyKind {
 
 /// Returns whether no two `rw` edges are adjacent, including the last and the first.
 fn is_sparse(walk: &[(u32, Kinds)]) -> bool {
-    let is_rw = |place: usize| walk[place % walk.len()].1 == Kinds::RW;
-    !(0..walk.len()).any(|place| is_rw(place) && is_rw(place + 1))
+    let is_rw = |index: usize| walk[index % walk.len()].1 == Kinds::RW;
+    !(0..walk.len()).any(|index| is_rw(index) && is_rw(index + 1))
 }
 
 /// Returns a part of a closed walk that comes to no transaction twice, and where no `rw` follows another unless one does so in all of it.
@@ -201,7 +201,7 @@ fn is_sparse(walk: &[(u32, Kinds)]) -> bool {
 fn simple(mut walk: Walk) -> Walk {
     let twice = |walk: &Walk| {
         let mut places = FastMap::default();
-        (0..walk.len()).find_map(|place| Some((places.insert(walk[place].0, place)?, place)))
+        (0..walk.len()).find_map(|index| Some((places.insert(walk[index].0, index)?, index)))
     };
     while let Some((first, again)) = twice(&walk) {
         let was_sparse = is_sparse(&walk);

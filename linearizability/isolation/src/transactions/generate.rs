@@ -80,21 +80,22 @@ impl TransactionLoad {
         let mut free: Vec<u64> = clients.iter().map(|_| random.below(PAUSE)).collect();
         running.resize_with(clients.len(), || None);
         let mut events: BinaryHeap<Reverse<(u64, usize)>> =
-            free.iter().enumerate().map(|(place, &at)| Reverse((at + random.below(PAUSE), place))).collect();
-        while let Some(Reverse((now, place))) = events.pop() {
-            if running[place].is_none() {
+            free.iter().enumerate().map(|(index, &at)| Reverse((at + random.below(PAUSE), index))).collect();
+        while let Some(Reverse((now, index))) = events.pop() {
+            if running[index].is_none() {
                 if left == 0 {
                     continue;
                 }
                 left -= 1;
-                let (call, client) = (free[place], clients[place]);
-                running[place] = Some(self.begin(client, call, &mut lists, &mut in_use, &mut random));
+                let call = free[index];
+                let client = clients[index];
+                running[index] = Some(self.begin(client, call, &mut lists, &mut in_use, &mut random));
                 if store != Store::Serial {
-                    events.push(Reverse((now + 1 + random.below(PAUSE), place)));
+                    events.push(Reverse((now + 1 + random.below(PAUSE), index)));
                     continue;
                 }
             }
-            let Some(Running { client, call, mut operations, writes }) = running[place].take() else {
+            let Some(Running { client, call, mut operations, writes }) = running[index].take() else {
                 continue;
             };
             let is_unknown = self.unknown > 0 && random.below(self.unknown) == 0;
@@ -116,7 +117,7 @@ impl TransactionLoad {
             let returned = now + random.below(PAUSE);
             let transaction = Transaction::called(client, call, operations);
             done.push(if is_unknown {
-                clients[place] = next_client;
+                clients[index] = next_client;
                 next_client += 1;
                 transaction
             } else if commits {
@@ -124,8 +125,8 @@ impl TransactionLoad {
             } else {
                 transaction.aborted(returned)
             });
-            free[place] = returned + 1 + random.below(PAUSE / 5);
-            events.push(Reverse((free[place] + random.below(PAUSE), place)));
+            free[index] = returned + 1 + random.below(PAUSE / 5);
+            events.push(Reverse((free[index] + random.below(PAUSE), index)));
         }
         sort::by_key(&mut done, |transaction| (transaction.call, transaction.client));
         debug_assert!(done.iter().all(|each| each.status != Status::Unknown || each.returned.is_none()));
@@ -143,23 +144,23 @@ impl TransactionLoad {
         let mut running = Running { client, call, operations: Vec::new(), writes: Vec::new() };
         for _ in 0..=random.below(self.operations.max(1)) {
             let slot = random.below(in_use.len() as u64) as usize;
-            let place = in_use[slot];
-            let key = Value::Number(place as i64);
-            let own = running.writes.iter().position(|(list, ..)| *list == place);
+            let index = in_use[slot];
+            let key = Value::Number(index as i64);
+            let own = running.writes.iter().position(|(list, ..)| *list == index);
             if random.below(2) == 0 {
-                let found = lists[place].0.iter();
+                let found = lists[index].0.iter();
                 let appended = own.map_or(&[][..], |own| &running.writes[own].2);
                 let list = found.chain(appended).map(|&value| Value::Number(value)).collect();
                 running.operations.push(Operation::Read { key, list: Some(list) });
                 continue;
             }
-            let (list, numbers) = &mut lists[place];
+            let (list, numbers) = &mut lists[index];
             *numbers += 1;
             let value = *numbers as i64;
             running.operations.push(Operation::append(key, value));
             match own {
                 Some(own) => running.writes[own].2.push(value),
-                None => running.writes.push((place, list.len(), vec![value])),
+                None => running.writes.push((index, list.len(), vec![value])),
             }
             if *numbers == self.appends {
                 in_use[slot] = lists.len();

@@ -17,16 +17,16 @@ use reads::Registers;
 
 pub(super) fn check(history: &TransactionHistory, options: &Options) -> Report {
     let registers = Registers::of(history);
-    let mut judged = RegisterAnalysis { anomalies: registers.anomalies.clone(), verdicts: Vec::new() };
+    let mut result = RegisterAnalysis { anomalies: registers.anomalies.clone(), verdicts: Vec::new() };
     let strict = search::in_real_time(history, registers.is_ambiguous, options);
-    if strict == search::Found::Order && judged.anomalies.is_empty() {
-        judged.verdicts = Model::all().map(|model| (model, Verdict::Holds)).collect();
+    if strict == search::Found::Order && result.anomalies.is_empty() {
+        result.verdicts = Model::all().map(|model| (model, Verdict::Holds)).collect();
     } else if registers.is_ambiguous {
-        judged.by_search(history, strict, options);
+        result.by_search(history, strict, options);
     } else {
-        judged.by_order(&registers, options);
+        result.by_order(&registers, options);
     }
-    let RegisterAnalysis { mut anomalies, verdicts } = judged;
+    let RegisterAnalysis { mut anomalies, verdicts } = result;
     sort::by_key(&mut anomalies, |anomaly| anomaly.kind);
     anomalies.dedup_by_key(|anomaly| anomaly.kind);
     Report::of_registers(anomalies, registers.live().count(), verdicts)
@@ -71,9 +71,9 @@ impl RegisterAnalysis {
             if let search::Found::None(transactions) = found
                 && self.against(Model { level: Level::Serializable, order }).is_none()
             {
-                let told = "no order of these transactions explains what they read".to_owned();
+                let text = "no order of these transactions explains what they read".to_owned();
                 let transactions = transactions.iter().copied();
-                self.anomalies.push(Anomaly::read(AnomalyKind::NoOrder(order), transactions, told));
+                self.anomalies.push(Anomaly::read(AnomalyKind::NoOrder(order), transactions, text));
             }
         }
         for model in Model::all() {

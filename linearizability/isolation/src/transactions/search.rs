@@ -125,7 +125,8 @@ impl<'g> Search<'g> {
         }
         let mut found = None;
         while let Some(state) = self.queue.pop_front() {
-            let (node, phase) = (state / PHASES, state % PHASES);
+            let node = state / PHASES;
+            let phase = state % PHASES;
             let Step { length, kind: entered, .. } = self.steps[state as usize];
             if node == start || length >= bound {
                 continue;
@@ -150,7 +151,8 @@ impl<'g> Search<'g> {
                 let is_back = arc.to == start || own_junctions.contains(&arc.to);
                 if is_back && length + 1 < bound && class.ends(phase, arc.kind) {
                     // A junction that waits may lead back in one edge less.
-                    (bound, found) = (length + 1, Some((state, arc.kind)));
+                    bound = length + 1;
+                    found = Some((state, arc.kind));
                 }
                 if arc.to != start
                     && within(arc.to)

@@ -116,15 +116,16 @@ impl<'h> Versions<'h> {
             });
             let reads: Vec<(u32, u32, &[Value])> = reads.collect();
             let mut longer = FastSet::default();
-            for &(number, place, found) in &reads {
-                let list = &mut self.lists[place as usize];
+            for &(number, index, found) in &reads {
+                let list = &mut self.lists[index as usize];
                 if found.len() > list.order.len() {
-                    (list.order, list.reader) = (found, number);
-                    longer.insert(place);
+                    list.order = found;
+                    list.reader = number;
+                    longer.insert(index);
                 }
             }
-            for &place in &longer {
-                let list = &self.lists[place as usize];
+            for &index in &longer {
+                let list = &self.lists[index as usize];
                 list.writers_of(list.order, &mut seen);
             }
             for &(_, list, found) in &reads {
@@ -243,9 +244,10 @@ impl Versions<'_> {
             };
             let mut losers = list.unread.iter().copied().filter(saw_the_end);
             if let (Some(one), Some(other)) = (losers.next(), losers.next()) {
-                let (key, read) = (Name(list.key), Shown(list.order));
-                let told = format!("T{one} and T{other} both read {key} as {read}, and both appended to it");
-                return Some(Anomaly::read(AnomalyKind::LostUpdate, [one, other], told));
+                let key = Name(list.key);
+                let read = Shown(list.order);
+                let text = format!("T{one} and T{other} both read {key} as {read}, and both appended to it");
+                return Some(Anomaly::read(AnomalyKind::LostUpdate, [one, other], text));
             }
         }
         None

@@ -23,16 +23,16 @@ fn at_once<const N: usize>(transactions: [&[Operation]; N]) -> Vec<Transaction> 
 
 /// Runs all transactions concurrently, and checks the anomalies, the strongest remaining models, and the first explanation.
 #[track_caller]
-fn expect<const N: usize>(transactions: [&[Operation]; N], found: &[&str], left: &[&str], told: &[&str]) {
-    expect_of(at_once(transactions), found, left, told);
+fn expect<const N: usize>(transactions: [&[Operation]; N], found: &[&str], left: &[&str], expected: &[&str]) {
+    expect_of(at_once(transactions), found, left, expected);
 }
 
 #[track_caller]
-fn expect_of(transactions: Vec<Transaction>, found: &[&str], left: &[&str], told: &[&str]) {
+fn expect_of(transactions: Vec<Transaction>, found: &[&str], left: &[&str], expected: &[&str]) {
     let report = report(transactions);
     assert_eq!(kinds(&report), found, "{:#?}", report.anomalies);
     assert_eq!(strongest(&report), left);
-    assert_eq!(report.anomalies.first().map_or(&[][..], |anomaly| &anomaly.explanation[..]), told);
+    assert_eq!(report.anomalies.first().map_or(&[][..], |anomaly| &anomaly.explanation[..]), expected);
     assert!(report.anomalies.iter().all(|anomaly| anomaly.is_shortest));
 }
 
@@ -54,8 +54,9 @@ fn g0_dirty_write() {
         &[append("x", 2), append("y", 2)],
         &[read("x", [1, 2]), read("y", [2, 1])],
     ];
-    let told = ["T0 appended 1 to x, and T1 appended 2 next", "T1 appended 2 to y, and T0 appended 1 next"];
-    expect(dirty, &["G0"], &[], &told);
+    let expected =
+        ["T0 appended 1 to x, and T1 appended 2 next", "T1 appended 2 to y, and T0 appended 1 next"];
+    expect(dirty, &["G0"], &[], &expected);
 }
 
 #[test]
@@ -64,73 +65,73 @@ fn g1a_aborted_read() {
         Transaction::called(0, 0, [append("x", 1)]).aborted(9),
         Transaction::called(1, 0, [read("x", [1])]).committed(9),
     ];
-    let told = ["T1 read 1 from x, which T0 appended, but T0 aborted"];
-    expect_of(transactions, &["G1a"], &["strong-read-uncommitted"], &told);
+    let expected = ["T1 read 1 from x, which T0 appended, but T0 aborted"];
+    expect_of(transactions, &["G1a"], &["strong-read-uncommitted"], &expected);
 }
 
 #[test]
 fn g1b_intermediate_read() {
     let intermediate: [&[_]; 3] =
         [&[append("x", 1), append("x", 2)], &[read("x", [1])], &[read("x", [1, 2])]];
-    let told = ["T1 read x as [1], an intermediate state of T0, which appended more after 1"];
-    expect(intermediate, &["G1b", "G-single"], &["strong-read-uncommitted"], &told);
+    let expected = ["T1 read x as [1], an intermediate state of T0, which appended more after 1"];
+    expect(intermediate, &["G1b", "G-single"], &["strong-read-uncommitted"], &expected);
 }
 
 #[test]
 fn g1c_circular_information_flow() {
     let circular: [&[_]; 2] = [&[append("x", 1), read("y", [2])], &[append("y", 2), read("x", [1])]];
-    let told = ["T0 appended 1 to x, and T1 read it", "T1 appended 2 to y, and T0 read it"];
-    expect(circular, &["G1c"], &["strong-read-uncommitted"], &told);
+    let expected = ["T0 appended 1 to x, and T1 read it", "T1 appended 2 to y, and T0 read it"];
+    expect(circular, &["G1c"], &["strong-read-uncommitted"], &expected);
 }
 
 /// Half of another transaction is seen: one read before it, one after it.
 #[test]
 fn g_single_read_skew() {
     let skew: [&[_]; 2] = [&[append("x", 1), append("y", 1)], &[read("x", []), read("y", [1])]];
-    let told = ["T0 appended 1 to y, and T1 read it", "T1 read x as [] before T0 appended 1"];
-    expect(skew, &["G-single"], &["strong-read-committed"], &told);
+    let expected = ["T0 appended 1 to y, and T1 read it", "T1 read x as [] before T0 appended 1"];
+    expect(skew, &["G-single"], &["strong-read-committed"], &expected);
 }
 
 #[test]
 fn g_single_lost_update() {
     let lost: [&[_]; 3] =
         [&[read("x", []), append("x", 1)], &[read("x", []), append("x", 2)], &[read("x", [1, 2])]];
-    let told = ["T0 appended 1 to x, and T1 appended 2 next", "T1 read x as [] before T0 appended 1"];
-    expect(lost, &["G-single"], &["strong-read-committed"], &told);
+    let expected = ["T0 appended 1 to x, and T1 appended 2 next", "T1 read x as [] before T0 appended 1"];
+    expect(lost, &["G-single"], &["strong-read-committed"], &expected);
 }
 
 /// No transaction reads afterwards, so that the order of both updates is unknown: one was lost all the same.
 #[test]
 fn a_lost_update_that_nobody_looks_at() {
     let lost: [&[_]; 2] = [&[read("x", []), append("x", 1)], &[read("x", []), append("x", 2)]];
-    let told = ["T0 and T1 both read x as [], and both appended to it"];
-    expect(lost, &["lost-update", "G2"], &["strong-read-committed"], &told);
+    let expected = ["T0 and T1 both read x as [], and both appended to it"];
+    expect(lost, &["lost-update", "G2"], &["strong-read-committed"], &expected);
 }
 
 /// A transaction that reads a list twice and finds it longer. Read committed allows that.
 #[test]
 fn internal_and_unrepeatable_reads() {
     let twice: [&[_]; 2] = [&[append("x", 1)], &[read("x", []), read("x", [1])]];
-    let told = ["T1 read x as [1], but its own earlier operations give []"];
-    expect(twice, &["internal", "G-single"], &["strong-read-committed"], &told);
+    let expected = ["T1 read x as [1], but its own earlier operations give []"];
+    expect(twice, &["internal", "G-single"], &["strong-read-committed"], &expected);
     let forgotten: [&[_]; 2] = [&[append("x", 1), read("x", [])], &[read("x", [1])]];
-    let told = ["T0 read x as [], but its own earlier operations give a list that ends with [1]"];
-    expect(forgotten, &["internal"], &["strong-read-committed"], &told);
+    let expected = ["T0 read x as [], but its own earlier operations give a list that ends with [1]"];
+    expect(forgotten, &["internal"], &["strong-read-committed"], &expected);
 }
 
 #[test]
 fn future_read() {
     let future: [&[_]; 1] = [&[read("x", [1]), append("x", 1)]];
-    let told = ["T0 read 1 from x before it appended it"];
-    expect(future, &["future-read"], &["strong-read-uncommitted"], &told);
+    let expected = ["T0 read 1 from x before it appended it"];
+    expect(future, &["future-read"], &["strong-read-uncommitted"], &expected);
 }
 
 #[test]
 fn g2_write_skew() {
     let skew: [&[_]; 2] =
         [&[read("x", []), read("y", []), append("x", 1)], &[read("x", []), read("y", []), append("y", 1)]];
-    let told = ["T0 read y as [] before T1 appended 1", "T1 read x as [] before T0 appended 1"];
-    expect(skew, &["G2"], &["strong-snapshot-isolation"], &told);
+    let expected = ["T0 read y as [] before T1 appended 1", "T1 read x as [] before T0 appended 1"];
+    expect(skew, &["G2"], &["strong-snapshot-isolation"], &expected);
 }
 
 /// Two readers see two independent appends in different orders. Parallel snapshot isolation allows that; snapshot
@@ -143,13 +144,13 @@ fn g_nonadjacent_long_fork() {
         &[read("x", [1]), read("y", [])],
         &[read("x", []), read("y", [1])],
     ];
-    let told = [
+    let expected = [
         "T0 appended 1 to x, and T2 read it",
         "T2 read y as [] before T1 appended 1",
         "T1 appended 1 to y, and T3 read it",
         "T3 read x as [] before T0 appended 1",
     ];
-    expect(fork, &["G-nonadjacent"], &["strong-read-committed"], &told);
+    expect(fork, &["G-nonadjacent"], &["strong-read-committed"], &expected);
 }
 
 /// A later reader must not see less.
@@ -159,45 +160,53 @@ fn strict_serializable_stale_read() {
         Transaction::called(0, 0, [append("x", 1)]).committed(5),
         Transaction::called(1, 6, [read("x", [])]).committed(9),
     ];
-    let told = ["T0 had returned at 5 before T1 was called at 6", "T1 read x as [] before T0 appended 1"];
+    let expected = ["T0 had returned at 5 before T1 was called at 6", "T1 read x as [] before T0 appended 1"];
     let left = ["strong-read-committed", "strong-session-serializable"];
-    expect_of(transactions.clone(), &["G-single-realtime"], &left, &told);
+    expect_of(transactions.clone(), &["G-single-realtime"], &left, &expected);
     let mut at_once = transactions;
     at_once[1].call = 5;
     expect_of(at_once.clone(), &[], &["strict-serializable"], &[]);
     at_once[1].client = 0;
-    let told = ["client 0 called T1 after T0", "T1 read x as [] before T0 appended 1"];
+    let expected = ["client 0 called T1 after T0", "T1 read x as [] before T0 appended 1"];
     let left = ["strong-read-committed", "serializable"];
-    expect_of(at_once, &["G-single-process"], &left, &told);
+    expect_of(at_once, &["G-single-process"], &left, &expected);
 }
 
 #[test]
 fn writes_and_reads_against_real_time() {
     let mut writes = at_once([&[append("x", 1)], &[append("x", 2)], &[read("x", [2, 1])]]);
-    (writes[1].call, writes[1].returned, writes[2].returned) = (10, Some(20), Some(20));
-    let told =
+    writes[1].call = 10;
+    writes[1].returned = Some(20);
+    writes[2].returned = Some(20);
+    let expected =
         ["T0 had returned at 9 before T1 was called at 10", "T1 appended 2 to x, and T0 appended 1 next"];
-    expect_of(writes, &["G0-realtime"], &["strong-session-serializable"], &told);
+    expect_of(writes, &["G0-realtime"], &["strong-session-serializable"], &expected);
     let mut reads = at_once([&[append("x", 1)], &[read("x", [1])]]);
-    (reads[0].call, reads[0].returned) = (10, Some(20));
-    let told = ["T0 appended 1 to x, and T1 read it", "T1 had returned at 9 before T0 was called at 10"];
-    expect_of(reads, &["G1c-realtime"], &["strong-read-uncommitted", "strong-session-serializable"], &told);
+    reads[0].call = 10;
+    reads[0].returned = Some(20);
+    let expected = ["T0 appended 1 to x, and T1 read it", "T1 had returned at 9 before T0 was called at 10"];
+    expect_of(
+        reads,
+        &["G1c-realtime"],
+        &["strong-read-uncommitted", "strong-session-serializable"],
+        &expected,
+    );
 }
 
 #[test]
 fn garbage_duplicates_and_orders() {
-    let told = ["T0 read 7 from x, which no transaction appended"];
-    expect([&[read("x", [7])]], &["garbage-read"], &[], &told);
+    let expected = ["T0 read 7 from x, which no transaction appended"];
+    expect([&[read("x", [7])]], &["garbage-read"], &[], &expected);
     let twice: [&[_]; 2] = [&[append("x", 1)], &[read("x", [1, 1])]];
-    let told = ["T1 read 1 from x twice; T0 appended it only once"];
-    expect(twice, &["duplicate-elements"], &[], &told);
+    let expected = ["T1 read 1 from x twice; T0 appended it only once"];
+    expect(twice, &["duplicate-elements"], &[], &expected);
     let orders: [&[_]; 4] =
         [&[append("x", 1)], &[append("x", 2)], &[read("x", [1, 2])], &[read("x", [2, 1])]];
-    let told = ["T3 read x as [2 1], and T2 as [1 2]: neither is a prefix of the other"];
-    expect(orders, &["incompatible-order"], &["strong-read-uncommitted"], &told);
+    let expected = ["T3 read x as [2 1], and T2 as [1 2]: neither is a prefix of the other"];
+    expect(orders, &["incompatible-order"], &["strong-read-uncommitted"], &expected);
     let reversed: [&[_]; 2] = [&[append("x", 1), append("x", 2)], &[read("x", [2, 1])]];
-    let told = ["T1 read x as [2 1], but T0 appended 1 before the others"];
-    expect(reversed, &["incompatible-order", "G1b"], &["strong-read-uncommitted"], &told);
+    let expected = ["T1 read x as [2 1], but T0 appended 1 before the others"];
+    expect(reversed, &["incompatible-order", "G1b"], &["strong-read-uncommitted"], &expected);
 }
 
 /// Of unknown outcome: as good as committed when its appends were seen, as good as never called otherwise.
@@ -218,9 +227,9 @@ fn unknown_transactions() {
     let much_later = Transaction::called(2, 20, [read("x", []), read("y", [])]).committed(29);
     expect_of(vec![lost.clone(), much_later], &[], &["strict-serializable"], &[]);
     let late = Transaction { call: 10, ..lost };
-    let told = ["T0 appended 1 to x, and T1 read it", "T1 had returned at 9 before T0 was called at 10"];
+    let expected = ["T0 appended 1 to x, and T1 read it", "T1 had returned at 9 before T0 was called at 10"];
     let left = ["strong-read-uncommitted", "strong-session-serializable"];
-    expect_of(vec![late, whole], &["G1c-realtime"], &left, &told);
+    expect_of(vec![late, whole], &["G1c-realtime"], &left, &expected);
 }
 
 /// A cycle goes through a transaction only once, and its own append is not a cycle.

@@ -7,11 +7,11 @@ use synod_linearizability::{
 type Lists = Vec<(Value, Vec<Value>)>;
 
 fn list<'l>(lists: &'l mut Lists, key: &Value) -> &'l mut Vec<Value> {
-    let place = lists.iter().position(|(other, _)| other == key).unwrap_or_else(|| {
+    let index = lists.iter().position(|(other, _)| other == key).unwrap_or_else(|| {
         lists.push((key.clone(), Vec::new()));
         lists.len() - 1
     });
-    &mut lists[place].1
+    &mut lists[index].1
 }
 
 /// Returns whether the transaction reads what it says, if it runs on these lists; and then how they are after it.
@@ -93,7 +93,7 @@ impl BruteForce<'_> {
         if done & self.committed() == self.committed() {
             return true;
         }
-        let commits = open.iter().enumerate().any(|(place, (number, snapshot))| {
+        let commits = open.iter().enumerate().any(|(index, (number, snapshot))| {
             let mut lists = lists.clone();
             let mut snapshot = snapshot.clone();
             let writes =
@@ -106,7 +106,7 @@ impl BruteForce<'_> {
             }
             writes.for_each(|(key, value)| list(&mut lists, key).push(value.clone()));
             let mut open = open.to_vec();
-            open.remove(place);
+            open.remove(index);
             self.snapshots_from(begun, done | 1 << number, &lists, &open)
         });
         commits

@@ -183,15 +183,16 @@ fn malformed_events() {
 #[ignore = "slow"]
 fn damaged_files_are_no_panic() {
     let mut random = Random::new(1);
-    let (mut read, mut refused) = (0, 0);
+    let mut read = 0;
+    let mut refused = 0;
     for round in 0..4000 {
         let mut text = if round % 2 == 0 { JSONL } else { EDN }.as_bytes().to_vec();
         for _ in 0..=random.below(3) {
-            let place = random.below(text.len() as u64) as usize;
+            let index = random.below(text.len() as u64) as usize;
             match random.below(3) {
-                0 if text.len() > 1 => drop(text.remove(place)),
-                1 => text[place] = text[random.below(text.len() as u64) as usize],
-                _ => text.truncate(place.max(1)),
+                0 if text.len() > 1 => drop(text.remove(index)),
+                1 => text[index] = text[random.below(text.len() as u64) as usize],
+                _ => text.truncate(index.max(1)),
             }
         }
         let text = String::from_utf8(text).expect("only ASCII");

@@ -73,8 +73,8 @@ fn history(random: &mut Random) -> Vec<Transaction> {
 /// Runs them in a random order, and returns the lists at the end.
 fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> [Vec<Value>; 2] {
     let mut order: Vec<usize> = (0..transactions.len()).collect();
-    for place in (1..order.len()).rev() {
-        order.swap(place, random.below(place as u64 + 1) as usize);
+    for index in (1..order.len()).rev() {
+        order.swap(index, random.below(index as u64 + 1) as usize);
     }
     if random.below(2) == 0 {
         order.sort_by_key(|&number| transactions[number].call);
@@ -84,13 +84,13 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
         Status::Unknown => random.below(2) == 0,
         Status::Aborted => random.below(6) == 0,
     });
-    let place = |key: &Value| if *key == Value::Number(0) { 0 } else { 1 };
+    let index = |key: &Value| if *key == Value::Number(0) { 0 } else { 1 };
     let mut lists = [Vec::new(), Vec::new()];
     let mut states = vec![lists.clone()];
     for &number in &order {
         for operation in &transactions[number].operations {
             if let Operation::Append { key, value } = operation {
-                lists[place(key)].push(value.clone());
+                lists[index(key)].push(value.clone());
             }
         }
         states.push(lists.clone());
@@ -100,12 +100,12 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
         let mut seen = states[moment].clone();
         for operation in &mut transactions[number].operations {
             match operation {
-                Operation::Append { key, value } => seen[place(key)].push(value.clone()),
+                Operation::Append { key, value } => seen[index(key)].push(value.clone()),
                 Operation::Read { key, list } if reads == Reads::Anywhere => {
-                    let all = &lists[place(key)];
+                    let all = &lists[index(key)];
                     *list = Some(all[..random.below(all.len() as u64 + 1) as usize].to_vec());
                 }
-                Operation::Read { key, list } => *list = Some(seen[place(key)].clone()),
+                Operation::Read { key, list } => *list = Some(seen[index(key)].clone()),
             }
         }
         if transactions[number].status != Status::Committed && random.below(2) == 0 {
@@ -170,7 +170,8 @@ fn judge(transactions: &[Transaction], tally: &mut Tally) {
 #[ignore = "slow"]
 fn brute_force_agrees() {
     let count = if cfg!(debug_assertions) { 2_000 } else { 100_000 };
-    let (mut tally, mut random) = (Tally::default(), Random::new(1));
+    let mut tally = Tally::default();
+    let mut random = Random::new(1);
     (0..count).for_each(|_| judge(&history(&mut random), &mut tally));
     println!("{tally:?}");
     let is_fair = |part: u64| (count / 10..count * 9 / 10).contains(&part);
@@ -217,14 +218,16 @@ fn what_is_denied_is_denied_however_open_transactions_ended() {
         }
         let ended = |committed: u32| {
             let mut all = transactions.clone();
-            for (place, &number) in open.iter().enumerate() {
-                let (transaction, has_committed) = (all[number].clone(), committed >> place & 1 == 1);
+            for (index, &number) in open.iter().enumerate() {
+                let transaction = all[number].clone();
+                let has_committed = committed >> index & 1 == 1;
                 all[number] =
                     if has_committed { transaction.committed(1_000) } else { transaction.aborted(1_000) };
             }
             judge(&all)
         };
-        let (report, ends) = (judge(&transactions), (0..1 << open.len()).map(ended).collect::<Vec<_>>());
+        let report = judge(&transactions);
+        let ends = (0..1 << open.len()).map(ended).collect::<Vec<_>>();
         for model in Model::all().filter(|model| !open.is_empty() && report.verdict(*model).is_violated()) {
             let is_denied = ends.iter().all(|end| end.verdict(model).is_violated());
             assert!(is_denied, "{model:?}: {transactions:#?}\n{report:#?}");

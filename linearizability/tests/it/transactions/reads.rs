@@ -12,8 +12,8 @@ fn appends<'t>(
     list: &'t Value,
 ) -> impl Iterator<Item = (usize, usize, &'t Value)> {
     transactions.iter().enumerate().flat_map(move |(number, transaction)| {
-        transaction.operations.iter().enumerate().filter_map(move |(place, operation)| match operation {
-            Operation::Append { key, value } if key == list => Some((number, place, value)),
+        transaction.operations.iter().enumerate().filter_map(move |(index, operation)| match operation {
+            Operation::Append { key, value } if key == list => Some((number, index, value)),
             _ => None,
         })
     })
@@ -29,9 +29,9 @@ fn reads(transactions: &[Transaction]) -> Vec<Read<'_>> {
         let mut reads: Vec<Read<'_>> = Vec::new();
         for (number, transaction) in transactions.iter().enumerate().filter(|(number, _)| took_place[*number])
         {
-            for (place, operation) in transaction.operations.iter().enumerate() {
+            for (index, operation) in transaction.operations.iter().enumerate() {
                 if let Operation::Read { key, list: Some(list) } = operation {
-                    reads.push((number, place, key, list));
+                    reads.push((number, index, key, list));
                 }
             }
         }
@@ -60,7 +60,7 @@ pub(crate) fn agree(transactions: &[Transaction], report: &Report, text: impl Fn
     for &(reader, at, key, list) in &reads {
         for (position, value) in list.iter().enumerate() {
             let append = appends(transactions, key).find(|(.., other)| *other == value);
-            let Some((writer, place, _)) = append else {
+            let Some((writer, index, _)) = append else {
                 expected.insert(AnomalyKind::GarbageRead);
                 continue;
             };
@@ -70,13 +70,17 @@ pub(crate) fn agree(transactions: &[Transaction], report: &Report, text: impl Fn
             if transactions[writer].status == Status::Aborted {
                 expected.insert(AnomalyKind::G1a);
             }
-            if writer == reader && place > at {
+            if writer == reader && index > at {
                 expected.insert(AnomalyKind::FutureRead);
             }
             let is_last = position + 1 == list.len();
-            let goes_on =
-                appends(transactions, key).any(|(other, later, _)| other == writer && later > place);
-            if is_last && goes_on && writer != reader && transactions[writer].status != Status::Aborted {
+            let should_continue =
+                appends(transactions, key).any(|(other, later, _)| other == writer && later > index);
+            if is_last
+                && should_continue
+                && writer != reader
+                && transactions[writer].status != Status::Aborted
+            {
                 expected.insert(AnomalyKind::G1b);
             }
         }

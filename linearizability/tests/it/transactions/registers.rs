@@ -36,7 +36,8 @@ fn history(random: &mut Random) -> Vec<Transaction> {
         clocks[client] = end + 1;
         let transaction = Transaction::called(ids[client], call, operations);
         transactions.push(if random.below(8) == 0 {
-            (ids[client], lost) = (lost, lost + 1);
+            ids[client] = lost;
+            lost = lost + 1;
             transaction
         } else {
             transaction.committed(end)

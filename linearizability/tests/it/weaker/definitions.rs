@@ -137,7 +137,8 @@ impl Reading {
 
     /// Returns which writes must be visible to which reads.
     fn visible(&self, model: Consistency) -> Pairs {
-        let (so, wr) = (self.session(), self.reads_from());
+        let so = self.session();
+        let wr = self.reads_from();
         let count = self.operations.len();
         let is_write = |number: usize| written(&self.operations[number]).is_some();
         let to_writes = Pairs::of(count, |one, other| so.or_same().has(one, other) && is_write(other));
@@ -152,11 +153,11 @@ impl Reading {
 
     /// Returns whether an order of these operations is one that the model asks for.
     fn is_arbitration(&self, visible: &Pairs, order: &[usize]) -> bool {
-        let place = |number: usize| order.iter().position(|other| *other == number).expect("a whole order");
+        let index = |number: usize| order.iter().position(|other| *other == number).expect("a whole order");
         let so_wr = self.session().or(&self.reads_from());
         let count = self.operations.len();
         let pairs = || (0..count).flat_map(|one| (0..count).map(move |other| (one, other)));
-        let keeps_both = pairs().all(|(one, other)| !so_wr.has(one, other) || place(one) < place(other));
+        let keeps_both = pairs().all(|(one, other)| !so_wr.has(one, other) || index(one) < index(other));
         keeps_both
             && pairs().all(|(write, read)| {
                 let Some(source) = self.source[read] else { return true };
@@ -165,7 +166,7 @@ impl Reading {
                     && visible.has(write, read)
                     && written(&self.operations[write]).is_some()
                     && self.operations[write].key == self.operations[read].key;
-                !misses || source.is_some_and(|source| place(write) < place(source))
+                !misses || source.is_some_and(|source| index(write) < index(source))
             })
     }
 }

@@ -9,7 +9,8 @@ fn registers(random: &mut Random, unique: bool) -> History {
     let count = 1 + random.below(7);
     let keys = 1 + random.below(2);
     let clients = 2 + random.below(2);
-    let (with_cas, with_delete) = (random.below(3) == 0, random.below(6) == 0);
+    let with_cas = random.below(3) == 0;
+    let with_delete = random.below(6) == 0;
     let mut lost = clients;
     let mut ids = (0..clients).collect::<Vec<_>>();
     let mut clocks = vec![0; clients as usize];
@@ -45,7 +46,7 @@ fn agree(seed: u64, count: u64, unique: bool) -> Vec<(Consistency, [u64; 3])> {
     let mut tally = Consistency::ALL.map(|model| (model, [0; 3]));
     for _ in 0..count {
         let history = registers(&mut random, unique);
-        let judged = Consistency::ALL.map(|model| {
+        let result = Consistency::ALL.map(|model| {
             let found = keeps(&history, model);
             let expected = definitions::keeps(&history, model);
             let text = || format!("{model}, by definition {expected}:\n{}", history.to_jsonl());
@@ -54,8 +55,8 @@ fn agree(seed: u64, count: u64, unique: bool) -> Vec<(Consistency, [u64; 3])> {
             assert!(found.is_some() || is_weak, "{}", text());
             (model, found, expected)
         });
-        for (one, _, holds) in judged {
-            for (other, _, follows) in judged {
+        for (one, _, holds) in result {
+            for (other, _, follows) in result {
                 assert!(
                     !one.implies(other) || !holds || follows,
                     "{one} without {other}:\n{}",
@@ -63,7 +64,7 @@ fn agree(seed: u64, count: u64, unique: bool) -> Vec<(Consistency, [u64; 3])> {
                 );
             }
         }
-        for ((_, counts), (_, found, _)) in tally.iter_mut().zip(judged) {
+        for ((_, counts), (_, found, _)) in tally.iter_mut().zip(result) {
             counts[found.map_or(2, |found| usize::from(!found))] += 1;
         }
     }
@@ -95,7 +96,8 @@ fn dealt(recipe: Recipe, random: &mut Random) -> History {
     let mut lost = clients;
     for (operation, time) in operations.iter_mut().zip((0..).step_by(10)) {
         let id = &mut ids[random.below(clients) as usize];
-        (operation.client, operation.call) = (*id, time);
+        operation.client = *id;
+        operation.call = time;
         match &mut operation.returned {
             Some(end) => end.at = time + 5,
             None => (*id, lost) = (lost, lost + 1),

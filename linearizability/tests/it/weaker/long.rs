@@ -58,11 +58,11 @@ fn replicated(length: i64, delivery: Delivery, seed: u64) -> History {
             if replica.waiting.is_empty() {
                 break;
             }
-            let place = random.below(replica.waiting.len() as u64) as usize;
-            let needs = &replica.waiting[place].seen;
+            let index = random.below(replica.waiting.len() as u64) as usize;
+            let needs = &replica.waiting[index].seen;
             if delivery == Delivery::Any || needs.iter().zip(&replica.seen).all(|(needs, seen)| needs <= seen)
             {
-                let message = replica.waiting.swap_remove(place);
+                let message = replica.waiting.swap_remove(index);
                 replica.apply(&message);
             }
         }

@@ -73,13 +73,13 @@ impl Judge<MapReduceNode> for Results {
                     Err(format!("accepts a job that differs from the request of {}", call(*caller)))
                 }
             }
-            Effect::Reply(caller, Answer::Done(Response::Finished(told))) => {
+            Effect::Reply(caller, Answer::Done(Response::Finished(reported))) => {
                 let of = (caller.client, caller.number);
                 let is_open = at.disk.jobs().any(|(_, job)| (job.caller.client, job.caller.number) == of);
                 if is_open || !self.accepted.contains(&of) {
                     return Err(format!("answers {} before its job is over", call(*caller)));
                 }
-                is_among(*caller, &**told, at.asked(of.0, of.1).iter().map(sequential))
+                is_among(*caller, &**reported, at.asked(of.0, of.1).iter().map(sequential))
             }
             _ => Ok(()),
         }
@@ -95,7 +95,8 @@ fn action_of(event: &MapReduceEvent, done: &Done<'_, MapReduceNode>, message: &J
         }
         MapReduceEvent::GaveUp { job } => json!({ "action": action, "job": job }),
         MapReduceEvent::Assigned { task, attempt, worker, .. } => {
-            let (node, life) = (worker.node.to_string(), worker.life);
+            let node = worker.node.to_string();
+            let life = worker.life;
             json!({ "action": action, "n": attempt, "task": to_spec(*task), "worker": node, "life": life })
         }
         MapReduceEvent::LostWorker { worker, .. } => {

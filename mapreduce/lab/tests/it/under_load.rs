@@ -21,7 +21,8 @@ fn clients_of_mapreduce_are_answered_soon_after_a_crash() {
         let calls: Vec<_> = outcome.calls.iter().filter(|call| span.contains(&call.called)).collect();
         calls.iter().filter(|call| call.returned.is_some()).count() * 100 / calls.len()
     };
-    let (down, back) = (answered(5, 9), answered(14, 16));
+    let down = answered(5, 9);
+    let back = answered(14, 16);
     assert!(
         down > 30 && back > 60,
         "{down} % were answered while the workers were down, and {back} % afterwards"

@@ -218,11 +218,11 @@ fn reconfigured(effects: &[Effect<MultiPaxosNode>]) -> Json {
         _ => None,
     });
     let here = events.take_while(|event| synod_protocol::Event::action(*event).is_none());
-    let told = here.filter_map(|event| match event {
+    let changes = here.filter_map(|event| match event {
         Event::Reconfigured { epoch, from } => Some(json!({ "epoch": epoch, "from": from.0 })),
         _ => None,
     });
-    json!(told.collect::<Vec<_>>())
+    json!(changes.collect::<Vec<_>>())
 }
 
 /// Returns which acceptors decide which slots, according to the snapshot's record.

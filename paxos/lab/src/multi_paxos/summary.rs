@@ -49,7 +49,8 @@ impl Summary<MultiPaxosNode> for MultiPaxosSummary {
 
     fn in_a_line(&self) -> String {
         let MultiPaxosSummary { leaders, snapshots, installed, .. } = self;
-        let (led, begun) = (leaders.elected().len(), leaders.candidacies());
+        let led = leaders.elected().len();
+        let begun = leaders.candidacies();
         let last = leaders.elected().last().map_or(Ballot::ZERO.to_string(), |it| it.term.number.clone());
         let ballots = format!(
             "ballots      {led} led of {begun} begun, up to {last}; {snapshots} snapshots, {installed} installed"

@@ -95,9 +95,9 @@ impl Judge<PaxosNode> for Proposals {
         }
         match effect {
             Effect::Event(PaxosEvent::Proposed { ballot, .. }) => drop(self.of_ballots.insert(*ballot, None)),
-            Effect::Reply(caller, Answer::Done(told)) => {
+            Effect::Reply(caller, Answer::Done(reported)) => {
                 return match at.view.chosen.and_then(|ballot| *self.of_ballots.get(&ballot)?) {
-                    Some(chosen) => differs(*caller, told, &chosen),
+                    Some(chosen) => differs(*caller, reported, &chosen),
                     None => Err(format!("answers {} before it knows that a value is chosen", call(*caller))),
                 };
             }

@@ -140,8 +140,8 @@ impl Simulated for Paxos {
     /// A value is chosen almost at once, and a minute of faults after that would show nothing. So the default run is short, with two
     /// duelling proposers.
     fn usual() -> RunDefaults {
-        let usual = RunDefaults::following::<Paxos>(include_str!("duel.toml"));
-        RunDefaults { clients: 10, operations: 120, sim_time: Duration::from_secs(3), ..usual }
+        let defaults = RunDefaults::following::<Paxos>(include_str!("duel.toml"));
+        RunDefaults { clients: 10, operations: 120, sim_time: Duration::from_secs(3), ..defaults }
     }
 
     fn deployment() -> Deployment<Self::Node> {

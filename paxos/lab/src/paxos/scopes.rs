@@ -82,9 +82,9 @@ impl Watch<PaxosNode> for Memory {
     fn watch(&mut self, moment: &Moment<'_, PaxosNode>, seen: &mut Seen) -> Result<(), Violation> {
         let after = moment.after;
         if let Some(Input::Request(_, value)) = moment.input
-            && let Err(place) = self.asked.binary_search(value)
+            && let Err(index) = self.asked.binary_search(value)
         {
-            self.asked.insert(place, *value);
+            self.asked.insert(index, *value);
         }
         if let Some(vote) = after.vote() {
             invariants::validity(moment.node, &vote.value, &self.asked)?;

@@ -105,7 +105,8 @@ impl Summary<PaxosNode> for PaxosSummary {
         })?;
         let voters = self.voters.entry(ballot).or_default();
         voters.insert(node);
-        let (votes, servers) = (voters.len(), self.servers.len());
+        let votes = voters.len();
+        let servers = self.servers.len();
         let is_news = !self.has_majority && votes >= majority(servers);
         self.has_majority |= is_news;
         (is_news && self.decided.is_none() && !effects.iter().any(learns)).then(|| {

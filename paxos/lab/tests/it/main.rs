@@ -51,10 +51,10 @@ fn a_long_sweep_of_multi_paxos_reaches_every_goal() {
 fn small_thresholds_take_the_paths_of_a_large_state_also_for_clients_with_deadlines() {
     let swept = |set: &[_]| checks::swept::<MultiPaxos>(12, &[Fault::Crash, Fault::Torn], set);
     let deadlines = [("client.keeps_id", "true"), ("client.give_up_after", "100ms")];
-    let [small, usual] =
+    let [small, default] =
         ["1", "default"].map(|size| swept(&[&deadlines[..], &[("threshold.large_bytes", size)]].concat()));
     assert!(small.violated.is_empty() && small.undecided.is_empty(), "{:?}", small.violated);
-    assert_ne!(small.sometimes, usual.sometimes);
+    assert_ne!(small.sometimes, default.sometimes);
 }
 
 #[test]

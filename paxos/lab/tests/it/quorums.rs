@@ -29,7 +29,8 @@ fn cut_often() -> multi::Config {
 fn acceptors_change_under_all_faults() {
     let set = [("load.churn", "5"), ("nodes", "5"), ("operations", "500"), ("safety", "15s")];
     let set = set.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec();
-    let (subject, overrides) = (const { without_reports::<MultiPaxos>() }, Overrides { scenario: None, set });
+    let subject = const { without_reports::<MultiPaxos>() };
+    let overrides = Overrides { scenario: None, set };
     let changed: usize = (0..30)
         .map(|seed| {
             let config = draw(&subject, seed, &Fault::DEFAULT, &overrides);

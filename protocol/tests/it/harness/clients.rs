@@ -14,7 +14,8 @@ impl<O: Observer<Toy>> Harness<O> {
     pub(super) fn ask(&mut self) -> Done {
         let i = self.draw(CLIENTS) as usize;
         let id = ClientId(i as u32 + 1);
-        let (give_up, via) = (self.draw(8) == 0, NodeId(self.draw(NODES) as u32 + 1));
+        let give_up = self.draw(8) == 0;
+        let via = NodeId(self.draw(NODES) as u32 + 1);
         let value = self.draw(3);
         let client = &mut self.clients[i];
         let was_open = client.open;
@@ -30,9 +31,12 @@ impl<O: Observer<Toy>> Harness<O> {
         };
         if !keeps_number {
             let skips = self.wrong == Some(Wrong::SkipsNumber);
-            (client.number, client.put, client.open) = (client.number + 1 + u64::from(skips), value, true);
+            client.number = client.number + 1 + u64::from(skips);
+            client.put = value;
+            client.open = true;
         }
-        let (mut number, mut put) = (client.number, client.put);
+        let mut number = client.number;
+        let mut put = client.put;
         if was_open && self.wrong == Some(Wrong::RetriesWithAnotherRequest) {
             put += 1;
         }

@@ -16,7 +16,8 @@ impl<O: Observer<Toy>> Harness<O> {
             return Ok(());
         }
         let server = &self.servers[i];
-        let (mut loaded, mut config) = (server.durable, self.config);
+        let mut loaded = server.durable;
+        let mut config = self.config;
         if self.is(Wrong::BootsFromOlder) || self.is(Wrong::HidesOlderBoot) {
             loaded = loaded.saturating_sub(1);
         }
@@ -34,7 +35,8 @@ impl<O: Observer<Toy>> Harness<O> {
         let clock = self.at.after(Duration::from_millis(self.draw(50)));
         let mut out = Effects::default();
         let node: Toy = out.boot(clock, node_id(i), &config, durable.clone());
-        let (view, effects) = (node.view(), out.drain().collect::<Vec<_>>());
+        let view = node.view();
+        let effects = out.drain().collect::<Vec<_>>();
         self.servers[i].clock = clock;
         self.nodes[i] = Some(node);
         self.absorb(i, &effects);
@@ -55,7 +57,8 @@ impl<O: Observer<Toy>> Harness<O> {
         let Some(node) = &mut self.nodes[i] else {
             // The node is down, so only a faulty harness reports this step.
             let view = Toy::boot(node_id(i), &self.config, Tally::default(), &mut out).view();
-            let (input, effects) = (Cow::Owned(input), Cow::Owned(Vec::new()));
+            let input = Cow::Owned(input);
+            let effects = Cow::Owned(Vec::new());
             return self
                 .emit(Place::Node(node_id(i)), StepKind::Handled { clock, packet, input, effects, view });
         };
@@ -73,7 +76,8 @@ impl<O: Observer<Toy>> Harness<O> {
         }
         self.servers[i].clock = clock;
         self.absorb(i, &effects);
-        let (input, effects) = (Cow::Owned(input), Cow::Owned(effects));
+        let input = Cow::Owned(input);
+        let effects = Cow::Owned(effects);
         self.emit(Place::Node(node_id(i)), StepKind::Handled { clock, packet, input, effects, view })
     }
 
@@ -120,7 +124,8 @@ impl<O: Observer<Toy>> Harness<O> {
     }
 
     pub(super) fn sync(&mut self, i: usize) -> Done {
-        let (durable, written) = (self.servers[i].durable, self.servers[i].records.len());
+        let durable = self.servers[i].durable;
+        let written = self.servers[i].records.len();
         let fails = i == 0 && !self.servers[i].ended && self.draw(15) == 0;
         if fails || self.servers[i].ended && self.is(Wrong::EndsTwice) {
             self.servers[i].ended = true;
@@ -176,7 +181,8 @@ impl<O: Observer<Toy>> Harness<O> {
         if self.nodes[i].is_none() && !self.is(Wrong::CrashesWhileDown) {
             return Ok(());
         }
-        let (durable, written) = (self.servers[i].durable, self.servers[i].records.len());
+        let durable = self.servers[i].durable;
+        let written = self.servers[i].records.len();
         let mut kept = durable + self.draw((written - durable) as u64 + 1) as usize;
         if self.is(Wrong::OutputPastLostRecord) {
             while self.servers[i].outputs.front().is_some_and(|output| output.after_records <= kept + 1) {

@@ -9,7 +9,8 @@ use crate::{
 
 impl<O: Observer<Toy>> Harness<O> {
     pub(super) fn fire(&mut self, i: usize) -> Done {
-        let (clock, up) = (self.clock(i), self.nodes[i].is_some());
+        let clock = self.clock(i);
+        let up = self.nodes[i].is_some();
         if up != self.is(Wrong::FiresWhileDown) {
             let ghosts = &mut self.servers[i].ghosts;
             if let Some(nth) = ghosts.iter().position(|(_, fires)| clock >= *fires) {

@@ -154,7 +154,8 @@ fn maglev_is_even_and_moves_a_few_slots_too_many() {
 
 #[test]
 fn bounded_loads_move_few_keys_and_none_while_there_is_room() {
-    let (before, after) = (BOUNDED(&equal(20), 4_000), BOUNDED(&equal(21), 4_000));
+    let before = BOUNDED(&equal(20), 4_000);
+    let after = BOUNDED(&equal(21), 4_000);
     let moved = before.iter().zip(&after).filter(|(was, is)| was != is).count();
     assert!(moved < 3 * 4_000 / 21, "{moved}");
     let ring = Ring::new(&equal(20), 20).expect("it has points");

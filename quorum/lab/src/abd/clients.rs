@@ -71,7 +71,8 @@ pub(crate) fn drawn(draws: &mut Draws) -> WorkloadParams {
 
 /// Returns a value that no other call writes, so that a history shows which write a read saw. Cantor's pairing keeps it short.
 pub(crate) fn unique(client: ClientId, nth: u64) -> i64 {
-    let (client, nth) = (i64::from(client.0) - 1, nth as i64 - 1);
+    let client = i64::from(client.0) - 1;
+    let nth = nth as i64 - 1;
     (client + nth).wrapping_mul(client + nth + 1) / 2 + nth + 1
 }
 

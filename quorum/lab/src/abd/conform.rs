@@ -77,10 +77,13 @@ pub(crate) type Part<'a, N> = (usize, Option<(&'static str, &'a <N as Node>::Eve
 
 /// Splits the effects of a step at the events that start actions. The first part has the effects before any such event.
 pub(crate) fn parts<'a, N: Node>(done: &Done<'a, N>) -> Vec<Part<'a, N>> {
-    let (mut parts, mut start, mut opened) = (Vec::new(), 0, None);
+    let mut parts = Vec::new();
+    let mut start = 0;
+    let mut opened = None;
     for (at, name, event) in done.events() {
         parts.push((start, opened, &done.effects[start..at]));
-        (start, opened) = (at, Some((name, event)));
+        start = at;
+        opened = Some((name, event));
     }
     parts.push((start, opened, &done.effects[start..]));
     parts
@@ -134,7 +137,9 @@ fn message_of(from: NodeId, to: NodeId, message: &AbdMessage<i64>) -> Json {
             (json!({ "type": "Stored", "key": key, "tag": tag_of(*tag) }), call)
         }
     };
-    (m["from"], m["to"], m["id"]) = (json!(from.to_string()), json!(to.to_string()), id(*call));
+    m["from"] = json!(from.to_string());
+    m["to"] = json!(to.to_string());
+    m["id"] = id(*call);
     m
 }
 

@@ -111,8 +111,8 @@ impl Simulated for Abd {
     /// With an even number of servers, half are enough for one of the two quorums.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut config = Self::config(nodes);
-        let least = config.members.len() + 1 - config.read_quorum;
-        *(if draws.chance(0.5) { &mut config.read_quorum } else { &mut config.write_quorum }) = least;
+        let min = config.members.len() + 1 - config.read_quorum;
+        *(if draws.chance(0.5) { &mut config.read_quorum } else { &mut config.write_quorum }) = min;
         config
     }
 

@@ -42,7 +42,8 @@ struct Stuck {
 
 /// Returns the servers that are up and have this tag, and the register that has it there.
 fn holders(tag: Tag, nodes: Nodes<'_, AbdNode>) -> (Vec<NodeId>, String) {
-    let (mut holders, mut value) = (Vec::new(), String::new());
+    let mut holders = Vec::new();
+    let mut value = String::new();
     for (id, node) in nodes.iter() {
         if let Some((key, copy)) = node.disk().copies.iter().find(|(_, copy)| copy.tag == tag) {
             holders.push(id);
@@ -85,7 +86,8 @@ impl Summary<AbdNode> for AbdSummary {
             _ => None,
         })?;
         let Stuck { server, ref value, .. } = *stuck;
-        let (client, holders) = (call.client, names(&holders(tag, nodes).0));
+        let client = call.client;
+        let holders = names(&holders(tag, nodes).0);
         if call == stuck.write {
             stuck.is_told = true;
             None

@@ -195,7 +195,9 @@ fn message_of(from: NodeId, to: NodeId, message: &DynamoMessage<i64>) -> Json {
     | Body::Put { call, key, home, .. }
     | Body::Stored { call, key, home } = body
     {
-        (m["id"], m["key"], m["home"]) = (id(*call), json!(key), json!(home.to_string()));
+        m["id"] = id(*call);
+        m["key"] = json!(key);
+        m["home"] = json!(home.to_string());
     }
     match body {
         Body::Versions { key, versions, .. }

@@ -139,8 +139,9 @@ impl Simulated for Dynamo {
 
     /// Sweeps heal a majority. That is enough for strict quorums only if all servers are homes.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
-        let (all, most) = (nodes as usize, majority(nodes as usize));
-        let shapes = [(3, 2, 2), (3, 2, 2), (2, 1, 2), (3, 1, 1), (all, all + 1 - most, most)];
+        let all = nodes as usize;
+        let max = majority(nodes as usize);
+        let shapes = [(3, 2, 2), (3, 2, 2), (2, 1, 2), (3, 1, 1), (all, all + 1 - max, max)];
         let (replicas, read_quorum, write_quorum) = shapes[draws.below(5) as usize];
         let often = Duration::from_millis(if draws.chance(0.5) { 50 } else { 500 });
         let config = Config {

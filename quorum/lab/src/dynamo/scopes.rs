@@ -73,7 +73,8 @@ fn siblings() -> Scope<DynamoNode> {
 /// The only home has taken a value from a stand-in, and deleted it. The stand-in still has the hint, and has offered it again.
 fn deleted() -> Scope<DynamoNode> {
     let (config, servers) = cluster(2, [1, 1, 1]);
-    let (home, stand_in) = (servers[0], servers[1]);
+    let home = servers[0];
+    let stand_in = servers[1];
     let seen =
         VersionVector::of([(Writer { server: stand_in, disk: 0, epoch: 1 }.into(), 1)]).unwrap_or_default();
     let delete = Request::Put { key: KEY, value: None, context: Some(Context { key: KEY, seen }) };

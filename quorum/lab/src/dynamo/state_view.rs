@@ -8,7 +8,8 @@ use crate::{
 };
 
 pub(super) fn versions(node: &DynamoNode) -> Vec<Row> {
-    let (entries, hints) = (&node.disk().entries, node.hints());
+    let entries = &node.disk().entries;
+    let hints = node.hints();
     let own = entries.keys().filter(|key| !hints.contains(key));
     vec![
         row(node, "home of", own, entries.len() - hints.len()),
@@ -26,7 +27,8 @@ fn row<'a>(
     let last: Vec<_> = keys.rev().take(MOST_CELLS).collect();
     let mut cells = Vec::new();
     for key in last.iter().rev() {
-        let (name, entry) = (short::name(**key), &node.disk().entries[key]);
+        let name = short::name(**key);
+        let entry = &node.disk().entries[key];
         let homes: Vec<_> = entry.hint_for.iter().map(ToString::to_string).collect();
         for sibling in entry.versions.values() {
             let version = sibling.value.map_or(format!("{name} deleted"), |value| format!("{name}={value}"));

@@ -52,7 +52,8 @@ impl DynamoSummary {
             return None;
         };
         effects.iter().find(|effect| matches!(effect, Effect::Event(DynamoEvent::Wrote { .. })))?;
-        let (node, client) = (nodes.get(id)?, caller.client);
+        let node = nodes.get(id)?;
+        let client = caller.client;
         let held: Vec<i64> =
             node.disk().entries.get(&key)?.versions.values().filter_map(|sibling| sibling.value).collect();
         let listed = |values: &[i64]| {
@@ -61,10 +62,13 @@ impl DynamoSummary {
         let put = format!("{client} puts {} at {id}", listed(&[value]));
         match &self.siblings {
             _ if !std::mem::replace(&mut self.has_told_put, true) => {
-                let (config, ring) = (node.config(), node.config().ring().ok()?);
+                let config = node.config();
+                let ring = node.config().ring().ok()?;
                 let homes: Vec<_> =
                     ring.preference(key).take(config.replicas).map(NodeId::to_string).collect();
-                let (n, r, w) = (config.replicas, config.read_quorum, config.write_quorum);
+                let n = config.replicas;
+                let r = config.read_quorum;
+                let w = config.write_quorum;
                 Some(format!(
                     "{put}; the homes of {} are {} (N = {n}, R = {r}, W = {w})",
                     name(key),

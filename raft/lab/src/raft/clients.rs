@@ -56,7 +56,8 @@ fn churn(words: &WorkloadParams) -> Result<Option<(u32, u32)>, KnobError> {
 }
 
 pub(super) fn load(words: &WorkloadParams) -> Result<Load<FullNode>, KnobError> {
-    let (churn, transfers) = (churn(words)?, servers(words, TRANSFERS)?);
+    let churn = churn(words)?;
+    let transfers = servers(words, TRANSFERS)?;
     let mut others = words.clone();
     others.retain(|name, _| ![CHURN, FEWEST, TRANSFERS].contains(&name.as_str()));
     let known = "keys, skew, reads, values, churn, fewest_voters and transfers";

@@ -122,25 +122,26 @@ impl Simulated for FullRaft {
 
     /// Each limit is small enough in some seeds that a run of a hundred calls reaches it.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
-        let usual = Self::config(nodes);
+        let defaults = Self::config(nodes);
         let mut settings = Settings::from(Raft::drawn_config(nodes, draws));
-        let mut limit = |chance, small: &[usize], usual| {
-            if draws.chance(chance) { draws.pick(small).copied() } else { usual }
+        let mut limit = |chance, small: &[usize], defaults| {
+            if draws.chance(chance) { draws.pick(small).copied() } else { defaults }
         };
-        settings.snapshot_after_bytes = limit(0.6, &[1, 1, 1_000], usual.snapshot_after_bytes);
-        settings.max_bytes_per_message = limit(0.4, &[64, 200], usual.max_bytes_per_message);
-        settings.max_bytes_in_flight = limit(0.2, &[100], usual.max_bytes_in_flight);
-        settings.max_entries_per_apply = limit(0.3, &[1, 3], usual.max_entries_per_apply);
-        settings.max_uncommitted_entries = limit(0.1, &[2, 5], usual.max_uncommitted_entries);
-        settings.max_uncommitted_bytes = limit(0.1, &[150], usual.max_uncommitted_bytes);
-        (settings.catch_up_timeout, settings.max_backoffs) = (usual.catch_up_timeout, usual.max_backoffs);
+        settings.snapshot_after_bytes = limit(0.6, &[1, 1, 1_000], defaults.snapshot_after_bytes);
+        settings.max_bytes_per_message = limit(0.4, &[64, 200], defaults.max_bytes_per_message);
+        settings.max_bytes_in_flight = limit(0.2, &[100], defaults.max_bytes_in_flight);
+        settings.max_entries_per_apply = limit(0.3, &[1, 3], defaults.max_entries_per_apply);
+        settings.max_uncommitted_entries = limit(0.1, &[2, 5], defaults.max_uncommitted_entries);
+        settings.max_uncommitted_bytes = limit(0.1, &[150], defaults.max_uncommitted_bytes);
+        settings.catch_up_timeout = defaults.catch_up_timeout;
+        settings.max_backoffs = defaults.max_backoffs;
         settings.send_early = draws.chance(0.75);
         settings.follower_reads = draws.chance(0.3);
         settings.session_timeout = draws.chance(0.1).then_some(Duration::from_secs(1));
         // `on_clocks` fills in the drift.
         settings.lease_drift_ppm = draws.chance(0.4).then_some(0);
         let tiny = draws.chance(0.4).then(|| draws.pick(&[1, 1, 300]).copied()).flatten();
-        settings.snapshot_piece_bytes = tiny.or(usual.snapshot_piece_bytes);
+        settings.snapshot_piece_bytes = tiny.or(defaults.snapshot_piece_bytes);
         settings
     }
 

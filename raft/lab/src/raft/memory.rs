@@ -109,11 +109,12 @@ impl<N> MemoryOf<N> {
     /// Checks Election Safety and Leader Completeness for a newly elected server: no other server led its term, and its log has all entries
     /// that were committed in earlier terms.
     fn elected(&mut self, leader: &FullNode, seen: &mut Seen) -> Result<(), Violation> {
-        let (id, term) = (leader.id(), leader.current_term());
+        let id = leader.id();
+        let term = leader.current_term();
         match self.leaders.binary_search_by_key(&term, |(term, _)| *term) {
             Ok(place) if self.leaders[place].1 != id => {
-                let story = format!("{} and {id} were both elected in term {term}", self.leaders[place].1);
-                return Err(Violation::new("Election Safety", story));
+                let message = format!("{} and {id} were both elected in term {term}", self.leaders[place].1);
+                return Err(Violation::new("Election Safety", message));
             }
             Ok(_) => {}
             Err(place) => self.leaders.insert(place, (term, id)),
@@ -124,10 +125,10 @@ impl<N> MemoryOf<N> {
         {
             let has_it = leader.log().get(Index(position)).is_some_and(|entry| digest_of(entry) == *digest);
             if *committed_in < term && !has_it {
-                let story = format!(
+                let message = format!(
                     "{id} was elected in term {term} without entry {position}, committed in term {committed_in}"
                 );
-                return Err(Violation::new("Leader Completeness", story));
+                return Err(Violation::new("Leader Completeness", message));
             }
         }
         Ok(())
@@ -141,13 +142,13 @@ impl<N> MemoryOf<N> {
             match self.committed.get(position) {
                 Some((known, _)) if *known == digest => {}
                 Some(_) => {
-                    let story = format!(
+                    let message = format!(
                         "at index {}, {} applied an entry of term {} where another entry had been applied",
                         position + 1,
                         node.id(),
                         entry.term
                     );
-                    return Err(Violation::new("State Machine Safety", story));
+                    return Err(Violation::new("State Machine Safety", message));
                 }
                 None => {
                     self.committed.push((digest, node.current_term()));

@@ -76,11 +76,11 @@ fn a_command_travels_to_each_follower_once() {
 }
 
 /// Cuts off the server at this place of `roles`, twice.
-fn lose_two_of_three(world: &mut World, place: usize) {
+fn lose_two_of_three(world: &mut World, position: usize) {
     for _ in 0..2 {
         world.agree();
         world.agree();
-        let lost = world.roles::<2>()[place];
+        let lost = world.roles::<2>()[position];
         world.cut(&[lost]);
     }
     (1..=3).for_each(|id| world.propose(id, DOOMED, 1));

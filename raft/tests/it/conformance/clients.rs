@@ -63,7 +63,8 @@ impl World {
     pub(super) fn add_busy_clients(&mut self, clients: usize, keys: u64, pause_ms: u64) {
         for _ in 0..clients {
             let client = self.add_client(None, Vec::new());
-            (self.clients[client].keys, self.clients[client].pause_ms) = (Some(keys), pause_ms);
+            self.clients[client].keys = Some(keys);
+            self.clients[client].pause_ms = pause_ms;
         }
     }
 
@@ -147,8 +148,8 @@ impl World {
             self.clients[id].calls.push(Call { command, called: self.now, returned: None });
         }
         let client = &mut self.clients[id];
-        let (number, command) =
-            (client.calls.len() as u64, client.calls[client.calls.len() - 1].command.clone());
+        let number = client.calls.len() as u64;
+        let command = client.calls[client.calls.len() - 1].command.clone();
         for via in client.server.take().map_or(self.all(), |server| vec![server]) {
             let caller = Caller { client: ClientId(id as u32), number, via: n(via) };
             self.transmit(false, Due::Request(caller, command.clone()));
@@ -157,7 +158,8 @@ impl World {
     }
 
     fn random_command(&mut self, id: usize) -> Option<Command> {
-        let (key, number) = (1 + self.dice.below(self.clients[id].keys?), self.clients[id].calls.len());
+        let key = 1 + self.dice.below(self.clients[id].keys?);
+        let number = self.clients[id].calls.len();
         Some(match self.dice.below(5) {
             0 => put_text(key, format!("{id}.{number} ")),
             1 | 2 => append(key, id, number),
@@ -176,13 +178,13 @@ impl World {
         }
     }
 
-    pub(super) fn on_answer(&mut self, caller: Caller, told: ClientAnswer) {
+    pub(super) fn on_answer(&mut self, caller: Caller, response: ClientAnswer) {
         let id = caller.client.0 as usize;
         if !self.is_linked(caller) || self.clients[id].calls[caller.number as usize - 1].returned.is_some() {
             return;
         }
         let client = &mut self.clients[id];
-        match told {
+        match response {
             Answer::Done(Response::Output(output)) => {
                 client.calls[caller.number as usize - 1].returned = Some((self.now, output));
                 client.server = Some(caller.via.0);

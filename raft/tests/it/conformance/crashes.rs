@@ -22,8 +22,8 @@ fn agreement_goes_on_after_restarts_of_all_the_leader_and_a_follower() {
         let leader = world.leader();
         world.restart(&[leader]);
         world.agree();
-        for place in [0, 1] {
-            let away = world.roles::<2>()[place];
+        for position in [0, 1] {
+            let away = world.roles::<2>()[position];
             world.crash(&[away]);
             world.agree();
             world.heal();
@@ -157,7 +157,8 @@ fn check_snapshots(network: Network, fault: Option<Fault>) {
             fault.inspect(|fault| fault(world, &[away]));
             // A leader keeps entries for one snapshot more, so a single burst would hardly ever make it send one.
             for _ in 0..2 {
-                let (leader, puts) = (world.leader(), 5 + world.dice.below(10));
+                let leader = world.leader();
+                let puts = 5 + world.dice.below(10);
                 world.propose(leader, 0, puts);
                 world.agree();
                 // The snapshot that is due now takes a sync.

@@ -69,9 +69,11 @@ impl World {
     /// The leader, then the other connected servers, then the rest.
     #[track_caller]
     pub(super) fn roles<const N: usize>(&mut self) -> [u32; N] {
-        let (leader, connected, mut all) = (self.leader(), self.connected(), self.all());
+        let leader = self.leader();
+        let connected = self.connected();
+        let mut all = self.all();
         all.sort_by_key(|id| (*id != leader, !connected.contains(id)));
-        std::array::from_fn(|place| all[place])
+        std::array::from_fn(|position| all[position])
     }
 
     /// Sends the server this many puts to this key, and waits for nothing.

@@ -15,7 +15,8 @@ use crate::{
 /// Two clients append and read in turn for 1,000 steps, at the first `reachable` servers. Returns how many calls were answered.
 fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
     println!("seed {seed}");
-    let (mut cluster, mut dice) = (with_leader(servers, small_snapshots), Dice::new(seed));
+    let mut cluster = with_leader(servers, small_snapshots);
+    let mut dice = Dice::new(seed);
     (reachable + 1..=servers).for_each(|id| cluster.isolate(id));
     let command = |client: usize, number: u64| {
         if number % 2 == client as u64 { get(1) } else { append(1, client, number as usize) }
@@ -26,8 +27,8 @@ fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
     for step in 1..=1000 {
         let id = 1 + dice.below(reachable.into()) as u32;
         if !cluster.network.is_empty() && dice.percent(85) {
-            let place = dice.below(cluster.network.len() as u64) as usize;
-            cluster.network.swap(0, place);
+            let position = dice.below(cluster.network.len() as u64) as usize;
+            cluster.network.swap(0, position);
             if dice.percent(10) {
                 cluster.network.extend_from_within(..1);
             }
@@ -42,10 +43,10 @@ fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
             );
             cluster.fire(id, *armed[dice.below(armed.len() as u64) as usize]);
         }
-        for (caller, told) in cluster.answers.drain(..) {
+        for (caller, expected) in cluster.answers.drain(..) {
             let client = caller.client.0 as usize;
             let (number, called) = open[client];
-            if let Answer::Done(Response::Output(output)) = told
+            if let Answer::Done(Response::Output(output)) = expected
                 && caller.number == number
             {
                 history.push(operation(

@@ -129,7 +129,8 @@ impl World {
                 return false;
             };
             let ((now, _), due) = next.remove_entry();
-            (self.now, self.servers.now) = (now, Time(now * 1_000_000));
+            self.now = now;
+            self.servers.now = Time(now * 1_000_000);
             self.execute_effects(due);
             self.take_effects();
         }
@@ -190,7 +191,7 @@ impl World {
                 self.servers.sync(id);
             }
             Due::Request(caller, command) => self.on_request(caller, command),
-            Due::Answer(caller, told) => self.on_answer(caller, told),
+            Due::Answer(caller, response) => self.on_answer(caller, response),
             Due::Client(client) => self.try_call(client),
         }
     }
@@ -229,8 +230,8 @@ impl World {
         for envelope in mem::take(&mut self.servers.network) {
             self.send(envelope);
         }
-        for (caller, told) in mem::take(&mut self.servers.answers) {
-            self.transmit(true, Due::Answer(caller, told));
+        for (caller, expected) in mem::take(&mut self.servers.answers) {
+            self.transmit(true, Due::Answer(caller, expected));
         }
     }
 

@@ -49,12 +49,15 @@ fn number() -> BoxedStrategy<u64> {
 
 /// One message of each kind that Figure 2 lacks, made of these parts.
 fn bodies([a, b, c]: [u64; 3], ids: &[u32], command: Command, real: &Chunk) -> Vec<Body<Command>> {
-    let (index, committed, command) = (Index(a), last(b, a), Shared::new(command));
+    let index = Index(a);
+    let committed = last(b, a);
+    let command = Shared::new(command);
     let caller = Caller { client: ClientId(1), number: c, via: n(ids.first().copied().unwrap_or(1)) };
     let members = Arc::new(Members::new(&nodes(ids), &[]));
     let mut moved = real.clone();
     let head = Arc::make_mut(&mut moved.head);
-    (head.last, head.members) = (last(1, a.min(u64::MAX / 2 - 1)), members.clone());
+    head.last = last(1, a.min(u64::MAX / 2 - 1));
+    head.members = members.clone();
     let mut part = Chunk {
         offset: a as usize,
         data: Shared::new("é€🦀".chars().take(b as usize).collect()),
@@ -85,7 +88,7 @@ fn bodies([a, b, c]: [u64; 3], ids: &[u32], command: Command, real: &Chunk) -> V
 
 fn action() -> BoxedStrategy<Action> {
     let real = with_n3_behind().snapshot_of(1);
-    let ids = |most| vec(1..=5u32, 0..=most);
+    let ids = |max| vec(1..=5u32, 0..=max);
     let parts = ([number(), number(), number()], ids(3), bad_input::command(), 0..1000usize);
     let beyond = parts.prop_map(move |(numbers, ids, command, kind)| {
         let mut bodies = bodies(numbers, &ids, command, &real);
@@ -149,7 +152,8 @@ fn act(cluster: &mut Unwatched, id: u32, action: Action) {
         }
     }
     for id in cluster.ids() {
-        let (server, disk) = (cluster.node(id), cluster.disk(id));
+        let server = cluster.node(id);
+        let disk = cluster.disk(id);
         let log = server.log();
         assert!(
             (server.current_term(), log) == (disk.current_term, &disk.log),
@@ -169,8 +173,10 @@ fn act(cluster: &mut Unwatched, id: u32, action: Action) {
 fn start(voters: u32, [send_early, has_leases, sends_snapshot]: [bool; 3]) -> Unwatched {
     let mut settings = settings(voters, small_snapshots);
     settings.spares = (voters + 1..=4).map(n).collect();
-    (settings.send_early, settings.lease_drift_ppm) = (send_early, has_leases.then_some(0));
-    (settings.follower_reads, settings.max_entries_per_apply) = (true, Some(2));
+    settings.send_early = send_early;
+    settings.lease_drift_ppm = has_leases.then_some(0);
+    settings.follower_reads = true;
+    settings.max_entries_per_apply = Some(2);
     let mut cluster = Unwatched::with(settings, 4, |_| Ok(()));
     cluster.now = cluster.now.after(Duration::from_secs(1));
     cluster.fire(1, Timer::Election);
@@ -193,7 +199,7 @@ fn servers_survive_whatever_comes() {
     let cases = (1..=3u32, any::<[bool; 3]>(), vec((1..=6u32, action()), 0..150));
     let outcome = runner.run(&cases, |(voters, switches, actions)| {
         let mut cluster = start(voters, switches);
-        let said = says_why(|| {
+        let error = says_why(|| {
             for (id, action) in actions {
                 // The numbers that no server has stand for the leader, where most can go wrong.
                 let leader = cluster.ids().find(|id| cluster.node(*id).is_leader()).unwrap_or(1);
@@ -201,7 +207,10 @@ fn servers_survive_whatever_comes() {
             }
         });
         noted.borrow_mut().extend(cluster.events().iter().map(|(_, event)| event.name()));
-        prop_assert!(said.iter().all(|said| FOUND_OUT.iter().any(|name| said.starts_with(name))), "{said:?}");
+        prop_assert!(
+            error.iter().all(|error| FOUND_OUT.iter().any(|name| error.starts_with(name))),
+            "{error:?}"
+        );
         Ok(())
     });
     outcome.unwrap_or_else(|failure| panic!("{failure}"));

@@ -149,8 +149,8 @@ fn entries_with_impossible_members_are_ignored() {
 fn a_follower_read_is_neither_a_write_nor_the_call_of_another_server() {
     let mut cluster = with_leader(3, |it| it.follower_reads = true);
     for (via, command) in [(2, put(0, 1)), (3, get(0))] {
-        let (caller, command) =
-            (Caller { client: ClientId(1), number: 1, via: n(via) }, Shared::new(command));
+        let caller = Caller { client: ClientId(1), number: 1, via: n(via) };
+        let command = Shared::new(command);
         check_nonsense(&mut cluster, 2, 1, 1, Body::ReadIndex { caller, command: command.clone() });
         check_nonsense(
             &mut cluster,

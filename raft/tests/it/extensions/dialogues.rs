@@ -75,7 +75,8 @@ fn log_line(cluster: &Servers, id: u32) -> String {
     if log.is_empty() {
         return log;
     }
-    let (role, term) = (compact(&server.role_name()), server.current_term());
+    let role = compact(&server.role_name());
+    let term = server.current_term();
     format!("n{id}  {role:<13} of term {term}: {log:<24} members {}\n", server.members())
 }
 

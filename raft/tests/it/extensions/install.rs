@@ -204,7 +204,7 @@ fn a_follower_that_can_keep_up_with_the_log_comes_back_under_load() {
 /// A snapshot is due about every ten entries. n3 either never answers, or answers in two of ten round trips.
 #[test]
 fn a_follower_that_is_down_or_too_slow_does_not_make_the_log_grow() {
-    for (answers, most) in [(0, 30), (2, 220)] {
+    for (answers, max) in [(0, 30), (2, 220)] {
         let mut cluster = with_n3_back_under_load(8);
         for round in 0..120 {
             cluster.isolate(3);
@@ -212,7 +212,7 @@ fn a_follower_that_is_down_or_too_slow_does_not_make_the_log_grow() {
                 cluster.heal();
             }
             round_trip(&mut cluster, 8);
-            assert!(cluster.terms(1).len() < most, "round {round}");
+            assert!(cluster.terms(1).len() < max, "round {round}");
         }
         assert_eq!(chunk_lengths(&cluster).iter().any(|bytes| *bytes > 0), answers > 0);
     }

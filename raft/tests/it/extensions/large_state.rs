@@ -25,7 +25,8 @@ fn tiny_pieces(settings: &mut Settings) {
 fn fill(cluster: &mut Servers, leader: u32, text: &str) {
     for key in 0..KEYS {
         let name = if key % 2 == 0 { key.to_string() } else { format!("key {key}") };
-        let (number, op) = (cluster.steps.len() as u64, Op::Put(Value::Text(text.repeat(100))));
+        let number = cluster.steps.len() as u64;
+        let op = Op::Put(Value::Text(text.repeat(100)));
         cluster.submit(leader, 10 + key, number, Command::named(&name, op).into());
     }
 }
@@ -84,7 +85,8 @@ fn check_each_piece_arrives_once(cluster: &mut Servers, leader: u32) {
 fn a_snapshot_takes_many_steps_and_has_the_state_of_the_first() {
     let mut cluster = with_leader(3, tiny_pieces);
     fill(&mut cluster, 1, "a");
-    let (index, frozen) = (cluster.node(1).last_applied(), cluster.node(1).replicated().clone());
+    let index = cluster.node(1).last_applied();
+    let frozen = cluster.node(1).replicated().clone();
     cluster.fire(1, Timer::Snapshot);
     cluster.fire(1, Timer::Snapshot);
     fill(&mut cluster, 1, "b");
@@ -136,7 +138,8 @@ fn the_next_leader_continues_the_transfer() {
 #[test]
 fn a_transfer_outlasts_the_next_snapshots_of_both_sides() {
     let mut cluster = in_mid_transfer();
-    let (held, first) = (std::mem::take(&mut cluster.network), pieces(&cluster, 1));
+    let held = std::mem::take(&mut cluster.network);
+    let first = pieces(&cluster, 1);
     cluster.isolate(3);
     fill(&mut cluster, 1, "e");
     finish(&mut cluster, 1);
@@ -177,7 +180,8 @@ fn a_chunk_frees_the_state_that_pieces_had_begun() {
     let mut cluster = in_mid_transfer();
     let has_second_state = |cluster: &Servers| format!("{:?}", cluster.node(3)).contains("arriving: Some");
     assert!(has_second_state(&cluster));
-    let (head, data) = (pieces(&cluster, 1)[0].head.clone(), Shared::new("{".to_owned()));
+    let head = pieces(&cluster, 1)[0].head.clone();
+    let data = Shared::new("{".to_owned());
     cluster.hand(1, 3, 1, Body::InstallSnapshot(Chunk { head, offset: 0, data }));
     assert!(!has_second_state(&cluster));
     cluster.check_catches_up(3, 1);
@@ -215,7 +219,8 @@ fn a_disk_may_shorten_records_and_split_its_checkpoints() {
         fill(&mut cluster, 1, text);
         finish(&mut cluster, 1);
     }
-    let (mut shortened, mut split) = (0, 0);
+    let mut shortened = 0;
+    let mut split = 0;
     for id in [1, 3] {
         let mut disk = Persistent::default();
         for record in cluster.records(id) {

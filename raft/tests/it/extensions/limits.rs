@@ -24,8 +24,8 @@ fn a_leader_turns_writes_away_while_too_much_is_uncommitted() {
             let read = cluster.read(1);
             cluster.deliver();
             cluster.assert_responses(read, &[value(2)]);
-            let told: Vec<ClientAnswer> = cluster.answers.drain(..).map(|(_, told)| told).collect();
-            assert_eq!(told[..4], [TRY_AGAIN, DONE, DONE, DONE]);
+            let answers: Vec<ClientAnswer> = cluster.answers.drain(..).map(|(_, answers)| answers).collect();
+            assert_eq!(answers[..4], [TRY_AGAIN, DONE, DONE, DONE]);
         }
     }
 }

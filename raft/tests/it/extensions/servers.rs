@@ -172,7 +172,8 @@ impl Servers {
 
     #[track_caller]
     pub(crate) fn check_caught_up(&self, follower: u32, leader: u32) {
-        let (follower, leader) = (self.node(follower), self.node(leader));
+        let follower = self.node(follower);
+        let leader = self.node(leader);
         assert_eq!(follower.last_applied(), leader.log().last_index());
         assert_eq!((follower.replicated(), follower.members()), (leader.replicated(), leader.members()));
     }

@@ -55,11 +55,11 @@ fn a_session_lasts_a_whole_timeout_after_its_write_is_applied() {
 fn an_expired_client_may_read_and_writes_again_under_a_higher_number() {
     let mut cluster = with_a_session();
     pass_timeouts(&mut cluster, 2);
-    for (client, number, command, told) in
+    for (client, number, command, expected) in
         [(5, 1, put(0, 5), expired()), (6, 1, put(0, 6), DONE), (5, 2, get(0), value(6))]
     {
         let call = cluster.submit(1, client, number, command.into());
-        cluster.assert_responses(call, &[told]);
+        cluster.assert_responses(call, &[expected]);
     }
 }
 

@@ -96,7 +96,9 @@ fn a_follower_answers_heartbeats_while_it_applies_a_million_entries() {
     let [heartbeat, reply] =
         [Body::Heartbeat { committed: last(1, ENTRIES), round: 0 }, Body::HeartbeatReply { round: 0 }]
             .map(|body| RaftMessage { term: Term(1), body });
-    let (mut inputs, mut replies, mut snapshots) = (vec![Input::Message(n(1), heartbeat.clone())], 0, 0);
+    let mut inputs = vec![Input::Message(n(1), heartbeat.clone())];
+    let mut replies = 0;
+    let mut snapshots = 0;
     while let Some(input) = inputs.pop() {
         let before = server.last_applied();
         out.step(Time::ZERO, &mut server, &input);

@@ -16,7 +16,8 @@ pub(super) fn promise() -> Promise<Rpc> {
 }
 
 fn judge(calls: &[&ClientCall<Rpc>]) -> Judged {
-    let (mut owners, mut failed) = (BTreeMap::new(), 0);
+    let mut owners = BTreeMap::new();
+    let mut failed = 0;
     for call in calls {
         match call.returned {
             Some((_, Ok(receipt))) => {

@@ -34,15 +34,15 @@ impl Conforms for RemoteCalls {
     }
 
     fn actions(done: &Done<'_, Rpc>) -> Vec<(usize, Json)> {
-        let told = |(at, action, event): (usize, &str, &RpcEvent)| {
-            let mut told = arguments(*event);
-            told["action"] = json!(action);
+        let describe = |(at, action, event): (usize, &str, &RpcEvent)| {
+            let mut describe = arguments(*event);
+            describe["action"] = json!(action);
             if let Some(call) = event.call() {
-                told["call"] = json!(call.to_string());
+                describe["call"] = json!(call.to_string());
             }
-            (at, told)
+            (at, describe)
         };
-        done.events().map(told).collect()
+        done.events().map(describe).collect()
     }
 
     fn post(view: &View) -> Json {
@@ -59,16 +59,17 @@ impl Conforms for RemoteCalls {
 }
 
 fn arguments(event: RpcEvent) -> Json {
-    let told = |receipt: Receipt| json!({ "server": receipt.server.to_string(), "number": receipt.number });
+    let describe =
+        |receipt: Receipt| json!({ "server": receipt.server.to_string(), "number": receipt.number });
     match event {
         RpcEvent::Opened { serial, .. }
         | RpcEvent::Ended { serial, outcome: Err(_), .. }
         | RpcEvent::Began { job: serial, .. }
         | RpcEvent::Executed { job: serial, .. } => json!({ "serial": serial }),
         RpcEvent::Ended { serial, outcome: Ok(receipt), .. } => {
-            json!({ "serial": serial, "receipt": told(receipt) })
+            json!({ "serial": serial, "receipt": describe(receipt) })
         }
-        RpcEvent::Replayed { receipt, .. } => json!({ "receipt": told(receipt) }),
+        RpcEvent::Replayed { receipt, .. } => json!({ "receipt": describe(receipt) }),
         RpcEvent::Attempted { attempt, to, .. } | RpcEvent::Admitted { attempt, to } => {
             json!({ "serial": attempt.serial, "nth": attempt.nth, "to": to.to_string() })
         }
@@ -86,7 +87,7 @@ struct Outputs;
 
 impl Judge<Rpc> for Outputs {
     fn effect(&mut self, at: &Context<'_, Rpc>, effect: &Effect<Rpc>) -> Result<(), String> {
-        let due = match at.action.copied() {
+        let expected = match at.action.copied() {
             Some(
                 RpcEvent::Ended { call, outcome: Ok(receipt), .. } | RpcEvent::Replayed { call, receipt },
             ) => Some((call, receipt)),
@@ -100,10 +101,10 @@ impl Judge<Rpc> for Outputs {
                 at.action == Some(&RpcEvent::Attempted { call, attempt, to })
             }
             Effect::Send(_, Message::Answer { call, outcome: Ok(receipt), .. }) => {
-                due == Some((call, receipt))
+                expected == Some((call, receipt))
             }
-            Effect::Reply(to, Answer::Done(Ok(receipt))) => due.is_some_and(|(call, due)| {
-                (call.client, call.number, due) == (to.client, to.number, receipt)
+            Effect::Reply(to, Answer::Done(Ok(receipt))) => expected.is_some_and(|(call, expected)| {
+                (call.client, call.number, expected) == (to.client, to.number, receipt)
             }),
             _ => true,
         };

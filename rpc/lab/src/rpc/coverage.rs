@@ -11,7 +11,8 @@ use synod_simulator::{Draws, Sometimes, Tally};
 /// Every queue is short enough to drain within a timeout. A sweep checks liveness, and so must not draw a system that collapses.
 pub(super) fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
     let ms = Duration::from_millis;
-    let (service_time, fan_out) = (ms(one_of(draws, &[1, 5, 20])), one_of(draws, &[1, 1, 1, 2]));
+    let service_time = ms(one_of(draws, &[1, 5, 20]));
+    let fan_out = one_of(draws, &[1, 1, 1, 2]);
     // In a full queue, the parts of a fan-out push each other out, so there is room for those of all clients.
     let queue = if fan_out > 1 { 16 } else { one_of(draws, &[1, 2, 8]) };
     let timeout = ms(one_of(draws, &[60, 200])) + service_time * 2 * queue;

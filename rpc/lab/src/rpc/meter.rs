@@ -101,7 +101,9 @@ impl Observer<Rpc> for Figures {
 
 impl Meter<Rpc> for Figures {
     fn report(&mut self, _: Time, readings: &mut Readings) {
-        let (calls, succeeded, slow) = (self.calls as f64, self.waits.len(), self.slow());
+        let calls = self.calls as f64;
+        let succeeded = self.waits.len();
+        let slow = self.slow();
         readings.ratio("succeeded", succeeded as f64, calls);
         readings.ratio("attempts", self.attempts as f64, calls * f64::from(self.config.fan_out));
         readings.sample("repeated", self.repeated as f64);

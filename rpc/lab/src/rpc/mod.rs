@@ -86,7 +86,8 @@ impl Simulated for RemoteCalls {
 
     /// Every call ends, and gives its permits back.
     fn unsettled(node: &Rpc) -> Option<String> {
-        let (calls, permits) = (node.view().calls, node.permits());
+        let calls = node.view().calls;
+        let permits = node.permits();
         (calls > 0 || permits > 0).then(|| format!("has {calls} calls open and {permits} permits in use"))
     }
 

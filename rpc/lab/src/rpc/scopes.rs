@@ -105,10 +105,11 @@ impl Watch<Rpc> for Memory {
     fn watch(&mut self, moment: &Moment<'_, Rpc>, seen: &mut Seen) -> Result<(), Violation> {
         self.0.follow(moment.after, moment.effects)?;
         // No scope backs off, so a call that has no attempt in progress would wait forever.
-        let (calls, permits) = (moment.after.view().calls, u64::from(moment.after.permits()));
+        let calls = moment.after.view().calls;
+        let permits = u64::from(moment.after.permits());
         if permits < calls || calls == 0 && permits > 0 {
-            let story = format!("{} has {calls} calls open and {permits} permits in use", moment.node);
-            return Err(Violation::new(Self::ALWAYS[0], story));
+            let message = format!("{} has {calls} calls open and {permits} permits in use", moment.node);
+            return Err(Violation::new(Self::ALWAYS[0], message));
         }
         for event in moment.events() {
             seen.see(match *event {

@@ -50,7 +50,8 @@ impl Narrator<Rpc> for Attempts {
                 vec![Task::Begins { title, node, part_of: story(call) }]
             }
             RpcEvent::Settled { attempt, failure, .. } => {
-                let (how, is_failure) = (failure.map_or("done", Failure::as_str), failure.is_some());
+                let how = failure.map_or("done", Failure::as_str);
+                let is_failure = failure.is_some();
                 self.0
                     .remove(&(node, attempt))
                     .map(|title| Task::Ends { title, how, is_failure })

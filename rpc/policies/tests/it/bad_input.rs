@@ -40,8 +40,8 @@ fn a_bad_setting_is_refused_by_its_name() {
         (Hedge::new(MS, 0).err(), "attempts is zero"),
         (Queue::<()>::new(Order::OldestFirst, 0).err(), "bound is zero"),
     ];
-    for (error, said) in refusals {
-        assert!(error.is_some_and(|error| error.to_string().contains(said)), "{error:?}: {said}");
+    for (error, expected) in refusals {
+        assert!(error.is_some_and(|error| error.to_string().contains(expected)), "{error:?}: {expected}");
     }
 }
 

@@ -31,7 +31,8 @@ struct Caller {
 impl Caller {
     /// Takes the step, and returns the circuit before it and the outcome that counted, if any.
     fn take(&mut self, step: Step) -> (Circuit, Option<bool>) {
-        let (before, mut counted) = (self.breaker.circuit(), None);
+        let before = self.breaker.circuit();
+        let mut counted = None;
         match step {
             Step::Call => {
                 let ticket = self.breaker.admit();

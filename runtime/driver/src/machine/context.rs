@@ -37,7 +37,9 @@ impl Context {
             };
             known[from..to].iter().try_fold(0_u64, |number, byte| Some(number << 4 | u64::from(digit(byte)?)))
         };
-        let (version, span, flags) = (hex(0, 2)?, hex(36, 52)?, hex(53, 55)?);
+        let version = hex(0, 2)?;
+        let span = hex(36, 52)?;
+        let flags = hex(53, 55)?;
         let trace = u128::from(hex(3, 19)?) << 64 | u128::from(hex(19, 35)?);
         let has_dashes = [2, 35, 52].iter().all(|at| known[*at] == b'-');
         let ends_well = rest.is_empty() || version != 0 && rest[0] == b'-';
@@ -86,12 +88,15 @@ impl Context {
     /// Each traced message needs this text, and padded formatting takes several times as long as this loop.
     fn traceparent(self) -> String {
         let mut text = vec![b'-'; LENGTH];
-        let (high, low, flags) = ((self.trace >> 64) as u64, self.trace as u64, self.is_sampled.into());
+        let high = (self.trace >> 64) as u64;
+        let low = self.trace as u64;
+        let flags = self.is_sampled.into();
         for (digits, mut number) in
             [(0..2, 0), (3..19, high), (19..35, low), (36..52, self.span), (53..55, flags)]
         {
             for digit in text[digits].iter_mut().rev() {
-                (*digit, number) = (b"0123456789abcdef"[number as usize & 0xf], number >> 4);
+                *digit = b"0123456789abcdef"[number as usize & 0xf];
+                number = number >> 4;
             }
         }
         String::from_utf8(text).unwrap_or_default()
@@ -99,19 +104,22 @@ impl Context {
 
     /// Returns the headers that were set for this span. The process forgets them after some thousand later ones.
     pub fn headers(self) -> Option<Headers> {
-        let (table, key) = (table(), (self.trace, self.span));
+        let table = table();
+        let key = (self.trace, self.span);
         table.young.get(&key).or_else(|| table.old.get(&key)).cloned()
     }
 
     pub fn set_headers(self, headers: Headers) {
-        let (mut table, key) = (table(), (self.trace, self.span));
+        let mut table = table();
+        let key = (self.trace, self.span);
         let bytes = headers.tracestate.len() + headers.baggage.len() + headers.note.len();
         // A client may send the same `traceparent` again, with other headers or with none.
         table.old.remove(&key);
         table.young.remove(&key);
         if (1..=MAX_BYTES).contains(&bytes) {
             if table.young.len() >= GENERATION.0 || table.bytes >= GENERATION.1 {
-                (table.old, table.bytes) = (mem::take(&mut table.young), 0);
+                table.old = mem::take(&mut table.young);
+                table.bytes = 0;
             }
             table.bytes += bytes;
             table.young.insert(key, headers);

@@ -89,7 +89,8 @@ impl<'de> Reader<'de> {
     }
 
     fn leb(&mut self) -> Result<u128, CodecError> {
-        let (mut number, mut shift) = (0, 0);
+        let mut number = 0;
+        let mut shift = 0;
         loop {
             let byte = self.byte()?;
             if shift > 126 || (shift == 126 && byte > 0x03) {

@@ -160,7 +160,9 @@ fn digits(number: u64) -> usize {
 
 /// The first one is 0, because that has a digit too.
 static POWERS_OF_TEN: [u64; 20] = {
-    let (mut powers, mut power, mut at) = ([0; 20], 1, 1);
+    let mut powers = [0; 20];
+    let mut power = 1;
+    let mut at = 1;
     while at < powers.len() {
         power *= 10;
         powers[at] = power;

@@ -30,7 +30,8 @@ fn open(disk: &Disk) -> Result<(Opened, Vec<String>), LogError> {
 
 /// Commits the record `old`, and replaces it by a snapshot of these parts. `None` is a part that cannot be made.
 fn write(disk: &Disk, parts: &[Option<&str>]) -> Result<u64, LogError> {
-    let (mut log, mut frames) = (open(disk)?.0.log, Vec::new());
+    let mut log = open(disk)?.0.log;
+    let mut frames = Vec::new();
     frame::append(&mut frames, 0, |bytes| bytes.extend(b"old"));
     log.commit(&frames, 1)?;
     let mut parts = parts.iter().map(|part| part.map(Vec::from).ok_or("it is unwritable".to_owned()));

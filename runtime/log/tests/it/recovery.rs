@@ -38,7 +38,8 @@ fn words(count: usize) -> Vec<String> {
 
 /// Commits the next two words.
 fn commit(log: &mut Log) -> Result<(), LogError> {
-    let (first, mut frames) = (log.records(), Vec::new());
+    let first = log.records();
+    let mut frames = Vec::new();
     for number in first..first + 2 {
         frame::append(&mut frames, number, |bytes| codec::write(bytes, &word(number as usize)));
     }
@@ -71,7 +72,8 @@ fn no_crash_at_any_operation_loses_what_was_committed() {
     let mut torn = 0;
     for operations in 0..110 {
         for seed in 0..8 {
-            let (disk, mut committed) = (Disk::default(), 0);
+            let disk = Disk::default();
+            let mut committed = 0;
             // The second incarnation crashes early too, in many cases during its recovery.
             for left in [operations, (operations + seed * 3) % 25] {
                 disk.state().left = Some(left);
@@ -105,7 +107,8 @@ fn a_snapshot_replaces_the_segments_before_it() {
 #[test]
 fn any_missing_or_emptied_file_is_noticed() {
     for name in filled().names().expect("it lists") {
-        let (without, emptied) = (filled(), filled());
+        let without = filled();
+        let emptied = filled();
         without.remove(&name).expect("it is there");
         emptied.open(&name).and_then(|mut file| file.cut(0)).expect("it is there");
         assert!(open(without).is_err() && open(emptied).is_err(), "{name}");

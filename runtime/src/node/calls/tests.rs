@@ -24,7 +24,9 @@ struct Node {
 
 impl Node {
     fn new() -> Node {
-        let (calls, log, clients) = (Calls::new(NodeId(1), 0, 1..1_000), VecDeque::new(), Vec::new());
+        let calls = Calls::new(NodeId(1), 0, 1..1_000);
+        let log = VecDeque::new();
+        let clients = Vec::new();
         Node {
             calls,
             now: Instant::now(),
@@ -39,7 +41,8 @@ impl Node {
     }
 
     fn offer(&mut self, session: Option<Session>, timeout: Duration) -> Result<Caller, Option<Reason>> {
-        let ((reply, mut heard), deadline) = (oneshot::channel(), self.now + timeout);
+        let (reply, mut heard) = oneshot::channel();
+        let deadline = self.now + timeout;
         let Some(caller) = self.calls.take(session, Some(deadline), reply, self.now) else {
             return Err(Reason::of(
                 &heard.try_recv().expect("it is told at once").expect_err("it is refused"),
@@ -63,7 +66,8 @@ impl Node {
     /// Offers `rate` writes a second, and before each write `reads` reads, which are answered at once.
     fn run(&mut self, millis: u32, rate: u32, reads: u32, timeout: Duration) {
         for _ in 0..millis {
-            (self.now, self.millis) = (self.now + MS, self.millis + 1);
+            self.now = self.now + MS;
+            self.millis = self.millis + 1;
             let is_due = self.millis.is_multiple_of(PACE * self.batch) && !self.is_stalled;
             for _ in 0..self.batch * u32::from(is_due) {
                 let Some((caller, deadline)) = self.log.pop_front() else { break };

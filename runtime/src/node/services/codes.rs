@@ -69,7 +69,8 @@ where
 
     fn call(&mut self, mut request: http::Request<In>) -> Self::Future {
         let timeout = request.headers().get(TIMEOUT).and_then(|value| timeout(value.to_str().ok()?));
-        let (now, path) = (Instant::now(), request.uri().path());
+        let now = Instant::now();
+        let path = request.uri().path();
         let is_measured = path.starts_with("/synod.v1.Kv/") || path == "/synod.v1.Calls/Call";
         let mut measuring = is_measured.then(|| Measuring(self.1.clone(), now, Code::Cancelled));
         let deadline = timeout.and_then(|timeout| now.checked_add(timeout));

@@ -58,7 +58,8 @@ impl Forwarder {
         let address = route.or(config.member(leader).map(|it| &it.address)).ok_or("it has no address")?;
         let mut grpc =
             Grpc::new(self.channel(config, leader, address)?).max_decoding_message_size(usize::MAX);
-        let (request, path) = (onward(request, &config.name), PathAndQuery::from_static(path));
+        let request = onward(request, &config.name);
+        let path = PathAndQuery::from_static(path);
         let call = async {
             grpc.ready().await.map_err(|error| Status::from_error(error.into()))?;
             grpc.unary(request, path, ProstCodec::default()).await

@@ -13,7 +13,8 @@ const PROBE: Duration = Duration::from_millis(700);
 impl Services {
     pub(super) async fn check_members(&self, request: &Request<MembersRequest>) -> Result<(), Status> {
         let (report, reached) = ask(&self.control, Control::Report).await.ok_or_else(gone)?;
-        let (id, now) = (self.facts.id, self.facts.latest.get());
+        let id = self.facts.id;
+        let now = self.facts.latest.get();
         let voters: BTreeSet<_> = request.get_ref().voters.iter().copied().map(NodeId).collect();
         // A follower leaves the decision to its leader, and the algorithm denies invalid lists.
         let is_sound = !voters.is_empty() && voters.iter().all(|it| now.config.member(*it).is_some());

@@ -76,7 +76,8 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         for (from, to) in [(one, other), (other, one)] {
             self.discard(from, to, 0);
             let Some(notice) = self.notice.clone() else { return };
-            let (kind, content) = (notice.kind(), Content::Input(Input::Message(from, notice)));
+            let kind = notice.kind();
+            let content = Content::Input(Input::Message(from, notice));
             self.flights.add((Place::Node(from), Place::Node(to)), kind, digest(&content), None, content);
         }
     }

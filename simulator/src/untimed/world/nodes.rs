@@ -88,8 +88,11 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         if host.wipes > 0 {
             host.clock_began = self.now;
         }
-        let (records, durable) = (host.synced, host.durable.clone());
-        let (effects, config, clock) = (&mut self.effects, &self.config, host.clock(id, self.now, bound));
+        let records = host.synced;
+        let durable = host.durable.clone();
+        let effects = &mut self.effects;
+        let config = &self.config;
+        let clock = host.clock(id, self.now, bound);
         effects.set_disk(host.wipes);
         let booted = inside_node(|| {
             let node = effects.boot(clock, id, config, durable.clone());
@@ -135,7 +138,8 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             match effect {
                 Effect::Send(to, message) => {
                     let kind = message.kind();
-                    let (to, content) = (Place::Node(to), Content::Input(Input::Message(id, message)));
+                    let to = Place::Node(to);
+                    let content = Content::Input(Input::Message(id, message));
                     if is_early(number) {
                         let packet = self.new_packet();
                         self.flights.add_early((Place::Node(id), to), kind, packet, content);

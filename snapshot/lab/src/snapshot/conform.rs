@@ -70,9 +70,12 @@ impl Conforms for Snapshot {
             {
                 // The token is passed on in the step that receives it. These are two actions, which a crash undoes together.
                 let mut receive = to_spec(name, record, &[], None);
-                (receive["puts"], receive["written"]["state"]) = (set([]), json!(-1));
+                receive["puts"] = set([]);
+                receive["written"]["state"] = json!(-1);
                 actions.push((at, receive));
-                (action["action"], action["takes"], place) = (json!("Send"), set([]), end - 1);
+                action["action"] = json!("Send");
+                action["takes"] = set([]);
+                place = end - 1;
             }
             actions.push((place, action));
         }
@@ -90,7 +93,9 @@ fn to_spec(
     effects: &[Effect<SnapshotNode>],
     input: Option<&Input<SnapshotNode>>,
 ) -> Json {
-    let (mut puts, mut takes, mut forgets) = (vec![], vec![], vec![]);
+    let mut puts = vec![];
+    let mut takes = vec![];
+    let mut forgets = vec![];
     let data =
         |to: &NodeId, number: &u64, it| json!({ "to": to.to_string(), "number": number, "body": body(it) });
     for part in record.iter().flat_map(|record| &record.link) {
@@ -104,7 +109,9 @@ fn to_spec(
             }
         }
     }
-    let (mut packets, mut acks, mut replies) = (vec![], vec![], vec![]);
+    let mut packets = vec![];
+    let mut acks = vec![];
+    let mut replies = vec![];
     for effect in effects {
         match effect {
             Effect::Send(to, Packet::Data { number, body }) => packets.push(data(to, number, body)),

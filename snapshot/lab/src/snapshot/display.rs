@@ -58,7 +58,8 @@ pub(super) fn describe(event: &Event) -> Note {
 
 /// Formats a cut as `$90 + $100 + $10 in flight = $200`, or as the token's location.
 fn sum(cut: &Cut<Example>) -> String {
-    let (states, moving) = (cut.states(), cut.in_flight().iter().map(|cargo| cargo.worth()).sum::<u64>());
+    let states = cut.states();
+    let moving = cut.in_flight().iter().map(|cargo| cargo.worth()).sum::<u64>();
     if let [Example::Bank(_), ..] = states[..] {
         let total = states.iter().map(|state| state.worth()).sum::<u64>() + moving;
         let states: Vec<String> = states.iter().map(ToString::to_string).collect();

@@ -66,7 +66,10 @@ impl Application for Example {
     }
 
     fn check(kind: &Kind, states: &[&Example], in_flight: &[&Cargo]) -> Result<(), String> {
-        let (mut accounts, mut holders, mut amounts, mut tokens) = (vec![], vec![], vec![], vec![]);
+        let mut accounts = vec![];
+        let mut holders = vec![];
+        let mut amounts = vec![];
+        let mut tokens = vec![];
         for state in states {
             match state {
                 Example::Bank(bank) => accounts.push(bank),

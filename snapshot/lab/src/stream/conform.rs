@@ -44,7 +44,9 @@ impl Conforms for Stream {
         let mut actions = Vec::new();
         for (&at, &end) in starts.iter().zip(&starts[1..]).filter(|(at, end)| at < end) {
             let effects = &done.effects[at..end];
-            let (mut records, mut packets, mut replies) = (vec![], vec![], vec![]);
+            let mut records = vec![];
+            let mut packets = vec![];
+            let mut replies = vec![];
             for effect in effects {
                 match effect {
                     Effect::Persist(it) => records.push(record(it)),
@@ -64,8 +66,9 @@ impl Conforms for Stream {
             if let Some(Input::Request(_, Request::Append(entry))) = done.input {
                 action["entry"] = json!({ "side": entry.side, "value": entry.value });
             }
-            (action["records"], action["packets"], action["replies"]) =
-                (set(records), set(packets), set(replies));
+            action["records"] = set(records);
+            action["packets"] = set(packets);
+            action["replies"] = set(replies);
             actions.push((at, action));
         }
         actions

@@ -54,7 +54,8 @@ pub(super) fn describe(event: &StreamEvent) -> Note {
         }
         Complete(it) => Note::fact(format!("checkpoint {} is COMPLETE: {}", it.epoch, counted(it))),
         Began { attempt, offset, .. } if attempt.number > 1 => {
-            let (base, next) = (attempt.base, offset + 1);
+            let base = attempt.base;
+            let next = offset + 1;
             note!("sends all BACK to checkpoint {base}, and reads its log again from entry {next}")
         }
         Restored { attempt, items, .. } if attempt.number > 1 => {

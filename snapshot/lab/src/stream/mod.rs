@@ -95,7 +95,8 @@ impl Simulated for Stream {
 
     /// In the end, clients can read the counts of the whole log. The invariants say that they are the right ones.
     fn unsettled(node: &StreamNode) -> Option<String> {
-        let (counted, all) = (&node.disk().complete, node.disk().log.len());
+        let counted = &node.disk().complete;
+        let all = node.disk().log.len();
         (!node.is_settled()).then(|| {
             format!(
                 "has {all} entries, but counts for only {}",
@@ -116,7 +117,8 @@ impl Simulated for Stream {
 
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut millis = |among: &[u64]| Duration::from_millis(draws.pick(among).copied().unwrap_or(1));
-        let (interval, skew) = (millis(&[10, 50, 200]), millis(&[0, 2, 10, 20]));
+        let interval = millis(&[10, 50, 200]);
+        let skew = millis(&[0, 2, 10, 20]);
         Config {
             barriers: if draws.chance(0.5) { Barriers::Aligned } else { Barriers::Unaligned },
             interval,

@@ -34,7 +34,8 @@ impl Explored for Stream {
 
 /// The source has sent a left entry, a barrier and a right entry, and the mappers have passed them on. Nothing has reached the join.
 fn race(name: &'static str, about: &'static str, barriers: Barriers, budget: Budget) -> Scope<StreamNode> {
-    let (source, append) = (NodeId(1), |side| vec![Request::Append(Entry { side, value: 0 })]);
+    let source = NodeId(1);
+    let append = |side| vec![Request::Append(Entry { side, value: 0 })];
     let mut opening = vec![
         Opening::Settle,
         Opening::Call(0, source),

@@ -22,7 +22,8 @@ pub(super) fn role(_: NodeId, view: &View) -> Role {
 }
 
 pub(super) fn rows(node: &StreamNode) -> Vec<Row> {
-    let (disk, state) = (node.disk(), node.state());
+    let disk = node.disk();
+    let state = node.state();
     let queues = node.queues().map(|(from, queue, barrier)| {
         let mut cells: Vec<String> =
             queue.iter().take(MOST_CELLS - 1).map(|item| item.offset.to_string()).collect();

@@ -44,7 +44,8 @@ impl Subject for Log<'_> {
     }
 
     fn open(&self, folder: SimFolder) -> Result<Open, Error> {
-        let (mut log, mut entries) = (folder.open("log")?, Vec::new());
+        let mut log = folder.open("log")?;
+        let mut entries = Vec::new();
         self.replay(&folder.open("snapshot")?.read(0..usize::MAX)?, &mut entries)?;
         let bytes = log.read(0..usize::MAX)?.into_owned();
         let whole = self.replay(&bytes, &mut entries)?;
@@ -79,7 +80,8 @@ impl Log<'_> {
         let bytes = record((store.entries.len(), &entry));
         let written = store.log.write(store.end, &bytes);
         if written.is_err() && self.0 == "append-after-short-write" {
-            (store.end, store.has_failed) = (store.log.read(0..usize::MAX)?.len(), false);
+            store.end = store.log.read(0..usize::MAX)?.len();
+            store.has_failed = false;
         }
         written?;
         if durability == Durability::Synced {
@@ -108,7 +110,8 @@ impl Log<'_> {
     fn replay(&self, bytes: &[u8], entries: &mut Vec<Entry>) -> Result<usize, Error> {
         let mut end = 0;
         while let [MARK, index, high, low, a, b, c, d, ref rest @ ..] = bytes[end..] {
-            let (length, sum) = (u16::from_be_bytes([high, low]), [a, b, c, d]);
+            let length = u16::from_be_bytes([high, low]);
+            let sum = [a, b, c, d];
             let is_whole = |body: &&[u8]| self.0 == "no-checksum" || checksum(index, body) == sum;
             let Some(body) = rest.get(..length.into()).filter(is_whole) else { break };
             if usize::from(index) >= entries.len() || self.0 == "replayed-twice" {

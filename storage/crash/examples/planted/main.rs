@@ -23,7 +23,8 @@ fn main() -> ExitCode {
 }
 
 fn test(subject: &impl Subject, seed: u64) -> ExitCode {
-    let (tester, mut rng) = (Tester::default(), Rng::new(seed));
+    let tester = Tester::default();
+    let mut rng = Rng::new(seed);
     let ops = Vec::from_iter((0..tester.ops).map(|_| subject.generate(&mut rng)));
     let result = tester.check_ops(subject, &ops, seed..seed + 1);
     ExitCode::from(u8::from(result.inspect_err(|failure| println!("{failure}")).is_err()))

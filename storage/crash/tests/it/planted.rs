@@ -40,7 +40,8 @@ fn one_lost_sector_of_66_is_found_with_its_offset_and_its_image() {
     let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("crash-image");
     let _ = fs::remove_dir_all(&folder);
     found.image.save(&folder).unwrap();
-    let (bytes, number) = (fs::read(folder.join("slots")).unwrap(), found.failure.ops[0]);
+    let bytes = fs::read(folder.join("slots")).unwrap();
+    let number = found.failure.ops[0];
     assert_eq!([bytes[33_792], bytes[34_304], bytes[34_816]], [number, 0, number]);
     assert!(found.image.save(&folder).is_err(), "an image replaces no folder");
 }

@@ -92,7 +92,7 @@ fn a_correct_store_meets_every_fault_at_every_operation() {
 #[test]
 #[ignore = "slow"]
 fn each_bug_is_found_and_shrunk() {
-    for (bug, fault, ops, said) in [
+    for (bug, fault, ops, expected) in [
         ("no-sync", Fault::PowerFailure, 1, "the disk loses unsynced bytes of list"),
         ("no-sync-on-open", Fault::Kill, 1, "in operation 1, the process is killed before: sync list"),
         ("retries-sync", Fault::IoError, 1, "in operation 1, an I/O error hits: sync list"),
@@ -103,8 +103,8 @@ fn each_bug_is_found_and_shrunk() {
         ("panics-at-three", Fault::Kill, 3, "a panic: the list is full"),
         ("never-ends", Fault::Kill, 1, "a call has not ended after 100000 file operations"),
     ] {
-        let failure = with(fault).check(&list(bug), 0..20).expect_err(said);
-        assert!(failure.ops.len() <= ops + 1 && failure.to_string().contains(said), "{bug}: {failure}");
+        let failure = with(fault).check(&list(bug), 0..20).expect_err(expected);
+        assert!(failure.ops.len() <= ops + 1 && failure.to_string().contains(expected), "{bug}: {failure}");
         assert_eq!(failure.problem.contains("SYNCS_ON_OPEN"), bug == "no-sync-on-open", "{failure}");
         assert_eq!(with(fault).check(&list(bug), failure.seed..failure.seed + 1), Err(failure.clone()));
         assert!(with(fault).check_ops(&list(bug), &failure.ops, 0..50).is_err(), "{bug}");

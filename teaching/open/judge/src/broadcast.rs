@@ -28,15 +28,15 @@ fn under(trial: &Trial, nemeses: &[Nemesis], seeds: u64) -> Result {
     (0..seeds).try_for_each(|nth| {
         let mut test = test(trial, 5, 10, 20.0, nth);
         let plan = with_faults(&mut test, nemeses, 0);
-        trial.play(&test, &plan, &|judged| answers(judged, &|_| !nemeses.contains(&Nemesis::Kill)))
+        trial.play(&test, &plan, &|result| answers(result, &|_| !nemeses.contains(&Nemesis::Kill)))
     })
 }
 
 /// Fails unless each chosen call succeeds within 100 ms. A node that held its replies back could hide how slowly values spread.
-fn answers(judged: &CheckedRun, is_chosen: &dyn Fn(&Call) -> bool) -> Result {
+fn answers(result: &CheckedRun, is_chosen: &dyn Fn(&Call) -> bool) -> Result {
     let is_prompt =
         |call: &Call| call.outcome == Outcome::Ok && call.ended - call.began <= Duration::from_millis(100);
-    match judged.run.calls.iter().find(|call| is_chosen(call) && !is_prompt(call)) {
+    match result.run.calls.iter().find(|call| is_chosen(call) && !is_prompt(call)) {
         Some(call) => Err(format!("a request does not succeed within 100 ms:\n  {call}")),
         None => Ok(()),
     }
@@ -74,7 +74,8 @@ fn bad_links(trial: &Trial) -> Result {
 }
 
 fn crashes(trial: &Trial) -> Result {
-    let (all, down) = (Vec::from_iter(0..5), |nodes| (Fault::Kill(nodes), 1001..1500));
+    let all = Vec::from_iter(0..5);
+    let down = |nodes| (Fault::Kill(nodes), 1001..1500);
     // Each node crashes a millisecond after it has acknowledged a value that no other node has.
     scripted(trial, [1000; 5].into_iter(), &[all_apart(0..1500), vec![down(all.clone())]].concat())?;
     // The crash finds values at every stage of their way, so some are confirmed to a peer and have not been passed on yet.
@@ -87,10 +88,10 @@ fn crashes(trial: &Trial) -> Result {
 fn efficient(trial: &Trial) -> Result {
     let mut test = test(trial, 25, 10, 100.0, 0);
     test.latency = Duration::from_millis(100);
-    trial.play(&test, &Plan::draw(&test), &|judged| {
-        answers(judged, &|_| true)?;
-        traffic(judged, 12.0, 1500.0)?;
-        let stable = &judged.findings.figures["stable_latency_ms"];
+    trial.play(&test, &Plan::draw(&test), &|result| {
+        answers(result, &|_| true)?;
+        traffic(result, 12.0, 1500.0)?;
+        let stable = &result.findings.figures["stable_latency_ms"];
         at_most("the median time until all nodes have a value, in ms", stable["median"].as_f64(), 400.0)?;
         at_most("the longest time until all nodes have a value, in ms", stable["max"].as_f64(), 600.0)
     })
@@ -101,13 +102,13 @@ fn no_node_is_needed(trial: &Trial) -> Result {
         let test = test(trial, 5, 6, 20.0, down as u64);
         let mut plan = Plan::draw(&test);
         plan.items.insert(0, kill(vec![down], 0..6));
-        trial.play(&test, &plan, &|judged| spreads_without(judged, down))
+        trial.play(&test, &plan, &|result| spreads_without(result, down))
     })
 }
 
-fn spreads_without(judged: &CheckedRun, down: usize) -> Result {
-    let calls = || judged.run.calls.iter().filter(|call| call.node != down && !call.is_final);
-    answers(judged, &|call| call.node != down && !call.is_final)
+fn spreads_without(result: &CheckedRun, down: usize) -> Result {
+    let calls = || result.run.calls.iter().filter(|call| call.node != down && !call.is_final);
+    answers(result, &|call| call.node != down && !call.is_final)
         .map_err(|why| format!("while n{down} is down, {why}"))?;
     for read in calls().filter(|call| call.is_ok("read")) {
         let body = read.body();

@@ -70,7 +70,10 @@ impl<'a, 'b> Cluster<'a, 'b> {
             "{size} nodes start. A message is lost and a timer is late, unless a line below needs it"
         ));
         drop(run.pass(HOP, &[]));
-        let (due, seen, asked, keys) = (Vec::new(), Vec::new(), vec![String::new(); size], BTreeSet::new());
+        let due = Vec::new();
+        let seen = Vec::new();
+        let asked = vec![String::new(); size];
+        let keys = BTreeSet::new();
         Cluster {
             run,
             habits,
@@ -102,7 +105,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
 
     /// Runs the timers of a node until such a message of it is due.
     fn wait_for(&mut self, node: usize, limit: Duration, is_it: &dyn Fn(&Held) -> bool) -> Option<&Held> {
-        let (until, is_it) = (self.run.now() + limit, |held: &Held| held.from == node && is_it(held));
+        let until = self.run.now() + limit;
+        let is_it = |held: &Held| held.from == node && is_it(held);
         while !self.due.iter().any(is_it) && self.run.now() < until {
             self.pass(HOP, &[node]);
         }
@@ -135,7 +139,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
 
     /// Lets a node and its peers talk until the time is over, or until `is_done`.
     fn talk(&mut self, node: usize, peers: &[usize], time: Duration, is_done: &dyn Fn(&Self) -> bool) {
-        let (until, mut was_quiet) = (self.run.now() + time, false);
+        let until = self.run.now() + time;
+        let mut was_quiet = false;
         while self.run.now() < until && !is_done(self) {
             for held in mem::take(&mut self.due) {
                 let is_linked = |one, other| one == node && peers.contains(other);
@@ -181,7 +186,8 @@ impl<'a, 'b> Cluster<'a, 'b> {
 impl Cluster<'_, '_> {
     /// Watches an election and two writes without faults. Returns `None` unless the types of the messages tell who leads.
     pub(crate) fn learn(&mut self) -> Option<Habits> {
-        let (peers, asks) = (self.others(0), kind(self.wait_for(0, LONGEST_SILENCE, &|_| true)?));
+        let peers = self.others(0);
+        let asks = kind(self.wait_for(0, LONGEST_SILENCE, &|_| true)?);
         let election_timeout = self.run.now();
         self.talk(0, &peers, election_timeout + 20 * HOP, &|_| false);
         let settled = self.seen.len();
@@ -196,7 +202,8 @@ impl Cluster<'_, '_> {
 
     /// Runs the timers of a node until it begins an election. A node that still leads is restarted first.
     fn time_out(&mut self, node: usize) {
-        let (habits, before) = (self.habits, self.asked[node].clone());
+        let habits = self.habits;
+        let before = self.asked[node].clone();
         // A candidate may send a request again in the same term, whereas two pre-votes can be equal.
         let is_new =
             |held: &Held| kind(held) == habits.asks && (habits.pre_votes > 0 || *held.body != before);
@@ -278,7 +285,8 @@ impl Cluster<'_, '_> {
     /// Sends a write of a new value to a node, and returns the value. The keys are those of the first group of `open-shards`.
     fn send_write(&mut self, node: usize, key: Option<u64>) -> (u64, u64) {
         self.writes += 1;
-        let (key, value) = (key.unwrap_or(3 * self.writes), FIRST_VALUE + self.writes);
+        let key = key.unwrap_or(3 * self.writes);
+        let value = FIRST_VALUE + self.writes;
         self.run.request(node, json!({"type": "write", "key": key, "value": value}));
         (key, value)
     }
@@ -286,7 +294,8 @@ impl Cluster<'_, '_> {
     /// Asks a node to write some new keys, and waits until it tries to pass the last value on. Returns that value.
     pub(crate) fn propose(&mut self, node: usize, count: u32) -> u64 {
         let writes: Vec<(u64, u64)> = (0..count).map(|_| self.send_write(node, None)).collect();
-        let (keys, (key, value)) = (writes.iter().map(|(key, _)| *key), writes[writes.len() - 1]);
+        let keys = writes.iter().map(|(key, _)| *key);
+        let (key, value) = writes[writes.len() - 1];
         self.keys.extend(keys.take(3));
         self.note(&match count {
             1 => format!("a client asks n{node} to write {value} to key {key}"),
@@ -308,7 +317,8 @@ impl Cluster<'_, '_> {
         leader: usize,
         peers: &[usize],
     ) -> Option<(u64, u64)> {
-        let (call, (key, value)) = (self.run.calls().len(), self.send_write(node, key));
+        let call = self.run.calls().len();
+        let (key, value) = self.send_write(node, key);
         self.keys.insert(key);
         self.note(&format!(
             "a client asks n{node} to write {value} to key {key}, and n{leader} reaches {}",
@@ -350,7 +360,8 @@ impl Cluster<'_, '_> {
 
     /// Lets the latest leader reach all nodes, and reads from it. Returns whether it serves a read.
     pub(crate) fn read_at_leader(&mut self) -> bool {
-        let (node, peers) = (self.leader, self.others(self.leader));
+        let node = self.leader;
+        let peers = self.others(self.leader);
         self.withheld = None;
         self.connect(node, &peers, 0);
         let first = self.read(node);

@@ -24,18 +24,19 @@ struct LateTimers {
 
 pub(crate) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
     let boot = format!(",\"seed\":{},\"records\":{}", launch.seed >> 11, live_records(&launch.records));
-    let (session, random) = (Session::start(launch)?, Random::new(launch.seed, &[]));
+    let session = Session::start(launch)?;
+    let random = Random::new(launch.seed, &[]);
     Ok(Box::new(LateTimers { session, boot: Some(boot), node: Value::Null, random, timers: Vec::new() }))
 }
 
 impl Program for LateTimers {
     fn step(&mut self, now: Duration, line: Option<&str>) -> Result<Output, Stopped> {
         let is_timer = line.is_none();
-        let earliest = (0..self.timers.len()).min_by_key(|place| self.timers[*place].0);
+        let earliest = (0..self.timers.len()).min_by_key(|index| self.timers[*index].0);
         let line = match (line, earliest) {
             (Some(line), _) => line.to_owned(),
-            (None, Some(place)) => {
-                let body = json!({"type": "timer", "name": self.timers.remove(place).1});
+            (None, Some(index)) => {
+                let body = json!({"type": "timer", "name": self.timers.remove(index).1});
                 json!({"src": "synod", "dest": self.node, "body": body}).to_string()
             }
             (None, None) => return Ok(Output::default()),
@@ -47,10 +48,10 @@ impl Program for LateTimers {
         let step = self.session.exchange(&line, &extra)?;
         for timer in step.timers {
             self.timers.retain(|(_, name)| *name != timer.name);
-            let Some((least, most)) = timer.delay else { continue };
+            let Some((min, max)) = timer.delay else { continue };
             // Short delays let a schedule end while its clients still wait, but a split vote needs random ones to end at all.
-            let more = if is_timer { self.random.around((most - least) / 2) } else { Duration::ZERO };
-            self.timers.push((now + (least + more).max(Duration::from_millis(1)), timer.name));
+            let more = if is_timer { self.random.around((max - min) / 2) } else { Duration::ZERO };
+            self.timers.push((now + (min + more).max(Duration::from_millis(1)), timer.name));
         }
         let wake = self.timers.iter().map(|(deadline, _)| *deadline).min();
         Ok(Output { lines: step.lines, wake, records: step.records })

@@ -26,7 +26,7 @@ fn under(trial: &Trial, nemeses: &[Nemesis], seeds: u64) -> Result {
         let seconds = if nemeses.is_empty() { 6 } else { 20 };
         let mut test = trial.test(Store::with(3, 0), if nth % 2 == 0 { 3 } else { 5 }, seconds, 30.0, nth);
         let plan = with_faults(&mut test, nemeses, 5);
-        trial.play(&test, &plan, &|judged| served(judged, seconds - 2..seconds, "without faults", &|_| true))
+        trial.play(&test, &plan, &|result| served(result, seconds - 2..seconds, "without faults", &|_| true))
     })
 }
 
@@ -36,9 +36,9 @@ fn a_majority_is_enough(trial: &Trial) -> Result {
     let test = trial.test(Store::with(3, 0), 5, 19, 30.0, 0);
     let mut plan = Plan::draw(&test);
     plan.items.extend(rounds.clone().map(|(nodes, seconds)| kill(nodes, seconds)));
-    trial.play(&test, &plan, &|judged| {
+    trial.play(&test, &plan, &|result| {
         rounds.iter().try_for_each(|(down, seconds)| {
-            served(judged, seconds.start + 3..seconds.end, "to nodes that are up", &|call| {
+            served(result, seconds.start + 3..seconds.end, "to nodes that are up", &|call| {
                 !down.contains(&call.node)
             })
         })
@@ -50,17 +50,17 @@ fn crashes(trial: &Trial) -> Result {
     let test = trial.test(Store::with(12, 0), 3, 10, 30.0, 0);
     let mut plan = Plan::draw(&test);
     plan.items.push(kill(vec![0, 1, 2], 4..5));
-    trial.play(&test, &plan, &|judged| served(judged, 8..10, "without faults", &|_| true))?;
+    trial.play(&test, &plan, &|result| served(result, 8..10, "without faults", &|_| true))?;
     under(trial, &[Nemesis::Kill, Nemesis::Partition], 3)
 }
 
 fn efficient(trial: &Trial) -> Result {
     let mut test = trial.test(Store::with(3, 0), 5, 10, 100.0, 0);
     test.latency = Duration::from_millis(20);
-    trial.play(&test, &Plan::draw(&test), &|judged| {
-        served(judged, 4..10, "without faults", &|_| true)?;
-        traffic(judged, 12.0, 3000.0)?;
-        at_most("the median latency, in ms", judged.latencies()["median"].as_f64(), 100.0)
+    trial.play(&test, &Plan::draw(&test), &|result| {
+        served(result, 4..10, "without faults", &|_| true)?;
+        traffic(result, 12.0, 3000.0)?;
+        at_most("the median latency, in ms", result.latencies()["median"].as_f64(), 100.0)
     })
 }
 

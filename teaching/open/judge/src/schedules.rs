@@ -85,23 +85,25 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
                habits: &Habits,
                folder: Option<&Path>,
                moves: &mut dyn FnMut(&mut Cluster<'_, '_>) -> bool| {
-        let (mut test, mut serves) = (trial.test(Store::with(1, 0), nodes.unwrap_or(size), 0, 0.0, 0), true);
+        let mut test = trial.test(Store::with(1, 0), nodes.unwrap_or(size), 0, 0.0, 0);
+        let mut serves = true;
         test.clients = test.nodes.len() * (MANY as usize + 20);
         let script = &mut |run: &mut Scripted<'_>| serves = moves(&mut Cluster::new(run, habits, size));
-        let mut judged =
+        let mut result =
             test.play_script(&late_timers::start, size, folder, script).map_err(|it| it.to_string())?;
         // The notes are about late replies, which every schedule causes.
-        judged.findings.notes.clear();
-        let why = match judged.verdict == Verdict::Invalid || judged.run.broken.is_some() {
-            true => Some(judged.explain(&test)),
+        result.findings.notes.clear();
+        let why = match result.verdict == Verdict::Invalid || result.run.broken.is_some() {
+            true => Some(result.explain(&test)),
             false => (!serves).then(|| {
                 let question = "Has one of them committed an entry that their leader lacks?";
                 format!("✗ none of these nodes serves a read within {RECOVERY_SECONDS} s. {question}\n")
             }),
         };
-        Ok::<_, String>(why.map(|why| story(&judged) + &why))
+        Ok::<_, String>(why.map(|why| story(&result) + &why))
     };
-    let (mut habits, mut follows) = (None, false);
+    let mut habits = None;
+    let mut follows = false;
     let broken = run(3, &Habits::default(), None, &mut |cluster| {
         habits = cluster.learn();
         true
@@ -120,24 +122,24 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
             schedule(cluster);
             cluster.read_everywhere()
         };
-        let Some(mut story) = run(*size, &habits, None, moves)? else { continue };
+        let Some(mut feedback) = run(*size, &habits, None, moves)? else { continue };
         if let Some(folder) = &trial.folder {
-            story = run(*size, &habits, Some(folder), moves)?.unwrap_or(story) + &files_in(folder);
+            feedback = run(*size, &habits, Some(folder), moves)?.unwrap_or(feedback) + &files_in(folder);
         }
         let caveat = "(Another bug can fail a schedule too, so follow its steps.)";
         return Err(format!(
             "the nodes fail the schedule for this rule: {rule}\n{caveat}\n{}",
-            story.trim_end()
+            feedback.trim_end()
         ));
     }
     Ok(())
 }
 
 /// Lists the moves up to the last call that shows the violation.
-fn story(judged: &CheckedRun) -> String {
-    let calls = judged.findings.violations.iter().flat_map(|finding| &finding.calls);
-    let end = calls.map(|call| judged.run.calls[*call].ended).max().unwrap_or(judged.run.length);
-    let moves = judged.run.faults.iter().filter(|(at, _)| *at <= end);
+fn story(result: &CheckedRun) -> String {
+    let calls = result.findings.violations.iter().flat_map(|finding| &finding.calls);
+    let end = calls.map(|call| result.run.calls[*call].ended).max().unwrap_or(result.run.length);
+    let moves = result.run.faults.iter().filter(|(at, _)| *at <= end);
     moves.map(|(at, what)| format!("  {:7.3} s  {what}\n", at.as_secs_f64())).collect()
 }
 

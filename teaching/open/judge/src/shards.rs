@@ -31,7 +31,7 @@ fn under(trial: &Trial, moves: usize, nemeses: &[Nemesis], seeds: u64) -> Result
         let seconds = if nemeses.is_empty() { 8 } else { 18 };
         let mut test = test(trial, if moves == 0 { 24 } else { 4 }, moves, seconds, nth);
         let plan = with_faults(&mut test, nemeses, 6);
-        trial.play(&test, &plan, &|judged| served(judged, seconds - 2..seconds, "without faults", &|_| true))
+        trial.play(&test, &plan, &|result| served(result, seconds - 2..seconds, "without faults", &|_| true))
     })
 }
 
@@ -53,11 +53,12 @@ fn ask_only(plan: &mut Plan, from: u64, group: usize, owns: &dyn Fn(u64) -> bool
 fn groups_are_independent(trial: &Trial) -> Result {
     (0..3).try_for_each(|group| {
         let test = test(trial, 24, 0, 11, group as u64);
-        let (mut plan, owns) = (Plan::draw(&test), |key: u64| key as usize % 3 == group);
+        let mut plan = Plan::draw(&test);
+        let owns = |key: u64| key as usize % 3 == group;
         ask_only(&mut plan, WARM, group, &owns);
         plan.items.push(kill(outside(group), WARM..11));
         let is_chosen = |call: &Call| call.node / 3 == group;
-        trial.play(&test, &plan, &|judged| served(judged, 8..11, "to the only group that is up", &is_chosen))
+        trial.play(&test, &plan, &|result| served(result, 8..11, "to the only group that is up", &is_chosen))
     })
 }
 
@@ -72,12 +73,12 @@ fn the_new_owner_is_enough(trial: &Trial) -> Result {
         action: Action::Request(shard, json!({"type": "move", "shard": shard, "to": group})),
     });
     plan.items.extend(moves.chain([kill(outside(group), 9..14)]));
-    trial.play(&test, &plan, &|judged| {
-        if let Some(call) = judged.run.calls.iter().find(|call| call.kind() == "move" && !call.is_ok("move"))
+    trial.play(&test, &plan, &|result| {
+        if let Some(call) = result.run.calls.iter().find(|call| call.kind() == "move" && !call.is_ok("move"))
         {
             return Err(format!("a move failed without any fault:\n  {call}"));
         }
-        served(judged, 11..14, "to the group that was given all shards", &|call| call.node / 3 == group)
+        served(result, 11..14, "to the group that was given all shards", &|call| call.node / 3 == group)
     })
 }
 
@@ -87,9 +88,9 @@ fn a_majority_of_each_group(trial: &Trial) -> Result {
     let mut plan = Plan::draw(&test);
     plan.items
         .extend(rounds.clone().map(|(member, seconds)| kill(vec![member, member + 3, member + 6], seconds)));
-    trial.play(&test, &plan, &|judged| {
+    trial.play(&test, &plan, &|result| {
         rounds.iter().try_for_each(|(down, seconds)| {
-            served(judged, seconds.start + 3..seconds.end, "to nodes that are up", &|call| {
+            served(result, seconds.start + 3..seconds.end, "to nodes that are up", &|call| {
                 call.node % 3 != *down
             })
         })

@@ -27,7 +27,9 @@ impl Workload for Store {
     }
 
     fn requests(&self, _: &Test) -> Requests {
-        let (moves, mut latest, mut value) = (self.moves, vec![0; self.keys], 0);
+        let moves = self.moves;
+        let mut latest = vec![0; self.keys];
+        let mut value = 0;
         Box::new(move |random| {
             let key = random.below(latest.len());
             value += 1;

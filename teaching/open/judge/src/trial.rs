@@ -34,9 +34,14 @@ impl Trial {
         nth: u64,
     ) -> Test {
         let mut test = Test::new(self.command.clone(), workload, nodes);
-        (test.seed, test.mode, test.is_strict) = (self.first_seed + nth, Some(Mode::Stepped), true);
-        (test.time_limit, test.rate, test.clients) = (Duration::from_secs(seconds), rate, 4 * nodes);
-        (test.latency, test.nemesis_interval) = (Duration::from_millis(5), Duration::from_millis(1500));
+        test.seed = self.first_seed + nth;
+        test.mode = Some(Mode::Stepped);
+        test.is_strict = true;
+        test.time_limit = Duration::from_secs(seconds);
+        test.rate = rate;
+        test.clients = 4 * nodes;
+        test.latency = Duration::from_millis(5);
+        test.nemesis_interval = Duration::from_millis(1500);
         // A busy grader must not take points away, so this is far more than a step needs.
         test.step_timeout = Duration::from_secs(60);
         // The time for shrinking is real, so only a student's own runs are shrunk.
@@ -46,21 +51,21 @@ impl Trial {
 
     /// Plays the plan, and fails unless the run is valid and `more` has no objection either.
     pub(crate) fn play(&self, test: &Test, plan: &Plan, more: &dyn Fn(&CheckedRun) -> Result) -> Result {
-        let (judged, shrunk) = match &self.folder {
+        let (result, shrunk) = match &self.folder {
             Some(folder) => test.investigate(plan, Some(folder), &|_| {}).map(|it| (it.first, it.shrunk)),
             None => test.play(plan, Mode::Stepped.driver(), None, &|_| {}).map(|it| (it, None)),
         }
         .map_err(|error| error.to_string())?;
-        let why = match judged.verdict {
-            _ if judged.run.traffic.services > 0 => {
+        let why = match result.verdict {
+            _ if result.run.traffic.services > 0 => {
                 "the nodes use a service, which this lab does not allow".into()
             }
-            Verdict::Valid => match more(&judged) {
+            Verdict::Valid => match more(&result) {
                 Ok(()) => return Ok(()),
                 Err(why) => why,
             },
             _ => {
-                shrunk.as_ref().map_or_else(|| judged.explain(test), |it| it.explain(test) + &short_story(it))
+                shrunk.as_ref().map_or_else(|| result.explain(test), |it| it.explain(test) + &short_story(it))
             }
         };
         let folder =
@@ -76,11 +81,11 @@ pub(crate) fn files_in(folder: &Path) -> String {
 
 /// Lists a shrunk run, unless it is too long to read.
 fn short_story(shrunk: &CheckedRun) -> String {
-    let story = shrunk.story();
-    if story.lines().count() > 25 {
+    let feedback = shrunk.story();
+    if feedback.lines().count() > 25 {
         String::new()
     } else {
-        format!("The whole run, after shrinking:\n{story}")
+        format!("The whole run, after shrinking:\n{feedback}")
     }
 }
 
@@ -114,7 +119,7 @@ pub(crate) fn kill(nodes: Vec<usize>, seconds: Range<u64>) -> Planned {
 
 /// Fails unless nine in ten of the chosen calls that began in these seconds were served. `which` describes them.
 pub(crate) fn served(
-    judged: &CheckedRun,
+    result: &CheckedRun,
     seconds: Range<u64>,
     which: &str,
     is_chosen: &dyn Fn(&Call) -> bool,
@@ -124,13 +129,15 @@ pub(crate) fn served(
         seconds.contains(&call.began.as_secs())
             && seconds.contains(&(call.began.as_millis() as u64 + 200).div_euclid(1000))
     };
-    let calls: Vec<&Call> = judged.run.calls.iter().filter(is_in).filter(|call| is_chosen(call)).collect();
+    let calls: Vec<&Call> = result.run.calls.iter().filter(is_in).filter(|call| is_chosen(call)).collect();
     let refused: Vec<String> =
         calls.iter().filter(|it| !it.is_served()).map(|it| format!("\n  {it}")).collect();
     if !calls.is_empty() && refused.len() * 10 <= calls.len() {
         return Ok(());
     }
-    let (all, served, Range { start, end }) = (calls.len(), calls.len() - refused.len(), seconds);
+    let all = calls.len();
+    let served = calls.len() - refused.len();
+    let Range { start, end } = seconds;
     let examples = refused[..refused.len().min(5)].concat();
     Err(format!(
         "from second {start} to {end}, {served} of {all} requests {which} were served, but 90 % are required{examples}"
@@ -145,11 +152,11 @@ pub(crate) fn at_most(what: &str, figure: Option<f64>, limit: f64) -> Result {
 }
 
 /// Limits the messages between nodes, and the bytes of their bodies, for each request of a client.
-pub(crate) fn traffic(judged: &CheckedRun, messages: f64, bytes: f64) -> Result {
-    at_most("messages per operation", Some(judged.messages_per_operation()), messages)?;
+pub(crate) fn traffic(result: &CheckedRun, messages: f64, bytes: f64) -> Result {
+    at_most("messages per operation", Some(result.messages_per_operation()), messages)?;
     at_most(
         "bytes per operation",
-        Some(judged.run.traffic.server_bytes as f64 / judged.run.calls.len() as f64),
+        Some(result.run.traffic.server_bytes as f64 / result.run.calls.len() as f64),
         bytes,
     )
 }

@@ -14,36 +14,36 @@ use crate::{ended, folder, lab};
 #[test]
 #[ignore = "slow"]
 fn a_moved_repository_reports_its_points_and_is_graded_in_any_encoding() {
-    let here = folder("classroom");
-    assert_eq!(lab(&here, "export ping overload --no-hints -o template").0, Some(0));
-    fs::rename(here.join("template"), here.join("ada")).unwrap();
+    let dir = folder("classroom");
+    assert_eq!(lab(&dir, "export ping overload --no-hints -o template").0, Some(0));
+    fs::rename(dir.join("template"), dir.join("ada")).unwrap();
     // Only the sweep has four calls at one server, so this costs the last part.
     let text = format!("// Größe\n{}", solution("assert!(server.waiting.len() < 4);"));
     let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-    fs::write(here.join("ada/ping/src/solution.rs"), utf16).unwrap();
-    assert!(grade(&here, "ada --lab ping").contains("\"points\": 75,"));
-    assert!(grade(&here, "ada --lab overload").contains("not yet implemented"));
+    fs::write(dir.join("ada/ping/src/solution.rs"), utf16).unwrap();
+    assert!(grade(&dir, "ada --lab ping").contains("\"points\": 75,"));
+    assert!(grade(&dir, "ada --lab overload").contains("not yet implemented"));
 
-    let workflow = fs::read_to_string(here.join("ada/.github/workflows/classroom.yml")).unwrap();
+    let workflow = fs::read_to_string(dir.join("ada/.github/workflows/classroom.yml")).unwrap();
     let values = |key: &'static str| workflow.lines().filter_map(move |line| line.trim().strip_prefix(key));
     let test = values("run: ").find(|line| line.contains("ping")).unwrap();
-    let (_, told, error) = ended(in_project(&mut Program::shell(test), &here.join("ada/ping")));
+    let (_, printed, error) = ended(in_project(&mut Program::shell(test), &dir.join("ada/ping")));
     let passes =
-        |command: &str| Program::shell(command).current_dir(here.join("ada")).output().status.success();
+        |command: &str| Program::shell(command).current_dir(dir.join("ada")).output().status.success();
     let passed = values("command: ").zip(values("max-score: ")).filter(|(command, _)| passes(command));
-    assert_eq!(passed.map(|(_, points)| points.parse::<u32>().unwrap()).sum::<u32>(), 75, "{told}{error}");
+    assert_eq!(passed.map(|(_, points)| points.parse::<u32>().unwrap()).sum::<u32>(), 75, "{printed}{error}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_debugger_and_the_timeline_show_the_students_code() {
-    let here = folder("play");
-    assert_eq!(lab(&here, "start swim .").0, Some(0));
-    fs::write(here.join("src/solution.rs"), variant("swim-2", "never lets a failed member return")).unwrap();
-    let cargo = |line: &str| ended(in_project(Program::new(env!("CARGO")).args(line.split(' ')), &here));
-    let (_, told, error) = cargo("test a_suspect_refutes");
-    assert!(told.contains("debug: cargo lab play a_suspect_refutes"), "{told}{error}");
-    let film = fs::read_to_string(here.join("synod-failures/a_suspect_refutes.html")).unwrap();
+    let dir = folder("play");
+    assert_eq!(lab(&dir, "start swim .").0, Some(0));
+    fs::write(dir.join("src/solution.rs"), variant("swim-2", "never lets a failed member return")).unwrap();
+    let cargo = |line: &str| ended(in_project(Program::new(env!("CARGO")).args(line.split(' ')), &dir));
+    let (_, printed, error) = cargo("test a_suspect_refutes");
+    assert!(printed.contains("debug: cargo lab play a_suspect_refutes"), "{printed}{error}");
+    let film = fs::read_to_string(dir.join("synod-failures/a_suspect_refutes.html")).unwrap();
     assert!(film.contains("`cargo lab play a_suspect_refutes --step"));
     assert!(cargo("lab play a_suspect_refutes --step 9999").2.contains("choose an earlier step"));
 
@@ -51,12 +51,13 @@ fn the_debugger_and_the_timeline_show_the_students_code() {
     let built = cargo("test --no-run --test lab").2;
     let program = built.trim_end().trim_end_matches(')').rsplit('(').next().unwrap();
     let mut play = Program::shell(&format!("exec '{program}' --play >&2"));
-    let mut play = play.current_dir(&here).limit(Duration::from_secs(300)).start();
+    let mut play = play.current_dir(&dir).limit(Duration::from_secs(300)).start();
     assert!(play.says("in a browser"), "{}", play.log());
     let log = play.log();
     let (address, path) =
         log.split("http://").nth(1).unwrap().split(' ').next().unwrap().split_once('/').unwrap();
-    let (mut socket, mut state) = (TcpStream::connect(address).unwrap(), String::new());
+    let mut socket = TcpStream::connect(address).unwrap();
+    let mut state = String::new();
     socket.set_read_timeout(Some(Duration::from_secs(300))).unwrap();
     write!(socket, "GET /{path}state HTTP/1.0\r\nHost: {address}\r\n\r\n").unwrap();
     socket.read_to_string(&mut state).unwrap();

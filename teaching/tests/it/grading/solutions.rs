@@ -55,7 +55,8 @@ pub(super) fn variant(folder: &str, name: &str) -> String {
 fn only_right_solutions_get_all_points_and_unsafe_ones_get_less_than_harmless_ones() {
     use synod_teaching::{Checkout, Desk, DeskOptions, Project, Submission};
 
-    let (checkout, mut found) = (Checkout::open(None).unwrap(), 0);
+    let checkout = Checkout::open(None).unwrap();
+    let mut found = 0;
     for lab in checkout.labs().unwrap() {
         let all = [solutions(&lab.name), solutions(&format!("{}-2", lab.name))].concat();
         found += all.len();

@@ -26,14 +26,17 @@ impl Book {
             let root = self.begin(scope, None, Sort::Plain, "batch".to_owned());
             self.write_root(&round.calls.first()?.id, &root, None);
         }
-        let (epoch, now, name) = (self.epoch, self.now, round.name());
-        let (cause, mut out) = (batch.as_ref().map_or(step, |it| it.context), self.elections().1);
+        let epoch = self.epoch;
+        let now = self.now;
+        let name = round.name();
+        let cause = batch.as_ref().map_or(step, |it| it.context);
+        let mut out = self.elections().1;
         for (call, arrived) in calls {
             // The row of a proposal shows how long its call has waited here.
             let began = if batch.is_some() { arrived } else { epoch + round.began.0 };
             let row = out.row(call.context, Service::Node, &name, (began, now), |span| span.link(cause));
-            for (voter, said, at) in round.rows(synod_protocol::Time(now - epoch)) {
-                let name = format!("{voter}: {said} ({})", round.what);
+            for (voter, text, at) in round.rows(synod_protocol::Time(now - epoch)) {
+                let name = format!("{voter}: {text} ({})", round.what);
                 out.row(row, Service::Peer(voter), &name, (began, epoch + at.0), |_| {});
             }
         }

@@ -91,9 +91,9 @@ impl<'a> States<'a> {
 
     fn collect(&mut self, node: &'a Node, target: &'a str) {
         let piece = match node.as_builtin() {
-            Some(("=" | "#", [place, value])) => Piece::new(value, name_of(place), node),
-            Some((r"\in", [place, set])) if matches!(set.form, Form::Builtin("{", _)) => {
-                Piece::new(set, name_of(place), node)
+            Some(("=" | "#", [index, value])) => Piece::new(value, name_of(index), node),
+            Some((r"\in", [index, set])) if matches!(set.form, Form::Builtin("{", _)) => {
+                Piece::new(set, name_of(index), node)
             }
             _ => Piece::new(node, target, node),
         };
@@ -155,7 +155,8 @@ impl<'a> Finder<'a, '_> {
 
     /// Drops the second operand of a sum or difference, unless another mutant drops the same assignment or update.
     fn stop_counting(&mut self, sum: &Node, left: &Node, shown: &Range<usize>) {
-        let (before, old) = (self.written(shown.start..sum.span.start), self.written(left.span.clone()));
+        let before = self.written(shown.start..sum.span.start);
+        let old = self.written(left.span.clone());
         if !(old == "@" && before.ends_with('=') || before == format!("{old}' =")) {
             self.add(&sum.span, left.span.end..sum.span.end, "");
         }

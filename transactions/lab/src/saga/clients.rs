@@ -37,14 +37,16 @@ pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Plan {
     };
     let mut steps = Vec::new();
     for index in 0..1 + draws.below(4) as usize {
-        let (key, value) = (key(draws), value(client, nth, index));
+        let key = key(draws);
+        let value = value(client, nth, index);
         steps.push(if draws.chance(0.5) { Step::Append { key, value } } else { Step::Read { key } });
     }
     if !draws.chance(0.25) {
         return Plan { pivot: draws.below(steps.len() as u64) as u8, steps };
     }
     // The stock is given after the pivot, so no compensation has to take it back.
-    let (take, amount) = (draws.below(steps.len() as u64 + 1), 1 + draws.below(12) as u32);
+    let take = draws.below(steps.len() as u64 + 1);
+    let amount = 1 + draws.below(12) as u32;
     steps.insert(take as usize, Step::Take { key: key(draws), amount });
     let pivot = take + draws.below(steps.len() as u64 - take);
     steps.push(Step::Give { key: key(draws), amount });
@@ -72,7 +74,8 @@ pub(super) fn load(words: &WorkloadParams) -> Result<Load<Server>, KnobError> {
             due: "steps such as \"take x 1, append y, read z; give y 1\" that give as much as they take, with no take after the semicolon",
         })
     };
-    let (every, first) = (read("saga")?, read("first")?);
+    let every = read("saga")?;
+    let first = read("first")?;
     Ok(Load::new(move |client, nth, draws| {
         let given = first.as_ref().filter(|_| client == ClientId(1) && nth == 1).or(every.as_ref());
         let Some(mut plan) = given.cloned() else { return request(client, nth, draws) };

@@ -31,7 +31,8 @@ impl Conforms for Saga {
         let ends: Vec<_> = actions.iter().skip(1).map(|(at, _)| *at).chain([done.effects.len()]).collect();
         for ((at, action), end) in actions.iter_mut().zip(ends) {
             let (sent, answers) = outputs(&done.effects[*at..end]);
-            (action["sent"], action["answers"]) = (json!({ "$set": sent }), json!({ "$set": answers }));
+            action["sent"] = json!({ "$set": sent });
+            action["answers"] = json!({ "$set": answers });
         }
         if ["sent", "answers"].iter().all(|field| actions[0].1[*field]["$set"] == json!([])) {
             actions.remove(0);
@@ -66,7 +67,8 @@ fn action(done: &Done<'_, Server>, name: &str, event: &SagaEvent) -> Json {
 
 /// Returns the messages and the answers to clients. A token counts as sent when it is written to the outbox.
 fn outputs(effects: &[Effect<Server>]) -> (Vec<Json>, Vec<Json>) {
-    let (mut sent, mut answers) = (Vec::new(), Vec::new());
+    let mut sent = Vec::new();
+    let mut answers = Vec::new();
     for effect in effects {
         match effect {
             Effect::Send(to, it) => sent.extend(message(*to, it)),

@@ -10,20 +10,21 @@ impl Explored for Saga {
     type Memory = Checked;
 
     fn scopes() -> Vec<Scope<Server>> {
-        let (usual, none) = (Config::new(2), Budget::default());
-        let choreographed = Config { style: Style::Choreographed, ..usual };
+        let defaults = Config::new(2);
+        let none = Budget::default();
+        let choreographed = Config { style: Style::Choreographed, ..defaults };
         vec![
             scope(
                 "small",
                 "a saga with a step before and after its pivot; two timers fire, and a node crashes",
-                usual,
+                defaults,
                 Budget { timers: 2, crashes: 1, ..none },
                 &["append x 1, take y 1; append x 2"],
             ),
             scope(
                 "refused",
                 "the pivot is refused while another saga appends; a message comes twice",
-                usual,
+                defaults,
                 Budget { duplicates: 1, ..none },
                 &["append x 1, take y 11", "append x 2, read y"],
             ),
@@ -37,14 +38,14 @@ impl Explored for Saga {
             scope(
                 "marks",
                 "two sagas pass two keys in opposite orders, under marks; a timer fires",
-                Config { marks: Marks::All, ..usual },
+                Config { marks: Marks::All, ..defaults },
                 Budget { timers: 1, ..none },
                 &["append x 1, read y", "append y 2, read x"],
             ),
             scope(
                 "stuck",
                 "a saga takes the stock that a compensation needs",
-                usual,
+                defaults,
                 Budget { timers: 1, ..none },
                 &["give x 1, take y 11", "take x 11"],
             ),

@@ -25,10 +25,10 @@ pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request<
 /// `groups`.
 pub(super) fn load(words: &WorkloadParams) -> Result<Load<ShardedNode>, KnobError> {
     let mut words = words.clone();
-    let mut take = |name: &str, usual: u64, least: u64, due| match words.remove(name) {
-        None => Ok(usual),
+    let mut take = |name: &str, default: u64, min: u64, due| match words.remove(name) {
+        None => Ok(default),
         Some(value) => {
-            let number = value.parse().ok().filter(|number| (least..=100).contains(number));
+            let number = value.parse().ok().filter(|number| (min..=100).contains(number));
             number.ok_or(KnobError::Value { name: format!("load.{name}"), value, due })
         }
     };

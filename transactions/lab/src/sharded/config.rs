@@ -73,7 +73,8 @@ impl Config {
         settings.snapshot_after_bytes = self.snapshot_after_bytes;
         settings.max_entries_per_apply = Some(OUTCOMES as usize);
         // A nested node cannot send early, and Raft's sessions only hold the latest outcomes here.
-        (settings.send_early, settings.session_timeout) = (false, None);
+        settings.send_early = false;
+        settings.session_timeout = None;
         settings
     }
 
@@ -91,9 +92,9 @@ impl Config {
             return Err(format!("shards is {shards}; write a number from 1 to {MOST_SHARDS}"));
         }
         if let Some(joined) = self.joined.filter(|joined| !(1..=self.groups()).contains(joined)) {
-            let most = self.groups();
+            let max = self.groups();
             return Err(format!(
-                "joined is {joined}; every key needs a group, so write a number from 1 to {most}"
+                "joined is {joined}; every key needs a group, so write a number from 1 to {max}"
             ));
         }
         if self.retry_interval.min(self.announce_interval) < Duration::from_millis(1) {

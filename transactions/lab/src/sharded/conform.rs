@@ -30,7 +30,8 @@ impl Conforms for Sharded {
         let action = |effect: &Effect<ShardedNode>| match effect {
             Effect::Event(Event::Applied { group, index, event, .. }) => {
                 let mut action = action(event);
-                (action["group"], action["index"]) = (json!(group), json!(index));
+                action["group"] = json!(group);
+                action["index"] = json!(index);
                 Some(action)
             }
             Effect::Event(Event::Controller(event)) => Some(action(event)),

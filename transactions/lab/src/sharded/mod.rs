@@ -55,9 +55,9 @@ impl Algorithm for Sharded {
     }
 
     fn resized(config: &Config, nodes: u32) -> Config {
-        let usual = Config::new(nodes);
-        let joined = config.joined.map(|joined| joined.min(usual.groups()));
-        Config { group_sizes: usual.group_sizes, joined, ..config.clone() }
+        let defaults = Config::new(nodes);
+        let joined = config.joined.map(|joined| joined.min(defaults.groups()));
+        Config { group_sizes: defaults.group_sizes, joined, ..config.clone() }
     }
 
     fn validate(config: &Config, nodes: u32) -> Result<(), String> {

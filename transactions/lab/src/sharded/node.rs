@@ -38,7 +38,8 @@ impl Node for ShardedNode {
         let group = config.group_of(id).expect("valid settings give each node a group");
         let boot = |inner: &mut _| Raft::boot(id, &config.raft(group), disk, inner);
         let raft = out.nest(boot, |effect, out| translate(group, effect, out));
-        let (routes, config) = (Shared::new(config.first()), Shared::new(config.clone()));
+        let routes = Shared::new(config.first());
+        let config = Shared::new(config.clone());
         ShardedNode { config, group, raft, routes, control: None }
     }
 
@@ -141,7 +142,9 @@ impl ShardedNode {
 
     /// Lets Raft take a step, and acts on what it has applied.
     fn run(&mut self, out: &mut Out, step: &mut dyn FnMut(&mut Raft, &mut Effects<Raft>)) {
-        let (group, led, before) = (self.group, self.raft.is_leader(), self.raft.last_applied());
+        let group = self.group;
+        let led = self.raft.is_leader();
+        let before = self.raft.last_applied();
         out.nest(|inner| step(&mut self.raft, inner), |effect, out| translate(group, effect, out));
         let after = self.raft.last_applied();
         for index in (before.0.max(after.0.saturating_sub(OUTCOMES)) + 1..=after.0).map(Index) {

@@ -32,7 +32,8 @@ impl Watch {
     pub(super) const PROPERTIES: &[&str] = &[ONE_OWNER, NOT_LOST, AS_CONFIGURED];
 
     fn stepped(&mut self, node: &ShardedNode, has_booted: bool) -> Result<(), Violation> {
-        let (raft, latest) = (node.raft(), self.groups.entry(node.group()).or_default());
+        let raft = node.raft();
+        let latest = self.groups.entry(node.group()).or_default();
         // A group of one applies entries before they are durable. A crash may undo them, but then no other node has seen them.
         if has_booted && raft.members().voters().len() == 1 && raft.log().last_index() <= latest.index {
             *latest = Latest { index: raft.log().last_index(), ..Latest::default() };
@@ -65,9 +66,9 @@ impl Watch {
         }
         match self.groups[&GroupId::CONTROLLERS].owners.get(shard as usize) {
             Some(owner) if !servers.contains(owner) => {
-                let story =
+                let message =
                     format!("no change is in progress, but {owner} does not serve its shard s{shard}");
-                Err(Violation::new(AS_CONFIGURED, story))
+                Err(Violation::new(AS_CONFIGURED, message))
             }
             _ => Ok(()),
         }

@@ -33,9 +33,9 @@ impl Observer<SpannerNode> for Abandoned {
             && *clock > asked.after(node.as_ref().config().lock_timeout.saturating_mul(2))
             && effects.iter().any(|effect| matches!(effect, Effect::Send(..)))
         {
-            let story =
+            let message =
                 format!("{id} repeats a call of {client}, which last asked it {:?} ago", *clock - *asked);
-            return Err(Violation::new(ABANDONED_CALLS_END, story));
+            return Err(Violation::new(ABANDONED_CALLS_END, message));
         }
         Ok(())
     }

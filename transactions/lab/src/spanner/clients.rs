@@ -55,15 +55,15 @@ impl Mix {
         let first = nth / CALLS_PER_KEYS * self.keys;
         // Each call appends its own value, so that a history shows which write a read saw.
         let value = Value::from(client.0) * 1_000 + (nth % 1_000) as Value;
-        let mut some_keys = |least: u64| {
-            let mut keys: Vec<Key> = (0..least + draws.below(self.size + 1 - least))
-                .map(|_| first + draws.below(self.keys))
-                .collect();
+        let mut some_keys = |min: u64| {
+            let mut keys: Vec<Key> =
+                (0..min + draws.below(self.size + 1 - min)).map(|_| first + draws.below(self.keys)).collect();
             keys.sort_unstable();
             keys.dedup();
             keys
         };
-        let (few, others) = (some_keys(1), some_keys(0));
+        let few = some_keys(1);
+        let others = some_keys(0);
         let (reads, appends) = match u64::from(client.0) {
             client if client <= self.writers => (Vec::new(), vec![first + nth.saturating_sub(1) % self.keys]),
             _ if self.writers > 0 => ((first..first + self.keys.min(100)).collect(), Vec::new()),
@@ -91,9 +91,9 @@ fn transaction(call: &ClientCall<SpannerNode>) -> Transaction {
     let name = |key: &Key| i64::try_from(*key).unwrap_or(i64::MAX).into();
     let mut operations = Vec::new();
     if let Request::Transaction { reads, appends } = &call.request {
-        let list = |place: usize| match &call.returned {
+        let list = |index: usize| match &call.returned {
             Some((_, Response::Done { lists, .. })) => {
-                Some(lists.get(place)?.iter().map(|value| (*value).into()).collect())
+                Some(lists.get(index)?.iter().map(|value| (*value).into()).collect())
             }
             _ => None,
         };
@@ -101,7 +101,7 @@ fn transaction(call: &ClientCall<SpannerNode>) -> Transaction {
             reads
                 .iter()
                 .enumerate()
-                .map(|(place, key)| Operation::Read { key: name(key), list: list(place) }),
+                .map(|(index, key)| Operation::Read { key: name(key), list: list(index) }),
         );
         operations.extend(
             appends.iter().map(|(key, value)| Operation::Append { key: name(key), value: (*value).into() }),
@@ -117,7 +117,9 @@ fn transaction(call: &ClientCall<SpannerNode>) -> Transaction {
 
 /// Parses a request as it is displayed: `x y+=2`, or `x @12.5` for a snapshot at 12.5 ms.
 pub(super) fn typed(text: &str) -> Option<Request> {
-    let (mut reads, mut appends, mut at) = (Vec::new(), Vec::new(), None);
+    let mut reads = Vec::new();
+    let mut appends = Vec::new();
+    let mut at = None;
     for word in text.split_whitespace() {
         if let Some(time) = word.strip_prefix('@') {
             let (millis, micros) = time.split_once('.').unwrap_or((time, ""));

@@ -21,7 +21,8 @@ impl Conforms for Spanner {
 
     /// Messages before the first event of a step are repetitions, which the action `Resend` compares with those that were sent.
     fn actions(done: &Done<'_, SpannerNode>) -> Vec<(usize, Json)> {
-        let (mut actions, mut end) = (Vec::new(), done.effects.len());
+        let mut actions = Vec::new();
+        let mut end = done.effects.len();
         let opened: Vec<_> = done.events().map(|(at, name, event)| (at, name, Some(event))).collect();
         for (at, name, event) in opened.into_iter().rev().chain([(0, "Resend", None)]) {
             let effects = &done.effects[at..std::mem::replace(&mut end, at)];
@@ -31,8 +32,9 @@ impl Conforms for Spanner {
                 _ if sent.is_empty() => continue,
                 _ => json!({}),
             };
-            (action["action"], action["group"], action["sent"]) =
-                (json!(name), json!(done.node.0 - 1), set(sent));
+            action["action"] = json!(name);
+            action["group"] = json!(done.node.0 - 1);
+            action["sent"] = set(sent);
             actions.push((at, action));
         }
         actions.reverse();

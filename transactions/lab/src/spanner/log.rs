@@ -94,10 +94,12 @@ impl Log {
     /// Brings the server up to date after a step of Raft.
     pub(super) fn catch_up(&mut self, server: &mut Spanner, out: &mut Effects<SpannerNode>) {
         let term = self.raft.is_leader().then(|| self.raft.current_term());
-        let (committed, last) = (self.raft.commit_index(), self.raft.log().last_index());
+        let committed = self.raft.commit_index();
+        let last = self.raft.log().last_index();
         // This comes first, because another leader may have committed other entries at the indices that outputs wait for.
         if self.reign.is_some() && self.reign != term {
-            (self.reign, self.learned) = (None, Index::ZERO);
+            self.reign = None;
+            self.learned = Index::ZERO;
             self.held.clear();
             server.follow();
         }

@@ -57,7 +57,9 @@ impl Algorithm for Spanner {
 
 /// All faults but the two that break the bound on clocks.
 const WITHIN_THE_BOUND: [Fault; Fault::DEFAULT.len() - 2] = {
-    let (mut faults, mut from, mut to) = ([Fault::Loss; _], 0, 0);
+    let mut faults = [Fault::Loss; _];
+    let mut from = 0;
+    let mut to = 0;
     while from < Fault::DEFAULT.len() {
         if !matches!(Fault::DEFAULT[from], Fault::ClockJump | Fault::ClockStrobe) {
             faults[to] = Fault::DEFAULT[from];

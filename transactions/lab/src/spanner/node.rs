@@ -149,8 +149,8 @@ impl SpannerNode {
 
     /// A node is ready when its own group serves. Calls for the keys of other groups may still wait.
     pub(super) fn report(&self, config: &Config) -> Report {
-        let (group, role) =
-            (self.server.own_group(), if self.server.leads() { "leader" } else { "follower" });
+        let group = self.server.own_group();
+        let role = if self.server.leads() { "leader" } else { "follower" };
         let members: Vec<_> = config.members(group).collect();
         let report = Report::new().role(role).detail("group", group).list("members", &members);
         let report = report.needs(majority(members.len()), &members, "members of its group");

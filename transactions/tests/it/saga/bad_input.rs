@@ -15,8 +15,9 @@ use synod_transactions::saga::{
 };
 
 fn input((kind, [from, client, number, index, key, amount]): (u8, [u64; 6])) -> Whatever<SagaMessage, Plan> {
-    let (saga, index, amount) =
-        (SagaId { client: ClientId(client as u32), number }, index as u8, amount as u32);
+    let saga = SagaId { client: ClientId(client as u32), number };
+    let index = index as u8;
+    let amount = amount as u32;
     let steps = [
         Step::Give { key, amount },
         Step::Append { key, value: 1 },
@@ -25,7 +26,8 @@ fn input((kind, [from, client, number, index, key, amount]): (u8, [u64; 6])) -> 
     ];
     let task = [Task::Do(index), Task::Undo(index), Task::Release(index), Task::Completed, Task::Compensated]
         [usize::from(kind % 5)];
-    let (step, plan) = (steps[usize::from(kind % 4)], Plan::new(steps.into_iter().take(amount as usize)));
+    let step = steps[usize::from(kind % 4)];
+    let plan = Plan::new(steps.into_iter().take(amount as usize));
     let message = match kind % 9 {
         0 => return Whatever::Request(Caller { client: saga.client, number, via: NodeId(1) }, plan),
         1 => return if kind < 40 { Whatever::Restart } else { Whatever::Timer(index.into()) },

@@ -55,10 +55,12 @@ impl Groups {
     }
 
     /// Runs a new controller until it has sent this many orders, or has finished. Returns the orders that the groups got.
-    fn control(&mut self, most: usize) -> Vec<(GroupId, Stamped<Order<Store>>)> {
-        let (all, mut out, mut sent) = (self.configurations(), Orders::default(), Vec::new());
+    fn control(&mut self, max: usize) -> Vec<(GroupId, Stamped<Order<Store>>)> {
+        let all = self.configurations();
+        let mut out = Orders::default();
+        let mut sent = Vec::new();
         let mut controller = Controller::begin(&all.current, all.next.as_ref().expect("a change"), &mut out);
-        while sent.len() < most
+        while sent.len() < max
             && let Some((group, order)) = out.to_groups.pop()
         {
             if let Some(report) = self.obey(group, &order) {
@@ -66,7 +68,7 @@ impl Groups {
             }
             sent.push((group, order));
         }
-        if controller.is_done() && sent.len() < most {
+        if controller.is_done() && sent.len() < max {
             self.apply(GroupId::CONTROLLERS, Entry::Finish { number: controller.number() });
         }
         sent
@@ -143,7 +145,8 @@ fn an_old_order_changes_nothing_even_when_the_shard_has_come_back() {
 fn a_late_report_or_finish_does_not_count_for_a_later_change() {
     let mut groups = Groups::new();
     to_g2(&mut groups);
-    let (all, mut out) = (groups.configurations().clone(), Orders::<Store>::default());
+    let all = groups.configurations().clone();
+    let mut out = Orders::<Store>::default();
     let mut controller = Controller::begin(&all.current, all.next.as_ref().expect("a change"), &mut out);
     controller.on_report(G1, &Stamped { shard: 0, number: 1, body: Report::Deleted }, &mut out);
     assert!(!controller.is_done());
@@ -203,7 +206,8 @@ fn entry() -> impl Strategy<Value = Entry<Store>> {
     let number = || select(vec![0, 1, 2, 3, u64::MAX]);
     (0..11, small(), small(), number(), vec(small(), 0..3)).prop_map(
         |(kind, shard, group, number, owners)| {
-            let (group, caller) = (GroupId(group), caller(number));
+            let group = GroupId(group);
+            let caller = caller(number);
             let order = |body| Entry::Order { controller: NodeId(1), order: Stamped { shard, number, body } };
             let owners: Vec<GroupId> = owners.into_iter().map(GroupId).collect();
             let first = Configuration { number, groups: owners.iter().skip(1).copied().collect(), owners };

@@ -16,7 +16,8 @@ fn message() -> impl Strategy<Value = SpannerMessage> {
     (0..11, vec(number(), 7), vec(number(), 0..3), vec(number(), 0..3)).prop_map(|(kind, n, keys, others)| {
         let call = CallId { client: ClientId(1), number: n[0] };
         let txn = TxnId { call, driver: NodeId(n[1] as u32), life: 1, serial: n[2] };
-        let (at, other) = (Timestamp(n[3]), Timestamp(n[4]));
+        let at = Timestamp(n[3]);
+        let other = Timestamp(n[4]);
         let lists = keys.iter().map(|key| (*key, List { written: at, values: vec![1] })).collect();
         let part = Part {
             age: at,

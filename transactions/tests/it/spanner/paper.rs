@@ -173,9 +173,9 @@ fn a_driver_that_is_stuck_cannot_renew_its_locks_for_ever() {
 
 #[test]
 fn the_lock_timeout_must_outlast_the_longest_pause_of_a_driver() {
-    let usual = Config::new(2);
-    assert_eq!(usual.validate(), Ok(()));
-    assert!(Config { lock_timeout: usual.retry * 8, ..usual }.validate().is_err());
+    let defaults = Config::new(2);
+    assert_eq!(defaults.validate(), Ok(()));
+    assert!(Config { lock_timeout: defaults.retry * 8, ..defaults }.validate().is_err());
 }
 
 /// The read is at 105 ms, its limit is 119 ms, the version is at 110 ms, and a writer is prepared at 125 ms (CockroachDB, PR 56762).
@@ -246,7 +246,8 @@ fn bad_requests_are_refused() {
 /// The driver n2 forgets the call while n1 and n2 hold its locks. The client asks again after the commit.
 #[test]
 fn a_call_that_its_driver_has_forgotten_takes_effect_once() {
-    let (mut cluster, request) = (cluster(Config::new(2)), txn(&[X], &[(X, 1), (Y, 2)]));
+    let mut cluster = cluster(Config::new(2));
+    let request = txn(&[X], &[(X, 1), (Y, 2)]);
     let write = cluster.call(2, 1, 1, request.clone());
     cluster.deliver();
     for (micros, calls) in [(1_000_001, 1), (9_000_000, 0)] {

@@ -24,7 +24,8 @@ fn read(at: u64, list: &[Value]) -> Call {
 
 /// Makes all calls, and then answers them in their order.
 fn holds(calls: &[Call]) -> bool {
-    let (client, packet) = (ClientId(1), PacketId(0));
+    let client = ClientId(1);
+    let packet = PacketId(0);
     let mut whats: Vec<StepKind<'_, Spanner>> = Vec::new();
     for ((request, response), number) in calls.iter().zip(1..) {
         let caller = Caller { client, number, via: NodeId(1) };

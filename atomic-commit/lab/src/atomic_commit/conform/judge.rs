@@ -54,11 +54,11 @@ impl<P: Protocol> CommitJudge<P> {
         Ok(())
     }
 
-    fn reply(&self, at: &Context<'_, P>, caller: Caller, told: &Response) -> Result<(), String> {
+    fn reply(&self, at: &Context<'_, P>, caller: Caller, reported: &Response) -> Result<(), String> {
         let asked = at.asked(caller.client, caller.number);
         let decisions = self.decisions.get(&(caller.client, caller.number)).map_or(&[][..], Vec::as_slice);
         let commit = decisions.iter().find(|decided| decided.decision == Decision::Commit);
-        match (told, commit) {
+        match (reported, commit) {
             // A transaction without operations has no participants to ask.
             (Response::Committed { reads }, None)
                 if reads.is_empty() && asked.iter().any(|it| it.0.is_empty()) =>

@@ -57,11 +57,11 @@ fn add_arguments(
     match event {
         CommitEvent::GotPreAck { from, .. } => action["from"] = json!(from.to_string()),
         CommitEvent::ToldState { .. } => {
-            let said = rest.iter().find_map(|effect| match effect {
+            let reported = rest.iter().find_map(|effect| match effect {
                 Effect::Send(_, message) => state_in(message),
                 _ => None,
             });
-            action["state"] = said.map_or(Json::Null, |(standing, _)| state_of(standing));
+            action["state"] = reported.map_or(Json::Null, |(standing, _)| state_of(standing));
         }
         CommitEvent::GotState { from, .. } => {
             let Some(Input::Message(_, message)) = done.input else { return };

@@ -39,8 +39,11 @@ fn check(algorithm: &'static str, (old_count, new_count): (u16, u16), settings: 
     let mut old = Nodes::new(&format!("backup-{algorithm}"), algorithm, old_count, settings);
     // These nodes have short segments, so their files change during the backup.
     old.start(&Vec::from_iter(1..=old_count), "--tortured");
-    let (key, value) = (|nth: usize| format!("key-{nth:06}"), |nth: usize| format!("{nth:9000}"));
-    let (written, is_over, mut writer) = (AtomicUsize::new(0), AtomicBool::new(false), old.client());
+    let key = |nth: usize| format!("key-{nth:06}");
+    let value = |nth: usize| format!("{nth:9000}");
+    let written = AtomicUsize::new(0);
+    let is_over = AtomicBool::new(false);
+    let mut writer = old.client();
     command(&mut writer, algorithm, json!({ "put": { "key": 7, "value": -1 } }));
     let (acknowledged, output) = thread::scope(|scope| {
         let writes = scope.spawn(|| {

@@ -2,13 +2,13 @@
 use crate::{folder, prints, stderr, synod};
 
 #[track_caller]
-fn check(algorithm: &str, fault: &str, story: &str) {
+fn check(algorithm: &str, fault: &str, message: &str) {
     // A busy machine may use the time up before the first mistake.
     let is_made = |time: &str| {
         let line =
             format!("torture {algorithm} --for {time} --nodes 3 --clients 2 --rate 20 --faults {fault}");
         let text = prints(&folder(&format!("nodes-{algorithm}-{fault}")), &line, 0);
-        text.contains(&format!("× {fault}")) && text.contains(story)
+        text.contains(&format!("× {fault}")) && text.contains(message)
     };
     assert!(is_made("2500ms") || is_made("20s"), "{fault}");
 }
@@ -47,13 +47,14 @@ fn torture_breaks_the_disk_the_log_and_the_limits_of_a_machine() {
 #[test]
 #[ignore = "slow"]
 fn torture_keeps_to_its_ports() {
-    let (here, first) = (folder("nodes-ports"), synod_runtime::free_ports(10).expect("there are ports"));
+    let dir = folder("nodes-ports");
+    let first = synod_runtime::free_ports(10).expect("there are ports");
     let run = |last| {
-        synod(&here, &format!("torture raft --for 0s --nodes 2 --clients 1 --out out --ports {first}-{last}"))
+        synod(&dir, &format!("torture raft --for 0s --nodes 2 --clients 1 --out out --ports {first}-{last}"))
     };
     assert!(stderr(&run(first + 8)).contains("2 nodes need 10 ports, and the range has 9"));
     assert!(run(first + 9).status.success());
-    let config = synod_runtime::Config::read(&here.join("out/cluster.toml")).expect("it is a config");
+    let config = synod_runtime::Config::read(&dir.join("out/cluster.toml")).expect("it is a config");
     let addresses = config.nodes.iter().flat_map(|node| node.routes.values().chain([&node.address]));
     let is_in_range = |it: &&String| (first..first + 10).any(|port| it.ends_with(&format!(":{port}")));
     assert_eq!(addresses.filter(is_in_range).count(), 4);

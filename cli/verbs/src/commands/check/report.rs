@@ -61,7 +61,8 @@ impl Report {
     /// Returns the properties of the algorithm's runs that this scope leaves out.
     fn left_to_sweeps(&self, subject: &Subject) -> Vec<&'static str> {
         let node = (subject.node)(&Config { nodes: self.exploration.nodes, ..Config::new(0) });
-        let (all, verdicts) = ((subject.properties)(&node), self.exploration.verdicts());
+        let all = (subject.properties)(&node);
+        let verdicts = self.exploration.verdicts();
         all.into_iter().chain([LIVENESS]).filter(|name| verdicts.get(name).is_none()).collect()
     }
 
@@ -161,11 +162,12 @@ impl Report {
 
     fn tell(&self, subject: &Subject, found: &Found, lines: &mut Vec<String>) {
         let Found { counterexample, depth, can_be_replayed } = found;
-        let (property, story) = (&counterexample.violation.property, &counterexample.violation.story);
+        let property = &counterexample.violation.property;
+        let message = &counterexample.violation.story;
         let actions = count(counterexample.actions().len() as u64, "action");
         lines.push(format!(
-            "{BAD}✗ {}{BAD:#}: {story}",
-            synod_protocol::Violation::heading_of(property, story)
+            "{BAD}✗ {}{BAD:#}: {message}",
+            synod_protocol::Violation::heading_of(property, message)
         ));
         lines.push(format!("  {actions}, of {depth} on the checker's path"));
         lines.push(String::new());

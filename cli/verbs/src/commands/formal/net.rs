@@ -94,7 +94,8 @@ const SOME_STEPS: usize = 2_000;
 pub(crate) fn net(args: &NetArgs) -> Result<Exit, Failure> {
     let Some(file) = &args.file else { return replay(args, args.replay.as_deref().unwrap_or(Path::new(""))) };
     let extended = ExtendedNet::from_pnml(&read_model(file)?).map_err(|error| mistake_in(file, &error))?;
-    let (net, extensions) = (extended.underlying(), extended.extensions());
+    let net = extended.underlying();
+    let extensions = extended.extensions();
     let mut conditions = Vec::new();
     for (flag, texts) in [("--reach", &args.reach), ("--never", &args.never)] {
         for text in texts {
@@ -104,7 +105,8 @@ pub(crate) fn net(args: &NetArgs) -> Result<Exit, Failure> {
         }
     }
     draw(args, || extended.to_svg(&net.initial_marking()))?;
-    let (places, transitions) = (net.places.len() as u64, net.transitions.len() as u64);
+    let places = net.places.len() as u64;
+    let transitions = net.transitions.len() as u64;
     let mut report = Report::new(&format!(
         "{}: {}, {}",
         net.name,
@@ -133,14 +135,14 @@ fn invariants(net: &Net, wants_all: bool, watch: &mut Watch<'_>, report: &mut Re
         [("P-invariants", "place_invariants", true), ("T-invariants", "transition_invariants", false)]
     {
         let mut steps = 0;
-        let mut goes_on = |_rows, bytes| {
+        let mut should_continue = |_rows, bytes| {
             steps += 1;
             (wants_all || steps <= SOME_STEPS) && watch.stop.is_none() && watch.goes_on(0, bytes)
         };
         let found = if is_of_places {
-            place_invariants(net, &mut goes_on)
+            place_invariants(net, &mut should_continue)
         } else {
-            transition_invariants(net, &mut goes_on)
+            transition_invariants(net, &mut should_continue)
         };
         report.json[key] = Value::Null;
         let found = match found {
@@ -172,7 +174,8 @@ fn invariants(net: &Net, wants_all: bool, watch: &mut Watch<'_>, report: &mut Re
 }
 
 fn invariant(net: &Net, invariant: &Invariant, is_of_places: bool) -> (String, Value) {
-    let (mut terms, mut json) = (Vec::new(), json!({ "factors": {} }));
+    let mut terms = Vec::new();
+    let mut json = json!({ "factors": {} });
     for &(at, factor) in invariant {
         let name = if is_of_places { &net.places[at].name } else { &net.transitions[at].name };
         terms.push(if factor == 1 { name.clone() } else { format!("{factor} {name}") });
@@ -191,12 +194,13 @@ fn invariant(net: &Net, invariant: &Invariant, is_of_places: bool) -> (String, V
 }
 
 fn replay(args: &NetArgs, path: &Path) -> Result<Exit, Failure> {
-    let (mut trace, mut watch) = (open(path)?, Watch::new(&args.limits));
+    let mut trace = open(path)?;
+    let mut watch = Watch::new(&args.limits);
     let replay =
         synod_concurrency_nets::replay(&mut trace, &mut |states, bytes| watch.goes_on(states, bytes));
     let replay = replay.map_err(|error| mistake_in(path, &error))?;
-    let (transactions, firings) =
-        (counted(replay.transactions, "transaction"), counted(replay.firings, "firing"));
+    let transactions = counted(replay.transactions, "transaction");
+    let firings = counted(replay.firings, "firing");
     let mut report = Report::new(&format!("two-phase commit: {transactions}, {firings}"));
     report.json = json!({ "transactions": replay.transactions, "firings": replay.firings, "undone": replay.undone, "misfit": null });
     report.stop = replay
@@ -220,7 +224,9 @@ fn replay(args: &NetArgs, path: &Path) -> Result<Exit, Failure> {
         true => "the net has no such transition".to_owned(),
         false => format!("it lacks a token in {}", misfit.lacks.join(" and ")),
     };
-    let (line, transaction, transition) = (misfit.line, &misfit.transaction, &misfit.transition);
+    let line = misfit.line;
+    let transaction = &misfit.transaction;
+    let transition = &misfit.transition;
     report.check(
         "fits",
         Some(false),

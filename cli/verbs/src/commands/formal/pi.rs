@@ -130,7 +130,8 @@ fn explore(program: &Program, process: Process, watch: &mut Watch<'_>, report: &
             watch.goes_on(states, bytes)
         });
     let at_least = if found.stop.is_some() { "at least " } else { "" };
-    let (states, transitions) = (counted(found.states, "state"), counted(found.transitions, "transition"));
+    let states = counted(found.states, "state");
+    let transitions = counted(found.transitions, "transition");
     report.row("state space", &format!("{at_least}{states}, {transitions}"));
     report.stop = found.stop.map(|stop| stop.to_string());
     report.json["state_space"] = json!({ "complete": found.stop.is_none(), "states": found.states, "transitions": found.transitions, "deadlocks": found.deadlocks });
@@ -194,7 +195,8 @@ fn step(program: &Program, process: Process, choices: &[usize], report: &mut Rep
         }
     };
     if let Some(choice) = choices.get(walk.taken.len()) {
-        let (at, moves) = (end_of(&walk), counted(walk.next.len() as u64, "move"));
+        let at = end_of(&walk);
+        let moves = counted(walk.next.len() as u64, "move");
         return Err(Failure::usage(anyhow!("--step: there is no move {choice}, because `{at}` has {moves}")));
     }
     report.row("start", &walk.start);

@@ -77,7 +77,8 @@ fn alternatives(pattern: &str) -> Vec<String> {
         depth == 0
     });
     let Some(close) = close.map(|close| open + close) else { return vec![pattern.into()] };
-    let (before, after) = (&pattern[..open], &pattern[close + 1..]);
+    let before = &pattern[..open];
+    let after = &pattern[close + 1..];
     let each = split(&pattern[open + 1..close]);
     each.iter().flat_map(|one| alternatives(&format!("{before}{one}{after}"))).collect()
 }

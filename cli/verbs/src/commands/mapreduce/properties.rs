@@ -137,8 +137,8 @@ pub(crate) fn set(
         None | Some("HashPartitioner") => {}
         Some(other) => return Err(not_built("-partitioner", other, "KeyFieldBasedPartitioner and HashPartitioner are")),
     }
-    let (class, options) =
-        ("mapreduce.job.output.key.comparator.class", "mapreduce.partition.keycomparator.options");
+    let class = "mapreduce.job.output.key.comparator.class";
+    let options = "mapreduce.partition.keycomparator.options";
     match value(class).map(simple) {
         Some("KeyFieldBasedComparator") => streaming.keys.order = parts(options)?,
         None if value(options).is_some() => others.idle.push(format!(

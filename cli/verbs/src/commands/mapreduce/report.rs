@@ -18,7 +18,8 @@ pub(super) fn tell(job: &str, out: &Path, extension: &str, reduces: usize, repor
     let Report { maps, finished, attempts, lost_workers, input_bytes, took } = report;
     let count = |name: &str| grouped(finished.counters.get(name).copied().unwrap_or_default());
     let sizes: Vec<u64> = finished.outputs.iter().map(|part| part.bytes).collect();
-    let (total, largest) = (sizes.iter().sum::<u64>(), sizes.iter().max().copied().unwrap_or_default());
+    let total = sizes.iter().sum::<u64>();
+    let largest = sizes.iter().max().copied().unwrap_or_default();
     println!("{job} of {} bytes in {:.2} s", grouped(*input_bytes), took.as_secs_f64());
     println!();
     println!(

@@ -77,7 +77,8 @@ pub(crate) fn typed(words: impl Iterator<Item = OsString>) -> Result<Vec<OsStrin
     {
         return Ok(words);
     }
-    let (mut is_value, mut is_for_hadoop) = (false, false);
+    let mut is_value = false;
+    let mut is_for_hadoop = false;
     let mut here = Vec::new();
     for word in words.split_off(3) {
         let may_be_value = std::mem::take(&mut is_value);

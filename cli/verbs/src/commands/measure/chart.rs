@@ -25,8 +25,8 @@ pub(super) fn svg(table: &Table) -> anyhow::Result<String> {
         panels.push(panel("violated", &mut table.rows.iter().map(|row| Some(row.violated.len() as f64))));
     }
     let mut columns: Vec<Vec<Panel>> = (0..panels.len().min(ACROSS)).map(|_| Vec::new()).collect();
-    for (place, panel) in panels.into_iter().enumerate() {
-        columns[place % ACROSS].push(panel);
+    for (index, panel) in panels.into_iter().enumerate() {
+        columns[index % ACROSS].push(panel);
     }
     let title = format!("{}, seeds {}", table.algorithm, table.seeds);
     let x = format!("{}{scale}", table.setting);

@@ -14,7 +14,8 @@ use crate::{
 };
 
 pub(super) fn measure(args: &MeasureArgs, plan: &Plan, format: TableFormat) -> Result<Exit, Failure> {
-    let (entry, first) = (args.algorithm, Options::new(&run_args(args), args.seeds.from)?);
+    let entry = args.algorithm;
+    let first = Options::new(&run_args(args), args.seeds.from)?;
     let seeds = first_seeds(args);
     first.warn(&first.configured()?.0, &first.without_effect(&seeds), seeds.len());
     let options = |seed| first.with_seed(seed);

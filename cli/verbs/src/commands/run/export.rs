@@ -50,14 +50,15 @@ impl Exported {
         let mut longest = None;
         let outcome = Exporter::to(target).and_then(|mut exporter| {
             let delivery = exporter.deliver(spans, SystemTime::now())?;
-            let told = spans.waits().find(|wait| tells_of(summary, wait.title, wait.lasted));
-            longest = told.or_else(|| spans.longest_wait()).and_then(|wait| {
-                let (title, trace) = (wait.title.to_owned(), exporter.trace(wait.trace)?.to_string());
+            let reported_wait = spans.waits().find(|wait| tells_of(summary, wait.title, wait.lasted));
+            longest = reported_wait.or_else(|| spans.longest_wait()).and_then(|wait| {
+                let title = wait.title.to_owned();
+                let trace = exporter.trace(wait.trace)?.to_string();
                 Some(LongestWait { title, began: wait.began, lasted: wait.lasted, trace })
             });
             Ok(delivery)
         });
-        let first = spans.traces.first().map(|story| spans.services[story.spans[0].service].clone());
+        let first = spans.traces.first().map(|message| spans.services[message.spans[0].service].clone());
         Exported { endpoint: target.endpoint(), service: first, longest, outcome }
     }
 
@@ -70,15 +71,15 @@ impl Exported {
         match &self.outcome {
             Err(error) => eprintln!("error: --otlp: {error}"),
             Ok(Delivery { rejected, warnings, .. }) => {
-                let said = match warnings.join("; ") {
+                let reason = match warnings.join("; ") {
                     none if none.is_empty() => "no reason given".to_owned(),
-                    said => said,
+                    reason => reason,
                 };
                 match rejected {
                     0 if warnings.is_empty() => {}
-                    0 => eprintln!("warning: --otlp: {} says: {said}", self.endpoint),
+                    0 => eprintln!("warning: --otlp: {} says: {reason}", self.endpoint),
                     _ => eprintln!(
-                        "warning: --otlp: {} rejected {} spans: {said}",
+                        "warning: --otlp: {} rejected {} spans: {reason}",
                         self.endpoint,
                         grouped(*rejected)
                     ),

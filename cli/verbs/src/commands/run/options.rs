@@ -95,15 +95,18 @@ impl Options {
             return try_draw(subject, seed, faults, &Overrides { scenario: None, set: set.to_vec() });
         }
         let mut settings = Settings::new(self.lecture.clone().unwrap_or_else(|| self.usual(set)));
-        (settings.faults, settings.scenario) = (self.faults.clone(), scenario.cloned());
-        (settings.set, settings.is_lecture) = (set.to_vec(), self.lecture.is_some());
+        settings.faults = self.faults.clone();
+        settings.scenario = scenario.cloned();
+        settings.set = set.to_vec();
+        settings.is_lecture = self.lecture.is_some();
         settings.resolve(subject, seed)
     }
 
     /// Returns the defaults of a run. An algorithm's own defaults are made for its own faults and its own number of nodes. With others, the
     /// defaults are the common ones, a minute of faults, but the cluster does not shrink.
     fn usual(&self, set: &[Override]) -> RunDefaults {
-        let (own, common) = ((self.entry.usual)(), RunDefaults::default());
+        let own = (self.entry.usual)();
+        let common = RunDefaults::default();
         let nodes = set.iter().rfind(|(name, _)| name == "nodes").map(|(_, nodes)| nodes.trim().parse());
         let is_own =
             self.faults.is_none() && self.scenario.is_none() && nodes.is_none_or(|it| it == Ok(own.nodes));
@@ -118,7 +121,9 @@ impl Options {
 
     /// Warns of settings that have another effect than one may expect. `idle` has those that have none in this number of seeds.
     pub(crate) fn warn(&self, config: &Config, idle: &[Override], seeds: usize) {
-        let (subject, name, nodes) = (&self.entry.subject, self.entry.name(), config.nodes);
+        let subject = &self.entry.subject;
+        let name = self.entry.name();
+        let nodes = config.nodes;
         let is_given = |wanted: &str| self.set.iter().any(|(name, _)| name == wanted);
         let tolerance = (subject.tolerance)(&config.workload(), nodes);
         if is_given("nodes") && nodes.is_multiple_of(2) && tolerance.needed.is_none() && !self.swarm {
@@ -142,11 +147,12 @@ impl Options {
 
     /// Returns the command that repeats this run. It leaves out the flags without which the run is the same.
     pub(crate) fn command(&self) -> String {
-        let (mut short, run) = (self.clone(), self.configured().ok());
+        let mut short = self.clone();
+        let run = self.configured().ok();
         let is_the_same = |shorter: &Options| shorter.configured().ok() == run;
-        for place in (0..self.flags).rev() {
+        for index in (0..self.flags).rev() {
             let mut shorter = Options { flags: short.flags - 1, ..short.clone() };
-            shorter.set.remove(place);
+            shorter.set.remove(index);
             short = if is_the_same(&shorter) { shorter } else { short };
         }
         let shorter = Options { faults: None, ..short.clone() };

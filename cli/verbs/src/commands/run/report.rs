@@ -51,7 +51,8 @@ impl Report {
 
     /// Returns the exit code of the run itself, regardless of errors with its files.
     fn verdict(&self) -> Exit {
-        let (liveness, promise) = (&self.run.liveness, &self.run.promise.1);
+        let liveness = &self.run.liveness;
+        let promise = &self.run.promise.1;
         if self.run.violation.is_some() || liveness.is_stuck() || matches!(promise, Judged::Broken(_)) {
             Exit::Violated
         } else if self.config.has_stopped(&self.run.counts, self.run.end) {
@@ -136,7 +137,8 @@ impl Report {
         if is_violated {
             writeln!(out, "{BAD}seed {} violates a property{BAD:#}", self.options.seed)?;
             // Some classes of faults are on all the time, and others are injected by the scenario.
-            let (always, config) = (self.config.faults(), &self.config);
+            let always = self.config.faults();
+            let config = &self.config;
             let faults = Fault::WITH_WIPE
                 .into_iter()
                 .filter(|fault| always.contains(fault) || config.uses_fault(*fault));
@@ -207,9 +209,9 @@ impl Report {
         let [ok, failed, unknown] = [ok, failed, unknown].map(grouped);
         writeln!(out, "operations   {ok} ok, {failed} failed, {unknown} unknown")?;
         if let Some(Waits { half_ns, most_ns, all_ns }) = self.run.waits {
-            let [half, most, all] =
+            let [half, max, all] =
                 [half_ns, most_ns, all_ns].map(|ns| Duration::from_nanos(ns).as_secs_f64());
-            writeln!(out, "answers      median {half:.3} s, p99 {most:.3} s, max {all:.3} s")?;
+            writeln!(out, "answers      median {half:.3} s, p99 {max:.3} s, max {all:.3} s")?;
         }
         let sometimes = &self.run.sometimes;
         for (name, count) in sometimes.reached() {
@@ -231,7 +233,8 @@ impl Report {
             writeln!(out, "{name:<12} {} ({:.1})", file.path.display(), size(file.bytes))?;
         }
         if let Some((kept, of)) = self.recorded.filter(|(kept, of)| kept < of) {
-            let (kept, of) = (grouped(kept), grouped(of));
+            let kept = grouped(kept);
+            let of = grouped(of);
             writeln!(
                 out,
                 "{:<12} they have {kept} of {of} steps, around the main events; --whole keeps all",

@@ -26,7 +26,7 @@ pub(super) fn lines(run: &Run) -> Vec<Line> {
         let (holds, why) = match verdicts.get(property)? {
             Verdict::Holds => (Some(true), when_it_holds.to_owned()),
             Verdict::NotChecked(reason) => (None, format!("not checked: {reason}")),
-            Verdict::Violated(story) => (Some(false), story.clone()),
+            Verdict::Violated(message) => (Some(false), message.clone()),
             _ => return None,
         };
         Some(Line { name, holds, why })
@@ -36,7 +36,7 @@ pub(super) fn lines(run: &Run) -> Vec<Line> {
         false => line("liveness", LIVENESS, &run.after_the_heal),
     };
     let promise = match &run.promise {
-        (name, Judged::Broken(story)) => Some(Line { name, holds: Some(false), why: story.clone() }),
+        (name, Judged::Broken(message)) => Some(Line { name, holds: Some(false), why: message.clone() }),
         (name, Judged::Undecided(why)) => Some(Line { name, holds: None, why: why.clone() }),
         (name, Judged::Kept(how)) if promises_nothing(run) => {
             Some(Line { name, holds: Some(true), why: how.clone() })
@@ -62,12 +62,13 @@ pub(super) fn promises_nothing(run: &Run) -> bool {
 
 fn of_invariants(verdicts: &Verdicts) -> Line {
     let violated = verdicts.iter().find_map(|(name, verdict)| match verdict {
-        Verdict::Violated(story) => {
-            Some(format!("{}: {story}", synod_protocol::Violation::heading_of(name, story)))
+        Verdict::Violated(message) => {
+            Some(format!("{}: {message}", synod_protocol::Violation::heading_of(name, message)))
         }
         _ => None,
     });
-    let (holding, skipped) = (verdicts.holding(), verdicts.not_checked());
+    let holding = verdicts.holding();
+    let skipped = verdicts.not_checked();
     let (holds, why) = match (violated, &holding[..], &skipped[..]) {
         (Some(violation), ..) => (Some(false), violation),
         (None, [], []) => {

@@ -52,8 +52,8 @@ fn told_before(operation: Operation) -> Option<Operation> {
 fn told_amount(operation: Operation) -> Option<Operation> {
     match (&operation.op, &operation.returned) {
         (Op::Inc(amount), Some(Return { at, output: Output::Null })) => {
-            let told = Return { at: *at, output: Output::Value((*amount).into()) };
-            Some(Operation { op: Op::Inc(1), returned: Some(told), ..operation })
+            let reply = Return { at: *at, output: Output::Value((*amount).into()) };
+            Some(Operation { op: Op::Inc(1), returned: Some(reply), ..operation })
         }
         (Op::Inc(_) | Op::FetchAdd(_), Some(_)) => None,
         _ => Some(operation),

@@ -137,7 +137,9 @@ type Switch = Box<dyn Fn(&BTreeSet<Link>)>;
 impl Links {
     /// Starts the proxies, and has the nodes use them.
     pub(super) fn start(dir: &Path, launch: &mut Launch) -> Result<Links, Failure> {
-        let (plain, routed, path) = (dir.join(CONFIG), dir.join(ROUTED), dir.join(SOCKET));
+        let plain = dir.join(CONFIG);
+        let routed = dir.join(ROUTED);
+        let path = dir.join(SOCKET);
         if UnixStream::connect(&path).is_ok() {
             let dir = dir.display();
             return Err(Failure::environment(anyhow!(

@@ -41,7 +41,8 @@ struct Polled {
 }
 
 pub(super) fn check(calls: &[Call], findings: &mut Findings) {
-    let (mut logs, mut polls) = (BTreeMap::<String, Log>::new(), Vec::new());
+    let mut logs = BTreeMap::<String, Log>::new();
+    let mut polls = Vec::new();
     for (index, call) in calls.iter().enumerate() {
         if let Some(key) = call.request["key"].as_str() {
             let message = text(&call.request["msg"]);
@@ -246,10 +247,10 @@ fn check_committed(
         let Some(&(due, _)) = due else { continue };
         // A node may keep the latest commit instead of the highest, so any that can have come later excuses a lower offset.
         let is_later = |it: &Call| it.outcome == Outcome::Unknown || it.ended >= calls[due].began;
-        let least = begun.iter().filter(|(it, _)| is_later(&calls[*it])).map(|it| it.1).min().unwrap_or(0);
-        if integer(&offsets[key]).unwrap_or(0) < least {
+        let min = begun.iter().filter(|(it, _)| is_later(&calls[*it])).map(|it| it.1).min().unwrap_or(0);
+        if integer(&offsets[key]).unwrap_or(0) < min {
             let text =
-                || format!("offset {least} of log {key} was committed, and the list has {}", offsets[key]);
+                || format!("offset {min} of log {key} was committed, and the list has {}", offsets[key]);
             findings.doubt("lost commit", &[due, call], &text);
         }
     }

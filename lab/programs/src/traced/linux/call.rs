@@ -86,7 +86,8 @@ impl Traced {
         };
         let process = state.process;
         let memory = self.process(process)?.memory.clone();
-        let (number, arguments) = (orig_rax as i64, [rdi, rsi, rdx, r10, r8, r9]);
+        let number = orig_rax as i64;
+        let arguments = [rdi, rsi, rdx, r10, r8, r9];
         Ok(Call { thread, process, memory, number, arguments, progress, is_executed: false, registers })
     }
 
@@ -126,7 +127,8 @@ impl Traced {
         state.attempts.push(call.progress);
         state.is_at_call = !call.is_executed;
         if call.is_executed {
-            let (rip, rax) = (call.registers.rip - LENGTH_OF_SYSCALL_INSTRUCTION, call.registers.orig_rax);
+            let rip = call.registers.rip - LENGTH_OF_SYSCALL_INSTRUCTION;
+            let rax = call.registers.orig_rax;
             ptrace::setregs(call.thread, user_regs_struct { rip, rax, orig_rax: NO_CALL, ..call.registers })?;
         }
         Ok(())

@@ -68,11 +68,13 @@ fn patch(memory: &Memory, vdso: Range<u64>) -> nix::Result<()> {
 /// Lists the names and addresses in the table of dynamic symbols of the ELF file at `base`.
 fn symbols(memory: &Memory, base: u64) -> nix::Result<Vec<(Vec<u8>, u64)>> {
     const DYNAMIC_SYMBOLS: u32 = 11;
-    let (sections, count) = (base + memory.u64(base, 0x28)?, memory.u32(base, 0x3c)? & 0xffff);
+    let sections = base + memory.u64(base, 0x28)?;
+    let count = memory.u32(base, 0x3c)? & 0xffff;
     let section = |index: u32| sections + 64 * u64::from(index);
     let is_table = |&header: &u64| memory.u32(header, 4) == Ok(DYNAMIC_SYMBOLS);
     let table = (0..count).map(section).find(is_table).ok_or(Errno::ENOENT)?;
-    let (first, size) = (base + memory.u64(table, 24)?, memory.u64(table, 32)?);
+    let first = base + memory.u64(table, 24)?;
+    let size = memory.u64(table, 32)?;
     let names = base + memory.u64(section(memory.u32(table, 40)?), 24)?;
     let mut symbols = Vec::new();
     for symbol in (first..first + size).step_by(24) {

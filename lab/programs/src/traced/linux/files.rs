@@ -161,7 +161,8 @@ impl Traced {
 
     /// The holder of a lock may be another node, so a thread that waits for the lock asks again each millisecond.
     pub(super) fn lock_file(&mut self, call: &mut Call) -> Tracing<Next> {
-        let (operation, at_once) = (call.arguments[1], libc::LOCK_NB as u64);
+        let operation = call.arguments[1];
+        let at_once = libc::LOCK_NB as u64;
         let result = self.execute(call, call.number, call.with(1, operation | at_once))?;
         if result != error(Errno::EWOULDBLOCK) || operation & at_once != 0 {
             return Ok(Next::Answer(result));
@@ -188,7 +189,8 @@ impl Traced {
 
 /// Lists the addresses and lengths of the call's buffers.
 fn buffers(call: &Call) -> nix::Result<Vec<(u64, u64)>> {
-    let ([_, address, length, ..], memory) = (call.arguments, &call.memory);
+    let [_, address, length, ..] = call.arguments;
+    let memory = &call.memory;
     let (vector, count) = match call.number {
         libc::SYS_readv | libc::SYS_writev => (address, length),
         libc::SYS_recvmsg | libc::SYS_sendmsg => (memory.u64(address, 16)?, memory.u64(address, 24)?),

@@ -203,7 +203,8 @@ impl Traced {
         const NO_HANG: u64 = libc::WNOHANG as u64;
         const OFFSET_OF_PID_IN_SIGINFO: u64 = 16;
         let is_wait4 = call.number == libc::SYS_wait4;
-        let (index, info) = (if is_wait4 { 2 } else { 3 }, call.arguments[2]);
+        let index = if is_wait4 { 2 } else { 3 };
+        let info = call.arguments[2];
         let options = call.arguments[index];
         if options & NO_HANG != 0 {
             return Ok(Next::Poll);

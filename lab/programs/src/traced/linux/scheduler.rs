@@ -74,16 +74,18 @@ impl Traced {
     fn run(&mut self, thread: Pid) -> Tracing<()> {
         self.group.note_running(thread);
         let state = self.thread(thread)?;
-        let (process, is_at_call) = (state.process, mem::take(&mut state.is_at_call));
+        let process = state.process;
+        let is_at_call = mem::take(&mut state.is_at_call);
         state.attempts.iter_mut().for_each(|attempt| attempt.is_ready = false);
         let memory = self.process(process)?.memory.clone();
         self.show_clock(&memory);
         if is_at_call && !self.decide(thread)? {
             return Ok(());
         }
-        let (mut signal, mut calls) = (None, 0);
+        let mut signal = None;
+        let mut calls = 0;
         loop {
-            let goes_on = match self.resume(thread, signal.take())? {
+            let should_continue = match self.resume(thread, signal.take())? {
                 None => return self.after_death(process),
                 Some(WaitStatus::PtraceEvent(_, _, libc::PTRACE_EVENT_SECCOMP))
                     if calls == CALLS_IN_A_TURN =>
@@ -112,7 +114,7 @@ impl Traced {
                 }
                 Some(_) => true,
             };
-            if !goes_on {
+            if !should_continue {
                 return Ok(());
             }
         }
@@ -167,10 +169,11 @@ impl Traced {
         Ok(true)
     }
 
-    /// Makes at most `most` parked threads ready, the oldest first, and returns their number.
-    pub(super) fn wake(&mut self, most: usize, timed_out: bool, which: &dyn Fn(&Parked) -> bool) -> usize {
-        let (mut woken, mut index) = (0, 0);
-        while woken < most && index < self.parked.len() {
+    /// Makes at most `max` parked threads ready, the oldest first, and returns their number.
+    pub(super) fn wake(&mut self, max: usize, timed_out: bool, which: &dyn Fn(&Parked) -> bool) -> usize {
+        let mut woken = 0;
+        let mut index = 0;
+        while woken < max && index < self.parked.len() {
             if !which(&self.parked[index]) {
                 index += 1;
                 continue;

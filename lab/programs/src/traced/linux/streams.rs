@@ -61,7 +61,9 @@ pub(super) fn events_of(file: &impl AsFd, events: PollFlags) -> PollFlags {
 impl Streams {
     /// Also returns the program's ends of the pipes.
     pub(super) fn new(log: Option<&Path>) -> io::Result<(Streams, [Stdio; 3])> {
-        let (stdin, stdout, stderr) = (io::pipe()?, io::pipe()?, io::pipe()?);
+        let stdin = io::pipe()?;
+        let stdout = io::pipe()?;
+        let stderr = io::pipe()?;
         fcntl(&stdin.1, FcntlArg::F_SETFL(OFlag::O_NONBLOCK))?;
         let ends = [stdin.0.try_clone()?.into(), stdout.1.into(), stderr.1.into()];
         let keep = |stream, reader: PipeReader| {

@@ -34,7 +34,8 @@ impl Memory {
         if address == 0 {
             return Ok(None);
         }
-        let (seconds, fraction) = (self.u64(address, 0)?, self.u64(address, 8)?);
+        let seconds = self.u64(address, 0)?;
+        let fraction = self.u64(address, 8)?;
         if seconds.cast_signed() < 0 || fraction.cast_signed() < 0 {
             return Err(Errno::EINVAL);
         }
@@ -69,7 +70,8 @@ impl Traced {
     pub(super) fn tell_time(&mut self, call: &mut Call) -> Tracing<Next> {
         self.now = self.now.saturating_add(READING);
         self.show_clock(&call.memory);
-        let ([first, second, ..], seconds) = (call.arguments, self.now / SECOND);
+        let [first, second, ..] = call.arguments;
+        let seconds = self.now / SECOND;
         match call.number {
             libc::SYS_clock_gettime => call.memory.write_time(second, NANOS, self.now)?,
             libc::SYS_gettimeofday => call.memory.write_time(first, MICROS, self.now)?,
@@ -97,7 +99,7 @@ impl Traced {
     pub(super) fn futex(&mut self, call: &mut Call) -> Tracing<Next> {
         let [address, operation, value, timeout, ..] = call.arguments;
         let is_shared = |operation: u64| operation as i32 & libc::FUTEX_PRIVATE_FLAG == 0;
-        let most = match operation as i32 & libc::FUTEX_CMD_MASK {
+        let max = match operation as i32 & libc::FUTEX_CMD_MASK {
             command @ (libc::FUTEX_WAIT | libc::FUTEX_WAIT_BITSET) => {
                 if call.memory.u32(address, 0)? != value as u32 {
                     return Ok(Next::Answer(error(Errno::EAGAIN)));
@@ -111,7 +113,7 @@ impl Traced {
             libc::FUTEX_WAKE_BITSET | libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => usize::MAX,
             command => return unsupported(&format!("futex operation {command}")),
         };
-        let woken = self.wake(most, false, &|Parked { call: waiter, wait }| {
+        let woken = self.wake(max, false, &|Parked { call: waiter, wait }| {
             // Memory that `fork` has shared is at the same address in both processes.
             let is_near =
                 waiter.process == call.process || is_shared(operation) && is_shared(waiter.arguments[1]);

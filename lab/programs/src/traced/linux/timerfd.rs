@@ -57,14 +57,16 @@ impl Traced {
         let timer = Timer { identity: identity(&writer.metadata()?), writer, next: None, interval: 0 };
         // The flags of `timerfd_create` have the values of those of `open`.
         let flags = call.arguments[1] & (libc::O_NONBLOCK | libc::O_CLOEXEC) as u64;
-        let (arguments, path) = ([call.memory.scratch(), flags, 0, 0, 0, 0], timer.path() + "\0");
+        let arguments = [call.memory.scratch(), flags, 0, 0, 0, 0];
+        let path = timer.path() + "\0";
         let file = self.execute_with(call, libc::SYS_open, arguments, path.as_bytes())?;
         self.timers.push(timer);
         Ok(Next::Answer(file))
     }
 
     pub(super) fn set_or_get_timer(&mut self, call: &mut Call) -> Tracing<Next> {
-        let ([_, flags, new, old, ..], memory) = (call.arguments, &call.memory);
+        let [_, flags, new, old, ..] = call.arguments;
+        let memory = &call.memory;
         let Ok(file) = fs::metadata(self.path_in_proc(call, "fd")) else {
             return Ok(Next::Pass);
         };
@@ -78,7 +80,8 @@ impl Traced {
             let next = self.deadline(value, flags as i32 & libc::TFD_TIMER_ABSTIME != 0);
             let timer = &mut self.timers[index];
             timer.take_unread()?;
-            (timer.next, timer.interval) = (next, interval);
+            timer.next = next;
+            timer.interval = interval;
         }
         if old != 0 {
             memory.write_time(old, NANOS, interval)?;

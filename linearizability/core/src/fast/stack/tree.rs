@@ -35,21 +35,21 @@ impl<'a> Tree<'a> {
     pub(super) fn new(lives: &'a [Life]) -> Self {
         let size = lives.len().next_power_of_two();
         let mut tree = Tree { lives, size, nodes: vec![GONE; 2 * size] };
-        for (place, life) in lives.iter().enumerate() {
-            tree.nodes[size + place] = Node {
+        for (index, incarnation) in lives.iter().enumerate() {
+            tree.nodes[size + index] = Node {
                 any: true,
                 covers: 0,
                 added: 0,
-                first_push_call: life.put_call,
-                last_pop_call: life.take_call,
-                last_pop_return: life.take_return,
+                first_push_call: incarnation.put_call,
+                last_pop_call: incarnation.take_call,
+                last_pop_return: incarnation.take_return,
             };
         }
         for node in (1..size).rev() {
             tree.pull(node);
         }
-        for place in 0..lives.len() {
-            tree.cover(place, true);
+        for index in 0..lives.len() {
+            tree.cover(index, true);
         }
         tree
     }
@@ -72,9 +72,9 @@ impl<'a> Tree<'a> {
         })
     }
 
-    pub(super) fn remove(&mut self, place: usize) {
-        self.cover(place, false);
-        let mut node = self.size + place;
+    pub(super) fn remove(&mut self, index: usize) {
+        self.cover(index, false);
+        let mut node = self.size + index;
         self.nodes[node] = GONE;
         while node > 1 {
             node /= 2;
@@ -84,14 +84,15 @@ impl<'a> Tree<'a> {
 
     /// Returns the operations of all values left in a range.
     pub(super) fn core(&self, start: usize, end: usize) -> Vec<u32> {
-        let left = (start..end).filter(|place| self.nodes[self.size + place].any);
-        left.flat_map(|place| self.lives[place].operations()).collect()
+        let left = (start..end).filter(|index| self.nodes[self.size + index].any);
+        left.flat_map(|index| self.lives[index].operations()).collect()
     }
 
     /// Returns the first return of a push, and the last call of a pop.
     fn bounds(&self, start: usize, end: usize) -> Option<(u64, u64)> {
         let first = self.first(start, end)?;
-        let (mut low, mut high) = (start + self.size, end + self.size);
+        let mut low = start + self.size;
+        let mut high = end + self.size;
         let mut last_call = 0;
         while low < high {
             if low % 2 == 1 {
@@ -102,7 +103,8 @@ impl<'a> Tree<'a> {
                 high -= 1;
                 last_call = last_call.max(self.nodes[high].last_pop_call);
             }
-            (low, high) = (low / 2, high / 2);
+            low = low / 2;
+            high = high / 2;
         }
         Some((self.lives[first].put_return, last_call))
     }
@@ -140,17 +142,18 @@ impl<'a> Tree<'a> {
         if node >= self.size {
             return Some(node - self.size);
         }
-        let (middle, above) = (usize::midpoint(low, high), above + here.added);
+        let middle = usize::midpoint(low, high);
+        let above = above + here.added;
         self.find_uncovered(2 * node, (low, middle), range, above)
             .or_else(|| self.find_uncovered(2 * node + 1, (middle, high), range, above))
     }
 
     /// Adds a value's interval to the moments within it, or takes it away. Of values whose pushes returned at
     /// one moment, the earlier ones cover the later ones: nothing can be split between them.
-    fn cover(&mut self, place: usize, add: bool) {
-        let pop_call = self.lives[place].take_call;
-        let end = self.lives.partition_point(|life| life.put_return < pop_call);
-        self.change(1, (0, self.size), (place + 1, end), add);
+    fn cover(&mut self, index: usize, add: bool) {
+        let pop_call = self.lives[index].take_call;
+        let end = self.lives.partition_point(|incarnation| incarnation.put_return < pop_call);
+        self.change(1, (0, self.size), (index + 1, end), add);
     }
 
     fn change(&mut self, node: usize, (low, high): (usize, usize), range: (usize, usize), add: bool) {
@@ -174,7 +177,8 @@ impl<'a> Tree<'a> {
     }
 
     fn pull(&mut self, node: usize) {
-        let (left, right) = (self.nodes[2 * node], self.nodes[2 * node + 1]);
+        let left = self.nodes[2 * node];
+        let right = self.nodes[2 * node + 1];
         let added = self.nodes[node].added;
         let any = left.any || right.any;
         self.nodes[node] = Node {

@@ -72,7 +72,8 @@ fn removable(history: &History, kept: &[usize]) -> Vec<Vec<usize>> {
     let mut tangled = BTreeSet::new();
     for &number in kept {
         let packed = &history.packed()[number];
-        let (key, class) = (packed.key, packed.class);
+        let key = packed.key;
+        let class = packed.class;
         let is_element = matches!(class.function, Function::Add | Function::Remove | Function::Contains);
         let element = if is_element { class.arguments[0] } else { Symbol::NONE };
         objects.entry((key, element)).or_default().push(number);

@@ -102,11 +102,11 @@ impl<'a> Layout<'a> {
         let mut places = FastMap::<u64, usize>::default();
         let mut clients: Vec<Vec<Call>> = Vec::new();
         for CustomOp { number, span, object, class } in in_turn {
-            let place = *places.entry(span.client).or_insert(clients.len());
-            if place == clients.len() {
+            let index = *places.entry(span.client).or_insert(clients.len());
+            if index == clients.len() {
                 clients.push(Vec::new());
             }
-            clients[place].push(Call {
+            clients[index].push(Call {
                 number,
                 object,
                 class,
@@ -126,7 +126,8 @@ impl<'a> Layout<'a> {
         let mut leader = (0..self.objects.len() as u32).collect::<Vec<_>>();
         for calls in &self.clients {
             for pair in calls.windows(2) {
-                let (one, other) = (find(&mut leader, pair[0].object), find(&mut leader, pair[1].object));
+                let one = find(&mut leader, pair[0].object);
+                let other = find(&mut leader, pair[1].object);
                 leader[one as usize] = other;
             }
         }
@@ -134,15 +135,15 @@ impl<'a> Layout<'a> {
         let mut parts = Vec::new();
         for (client, calls) in (0..).zip(&self.clients) {
             let Some(first) = calls.first() else { continue };
-            let place = *places.entry(find(&mut leader, first.object)).or_insert_with(|| {
+            let index = *places.entry(find(&mut leader, first.object)).or_insert_with(|| {
                 parts.push(Part { clients: Vec::new(), objects: Vec::new() });
                 parts.len() - 1
             });
-            parts[place].clients.push(client);
+            parts[index].clients.push(client);
         }
         for object in 0..self.objects.len() as u32 {
-            if let Some(&place) = places.get(&find(&mut leader, object)) {
-                parts[place].objects.push(object);
+            if let Some(&index) = places.get(&find(&mut leader, object)) {
+                parts[index].objects.push(object);
             }
         }
         parts

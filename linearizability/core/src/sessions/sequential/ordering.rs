@@ -99,7 +99,9 @@ impl<'a> Ordering<'a> {
             if let Some(last) = frame.next.checked_sub(1) {
                 placed[frame.writers[last]] -= 1;
             }
-            let (changed, key, listed) = (frame.changed, frame.key, frame.listed);
+            let changed = frame.changed;
+            let key = frame.key;
+            let listed = frame.listed;
             let writer = frame.writers.get(frame.next).copied();
             if let Some(writer) = writer {
                 placed[writer] += 1;
@@ -196,7 +198,8 @@ impl<'a> Ordering<'a> {
                 self.pairs.clear();
                 return Err(Stop::Contradiction);
             }
-            let (one, other) = (*self.facts.get(from), *self.facts.get(to));
+            let one = *self.facts.get(from);
+            let other = *self.facts.get(to);
             let mut past = self.row(Past, from).to_vec();
             past[one.client as usize] = one.place + 1;
             let mut future = self.row(Future, to).to_vec();

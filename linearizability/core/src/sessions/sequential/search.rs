@@ -104,8 +104,11 @@ impl<'a> Search<'a> {
         }
         while self.steps < end {
             let Some(frame) = self.frames.last_mut() else { return Outcome::Exhausted };
-            let (done, place, branch) = (frame.done, frame.next, frame.branch);
-            (frame.next, frame.branch) = (place + 1, 0);
+            let done = frame.done;
+            let place = frame.next;
+            let branch = frame.branch;
+            frame.next = place + 1;
+            frame.branch = 0;
             self.steps += 1;
             match self.candidates.get(place) {
                 None => {
@@ -120,7 +123,8 @@ impl<'a> Search<'a> {
                     if let Some((state, more)) = self.step(&call, branch) {
                         if more == More::Yes {
                             let frame = self.frames.last_mut().expect("it has a candidate");
-                            (frame.next, frame.branch) = (place, branch + 1);
+                            frame.next = place;
+                            frame.branch = branch + 1;
                         }
                         self.go(client, &call, state);
                         if self.enter() {
@@ -246,8 +250,8 @@ impl<'a> Search<'a> {
     fn go(&mut self, client: u32, call: &Call, next: u32) {
         let object = self.place_of[call.object as usize];
         let writes = !self.is_read_only(call);
-        let place = self.state_of(object);
-        let state = std::mem::replace(&mut self.configuration[place], next);
+        let index = self.state_of(object);
+        let state = std::mem::replace(&mut self.configuration[index], next);
         self.configuration[client as usize] += 1;
         self.required -= usize::from(!call.is_optional);
         let mut current = NONE;
@@ -270,8 +274,8 @@ impl<'a> Search<'a> {
         self.configuration[client as usize] -= 1;
         let call = self.next(client).expect("it took place");
         let object = self.place_of[call.object as usize];
-        let place = self.state_of(object);
-        self.configuration[place] = state;
+        let index = self.state_of(object);
+        self.configuration[index] = state;
         self.required += usize::from(!call.is_optional);
         if let (Some(progress), Some(known)) = (&mut self.known, self.layout.known) {
             progress.current[object as usize] = current;

@@ -23,7 +23,8 @@ fn history(seed: u64) -> History {
     let reads = (0..operations.len()).filter(reads).collect::<Vec<_>>();
     if seed.is_multiple_of(2) && !reads.is_empty() {
         let mut pick = || reads[random.below(reads.len() as u64) as usize];
-        let (one, other) = (pick(), pick());
+        let one = pick();
+        let other = pick();
         if operations[one].key == operations[other].key {
             let mut end = operations[one].returned.clone();
             if let (Some(one), Some(other)) = (&mut end, &mut operations[other].returned) {

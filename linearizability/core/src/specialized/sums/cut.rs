@@ -41,7 +41,8 @@ pub(super) type Arrival = (Cut, Vec<u32>);
 impl Cut {
     pub(super) fn start(ledger: &Ledger) -> Arrival {
         let at = Position { next: 0, open: Vec::new(), balances: ledger.start.clone() };
-        let (mut cut, mut order) = (Cut { at, used: vec![0; ledger.unanswered.len()].into() }, Vec::new());
+        let mut cut = Cut { at, used: vec![0; ledger.unanswered.len()].into() };
+        let mut order = Vec::new();
         cut.settle(ledger, true, &mut order);
         (cut, order)
     }
@@ -126,7 +127,8 @@ impl Cut {
     ) -> Option<()> {
         let unanswered =
             leap.changes.iter().copied().filter(|&it| ledger.get(it).returned == NEVER).collect::<Vec<_>>();
-        let (mut order, mut failed) = (Vec::new(), FastSet::default());
+        let mut order = Vec::new();
+        let mut failed = FastSet::default();
         // Each step of the path has its cut, the length of the order there, and how many candidates were tried.
         let mut path = vec![(self.clone(), 0, 0)];
         loop {

@@ -112,7 +112,8 @@ impl Ledger {
 
     fn new(entries: Vec<Entry>, start: Option<Balances>) -> Self {
         let mut kinds = BTreeMap::<Change, Vec<u32>>::new();
-        let (mut is_counter, mut only_grows) = (start.as_ref().is_some_and(|start| start.len() == 1), true);
+        let mut is_counter = start.as_ref().is_some_and(|start| start.len() == 1);
+        let mut only_grows = true;
         for (number, entry) in (0..).zip(&entries) {
             match entry.effect {
                 Effect::Change(change) => {
@@ -126,11 +127,11 @@ impl Ledger {
             }
         }
         let mut due_read = vec![None; entries.len() + 1];
-        for (place, entry) in entries.iter().enumerate().rev() {
-            let own = matches!(entry.effect, Effect::Read { .. }).then_some(place as u32);
-            due_read[place] = own
+        for (index, entry) in entries.iter().enumerate().rev() {
+            let own = matches!(entry.effect, Effect::Read { .. }).then_some(index as u32);
+            due_read[index] = own
                 .into_iter()
-                .chain(due_read[place + 1])
+                .chain(due_read[index + 1])
                 .min_by_key(|&read| entries[read as usize].returned);
         }
         let unanswered = kinds.into_iter().collect();
@@ -163,19 +164,20 @@ impl Ledger {
     /// Returns the first read of a growing counter that found more than all increments so far, or less than an earlier read; and that
     /// earlier read.
     pub(super) fn out_of_range(&self, events: &[Event]) -> Option<(u32, Option<u32>)> {
-        let mut most = self.start.as_ref().filter(|_| self.only_grows)?[0];
-        let (mut greatest, mut too_low) = (None, BTreeMap::new());
+        let mut max = self.start.as_ref().filter(|_| self.only_grows)?[0];
+        let mut greatest = None;
+        let mut too_low = BTreeMap::new();
         for &event in events {
             let (Event::Call(number) | Event::Return(number)) = event;
             match (event, &self.get(number).effect) {
-                (Event::Call(_), Effect::Change(change)) => most += change.amount,
+                (Event::Call(_), Effect::Change(change)) => max += change.amount,
                 (Event::Call(_), Effect::Read { found, adds }) => {
-                    most += adds;
+                    max += adds;
                     too_low.extend(
                         greatest.filter(|&(sum, _)| sum > found[0]).map(|(_, earlier)| (number, earlier)),
                     );
                 }
-                (_, Effect::Read { found, .. }) if found[0] > most || too_low.contains_key(&number) => {
+                (_, Effect::Read { found, .. }) if found[0] > max || too_low.contains_key(&number) => {
                     return Some((number, too_low.get(&number).copied()));
                 }
                 (_, Effect::Read { found, adds }) => greatest = greatest.max(Some((found[0] + adds, number))),
@@ -195,7 +197,8 @@ impl Ledger {
     /// so the excerpt has an order if the whole has one.
     pub(super) fn excerpt(&self, last: u32, length: u32) -> Option<Ledger> {
         let read = self.read_before(last, length)?;
-        let (first, end) = (self.get(read), self.get(last).returned);
+        let first = self.get(read);
+        let end = self.get(last).returned;
         let called = self.entries.iter().take_while(|entry| entry.call <= end);
         let entries = called
             .filter(|entry| entry.returned >= first.call && entry.local != first.local)
@@ -215,8 +218,8 @@ impl Ledger {
 /// `is_strict`: no account is ever overdrawn, whether or not a transfer says that it was covered.
 fn effect(operations: Operations<'_>, packed: &Packed, accounts: usize, is_strict: bool) -> Option<Effect> {
     let interner = operations.history.interner();
-    let number = |symbol: Symbol, most: u64| match interner.value(symbol) {
-        Some(Value::Number(number)) if number.unsigned_abs() < most => Some(number),
+    let number = |symbol: Symbol, max: u64| match interner.value(symbol) {
+        Some(Value::Number(number)) if number.unsigned_abs() < max => Some(number),
         _ => None,
     };
     let [first, second, third] = packed.class.arguments;
@@ -230,13 +233,16 @@ fn effect(operations: Operations<'_>, packed: &Packed, accounts: usize, is_stric
         (Function::Inc | Function::FetchAdd, Answer::Open | Answer::Value(Symbol::NONE)) => {
             Some(Effect::Change(Change::increment(number(first, MAX_AMOUNT)?)))
         }
-        (function @ (Function::Inc | Function::FetchAdd), Answer::Value(told)) => {
-            let (adds, told) = (number(first, MAX_AMOUNT)?, number(told, MAX_BALANCE)?);
-            read([if function == Function::Inc { told - adds } else { told }].into(), adds)
+        (function @ (Function::Inc | Function::FetchAdd), Answer::Value(reported)) => {
+            let adds = number(first, MAX_AMOUNT)?;
+            let reported = number(reported, MAX_BALANCE)?;
+            read([if function == Function::Inc { reported - adds } else { reported }].into(), adds)
         }
         (Function::Transfer, answer @ (Answer::Open | Answer::Bool(_) | Answer::Value(Symbol::NONE))) => {
             let account = |symbol| usize::try_from(number(symbol, accounts as u64)?).ok();
-            let (from, to, amount) = (account(first)?, account(second)?, number(third, MAX_AMOUNT)?);
+            let from = account(first)?;
+            let to = account(second)?;
+            let amount = number(third, MAX_AMOUNT)?;
             let needs_cover = is_strict || answer == Answer::Bool(true);
             Some(if answer == Answer::Bool(false) {
                 Effect::Test { account: from, amount, is_covered: false }

@@ -66,11 +66,11 @@ fn sort(groups: &mut [Group<'_>], accounts: usize) {
     let mut sorted = 0;
     while let Some(next) = (0..accounts).filter(|&it| degrees[it] > 0).min_by_key(|&it| degrees[it]) {
         let unsorted = sorted..groups.len();
-        for place in unsorted {
-            let change = groups[place].change;
+        for index in unsorted {
+            let change = groups[index].change;
             if change.to == next || change.from == Some(next) {
                 change.parts().for_each(|(account, _)| degrees[account] -= 1);
-                groups.swap(sorted, place);
+                groups.swap(sorted, index);
                 sorted += 1;
             }
         }
@@ -98,9 +98,10 @@ impl Solver<'_> {
             };
         };
         self.fuel.burn(1)?;
-        let (all, answered) = (group.len(), group.answered.len());
-        let (mut least, mut most) =
-            (0, answered + group.unanswered.len().min(self.unanswered.end() - unanswered));
+        let all = group.len();
+        let answered = group.answered.len();
+        let mut min = 0;
+        let mut max = answered + group.unanswered.len().min(self.unanswered.end() - unanswered);
         for (account, amount) in group.change.parts() {
             let Some(&(above, below)) = self.room.get(account) else { continue };
             let (to_take, to_leave) = if amount > 0 { (above, below) } else { (below, above) };
@@ -110,11 +111,13 @@ impl Solver<'_> {
                 size if room < size => 0,
                 size => (room / size) as usize,
             };
-            (least, most) = (least.max(all - fitting(to_leave)), most.min(fitting(to_take)));
+            min = min.max(all - fitting(to_leave));
+            max = max.min(fitting(to_take));
         }
         let before = self.chosen.len();
-        for count in least..most + 1 {
-            let (taken, left) = (count as i64, (all - count) as i64);
+        for count in min..max + 1 {
+            let taken = count as i64;
+            let left = (all - count) as i64;
             self.chosen.extend(group.answered.iter().chain(group.unanswered).take(count));
             self.narrow(group.change, taken, left);
             self.decide(rest, unanswered + count.saturating_sub(answered))?;

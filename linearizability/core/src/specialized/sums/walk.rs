@@ -91,7 +91,8 @@ struct Span {
 
 impl Walk {
     pub(super) fn new(ledger: Ledger) -> Self {
-        let (start, bytes) = (Cut::start(&ledger), 2 * size_of_val(&ledger.entries[..]));
+        let start = Cut::start(&ledger);
+        let bytes = 2 * size_of_val(&ledger.entries[..]);
         let mut walk = Walk {
             ledger,
             frames: BTreeMap::new(),
@@ -142,11 +143,11 @@ impl Walk {
 
     /// Returns the operations that lead to the cut at this place of `orders`.
     fn order(&self, last: usize) -> Vec<u32> {
-        let places = std::iter::successors(Some(last), |&place| self.orders[place].0).collect::<Vec<_>>();
+        let places = std::iter::successors(Some(last), |&index| self.orders[index].0).collect::<Vec<_>>();
         places
             .iter()
             .rev()
-            .flat_map(|&place| &self.orders[place].1)
+            .flat_map(|&index| &self.orders[index].1)
             .map(|&number| self.ledger.get(number).local)
             .collect()
     }
@@ -174,8 +175,8 @@ impl Walk {
     /// by then. If no read is left, the list holds `None`, which stands for the end of the history.
     fn next_reads(&mut self, cut: &Cut) -> (Vec<Option<u32>>, u64) {
         let ledger = &self.ledger;
-        let (is_read, returned) =
-            (|it: &u32| ledger.found(*it).is_some(), |it: &u32| ledger.get(*it).returned);
+        let is_read = |it: &u32| ledger.found(*it).is_some();
+        let returned = |it: &u32| ledger.get(*it).returned;
         let open = cut.at.open.iter().copied().filter(is_read);
         let Some(due) = open.chain(ledger.due_read[cut.at.next as usize]).min_by_key(returned) else {
             let last = cut.left(ledger, NEVER).max_by_key(returned).expect("the walk is not at its end");
@@ -208,7 +209,8 @@ impl Walk {
             reads = vec![reads[frame.read - 1]];
         }
         for &read in &reads {
-            let (ledger, before) = (&self.ledger, leaps.len());
+            let ledger = &self.ledger;
+            let before = leaps.len();
             for span in self.spans(cut, read, until) {
                 self.choices(cut, read, span, ROUNDS[round].clone(), fuel, &mut |mut changes| {
                     changes.sort_unstable();
@@ -245,7 +247,8 @@ impl Walk {
 
     /// Returns whether the changes that are left may add up to what a read found, now or after other reads.
     fn may_reach(&self, cut: &Cut, read: u32, fuel: &mut Fuel) -> bool {
-        let (from, until) = (self.ledger.get(read).call, self.ledger.get(read).returned);
+        let from = self.ledger.get(read).call;
+        let until = self.ledger.get(read).returned;
         let span = Span { from, until, symmetric: until };
         let mut share = Fuel(fuel.0 / 64);
         fuel.0 -= share.0;
@@ -272,7 +275,8 @@ impl Walk {
         let ends = read.and_then(|read| ledger.found(read)).zip(cut.at.balances.as_ref());
         let mut difference =
             ends.map(|(to, from)| to.iter().zip(&**from).map(|(to, from)| to - from).collect::<Vec<_>>());
-        let (mut certain, mut optional) = (Vec::new(), Vec::new());
+        let mut certain = Vec::new();
+        let mut optional = Vec::new();
         for number in cut.left(ledger, span.until) {
             let entry = ledger.get(number);
             let Effect::Change(change) = entry.effect else { continue };
@@ -291,7 +295,8 @@ impl Walk {
         fuel.burn(certain.len())?;
         optional.sort_unstable();
         let numbers = optional.iter().map(|(.., number)| *number).collect::<Vec<_>>();
-        let (mut groups, mut rest) = (Vec::new(), &numbers[..]);
+        let mut groups = Vec::new();
+        let mut rest = &numbers[..];
         for alike in optional.chunk_by(|one, other| one.0 == other.0) {
             let ((change, _), ..) = alike[0];
             groups.push(Group { change, answered: &rest[..alike.len()], unanswered: &[] });

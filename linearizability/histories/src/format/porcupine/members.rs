@@ -161,7 +161,8 @@ impl<'a> Members<'a> {
 
     fn refuse_others(&self, builder: &HistoryBuilder) -> Result<(), HistoryError> {
         let is_harmless = |(name, member): &(Edn, Edn)| {
-            let (name, text) = (name.text(), member.text());
+            let name = name.text();
+            let text = member.text();
             builder.declared().is_some_and(|declared| declared.declares(&name))
                 || is_blank(&text)
                 || LABELS.contains(&&*letters(&name))
@@ -174,7 +175,8 @@ impl<'a> Members<'a> {
     }
 
     fn op(&mut self, is_lab: bool) -> Result<(Option<Value>, Op), HistoryError> {
-        let (line, input) = (self.line, self.form);
+        let line = self.line;
+        let input = self.form;
         let bad = |reason| HistoryError::Log { line, reason };
         let word = match self.take(NAME) {
             Some(Edn::Scalar(Value::Number(0))) | None if is_lab => Some("get"),
@@ -196,7 +198,7 @@ impl<'a> Members<'a> {
             function => function,
         };
         let mut arguments: Arguments = [None, None, None];
-        for (place, (field, kind)) in function.arguments().iter().enumerate() {
+        for (index, (field, kind)) in function.arguments().iter().enumerate() {
             let mut given = self.mark(member(input, field));
             if function.counts() && given.is_none() {
                 let value = self.mark(member(input, "value"));
@@ -207,7 +209,7 @@ impl<'a> Members<'a> {
                 _ => Some(if function.counts() { 1.into() } else { "".into() }),
             };
             let value = given.map_or_else(absent, Edn::value).filter(|value| kind.admits(value));
-            arguments[place] = Some(value.ok_or_else(|| {
+            arguments[index] = Some(value.ok_or_else(|| {
                 let capital = field[..1].to_uppercase() + &field[1..];
                 bad(format!(
                     "`{capital}` of `{}` must be {}, not {}",
@@ -241,7 +243,7 @@ impl<'a> Members<'a> {
         if let Some(other) = [ok, found].into_iter().flatten().find(|flag| !matches!(flag, Edn::Bool(_))) {
             return Err(self.unjudged(other));
         }
-        let said = value.filter(|value| !is_blank(&value.text()));
+        let word = value.filter(|value| !is_blank(&value.text()));
         let is_denied = |flag: &&Edn, names: &[&'static str]| {
             **flag == Edn::Bool(false) && habits.flags.contains(&(function, names[0]))
         };
@@ -255,7 +257,7 @@ impl<'a> Members<'a> {
                 if function == Function::Contains { found.or(ok) } else { ok.or(found) }.filter(is_meant);
             let is_done = flag.map(|flag| *flag == Edn::Bool(true));
             let has_number = matches!(function, Function::Acquire | Function::Add);
-            return Ok(match (value, said, is_done) {
+            return Ok(match (value, word, is_done) {
                 (Some(Edn::Bool(done)), ..) if found.is_none() => {
                     Output::Bool(*done && is_done != Some(false))
                 }
@@ -267,14 +269,15 @@ impl<'a> Members<'a> {
             });
         }
         if let Some(flag) = denied {
-            if !function.finds_values() || said.is_some() {
+            if !function.finds_values() || word.is_some() {
                 return Err(self.unjudged(flag));
             }
             builder
                 .remark(format!("`{}` of false counts as no value, and not as a failure", self.name(flag)));
         }
         if let Some(flag) = ok.filter(|flag| function.is_silent() && **flag == Edn::Bool(false)) {
-            let (flag, function) = (self.name(flag), function.name());
+            let flag = self.name(flag);
+            let function = function.name();
             builder.remark(format!(
                 "`{flag}` is true for no `{function}`, so false does not count as a failure"
             ));
@@ -296,7 +299,7 @@ impl<'a> Members<'a> {
                 Output::from(value.value())
             }
             Edn::Bool(false) => Output::Bool(false),
-            _ => Output::from(said.and_then(Edn::value)),
+            _ => Output::from(word.and_then(Edn::value)),
         })
     }
 
@@ -309,7 +312,9 @@ impl<'a> Members<'a> {
                 "ErrNoKey" => Output::Value(0.into()),
                 "ErrMaybe" => Output::Null,
                 _ => {
-                    self.mark(version.filter(|told| told.value() == asked.checked_add(1).map(Value::from)));
+                    self.mark(
+                        version.filter(|reported| reported.value() == asked.checked_add(1).map(Value::from)),
+                    );
                     Output::Bool(true)
                 }
             },

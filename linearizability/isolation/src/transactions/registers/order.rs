@@ -168,7 +168,8 @@ impl<'a> Precedence<'a> {
     /// Orders the readers of a register's initial value before all its writers.
     fn add_first_reads(&mut self, key: u32) {
         let register = &self.registers.keys[key as usize];
-        let (readers, versions) = (&register.first_readers, &register.versions);
+        let readers = &register.first_readers;
+        let versions = &register.versions;
         let writes = |reader: u32| versions.binary_search_by_key(&reader, |version| version.writer).is_ok();
         let junction = self.junction();
         for version in versions {
@@ -237,7 +238,8 @@ impl<'a> Precedence<'a> {
     fn put(&mut self, Pair { key, versions: [one, other] }: Pair, is_first: bool) {
         let (earlier, later) = if is_first { (one, other) } else { (other, one) };
         let versions = &self.registers.keys[key as usize].versions;
-        let (earlier, later) = (&versions[earlier as usize], versions[later as usize].writer);
+        let earlier = &versions[earlier as usize];
+        let later = versions[later as usize].writer;
         self.add(earlier.writer, later, Kinds::WW, key);
         for &reader in earlier.readers.iter().filter(|&&reader| reader != later) {
             self.add(reader, later, Kinds::RW, key);
@@ -332,7 +334,8 @@ impl<'a> Precedence<'a> {
         let [one, other] = versions;
         let (earlier, later) = if is_first { (one, other) } else { (other, one) };
         let versions = &self.registers.keys[key as usize].versions;
-        let (earlier, later) = (&versions[earlier as usize], versions[later as usize].writer);
+        let earlier = &versions[earlier as usize];
+        let later = versions[later as usize].writer;
         let readers = earlier.readers.iter().filter(|&&reader| reader != later);
         reach.leads(later, earlier.writer)
             || reach.leads(later, self.second(earlier.writer))
@@ -396,9 +399,9 @@ impl<'a> Precedence<'a> {
 
     fn told(&self, walk: &[(u32, Arc)], is_shortest: bool) -> Anomaly {
         let kinds = walk.iter().map(|(from, arc)| (*from, arc.kind)).collect();
-        let next = |place: usize| walk[(place + 1) % walk.len()].0;
-        let told = walk.iter().enumerate().map(|(place, (from, arc))| self.edge(*from, next(place), *arc));
-        let (cycle, explanation): (Vec<Edge>, Vec<String>) = told.unzip();
+        let next = |index: usize| walk[(index + 1) % walk.len()].0;
+        let steps = walk.iter().enumerate().map(|(index, (from, arc))| self.edge(*from, next(index), *arc));
+        let (cycle, explanation): (Vec<Edge>, Vec<String>) = steps.unzip();
         let anomaly = Anomaly::cycle(kind_of(&kinds), cycle, is_shortest);
         Anomaly { explanation, ..anomaly }
     }
@@ -406,34 +409,35 @@ impl<'a> Precedence<'a> {
     fn edge(&self, from: u32, to: u32, arc: Arc) -> (Edge, String) {
         let register = &self.registers.keys[arc.key as usize];
         let version = |transaction: u32| {
-            let place = register.versions.binary_search_by_key(&transaction, |version| version.writer);
-            place.ok().map(|place| register.versions[place].value.clone())
+            let index = register.versions.binary_search_by_key(&transaction, |version| version.writer);
+            index.ok().map(|index| register.versions[index].value.clone())
         };
-        let (name, key) = (Name(register.name), register.name.clone());
+        let name = Name(register.name);
+        let key = register.name.clone();
         let read = || {
             let seen = register.versions.iter().find(|version| version.readers.contains(&from));
             seen.map(|version| version.value.clone())
         };
         let transactions = self.registers.history.transactions();
-        let (dependency, told) = match (arc.kind, version(from), version(to)) {
+        let (dependency, text) = match (arc.kind, version(from), version(to)) {
             (Kinds::WW, Some(before), Some(after)) => {
-                let told = format!(
+                let text = format!(
                     "T{from} wrote {} to {name} before T{to} wrote {}; the opposite order also gives a cycle",
                     Held(Some(&before)),
                     Held(Some(&after)),
                 );
-                (Dependency::WriteWrite { key, before, after }, told)
+                (Dependency::WriteWrite { key, before, after }, text)
             }
             (Kinds::WR, Some(value), _) => {
-                let told = format!("T{from} wrote {} to {name}, and T{to} read it", Held(Some(&value)));
-                (Dependency::WriteRead { key, value }, told)
+                let text = format!("T{from} wrote {} to {name}, and T{to} read it", Held(Some(&value)));
+                (Dependency::WriteRead { key, value }, text)
             }
             (Kinds::RW, _, Some(value)) => {
                 let read = read();
                 let shown = Held(read.as_ref());
-                let told =
+                let text =
                     format!("T{from} read {name} as {shown} before T{to} wrote {}", Held(Some(&value)));
-                (Dependency::ReadWrite { key, read: read.into_iter().collect(), value }, told)
+                (Dependency::ReadWrite { key, read: read.into_iter().collect(), value }, text)
             }
             (Kinds::SESSION, ..) => {
                 let client = transactions[to as usize].client;
@@ -442,11 +446,11 @@ impl<'a> Precedence<'a> {
             _ => {
                 let returned = transactions[from as usize].returned.unwrap_or(u64::MAX);
                 let called = transactions[to as usize].call;
-                let told = format!("T{from} had returned at {returned} before T{to} was called at {called}");
-                (Dependency::RealTime { returned, called }, told)
+                let text = format!("T{from} had returned at {returned} before T{to} was called at {called}");
+                (Dependency::RealTime { returned, called }, text)
             }
         };
-        (Edge { from: from as usize, to: to as usize, dependency }, told)
+        (Edge { from: from as usize, to: to as usize, dependency }, text)
     }
 }
 

@@ -66,12 +66,13 @@ impl<'h> Registers<'h> {
         let took = |each: &Transaction| Some(each.returned?.saturating_sub(each.call));
         let mut latencies: Vec<u64> = transactions.iter().filter_map(took).collect();
         latencies.sort_unstable();
-        let usual = latencies.get(latencies.len() / 2).copied().unwrap_or_default();
+        let median = latencies.get(latencies.len() / 2).copied().unwrap_or_default();
         let moments = |of: &dyn Fn(&Transaction) -> u64| -> Vec<u64> {
             transactions.iter().map(|each| each.returned.unwrap_or_else(|| of(each))).collect()
         };
-        let after = moments(&|each| each.call.saturating_add(usual));
-        let (mut called, mut returned) = (moments(&|_| u64::MAX), moments(&|_| u64::MAX));
+        let after = moments(&|each| each.call.saturating_add(median));
+        let mut called = moments(&|_| u64::MAX);
+        let mut returned = moments(&|_| u64::MAX);
         for version in self.keys.iter().flat_map(|key| &key.versions) {
             let writer = version.writer as usize;
             if transactions[writer].returned.is_none() {
@@ -99,15 +100,15 @@ impl<'h> Registers<'h> {
         for (number, transaction) in (0..).zip(self.history.transactions()) {
             for operation in &transaction.operations {
                 let name = operation.key();
-                let place = *numbers.entry(name).or_insert_with(|| {
+                let index = *numbers.entry(name).or_insert_with(|| {
                     let writes = FastMap::default();
                     self.keys.push(Key { name, writes, versions: Vec::new(), first_readers: Vec::new() });
                     self.keys.len() as u32 - 1
                 });
                 let Operation::Append { value, .. } = operation else { continue };
-                let writes = &mut self.keys[place as usize].writes;
+                let writes = &mut self.keys[index as usize].writes;
                 if let Some((_, before)) =
-                    latest.insert(place, (number, value)).filter(|(by, _)| *by == number)
+                    latest.insert(index, (number, value)).filter(|(by, _)| *by == number)
                 {
                     writes.get_mut(before).expect("it was written").is_last = false;
                 }
@@ -158,10 +159,10 @@ impl<'h> Registers<'h> {
             // What the transaction knows of a register from its own operations.
             let mut own = FastMap::<u32, Option<&Value>>::default();
             for operation in self.operations(reader) {
-                let place = numbers[operation.key()];
+                let index = numbers[operation.key()];
                 let found = match operation {
                     Operation::Append { value, .. } => {
-                        own.insert(place, Some(value));
+                        own.insert(index, Some(value));
                         continue;
                     }
                     Operation::Read { list: None, .. } => continue,
@@ -169,50 +170,51 @@ impl<'h> Registers<'h> {
                         found.last().filter(|&value| self.history.initial() != Some(value))
                     }
                 };
-                let known = own.insert(place, found);
+                let known = own.insert(index, found);
                 if self.is_ambiguous {
                     continue;
                 }
                 match (known, found) {
                     (Some(known), _) if known == found => {}
                     (Some(known), _) => self.add(AnomalyKind::Internal, [reader], |key| {
-                        let (known, found) = (Held(known), Held(found));
+                        let known = Held(known);
+                        let found = Held(found);
                         format!("T{reader} read {found} from {key}, but its own earlier operations give {known}")
-                    }, place),
-                    (None, None) => self.keys[place as usize].first_readers.push(reader),
-                    (None, Some(value)) => self.read_version(reader, place, value),
+                    }, index),
+                    (None, None) => self.keys[index as usize].first_readers.push(reader),
+                    (None, Some(value)) => self.read_version(reader, index, value),
                 }
             }
         }
     }
 
     /// Records a read of another transaction's write.
-    fn read_version(&mut self, reader: u32, place: u32, value: &'h Value) {
+    fn read_version(&mut self, reader: u32, index: u32, value: &'h Value) {
         let shown = Held(Some(value));
-        let Some(&Write { transaction: writer, is_last }) = self.keys[place as usize].writes.get(value)
+        let Some(&Write { transaction: writer, is_last }) = self.keys[index as usize].writes.get(value)
         else {
-            let told = |key| format!("T{reader} read {shown} from {key}, which no transaction wrote");
-            return self.add(AnomalyKind::GarbageRead, [reader], told, place);
+            let describe = |key| format!("T{reader} read {shown} from {key}, which no transaction wrote");
+            return self.add(AnomalyKind::GarbageRead, [reader], describe, index);
         };
         if writer == reader {
-            let told = |key| format!("T{reader} read {shown} from {key} before it wrote it");
-            return self.add(AnomalyKind::FutureRead, [reader], told, place);
+            let describe = |key| format!("T{reader} read {shown} from {key} before it wrote it");
+            return self.add(AnomalyKind::FutureRead, [reader], describe, index);
         }
         if !self.is_live[writer as usize] {
-            let told = |key| {
+            let describe = |key| {
                 format!("T{reader} read {shown} from {key}, which T{writer} wrote, but T{writer} aborted")
             };
-            return self.add(AnomalyKind::G1a, [reader, writer], told, place);
+            return self.add(AnomalyKind::G1a, [reader, writer], describe, index);
         }
         if !is_last {
-            let told = |key| {
+            let describe = |key| {
                 format!(
                     "T{reader} read {shown} from {key}, an intermediate value that T{writer} later overwrote"
                 )
             };
-            return self.add(AnomalyKind::G1b, [reader, writer], told, place);
+            return self.add(AnomalyKind::G1b, [reader, writer], describe, index);
         }
-        let versions = &mut self.keys[place as usize].versions;
+        let versions = &mut self.keys[index as usize].versions;
         let version = versions.binary_search_by_key(&writer, |version| version.writer);
         versions[version.expect("each live writer left a version")].readers.push(reader);
     }
@@ -222,12 +224,12 @@ impl<'h> Registers<'h> {
         &mut self,
         kind: AnomalyKind,
         transactions: [u32; N],
-        told: impl FnOnce(Name<'h>) -> String,
-        place: u32,
+        describe: impl FnOnce(Name<'h>) -> String,
+        index: u32,
     ) {
         if self.anomalies.iter().all(|other| other.kind != kind) {
-            let told = told(Name(self.keys[place as usize].name));
-            self.anomalies.push(Anomaly::read(kind, transactions, told));
+            let describe = describe(Name(self.keys[index as usize].name));
+            self.anomalies.push(Anomaly::read(kind, transactions, describe));
         }
     }
 }

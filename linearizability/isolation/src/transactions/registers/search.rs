@@ -80,7 +80,7 @@ fn find(
     match check_model(&store, &calls, &options) {
         Ok(crate::Verdict::Linearizable { .. }) => Found::Order,
         Ok(crate::Verdict::NotLinearizable(violation)) => {
-            Found::None(violation.counterexample.into_iter().map(|place| numbers[place]).collect())
+            Found::None(violation.counterexample.into_iter().map(|index| numbers[index]).collect())
         }
         _ => Found::Unknown,
     }

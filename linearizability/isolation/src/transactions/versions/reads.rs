@@ -33,9 +33,9 @@ struct Marks {
 struct Found(Vec<Anomaly>);
 
 impl Found {
-    fn add(&mut self, kind: AnomalyKind, transactions: &[u32], told: impl FnOnce() -> String) {
+    fn add(&mut self, kind: AnomalyKind, transactions: &[u32], describe: impl FnOnce() -> String) {
         if self.0.iter().all(|other| other.kind != kind) {
-            self.0.push(Anomaly::read(kind, transactions.iter().copied(), told()));
+            self.0.push(Anomaly::read(kind, transactions.iter().copied(), describe()));
         }
     }
 }
@@ -114,9 +114,11 @@ impl<'h> Versions<'h> {
             self.tell_aborted(list, reader, &read[marks.aborted], found);
         }
         if read.len() > marks.reversed {
-            let (value, writer) = (&read[marks.reversed], list.writers[marks.reversed]);
+            let value = &read[marks.reversed];
+            let writer = list.writers[marks.reversed];
             found.add(AnomalyKind::IncompatibleOrder, &[reader, writer], || {
-                let (key, read) = (Name(list.key), Shown(read));
+                let key = Name(list.key);
+                let read = Shown(read);
                 format!("T{reader} read {key} as {read}, but T{writer} appended {value} before the others")
             });
         }
@@ -151,24 +153,26 @@ impl<'h> Versions<'h> {
         if !is_explained {
             let other = list.reader;
             found.add(AnomalyKind::IncompatibleOrder, &[reader, other], || {
-                let (shown, longest) = (Shown(read), Shown(list.order));
-                let mut told = format!(
+                let shown = Shown(read);
+                let longest = Shown(list.order);
+                let mut text = format!(
                     "T{reader} read {key} as {shown}, and T{other} as {longest}: neither is a prefix of the other"
                 );
                 // Long lists are not shown whole, and they may differ in the middle.
                 let same = read.iter().zip(list.order).take_while(|(one, other)| one == other).count();
                 if let (Some(one), Some(other), true) =
-                    (read.get(same), list.order.get(same), told.contains('…'))
+                    (read.get(same), list.order.get(same), text.contains('…'))
                 {
-                    told += &format!("; after {same} equal elements they have {one} and {other}");
+                    text += &format!("; after {same} equal elements they have {one} and {other}");
                 }
-                told
+                text
             });
         }
     }
 
     fn tell_aborted(&self, list: &List<'h>, reader: u32, value: &Value, found: &mut Found) {
-        let (key, writer) = (Name(list.key), list.append_of(value).expect("it was appended").transaction);
+        let key = Name(list.key);
+        let writer = list.append_of(value).expect("it was appended").transaction;
         found.add(AnomalyKind::G1a, &[reader, writer], || {
             format!("T{reader} read {value} from {key}, which T{writer} appended, but T{writer} aborted")
         });
@@ -182,7 +186,8 @@ impl<'h> Versions<'h> {
             return;
         }
         found.add(AnomalyKind::G1b, &[reader, writer], || {
-            let (key, shown) = (Name(list.key), Shown(read));
+            let key = Name(list.key);
+            let shown = Shown(read);
             format!(
                 "T{reader} read {key} as {shown}, an intermediate state of T{writer}, which appended more after {value}"
             )
@@ -214,7 +219,8 @@ fn check_internal(list: &List<'_>, reader: u32, read: &[Value], own: &Own<'_>, f
     }
     found.add(AnomalyKind::Internal, &[reader], || {
         let appended: Vec<Value> = appended.iter().copied().cloned().collect();
-        let (key, read) = (Name(list.key), Shown(read));
+        let key = Name(list.key);
+        let read = Shown(read);
         let own = match before {
             Some(before) => {
                 format!("give {}", Shown(&[before, &appended[..]].concat()))

@@ -59,9 +59,9 @@ impl MultiPaxosJudge {
         &self,
         at: &Context<'_, MultiPaxosNode>,
         caller: Caller,
-        told: &Response<Output>,
+        reported: &Response<Output>,
     ) -> Result<(), String> {
-        match told {
+        match reported {
             Response::Output(value @ Output::Value(_)) => {
                 if !matches!(at.action, Some(Event::AnsweredReads { .. })) {
                     return Err(unconfirmed(caller));

@@ -62,10 +62,10 @@ impl RaftJudge {
         &self,
         at: &Context<'_, N>,
         caller: Caller,
-        told: &Response<Output>,
+        reported: &Response<Output>,
     ) -> Result<(), String> {
         use RaftEvent::{AnsweredFollowerRead, AnsweredReads, ReadByLease};
-        match told {
+        match reported {
             Response::Output(value @ Output::Value(_)) => {
                 if !matches!(
                     at.action,

@@ -42,9 +42,11 @@ fn snapshot(name: &'static str, budget: Budget) -> Scope<FullNode> {
     let about = "a snapshot is sent in two chunks; either side may crash";
     let mut scope = scope::<FullNode>(name, about, budget, opening, vec![vec![put(1)]]);
     // n3 is no member at first, and a further client asks for it as a learner.
-    (scope.config.members, scope.config.spares) = (vec![N1, N2], vec![N3]);
+    scope.config.members = vec![N1, N2];
+    scope.config.spares = vec![N3];
     scope.scripts.push(vec![Request::ChangeMembers { voters: vec![N1, N2], learners: vec![N3] }]);
-    (scope.config.snapshot_after_bytes, scope.config.max_bytes_per_message) = (Some(1), Some(100));
+    scope.config.snapshot_after_bytes = Some(1);
+    scope.config.max_bytes_per_message = Some(100);
     scope.fires = |timer| *timer == Timer::Heartbeat;
     scope
 }

@@ -120,18 +120,18 @@ fn a_listing_is_denied_and_a_full_shard_takes_only_deletes() {
 #[test]
 fn settings_that_leave_a_key_or_a_node_without_a_group_are_refused() {
     (3..30).for_each(|nodes| assert_eq!(Sharded::validate(&Config::new(nodes), nodes), Ok(())));
-    let usual = Config::new(9);
-    for (config, said) in [
-        (Config { joined: Some(0), ..usual.clone() }, "every key needs a group"),
-        (Config { joined: Some(3), ..usual.clone() }, "from 1 to 2"),
-        (Config { shards: 0, ..usual.clone() }, "from 1 to 64"),
-        (Config { shards: 65, ..usual.clone() }, "from 1 to 64"),
-        (Config { group_sizes: vec![9], ..usual.clone() }, "two or more groups"),
-        (Config { group_sizes: vec![3, 0, 6], ..usual.clone() }, "none of them empty"),
-        (Config { group_sizes: vec![u32::MAX, 10], ..usual.clone() }, "9 servers in all"),
+    let defaults = Config::new(9);
+    for (config, expected) in [
+        (Config { joined: Some(0), ..defaults.clone() }, "every key needs a group"),
+        (Config { joined: Some(3), ..defaults.clone() }, "from 1 to 2"),
+        (Config { shards: 0, ..defaults.clone() }, "from 1 to 64"),
+        (Config { shards: 65, ..defaults.clone() }, "from 1 to 64"),
+        (Config { group_sizes: vec![9], ..defaults.clone() }, "two or more groups"),
+        (Config { group_sizes: vec![3, 0, 6], ..defaults.clone() }, "none of them empty"),
+        (Config { group_sizes: vec![u32::MAX, 10], ..defaults.clone() }, "9 servers in all"),
     ] {
-        let error = Sharded::validate(&config, 9).expect_err(said);
-        assert!(error.contains(said), "{error}");
+        let error = Sharded::validate(&config, 9).expect_err(expected);
+        assert!(error.contains(expected), "{error}");
     }
 }
 
@@ -139,11 +139,13 @@ fn settings_that_leave_a_key_or_a_node_without_a_group_are_refused() {
 #[test]
 fn no_order_report_or_route_makes_a_node_panic() {
     for seed in 0..20 {
-        let (mut cluster, draws) = (nine::<()>(), &mut Draws::new(seed, Site::Workload, 0, 0));
+        let mut cluster = nine::<()>();
+        let draws = &mut Draws::new(seed, Site::Workload, 0, 0);
         for call in 1..60 {
             let mut small = || [0, 0, 1, 1, 2, 64, u32::MAX][draws.below(7) as usize];
-            let (shard, group, owners) =
-                (small(), GroupId(small()), vec![GroupId(small()); small() as usize % 3]);
+            let shard = small();
+            let group = GroupId(small());
+            let owners = vec![GroupId(small()); small() as usize % 3];
             let number = [0, 1, 2, u64::MAX][draws.below(4) as usize];
             let image = Arc::new(Replicated::default().image());
             let order = |body| Message::Order(Stamped { shard, number, body });
@@ -158,7 +160,9 @@ fn no_order_report_or_route_makes_a_node_panic() {
                 Message::Routes(Configuration { number, groups: [group].into(), owners }),
             ];
             let mut node = || [1, 1, 4, 7, 2, 9][draws.below(6) as usize];
-            let (from, to, via) = (node(), node(), node());
+            let from = node();
+            let to = node();
+            let via = node();
             cluster.hand(
                 if draws.chance(0.1) { 77 } else { from },
                 to,

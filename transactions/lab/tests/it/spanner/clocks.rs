@@ -32,7 +32,8 @@ impl Observer<SpannerNode> for Errors {
 fn stale_runs(node: &Config, faults: &[Fault], errors: &mut Errors) -> usize {
     let is_stale = |seed: &u64| {
         let mut config = checks::config::<Spanner>(*seed, &checks::size(node.servers, 100, 2), faults);
-        (config.clock.drift_ppm, config.clock.jump) = (400_000, 10 * EPSILON);
+        config.clock.drift_ppm = 400_000;
+        config.clock.jump = 10 * EPSILON;
         config.nemesis.strikes.entry(Fault::ClockJump).and_modify(|it| it.pause = EPSILON..10 * EPSILON);
         config.load.insert("keys".into(), "4".into());
         let outcome = simulate::<Spanner>(&config, Config { uncertainty: EPSILON, ..node.clone() }, errors)
@@ -59,11 +60,11 @@ fn the_simulator_keeps_clocks_within_their_bound_across_reboots_and_uses_all_of_
 #[test]
 #[ignore = "slow"]
 fn the_check_of_histories_finds_a_stale_read_without_the_wait_or_outside_the_bound() {
-    let usual = Config::new(3);
+    let defaults = Config::new(3);
     for (node, fault) in [
-        (Config { clock: Clock::Plain, ..usual.clone() }, Fault::Clock),
-        (Config { commit_wait: false, ..usual.clone() }, Fault::Clock),
-        (usual, Fault::ClockJump),
+        (Config { clock: Clock::Plain, ..defaults.clone() }, Fault::Clock),
+        (Config { commit_wait: false, ..defaults.clone() }, Fault::Clock),
+        (defaults, Fault::ClockJump),
     ] {
         assert!(stale_runs(&node, &[fault], &mut Errors::default()) > 0, "{node:?} under {fault:?}");
     }

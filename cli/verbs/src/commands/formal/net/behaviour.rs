@@ -8,7 +8,8 @@ use super::{NetArgs, Property, Report, counted};
 const MAX_NAMES: usize = 12;
 
 pub(super) fn report(extended: &ExtendedNet, analysis: &Analysis, args: &NetArgs, report: &mut Report) {
-    let (net, extensions) = (extended.underlying(), extended.extensions());
+    let net = extended.underlying();
+    let extensions = extended.extensions();
     let not_checked = (analysis.pump.is_some() && !extensions.is_empty()).then(|| {
         format!("the net is unbounded, and a coverability graph is unsound with {}", extensions.join(" and "))
     });
@@ -49,7 +50,8 @@ pub(super) fn report(extended: &ExtendedNet, analysis: &Analysis, args: &NetArgs
 }
 
 fn state_space(analysis: &Analysis, report: &mut Report) {
-    let (markings, firings) = (counted(analysis.markings, "marking"), counted(analysis.firings, "firing"));
+    let markings = counted(analysis.markings, "marking");
+    let firings = counted(analysis.firings, "firing");
     let text = match analysis.end {
         End::Complete => format!("{markings}, {firings}"),
         _ if analysis.pump.is_some() => "infinite".to_owned(),
@@ -80,9 +82,9 @@ fn deadlock_free(net: &Net, analysis: &Analysis, report: &mut Report) -> Finding
 
 fn bounded(net: &Net, analysis: &Analysis, report: &mut Report) -> Finding {
     report.json["bounds"] = json!({});
-    for (place, bound) in net.places.iter().zip(&analysis.bounds) {
-        report.json["bounds"][&place.name] = match bound {
-            Bound::Exactly(most) => (*most).into(),
+    for (index, bound) in net.places.iter().zip(&analysis.bounds) {
+        report.json["bounds"][&index.name] = match bound {
+            Bound::Exactly(max) => (*max).into(),
             Bound::AtLeast(_) => Value::Null,
             Bound::Unbounded => "unbounded".into(),
         };
@@ -92,14 +94,15 @@ fn bounded(net: &Net, analysis: &Analysis, report: &mut Report) -> Finding {
         if analysis.bounds.iter().any(|bound| matches!(bound, Bound::AtLeast(_))) {
             return (None, vec![]);
         }
-        let most = counted(most_in_a_place(analysis).unwrap_or(0), "token");
+        let max = counted(most_in_a_place(analysis).unwrap_or(0), "token");
         return (
             Some(true),
-            vec![format!("at most {most} in a place, and {} in a marking", analysis.most_tokens)],
+            vec![format!("at most {max} in a place, and {} in a marking", analysis.most_tokens)],
         );
     };
-    let (prefix, cycle) = (transitions(net, &pump.prefix), transitions(net, &pump.cycle));
-    let pumped: Vec<_> = pump.places.iter().map(|place| &*net.places[*place].name).collect();
+    let prefix = transitions(net, &pump.prefix);
+    let cycle = transitions(net, &pump.cycle);
+    let pumped: Vec<_> = pump.places.iter().map(|index| &*net.places[*index].name).collect();
     report.json["pump"] = json!({ "prefix": prefix, "cycle": cycle, "places": pumped });
     let mut lines = vec![format!(
         "{} can grow without end",
@@ -135,7 +138,8 @@ fn quasi_live(net: &Net, analysis: &Analysis, report: &mut Report) -> Finding {
 fn live(net: &Net, analysis: &Analysis, report: &mut Report) -> Finding {
     report.json["dies"] = Value::Null;
     let Some((transition, after)) = &analysis.dies else { return (analysis.is_live, vec![]) };
-    let (name, (mut lines, json)) = (&net.transitions[*transition].name, witness(net, after));
+    let name = &net.transitions[*transition].name;
+    let (mut lines, json) = witness(net, after);
     report.json["dies"] = json!({ "transition": name, "witness": json });
     if matches!(&analysis.deadlock, Reachability::Reachable(Some(deadlock)) if deadlock == after) {
         lines = vec!["the net has a deadlock".into()];
@@ -162,7 +166,8 @@ fn reachability(net: &Net, answer: &Reachability) -> (Option<bool>, Vec<String>,
 }
 
 fn witness(net: &Net, witness: &Witness) -> (Vec<String>, Value) {
-    let (firings, (text, json)) = (transitions(net, &witness.firings), marking(net, &witness.marking));
+    let firings = transitions(net, &witness.firings);
+    let (text, json) = marking(net, &witness.marking);
     let sequence = if firings.is_empty() { "nothing".to_owned() } else { firings.join(", ") };
     (
         vec![format!("fire    {sequence}"), format!("marking {text}")],
@@ -172,7 +177,8 @@ fn witness(net: &Net, witness: &Witness) -> (Vec<String>, Value) {
 
 /// Returns the places that have tokens.
 pub(super) fn marking(net: &Net, marking: &[u64]) -> (String, Value) {
-    let (mut parts, mut json) = (Vec::new(), json!({}));
+    let mut parts = Vec::new();
+    let mut json = json!({});
     for (place, &tokens) in net.places.iter().zip(marking).filter(|(_, tokens)| **tokens > 0) {
         parts.push(if tokens == 1 { place.name.clone() } else { format!("{} = {tokens}", place.name) });
         json[&place.name] = tokens.into();
@@ -181,8 +187,8 @@ pub(super) fn marking(net: &Net, marking: &[u64]) -> (String, Value) {
 }
 
 fn most_in_a_place(analysis: &Analysis) -> Option<u64> {
-    let exact = |bound: &Bound| if let Bound::Exactly(most) = bound { Some(*most) } else { None };
-    analysis.bounds.iter().try_fold(0, |most, bound| Some(exact(bound)?.max(most)))
+    let exact = |bound: &Bound| if let Bound::Exactly(max) = bound { Some(*max) } else { None };
+    analysis.bounds.iter().try_fold(0, |max, bound| Some(exact(bound)?.max(max)))
 }
 
 fn places<'a>(net: &'a Net, analysis: &Analysis, has: fn(Bound) -> bool) -> Vec<&'a str> {
