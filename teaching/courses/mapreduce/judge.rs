@@ -327,7 +327,7 @@ impl Simulated for MapReduce {
         properties: synod_mapreduce::invariants::PROPERTIES,
         label: ToString::to_string,
         describe: MapReduceEvent::describe,
-        ask: clients::in_words,
+        ask: clients::describe,
         say: clients::said,
         holds: state_view::tasks,
     }
