@@ -1,4 +1,6 @@
 //! Short labels of the three protocols' messages, events and responses, for diagrams.
+//!
+//! `c1.7` is the transaction of call 7 of client 1, and `2@n3` the ballot that n3 leads in round 2.
 use alloc::{
     format,
     string::{String, ToString},
@@ -124,7 +126,8 @@ impl Decision {
 }
 
 impl CommitEvent {
-    /// Describes the event for diagrams, timelines, run summaries and traces.
+    /// Describes the event for diagrams, timelines, run summaries and traces. The run summary prints `major` notes, and `detail` ones
+    /// with `--verbose`. `agrees`, `refuses` and `answers` set the reply that a trace shows for the handled message.
     pub fn describe(&self) -> Note {
         use CommitEvent::*;
         match self {

@@ -12,6 +12,9 @@
 //! [`Tally`](crate::paxos_commit::Tally) extends AC1 and AC2 to the accepted votes. The fifth is about the end of a run: after the faults
 //! are healed, every prepared participant that is up must learn the decision (`Simulated::unsettled`, and `live.cfg` of the specs). This
 //! module checks what the current states can show.
+//!
+//! A branch is one participant's part of a transaction. `Branches::past` says whether a transaction that is not prepared has ended there
+//! (`Closed`), was superseded by a later one of its client (`Forgotten`), or was not voted on (`Never`).
 use alloc::{
     borrow::ToOwned,
     collections::BTreeSet,

@@ -55,7 +55,7 @@ pub struct Transaction(pub Vec<MicroOp>);
 /// One run of a client's call. A call that is tried again after its coordinator crashed may be another run.
 ///
 /// A client numbers its calls in order, and has one open at a time: a node that has finished one can ignore those with
-/// a lower number that it never heard of. Two names with the same number have an order only if their runs are lives;
+/// a lower number that it never heard of. Two ids with the same number are ordered only if their runs are incarnation numbers;
 /// see [`TxnId::outdates`].
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct TxnId {
@@ -63,7 +63,8 @@ pub struct TxnId {
     pub client: ClientId,
     /// The client's number for the call.
     pub number: u64,
-    /// Tells this run from other runs of the same call.
+    /// Distinguishes executions of the same call: the coordinator's incarnation number (its "life") in two-phase commit, a constant in
+    /// three-phase commit, and a digest of the operations in Paxos Commit.
     pub run: Run,
 }
 
@@ -80,12 +81,12 @@ impl TxnId {
         (self.client, self.number) == (other.client, other.number) && self.run != other.run
     }
 
-    /// Returns all names with this client and number.
+    /// Returns the range of all ids with this client and number.
     pub(crate) fn of_call(self) -> RangeInclusive<TxnId> {
         TxnId { run: Run::MIN, ..self }..=TxnId { run: Run::MAX, ..self }
     }
 
-    /// Returns all names with this client.
+    /// Returns the range of all ids with this client.
     pub(crate) fn of_client(self) -> RangeInclusive<TxnId> {
         let first = TxnId { number: 0, ..self };
         let last = TxnId { number: u64::MAX, ..self };

@@ -1,4 +1,8 @@
 //! Checks AC1 to AC4 over a whole run.
+//!
+//! These are the properties of Bernstein, Hadzilacos & Goodman (1987): all nodes decide alike (AC1), a commit needs every yes (AC2), a
+//! coordinator with every yes does not abort (AC3), and no decision is reversed (AC4). Throughout, `needs` is the number of a node's
+//! records that must survive a crash for a fact to stand.
 use alloc::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     format,

@@ -13,6 +13,7 @@ use synod_vector_clock::{CausalContext, CausalMessage};
 #[serde(bound = "M: Data")]
 pub struct Log<M> {
     pub messages: Vec<CausalMessage<M>>,
+    /// The set of the messages' IDs. An ID, or dot, is a sender with a sequence number.
     pub names: CausalContext,
 }
 

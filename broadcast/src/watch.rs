@@ -2,6 +2,8 @@
 //! message is what its sender had delivered when it sent it.
 //!
 //! Agreement is not checked here, because it is a liveness property: servers that stay up eventually have the same messages.
+//!
+//! A message's name is a `Dot`: its sender and a sequence number. A `CausalContext` is a set of such names.
 use alloc::{
     collections::{BTreeMap, btree_map::Entry},
     format,
@@ -156,7 +158,7 @@ impl<M: Data> Observer<Broadcast<M>> for Watch<M> {
             before.insert(message.dot());
         }
         for effect in step.what.effects() {
-            // Agreement carries the message from here to all others, and the two together are the paper's Validity.
+            // Agreement carries the message from here to all others, and the two together are Validity (Hadzilacos and Toueg).
             if let Effect::Reply(_, Answer::Done(name)) = effect
                 && !(before.contains(*name) && self.history.0.get(name).map(|(body, _)| body) == asked)
             {

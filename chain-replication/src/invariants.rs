@@ -2,6 +2,9 @@
 //!
 //! The histories of servers of different epochs are not compared: one that was taken out of the chain may have diverged from it, and is
 //! given the state before it comes back. Only what was answered binds later epochs.
+//!
+//! `Hist` is a server's history of updates. It ends at `last()`, is committed up to `acked()`, and `sent()` is the part in between.
+//! `is_nobody()` holds for a server with an empty disk that the master has not admitted yet.
 use alloc::format;
 
 use synod_protocol::{Nodes, StateMachine, Violation};

@@ -1,4 +1,7 @@
 //! The messages along the chain, and between the servers and the master.
+//!
+//! An epoch numbers a configuration of the chain. A disk's "name" is a counter, stored as a `Time`, by which the master tells a server's
+//! new disk from a lost one. A server's "life" is its incarnation number.
 use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,8 @@
 //! One node: its state, dispatch by message, and the rule for all servers: messages of other epochs are ignored.
+//!
+//! An epoch numbers a configuration of the chain. `Hist` and `Sent` are the terms of van Renesse & Schneider (2004) for a server's
+//! updates and for the unacknowledged ones among them. A server with a replaced disk stays in epoch 0 until the master has numbered the
+//! disk (`Unnamed`, `Named`) and accepted it (`Hello`, `Welcome`). `life` counts a node's boots.
 use alloc::{
     boxed::Box,
     collections::{BTreeMap, VecDeque},
@@ -70,6 +74,7 @@ impl<S: StateMachine> Node for Chain<S> {
     type Durable = Persistent<S>;
     type View = View;
 
+    /// Small values for the size limits, which some simulated runs use to reach the code behind each limit.
     const THRESHOLDS: &'static [(&'static str, usize)] = &[
         ("large_bytes", 1),
         ("piece_bytes", 600),

@@ -8,6 +8,9 @@
 //!    than the tail has answered, and the tail neither has reported it as joined nor will for those acknowledgements.
 //!
 //! The state goes in one message if the chain does not answer, or if the server has fallen behind while it was catching up.
+//!
+//! A chain "answers" if it is long enough to serve clients. A "copy" is a complete state that the joining server received in this epoch,
+//! and `link.has` the last update that this server has acknowledged.
 use alloc::{boxed::Box, sync::Arc, vec, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -47,7 +50,7 @@ pub(crate) struct Transfer<S: StateMachine> {
 }
 
 impl<S: StateMachine> Transfer<S> {
-    /// Cuts a piece whose start is known.
+    /// Builds piece `number` from the frozen state, and makes it the current piece. `starts` must have an entry for it.
     fn cut(&mut self, number: u64, out: &Effects<Chain<S>>) {
         let bytes = out.threshold("piece_bytes", PIECE_BYTES);
         let (command, client) = self.starts[number as usize].clone();
@@ -66,6 +69,7 @@ impl<S: StateMachine> Transfer<S> {
 
 /// The tail's side.
 impl<S: StateMachine> Chain<S> {
+    /// Returns whether the state should go in pieces: it is large, the chain serves, and no catch-up is in progress.
     pub(crate) fn sends_pieces(&self, out: &Effects<Self>) -> bool {
         // A tail that has restarted keeps no updates for the copy that it sent before.
         let begins = self.link.has.is_none() || self.link.catch_up.is_none();

@@ -24,6 +24,10 @@
 //! transfers the state, and each later one the updates that arrived during the round before. Rounds continue while each at least halves the
 //! backlog. After that, waiting gains nothing: n2 hands over, and clients wait only for the remaining backlog. So there are few rounds,
 //! however many clients write and however slow n3 is.
+//!
+//! Sections refer to van Renesse & Schneider (2004), whose `Sent` holds a server's unacknowledged updates. `link.has` is the last update
+//! that the successor has reported. A disk's "name" is a counter by which the master detects a replaced disk, and a server `is_nobody`
+//! until the master has accepted its new disk.
 use alloc::{collections::VecDeque, sync::Arc};
 use core::cmp::Ordering;
 

@@ -22,16 +22,17 @@ use crate::{
 /// Checks each step of a run incrementally, and periodically checks the current states in full.
 #[derive(Clone, Debug)]
 pub struct Watch<S: StateMachine> {
-    /// `Hist` of each server.
+    /// Each server's history of updates.
     histories: BTreeMap<NodeId, History<S::Command>>,
     /// The updates that a tail committed: they may be answered from then on.
     committed: Vec<Entry<S::Command>>,
     /// The state after these updates.
     replicated: Replicated<S>,
     configurations: BTreeMap<Epoch, Configuration>,
-    /// How many records each server wrote, and which of those made updates committed. They count when they are durable: before, no other
-    /// node hears of it, and a crash may undo it.
+    /// How many records each server has written.
     written: BTreeMap<NodeId, u64>,
+    /// Each tail's commits that are not durable yet. They do not count until then: no other node hears of them, and a crash may undo
+    /// them.
     unsynced: BTreeMap<NodeId, VecDeque<Commit<S::Command>>>,
     /// Servers that lost their disks and have not been readmitted. They are not expected to have any updates.
     blank: BTreeSet<NodeId>,
@@ -229,6 +230,7 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
+    /// Records a configuration, and checks that its epoch has no other.
     fn decided(&mut self, configuration: &Configuration) -> Checked {
         let first = self.configurations.entry(configuration.epoch).or_insert_with(|| configuration.clone());
         if first != configuration {

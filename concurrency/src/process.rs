@@ -1,4 +1,7 @@
 //! The life of a process, whether worker or supervisor: its start, its links, its mailbox and its end.
+//!
+//! A *place* is a node of the supervision tree, which runs at most one process at a time. A *life* is the incarnation number of such a
+//! process.
 use alloc::{collections::VecDeque, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -67,7 +70,7 @@ pub enum Timer {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Request {
     pub command: Command,
-    /// `None` means that the place that gets the request.
+    /// The target. `None` means the place that gets the request.
     pub place: Option<NodeId>,
 }
 

@@ -1,4 +1,7 @@
 //! A shared board, which shows how an application combines the types: a composite state is joined field by field.
+//!
+//! `prepare` returns the delta of a change, which is itself a small `Board`; `carry_out` also applies it. `news_in` extracts what another
+//! board has and this one lacks. `used_twice` finds an update ID (a dot) that two boards use for different updates.
 use alloc::{string::String, vec::Vec};
 
 use serde::{Deserialize, Serialize};

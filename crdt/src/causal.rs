@@ -1,4 +1,7 @@
 //! A store with its context: how dot stores are changed, sent and joined.
+//!
+//! A dot identifies an update by its replica and a counter. A dot store tags each piece of data with the dot of the update that added it.
+//! A causal context is the set of dots that a replica has seen. So a dot that is in the context but not in the store was removed.
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::{ClockError, Dot, ProcessId};
 

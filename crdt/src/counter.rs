@@ -1,4 +1,6 @@
 //! Counters: one number for each replica, which only that replica raises.
+//!
+//! An update changes the local counter, and returns a delta for the other replicas to join.
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::{ClockError, Dot, ProcessId, VersionVector};
 

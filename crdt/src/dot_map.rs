@@ -1,6 +1,10 @@
 //! A store for each key, with an index from dots to keys.
 //!
 //! A delta lists the removed dots, but not their keys. Without the index, a join would have to scan all keys.
+//!
+//! A dot identifies an update by its replica and a counter. A store (`DotStore`) tags its data with dots. In a join, `seen` and
+//! `seen_by_other` are the sets of dots that each side has seen; a run is a range of consecutive dots in such a set. A dot survives if
+//! both sides store it, or if the side without it has never seen it.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -20,27 +24,27 @@ use crate::{CausalContext, DotStore};
 #[derive(Clone)]
 pub struct DotMap<K: Ord, S> {
     /// The position of each key's store. The index holds this position, and so needs no copy of the key.
-    places: BTreeMap<K, u32>,
-    /// `None` means that the store became empty. Its key stays, hidden, until [`tidy`](DotMap::tidy).
+    positions: BTreeMap<K, u32>,
+    /// `None` means that the store became empty. Its key stays, hidden, until [`compact`](DotMap::compact).
     stores: Vec<Option<S>>,
     /// How many stores are `None`.
     removed: usize,
-    /// Each dot with the position of its store. A map that never had more than [`FEW`] keys has no index, and scans them all.
+    /// Each dot with the position of its store. A map that never had more than [`MAX_UNINDEXED_KEYS`] keys has no index, and is scanned.
     index: BTreeSet<(Dot, u32)>,
 }
 
 /// Debug builds have an index from the second key on, so that small sets in tests have one.
-const FEW: usize = if cfg!(debug_assertions) { 1 } else { 16 };
+const MAX_UNINDEXED_KEYS: usize = if cfg!(debug_assertions) { 1 } else { 16 };
 
 impl<K: Ord, S> Default for DotMap<K, S> {
     fn default() -> Self {
-        DotMap { places: BTreeMap::new(), stores: Vec::new(), removed: 0, index: BTreeSet::new() }
+        DotMap { positions: BTreeMap::new(), stores: Vec::new(), removed: 0, index: BTreeSet::new() }
     }
 }
 
 impl<K: Ord, S> DotMap<K, S> {
     fn entries(&self) -> impl Iterator<Item = (&K, &S)> {
-        self.places.iter().filter_map(|(key, index)| Some((key, self.stores[*index as usize].as_ref()?)))
+        self.positions.iter().filter_map(|(key, index)| Some((key, self.stores[*index as usize].as_ref()?)))
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -49,24 +53,24 @@ impl<K: Ord, S> DotMap<K, S> {
 
     /// Adds a key that is not there yet.
     fn put(&mut self, key: K, store: S) -> u32 {
-        let place = u32::try_from(self.stores.len()).expect("memory ends before four billion keys");
+        let position = u32::try_from(self.stores.len()).expect("memory ends before four billion keys");
         self.stores.push(Some(store));
-        self.places.insert(key, place);
-        place
+        self.positions.insert(key, position);
+        position
     }
 
     /// Removes the keys whose stores became empty. This scans the whole map, so it waits until they are a quarter of all keys. The
     /// amortized cost is a few steps for each.
-    fn tidy(&mut self) {
+    fn compact(&mut self) {
         if self.removed * 4 <= self.stores.len() {
             return;
         }
         let mut old = mem::take(&mut self.stores);
         let mut moved = alloc::vec![0; old.len()];
-        self.places.retain(|_, place| {
-            let store = old[*place as usize].take();
+        self.positions.retain(|_, position| {
+            let store = old[*position as usize].take();
             let new = self.stores.len() as u32;
-            moved[mem::replace(place, new) as usize] = new;
+            moved[mem::replace(position, new) as usize] = new;
             let exists = store.is_some();
             self.stores.extend(store.map(Some));
             exists
@@ -88,7 +92,7 @@ impl<K: Ord, S: DotStore> DotMap<K, S> {
 
     /// Returns the store under a key, or `None` if the key has no dots.
     pub fn get(&self, key: &K) -> Option<&S> {
-        self.stores[*self.places.get(key)? as usize].as_ref()
+        self.stores[*self.positions.get(key)? as usize].as_ref()
     }
 
     /// Returns the keys in order, each with its store.
@@ -129,7 +133,7 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
         let known = self.known_to(seen, seen_by_other);
         let mut joined = Vec::new();
         for (key, theirs) in other.iter() {
-            if let Some(index) = self.places.get(key).copied() {
+            if let Some(index) = self.positions.get(key).copied() {
                 self.join_at(index, seen, theirs, seen_by_other);
                 self.add_to_index(index, theirs, seen);
                 joined.push(index);
@@ -160,7 +164,7 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
             }
         }
         self.build_index();
-        self.tidy();
+        self.compact();
     }
 
     fn is_empty(&self) -> bool {
@@ -206,9 +210,11 @@ impl<K: Clone + Ord, S: DotStore> DotMap<K, S> {
     }
 
     fn build_index(&mut self) {
-        if self.index.is_empty() && self.len() > FEW {
-            let stores = (0..).zip(&self.stores).filter_map(|(place, store)| Some((place, store.as_ref()?)));
-            let dots = |(place, store): (u32, &S)| store.dots().into_iter().map(move |dot| (dot, place));
+        if self.index.is_empty() && self.len() > MAX_UNINDEXED_KEYS {
+            let stores =
+                (0..).zip(&self.stores).filter_map(|(position, store)| Some((position, store.as_ref()?)));
+            let dots =
+                |(position, store): (u32, &S)| store.dots().into_iter().map(move |dot| (dot, position));
             self.index = stores.flat_map(dots).collect();
         }
     }

@@ -7,6 +7,8 @@
 //!
 //! 1. both stores have it, or
 //! 2. one store has it, and the other side has never heard of it.
+//!
+//! That name is a dot: a replica's ID and a counter. A causal context is the set of dots that a replica has seen.
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};

@@ -2,6 +2,9 @@
 //!
 //! There is nearly always one entry: only concurrent writes leave more. A single entry is therefore stored inline, with no allocation. A
 //! set of a million elements has a million of these lists.
+//!
+//! A dot identifies an update by its replica and a counter. In a join, `seen` and `seen_by_other` are the sets of dots that each side has
+//! seen. An entry survives if both sides have it, or if the side without it has never seen its dot.
 use alloc::vec::Vec;
 use core::{
     hash::{Hash, Hasher},
@@ -77,6 +80,7 @@ impl<V: Clone> Dotted<V> {
     /// Returns the dots that the other side has seen.
     fn known_to(&self, seen_by_other: &CausalContext) -> Vec<Dot> {
         let entries = self.entries();
+        // Scan whichever is shorter: the entries, or the other side's runs of consecutive dots.
         if entries.len() <= seen_by_other.runs().size_hint().0 {
             return self.dots().filter(|dot| seen_by_other.contains(*dot)).collect();
         }
@@ -109,6 +113,7 @@ pub(crate) fn is_same<V: PartialEq>(one: &V, other: &V) -> bool {
     one == other || !is_itself(one) && !is_itself(other)
 }
 
+/// Returns false for values such as NaN.
 pub(crate) fn is_itself<V: PartialEq>(value: &V) -> bool {
     value.eq(value)
 }

@@ -1,4 +1,7 @@
 //! The remove-wins set.
+//!
+//! Each addition and removal is stored under its dot, a unique update ID. `Causal::delta(store, dots)` builds a delta that adds `store`
+//! and removes `dots`. `used_twice` finds a dot that two replicas use for different operations.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize, Serializer};
@@ -89,8 +92,9 @@ enum Said {
 impl<E: Ord + Serialize> Serialize for RemoveWinsSet<E> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let mut elements: BTreeMap<&E, Vec<(Said, &DotSet)>> = BTreeMap::new();
-        for (said, dots) in [(Said::Added, &self.added), (Said::Removed, &self.removed)] {
-            dots.iter().for_each(|(element, dots)| elements.entry(element).or_default().push((said, dots)));
+        for (operation, dots) in [(Said::Added, &self.added), (Said::Removed, &self.removed)] {
+            dots.iter()
+                .for_each(|(element, dots)| elements.entry(element).or_default().push((operation, dots)));
         }
         Vec::from_iter(elements).serialize(serializer)
     }
@@ -98,11 +102,13 @@ impl<E: Ord + Serialize> Serialize for RemoveWinsSet<E> {
 
 impl<E: Clone + Ord> From<Vec<(E, Vec<(Said, DotSet)>)>> for RemoveWinsSet<E> {
     fn from(elements: Vec<(E, Vec<(Said, DotSet)>)>) -> Self {
-        let said = |which| {
-            let dots = elements.iter().flat_map(|(element, said)| said.iter().map(move |it| (element, it)));
-            let dots = dots.filter(move |(_, (said, _))| *said == which);
+        let operation = |which| {
+            let dots = elements
+                .iter()
+                .flat_map(|(element, operation)| operation.iter().map(move |it| (element, it)));
+            let dots = dots.filter(move |(_, (operation, _))| *operation == which);
             dots.map(|(element, (_, dots))| (element.clone(), dots.clone())).collect()
         };
-        RemoveWinsSet { added: said(Said::Added), removed: said(Said::Removed) }
+        RemoveWinsSet { added: operation(Said::Added), removed: operation(Said::Removed) }
     }
 }

@@ -286,7 +286,7 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
 }
 
 impl<V, R> Sequence<V, R> {
-    /// Adds a new element and its descendants to the order. An element whose parent is not in the order yet waits for it.
+    /// Adds a new element and its descendants to `order`. If its parent has not arrived yet, it is added later, with that parent.
     fn arrange(&mut self, id: ElementId, place: Place) {
         if !place.parent.map_or(place == ROOT, |parent| self.order.contains(parent)) {
             return;

@@ -1,4 +1,7 @@
 //! The durable state: the keys, and who holds them. A crash loses the pointers of the ring.
+//!
+//! Keys hash to points on Chord's identifier circle, and a span is a range of points. The base is the set of nodes that form the initial
+//! ring.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -43,10 +46,25 @@ impl Parcel {
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Record {
     Founded(Spans),
-    Put { caller: Caller, key: Key, value: Value },
-    Membership { caller: Caller, has_left: bool },
-    Gave { to: NodeId, span: Span },
-    Took { from: NodeId, parcel: Parcel },
+    Put {
+        caller: Caller,
+        key: Key,
+        value: Value,
+    },
+    Membership {
+        caller: Caller,
+        has_left: bool,
+    },
+    /// The node stops serving the span, and moves its data to the outbox.
+    Gave {
+        to: NodeId,
+        span: Span,
+    },
+    Took {
+        from: NodeId,
+        parcel: Parcel,
+    },
+    /// The receiver has confirmed the parcel in the outbox.
     Delivered,
 }
 

@@ -1,4 +1,7 @@
 //! The events that a node reports to observers.
+//!
+//! `#[event(action = ..)]` names the matching action of Chord's TLA+ spec. A parcel is a message that hands a range of the identifier
+//! circle (a span), with its data, to another node. `Gave`, `Took` and `Delivered` are the three steps of that handover.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, macros::Event};
 
@@ -13,9 +16,10 @@ pub enum ChordEvent {
     /// A node that had left tries to join again.
     #[event(action = "Return")]
     Returns,
+    /// The node has sent its predecessor and its successor list to another node.
     #[event(action = "TellState")]
     ToldState,
-    /// The node has copied the list of its first successor.
+    /// The node has copied the list of its first successor. `is_news` says whether its own list changed.
     #[event(action = "StabilizeFromSuccessor")]
     Stabilized { is_news: bool },
     /// The predecessor of the first successor has answered, and takes its place.

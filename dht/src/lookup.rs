@@ -1,5 +1,8 @@
 //! Lookups and fingers. Each hop goes to the known member that is closest before the point, so a lookup never passes its point.
 //! Only first successors decide the answer: fingers change the speed.
+//!
+//! A point is a position on Chord's 64-bit identifier circle, and `ring.head()` is the first successor. `Find` forwards a lookup, and
+//! `Yours` delivers it to the point's owner. Finger `bit` is the first member that is at least `2^bit` ahead.
 use synod_protocol::NodeId;
 
 use crate::{Chord, ChordEvent, ChordMessage, Lookup, Point, Purpose, Request, circle::between, node::Out};
@@ -52,6 +55,7 @@ impl Chord {
         let Some(ring) = &mut self.ring else { return };
         let id = self.config.id(self.me);
         let to_head = self.config.id(ring.head()).wrapping_sub(id);
+        // Lower fingers would equal the first successor, and are not kept. A node that is its own successor keeps none.
         let nearest = if to_head == 0 { 64 } else { 64 - to_head.leading_zeros() as u8 };
         let bit = ring.next_finger.max(nearest);
         ring.fingers.retain(|other, _| *other >= nearest && *other != bit);

@@ -1,4 +1,8 @@
 //! Joining and leaving. To the ring, a node that leaves is one that fails; the difference is that it hands over its keys.
+//!
+//! The base is the set of nodes that form the initial ring and never leave. A parcel is a message that hands a range of the identifier
+//! circle (a span), with its data, to another node. `disk.held` has the spans that this node serves, and `disk.outbox` its unconfirmed
+//! parcel. The heir of a node that leaves is its successor.
 use synod_protocol::{Caller, NodeId};
 
 use crate::{Chord, ChordEvent, ChordMessage, Lookup, Pointers, Purpose, Record, Response, Spans, node::Out};
@@ -15,7 +19,7 @@ impl Chord {
         self.contact = self.config.base_before(self.contact);
     }
 
-    /// Takes the whole list of the member before this node. In the original, a node joins with one successor, and is cut off if
+    /// Takes the whole list of the member before this node. In the original Chord, a node joins with one successor, and is cut off if
     /// that one fails.
     ///
     /// The list may still name this node from before its crash. Then the node waits until the member has dropped it.
@@ -64,10 +68,12 @@ impl Chord {
     /// Hands keys to the member that follows this node. The lookup finds that member once the ring has dropped this node.
     pub(crate) fn bequeath(&mut self, heir: NodeId, out: &mut Out) {
         if self.disk.has_left {
+            // An arc with equal ends is the whole circle.
             self.give(heir, &Spans::arc(0, 0), out);
         }
     }
 
+    /// Counts a round in which a node that has left has no keys to hand over.
     pub(crate) fn count_empty_round(&mut self) {
         if self.disk.has_left && self.disk.held.is_empty() && self.disk.outbox.is_none() {
             self.empty_rounds = self.rounds_until_gone().min(self.empty_rounds.saturating_add(1));

@@ -1,4 +1,7 @@
 //! The state of a node, and the dispatch of its inputs.
+//!
+//! The base is the set of nodes that form the initial ring and never leave. A parcel is a message that hands a range of the identifier
+//! circle (a span), with its data, to another node.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -104,6 +107,7 @@ impl Node for Chord {
     type Durable = Disk;
     type View = View;
 
+    /// Some simulated runs use this low limit, so that small handovers need several parcels.
     const THRESHOLDS: &'static [(&'static str, usize)] = &[("keys_per_parcel", 1)];
 
     /// The base begins as an ideal ring, and its members share the whole circle. Every other node has to join.

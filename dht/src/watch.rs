@@ -1,4 +1,8 @@
 //! The invariants of the ring and of the store, and the ideal ring to which stabilization leads.
+//!
+//! The ring's invariants are those of Zave (2017), where r is the length of a successor list. The base is the set of nodes that form the
+//! initial ring and never leave. Its members are the principals, which no successor list may skip. A node holds a point if it serves the
+//! keys there.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,
@@ -11,7 +15,7 @@ use synod_protocol::{Effect, Loss, NodeId, Nodes, Observer, Place, Step, StepKin
 
 use crate::{Chord, ChordEvent, Spans, display::names};
 
-/// The assumption of the ring. It has a name of its own, so that a late message is not taken for a bug of the algorithm.
+/// The assumption that only dead nodes time out. It has its own name, so that a late message is not taken for a bug of the algorithm.
 pub const SILENCE: &str = "Silence Means Death";
 pub const PRINCIPALS: &str = "Sufficient Principals";
 pub const ORDERED_LISTS: &str = "Ordered Successor Lists";
@@ -42,13 +46,13 @@ impl Observer<Chord> for Watch {
         let Some(node) = nodes.get(id) else { return Ok(()) };
         self.base = node.config.base;
         let is_boot = matches!(step.what, StepKind::Booted { .. });
-        let noted = |is_it: fn(&ChordEvent) -> bool| {
+        let booted_or_reported = |is_it: fn(&ChordEvent) -> bool| {
             is_boot || step.what.effects().iter().any(|it| matches!(it, Effect::Event(event) if is_it(event)))
         };
-        if noted(|event| matches!(event, ChordEvent::Took { .. })) {
+        if booted_or_reported(|event| matches!(event, ChordEvent::Took { .. })) {
             single_holder(node, &mut nodes.iter().map(|(_, node)| node))?;
         }
-        if self.ring_excused.is_none() && noted(sets_list) {
+        if self.ring_excused.is_none() && booted_or_reported(sets_list) {
             for effect in step.what.effects() {
                 if let Effect::Event(ChordEvent::Dropped { successor }) = effect
                     && node.config.is_base(*successor)

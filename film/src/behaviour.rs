@@ -1,5 +1,8 @@
 //! The timeline of a behaviour of a specification: states of the whole system, and the actions between them. There is no network and no
 //! clock.
+//!
+//! A lane is one horizontal line of the timeline: each node has one, and the last is for the shared variables. An action becomes one
+//! `Kind::Action` step, followed by a `Kind::Changed` step for each other lane whose state it changed.
 use serde_json::{Value, value::to_raw_value};
 use synod_telemetry::trace_file::Header;
 
@@ -12,7 +15,7 @@ use crate::{
 };
 
 /// Steps are this far apart, in nanoseconds, so that there is room for their names. The page shows no times.
-const APART: u64 = 100_000_000;
+const STEP_INTERVAL_NS: u64 = 100_000_000;
 
 /// The name of the lane for state that belongs to no node.
 const SHARED: &str = "shared";
@@ -47,21 +50,21 @@ impl Film {
         recording.lanes = nodes.iter().cloned().chain([SHARED.to_owned()]).collect();
         recording.is_timeless = true;
         recording.is_of_spec = true;
-        let mut places = Vec::new();
+        let mut lanes_and_steps = Vec::new();
         for (number, act) in (1..).zip(acts) {
             let lane = act.node.map_or(shared, |node| node as u32);
             let here = recording.steps.len() as u32;
-            places.push((lane, here));
+            lanes_and_steps.push((lane, here));
             let packet = act.handled.as_ref().and_then(|handled| {
-                let (from, sent) = *places.get(handled.sent)?;
+                let (from, sent) = *lanes_and_steps.get(handled.sent)?;
                 (from != lane).then(|| recording.handled(from, sent, lane, here, &handled.message))
             });
-            let name = recording.names.place(&act.name).into();
+            let name = recording.names.intern(&act.name).into();
             let before = &acts[(number as usize).saturating_sub(2)].states;
-            let is_seen = |index: usize| number == 1 || before[index] != act.states[index];
-            let at = number * APART;
+            let has_changed = |index: usize| number == 1 || before[index] != act.states[index];
+            let at = number * STEP_INTERVAL_NS;
             // The lane of the acting node comes first. The page shows the changes of other lanes as part of the same action.
-            let others = (0..=shared).filter(|other| *other != lane && is_seen(*other as usize));
+            let others = (0..=shared).filter(|other| *other != lane && has_changed(*other as usize));
             for (index, of) in [lane].into_iter().chain(others).enumerate() {
                 let kind = if index == 0 { Kind::Action } else { Kind::Changed };
                 let view = Some(recording.spec_view(&act.states[of as usize]));
@@ -74,8 +77,9 @@ impl Film {
 }
 
 impl Recording {
+    /// Adds a packet from lane `from` at step `sent` to lane `to` at step `end`, and returns its index.
     fn handled(&mut self, from: u32, sent: u32, to: u32, end: u32, message: &Value) -> u32 {
-        let value = Some(self.values.place(&message.to_string()));
+        let value = Some(self.values.intern(&message.to_string()));
         let packet = Packet {
             to: Some(to),
             value,
@@ -88,8 +92,9 @@ impl Recording {
         self.packets.len() as u32 - 1
     }
 
+    /// Stores a lane's state with the role that its variables suggest, and returns its index in `views`.
     fn spec_view(&mut self, state: &Value) -> u32 {
-        let (role, epoch) = names::face_of_spec(state);
+        let (role, epoch) = names::role_and_epoch_of_spec(state);
         // The role is given even if its name is empty. Otherwise `view` would look for one in the state, and the shared state has none.
         let name = role.unwrap_or_default();
         let role = Role { rank: names::rank(&name), name, of: epoch };

@@ -1,4 +1,8 @@
 //! Selects the notable steps of a run, and writes their captions.
+//!
+//! Lanes number the nodes from 0, and then the clients. A node's rows are its data as the timeline draws it, such as its log. The
+//! `Interpreter` is the algorithm's own code that supplies rows and labels. A `Kind::Gap` step stands for `detail` steps that the trace
+//! omits, and the `Kind::Restated` pseudo-steps after it give the state at its end.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
@@ -25,7 +29,7 @@ enum Answer<'a> {
 
 impl Recording {
     /// Asks the interpreter for the label of each request and response.
-    pub(crate) fn word_calls(&mut self, interpreter: &mut dyn Interpreter) {
+    pub(crate) fn label_calls(&mut self, interpreter: &mut dyn Interpreter) {
         let is_client = |lane: Option<u32>| lane.is_some_and(|lane| lane >= self.nodes);
         for packet in &self.packets {
             let Some(value) = packet.value else { continue };
@@ -42,7 +46,7 @@ impl Recording {
     }
 
     /// Records a node's rows after the step at this index, and adds their changes to the step's caption.
-    pub(crate) fn holds(&mut self, index: usize, rows: Vec<Row>) {
+    pub(crate) fn add_rows(&mut self, index: usize, rows: Vec<Row>) {
         let step = self.steps[index];
         let Some(lane) = step.lane else { return };
         let news = self.holdings.add(index as u32, lane, rows, step.kind == Kind::Booted);
@@ -72,7 +76,7 @@ impl Recording {
     pub(crate) fn caption_faults_and_answers(&mut self) {
         let name = |name: u64| &*self.names.texts[name as usize];
         for (index, step) in self.steps.iter().enumerate() {
-            let is_worth_a_word = match step.kind {
+            let is_notable = match step.kind {
                 Kind::Crashed | Kind::Ended | Kind::Wiped | Kind::GaveUp => true,
                 Kind::Booted => step.at > 0,
                 // The crash itself is the next step.
@@ -82,24 +86,25 @@ impl Recording {
                 }
                 _ => false,
             };
-            if is_worth_a_word {
+            if is_notable {
                 self.captions.entry(index).or_default();
             }
         }
     }
 
-    /// Asks the interpreter what the nodes hold from the first gap on. It cannot follow them through steps that the trace lacks.
-    pub(crate) fn hold_after_gaps(&mut self, interpreter: &mut dyn Interpreter) {
+    /// Adds the nodes' rows from the first gap on. The interpreter cannot track nodes through missing steps, so it is asked for all later
+    /// rows at once. Rows that it does not report are marked as unknown.
+    pub(crate) fn add_rows_after_gaps(&mut self, interpreter: &mut dyn Interpreter) {
         let Some(first) = self.steps.iter().position(|step| step.kind == Kind::Gap) else { return };
-        let mut places = Vec::new();
+        let mut step_indices = Vec::new();
         let mut moments = Vec::new();
         let mut last_left_out = 0;
-        for (place, step) in self.steps.iter().enumerate().skip(first) {
+        for (step_index, step) in self.steps.iter().enumerate().skip(first) {
             if step.kind == Kind::Gap {
                 last_left_out = step.number.saturating_add(step.detail).saturating_sub(1);
             }
             let (Some(lane), Some(_)) = (step.lane, step.view) else { continue };
-            places.push(place);
+            step_indices.push(step_index);
             moments.push(match step.kind {
                 Kind::Restated => Moment { step: last_left_out, at: None, node: lane + 1 },
                 _ => Moment { step: step.number, at: Some(step.at), node: lane + 1 },
@@ -107,14 +112,17 @@ impl Recording {
         }
         let mut known_until = first;
         interpreter.holds_at(&moments, &mut |moment, rows| {
-            let Some(&place) = places.get(moment).filter(|place| **place > known_until) else { return };
-            if let Some(gap) = (known_until..place).find(|it| self.steps[*it].kind == Kind::Gap) {
+            let Some(&step_index) = step_indices.get(moment).filter(|step_index| **step_index > known_until)
+            else {
+                return;
+            };
+            if let Some(gap) = (known_until..step_index).find(|it| self.steps[*it].kind == Kind::Gap) {
                 self.forget_rows(gap);
             }
-            self.holds(place, rows);
-            known_until = place;
+            self.add_rows(step_index, rows);
+            known_until = step_index;
         });
-        if let Some(&unknown) = places.iter().find(|place| **place > known_until) {
+        if let Some(&unknown) = step_indices.iter().find(|step_index| **step_index > known_until) {
             let gap = (known_until..unknown).find(|it| self.steps[*it].kind == Kind::Gap);
             self.forget_rows(gap.unwrap_or(unknown));
         }

@@ -2,6 +2,10 @@
 //!
 //! `page/data.js` reads it. It is an array of the head, the names, the values, the views, the steps, the packets, the slots and changes of
 //! the nodes' rows, the captions, and the labels of requests and responses; `-1` stands for "none".
+//!
+//! A step's row is its index within the range. Lanes number the nodes from 0, and then the clients. A view is a node's state with its
+//! role. `Holdings` has the nodes' data, such as logs, which the page draws as cells in slots. The `Opening` is the step that the page
+//! selects first.
 use std::{collections::BTreeMap, io, ops::Range};
 
 use serde::Serialize;
@@ -39,8 +43,10 @@ struct Head<'a> {
     /// How many steps the recording has, and which one the first row is.
     of: u64,
     first: usize,
+    /// The step number of the first row. `at` is its time in nanoseconds.
     number: u64,
     at: u64,
+    /// The row at which the page opens. `why` gives the reason.
     opens: i64,
     why: &'a str,
     violation: Option<&'a Violation>,
@@ -74,23 +80,24 @@ type SnapshotRows<'a> = (&'a str, Vec<(u32, i64)>, Vec<i64>, i64);
 
 /// The entries of a pool that the document needs, with new numbers from 0.
 struct Renumbered {
-    places: Vec<i64>,
+    new_indices: Vec<i64>,
     kept: Vec<u32>,
 }
 
 impl Renumbered {
     fn new(size: usize) -> Renumbered {
-        Renumbered { places: vec![-1; size], kept: Vec::new() }
+        Renumbered { new_indices: vec![-1; size], kept: Vec::new() }
     }
 
-    fn place(&mut self, old: Option<u32>) -> i64 {
+    /// Returns the new index of an entry, which is assigned on first use, or -1 for `None`.
+    fn intern(&mut self, old: Option<u32>) -> i64 {
         let Some(old) = old else { return -1 };
-        let place = &mut self.places[old as usize];
-        if *place < 0 {
-            *place = self.kept.len() as i64;
+        let new_index = &mut self.new_indices[old as usize];
+        if *new_index < 0 {
+            *new_index = self.kept.len() as i64;
             self.kept.push(old);
         }
-        *place
+        *new_index
     }
 }
 
@@ -102,6 +109,8 @@ pub(crate) struct About<'a> {
     pub left_out: Option<String>,
 }
 
+/// Encodes this range of steps as the JSON array that the page reads.
+///
 /// # Errors
 /// Writes to memory, so any error is a bug.
 pub(crate) fn document(
@@ -110,7 +119,7 @@ pub(crate) fn document(
     range: Range<usize>,
     opening: &Opening,
 ) -> io::Result<Vec<u8>> {
-    let mut cut = Cut {
+    let mut cut = RangeEncoder {
         range: range.clone(),
         names: Renumbered::new(recording.names.texts.len()),
         values: Renumbered::new(recording.values.texts.len()),
@@ -138,7 +147,7 @@ pub(crate) fn document(
     let looks = recording.snapshots.looks.iter();
     let head = Head {
         snapshots: snapshots.collect(),
-        looks: looks.map(|(name, look)| (cut.names.place(Some(*name)), *look as u8)).collect(),
+        looks: looks.map(|(name, look)| (cut.names.intern(Some(*name)), *look as u8)).collect(),
         settings: &header.node_config,
         liars: &header.liars,
         clocks: recording.clocks.within(&range),
@@ -165,7 +174,7 @@ pub(crate) fn document(
         fault_rows: recording.fault_rows(&range),
         legend: Legend::of(recording),
         cuts: teaching.cuts.iter().map(|cut| (row(cut.start), cut.end.map(row), &cut.nodes[..])).collect(),
-        before: before.into_iter().map(|view| cut.views.place(view)).collect(),
+        before: before.into_iter().map(|view| cut.views.intern(view)).collect(),
     };
     let mut at = head.at;
     let mut rows = Vec::with_capacity(steps.len());
@@ -177,7 +186,7 @@ pub(crate) fn document(
     // In runs without a network, some packets are in no step: answers, which reach the client at once, and messages that never arrive.
     for (index, packet) in (0..).zip(&recording.packets) {
         if packet.sent.is_some_and(|sent| range.contains(&(sent as usize))) {
-            cut.packets.place(Some(index));
+            cut.packets.intern(Some(index));
         }
     }
     // A duplicate refers to its original, which may have been sent before the range.
@@ -190,8 +199,8 @@ pub(crate) fn document(
         .into_iter()
         .map(|view| {
             let view = recording.views[view as usize];
-            let names = [view.role, view.epoch].map(|name| cut.names.place(name));
-            [cut.values.place(Some(view.value)), names[0], names[1], view.rank as i64]
+            let names = [view.role, view.epoch].map(|name| cut.names.intern(name));
+            [cut.values.intern(Some(view.value)), names[0], names[1], view.rank as i64]
         })
         .collect();
     let names: Vec<&str> =
@@ -221,7 +230,7 @@ fn holdings(holdings: &Holdings, range: &Range<usize>) -> io::Result<[String; 2]
     let mut written = Vec::new();
     for change in before.into_values().chain(&changes[start..end]) {
         let rows = change.rows.iter().map(|row| {
-            (&*row.name, row.more, row.slots.iter().map(|slot| slots.place(Some(*slot))).collect::<Vec<_>>())
+            (&*row.name, row.more, row.slots.iter().map(|slot| slots.intern(Some(*slot))).collect::<Vec<_>>())
         });
         let row = (i64::from(change.step) - range.start as i64).max(-1);
         written.push((row, change.lane, rows.collect::<Vec<_>>()));
@@ -239,7 +248,8 @@ fn holdings(holdings: &Holdings, range: &Range<usize>) -> io::Result<[String; 2]
     Ok([to_string(&slots.collect::<Vec<Value>>())?, to_string(&written)?])
 }
 
-struct Cut {
+/// Encodes a range of steps, and collects the names, values, views and packets that they refer to.
+struct RangeEncoder {
     range: Range<usize>,
     names: Renumbered,
     values: Renumbered,
@@ -247,26 +257,26 @@ struct Cut {
     packets: Renumbered,
 }
 
-impl Cut {
+impl RangeEncoder {
     /// Encodes a step: kind, time since the previous step, lane, packet, detail, view, other effects, and spec actions.
     fn step(&mut self, step: &Step, since: u64) -> Vec<i64> {
         let detail = match step.kind {
             Kind::Restated if step.lane.is_some() => -1,
             Kind::Ended | Kind::Fault | Kind::Action | Kind::Restated | Kind::Chose => {
-                self.names.place(Some(step.detail as u32))
+                self.names.intern(Some(step.detail as u32))
             }
-            Kind::Message | Kind::Timer | Kind::Request => self.values.place(Some(step.detail as u32)),
+            Kind::Message | Kind::Timer | Kind::Request => self.values.intern(Some(step.detail as u32)),
             _ => step.detail as i64,
         };
         let mut row = vec![
             step.kind as i64,
             since as i64,
             step.lane.map_or(-1, i64::from),
-            self.packets.place(step.packet),
+            self.packets.intern(step.packet),
             detail,
-            self.views.place(step.view),
-            self.values.place(step.did),
-            self.values.place(step.actions),
+            self.views.intern(step.view),
+            self.values.intern(step.did),
+            self.values.intern(step.actions),
         ];
         // Most steps have no packet or no state, so trailing empty fields are omitted.
         while row.len() > 5 && row.last() == Some(&-1) {
@@ -287,13 +297,13 @@ impl Cut {
         [
             lane(packet.from),
             lane(packet.to),
-            self.values.place(packet.value),
-            self.names.place(Some(packet.name)),
+            self.values.intern(packet.value),
+            self.names.intern(Some(packet.name)),
             row(packet.sent),
             row(packet.cause),
             row(packet.end),
             packet.delivery as i64,
-            self.packets.place(packet.twin_of),
+            self.packets.intern(packet.twin_of),
         ]
     }
 }

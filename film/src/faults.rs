@@ -42,7 +42,7 @@ impl Recording {
         let has_default_names = (1..).zip(names).all(|(id, name)| NodeId(id).to_string() == *name);
         let label = if has_default_names { event.to_string() } else { text.to_owned() };
         self.faults.insert(self.steps.len(), event);
-        self.names.place(&label).into()
+        self.names.intern(&label).into()
     }
 
     /// Returns the fault events in this range of steps.

@@ -1,4 +1,6 @@
 //! Follows the rows of each replica through a run: keeps each change, and finds the cells that were overwritten.
+//!
+//! A `Row` is one collection in a replica's state, such as its log, and a `Cell` is one entry of it. A lane is a node's index, from 0.
 use std::{collections::HashMap, sync::Arc};
 
 use serde_json::Value;
@@ -12,6 +14,7 @@ pub(crate) struct Slot {
     pub gone: Option<Gone>,
 }
 
+/// A cell that was overwritten, removed or lost.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Gone {
     pub cell: Cell,
@@ -23,6 +26,7 @@ pub(crate) struct Gone {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Drawn {
     pub name: Arc<str>,
+    /// How many further cells the replica has that are not drawn.
     pub more: u64,
     pub slots: Vec<u32>,
 }
@@ -46,7 +50,7 @@ pub(crate) struct News {
 pub(crate) struct Holdings {
     /// Each slot is kept once, because most rows differ from the one before in a single slot.
     pub slots: Vec<Slot>,
-    places: HashMap<Slot, u32>,
+    slot_indices: HashMap<Slot, u32>,
     /// The changes, in step order.
     pub changes: Vec<Change>,
     /// The latest rows of each lane, as the algorithm gave them and as they are drawn.
@@ -54,7 +58,8 @@ pub(crate) struct Holdings {
 }
 
 impl Holdings {
-    /// Takes the rows of a node after a step. Steps come in order.
+    /// Records a node's rows after a step, and returns captions for what changed. Steps come in order. A cell that disappears in a boot
+    /// counts as lost in the crash.
     pub(crate) fn add(&mut self, step: u32, lane: u32, rows: Vec<Row>, is_boot: bool) -> News {
         let mut news = News::default();
         if self.latest.get(&lane).map_or(rows.is_empty(), |(latest, _)| *latest == rows) {
@@ -65,9 +70,9 @@ impl Holdings {
         for row in &rows {
             let former = before.iter().find(|former| *former.name == row.name);
             let old = former.iter().flat_map(|former| &former.slots).map(|slot| &self.slots[*slot as usize]);
-            let slots = follow(&old.collect::<Vec<_>>(), row, is_boot, &mut news);
+            let slots = next_slots(&old.collect::<Vec<_>>(), row, is_boot, &mut news);
             let name = former.map_or_else(|| row.name.as_str().into(), |former| former.name.clone());
-            let slots = slots.into_iter().map(|slot| self.place(slot)).collect();
+            let slots = slots.into_iter().map(|slot| self.intern(slot)).collect();
             drawn.push(Drawn { name, more: row.more, slots });
         }
         self.changes.push(Change { step, lane, rows: drawn.clone() });
@@ -75,8 +80,8 @@ impl Holdings {
         news
     }
 
-    fn place(&mut self, slot: Slot) -> u32 {
-        *self.places.entry(slot).or_insert_with_key(|slot| {
+    fn intern(&mut self, slot: Slot) -> u32 {
+        *self.slot_indices.entry(slot).or_insert_with_key(|slot| {
             self.slots.push(slot.clone());
             self.slots.len() as u32 - 1
         })
@@ -84,22 +89,28 @@ impl Holdings {
 }
 
 impl Slot {
+    /// Returns the current cell, or else the one that is gone.
     fn any(&self) -> Option<&Cell> {
         self.cell.as_ref().or(self.gone.as_ref().map(|gone| &gone.cell))
     }
 }
 
 /// Computes the slots of a row from its previous slots. A replaced cell stays in its slot as long as the slot is in the row.
-fn follow(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<Slot> {
-    let can_give_way = |cell: &&Cell| matches!(cell.status, Status::Pending | Status::Committed);
+fn next_slots(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<Slot> {
+    let can_be_replaced = |cell: &&Cell| matches!(cell.status, Status::Pending | Status::Committed);
     let mut slots = Vec::new();
     for cell in &row.cells {
         let former = old.iter().find(|slot| slot.any().is_some_and(|it| it.has_place_of(cell)));
         let was = former.and_then(|slot| slot.cell.as_ref());
-        let replaced = was.filter(can_give_way).filter(|was| !was.is_same(cell));
+        let replaced = was.filter(can_be_replaced).filter(|was| !was.is_same(cell));
         if let Some(was) = replaced {
-            let by = if is_lost { "is lost".to_owned() } else { format!("is overwritten by {}", full(cell)) };
-            news.overwritten.get_or_insert_with(|| format!("{} in {} {by}", full(was), place(row, was)));
+            let by = if is_lost {
+                "is lost".to_owned()
+            } else {
+                format!("is overwritten by {}", cell_label(cell))
+            };
+            news.overwritten
+                .get_or_insert_with(|| format!("{} in {} {by}", cell_label(was), position_label(row, was)));
         } else if !old.iter().any(|slot| slot.cell.as_ref() == Some(cell)) {
             let status = match cell.status {
                 Status::Held => "",
@@ -109,8 +120,8 @@ fn follow(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<Slot>
             };
             // The name of a plain row need not be a noun: `has`, `from n1`.
             news.written = Some(match cell.status {
-                Status::Held => format!("{} is new in “{}”", cell.text, place(row, cell)),
-                _ => format!("{} has {}{status}", place(row, cell), cell.text),
+                Status::Held => format!("{} is new in “{}”", cell.text, position_label(row, cell)),
+                _ => format!("{} has {}{status}", position_label(row, cell), cell.text),
             });
         }
         let gone = replaced.map(|was| Gone { cell: was.clone(), is_lost });
@@ -124,7 +135,9 @@ fn follow(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<Slot>
     for slot in old.iter().filter(is_behind) {
         let gone = slot.cell.as_ref().map(|was| {
             let how = if is_lost { "lost" } else { "removed" };
-            news.overwritten.get_or_insert_with(|| format!("{} in {} is {how}", full(was), place(row, was)));
+            news.overwritten.get_or_insert_with(|| {
+                format!("{} in {} is {how}", cell_label(was), position_label(row, was))
+            });
             Gone { cell: was.clone(), is_lost }
         });
         slots.push(Slot { cell: None, gone: gone.or_else(|| slot.gone.clone()) });
@@ -133,12 +146,12 @@ fn follow(old: &[&Slot], row: &Row, is_lost: bool, news: &mut News) -> Vec<Slot>
 }
 
 /// Formats a cell as `x=1 of term 1`.
-fn full(cell: &Cell) -> String {
+fn cell_label(cell: &Cell) -> String {
     cell.of.as_ref().map_or_else(|| cell.text.clone(), |of| format!("{} of {of}", cell.text))
 }
 
 /// Formats a cell's position as `log[2]`.
-fn place(row: &Row, cell: &Cell) -> String {
+fn position_label(row: &Row, cell: &Cell) -> String {
     let within = cell.number.map(|number| number.to_string()).or_else(|| cell.name.clone());
     within.map_or_else(|| row.name.clone(), |within| format!("{}[{within}]", row.name))
 }

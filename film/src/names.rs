@@ -50,11 +50,11 @@ fn capital(value: &Value) -> Option<&str> {
 
 /// Returns whether the timeline finds a role in this view of a node.
 pub fn shows_role(view: &Value) -> bool {
-    face(view).0.is_some()
+    role_and_epoch(view).0.is_some()
 }
 
 /// Returns the role and the epoch that a node's state shows: `leader`, `term 3`.
-pub(crate) fn face(view: &Value) -> (Option<String>, Option<String>) {
+pub(crate) fn role_and_epoch(view: &Value) -> (Option<String>, Option<String>) {
     let role = ROLES.iter().find_map(|name| find(view, name, &role_in)).or_else(|| match view {
         // If the whole state is one variant, its name is the role.
         Value::String(name) => Some(name.clone()),
@@ -70,7 +70,7 @@ pub(crate) fn face(view: &Value) -> (Option<String>, Option<String>) {
 
 /// Returns the role and the epoch of a node, from the variables of a specification. Its authors name these as they like: `rmState`,
 /// `currentTerm`.
-pub(crate) fn face_of_spec(state: &Value) -> (Option<String>, Option<String>) {
+pub(crate) fn role_and_epoch_of_spec(state: &Value) -> (Option<String>, Option<String>) {
     let fields =
         state.as_object().into_iter().flatten().filter(|(_, value)| value.is_string() || value.is_number());
     let plain: serde_json::Map<String, Value> =
@@ -78,7 +78,7 @@ pub(crate) fn face_of_spec(state: &Value) -> (Option<String>, Option<String>) {
     let named = |end: &str| plain.iter().find(|(name, _)| name.ends_with(end)).map(|(_, value)| value);
     let role = named("_state").and_then(Value::as_str).map(str::to_owned);
     let ballot = named("max_bal").and_then(Value::as_u64).map(|ballot| format!("ballot {ballot}"));
-    let (own_role, epoch) = face(&Value::Object(plain.clone()));
+    let (own_role, epoch) = role_and_epoch(&Value::Object(plain.clone()));
     (own_role.or(role), epoch.or(ballot))
 }
 
@@ -167,7 +167,7 @@ mod tests {
     #[test]
     fn a_view_shows_role_and_epoch() {
         let seen = |view| {
-            let (role, epoch) = face(&view);
+            let (role, epoch) = role_and_epoch(&view);
             [role.unwrap_or_default(), epoch.unwrap_or_default()]
         };
         assert_eq!(

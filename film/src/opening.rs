@@ -1,4 +1,8 @@
 //! Chooses the step at which a timeline opens: the one that a reader new to the run should see first.
+//!
+//! A lecture is a timeline prepared for teaching. In a step, `lane` is the index of its node, `view` indexes the node's role and epoch
+//! afterwards, and `did` indexes its effects. A `Kind::Restated` step only repeats a state after omitted steps, so it is no change of
+//! role.
 use std::collections::HashMap;
 
 use serde_json::Value;
@@ -58,8 +62,8 @@ fn change_of_leader(recording: &Recording) -> Option<Opening> {
         let before = std::mem::replace(&mut roles[lane as usize], role);
         let Some(role) = role.filter(|role| before != Some(*role)) else { continue };
         let name = &recording.names.texts[role as usize];
-        let is_seen = step.kind != Kind::Restated;
-        if leads(name) && last.insert(role, lane).is_some_and(|former| former != lane) && is_seen {
+        let is_real_step = step.kind != Kind::Restated;
+        if leads(name) && last.insert(role, lane).is_some_and(|former| former != lane) && is_real_step {
             return Some(Opening { step: index, why: format!("the first change of {name}") });
         }
     }
@@ -105,8 +109,8 @@ fn takeover(recording: &Recording) -> Option<Opening> {
         let former = leaders.insert(led, lane);
         let takes_over = match former {
             Some(former) => former != lane && step.kind != Kind::Restated,
-            // The first leader may not have been seen, because it led several things or steps are missing. But it was asked by a client,
-            // and a node that begins to lead when its timer fires has timed out on another one.
+            // The trace may not show the former leader, if that node led several things or steps are missing. A first leader starts on a
+            // client's request, so a node that starts to lead on a timer is taking over.
             None => step.kind == Kind::Timer && rank_before != Rank::Leads,
         };
         if !takes_over {
@@ -168,7 +172,7 @@ fn first_fault(recording: &Recording) -> Option<Opening> {
     Some(Opening { step, why: "the first fault".to_owned() })
 }
 
-/// Returns the names of the events in what a node did.
+/// Returns the names of a step's events. `did` is a JSON list of `[verb, value]` pairs, in which events have the verb `notes`.
 pub(crate) fn events(did: &str) -> Vec<String> {
     let did: Vec<(String, Value)> = serde_json::from_str(did).unwrap_or_default();
     let noted = did.iter().filter(|(what, _)| what == "notes");

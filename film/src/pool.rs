@@ -5,19 +5,19 @@ use std::{collections::HashMap, sync::Arc};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pool {
     pub texts: Vec<Arc<str>>,
-    places: HashMap<Arc<str>, u32>,
+    indices: HashMap<Arc<str>, u32>,
 }
 
 impl Pool {
     /// Returns the index of the text in `texts`, and adds it there if it is new.
-    pub(crate) fn place(&mut self, text: &str) -> u32 {
-        if let Some(place) = self.places.get(text) {
-            return *place;
+    pub(crate) fn intern(&mut self, text: &str) -> u32 {
+        if let Some(index) = self.indices.get(text) {
+            return *index;
         }
         let text = Arc::<str>::from(text);
-        let place = self.texts.len() as u32;
+        let index = self.texts.len() as u32;
         self.texts.push(text.clone());
-        self.places.insert(text, place);
-        place
+        self.indices.insert(text, index);
+        index
     }
 }

@@ -1,4 +1,7 @@
 //! Reads the lines of a trace file into a recording, with the same errors as every other reader of such files.
+//!
+//! A `Recording` is the run in memory, and a `Film` is the finished timeline. An optional `Interpreter` knows the algorithm's types. It
+//! supplies roles, captions and, through `holds`, each node's rows: its log or other data, drawn as cells.
 use std::io::BufRead;
 
 use serde::Deserialize;
@@ -108,7 +111,7 @@ impl Reading {
         }
         let rows = self.interpreter.as_mut().and_then(|interpreter| interpreter.holds());
         self.has_rows |= rows.is_some();
-        recording.holds(place, rows.unwrap_or_else(|| lists_in(view.get())));
+        recording.add_rows(place, rows.unwrap_or_else(|| lists_in(view.get())));
         Ok(())
     }
 
@@ -119,7 +122,7 @@ impl Reading {
         self.expected = self.expected.saturating_add(*left_out);
         self.has_gap = true;
         for (index, text) in faults.iter().enumerate() {
-            recording.announced_meanwhile(text, fault_events.get(index).copied());
+            recording.restate_fault(text, fault_events.get(index).copied());
         }
         let Some(up) = up else { return };
         for id in 1..=recording.nodes {
@@ -128,9 +131,9 @@ impl Reading {
                 (Some(interpreter), Some(view)) => interpreter.step(&boot(id, view)).role,
                 _ => None,
             };
-            recording.stands(id, view, role);
+            recording.restate_node(id, view, role);
             if let Some(view) = view.filter(|_| !self.has_rows) {
-                recording.holds(recording.steps.len() - 1, lists_in(view.get()));
+                recording.add_rows(recording.steps.len() - 1, lists_in(view.get()));
             }
         }
     }
@@ -172,11 +175,11 @@ impl Reading {
             untimed::redirect(&mut recording);
         }
         if let Some(interpreter) = self.interpreter.as_deref_mut().filter(|_| self.has_rows) {
-            recording.hold_after_gaps(interpreter);
+            recording.add_rows_after_gaps(interpreter);
         }
         if let Some(interpreter) = self.interpreter.as_deref_mut() {
-            recording.word_calls(interpreter);
-            recording.word_messages(interpreter);
+            recording.label_calls(interpreter);
+            recording.label_messages(interpreter);
         }
         recording.caption_faults_and_answers();
         Film { header, recording, verdict: Verdict::default(), teaching: Teaching::default() }

@@ -2,6 +2,8 @@
 //!
 //! Most steps of a run repeat what others say (a heartbeat, the state of an idle follower), so that a hundred thousand of them take little
 //! memory.
+//!
+//! Values and names are interned in pools, and steps refer to them by index. A lane is the index of a node or client on the timeline.
 use std::{
     borrow::Cow,
     collections::{BTreeMap, HashMap},
@@ -99,6 +101,7 @@ pub(crate) struct Packet {
     pub cause: Option<u32>,
     pub end: Option<u32>,
     pub delivery: Delivery,
+    /// The packet of which this one is a duplicate.
     pub twin_of: Option<u32>,
 }
 
@@ -168,6 +171,7 @@ impl Recording {
         gaps.map(|step| step.detail).fold(self.count(0..self.steps.len()), u64::saturating_add)
     }
 
+    /// Adds a gap of `count` unrecorded steps, the first of which has the number `from`.
     pub(crate) fn leave_out(&mut self, from: u64, count: u64) {
         let at = self.steps.last().map_or(0, |step| step.at);
         let gap = Step::new(from, at, Kind::Gap, None);
@@ -176,13 +180,13 @@ impl Recording {
     }
 
     /// Adds a fault that was announced in the steps that [`leave_out`](Recording::leave_out) named last.
-    pub(crate) fn announced_meanwhile(&mut self, text: &str, event: Option<&RawValue>) {
+    pub(crate) fn restate_fault(&mut self, text: &str, event: Option<&RawValue>) {
         let detail = self.add_fault(text, event);
         self.restate(Step { detail, ..Step::new(0, 0, Kind::Restated, None) });
     }
 
     /// Adds the state of a node after the steps that [`leave_out`](Recording::leave_out) named last. Without a view, the node is down.
-    pub(crate) fn stands(&mut self, node: u32, view: Option<&RawValue>, role: Option<Role>) {
+    pub(crate) fn restate_node(&mut self, node: u32, view: Option<&RawValue>, role: Option<Role>) {
         let view = view.map(|view| self.view(view, role));
         self.restate(Step { view, ..Step::new(0, 0, Kind::Restated, Some(node - 1)) });
     }
@@ -215,9 +219,9 @@ impl Recording {
                         (Kind::Request, self.lane(Place::Client(caller.client)), request)
                     }
                 };
-                let value = self.values.place(value.get());
+                let value = self.values.intern(value.get());
                 let packet = match packet {
-                    Some(id) => Some(self.arrives(*id, here, Delivery::Arrived)),
+                    Some(id) => Some(self.end_packet(*id, here, Delivery::Arrived)),
                     None => from.map(|_| {
                         self.packets.push(Packet {
                             end: Some(here),
@@ -242,18 +246,19 @@ impl Recording {
                 let cause = self.steps.binary_search_by_key(cause, |step| step.number).ok();
                 let cause = cause.map(|cause| cause as u32);
                 let packet =
-                    self.leaves(*packet, Packet { to, value, cause, ..Packet::new(lane, Some(here)) });
+                    self.start_packet(*packet, Packet { to, value, cause, ..Packet::new(lane, Some(here)) });
                 Step { packet: Some(packet), ..step(Kind::Sent) }
             }
             What::Called { packet, caller, request } => {
-                let value = Some(self.values.place(request.get()));
+                let value = Some(self.values.intern(request.get()));
                 let to = self.lane(Place::Node(caller.via));
-                let packet = self.leaves(*packet, Packet { to, value, ..Packet::new(lane, Some(here)) });
+                let packet =
+                    self.start_packet(*packet, Packet { to, value, ..Packet::new(lane, Some(here)) });
                 Step { packet: Some(packet), detail: caller.number, ..step(Kind::Called) }
             }
             What::Returned { packet, caller, answer } => {
-                let value = self.values.place(answer.get());
-                let packet = self.arrives(*packet, here, Delivery::Arrived);
+                let value = self.values.intern(answer.get());
+                let packet = self.end_packet(*packet, here, Delivery::Arrived);
                 let known = &mut self.packets[packet as usize];
                 known.to = lane;
                 known.value = Some(value);
@@ -265,7 +270,7 @@ impl Recording {
                     Loss::Partitioned => Delivery::CutOff,
                     Loss::Down => Delivery::Down,
                 };
-                Step { packet: Some(self.arrives(*packet, here, delivery)), ..step(Kind::Dropped) }
+                Step { packet: Some(self.end_packet(*packet, here, delivery)), ..step(Kind::Dropped) }
             }
             What::Duplicated { packet, twin } => {
                 let original = self.known(*packet);
@@ -276,16 +281,16 @@ impl Recording {
                     delivery: Delivery::Underway,
                     ..self.packets[original as usize]
                 };
-                Step { packet: Some(self.leaves(*twin, copy)), ..step(Kind::Duplicated) }
+                Step { packet: Some(self.start_packet(*twin, copy)), ..step(Kind::Duplicated) }
             }
             What::Synced { records } => Step { detail: *records, ..step(Kind::Synced) },
             What::Crashed { records } => {
                 let written = lane.and_then(|lane| *self.written.get(lane as usize)?);
                 let lost = written.map_or(0, |written| written.saturating_sub(*records));
-                let did = (lost > 0).then(|| self.values.place(&json!([["loses", lost]]).to_string()));
+                let did = (lost > 0).then(|| self.values.intern(&json!([["loses", lost]]).to_string()));
                 Step { detail: *records, did, ..step(Kind::Crashed) }
             }
-            What::Ended { why } => Step { detail: self.names.place(why).into(), ..step(Kind::Ended) },
+            What::Ended { why } => Step { detail: self.names.intern(why).into(), ..step(Kind::Ended) },
             What::Wiped => step(Kind::Wiped),
             What::GaveUp { caller } => Step { detail: caller.number, ..step(Kind::GaveUp) },
             What::Fault { what } => {
@@ -293,11 +298,11 @@ impl Recording {
             }
             What::Chose { choices } => {
                 let choices: Vec<String> = choices.iter().map(ToString::to_string).collect();
-                Step { detail: self.names.place(&choices.join(", ")).into(), ..step(Kind::Chose) }
+                Step { detail: self.names.intern(&choices.join(", ")).into(), ..step(Kind::Chose) }
             }
         };
         let actions = (!interpretation.actions.is_empty())
-            .then(|| self.values.place(&json!(interpretation.actions).to_string()));
+            .then(|| self.values.intern(&json!(interpretation.actions).to_string()));
         self.steps.push(Step { actions, ..step });
     }
 
@@ -312,7 +317,7 @@ impl Recording {
         if self.is_timeless {
             return;
         }
-        let mut times: Vec<u64> = self.packets.iter().filter_map(|packet| self.travelled(packet)).collect();
+        let mut times: Vec<u64> = self.packets.iter().filter_map(|packet| self.travel_time(packet)).collect();
         if times.is_empty() {
             return;
         }
@@ -320,7 +325,7 @@ impl Recording {
         let median = *times.select_nth_unstable(middle).1;
         for index in 0..self.packets.len() {
             let is_late =
-                self.travelled(&self.packets[index]).is_some_and(|time| time > median.saturating_mul(4));
+                self.travel_time(&self.packets[index]).is_some_and(|time| time > median.saturating_mul(4));
             if is_late {
                 self.packets[index].delivery = Delivery::Late;
             }
@@ -328,12 +333,14 @@ impl Recording {
     }
 
     /// Returns the delay of a packet that arrived at another node.
-    fn travelled(&self, packet: &Packet) -> Option<u64> {
+    fn travel_time(&self, packet: &Packet) -> Option<u64> {
         let at = |step: Option<u32>| Some(self.steps[step? as usize].at);
         let is_between = packet.delivery == Delivery::Arrived && packet.from != packet.to;
         is_between.then_some(at(packet.end)?.saturating_sub(at(packet.sent)?))
     }
 
+    /// Completes a node's step with its new view and its effects. Sends and replies go to `outputs`, and the other effects to `did`, as a
+    /// JSON list of `[verb, value]` pairs. `renamed` has the old and new names of events.
     fn node(
         &mut self,
         step: Step,
@@ -346,11 +353,11 @@ impl Recording {
         for (place, effect) in (0..).zip(effects) {
             let (what, value) = match effect {
                 Effect::Send(to, message) => {
-                    self.asked((step.number, place), Place::Node(NodeId(*to)), message);
+                    self.add_pending_output((step.number, place), Place::Node(NodeId(*to)), message);
                     continue;
                 }
                 Effect::Reply(to, answer) => {
-                    self.asked((step.number, place), Place::Client(to.client), answer);
+                    self.add_pending_output((step.number, place), Place::Client(to.client), answer);
                     continue;
                 }
                 Effect::Persist(record) => {
@@ -369,29 +376,30 @@ impl Recording {
             }
             write!(did, "{comma}[\"{what}\",{value}]").expect("writing to a string cannot fail");
         }
-        let did = (!did.is_empty()).then(|| self.values.place(&(did + "]")));
+        let did = (!did.is_empty()).then(|| self.values.intern(&(did + "]")));
         Step { view: Some(self.view(view, role)), did, ..step }
     }
 
-    fn asked(&mut self, effect: (u64, u32), to: Place, message: &RawValue) {
-        let output = (self.lane(to), self.values.place(message.get()));
+    fn add_pending_output(&mut self, effect: (u64, u32), to: Place, message: &RawValue) {
+        let output = (self.lane(to), self.values.intern(message.get()));
         self.outputs.insert(effect, output);
     }
 
     /// Returns the index of the view of this state. Without a role from an interpreter, the role is read from the state.
     pub(crate) fn view(&mut self, state: &RawValue, role: Option<Role>) -> u32 {
-        let value = self.values.place(state.get());
+        let value = self.values.intern(state.get());
         let view = match (role, self.view_of.get(&value)) {
             (Some(Role { name, of, rank }), _) => {
-                let epoch = of.map(|of| self.names.place(&of));
-                View { value, role: Some(self.names.place(&name)), epoch, rank }
+                let epoch = of.map(|of| self.names.intern(&of));
+                View { value, role: Some(self.names.intern(&name)), epoch, rank }
             }
             (None, Some(view)) => *view,
             (None, None) => {
                 // The default is never used, because the state was read as JSON before.
-                let (role, epoch) = names::face(&serde_json::from_str(state.get()).unwrap_or_default());
+                let (role, epoch) =
+                    names::role_and_epoch(&serde_json::from_str(state.get()).unwrap_or_default());
                 let rank = role.as_deref().map(names::rank).unwrap_or_default();
-                let mut name = |name: Option<String>| name.map(|name| self.names.place(&name));
+                let mut name = |name: Option<String>| name.map(|name| self.names.intern(&name));
                 let view = View { value, role: name(role), epoch: name(epoch), rank };
                 self.view_of.insert(value, view);
                 view
@@ -420,7 +428,7 @@ impl Recording {
         }
     }
 
-    fn leaves(&mut self, id: PacketId, packet: Packet) -> u32 {
+    fn start_packet(&mut self, id: PacketId, packet: Packet) -> u32 {
         let place = self.packets.len() as u32;
         self.packets.push(packet);
         self.underway.insert(id, place);
@@ -431,11 +439,11 @@ impl Recording {
     fn known(&mut self, id: PacketId) -> u32 {
         match self.underway.get(&id) {
             Some(place) => *place,
-            None => self.leaves(id, Packet::new(None, None)),
+            None => self.start_packet(id, Packet::new(None, None)),
         }
     }
 
-    fn arrives(&mut self, id: PacketId, here: u32, delivery: Delivery) -> u32 {
+    fn end_packet(&mut self, id: PacketId, here: u32, delivery: Delivery) -> u32 {
         let index = self.known(id);
         self.underway.remove(&id);
         let packet = &mut self.packets[index as usize];
@@ -446,7 +454,7 @@ impl Recording {
 
     /// Returns the index of a packet's display name.
     pub(crate) fn name_of(&mut self, packet: Packet) -> u32 {
-        let Some(value) = packet.value else { return self.names.place("a message") };
+        let Some(value) = packet.value else { return self.names.intern("a message") };
         if let Some(name) = self.name_of.get(&value) {
             return *name;
         }
@@ -462,7 +470,7 @@ impl Recording {
             None if is_of_client => "request",
             None => "a message",
         };
-        let name = self.names.place(name);
+        let name = self.names.intern(name);
         self.name_of.insert(value, name);
         name
     }

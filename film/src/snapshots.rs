@@ -86,13 +86,13 @@ impl Snapshot {
 
 impl Recording {
     /// Asks the interpreter for the name and the look of each message between nodes.
-    pub(crate) fn word_messages(&mut self, interpreter: &mut dyn Interpreter) {
+    pub(crate) fn label_messages(&mut self, interpreter: &mut dyn Interpreter) {
         for packet in &mut self.packets {
             let is_of_client = [packet.from, packet.to].iter().flatten().any(|lane| *lane >= self.nodes);
             let Some(value) = packet.value.filter(|_| !is_of_client) else { continue };
             let name = self.snapshots.names.entry(value).or_insert_with(|| {
                 let (name, look) = interpreter.message(&self.values.texts[value as usize])?;
-                let name = self.names.place(&name);
+                let name = self.names.intern(&name);
                 self.snapshots.looks.extend((look != Look::Plain).then_some((name, look)));
                 Some(name)
             });

@@ -1,4 +1,7 @@
 //! Draws part of a run as SVG for slides or papers, with the same bands and arrows as the page.
+//!
+//! Time runs from left to right. Each node or client has a horizontal lane, and a band is the coloured bar on it that shows a node's role
+//! and epoch. Lengths are in pixels.
 use std::{
     collections::{HashMap, HashSet},
     fmt::{self, Write},
@@ -20,7 +23,7 @@ const TOP: f64 = 34.0;
 const LANE: f64 = 76.0;
 const BAND: f64 = 18.0;
 /// The height of a line below the lanes.
-const FOOT: f64 = 16.0;
+const FOOTER_LINE: f64 = 16.0;
 /// The distance between two steps that are 10 ms apart. It is half as long without a pause, and grows with longer ones.
 const STEP: f64 = 44.0;
 /// The assumed width of a letter, because text cannot be measured here.
@@ -33,26 +36,27 @@ const KEPT: &str = "#00753a";
 /// Hues that people tell apart, one for each term.
 const HUES: [u32; 8] = [205, 32, 155, 315, 255, 60, 185, 285];
 
+/// Text classes: `in` on a pale band, `on` on a dark one, `q` grey, `b` red. Line classes: `d` dashed red, `off` for a node that is down.
 const STYLE: &str = "text{font:11px system-ui,sans-serif;fill:#1b1b1b;paint-order:stroke;stroke:#fff;stroke-width:3px;stroke-linejoin:round}\
 .in{stroke:none}.on{stroke:none;fill:#fff;font-weight:bold}.q{fill:#5a5a5a}.b{fill:#b3261e}\
 line{stroke:#5a5a5a;stroke-width:1.2}.d{stroke:#b3261e;stroke-dasharray:5 4}.off{stroke:#b3261e;stroke-dasharray:2 5}";
 
 /// The lines below the lanes.
-pub(crate) struct Feet<'a> {
+pub(crate) struct Footer<'a> {
     pub violation: Option<&'a Violation>,
     /// The step that broke the property, if a single one did. It gets a mark.
     pub broken_at: Option<usize>,
     pub left_out: Option<String>,
 }
 
-impl Feet<'_> {
+impl Footer<'_> {
     /// Returns the lines, each with its class of style, in a picture of this width.
     fn lines(&self, width: f64) -> Vec<(&'static str, String)> {
         let mut lines = Vec::new();
         if let Some(Violation { property, story: message }) = self.violation {
             // The first line says what is wrong. The others draw it for a terminal.
-            let told = format!("✗ {property}: {}", message.lines().next().unwrap_or_default());
-            lines.extend(wrapped(&told, (width.max(640.0) / LETTER) as usize).map(|line| ("b", line)));
+            let headline = format!("✗ {property}: {}", message.lines().next().unwrap_or_default());
+            lines.extend(wrapped(&headline, (width.max(640.0) / LETTER) as usize).map(|line| ("b", line)));
         }
         lines.extend(self.left_out.iter().map(|text| ("q", text.clone())));
         lines
@@ -78,14 +82,14 @@ fn wrapped(text: &str, max: usize) -> impl Iterator<Item = String> {
 pub(crate) fn draw(
     recording: &Recording,
     range: Range<usize>,
-    feet: &Feet<'_>,
+    footer: &Footer<'_>,
 ) -> Result<String, fmt::Error> {
     let mut picture = Picture::new(recording, range);
     let bottom = TOP + LANE * picture.lanes.len() as f64;
-    let lines = feet.lines(picture.width());
+    let lines = footer.lines(picture.width());
     let longest = lines.iter().map(|(_, line)| line.chars().count()).max().unwrap_or_default();
     let width = picture.width().max(if lines.is_empty() { 0.0 } else { 12.0 + longest as f64 * LETTER });
-    let height = bottom + if lines.is_empty() { 0.0 } else { 4.0 + FOOT * lines.len() as f64 };
+    let height = bottom + if lines.is_empty() { 0.0 } else { 4.0 + FOOTER_LINE * lines.len() as f64 };
     let mut out = String::new();
     write!(
         out,
@@ -111,11 +115,11 @@ pub(crate) fn draw(
             [0.5, 0.35, 0.65, 0.25, 0.75].map(|part| (x1 + (x2 - x1) * part + 4.0, y1 + (y2 - y1) * part));
         picture.label(&mut out, &name, if is_missing { "b" } else { "q" }, &places)?;
     }
-    if let Some(x) = picture.at(feet.violation.and(feet.broken_at).map(|step| step as u32)) {
+    if let Some(x) = picture.at(footer.violation.and(footer.broken_at).map(|step| step as u32)) {
         write!(out, "<line class=\"d\" x1=\"{x:.1}\" y1=\"{TOP}\" x2=\"{x:.1}\" y2=\"{bottom:.1}\"/>")?;
     }
     for ((class, line), number) in lines.iter().zip(1..) {
-        let y = bottom + FOOT * f64::from(number) - 4.0;
+        let y = bottom + FOOTER_LINE * f64::from(number) - 4.0;
         write!(out, "<text class=\"{class}\" x=\"6\" y=\"{y:.1}\">{}</text>", escaped(line))?;
     }
     out.push_str("</svg>\n");
@@ -127,12 +131,12 @@ fn write_text(out: &mut String, class: &str, x: f64, y: f64, text: &str) -> fmt:
 }
 
 /// Returns whether the picture shows this kind of step on its own. Sends and fsyncs belong to the step that requested them.
-pub(crate) fn is_telling(kind: Kind) -> bool {
+pub(crate) fn has_own_column(kind: Kind) -> bool {
     !matches!(kind, Kind::Sent | Kind::Synced | Kind::Changed | Kind::Restated | Kind::Chose)
 }
 
 /// A node's view during one band, or `None` while it is down.
-type Life = Option<View>;
+type BandView = Option<View>;
 
 struct Picture<'a> {
     recording: &'a Recording,
@@ -155,7 +159,7 @@ impl<'a> Picture<'a> {
         let mut place = MARGIN;
         let mut last = steps.first().map_or(0, |step| step.at);
         let x = steps.iter().map(|step| {
-            if is_telling(step.kind) {
+            if has_own_column(step.kind) {
                 let pause = step.at.saturating_sub(last) as f64;
                 place += STEP * (0.5 + 0.25 * (1.0 + pause / 1e5).log10());
                 last = step.at;
@@ -210,30 +214,31 @@ impl<'a> Picture<'a> {
             return write!(out, "<line x1=\"{MARGIN}\" y1=\"{y:.1}\" x2=\"{right:.1}\" y2=\"{y:.1}\"/>");
         }
         self.taken.push([MARGIN, y - BAND / 2.0, right, y + BAND / 2.0]);
-        let mut lives: Vec<(f64, Life)> = Vec::new();
+        let mut segments: Vec<(f64, BandView)> = Vec::new();
         for (index, step) in self.recording.steps[..self.range.end].iter().enumerate() {
-            let life = match (step.is_end(), step.view) {
+            let segment = match (step.is_end(), step.view) {
                 (true, _) => None,
                 // The value is left out, because a change of the state alone does not begin a new band.
                 (_, Some(view)) => Some(View { value: 0, ..self.recording.views[view as usize] }),
                 _ => continue,
             };
-            if step.lane == Some(lane) && lives.last().is_none_or(|(_, last)| *last != life) {
-                lives.push((self.at(Some(index as u32)).unwrap_or(MARGIN), life));
+            if step.lane == Some(lane) && segments.last().is_none_or(|(_, last)| *last != segment) {
+                segments.push((self.at(Some(index as u32)).unwrap_or(MARGIN), segment));
             }
         }
-        for (index, (x, life)) in lives.iter().enumerate() {
-            let end = lives.get(index + 1).map_or(right, |(next, _)| *next);
+        for (index, (x, segment)) in segments.iter().enumerate() {
+            let end = segments.get(index + 1).map_or(right, |(next, _)| *next);
             if end > *x {
-                self.life(out, *life, [*x, y, end])?;
+                self.segment(out, *segment, [*x, y, end])?;
             }
         }
         Ok(())
     }
 
-    fn life(&mut self, out: &mut String, life: Life, at: [f64; 3]) -> fmt::Result {
+    /// Draws one part of a band. `at` has its left x, its middle y and its right x.
+    fn segment(&mut self, out: &mut String, segment: BandView, at: [f64; 3]) -> fmt::Result {
         let [x, y, end] = at;
-        let Some(View { role, epoch, rank, .. }) = life else {
+        let Some(View { role, epoch, rank, .. }) = segment else {
             return write!(
                 out,
                 "<line class=\"off\" x1=\"{x:.1}\" y1=\"{y:.1}\" x2=\"{end:.1}\" y2=\"{y:.1}\"/>"
@@ -302,7 +307,7 @@ impl<'a> Picture<'a> {
         // For a snapshot, a message belongs to the step that sent it, also if it waited for the disk until after the line.
         let left = packet.cause.filter(|_| !self.recording.snapshots.lines.is_empty()).or(packet.sent);
         let (Some(x1), true) = (self.at(left), from != to) else { return Ok(None) };
-        let exists = matches!(packet.delivery, Delivery::Arrived | Delivery::Late);
+        let has_arrived = matches!(packet.delivery, Delivery::Arrived | Delivery::Late);
         let down = (to_y - from_y).signum() * BAND / 2.0;
         let y1 = from_y + down;
         let mut y2 = to_y - down;
@@ -315,15 +320,15 @@ impl<'a> Picture<'a> {
             Delivery::Down => ("d", "✗", ", receiver down"),
             Delivery::Underway => ("", "…", ""),
         };
-        if !exists {
+        if !has_arrived {
             // The arrow of a message that did not arrive is short, and leans like the others.
             x2 = x1 + 24.0;
             // The arrow ends in the gap before its receiver, because its midpoint may lie on the band of an unrelated node.
             let short = if (y2 - y1).abs() < LANE { (y2 - y1) / 2.0 } else { down };
             y2 -= if packet.delivery == Delivery::Down { 0.0 } else { short };
         }
-        let tip = if exists { " marker-end=\"url(#tip)\"" } else { "" };
-        let look = if exists { self.recording.snapshots.look(packet.name) } else { Look::Plain };
+        let tip = if has_arrived { " marker-end=\"url(#tip)\"" } else { "" };
+        let look = if has_arrived { self.recording.snapshots.look(packet.name) } else { Look::Plain };
         let style = match look {
             _ if is_kept => format!(" style=\"stroke:{KEPT};stroke-width:2\""),
             Look::Marker => format!(" style=\"stroke:{SNAPSHOT}\""),

@@ -34,7 +34,7 @@ impl Film {
     /// network, whose traces have no partitions. Calls come in the order of their steps.
     #[must_use]
     pub fn cut_off_after(mut self, step: u64, nodes: &[NodeId]) -> Film {
-        let Some(start) = self.place_of(step) else { return self };
+        let Some(start) = self.index_of(step) else { return self };
         if let Some(open) = self.teaching.cuts.last_mut() {
             open.end.get_or_insert(start);
         }
@@ -63,7 +63,7 @@ impl Film {
 
     /// Returns the number of the first step after this one that has a caption.
     pub fn next_caption(&self, after: u64) -> Option<u64> {
-        let (index, _) = self.recording.captions.range(self.place_of(after)? + 1..).next()?;
+        let (index, _) = self.recording.captions.range(self.index_of(after)? + 1..).next()?;
         Some(self.recording.steps[*index].number)
     }
 
@@ -79,7 +79,7 @@ impl Film {
     }
 
     /// Returns the index of the last step whose number is no larger than this one.
-    fn place_of(&self, number: u64) -> Option<usize> {
+    fn index_of(&self, number: u64) -> Option<usize> {
         self.recording.steps.partition_point(|step| step.number <= number).checked_sub(1)
     }
 }

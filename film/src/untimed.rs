@@ -1,4 +1,7 @@
 //! Finds the sender's step for messages of runs without a network. Such a run is a list of inputs, in which packets have no numbers.
+//!
+//! A send is therefore matched to a delivery by sender, receiver and value. Lanes number the nodes from 0, and then the clients. A
+//! packet's `sent` and `end` are the indices of the steps in which it left and arrived.
 use std::collections::HashMap;
 
 use crate::recording::{Delivery, Kind, NOT_HERE, Packet, Recording};
@@ -27,7 +30,7 @@ pub(crate) fn link(recording: &mut Recording, outputs: HashMap<(u64, u32), Outpu
             let there = Packet {
                 end: Some(step as u32),
                 delivery: Delivery::Arrived,
-                ..of(from, to, value, step as u32)
+                ..sent_packet(from, to, value, step as u32)
             };
             recording.packets.push(there);
         } else {
@@ -48,7 +51,7 @@ pub(crate) fn link(recording: &mut Recording, outputs: HashMap<(u64, u32), Outpu
     }
     let missing = sent.into_iter().flat_map(|((from, to, value), sent)| {
         let missing = sent.into_iter().filter(|(_, has_arrived)| !has_arrived);
-        missing.map(move |(step, _)| of(from, to, value, step))
+        missing.map(move |(step, _)| sent_packet(from, to, value, step))
     });
     let mut missing: Vec<Packet> = missing.collect();
     missing.sort_unstable_by_key(|packet| (packet.sent, packet.to, packet.value));
@@ -81,11 +84,11 @@ fn add_waiting(recording: &mut Recording, outputs: HashMap<(u64, u32), Output>) 
         let ends = [Kind::Crashed, Kind::Ended, Kind::Wiped];
         let is_lost = recording.steps[step..].iter().any(|it| it.lane == from && ends.contains(&it.kind));
         if !is_lost {
-            recording.packets.push(of(from, to, value, step as u32));
+            recording.packets.push(sent_packet(from, to, value, step as u32));
         }
     }
 }
 
-fn of(from: Option<u32>, to: Option<u32>, value: u32, step: u32) -> Packet {
+fn sent_packet(from: Option<u32>, to: Option<u32>, value: u32, step: u32) -> Packet {
     Packet { to, value: Some(value), cause: Some(step), ..Packet::new(from, Some(step)) }
 }

@@ -157,11 +157,13 @@ pub struct Page {
     pub names: Vec<String>,
     /// More names follow the last one.
     pub more: bool,
-    /// How many keys of the whole store cannot be listed, because they were only ever written by their number from 2⁶³ on.
+    /// How many keys of the whole store cannot be listed. Keys from 2⁶³ on are hashes of names, and the store lacks the name of one that
+    /// was only ever written by its number.
     pub unnamed: u64,
 }
 
 impl Page {
+    /// The maximum number of names in a page.
     pub const MOST_NAMES: usize = 1_000;
     /// A page ends with the name that brings it to this many bytes.
     pub const MOST_BYTES: usize = 64 << 10;

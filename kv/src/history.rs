@@ -1,4 +1,4 @@
-//! A call of the store as an operation of a history.
+//! Converts a client's call of the store into an operation for the linearizability checker (`lin`).
 use alloc::{format, vec::Vec};
 
 use synod_linearizability as lin;
@@ -25,6 +25,7 @@ pub fn operation(
         (None, None) => Some(no_effect()),
         (Some(lin::Op::Get), Some(Output::Refused(_))) | (None, Some(_)) => None,
         (Some(_), Some(Output::Refused(_))) => Some(no_effect()),
+        // This is a compare-and-set of an absent key, which the model can express only if it succeeded.
         (Some(op @ lin::Op::GetAndSet(_)), answer) => {
             (answer == Some(&Output::Set(true))).then(|| (on_key(op), lin::Output::Null))
         }
@@ -42,6 +43,7 @@ pub fn operation(
     }
 }
 
+/// Returns the checker's operation for a command, or `None` for a listing, which it does not model.
 fn op_of(command: &Command) -> Option<lin::Op> {
     Some(match command {
         Command::Get { .. } => lin::Op::Get,

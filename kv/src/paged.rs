@@ -28,7 +28,7 @@ impl<K: Ord + Clone, V: Clone> Paged<K, V> {
 
     /// Returns the entries after those for which `is_before` holds. It must hold for no key after one for which it fails.
     pub(crate) fn skipping(&self, is_before: impl Fn(&K) -> bool) -> impl Iterator<Item = &(K, V)> {
-        let (page, at) = self.place(is_before);
+        let (page, at) = self.lower_bound(is_before);
         self.pages[page..].iter().flat_map(|page| page.iter()).skip(at)
     }
 
@@ -43,7 +43,7 @@ impl<K: Ord + Clone, V: Clone> Paged<K, V> {
     pub(crate) fn insert(&mut self, key: K, value: V) {
         let (page, at) = match self.find(&key) {
             Ok((page, at)) => return Arc::make_mut(&mut self.pages[page])[at].1 = value,
-            Err(place) => place,
+            Err(gap) => gap,
         };
         self.len += 1;
         // Keys that arrive in order, as from a snapshot, leave full pages behind.
@@ -77,13 +77,14 @@ impl<K: Ord + Clone, V: Clone> Paged<K, V> {
 
     /// Returns the page and position at which the key is, or else belongs.
     fn find(&self, key: &K) -> Result<(usize, usize), (usize, usize)> {
-        let (page, at) = self.place(|other| other < key);
+        let (page, at) = self.lower_bound(|other| other < key);
         let found = self.pages.get(page).and_then(|page| page.get(at));
         if found.is_some_and(|(other, _)| other == key) { Ok((page, at)) } else { Err((page, at)) }
     }
 
-    /// The position is past the end of its page only in the last page.
-    fn place(&self, is_before: impl Fn(&K) -> bool) -> (usize, usize) {
+    /// Returns the page and the position of the first key for which `is_before` fails. The position is past the end of its page only in
+    /// the last page.
+    fn lower_bound(&self, is_before: impl Fn(&K) -> bool) -> (usize, usize) {
         let Some((_, others)) = self.pages.split_last() else { return (0, 0) };
         let page = others.partition_point(|page| is_before(&page[page.len() - 1].0));
         (page, self.pages[page].partition_point(|(key, _)| is_before(key)))

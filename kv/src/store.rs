@@ -2,6 +2,9 @@
 //!
 //! A name is a label on the entry of its key. A command by name and a command by number thus see the same value, and a key from a
 //! log that had no names gets its name with the next write by name.
+//!
+//! A key is a number. Below `FIRST_HASH` its name is its own decimal digits, and from there on it is the hash of a text name. `Paged` is
+//! a sorted copy-on-write map.
 use alloc::{string::ToString, sync::Arc};
 
 use synod_protocol::StateMachine;
@@ -29,41 +32,41 @@ pub struct Store {
 
 #[derive(Clone, PartialEq, Eq)]
 struct Entry {
-    value: Held,
+    value: StoredValue,
     /// A key below [`FIRST_HASH`] has none here: its digits are its name.
     name: Option<Arc<str>>,
 }
 
 /// Copies of a page share their texts. A number is cheaper to copy than to share.
 #[derive(Clone, PartialEq, Eq)]
-enum Held {
+enum StoredValue {
     Number(Value),
     Text(Arc<Value>),
 }
 
-impl Held {
-    fn new(value: Value) -> Held {
+impl StoredValue {
+    fn new(value: Value) -> StoredValue {
         match value {
-            Value::Number(_) => Held::Number(value),
-            Value::Text(_) => Held::Text(Arc::new(value)),
+            Value::Number(_) => StoredValue::Number(value),
+            Value::Text(_) => StoredValue::Text(Arc::new(value)),
         }
     }
 
     fn get(&self) -> &Value {
         match self {
-            Held::Number(value) => value,
-            Held::Text(value) => value,
+            StoredValue::Number(value) => value,
+            StoredValue::Text(value) => value,
         }
     }
 
     fn append(&mut self, more: &str) {
         let value = match self {
-            Held::Number(value) => value,
-            Held::Text(value) => Arc::make_mut(value),
+            StoredValue::Number(value) => value,
+            StoredValue::Text(value) => Arc::make_mut(value),
         };
         match value {
             Value::Text(text) => text.push_str(more),
-            Value::Number(number) => *self = Held::new(Value::Text(number.to_string() + more)),
+            Value::Number(number) => *self = StoredValue::new(Value::Text(number.to_string() + more)),
         }
     }
 }
@@ -93,6 +96,7 @@ enum Write<'a> {
     Put(&'a Value),
     Delete,
     Append(&'a str),
+    /// The expected value, which is `None` for an absent key, and the new value.
     Cas(Option<&'a Value>, &'a Value),
 }
 
@@ -121,6 +125,7 @@ impl Store {
         self.bytes
     }
 
+    /// Applies a write, or refuses it and changes nothing. `name` is `None` if the command gave the key's number.
     fn write(&mut self, key: Key, name: Option<&Name>, write: Write<'_>) -> Output {
         let is_limited = name.is_some() || self.names.len() > 0;
         let old = self.map.get(&key);
@@ -155,12 +160,12 @@ impl Store {
                 Write::Append(text) => Value::Text(text.into()),
                 Write::Delete => unreachable!("a delete has returned"),
             };
-            self.add(key, Entry { value: Held::new(value), name: new_name });
+            self.add(key, Entry { value: StoredValue::new(value), name: new_name });
             return output;
         };
         self.bytes -= entry.bytes();
         match write {
-            Write::Put(value) | Write::Cas(_, value) => entry.value = Held::new(value.clone()),
+            Write::Put(value) | Write::Cas(_, value) => entry.value = StoredValue::new(value.clone()),
             Write::Append(text) => entry.value.append(text),
             Write::Delete => unreachable!("a delete has returned"),
         }
@@ -266,8 +271,8 @@ impl StateMachine for Store {
         let previous = previous.map(Command::key);
         self.map.skipping(move |key| Some(*key) <= previous).map(|(key, entry)| {
             let value = match &entry.value {
-                Held::Number(number) => Arc::new(number.clone()),
-                Held::Text(text) => text.clone(),
+                StoredValue::Number(number) => Arc::new(number.clone()),
+                StoredValue::Text(text) => text.clone(),
             };
             Command::Load { key: *key, value, name: entry.name.clone() }
         })
@@ -277,8 +282,8 @@ impl StateMachine for Store {
     fn rebuild(&mut self, command: &Command) {
         let Command::Load { key, value, name } = command else { return };
         let value = match **value {
-            Value::Number(number) => Held::Number(Value::Number(number)),
-            Value::Text(_) => Held::Text(value.clone()),
+            Value::Number(number) => StoredValue::Number(Value::Number(number)),
+            Value::Text(_) => StoredValue::Text(value.clone()),
         };
         self.delete(*key);
         self.add(*key, Entry { value, name: name.clone().filter(|_| *key >= FIRST_HASH) });
@@ -335,7 +340,7 @@ mod tests {
     #[test]
     fn two_names_never_share_a_value() {
         let mut store = Store::default();
-        let other = Entry { value: Held::new(Value::Number(1)), name: Some("other".into()) };
+        let other = Entry { value: StoredValue::new(Value::Number(1)), name: Some("other".into()) };
         store.add(Name::from("a").key(), other);
         assert_eq!(store.apply(&Command::named("a", Op::Get)), Output::Value(None));
         for write in [put("a", "x"), Command::named("a", Op::Delete)] {

@@ -30,7 +30,7 @@ pub struct Workload {
     /// The percentage of calls that are reads.
     pub reads_percent: u32,
     pub values: Values,
-    /// `thresholds[k]`: the share of the keys up to k, of `thresholds.last()`.
+    /// The cumulative weights of the keys: `thresholds[k]` is the sum for the keys 0 to k.
     thresholds: Vec<u64>,
 }
 

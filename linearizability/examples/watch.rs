@@ -33,6 +33,8 @@ fn main() {
     }
 }
 
+/// Feeds the history to an online monitor. Returns the numbers of alarms and of undecided objects, and the peak number of stored
+/// operations.
 fn watch(data_type: DataType, history: &History) -> (u64, u64, usize) {
     let all = history.operations().collect::<Vec<_>>();
     let mut events = Vec::new();
@@ -41,6 +43,7 @@ fn watch(data_type: DataType, history: &History) -> (u64, u64, usize) {
         events.extend(operation.returned.as_ref().map(|end| (end.at, true, number)));
     }
     events.sort_unstable();
+    // A generated bank has five accounts.
     let mut monitor = Monitor::new(data_type).accounts(5);
     let mut alarms = 0;
     let mut held = 0;

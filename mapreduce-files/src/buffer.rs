@@ -1,4 +1,7 @@
 //! The output buffer of a map task. It combines and sorts pairs, and spills them to disk when the memory is used up.
+//!
+//! A run is a file of pairs, sorted by partition (the reduce task) and key. `plan.bounds` has the keys between partitions if they are
+//! ranges; otherwise a key's hash decides. A slot of the hash table is `(low bits of the hash, offset + 1)`.
 use std::{fs, hash::Hasher, hint::black_box, mem, path::PathBuf};
 
 use synod_protocol::Digest;
@@ -31,7 +34,7 @@ pub struct Buffer<'a> {
     /// How many sorted runs were spilled. Merged ones do not count.
     spills: u64,
     /// How many runs were given a name.
-    named: u64,
+    runs_named: u64,
     pub(crate) failed: Option<Error>,
 }
 
@@ -101,7 +104,7 @@ impl<'a> Buffer<'a> {
             name,
             spilled: Vec::new(),
             spills: 0,
-            named: 0,
+            runs_named: 0,
             failed: None,
         }
     }
@@ -182,7 +185,7 @@ impl<'a> Buffer<'a> {
             slot = (slot + 1) & mask;
         }
         if self.append(hash, key, value) {
-            self.note(hash);
+            self.index_last_pair(hash);
         }
     }
 
@@ -221,7 +224,7 @@ impl<'a> Buffer<'a> {
     }
 
     /// Enters the place of the last pair into the table.
-    fn note(&mut self, hash: u64) {
+    fn index_last_pair(&mut self, hash: u64) {
         let Some(last) = self.pairs.last() else { return };
         if 2 * self.pairs.len() <= self.table.len() {
             return put(&mut self.table, hash, last.at);
@@ -265,8 +268,8 @@ impl<'a> Buffer<'a> {
     }
 
     fn next_name(&mut self) -> PathBuf {
-        self.named += 1;
-        self.name.with_extension(format!("{}.run", self.named))
+        self.runs_named += 1;
+        self.name.with_extension(format!("{}.run", self.runs_named))
     }
 
     /// Merges all spilled runs into one.

@@ -1,4 +1,7 @@
 //! The coordinator of `synod-mapreduce` with real processes, pipes and clocks.
+//!
+//! `Coordinator` is a state machine without I/O. The engine feeds it the workers' messages and the timers that are due, and executes the
+//! effects that it returns. A worker's incarnation grows each time its process is replaced.
 use std::{
     collections::BTreeMap,
     env,
@@ -18,7 +21,7 @@ use crate::{
     error::Error,
     job::{Options, Progress},
     plan::{Part, Tasks},
-    process::{Heard, OfWorker, Process, why},
+    process::{Process, WorkerEvent, WorkerOutput, describe_exit},
     worker::WorkerLine,
 };
 
@@ -26,7 +29,7 @@ const COORDINATOR: NodeId = NodeId(1);
 const HEARTBEAT: Duration = Duration::from_millis(50);
 /// How long a worker may be silent. This detects a hung process; an exit is noticed at once.
 const LEASE: Duration = Duration::from_secs(10);
-/// A task that runs about three seconds longer than all others gets a backup.
+/// Once no task is waiting, one that has run for this many heartbeats (three seconds) gets a backup attempt.
 const BACKUP_AFTER: u32 = 60;
 /// When one task has crashed this many processes, the job fails.
 const MAX_DEATHS: u32 = 4;
@@ -38,8 +41,8 @@ pub(crate) struct Engine<'a> {
     tasks: &'a Tasks,
     timers: BTreeMap<Timer, Instant>,
     processes: BTreeMap<NodeId, Process>,
-    heard: (Sender<OfWorker>, Receiver<OfWorker>),
-    words: u64,
+    received: (Sender<WorkerEvent>, Receiver<WorkerEvent>),
+    messages_received: u64,
     killed: usize,
     pub(crate) attempts: u64,
     pub(crate) lost_workers: u64,
@@ -64,6 +67,7 @@ impl<'a> Engine<'a> {
             heartbeat_interval: HEARTBEAT,
             lease: LEASE,
             backup_after: has_backups.then_some(BACKUP_AFTER),
+            // The output of map tasks is in files, so it outlives its worker.
             regions_survive: true,
             ..Config::new(COORDINATOR, (2..=options.workers + 1).map(NodeId))
         };
@@ -74,8 +78,8 @@ impl<'a> Engine<'a> {
             tasks,
             timers: BTreeMap::new(),
             processes: BTreeMap::new(),
-            heard: mpsc::channel(),
-            words: 0,
+            received: mpsc::channel(),
+            messages_received: 0,
             killed: 0,
             attempts: 0,
             lost_workers: 0,
@@ -116,19 +120,19 @@ impl<'a> Engine<'a> {
     /// Waits for a worker or a timer, but returns often enough for the job to be interrupted.
     fn next(&mut self, coordinator: &Coordinator<Tasks>) -> Result<Option<Input<Coordinator<Tasks>>>, Error> {
         // Messages come before timers. Otherwise all leases would expire after a pause of the machine.
-        let heard = self.heard.1.try_recv().or_else(|_| {
+        let received = self.received.1.try_recv().or_else(|_| {
             let now = Instant::now();
             let due = self.timers.iter().min_by_key(|(_, at)| **at).map(|(timer, at)| (*timer, *at));
             match due {
                 Some((timer, at)) if at <= now => Err(Some(timer)),
                 _ => {
                     let wait = due.map_or(HEARTBEAT, |(_, at)| HEARTBEAT.min(at - now));
-                    self.heard.1.recv_timeout(wait).map_err(|_| None)
+                    self.received.1.recv_timeout(wait).map_err(|_| None)
                 }
             }
         });
-        let (node, incarnation, heard) = match heard {
-            Ok(heard) => heard,
+        let (node, incarnation, received) = match received {
+            Ok(received) => received,
             Err(due) => {
                 return Ok(due.map(|timer| {
                     self.timers.remove(&timer);
@@ -136,24 +140,24 @@ impl<'a> Engine<'a> {
                 }));
             }
         };
-        match heard {
-            Heard::WorkerLine(WorkerLine::Message(message)) => {
-                self.words += 1;
-                let due = self.options.kill_at.range(..=self.words).count();
+        match received {
+            WorkerOutput::WorkerLine(WorkerLine::Message(message)) => {
+                self.messages_received += 1;
+                let due = self.options.kill_at.range(..=self.messages_received).count();
                 // The sender of this message may have been killed already. Then the next living process to send one is killed.
                 if self.killed < due
                     && let Some(process) = self
                         .processes
                         .get_mut(&node)
-                        .filter(|process| process.life == incarnation && !process.was_killed)
+                        .filter(|process| process.incarnation == incarnation && !process.was_killed)
                 {
                     process.kill();
                     self.killed += 1;
                 }
                 Ok(Some(Input::Message(node, message)))
             }
-            Heard::WorkerLine(WorkerLine::Failed(why)) => Err(Error::Worker(why)),
-            Heard::End => self.replace(node, incarnation, coordinator).map(|()| None),
+            WorkerOutput::WorkerLine(WorkerLine::Failed(why)) => Err(Error::Worker(why)),
+            WorkerOutput::End => self.replace(node, incarnation, coordinator).map(|()| None),
         }
     }
 
@@ -179,7 +183,7 @@ impl<'a> Engine<'a> {
                 return Err(match process.ended() {
                     Some(status) => Error::Worker(format!(
                         "{task} has crashed {times} workers, the last one with {}",
-                        why(status)
+                        describe_exit(status)
                     )),
                     None => Error::KillsWorkers { task, times },
                 });
@@ -193,14 +197,14 @@ impl<'a> Engine<'a> {
             Some(program) => program.clone(),
             None => env::current_exe()?,
         };
-        let process = Process::start(&program, node, incarnation, HEARTBEAT, self.heard.0.clone())?;
+        let process = Process::start(&program, node, incarnation, HEARTBEAT, self.received.0.clone())?;
         self.processes.insert(node, process);
         Ok(())
     }
 
     fn carry_out(&mut self, effect: Effect<Coordinator<Tasks>>) -> Result<(), Error> {
         match effect {
-            // A message to a process that has ended is dropped, because `Heard::End` will follow.
+            // A message to a process that has ended is dropped, because `WorkerOutput::End` will follow.
             Effect::Send(to, message) => {
                 if let Some(process) = self.processes.get_mut(&to) {
                     process.send(&message);
@@ -215,14 +219,14 @@ impl<'a> Engine<'a> {
             Effect::Reply(..) => return Err(Error::Usage("the job was refused".into())),
             Effect::SetTimer(timer, range) => drop(self.timers.insert(timer, Instant::now() + range.start)),
             Effect::CancelTimer(timer) => drop(self.timers.remove(&timer)),
-            Effect::Event(event) => self.note(&event),
+            Effect::Event(event) => self.track_progress(&event),
             // Records are not written to disk, because the job ends with this process anyway.
             Effect::Persist(_) => {}
         }
         Ok(())
     }
 
-    fn note(&mut self, event: &MapReduceEvent) {
+    fn track_progress(&mut self, event: &MapReduceEvent) {
         match event {
             MapReduceEvent::Assigned { .. } => self.attempts += 1,
             MapReduceEvent::Committed { task, attempt } => {

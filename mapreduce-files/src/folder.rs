@@ -2,6 +2,8 @@
 //!
 //! Everything is written to the subfolder `.tasks`. When all parts are complete, they are renamed in quick succession, and then `.tasks` is
 //! deleted. So its presence marks an incomplete output, even if the job was killed.
+//!
+//! A part is the output file of one reduce task.
 use std::{
     ffi::OsString,
     fs::{self, File, TryLockError},
@@ -105,7 +107,8 @@ impl OutputFolder {
         self.out.join(SCRATCH)
     }
 
-    /// Renames the parts: "the reduce worker atomically renames its temporary output file to the final output file" (§3.3). Here this waits
+    /// Renames the parts: "the reduce worker atomically renames its temporary output file to the final output file" (Dean and
+    /// Ghemawat 2004, §3.3). Here this waits
     /// until all parts are there, so that no reader mistakes some of them for the whole.
     pub(crate) fn commit(
         &mut self,

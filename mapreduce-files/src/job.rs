@@ -18,7 +18,7 @@ use crate::{
     splits::{self, MAX_TASKS},
     streaming::{Commands, Streaming, ship},
     unpack::unpack,
-    worker::refuse_to_begin_again,
+    worker::ensure_not_a_worker,
 };
 
 /// The settings of a job.
@@ -135,7 +135,7 @@ enum Work<'a> {
 }
 
 fn run_work(work: Work<'_>, options: &Options, progress: &mut dyn FnMut(Progress)) -> Result<Report, Error> {
-    refuse_to_begin_again()?;
+    ensure_not_a_worker()?;
     let began = Instant::now();
     check(options, matches!(work, Work::Programs(_)))?;
     let listing = files(&options.inputs)?;

@@ -1,4 +1,4 @@
-//! The built-in jobs: the paper's examples (§2.3).
+//! The built-in jobs, which are examples from the MapReduce paper (Dean and Ghemawat 2004, §2.3).
 use std::{collections::BTreeSet, io::Write};
 
 use memchr::memmem;

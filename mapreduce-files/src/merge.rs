@@ -1,4 +1,7 @@
 //! Merges sorted runs into one sequence of pairs.
+//!
+//! A run is a map task's sorted output file, with one section for each partition (reduce task). `prefix` packs the first eight bytes of a
+//! key into a number, which decides most comparisons.
 use std::path::{Path, PathBuf};
 
 use crate::{
@@ -25,7 +28,7 @@ impl Merge {
                 merge.heap.push((prefix(run.key()), number));
             }
         }
-        (0..merge.heap.len() / 2).rev().for_each(|index| merge.sink(index));
+        (0..merge.heap.len() / 2).rev().for_each(|index| merge.sift_down(index));
         Ok(merge)
     }
 
@@ -34,7 +37,7 @@ impl Merge {
         by_key.then(a.1.cmp(&b.1)).is_lt()
     }
 
-    fn sink(&mut self, mut index: usize) {
+    fn sift_down(&mut self, mut index: usize) {
         loop {
             let children = (2 * index + 1..self.heap.len()).take(2);
             let min = children.reduce(|a, b| if self.is_before(self.heap[b], self.heap[a]) { b } else { a });
@@ -59,7 +62,7 @@ impl Merge {
         } else {
             self.heap.swap_remove(0);
         }
-        self.sink(0);
+        self.sift_down(0);
         Ok(())
     }
 }

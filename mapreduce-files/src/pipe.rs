@@ -2,6 +2,8 @@
 //!
 //! One thread writes the program's stdin, one reads its stdout, and one reads its stderr. The caller's thread waits for all of them and for
 //! the program's exit, so it always notices if the program hangs or the task is cancelled.
+//!
+//! `is_wanted` returns false once the task is cancelled.
 use std::{
     io::{self, BufWriter, ErrorKind, PipeWriter, Read, Write},
     path::{Path, PathBuf},
@@ -19,7 +21,7 @@ use synod_mapreduce::Counters;
 
 use crate::{
     error::Error,
-    reporter::{Heard, Reporter, add},
+    reporter::{Reporter, StderrState, add},
     task::Ended,
     worker::WORKER_VARIABLE,
 };
@@ -93,15 +95,15 @@ impl Stdin {
         let written = pieces.iter().try_for_each(|piece| pipe.write_all(piece));
         let written = written.and_then(|()| pipe.write_all(b"\n"));
         self.fed.at.store(at, Ordering::Relaxed);
-        self.heed(written)
+        self.ignore_broken_pipe(written)
     }
 
     fn finish(mut self) -> Result<(), Error> {
         let flushed = self.pipe.as_mut().map_or(Ok(()), Write::flush);
-        self.heed(flushed)
+        self.ignore_broken_pipe(flushed)
     }
 
-    fn heed(&mut self, written: io::Result<()>) -> Result<(), Error> {
+    fn ignore_broken_pipe(&mut self, written: io::Result<()>) -> Result<(), Error> {
         match written {
             Err(error) if error.kind() == ErrorKind::BrokenPipe => self.pipe = None,
             written => written?,
@@ -113,7 +115,7 @@ impl Stdin {
 enum Event {
     Printed(Vec<u8>),
     /// The program has closed its output.
-    Silent(io::Result<()>),
+    StdoutClosed(io::Result<()>),
     /// Writing the program's input has ended, with the count that `feed` returned, or with an error.
     Fed(Result<u64, Error>),
 }
@@ -128,10 +130,10 @@ pub(crate) fn pipe(
     is_wanted: &dyn Fn() -> bool,
 ) -> Result<u64, Ended> {
     let (reporter, stderr) = Reporter::start().map_err(Error::from)?;
-    let heard = reporter.heard();
+    let stderr_state = reporter.stderr_state();
     // The program has exited when this returns. So its last lines on stderr, which may explain a failure, are printed before the error.
-    let ended =
-        start(command, stderr).and_then(|running| follow(running, command, feed, take, heard, is_wanted));
+    let ended = start(command, stderr)
+        .and_then(|running| supervise(running, command, feed, take, stderr_state, is_wanted));
     let counted = reporter.finish(&command.words.join(" "));
     let fed = ended?;
     add(counters, counted);
@@ -170,12 +172,12 @@ fn start(command: &Command<'_>, stderr: PipeWriter) -> Result<Running, Ended> {
     Ok(Running { child, path: path.to_owned() })
 }
 
-fn follow(
+fn supervise(
     mut running: Running,
     command: &Command<'_>,
     feed: impl FnOnce(&mut Stdin) -> Result<u64, Error> + Send + 'static,
     take: &mut dyn FnMut(&[u8]) -> Result<(), Error>,
-    heard: Arc<Heard>,
+    stderr_state: Arc<StderrState>,
     is_wanted: &dyn Fn() -> bool,
 ) -> Result<u64, Ended> {
     let program = command.words.first().map_or("", String::as_str);
@@ -199,19 +201,20 @@ fn follow(
         }
     });
     thread::spawn(move || {
-        let silent = stdout.map_or(Ok(()), |stdout| hear(stdout, &events));
-        let _ = events.send(Event::Silent(silent));
+        let result = stdout.map_or(Ok(()), |stdout| forward_stdout(stdout, &events));
+        let _ = events.send(Event::StdoutClosed(result));
     });
 
-    let mut watch = Watch { command, is_wanted, fed: progress, heard, last: (0, 0), since: Instant::now() };
+    let mut watch =
+        Watchdog { command, is_wanted, fed: progress, stderr_state, last: (0, 0), since: Instant::now() };
     let mut fed = None;
-    let mut is_silent = false;
-    while !is_silent {
+    let mut is_closed = false;
+    while !is_closed {
         match watch.next(&happened)? {
             Some(Event::Printed(bytes)) => take(&bytes)?,
-            Some(Event::Silent(how)) => {
+            Some(Event::StdoutClosed(how)) => {
                 how.map_err(Error::file(program))?;
-                is_silent = true;
+                is_closed = true;
             }
             Some(Event::Fed(count)) => fed = Some(count?),
             None => {}
@@ -222,7 +225,7 @@ fn follow(
         if let Some(status) = running.child.try_wait().map_err(Error::file(program))? {
             break status;
         }
-        watch.look(false)?;
+        watch.check(false)?;
         // Most programs end at once when they have closed their output.
         thread::sleep(pause);
         pause = (2 * pause).min(POLL_INTERVAL);
@@ -233,7 +236,7 @@ fn follow(
         // `env` exits with 127 if it does not find the interpreter.
         let hint = match interpreter(path).filter(|line| status.code() == Some(127) && line.ends_with('\r')) {
             // Show the name and not the path, because the folder of a shipped program is deleted with the task.
-            Some(_) => windows(program.as_ref()),
+            Some(_) => line_ending_hint(program.as_ref()),
             None => command.argument_hint().unwrap_or_default(),
         };
         return Err(watch.error(format!("ended with {status}{hint}")).into());
@@ -254,7 +257,7 @@ fn not_started(command: &Command<'_>, program: &str, shipped: Option<&Path>, sou
     let is_here = path.is_file();
     let hint = command.missing_file_hint(program).unwrap_or_else(|| match source.kind() {
         ErrorKind::NotFound if is_here => match interpreter(path) {
-            Some(line) if line.ends_with('\r') => windows(program.as_ref()),
+            Some(line) if line.ends_with('\r') => line_ending_hint(program.as_ref()),
             Some(line) => format!("; its first line names a program that does not exist: {line}"),
             None if !program.contains('/') => format!("; for the file in this folder, write ./{program}"),
             None => String::new(),
@@ -265,7 +268,7 @@ fn not_started(command: &Command<'_>, program: &str, shipped: Option<&Path>, sou
     Error::NotStarted { program: program.into(), source, hint }
 }
 
-fn windows(script: &Path) -> String {
+fn line_ending_hint(script: &Path) -> String {
     let script = script.display();
     format!(
         "; {script} has Windows line endings, which break the name of its interpreter: `sed -i 's/\\r$//' {script}` fixes it"
@@ -280,11 +283,12 @@ fn interpreter(path: &Path) -> Option<String> {
     let mut start = Vec::new();
     std::fs::File::open(path).ok()?.take(256).read_to_end(&mut start).ok()?;
     let line = start.strip_prefix(b"#!")?.split(|byte| *byte == b'\n').next()?;
+    // A bare name is looked up in `PATH`, so the file that was read is not the program.
     path.components().nth(1)?;
     Some(String::from_utf8_lossy(line).trim_start().to_owned())
 }
 
-fn hear(mut stdout: impl Read, events: &SyncSender<Event>) -> io::Result<()> {
+fn forward_stdout(mut stdout: impl Read, events: &SyncSender<Event>) -> io::Result<()> {
     loop {
         let mut bytes = vec![0; CHUNK];
         let read = match stdout.read(&mut bytes) {
@@ -300,18 +304,18 @@ fn hear(mut stdout: impl Read, events: &SyncSender<Event>) -> io::Result<()> {
 }
 
 /// Detects that the program neither reads nor prints, or that the task is cancelled.
-struct Watch<'a> {
+struct Watchdog<'a> {
     command: &'a Command<'a>,
     is_wanted: &'a dyn Fn() -> bool,
     fed: Arc<Fed>,
-    heard: Arc<Heard>,
+    stderr_state: Arc<StderrState>,
     /// The number of its input lines, and of its writes to stderr, at the last check.
     last: (u64, u64),
     /// When the program last read input, or wrote to stdout or stderr.
     since: Instant,
 }
 
-impl Watch<'_> {
+impl Watchdog<'_> {
     fn next(&mut self, happened: &Receiver<Event>) -> Result<Option<Event>, Ended> {
         let event = match happened.recv_timeout(POLL_INTERVAL) {
             Ok(event) => Some(event),
@@ -320,21 +324,21 @@ impl Watch<'_> {
                 return Err(self.error("cannot be given its input".into()).into());
             }
         };
-        self.look(event.is_some())?;
+        self.check(event.is_some())?;
         Ok(event)
     }
 
-    fn look(&mut self, has_moved: bool) -> Result<(), Ended> {
+    fn check(&mut self, has_moved: bool) -> Result<(), Ended> {
         if !(self.is_wanted)() {
-            return Err(Ended::Dropped);
+            return Err(Ended::Cancelled);
         }
-        let now = (self.fed.lines.load(Ordering::Relaxed), self.heard.times.load(Ordering::Relaxed));
+        let now = (self.fed.lines.load(Ordering::Relaxed), self.stderr_state.times.load(Ordering::Relaxed));
         let timeout = self.command.timeout;
         if has_moved || now != self.last {
             self.last = now;
             self.since = Instant::now();
         } else if timeout > 0 && self.since.elapsed() > Duration::from_secs(timeout) {
-            let status = self.heard.status();
+            let status = self.stderr_state.status();
             let last =
                 if status.is_empty() { String::new() } else { format!("; its last status was: {status}") };
             return Err(self

@@ -1,4 +1,7 @@
 //! The plan of a job. Each worker reads it once from the scratch folder, so that task assignments are short however large the job is.
+//!
+//! A run is a map task's sorted output file, with one section for each partition (reduce task). A `Cut` is a byte range of an input file,
+//! and a `Piece` adds that file's description. Files are named after the attempt, so that repeated attempts at a task do not collide.
 use std::{
     fs::{self, File},
     io::{BufRead, BufReader, BufWriter, Read, Seek, SeekFrom, Write},
@@ -191,12 +194,12 @@ pub(crate) fn bounds(files: &[InputFile], partitions: u32, order: Partition) -> 
         }
         let mut file = BufReader::new(input.open()?);
         while next < LINES && next * total / LINES < end {
-            let place = next * total / LINES - begins;
+            let offset = next * total / LINES - begins;
             next += 1;
             let mut line = Vec::new();
-            file.seek(SeekFrom::Start(place)).map_err(Error::file(path))?;
+            file.seek(SeekFrom::Start(offset)).map_err(Error::file(path))?;
             // This offset may be in the middle of a line. The rest of that line is skipped.
-            if place > 0 {
+            if offset > 0 {
                 (&mut file).take(LONGEST).read_until(b'\n', &mut line).map_err(Error::file(path))?;
                 line.clear();
             }

@@ -1,4 +1,7 @@
 //! A worker process, as the coordinator's process sees it.
+//!
+//! Both sides exchange lines of JSON over the worker's stdin and stdout. The incarnation counts the processes that have served as this
+//! worker.
 use std::{
     io::{BufRead, BufReader, Write},
     path::Path,
@@ -14,22 +17,22 @@ use synod_protocol::NodeId;
 use crate::{
     error::Error,
     plan::Tasks,
-    worker::{WORKER_VARIABLE, WorkerLine, ask},
+    worker::{WORKER_VARIABLE, WorkerLine, worker_variable_value},
 };
 
-pub(crate) enum Heard {
+pub(crate) enum WorkerOutput {
     WorkerLine(WorkerLine),
     /// The process has ended, or closed its output.
     End,
 }
 
 /// A worker's output, with its node and incarnation.
-pub(crate) type OfWorker = (NodeId, u64, Heard);
+pub(crate) type WorkerEvent = (NodeId, u64, WorkerOutput);
 
 pub(crate) struct Process {
     child: Child,
     stdin: Option<ChildStdin>,
-    pub(crate) life: u64,
+    pub(crate) incarnation: u64,
     /// Whether the coordinator killed the process, for a test.
     pub(crate) was_killed: bool,
 }
@@ -38,16 +41,16 @@ impl Process {
     pub(crate) fn start(
         program: &Path,
         node: NodeId,
-        life: u64,
+        incarnation: u64,
         heartbeat: Duration,
-        heard: Sender<OfWorker>,
+        events: Sender<WorkerEvent>,
     ) -> Result<Process, Error> {
         let mut command = Command::new(program);
         // Ctrl-C on a terminal goes to the coordinator alone, which then ends the worker and all that it has started.
         #[cfg(unix)]
         std::os::unix::process::CommandExt::process_group(&mut command, 0);
         let mut child = command
-            .env(WORKER_VARIABLE, ask(life, heartbeat))
+            .env(WORKER_VARIABLE, worker_variable_value(incarnation, heartbeat))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
@@ -60,20 +63,20 @@ impl Process {
                 .flat_map(|stdout| BufReader::new(stdout).split(b'\n').map_while(Result::ok));
             for line in lines {
                 match serde_json::from_slice(&line) {
-                    Ok(word) => drop(heard.send((node, life, Heard::WorkerLine(word)))),
+                    Ok(parsed) => drop(events.send((node, incarnation, WorkerOutput::WorkerLine(parsed)))),
                     // The user's functions may print, too.
                     Err(_) => eprintln!("{}", String::from_utf8_lossy(&line)),
                 }
             }
-            let _ = heard.send((node, life, Heard::End));
+            let _ = events.send((node, incarnation, WorkerOutput::End));
         });
-        Ok(Process { child, stdin, life, was_killed: false })
+        Ok(Process { child, stdin, incarnation, was_killed: false })
     }
 
     pub(crate) fn send(&mut self, message: &Message<Tasks>) {
         let Ok(mut line) = serde_json::to_vec(message) else { return };
         line.push(b'\n');
-        // An error means that the process has ended, and `Heard::End` will follow.
+        // An error means that the process has ended, and `WorkerOutput::End` will follow.
         let written = self.stdin.as_mut().map(|stdin| stdin.write_all(&line).and_then(|()| stdin.flush()));
         if let Some(Err(_)) = written {
             self.stdin = None;
@@ -117,7 +120,7 @@ impl Drop for Process {
 }
 
 /// Describes an exit status, with its likely cause.
-pub(crate) fn why(status: ExitStatus) -> String {
+pub(crate) fn describe_exit(status: ExitStatus) -> String {
     #[cfg(unix)]
     let hint = match std::os::unix::process::ExitStatusExt::signal(&status) {
         Some(9) => ": it was killed, by a user or because memory ran out (check `dmesg`)",

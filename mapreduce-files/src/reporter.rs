@@ -1,4 +1,6 @@
 //! Reads a program's stderr. `reporter:` lines update its counters or status, and other lines are forwarded.
+//!
+//! This is the protocol of Hadoop Streaming: `reporter:counter:GROUP,NAME,AMOUNT` and `reporter:status:TEXT`.
 use std::{
     collections::BTreeMap,
     io::{self, PipeReader, PipeWriter, Read, Write},
@@ -23,18 +25,18 @@ const END: &[u8] = b"\0synod: the program has ended\0";
 pub(crate) struct Reporter {
     end: PipeWriter,
     listener: JoinHandle<()>,
-    heard: Arc<Heard>,
+    stderr_state: Arc<StderrState>,
 }
 
 #[derive(Default)]
-pub(crate) struct Heard {
+pub(crate) struct StderrState {
     /// How often the program has written to stderr.
     pub(crate) times: AtomicU64,
-    said: Mutex<Said>,
+    reports: Mutex<Reports>,
 }
 
 #[derive(Default)]
-pub(crate) struct Said {
+pub(crate) struct Reports {
     counters: BTreeMap<String, i64>,
     status: String,
     /// The first invalid `reporter:` line, with the reason.
@@ -46,16 +48,16 @@ impl Reporter {
     pub(crate) fn start() -> io::Result<(Reporter, PipeWriter)> {
         let (reader, end) = io::pipe()?;
         let stderr = end.try_clone()?;
-        let heard = Arc::new(Heard::default());
+        let stderr_state = Arc::new(StderrState::default());
         let listener = thread::spawn({
-            let heard = heard.clone();
-            move || listen(reader, &heard)
+            let stderr_state = stderr_state.clone();
+            move || listen(reader, &stderr_state)
         });
-        Ok((Reporter { end, listener, heard }, stderr))
+        Ok((Reporter { end, listener, stderr_state }, stderr))
     }
 
-    pub(crate) fn heard(&self) -> Arc<Heard> {
-        self.heard.clone()
+    pub(crate) fn stderr_state(&self) -> Arc<StderrState> {
+        self.stderr_state.clone()
     }
 
     /// Returns the counters of a program that has exited. As in Hadoop, an invalid `reporter:` line does not fail the task.
@@ -63,7 +65,7 @@ impl Reporter {
         // An error means that the reader has already stopped.
         let _ = self.end.write_all(&[END, b"\n"].concat());
         let _ = self.listener.join();
-        let Said { counters, mut wrong, .. } = std::mem::take(&mut *self.heard.lock());
+        let Reports { counters, mut wrong, .. } = std::mem::take(&mut *self.stderr_state.lock());
         let mut sums = Counters::new();
         for (name, sum) in counters {
             match u64::try_from(sum) {
@@ -83,9 +85,9 @@ impl Reporter {
     }
 }
 
-impl Heard {
-    fn lock(&self) -> std::sync::MutexGuard<'_, Said> {
-        self.said.lock().unwrap_or_else(PoisonError::into_inner)
+impl StderrState {
+    fn lock(&self) -> std::sync::MutexGuard<'_, Reports> {
+        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn status(&self) -> String {
@@ -95,13 +97,13 @@ impl Heard {
     /// Applies a `reporter:` line, or appends any other line to `others`, to be forwarded.
     fn take(&self, line: &[u8], others: &mut Vec<u8>) {
         match line.strip_prefix(b"reporter:") {
-            Some(report) => self.lock().heed(String::from_utf8_lossy(report).trim_end()),
+            Some(report) => self.lock().apply(String::from_utf8_lossy(report).trim_end()),
             None => others.extend_from_slice(line),
         }
     }
 }
 
-fn listen(mut pipe: PipeReader, heard: &Heard) {
+fn listen(mut pipe: PipeReader, stderr_state: &StderrState) {
     let mut chunk = vec![0; CHUNK];
     let mut line = Vec::new();
     let mut others = Vec::new();
@@ -111,7 +113,7 @@ fn listen(mut pipe: PipeReader, heard: &Heard) {
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
             read => read.unwrap_or(0),
         };
-        heard.times.fetch_add(1, Ordering::Relaxed);
+        stderr_state.times.fetch_add(1, Ordering::Relaxed);
         is_over = read == 0;
         for piece in chunk[..read].split_inclusive(|byte| *byte == b'\n') {
             line.extend_from_slice(piece);
@@ -122,12 +124,12 @@ fn listen(mut pipe: PipeReader, heard: &Heard) {
             }
             // A line without a terminator is forwarded in pieces, so that it does not fill the memory.
             if line.ends_with(b"\n") || line.len() >= CHUNK {
-                heard.take(&line, &mut others);
+                stderr_state.take(&line, &mut others);
                 line.clear();
             }
         }
         if is_over {
-            heard.take(&line, &mut others);
+            stderr_state.take(&line, &mut others);
         }
         // Whole lines are written at once, so that those of several programs do not mix.
         let _ = io::stderr().lock().write_all(&others);
@@ -135,8 +137,8 @@ fn listen(mut pipe: PipeReader, heard: &Heard) {
     }
 }
 
-impl Said {
-    fn heed(&mut self, report: &str) {
+impl Reports {
+    fn apply(&mut self, report: &str) {
         if let Some(status) = report.strip_prefix("status:") {
             status.clone_into(&mut self.status);
         } else if let Err(why) = self.count(report) {

@@ -79,10 +79,10 @@ impl RunWriter {
         while self.sections.len() <= self.partitions as usize {
             self.end_section()?;
         }
-        let places = self.at;
-        self.block.extend(self.sections.iter().flat_map(|place| place.to_le_bytes()));
+        let index_offset = self.at;
+        self.block.extend(self.sections.iter().flat_map(|offset| offset.to_le_bytes()));
         self.end_block()?;
-        let ended = self.file.write_all(&places.to_le_bytes()).and_then(|()| self.file.flush());
+        let ended = self.file.write_all(&index_offset.to_le_bytes()).and_then(|()| self.file.flush());
         ended.map_err(Error::file(&self.path))?;
         Ok(Run { path: self.path, bytes: self.at + 8 })
     }
@@ -116,14 +116,22 @@ impl RunReader {
         let length = file.seek(SeekFrom::End(0)).map_err(Error::file(&path))?;
         let damaged = Error::Damaged { path: path.clone(), at: length };
         let Some(last) = length.checked_sub(8) else { return Err(damaged) };
-        let mut places = [0; 8];
+        let mut index_offset = [0; 8];
         file.seek(SeekFrom::Start(last))
-            .and_then(|_| file.read_exact(&mut places))
+            .and_then(|_| file.read_exact(&mut index_offset))
             .map_err(Error::file(&path))?;
-        let places = u64::from_le_bytes(places);
-        let mut reader =
-            RunReader { path, file, at: places, end: last, block: Vec::new(), key: 0, value: 0, next: 0 };
-        if places >= last {
+        let index_offset = u64::from_le_bytes(index_offset);
+        let mut reader = RunReader {
+            path,
+            file,
+            at: index_offset,
+            end: last,
+            block: Vec::new(),
+            key: 0,
+            value: 0,
+            next: 0,
+        };
+        if index_offset >= last {
             return Err(damaged);
         }
         reader.read_block()?;

@@ -42,6 +42,7 @@ const OPEN_COST: u64 = 1 << 14;
 pub(crate) fn by_size(files: &[InputFile], workers: u32) -> Vec<Vec<Cut>> {
     let weight = |file: &InputFile| if file.length == 0 { 0 } else { file.length + OPEN_COST };
     let total: u64 = files.iter().map(weight).sum();
+    // The aim is four tasks for each worker, of 1 to 64 MiB each.
     let size = total.div_ceil(u64::from(workers * 4)).clamp(1 << 20, 64 << 20).max(total.div_ceil(MAX_TASKS));
     let mut tasks = vec![Vec::new(); total.div_ceil(size) as usize];
     let mut begins = 0;
@@ -51,9 +52,9 @@ pub(crate) fn by_size(files: &[InputFile], workers: u32) -> Vec<Vec<Cut>> {
         begins = end;
         for task in start / size..end.div_ceil(size) {
             // A file's weight begins with the cost of opening it, and its text follows.
-            let place = |at: u64| at.saturating_sub(start + OPEN_COST).min(input.length);
-            let from = place(task * size);
-            let to = place((task + 1) * size);
+            let offset_in_file = |at: u64| at.saturating_sub(start + OPEN_COST).min(input.length);
+            let from = offset_in_file(task * size);
+            let to = offset_in_file((task + 1) * size);
             if from < to {
                 tasks[task as usize].push(Cut { file, from, to });
             }
@@ -150,6 +151,7 @@ impl Splits {
         ends
     }
 
+    /// Assigns the pieces to tasks: one each, unless files are joined or there would be more than `max` tasks.
     fn group(&self, pieces: Vec<Cut>, size: u64, max: u64) -> Vec<Vec<Cut>> {
         let weight = |piece: &Cut| piece.to - piece.from + OPEN_COST;
         let all: u64 = pieces.iter().map(weight).sum();

@@ -1,4 +1,8 @@
 //! One attempt to carry out a task.
+//!
+//! An `Order` is the coordinator's assignment. Its `skipped` lists the records (lines or keys) that made earlier attempts panic, and its
+//! `sources` the map attempts whose output a reduce task reads. A run is a map task's sorted output file, with one section for each
+//! partition (reduce task).
 use std::{
     cell::Cell,
     fs::File,
@@ -22,9 +26,9 @@ use crate::{
 /// Why an attempt ended without completing its task.
 pub(crate) enum Ended {
     /// The user's function panicked.
-    Killed(BadRecord),
+    Panicked(BadRecord),
     /// The coordinator has cancelled the attempt.
-    Dropped,
+    Cancelled,
     /// An error that another attempt would meet as well, so the job cannot be done.
     Failed(Error),
 }
@@ -35,6 +39,7 @@ impl From<Error> for Ended {
     }
 }
 
+/// The output of a reduce task, which a map task lacks, and the counters.
 pub(crate) type Done = (Option<Part>, Counters);
 
 /// Runs an assigned task, and polls `is_wanted` for cancellation.
@@ -51,7 +56,7 @@ pub(crate) fn carry_out(
         Phase::Map => map(order, plan, program, argument, is_wanted, &record),
         Phase::Reduce => reduce(order, plan, program, is_wanted, &record),
     }));
-    done.unwrap_or_else(|_| Err(Ended::Killed(BadRecord(record.get()))))
+    done.unwrap_or_else(|_| Err(Ended::Panicked(BadRecord(record.get()))))
 }
 
 fn map(
@@ -77,7 +82,7 @@ fn map(
             }
         })?;
         if !should_continue {
-            return Err(Ended::Dropped);
+            return Err(Ended::Cancelled);
         }
     }
     let (run, spills) = buffer.finish()?;
@@ -109,7 +114,7 @@ fn reduce(
         key = group.finish()?;
         number.set(number.get() + 1);
         if number.get().is_multiple_of(4096) && !is_wanted() {
-            return Err(Ended::Dropped);
+            return Err(Ended::Cancelled);
         }
     }
     Ok((Some(out.finish()?), counters([("keys", number.get() - skipped.len() as u64)])))

@@ -1,6 +1,9 @@
 //! A worker process: it reads orders from its stdin, and writes reports to its stdout, each as a line of JSON.
 //!
 //! Three threads share its state. One reads orders, one works, and one sends heartbeats, however long a task takes.
+//!
+//! An order assigns one attempt at a task. `life` is the worker's incarnation, which grows each time the coordinator replaces its
+//! process.
 use std::{
     env,
     fs::File,
@@ -34,13 +37,13 @@ pub(crate) const WORKER_VARIABLE: &str = "SYNOD_MAPREDUCE_WORKER";
 /// Whether this process is a worker. Its functions may run jobs of their own.
 static IS_WORKER: AtomicBool = AtomicBool::new(false);
 
-pub(crate) fn ask(incarnation: u64, interval: Duration) -> String {
+pub(crate) fn worker_variable_value(incarnation: u64, interval: Duration) -> String {
     format!("{incarnation} {} {}", interval.as_millis(), process::id())
 }
 
 #[cfg(unix)]
-fn is_started_by(asks: u64) -> bool {
-    u64::from(std::os::unix::process::parent_id()) == asks
+fn is_started_by(coordinator_pid: u64) -> bool {
+    u64::from(std::os::unix::process::parent_id()) == coordinator_pid
 }
 
 #[cfg(not(unix))]
@@ -52,16 +55,18 @@ fn is_started_by(_: u64) -> bool {
 fn asked() -> Option<(u64, Duration)> {
     let asked = env::var(WORKER_VARIABLE).ok()?;
     let numbers: Vec<u64> = asked.split(' ').filter_map(|number| number.parse().ok()).collect();
-    let [incarnation, interval, asks] = numbers[..] else {
+    let [incarnation, interval, coordinator_pid] = numbers[..] else {
         eprintln!("error: {WORKER_VARIABLE}={asked}: it is set for worker processes only");
         process::exit(2);
     };
-    if is_started_by(asks) {
+    if is_started_by(coordinator_pid) {
         return Some((incarnation, Duration::from_millis(interval)));
     }
     // Workers lead a process group. So this is a worker whose coordinator has exited, and it must not start the whole job again.
     if leads_group() {
-        eprintln!("error: {WORKER_VARIABLE}={asked}: process {asks} has ended, or did not start this one");
+        eprintln!(
+            "error: {WORKER_VARIABLE}={asked}: process {coordinator_pid} has ended, or did not start this one"
+        );
         process::exit(2);
     }
     None
@@ -71,13 +76,13 @@ fn asked() -> Option<(u64, Duration)> {
 ///
 /// # Errors
 /// Fails if this process is a worker, and its program has not called [`work_if_asked`].
-pub(crate) fn refuse_to_begin_again() -> Result<(), Error> {
+pub(crate) fn ensure_not_a_worker() -> Result<(), Error> {
     if IS_WORKER.load(Ordering::Relaxed) || asked().is_none() {
         return Ok(());
     }
     let why = "the program has to call `work_if_asked` at the beginning of `main`: its workers are processes of the same program, and \
                without that call each of them would begin the job again";
-    say(&WorkerLine::Failed(why.into()));
+    write_line(&WorkerLine::Failed(why.into()));
     Err(Error::Usage(why.into()))
 }
 
@@ -92,7 +97,7 @@ pub(crate) enum WorkerLine {
 #[derive(Default)]
 struct State {
     /// The latest attempt that was ordered. Orders up to it are ignored.
-    seen: Attempt,
+    latest: Attempt,
     /// The current attempt, unless it was cancelled.
     attempt: Option<Attempt>,
     /// How the attempt ended. The report is repeated until the coordinator has received it.
@@ -148,7 +153,7 @@ fn work(programs: &[&'static dyn Program], incarnation: u64, interval: Duration)
         let state = state.clone();
         move || {
             loop {
-                say_how_it_goes(incarnation, &state);
+                send_heartbeat_or_report(incarnation, &state);
                 thread::sleep(interval);
             }
         }
@@ -158,8 +163,8 @@ fn work(programs: &[&'static dyn Program], incarnation: u64, interval: Duration)
         match serde_json::from_str(&line) {
             Ok(Message::Assign(order)) => {
                 let mut state = lock(&state);
-                if order.attempt > state.seen {
-                    *state = State { seen: order.attempt, attempt: Some(order.attempt), report: None };
+                if order.attempt > state.latest {
+                    *state = State { latest: order.attempt, attempt: Some(order.attempt), report: None };
                     let _ = orders.send(order);
                 }
             }
@@ -171,24 +176,26 @@ fn work(programs: &[&'static dyn Program], incarnation: u64, interval: Duration)
                 }
             }
             Ok(_) => {}
-            Err(error) => say(&WorkerLine::Failed(format!("a worker received an invalid message: {error}"))),
+            Err(error) => {
+                write_line(&WorkerLine::Failed(format!("a worker received an invalid message: {error}")))
+            }
         }
     }
 }
 
-fn say_how_it_goes(life: u64, state: &Mutex<State>) {
+fn send_heartbeat_or_report(life: u64, state: &Mutex<State>) {
     let state = lock(state);
     let heartbeat = || {
         let doing = state.attempt.map(|attempt| Doing { attempt, is_reading: false });
         Message::Heartbeat { life, doing, keeps: None }
     };
-    say(&WorkerLine::Message(state.report.clone().unwrap_or_else(heartbeat)));
+    write_line(&WorkerLine::Message(state.report.clone().unwrap_or_else(heartbeat)));
 }
 
 /// The plan of the worker's job. While the worker lives, no other job uses the scratch folder.
-type Known = Option<(Plan, Option<File>)>;
+type CachedPlan = Option<(Plan, Option<File>)>;
 
-fn plan_of<'a>(order: &Order<Tasks>, job: &'a mut Known) -> Result<&'a Plan, Error> {
+fn plan_of<'a>(order: &Order<Tasks>, job: &'a mut CachedPlan) -> Result<&'a Plan, Error> {
     let scratch = &order.job.scratch;
     if job.as_ref().is_none_or(|(plan, _)| plan.scratch != *scratch) {
         *job = Some((Plan::read(scratch)?, folder::hold(scratch)));
@@ -198,7 +205,7 @@ fn plan_of<'a>(order: &Order<Tasks>, job: &'a mut Known) -> Result<&'a Plan, Err
 
 fn carry_out_and_report(
     order: &Order<Tasks>,
-    job: &mut Known,
+    job: &mut CachedPlan,
     programs: &[&'static dyn Program],
     life: u64,
     state: &Mutex<State>,
@@ -210,39 +217,39 @@ fn carry_out_and_report(
     }
     let plan = match plan_of(order, job) {
         Ok(plan) => plan,
-        Err(error) => return say(&WorkerLine::Failed(error.to_string())),
+        Err(error) => return write_line(&WorkerLine::Failed(error.to_string())),
     };
     let done = match &plan.code {
         Code::Programs(programs) => streaming::carry_out(order, plan, programs, &is_wanted),
         Code::Functions { program: name, argument } => {
             let Some(program) = programs.iter().find(|program| program.name() == name) else {
-                return say(&WorkerLine::Failed(format!("the workers know no job {name:?}")));
+                return write_line(&WorkerLine::Failed(format!("the workers know no job {name:?}")));
             };
             carry_out(order, plan, *program, argument, &is_wanted)
         }
     };
     let report = match done {
         Ok((output, counters)) => Message::Completed { life, attempt, output, counters },
-        Err(Ended::Killed(record)) => Message::Failed { life, attempt, record },
-        Err(Ended::Dropped) => return,
-        Err(Ended::Failed(error)) => return say(&WorkerLine::Failed(error.to_string())),
+        Err(Ended::Panicked(record)) => Message::Failed { life, attempt, record },
+        Err(Ended::Cancelled) => return,
+        Err(Ended::Failed(error)) => return write_line(&WorkerLine::Failed(error.to_string())),
     };
     let mut state = lock(state);
     if state.attempt == Some(attempt) {
         state.report = Some(report.clone());
-        say(&WorkerLine::Message(report));
+        write_line(&WorkerLine::Message(report));
     }
 }
 
 /// Ends the worker, and the job with it.
 pub(crate) fn give_up(error: &Error) -> ! {
-    say(&WorkerLine::Failed(error.to_string()));
+    write_line(&WorkerLine::Failed(error.to_string()));
     process::exit(1);
 }
 
 /// Writes a line to the coordinator. Errors are ignored: if the coordinator is gone, the thread that reads orders will notice.
-fn say(word: &WorkerLine) {
-    let line = serde_json::to_string(word).unwrap_or_else(|error| format!("{{\"Failed\":\"{error}\"}}"));
+fn write_line(message: &WorkerLine) {
+    let line = serde_json::to_string(message).unwrap_or_else(|error| format!("{{\"Failed\":\"{error}\"}}"));
     let mut stdout = io::stdout().lock();
     let _ = writeln!(stdout, "{line}").and_then(|()| stdout.flush());
 }

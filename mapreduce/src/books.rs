@@ -1,4 +1,7 @@
 //! Checks the coordinator's records against the rules of the paper, with state that is independent of its ledger.
+//!
+//! The paper is Dean & Ghemawat (2004). The ledger is the coordinator's durable state, and a record is one change of it. An *attempt* is
+//! one execution of a task.
 use alloc::{collections::BTreeMap, format};
 
 use synod_protocol::Violation;
@@ -13,7 +16,7 @@ use crate::{
 pub struct Books {
     last_job: JobId,
     last_attempt: Attempt,
-    /// M and R of each job that is not over.
+    /// The numbers of map tasks and of reduce tasks of each job that is not over.
     jobs: BTreeMap<JobId, (u32, u32)>,
     live: BTreeMap<Attempt, (TaskId, WorkerId)>,
     committed: BTreeMap<TaskId, WorkerId>,

@@ -1,4 +1,7 @@
 //! Checks the coordinator's records against the rules of the paper, over a whole run.
+//!
+//! The rules (Dean & Ghemawat, 2004) are in `Books`, whose `add` fails on a record that breaks one. `now` covers all records that were
+//! written, and `durable` those that survive a crash.
 use alloc::collections::VecDeque;
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, StepKind};

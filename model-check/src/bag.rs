@@ -1,4 +1,8 @@
 //! The network: a multiset of packets, sorted so that equal multisets are equal lists.
+//!
+//! A packet enters the multiset as soon as a node outputs it, although it may leave only after the node's earlier disk writes (records)
+//! are durable. The model decides that lazily: the packet is pending, and a crash of its sender can remove it, until it or a later output
+//! is delivered.
 use std::{
     hash::{Hash, Hasher},
     sync::Arc,

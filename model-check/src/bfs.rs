@@ -5,6 +5,9 @@
 //! kept, so that the states, paths and verdicts do not depend on the number of threads.
 //!
 //! Only [`Frontier`] depends on the algorithm. The set of visited states is not generic, so it is compiled once.
+//!
+//! A coverage goal is a situation that some path should reach, such as a crash that loses a record. `W` is the monitor that checks the
+//! invariants.
 use std::{
     collections::hash_map::Entry,
     mem,
@@ -19,7 +22,7 @@ use synod_protocol::Node;
 
 use crate::{
     Action, Cluster, Limits, State, Watch,
-    engine::{Counts, First, Found, Progress},
+    engine::{Counts, Found, GoalPath, Progress},
     memo::ByDigest,
     paths::{Step, Tree},
     threads::{lock, on_threads},
@@ -53,7 +56,7 @@ pub(crate) struct Visited<'a> {
     /// The states of this level that violate a property.
     broken: Mutex<Vec<u64>>,
     /// The coverage goals reached so far, as bits, each with the transition that first reached it.
-    firsts: Mutex<Vec<(u64, Origin)>>,
+    goal_paths: Mutex<Vec<(u64, Origin)>>,
     stop: AtomicBool,
     limits: &'a Limits,
     progress: &'a Progress<'a>,
@@ -122,10 +125,10 @@ impl<N: Node, W: Watch<N>> Level for Frontier<'_, N, W> {
             let mut generated = 0;
             for (parent, state) in chunk {
                 self.cluster.enabled(&state, &mut actions);
-                for (action, place) in actions.drain(..).zip(0_u16..) {
+                for (action, index) in actions.drain(..).zip(0_u16..) {
                     let Some(after) = self.cluster.successor(&state, action) else { continue };
                     generated += 1;
-                    self.reached(Origin { parent, action: place, level }, after, &mut next);
+                    self.reached(Origin { parent, action: index, level }, after, &mut next);
                 }
             }
             self.known.count(generated, level);
@@ -155,7 +158,7 @@ impl<'a> Visited<'a> {
             generated: AtomicU64::new(1),
             unique: AtomicU64::new(0),
             broken: Mutex::default(),
-            firsts: Mutex::default(),
+            goal_paths: Mutex::default(),
             stop: AtomicBool::new(false),
             limits,
             progress,
@@ -178,14 +181,14 @@ impl<'a> Visited<'a> {
             level += 1;
             on_threads(threads, &|| frontier.expand(level));
         };
-        let firsts = mem::take(&mut *lock(&self.firsts)).into_iter();
-        let mut firsts: Vec<First> = firsts
-            .map(|(bit, origin)| First { bit, depth: origin.level.into(), way: self.way_through(origin) })
+        let goal_paths = mem::take(&mut *lock(&self.goal_paths)).into_iter();
+        let mut goal_paths: Vec<GoalPath> = goal_paths
+            .map(|(bit, origin)| GoalPath { bit, depth: origin.level.into(), way: self.path_through(origin) })
             .collect();
-        firsts.sort_unstable_by_key(|first| first.bit);
+        goal_paths.sort_unstable_by_key(|first| first.bit);
         // The last level of a complete search is empty.
         let depth = u64::from(level.saturating_sub(u16::from(is_exhausted)));
-        Found { counts: self.counts(depth), path, is_exhausted, firsts }
+        Found { counts: self.counts(depth), path, is_exhausted, goal_paths }
     }
 
     pub(crate) fn into_tree(self) -> Tree {
@@ -219,7 +222,7 @@ impl<'a> Visited<'a> {
     /// Records how a state was reached, and returns whether it is new and free of violations.
     fn is_to_be_expanded(&self, fingerprint: u64, origin: Origin, seen: u64, is_broken: bool) -> bool {
         if seen != 0 {
-            self.came_about(seen, origin);
+            self.record_goals(seen, origin);
         }
         match lock(&self.origins[fingerprint as usize % SHARDS]).entry(fingerprint) {
             Entry::Vacant(entry) => {
@@ -240,11 +243,12 @@ impl<'a> Visited<'a> {
         !is_broken
     }
 
-    fn came_about(&self, seen: u64, origin: Origin) {
-        let mut firsts = lock(&self.firsts);
+    /// Keeps the first transition to each coverage goal. `seen` has one bit for each goal that this transition reached.
+    fn record_goals(&self, seen: u64, origin: Origin) {
+        let mut goal_paths = lock(&self.goal_paths);
         for bit in (0..u64::BITS).map(|bit| 1 << bit).filter(|bit| seen & bit != 0) {
-            match firsts.iter_mut().find(|(known, _)| *known == bit) {
-                None => firsts.push((bit, origin)),
+            match goal_paths.iter_mut().find(|(known, _)| *known == bit) {
+                None => goal_paths.push((bit, origin)),
                 // Keep the least transition of a level, so that the number of threads does not matter.
                 Some((_, first)) if origin.is_before(first) => *first = origin,
                 Some(_) => {}
@@ -253,24 +257,24 @@ impl<'a> Visited<'a> {
     }
 
     /// Returns the action indices of the path that ends with this transition.
-    fn way_through(&self, step: Origin) -> Vec<usize> {
-        let mut places = self.path_to(step.parent);
+    fn path_through(&self, step: Origin) -> Vec<usize> {
+        let mut action_indices = self.path_to(step.parent);
         // The first state has no step that leads to it.
-        places.extend((step.level > 0).then_some(usize::from(step.action)));
-        places
+        action_indices.extend((step.level > 0).then_some(usize::from(step.action)));
+        action_indices
     }
 
     /// Returns the action indices of the path from the initial state to this one.
     fn path_to(&self, fingerprint: u64) -> Vec<usize> {
-        let mut places = Vec::new();
+        let mut action_indices = Vec::new();
         let mut at = fingerprint;
         while let Some(origin) = lock(&self.origins[at as usize % SHARDS]).get(&at).copied()
             && origin.level > 0
         {
-            places.push(usize::from(origin.action));
+            action_indices.push(usize::from(origin.action));
             at = origin.parent;
         }
-        places.reverse();
-        places
+        action_indices.reverse();
+        action_indices
     }
 }

@@ -3,6 +3,9 @@
 //! A step is first taken without a choice. If the node asks for one, the step leads to a broken state that lists all combinations, and
 //! [`Cluster::branch`] replaces the action by one [`Action::Choosing`] for each. That takes every action twice, so a search does it only
 //! after it has met a choice.
+//!
+//! A broken state is one with a violation, which has no successors. The opening is the scripted sequence of steps between the first boots
+//! and the start of the search.
 use std::sync::{Arc, atomic::Ordering};
 
 use synod_protocol::{Choice, Node, NodeId};

@@ -1,4 +1,9 @@
 //! The model: the enabled actions of each state, and their successors.
+//!
+//! The `Scope` bounds the model. It has a script (list of requests) for each client, and an opening: fixed steps that lead to the initial
+//! state. The watch `W` checks invariants after each step, and the `Promise` checks the clients' history. In a state, `bag` is the
+//! network, `left` the remaining budget, `broken` the violation, and `seen` the bits of the coverage goals that the last step reached.
+//! The contract is that of `synod_protocol`.
 use std::{
     hash::{Hash, Hasher},
     sync::{
@@ -82,7 +87,7 @@ pub struct Cluster<N: Node, W> {
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Boots all nodes and executes the opening.
     pub fn new(mut scope: Scope<N>, promise: Option<Promise<N>>) -> Self {
-        // From here on, a twin is a node like any other.
+        // A twin, the second copy of a Byzantine node, counts as a node of its own from here on.
         scope.nodes = scope.liars.places(scope.nodes);
         install_hook();
         let no_disk = Shared::new(N::Durable::default());
@@ -173,11 +178,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
     }
 
+    /// Applies the scope's opening to the initial state.
     pub(crate) fn open(&mut self) {
         for part in self.scope.opening.clone() {
             match part {
-                Opening::Fire(node, timer) => self.opens_with(Action::Fire { node, timer }),
-                Opening::Call(script, via) => self.opens_with(Action::Call { script, via }),
+                Opening::Fire(node, timer) => self.take_opening_action(Action::Fire { node, timer }),
+                Opening::Call(script, via) => self.take_opening_action(Action::Call { script, via }),
                 Opening::Deliver(kind, to) => {
                     self.round(&|packet| packet.kind() == kind && packet.to == Place::Node(to));
                 }
@@ -185,7 +191,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                     let flights = self.start.bag.iter().filter(|flight| flight.packet.to == Place::Node(to));
                     let copies = flights.flat_map(|flight| (0..flight.copies).map(|_| flight.packet.clone()));
                     for packet in copies.collect::<Vec<_>>() {
-                        self.opens_with(Action::Drop { packet });
+                        self.take_opening_action(Action::Drop { packet });
                     }
                 }
                 Opening::Settle => {
@@ -198,23 +204,23 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.start.seen = 0;
     }
 
-    /// Delivers the packets for which `is_meant` holds. They are sorted by their addresses and not by their digests, so
+    /// Delivers the packets for which `is_selected` holds. They are sorted by their addresses and not by their digests, so
     /// that the order stays when the code changes.
-    fn round(&mut self, is_meant: &dyn Fn(&Packet<N>) -> bool) {
+    fn round(&mut self, is_selected: &dyn Fn(&Packet<N>) -> bool) {
         let mut packets = Vec::new();
         let mut addresses = Vec::new();
-        for flight in self.start.bag.iter().filter(|flight| is_meant(&flight.packet)) {
+        for flight in self.start.bag.iter().filter(|flight| is_selected(&flight.packet)) {
             let packet = flight.packet.clone();
             addresses.push((packet.from, packet.to, packet.kind()));
             packets.push(packet);
         }
         for index in in_order(&addresses) {
-            self.opens_with(Action::Deliver { packet: packets[index].clone(), again: false });
+            self.take_opening_action(Action::Deliver { packet: packets[index].clone(), again: false });
         }
     }
 
     /// Takes an action of the opening, unless a property is already violated.
-    fn opens_with(&mut self, action: Action<N>) {
+    fn take_opening_action(&mut self, action: Action<N>) {
         if self.start.broken.is_some() {
             return;
         }
@@ -229,7 +235,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         if let Some(mut after) = self.successor(&before, action.clone()) {
             if let Some(Choosing::Open(node, all)) = after.choosing.as_deref() {
-                return self.opens_with(action.choosing(*node, &all[0]));
+                return self.take_opening_action(action.choosing(*node, &all[0]));
             }
             after.left = budget;
             self.start = after;
@@ -326,7 +332,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     pub(crate) fn successor(&self, before: &State<N, W>, action: Action<N>) -> Option<State<N, W>> {
         let mut state = before.clone();
         state.seen = 0;
-        let counts = match action {
+        let has_effect = match action {
             Action::Start { place, .. } => return Some(self.starts.get(place)?.1.clone()),
             Action::Choosing { action, values, .. } => {
                 state.choosing = Some(Arc::new(Choosing::Dictated(values)));
@@ -355,7 +361,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 true
             }
         };
-        if !counts {
+        if !has_effect {
             return None;
         }
         self.settled(&mut state);

@@ -1,4 +1,8 @@
 //! Crashes: which records a node loses, and which outputs it never sends (rule 2 of the contract).
+//!
+//! A record is a write to the disk. An output may leave only when the records written before it are durable: `Flight::relies` counts
+//! those, and `Flight::order` is its position among its sender's pending outputs. With `Cursors::Records`, a crash chooses only how many
+//! unsynced records are lost. With `Both`, it also chooses how many outputs stay unsent, and with `One`, it cuts both at the same point.
 use synod_protocol::{Node, NodeId, Place, Shared};
 
 use crate::{Action, Cluster, Cursors, State, Watch, bag::Flight, cluster::happened, server::Server};
@@ -24,6 +28,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
     }
 
+    /// Crashes a node, which loses its last `lose` records and `unsent` outputs. Returns false if that is impossible in this state.
     pub(crate) fn crash(&self, state: &mut State<N, W>, node: NodeId, lose: u32, unsent: u32) -> bool {
         let here = node.0 as usize - 1;
         let server = &state.servers[here];
@@ -44,6 +49,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             let first_unsent = first_unsent.map_or(u32::MAX, |(order, _)| *order);
             state.bag.retain(|flight| !is_mine(flight) || flight.order < first_unsent);
         }
+        // The node's surviving outputs count as sent, and wait for nothing.
         state.bag.left(node, u32::MAX, u32::MAX);
         state.left.crashes = crashes;
         state.seen |= happened::CRASHED | if lose > 0 { happened::LOST_A_RECORD } else { 0 };

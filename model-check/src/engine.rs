@@ -1,4 +1,8 @@
 //! Runs a check with one of the search engines.
+//!
+//! A check looks for a violation of an invariant (`always`), and notes which coverage goals (`sometimes`) any path reaches. The opening
+//! is the scripted sequence of actions from the first boot to the initial state. A `Watch` checks invariants step by step, and is part of
+//! the state.
 use std::{
     sync::{Arc, atomic::Ordering},
     time::{Duration, Instant},
@@ -68,6 +72,7 @@ pub struct Checked<N: Node> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CameAbout {
     pub name: &'static str,
+    /// Whether any path reached the goal.
     pub did: bool,
     /// The length of the shortest path to the goal. Only breadth-first search sets this.
     pub depth: Option<u64>,
@@ -126,11 +131,11 @@ pub(crate) struct Found {
     pub(crate) path: Option<Vec<usize>>,
     pub(crate) is_exhausted: bool,
     /// The first path to each coverage goal, if the engine records paths.
-    pub(crate) firsts: Vec<First>,
+    pub(crate) goal_paths: Vec<GoalPath>,
 }
 
 /// The first path to a coverage goal.
-pub(crate) struct First {
+pub(crate) struct GoalPath {
     /// The goal, as a bit.
     pub(crate) bit: u64,
     pub(crate) depth: u64,
@@ -207,7 +212,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         limits: &Limits,
         progress: &Progress<'_>,
     ) -> Result<(Checked<N>, Option<Way<N>>), CheckError> {
-        self.searched(event, engine, threads, limits, progress, None)
+        self.run_check(event, engine, threads, limits, progress, None)
     }
 
     /// Also passes `judge` the path to every state, or every random walk. Use it for invariants whose state a [`Watch`] cannot hold.
@@ -223,10 +228,11 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         progress: &Progress<'_>,
         judge: &mut WayJudge<'_, N>,
     ) -> Result<(Checked<N>, Option<Way<N>>), CheckError> {
-        self.searched(event, engine, threads, limits, progress, Some(judge))
+        self.run_check(event, engine, threads, limits, progress, Some(judge))
     }
 
-    fn searched(
+    /// Runs the search, and replays its paths to build the result. `event` names the coverage goal whose path is returned too.
+    fn run_check(
         self,
         event: &str,
         engine: Engine,
@@ -270,7 +276,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         let opened = |path: Vec<Action<N>>| cluster.opening.iter().cloned().chain(path).collect();
         let bit = cluster.properties.sometimes.iter().find(|(name, _)| *name == event).map(|(_, bit)| *bit);
-        let shown = found.firsts.iter().find(|first| Some(first.bit) == bit);
+        let shown = found.goal_paths.iter().find(|first| Some(first.bit) == bit);
         let shown = shown.map(|first| opened(cluster.follow(&first.way).0));
         let is_broken = found.path.is_some();
         let (path, last) = cluster.follow(&found.path.unwrap_or_default());
@@ -289,7 +295,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             counterexample: broken
                 .map(|(violation, path)| Counterexample { violation, actions: opened(path) }),
             always: cluster.properties.always.clone(),
-            sometimes: cluster.properties.came_about(seen, &found.firsts),
+            sometimes: cluster.properties.came_about(seen, &found.goal_paths),
         };
         Ok((checked, shown))
     }

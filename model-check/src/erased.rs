@@ -1,4 +1,7 @@
 //! A type-erased state, so that searches which need not be fast are compiled once instead of once for each algorithm.
+//!
+//! `W` is the monitor that checks the invariants. The budget limits faults, timers and requests, while deliveries and restarts are free.
+//! Random walks schedule these free actions by their link.
 use std::{
     hash::{Hash, Hasher},
     sync::{Arc, OnceLock},
@@ -25,7 +28,7 @@ pub(crate) trait Explorable: Send + Sync {
 #[derive(Clone)]
 pub(crate) struct AnyState(pub(crate) Arc<dyn Explorable>);
 
-pub(crate) struct Placed<N: Node, W> {
+pub(crate) struct ClusterState<N: Node, W> {
     pub(crate) cluster: Arc<Cluster<N, W>>,
     pub(crate) state: State<N, W>,
     /// The enabled actions, computed on first use.
@@ -35,11 +38,11 @@ pub(crate) struct Placed<N: Node, W> {
 impl AnyState {
     #[inline(never)]
     pub(crate) fn new<N: Node, W: Watch<N>>(cluster: &Arc<Cluster<N, W>>, state: State<N, W>) -> Self {
-        AnyState(Arc::new(Placed { cluster: cluster.clone(), state, actions: OnceLock::new() }))
+        AnyState(Arc::new(ClusterState { cluster: cluster.clone(), state, actions: OnceLock::new() }))
     }
 }
 
-impl<N: Node, W: Watch<N>> Placed<N, W> {
+impl<N: Node, W: Watch<N>> ClusterState<N, W> {
     pub(crate) fn enabled(&self) -> &[Action<N>] {
         self.actions.get_or_init(|| {
             let mut actions = Vec::new();
@@ -49,7 +52,7 @@ impl<N: Node, W: Watch<N>> Placed<N, W> {
     }
 }
 
-impl<N: Node, W: Watch<N>> Explorable for Placed<N, W> {
+impl<N: Node, W: Watch<N>> Explorable for ClusterState<N, W> {
     fn violation(&self) -> Option<&Violation> {
         self.state.violation()
     }

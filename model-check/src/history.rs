@@ -1,4 +1,7 @@
 //! The clients' history, reduced to the order that matters.
+//!
+//! A script is the list of requests that one client makes in order, and a field `script` is that client's index. A call is open until its
+//! response arrives.
 use synod_protocol::{Borrowed, ClientCall, ClientId, Node, Violation};
 
 /// A client that follows a script. A retry keeps the number of its call.
@@ -67,6 +70,7 @@ impl<N: Node> History<N> {
         self.with(Mark { script, returned: Some(response) })
     }
 
+    /// Appends a mark, and keeps the trailing run of calls, or of returns, sorted by client.
     fn with(&self, mark: Mark<N::Response>) -> Self {
         let mut marks = self.marks.clone();
         let is_of_another_kind = |other: &Mark<_>| {

@@ -59,8 +59,8 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     if let Engine::Simulation { seed } = engine {
         let mut result = None;
         let start = AnyState::new(cluster, cluster.start.clone());
-        let found = walks::search_checking_paths(&start, seed, limits, progress, &mut |places| {
-            let (mut actions, _) = cluster.follow(places);
+        let found = walks::search_checking_paths(&start, seed, limits, progress, &mut |action_indices| {
+            let (mut actions, _) = cluster.follow(action_indices);
             let Some((length, violation)) = judge(0, &actions) else { return true };
             actions.truncate(length);
             result = Some((violation, actions));
@@ -70,55 +70,56 @@ pub(crate) fn search<N: Node, W: Watch<N>>(
     }
     let known = bfs::Visited::new(limits, progress);
     let found = bfs::explore(cluster, threads, &known);
-    let result = if found.path.is_none() { each_way(cluster, &known.into_tree(), judge) } else { None };
+    let result =
+        if found.path.is_none() { check_each_path(cluster, &known.into_tree(), judge) } else { None };
     (found, result)
 }
 
 /// A state on the current path, with its unvisited edges.
-struct Stop<N: Node, W> {
+struct Frame<N: Node, W> {
     state: State<N, W>,
     actions: Vec<Action<N>>,
     steps: Range<usize>,
 }
 
 /// Traverses the tree depth first, and passes the path to each leaf to `judge`.
-fn each_way<N: Node, W: Watch<N>>(
+fn check_each_path<N: Node, W: Watch<N>>(
     cluster: &Cluster<N, W>,
     tree: &Tree,
     judge: &mut WayJudge<'_, N>,
 ) -> Option<ViolatingPath<N>> {
-    let stop = |state: State<N, W>| {
+    let frame = |state: State<N, W>| {
         let mut actions = Vec::new();
         let steps = tree.from(state.fingerprint());
         if !steps.is_empty() {
             cluster.enabled(&state, &mut actions);
         }
-        Stop { state, actions, steps }
+        Frame { state, actions, steps }
     };
     // The start state may have no successor, and then no path would cover it.
     if tree.steps.is_empty() {
         return judge(0, &[]).map(|(_, violation)| (violation, Vec::new()));
     }
     let mut way = Vec::new();
-    let mut shown = 0;
-    let mut stops = vec![stop(cluster.start.clone())];
-    while let Some(last) = stops.last_mut() {
+    let mut shared_prefix = 0;
+    let mut stack = vec![frame(cluster.start.clone())];
+    while let Some(last) = stack.last_mut() {
         let Some(step) = last.steps.next() else {
-            stops.pop();
+            stack.pop();
             way.pop();
-            shown = shown.min(way.len());
+            shared_prefix = shared_prefix.min(way.len());
             continue;
         };
         let action = last.actions[usize::from(tree.steps[step].action)].clone();
         let Some(state) = cluster.successor(&last.state, action.clone()) else { continue };
         way.push(action);
-        stops.push(stop(state));
-        if stops.last().is_some_and(|stop| stop.steps.is_empty()) {
-            if let Some((length, violation)) = judge(shown, &way) {
+        stack.push(frame(state));
+        if stack.last().is_some_and(|frame| frame.steps.is_empty()) {
+            if let Some((length, violation)) = judge(shared_prefix, &way) {
                 way.truncate(length);
                 return Some((violation, way));
             }
-            shown = way.len();
+            shared_prefix = way.len();
         }
     }
     None

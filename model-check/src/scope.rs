@@ -27,7 +27,7 @@ pub struct Scope<N: Node> {
     pub config: N::Config,
     /// The limits on faults, timers and requests.
     pub budget: Budget,
-    /// The Byzantine nodes. `nodes` does not count twins, and the watch sees only correct nodes.
+    /// The Byzantine nodes. `nodes` does not count their twins (second copies with the same id). Invariants see only correct nodes.
     pub liars: Liars,
     /// The requests of each client, in order. [`Budget::requests`] limits how many are made in total.
     pub scripts: Vec<Vec<N::Request>>,

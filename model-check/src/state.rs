@@ -23,10 +23,13 @@ use crate::{
 #[derive(Clone, Debug)]
 pub struct State<N: Node, W> {
     pub(crate) servers: Vec<Shared<Server<N>>>,
+    /// The packets in flight.
     pub(crate) bag: Bag<N>,
     pub(crate) clients: Vec<Client>,
     pub(crate) history: Shared<History<N>>,
+    /// How many more faults, timers and requests are allowed.
     pub(crate) left: Budget,
+    /// The state of the monitor that checks the algorithm's invariants.
     pub(crate) watch: Shared<W>,
     /// A state with a violation has no successors.
     pub(crate) broken: Option<Arc<Violation>>,

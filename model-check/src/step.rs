@@ -1,4 +1,8 @@
 //! Runs one step of one node, and applies its effects.
+//!
+//! A server is a node with its disk and timers. The watch `W` is the monitor that checks invariants: `broken` is a violation, and `seen`
+//! has one bit for each coverage goal reached. An output waits until the `relies` records written before it are durable, unless it is an
+//! early send. Steps and verdicts are cached by digest, and each kind of key has its own arbitrary seed.
 use std::{
     hash::{Hash, Hasher},
     sync::{Arc, atomic::Ordering},
@@ -54,13 +58,14 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         self.step(state, id, None, 0);
     }
 
-    /// Takes one step of a node. `what` is a digest of the input.
+    /// Takes one step of a node, or boots it if there is no input. `input_digest` is a digest of the input. Returns whether the step had any
+    /// effect.
     pub(crate) fn step(
         &self,
         state: &mut State<N, W>,
         id: NodeId,
         input: Option<&Input<N>>,
-        what: u64,
+        input_digest: u64,
     ) -> bool {
         let choosing = state.choosing.take();
         let values =
@@ -72,7 +77,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         let may_crash = state.left.crashes > 0;
         let mut key = Digest::new(6);
-        (id, &before, what, may_crash).hash(&mut key);
+        (id, &before, input_digest, may_crash).hash(&mut key);
         let now = crate::clock::reading(&self.scope, state.left, id);
         now.inspect(|now| key.word(now.0));
         values.iter().for_each(|value| key.word(u64::from(*value) + 1));

@@ -2,8 +2,10 @@
 //!
 //! This is sound if each step of a renamed state is the renamed form of a step of the original state: then the same
 //! states can be reached from both, except for the names, and the verdict is the same. The first state may tell nodes
-//! apart, as an opening does, which makes the reduction smaller, and no less sound. stateright's depth-first search
+//! apart, as a scripted first election does, which makes the reduction smaller, and no less sound. stateright's depth-first search
 //! remembers only representatives, but goes on from the states as they are, so its paths are real ones.
+//!
+//! `Names` is a permutation of the node ids, and `Renamed` applies it to a value. `W` is the monitor of the invariants.
 use std::sync::Arc;
 
 use synod_protocol::{Input, Names, Node, NodeId, Place, Renamed, Shared};
@@ -52,7 +54,7 @@ where
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Sets the symmetry of the nodes, so that [`Engine::Dfs`](crate::Engine::Dfs) can use it.
     pub fn with_symmetry(mut self, symmetry: Option<Symmetry<N, W>>) -> Self {
-        // A liar cannot change places with a correct node, nor a node whose clock is ahead with one whose clock is behind.
+        // A Byzantine node cannot swap ids with a correct node, nor a node whose clock is ahead with one whose clock is behind.
         let are_alike = self.scope.liars.is_empty() && N::clock_bound(&self.scope.config).is_none();
         self.symmetry = symmetry.filter(|_| are_alike);
         self

@@ -75,13 +75,13 @@ impl<'a> Walks<'a> {
 
     fn end(self) -> Found {
         let path = mem::take(&mut *lock(&self.found)).map(|(_, path)| path);
-        Found { counts: self.counts(), path, is_exhausted: false, firsts: Vec::new() }
+        Found { counts: self.counts(), path, is_exhausted: false, goal_paths: Vec::new() }
     }
 
     fn go(&self, should_continue: &mut dyn FnMut(&[usize]) -> bool) {
         while !self.stop.load(Ordering::Relaxed) {
             let number = self.begun.fetch_add(1, Ordering::Relaxed);
-            if self.is_after_the_first(number) {
+            if self.has_earlier_failure(number) {
                 return;
             }
             let path = self.walk(number);
@@ -94,30 +94,34 @@ impl<'a> Walks<'a> {
         }
     }
 
+    /// Takes the walk with this number, and returns its action indices. Either none or a quarter of its links are slow. One step in 1, 2,
+    /// 4 or 8 picks among all actions, and the others prefer quick links. Faults, timers and requests use the budget, and have no link.
     fn walk(&self, number: u64) -> Vec<usize> {
         let mut state = self.start.clone();
         let mut path = Vec::new();
-        let mut draw = mix64(self.seed ^ mix64(number));
+        let mut random = mix64(self.seed ^ mix64(number));
         // With uniform choices, a walk would spend its budget before there is anything for a crash to damage, and would eventually deliver
         // every message. So each walk has slow links, and only rarely picks a slow delivery or an action that uses the budget.
-        let seldom = 1 << (draw % 4);
-        let slow = draw >> 8 & 1;
+        let unrestricted_one_in = 1 << (random % 4);
+        let slow_quarters = random >> 8 & 1;
         let is_quick = |state: &AnyState, index: usize| {
-            state.0.link(index).is_some_and(|link| mix64(link ^ mix64(number)) % 4 >= slow)
+            state.0.link(index).is_some_and(|link| mix64(link ^ mix64(number)) % 4 >= slow_quarters)
         };
         while !self.is_too_far(path.len() as u64) {
             // The indices of the candidate actions.
             let mut actions: Vec<usize> = (0..state.0.actions()).collect();
-            draw = mix64(draw);
-            if !draw.is_multiple_of(seldom) && actions.iter().any(|index| is_quick(&state, *index)) {
+            random = mix64(random);
+            if !random.is_multiple_of(unrestricted_one_in)
+                && actions.iter().any(|index| is_quick(&state, *index))
+            {
                 actions.retain(|index| is_quick(&state, *index));
             }
             let (action, after) = loop {
                 if actions.is_empty() {
                     return path;
                 }
-                draw = mix64(draw);
-                let action = actions.swap_remove((draw % actions.len() as u64) as usize);
+                random = mix64(random);
+                let action = actions.swap_remove((random % actions.len() as u64) as usize);
                 if let Some(after) = state.0.after(action) {
                     break (action, after);
                 }
@@ -126,7 +130,7 @@ impl<'a> Walks<'a> {
             state = after;
             self.generated.fetch_add(1, Ordering::Relaxed);
             if state.0.violation().is_some() {
-                self.broke(number, path.clone());
+                self.record_violation(number, path.clone());
                 return path;
             }
         }
@@ -141,14 +145,14 @@ impl<'a> Walks<'a> {
         is_enough || self.limits.depth.is_some_and(|deepest| depth >= deepest)
     }
 
-    fn broke(&self, number: u64, path: Vec<usize>) {
+    fn record_violation(&self, number: u64, path: Vec<usize>) {
         let mut found = lock(&self.found);
         if found.as_ref().is_none_or(|(first, _)| number < *first) {
             *found = Some((number, path));
         }
     }
 
-    fn is_after_the_first(&self, number: u64) -> bool {
+    fn has_earlier_failure(&self, number: u64) -> bool {
         let found = lock(&self.found);
         found.as_ref().is_some_and(|(first, _)| number > *first)
     }

@@ -117,6 +117,7 @@ impl<'a, N: Node> Moment<'a, N> {
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Seen {
     pub(crate) names: &'static [&'static str],
+    /// The bit of the first name. The lower bits are for the checker's own goals.
     pub(crate) from: u32,
     pub(crate) bits: u64,
 }

@@ -19,13 +19,14 @@ use synod_protocol::{Names, Node, Violation};
 use crate::{
     Action, CheckError, Cluster, Limits, State, Watch,
     engine::{Counts, Found, Progress},
-    erased::{AnyState, Placed},
+    erased::{AnyState, ClusterState},
     properties::Properties,
     symmetry_core,
 };
 
 /// The operations on a state that only stateright and its Explorer need.
 pub(crate) trait Details {
+    /// Returns the coverage goals that the last step reached, as bits.
     fn seen(&self) -> u64;
     fn nodes(&self) -> u32;
     fn fingerprint(&self) -> u64;
@@ -33,12 +34,12 @@ pub(crate) trait Details {
     fn state(&self) -> &dyn fmt::Debug;
     fn action(&self, index: usize) -> &dyn fmt::Debug;
     /// Describes an action.
-    fn said(&self, index: usize) -> String;
+    fn describe_action(&self, index: usize) -> String;
     /// Permutes the nodes, or returns `None` if the algorithm has no symmetry.
     fn renamed(&self, names: &Names) -> Option<AnyState>;
 }
 
-impl<N: Node, W: Watch<N>> Details for Placed<N, W> {
+impl<N: Node, W: Watch<N>> Details for ClusterState<N, W> {
     fn seen(&self) -> u64 {
         self.state.seen
     }
@@ -63,7 +64,7 @@ impl<N: Node, W: Watch<N>> Details for Placed<N, W> {
         &self.enabled()[index]
     }
 
-    fn said(&self, index: usize) -> String {
+    fn describe_action(&self, index: usize) -> String {
         self.enabled()[index].to_string()
     }
 
@@ -104,7 +105,7 @@ pub(crate) struct Reached {
 #[derive(Clone)]
 pub(crate) struct AnyAction {
     state: AnyState,
-    place: usize,
+    action_index: usize,
 }
 
 impl fmt::Debug for Reached {
@@ -133,13 +134,13 @@ impl fmt::Debug for AnyState {
 
 impl PartialEq for AnyAction {
     fn eq(&self, other: &Self) -> bool {
-        self.place == other.place && self.state == other.state
+        self.action_index == other.action_index && self.state == other.state
     }
 }
 
 impl fmt::Debug for AnyAction {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.state.0.details().action(self.place).fmt(f)
+        self.state.0.details().action(self.action_index).fmt(f)
     }
 }
 
@@ -158,19 +159,20 @@ impl Model for AnyCluster {
     }
 
     fn actions(&self, Reached { state, depth }: &Reached, actions: &mut Vec<AnyAction>) {
-        let many = state.0.actions();
+        let action_count = state.0.actions();
         if self.deepest == Some(*depth) || self.brake.is_on.load(Ordering::Relaxed) {
-            if many > 0 {
+            if action_count > 0 {
                 self.brake.left_some_out.store(true, Ordering::Relaxed);
             }
             return;
         }
-        actions.extend((0..many).map(|place| AnyAction { state: state.clone(), place }));
+        actions
+            .extend((0..action_count).map(|action_index| AnyAction { state: state.clone(), action_index }));
     }
 
     fn next_state(&self, reached: &Reached, action: AnyAction) -> Option<Reached> {
         let depth = reached.depth + u64::from(self.deepest.is_some());
-        Some(Reached { state: reached.state.0.after(action.place)?, depth })
+        Some(Reached { state: reached.state.0.after(action.action_index)?, depth })
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
@@ -178,7 +180,7 @@ impl Model for AnyCluster {
     }
 
     fn format_action(&self, action: &AnyAction) -> String {
-        action.state.0.details().said(action.place)
+        action.state.0.details().describe_action(action.action_index)
     }
 }
 
@@ -211,13 +213,13 @@ impl<N: Node, W: Watch<N>> Model for Cluster<N, W> {
 
 /// The data that the property functions read.
 trait HasProperties: Model {
-    fn judged(&self) -> &Properties;
+    fn property_names(&self) -> &Properties;
     fn violation(state: &Self::State) -> Option<&Violation>;
     fn seen(state: &Self::State) -> u64;
 }
 
 impl HasProperties for AnyCluster {
-    fn judged(&self) -> &Properties {
+    fn property_names(&self) -> &Properties {
         &self.properties
     }
     fn violation(reached: &Reached) -> Option<&Violation> {
@@ -229,7 +231,7 @@ impl HasProperties for AnyCluster {
 }
 
 impl<N: Node, W: Watch<N>> HasProperties for Cluster<N, W> {
-    fn judged(&self) -> &Properties {
+    fn property_names(&self) -> &Properties {
         &self.properties
     }
     fn violation(state: &State<N, W>) -> Option<&Violation> {
@@ -243,12 +245,12 @@ impl<N: Node, W: Watch<N>> HasProperties for Cluster<N, W> {
 fn holds<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool {
     let Some(violation) = M::violation(state) else { return true };
     // A violation whose name is not in the list counts as one of the first property.
-    model.judged().always.iter().position(|name| *name == violation.property).unwrap_or(0) != I
+    model.property_names().always.iter().position(|name| *name == violation.property).unwrap_or(0) != I
 }
 
-fn comes_about<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool {
+fn reaches_goal<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool {
     let seen = M::seen(state);
-    seen != 0 && model.judged().sometimes.get(I).is_some_and(|(_, bit)| seen & bit != 0)
+    seen != 0 && model.property_names().sometimes.get(I).is_some_and(|(_, bit)| seen & bit != 0)
 }
 
 macro_rules! table {
@@ -257,16 +259,17 @@ macro_rules! table {
 
 /// Converts the properties to stateright's form: one function without captures for each name.
 fn as_functions<M: HasProperties>(model: &M) -> Vec<Property<M>> {
+    // The index of a property is a const parameter, so the tables cover 16 invariants and 32 coverage goals.
     let holds = table!(holds, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15);
-    let comes_about = table!(comes_about, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31);
-    let Properties { always, sometimes } = model.judged();
+    let reaches_goal = table!(reaches_goal, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31);
+    let Properties { always, sometimes } = model.property_names();
     let always = always.iter().zip(holds).map(|(name, holds)| Property::always(name, holds));
-    let sometimes = sometimes.iter().zip(comes_about);
+    let sometimes = sometimes.iter().zip(reaches_goal);
     always.chain(sometimes.map(|((name, _), comes)| Property::sometimes(name, comes))).collect()
 }
 
 /// How often `progress` is asked whether the search is to go on.
-const LOOKS_EVERY: Duration = Duration::from_millis(50);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// # Errors
 /// Fails if `symmetry` is set and the algorithm distinguishes its nodes by id.
@@ -279,7 +282,7 @@ pub(crate) fn depth_first(
     progress: &Progress<'_>,
 ) -> Result<Found, CheckError> {
     if symmetry {
-        symmetry_core::try_out(&start)?;
+        symmetry_core::check_symmetry(&start)?;
     }
     let always = properties.always.clone();
     let model = AnyCluster::new(start, properties, limits.depth);
@@ -309,7 +312,7 @@ pub(crate) fn depth_first(
                 if !progress(counts()) {
                     brake.is_on.store(true, Ordering::Relaxed);
                 }
-                thread::park_timeout(LOOKS_EVERY);
+                thread::park_timeout(POLL_INTERVAL);
             }
         });
         let ends: Vec<_> = workers.into_iter().map(thread::JoinHandle::join).collect();
@@ -324,14 +327,14 @@ pub(crate) fn depth_first(
     let left_some_out = brake.left_some_out.load(Ordering::Relaxed);
     let found = checker.discoveries().into_iter().filter(|(name, _)| always.contains(name));
     let places = |(_, path): (_, stateright::Path<_, AnyAction>)| -> Vec<usize> {
-        path.into_actions().into_iter().map(|action| action.place).collect()
+        path.into_actions().into_iter().map(|action| action.action_index).collect()
     };
     // Break ties between equally long paths deterministically.
     let path = found.map(places).min_by_key(|path| (path.len(), path.clone()));
     let counts = counts();
     let has_enough = limits.states.is_some_and(|max| counts.generated >= max);
     let is_exhausted = path.is_none() && !left_some_out && !has_enough;
-    Ok(Found { counts, path, is_exhausted, firsts: Vec::new() })
+    Ok(Found { counts, path, is_exhausted, goal_paths: Vec::new() })
 }
 
 /// Serves the Explorer until the process ends.

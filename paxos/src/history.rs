@@ -8,7 +8,7 @@ use crate::Ballot;
 /// Something that a node sent or did. It counts once the node's records are durable.
 ///
 /// A node acts in memory before its records are durable. If a crash loses its latest records, no other node has seen what depended on them
-/// (rule 1 of the contract), so that counts as never having happened.
+/// (outputs wait for fsync), so that counts as never having happened.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Fact<T> {
     pub(crate) what: T,
@@ -100,10 +100,12 @@ pub(crate) struct Promises {
 }
 
 impl Promises {
+    /// Registers a promise that is effect number `effect` of this step. It binds the node only once it is sent.
     pub(crate) fn made(&mut self, step: u64, effect: usize, node: NodeId, ballot: Ballot) {
         self.held.insert((step, effect as u32), (node, ballot));
     }
 
+    /// Marks a registered promise as given, if this step sends it.
     pub(crate) fn see<N: Node>(&mut self, step: &Step<'_, N>) {
         if let StepKind::Sent { cause, effect, packet: PacketId(_), .. } = &step.what
             && let Some((node, ballot)) = self.held.remove(&(*cause, *effect))
@@ -117,6 +119,7 @@ impl Promises {
         self.held.retain(|_, (node, _)| *node != crashed);
     }
 
+    /// Returns the highest ballot that the node has promised in a sent message.
     pub(crate) fn of(&self, node: NodeId) -> Ballot {
         self.given.get(&node).copied().unwrap_or_default()
     }

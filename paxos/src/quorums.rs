@@ -18,7 +18,7 @@ pub struct QuorumSizes {
 }
 
 impl QuorumSizes {
-    /// Returns the paper's quorums: a majority in each phase, so that any two intersect.
+    /// Returns the quorums of classic Paxos: a majority in each phase, so that any two intersect.
     pub fn majorities(members: usize) -> QuorumSizes {
         QuorumSizes { phase_1: majority(members), phase_2: majority(members) }
     }

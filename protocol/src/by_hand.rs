@@ -1,8 +1,8 @@
 //! A scripted cluster for testing algorithms, in which the test triggers every step.
 //!
-//! It implements the contract as simply as possible. Records become durable at once, or on request with a [slow disk](Cluster::slow_disk).
-//! Outputs wait for them, and a crash loses what is not durable. After each step it runs an observer and a check of all nodes, and panics
-//! on a violation.
+//! It implements the contract of `Node` as simply as possible. Records become durable at once, or on request with a [slow
+//! disk](Cluster::slow_disk). Outputs wait for them, and a crash loses what is not durable. After each step it runs an observer and a check
+//! of all nodes, and panics on a violation.
 //!
 //! The simulator can also run lists of actions. It is not used here, because an algorithm's tests depend on no harness, and need neither
 //! clients nor message addresses.
@@ -79,7 +79,7 @@ pub struct Cluster<N: Node, W> {
     choices: BTreeMap<NodeId, choices::Source>,
     watch: W,
     /// The check of all nodes after each step.
-    moment: fn(Nodes<'_, N>) -> Result<(), Violation>,
+    check_invariants: fn(Nodes<'_, N>) -> Result<(), Violation>,
     /// All steps so far, for trace validation.
     pub steps: Vec<Step<'static, N>>,
     /// The steps that a dialogue has not printed yet.
@@ -87,12 +87,16 @@ pub struct Cluster<N: Node, W> {
 }
 
 impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
-    /// Boots nodes 1 to `nodes`. `moment` checks the invariants after each step.
+    /// Boots nodes 1 to `nodes`. `check_invariants` checks the invariants after each step.
     ///
     /// # Panics
-    /// Like every method that takes a step, this panics if `moment` or the observer finds a violation, if an action breaks rule 8 of the
-    /// contract, or if the test asks for an impossible step.
-    pub fn with(config: N::Config, nodes: u32, moment: fn(Nodes<'_, N>) -> Result<(), Violation>) -> Self {
+    /// Like every method that takes a step, this panics if `check_invariants` or the observer finds a violation, if an action writes a
+    /// record after an output or another record (rule 8), or if the test asks for an impossible step.
+    pub fn with(
+        config: N::Config,
+        nodes: u32,
+        check_invariants: fn(Nodes<'_, N>) -> Result<(), Violation>,
+    ) -> Self {
         let mut cluster = Cluster {
             nodes: (0..nodes).map(|_| None).collect(),
             disks: (0..nodes).map(|_| Disk::empty(0)).collect(),
@@ -105,7 +109,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
             isolated: BTreeSet::new(),
             choices: BTreeMap::new(),
             watch: W::default(),
-            moment,
+            check_invariants,
             steps: Vec::new(),
             told: Vec::new(),
         };
@@ -289,8 +293,8 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
 
     /// Makes all of the node's records durable, and sends the outputs that waited for them.
     pub fn sync(&mut self, id: u32) {
-        for (cause, place, effect) in mem::take(&mut self.disks[id as usize - 1].queue) {
-            self.execute_effects(id, cause, place, effect);
+        for (cause, effect_index, effect) in mem::take(&mut self.disks[id as usize - 1].queue) {
+            self.execute_effects(id, cause, effect_index, effect);
         }
     }
 }
@@ -316,7 +320,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     }
 
     /// Makes a record durable, or sends an output.
-    fn execute_effects(&mut self, id: u32, cause: u64, place: u32, effect: Effect<N>) {
+    fn execute_effects(&mut self, id: u32, cause: u64, effect_index: u32, effect: Effect<N>) {
         let disk = &mut self.disks[id as usize - 1];
         let to = match effect {
             Effect::Persist(record) => {
@@ -336,13 +340,13 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
             }
             _ => return,
         };
-        self.watch_step(NodeId(id), StepKind::Sent { packet: PacketId(0), to, cause, effect: place });
+        self.watch_step(NodeId(id), StepKind::Sent { packet: PacketId(0), to, cause, effect: effect_index });
     }
 
     fn watch_step(&mut self, id: NodeId, what: StepKind<'_, N>) -> u64 {
         let step = Step { number: self.steps.len() as u64, at: self.now, place: Place::Node(id), what };
         let nodes = Nodes::new(&self.nodes);
-        let watched = self.watch.observe(&step, nodes).and_then(|()| (self.moment)(nodes));
+        let watched = self.watch.observe(&step, nodes).and_then(|()| (self.check_invariants)(nodes));
         watched.unwrap_or_else(|violation| panic!("{violation}"));
         let number = step.number;
         self.steps.push(step.into_owned());
@@ -353,7 +357,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         self.told.push(Done { node: id, input, effects: out.as_slice().to_vec() });
         let is_slow = self.disks[id.0 as usize - 1].slow;
         let (effects, is_early) = out.drain_with_early();
-        for (effect, place) in effects.zip(0..) {
+        for (effect, effect_index) in effects.zip(0..) {
             let armed = self.armed.entry(id).or_default();
             match effect {
                 Effect::SetTimer(timer, _) => {
@@ -363,8 +367,10 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
                     armed.remove(&timer);
                 }
                 Effect::Event(_) => {}
-                effect if is_slow && is_early(place) => self.execute_effects(id.0, number, place, effect),
-                effect => self.disks[id.0 as usize - 1].queue.push((number, place, effect)),
+                effect if is_slow && is_early(effect_index) => {
+                    self.execute_effects(id.0, number, effect_index, effect)
+                }
+                effect => self.disks[id.0 as usize - 1].queue.push((number, effect_index, effect)),
             }
         }
         if !is_slow {

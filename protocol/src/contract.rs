@@ -3,6 +3,9 @@
 //! The [`Checker`] re-executes a run from its steps, and compares it with a shadow copy of each node, disk, timer and packet. This also
 //! proves that the stream of steps is complete enough to reproduce the run. It costs about as much as the run itself, and the tests of
 //! every harness use it.
+//!
+//! A harness is what drives nodes: the simulator, the model checker or the runtime. The module `rule` below lists the rules. With links
+//! like TCP, the notice is the message that tells a node of a new connection, and it arrives without a packet.
 use alloc::{collections::BTreeMap, format, string::String};
 
 use crate::{Input, Node, NodeId, Nodes, Observer, Place, Step, StepKind, Time, Violation};
@@ -63,27 +66,27 @@ impl<N: Node> Observer<N> for Checker<N> {
             | StepKind::Crashed { .. }
             | StepKind::Ended { .. }
             | StepKind::Chose { .. }
-            | StepKind::Wiped => self.at_a_node(step, nodes),
+            | StepKind::Wiped => self.check_node_step(step, nodes),
             StepKind::Dropped { packet, .. } => {
-                stands_at(step, Place::Network)?;
+                expect_place(step, Place::Network)?;
                 self.packets.drop(*packet)
             }
             StepKind::Duplicated { packet, twin } => {
-                stands_at(step, Place::Network)?;
+                expect_place(step, Place::Network)?;
                 self.packets.duplicate(*packet, *twin)
             }
             StepKind::Called { packet, caller, request } => {
-                stands_at(step, Place::Client(caller.client))?;
+                expect_place(step, Place::Client(caller.client))?;
                 self.calls.called(*caller, request)?;
                 self.packets.add_request(*packet, *caller, request)
             }
             StepKind::Returned { packet, caller, answer } => {
-                stands_at(step, Place::Client(caller.client))?;
+                expect_place(step, Place::Client(caller.client))?;
                 self.packets.take_answer(*packet, *caller, answer)?;
                 self.calls.returned(*caller, answer)
             }
             StepKind::GaveUp { caller } => {
-                stands_at(step, Place::Client(caller.client))?;
+                expect_place(step, Place::Client(caller.client))?;
                 self.calls.gave_up(*caller)
             }
             StepKind::Fault { .. } => Ok(()),
@@ -92,7 +95,7 @@ impl<N: Node> Observer<N> for Checker<N> {
 }
 
 impl<N: Node> Checker<N> {
-    fn at_a_node(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Checked {
+    fn check_node_step(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Checked {
         let Place::Node(id) = step.place else {
             return breach(
                 rule::STREAM,
@@ -118,21 +121,21 @@ impl<N: Node> Checker<N> {
             }
             StepKind::Chose { choices } => server.chose(choices),
             StepKind::Sent { packet, to, cause, effect } => {
-                let content = server.let_out(*cause, *effect, *to)?;
+                let content = server.release_output(*cause, *effect, *to)?;
                 self.packets.add(*packet, *to, content)
             }
             StepKind::Synced { records } => server.synced(*records),
             StepKind::Crashed { records } => {
                 server.crash(*records)?;
-                is_out_of_sight(id, nodes)
+                expect_down(id, nodes)
             }
             StepKind::Ended { .. } => {
                 server.end()?;
-                is_out_of_sight(id, nodes)
+                expect_down(id, nodes)
             }
             StepKind::Wiped => {
                 server.wipe()?;
-                is_out_of_sight(id, nodes)
+                expect_down(id, nodes)
             }
             _ => Ok(()),
         }
@@ -146,7 +149,7 @@ fn breach<T>(rule: &'static str, message: String) -> Checked<T> {
 }
 
 /// Checks that a step is at the place where observers expect it.
-fn stands_at<N: Node>(step: &Step<'_, N>, place: Place) -> Checked {
+fn expect_place<N: Node>(step: &Step<'_, N>, place: Place) -> Checked {
     if step.place != place {
         return breach(
             rule::STREAM,
@@ -156,9 +159,11 @@ fn stands_at<N: Node>(step: &Step<'_, N>, place: Place) -> Checked {
     Ok(())
 }
 
-fn is_out_of_sight<N: Node>(id: NodeId, nodes: Nodes<'_, N>) -> Checked {
+fn expect_down<N: Node>(id: NodeId, nodes: Nodes<'_, N>) -> Checked {
     match nodes.get(id) {
-        Some(_) => breach(rule::TWO_CURSORS, format!("{id} crashed, but the harness still shows it as up")),
+        Some(_) => {
+            breach(rule::CRASH_KEEPS_PREFIX, format!("{id} crashed, but the harness still shows it as up"))
+        }
         None => Ok(()),
     }
 }
@@ -167,8 +172,8 @@ fn is_out_of_sight<N: Node>(id: NodeId, nodes: Nodes<'_, N>) -> Checked {
 mod rule {
     pub(super) const STREAM: &str = "Contract: the stream of steps is complete";
     pub(super) const OUTPUTS_WAIT: &str = "Contract rule 1: outputs wait for records";
-    pub(super) const TWO_CURSORS: &str = "Contract rule 2: a crash keeps a prefix of the records";
-    pub(super) const NEVER_LESS: &str = "Contract rule 3: a node never boots from less than it was promised";
+    pub(super) const CRASH_KEEPS_PREFIX: &str = "Contract rule 2: a crash keeps a prefix of the records";
+    pub(super) const RECOVERY: &str = "Contract rule 3: a node never boots from less than it was promised";
     pub(super) const TIMERS: &str = "Contract rule 4: timers fire once per setting, and in time";
     pub(super) const LINKS: &str = "Contract rule 5: links lose, repeat, delay and reorder, and no more";
     pub(super) const CONNECTIONS: &str = "Contract rule 5: a connection keeps the order until it breaks";

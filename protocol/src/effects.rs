@@ -105,10 +105,12 @@ pub struct Effects<N: Node> {
     /// The indices of the sends that wait for no record, in ascending order.
     early: Vec<usize>,
     garbage: Discarded,
-    /// The place of the node that takes the step.
+    /// The harness's id of the node that takes the step. It differs from the node's identity only for the second copy of a Byzantine
+    /// node.
     place: NodeId,
     /// `None`: signatures are simulated.
     keys: Option<Arc<dyn Keys>>,
+    /// The plan of Byzantine faults, by which `follow_plan` rewrites the sends of each step.
     lying: Option<Box<byzantine::Lying<N::Message>>>,
     thresholds: Option<Arc<[(String, usize)]>>,
     disk: u64,

@@ -188,7 +188,7 @@ impl<M: Message> Link<M> {
         self.ends.write(Record::Sent { to, number, body }, out);
         self.transmit(to, number, out);
         if was_idle {
-            self.watch(to, out);
+            self.update_timer(to, out);
         }
     }
 
@@ -253,7 +253,7 @@ impl<M: Message> Link<M> {
         self.ends.write(Record::Acknowledged { by, number }, out);
         if oldest == Some(number) {
             self.transmit(by, end, out);
-            self.watch(by, out);
+            self.update_timer(by, out);
         }
     }
 
@@ -269,7 +269,7 @@ impl<M: Message> Link<M> {
     }
 
     /// Keeps the timer armed exactly while a message is unacknowledged.
-    fn watch(&self, to: NodeId, out: &mut Effects<Self>) {
+    fn update_timer(&self, to: NodeId, out: &mut Effects<Self>) {
         let after = self.config.resend_after;
         match self.oldest(to) {
             Some(_) => out.set_timer(Resend(to), after..after.saturating_mul(2)),
@@ -332,7 +332,7 @@ impl<M: Message> Node for Link<M> {
         let link = Link { config: *config, ends: Stable::recovered(ends), arrived: BTreeMap::new() };
         for &to in link.ends.outgoing.keys() {
             if link.transmit(to, 0, out) > 0 {
-                link.watch(to, out);
+                link.update_timer(to, out);
             }
         }
         link
@@ -349,7 +349,7 @@ impl<M: Message> Node for Link<M> {
         let messages = self.transmit(to, 0, out);
         if messages > 0 {
             out.note(LinkEvent::Resent { to, messages });
-            self.watch(to, out);
+            self.update_timer(to, out);
         }
     }
 

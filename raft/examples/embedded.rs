@@ -2,6 +2,8 @@
 //!
 //! A server does no I/O. It takes one input and lists its effects, which correspond to the `Ready` of raft-rs. `Host::perform` carries them
 //! out. The files are real. The network is a queue and the clock is a counter, so every run is the same.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::{
     collections::{BTreeMap, VecDeque},
     fs::File,

@@ -17,6 +17,11 @@
 //! The election timeout has two parts. A server must not help to replace a leader that it heard from within the *shortest* timeout, and it
 //! has no clock that says how long ago that was. So one timer runs for the shortest timeout, and a second one for the random rest. If a
 //! server kept its leader for its own whole timeout instead, a failover would wait for the timers of a majority.
+//!
+//! A *campaign* is one round of pre-vote requests. `disk` counts how often a server's disk was replaced, and a *successor* is a candidate
+//! that the leader has named in a leadership transfer.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's dissertation (2014) where they say so.
 use alloc::collections::BTreeSet;
 use core::{mem, time::Duration};
 

@@ -1,4 +1,6 @@
 //! Raft for a cluster whose members never change: requests are the state machine's commands, and the whole log is kept.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use core::{convert::identity, fmt, ops::Deref};
 
 use synod_protocol::{
@@ -12,8 +14,8 @@ use crate::{
 
 /// A [`Server`] with nothing but a [`Config`]: Figure 2, pre-vote, sessions that never expire, and ReadIndex.
 ///
-/// It reads no clock, sends nothing early or to itself, takes no snapshots, and applies entries in the step that commits them. That
-/// suits a lecture, and a node within a node that writes little.
+/// It reads no clock, sends nothing before an fsync or to itself, takes no snapshots, and applies entries in the step that commits them.
+/// That suits a lecture, and a group with few writes that is embedded in another algorithm.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Raft<S: StateMachine> {
     server: Server<S>,

@@ -1,4 +1,4 @@
-//! Reads at followers and learners (dissertation §6.4).
+//! Reads at followers and learners (Ongaro's dissertation §6.4).
 //!
 //! The follower asks the leader, which confirms its leadership as for a read of its own, and answers with its commit index. The
 //! follower runs the query when it has applied that much.

@@ -1,4 +1,8 @@
 //! The leader's state for each follower: nextIndex\[\] and matchIndex\[\] (Figure 2), and what pipelining adds.
+//!
+//! `Renamed` permutes server ids, for the model checker's symmetry reduction.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's dissertation (2014) where they say so.
 use alloc::{collections::VecDeque, vec::Vec};
 
 use synod_protocol::{Names, NodeId, Renamed};
@@ -46,6 +50,7 @@ impl Followers {
         self.get(follower).map_or(Index::ZERO, |progress| progress.match_index)
     }
 
+    /// Returns the follower's position in the list, for use with `at`.
     pub(crate) fn place_of(&self, follower: NodeId) -> Option<usize> {
         self.0.iter().position(|(peer, _)| *peer == follower)
     }
@@ -89,7 +94,7 @@ pub(crate) struct Progress {
     pub(crate) stalled: bool,
     /// Whether the follower has replied since the last quorum check.
     pub(crate) heard: bool,
-    /// The latest round that it confirmed.
+    /// The latest round in which the follower confirmed this leader. Reads and leases wait for such rounds.
     pub(crate) round: u64,
     /// The snapshot being sent to the follower, because the leader has dropped entries that it lacks.
     pub(crate) sending: Option<Sending>,

@@ -2,6 +2,12 @@
 //!
 //! In Figure 2 a heartbeat is an AppendEntries without entries. Its reply acknowledges entries, and so waits for the follower's disk.
 //! With early sends there is [`Body::Heartbeat`] instead, whose reply says nothing about the log and waits for nothing.
+//!
+//! An early send is a message that leaves without waiting for its sender's fsync. A probe is an AppendEntries with which the leader
+//! searches for the end of a follower's matching prefix. A round numbers the leader's requests to confirm its leadership, for reads. The
+//! log's `base` is its last compacted index.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's dissertation (2014) where they say so.
 use alloc::sync::Arc;
 
 use synod_protocol::{Effects, NodeId, StateMachine};

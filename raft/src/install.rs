@@ -2,6 +2,11 @@
 //!
 //! The follower writes each chunk to its disk, and always replies with the number of bytes that it has. The leader begins with an empty
 //! chunk, and continues from the reply. So the transfer resumes after a crash of either side, and an unresponsive follower is sent no data.
+//!
+//! A large state is sent in *pieces*, which hold commands instead of JSON text, and get the same replies. The log's `base` is its last
+//! compacted index.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use alloc::{string::String, sync::Arc, vec::Vec};
 
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! Lease reads (dissertation §6.4.1) need no messages, but rely on bounded clock drift.
+//! Lease reads (Ongaro's dissertation §6.4.1) need no messages, but rely on bounded clock drift.
 //!
 //! 1. A follower that hears from the leader promises not to vote during the shortest election timeout. A server that boots does not know
 //!    what it promised, and promises again.

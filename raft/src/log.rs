@@ -1,4 +1,6 @@
 //! The replicated log (§5.3).
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};

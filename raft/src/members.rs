@@ -1,4 +1,6 @@
 //! A configuration of the cluster (§6): who votes, and which sets of servers are quorums.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use alloc::vec::Vec;
 use core::fmt;
 

@@ -11,6 +11,8 @@
 //! 1. each quorum of C_old,new intersects each quorum of C_old, and each one of C_new;
 //! 2. C_new is appended only when C_old,new is committed, and then no server that knows only C_old can win;
 //! 3. a change begins only when the one before it is committed.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's dissertation (2014) where they say so.
 use alloc::{collections::BTreeSet, sync::Arc};
 
 use synod_protocol::{Caller, Effects, Names, NodeId, Renamed, StateMachine};

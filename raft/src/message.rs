@@ -2,6 +2,11 @@
 //!
 //! Each message carries its sender's current term, so the rule for all servers (§5.1) is independent of the message's kind. A request and
 //! its reply are two messages, and no server blocks on either.
+//!
+//! An early send is a message that leaves without waiting for its sender's fsync. A campaign is one round of pre-vote requests. A server
+//! that has lost its disk is readmitted as of a log entry, its *floor*, and votes for no log that ends before it.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's dissertation (2014) where they say so.
 use alloc::sync::Arc;
 
 use serde::{Deserialize, Serialize};

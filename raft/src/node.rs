@@ -1,4 +1,9 @@
 //! One server: its state (Figure 2), the rule for all servers (§5.1), and dispatch. Nothing else.
+//!
+//! A server is *blank* from the replacement of its disk until the leader readmits it. The plain `PreVote` messages belong to campaign 1
+//! of a term, and the plain `RequestVote` messages to disk 0, the server's first.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's dissertation (2014) where they say so.
 use alloc::{boxed::Box, collections::BTreeSet, sync::Arc, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -43,10 +48,12 @@ pub struct Server<S: StateMachine> {
     pub(crate) disk: u64,
     /// The weight of the entries that were applied since the last snapshot.
     pub(crate) applied_bytes: usize,
+    /// The replicated state that decides which client sessions expire.
     pub(crate) expiry: Expiry,
     /// A leader's lease may depend on this server until this time.
     pub(crate) promised_until: Time,
     pub(crate) follower_reads: Vec<FollowerRead<S::Command>>,
+    /// The work in progress on snapshots of a large state.
     pub(crate) large: LargeState<S>,
 }
 
@@ -109,6 +116,7 @@ impl<S: StateMachine> Node for Server<S> {
     type Durable = Persistent<S::Command>;
     type View = Status;
 
+    /// A small value for the byte limit of one apply step, which some simulated runs use to reach that limit.
     const THRESHOLDS: &'static [(&'static str, usize)] = &[("apply_bytes", 100)];
 
     /// "When servers start up, they begin as followers" (§5.2).

@@ -2,6 +2,9 @@
 //!
 //! The commands share their values with the state and with the log, so the snapshot takes little memory. Nothing is encoded before a piece
 //! goes to a disk or to a follower. `large_state.rs` takes and installs such snapshots.
+//!
+//! A weight is an approximate size in bytes. `Replicated` is the state machine with its client sessions, and `Expiry` the state that
+//! decides which sessions expire. `fill_piece` takes items from an iterator until a piece is full.
 use alloc::{string::String, sync::Arc, vec::Vec};
 use core::hash::Hasher;
 
@@ -16,7 +19,7 @@ use crate::{Index, Log, Payload, Record, SnapshotHead, sessions::Expiry};
 pub struct SnapshotPiece<C> {
     /// The metadata of the whole snapshot.
     pub head: Arc<SnapshotHead>,
-    /// The weight of the pieces before this one, and the weight with this one.
+    /// The total weight of the pieces before this one.
     pub offset: usize,
     /// The offset of the next piece.
     pub end: usize,

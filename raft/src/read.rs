@@ -11,6 +11,8 @@
 //!
 //! The dissertation's readIndex needs no variable: a leader answers only when it has applied all that is committed,
 //! which is no less than was committed when the read came.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's dissertation (2014) where they say so.
 use alloc::vec::Vec;
 
 use synod_protocol::{Caller, Effects, NodeId, StateMachine};

@@ -1,4 +1,4 @@
-//! Sessions expire (dissertation §6.3), or their table would grow with each client that ever wrote.
+//! Sessions expire (Ongaro's dissertation §6.3), or their table would grow with each client that ever wrote.
 //!
 //! All servers must drop a session at the same log index, so entries mark the time: once in each `session_timeout` the leader appends
 //! [`Payload::ExpireSessions`], which drops the sessions without a write since the last such entry. Every server runs that timer, from the

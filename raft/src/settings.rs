@@ -1,4 +1,6 @@
 //! The settings of a [`Server`](crate::Server): the [`Config`] of Figure 2, and what goes beyond it.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's dissertation (2014) where they say so.
 use alloc::{collections::BTreeSet, vec::Vec};
 use core::{fmt, ops::Range, time::Duration};
 

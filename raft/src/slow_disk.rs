@@ -8,6 +8,8 @@
 //!   leader     append ─┬─ sync ───────── Stored ──┐
 //!   follower           └─▶ sync ───── reply ──────┴─▶ committed, after one sync and not after two
 //! ```
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's dissertation (2014) where they say so.
 use alloc::collections::VecDeque;
 use core::{ops::Range, time::Duration};
 

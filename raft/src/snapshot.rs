@@ -4,6 +4,11 @@
 //! to what clients write, and the disk holds a few times the state, however large that is.
 //!
 //! This file takes a snapshot in one step, as JSON. `large_state.rs` takes that of a large state in many steps.
+//!
+//! A weight is an approximate size in bytes. A large snapshot consists of *pieces*, and "cutting" is the work of producing them. The
+//! log's `base` is its last compacted index.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014), or to Ongaro's dissertation (2014) where they say so.
 use alloc::{string::String, sync::Arc};
 use core::{hash::Hasher, time::Duration};
 

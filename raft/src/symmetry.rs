@@ -4,6 +4,8 @@
 //! model checker needs only one of the states that differ by a permutation of ids.
 //!
 //! That does not hold where a client names servers, or where a leader picks its successor among equally long logs.
+//!
+//! `renamed(names)` returns a copy of a value in which each server id is replaced by `names.of(id)`.
 use alloc::{boxed::Box, sync::Arc};
 
 use synod_protocol::{Names, Renamed, Shared, StateMachine};

@@ -1,4 +1,4 @@
-//! Leadership transfer (dissertation §3.10).
+//! Leadership transfer (Ongaro's dissertation §3.10).
 //!
 //! The leader accepts no more writes, waits until its successor has the whole log, and tells it to stand for election at once. That is as
 //! safe as an election timeout that comes early. If the successor has not taken over after two election timeouts, the leader goes on.

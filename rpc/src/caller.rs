@@ -1,6 +1,9 @@
 //! A caller: attempts, timeouts, retries, hedges and deadlines.
 //!
 //! Every open call has an attempt under way or waits for its [`Timer::Retry`], and so every call ends.
+//!
+//! Callers form a chain of layers, and the last one calls the servers. A caller identifies each of its open calls by a local `serial`
+//! number.
 use alloc::vec::Vec;
 use core::time::Duration;
 
@@ -197,6 +200,7 @@ impl Rpc {
         is_sent
     }
 
+    /// Stores the call's new hedging state, and acts on its decision. With `Next::Send`, the attempt has already been sent.
     fn follow(&mut self, serial: u64, hedge: Hedge, next: Next, why: Failure, out: &mut Effects<Self>) {
         self.call(serial).hedge = Some(hedge);
         match next {

@@ -1,4 +1,6 @@
 //! The invariants. They count executions themselves, and do not trust the servers' sessions.
+//!
+//! A receipt identifies an execution by its server and its position there, counted from 1.
 use alloc::{collections::BTreeMap, format, vec::Vec};
 
 use synod_protocol::{Effect, Node, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};
@@ -49,6 +51,7 @@ impl History {
         Ok(())
     }
 
+    /// Records and checks one event. The numbers 0 to 3 are indices into `PROPERTIES`.
     fn check(&mut self, id: NodeId, config: &Config, event: RpcEvent) -> Result<(), Violation> {
         let (property, message) = match event {
             RpcEvent::Attempted { call, attempt, .. } if attempt.nth > config.attempts => (

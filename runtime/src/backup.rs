@@ -54,17 +54,17 @@ impl Replay for Unread {
 /// algorithm, in JSON. The file is either complete and verified, or unchanged.
 ///
 /// # Errors
-/// No node begins a backup within `patience`, the transfer breaks, or the file cannot be written.
-pub fn take(config: &Config, read: &str, path: &Path, patience: Duration) -> Result<(NodeId, u64), Error> {
+/// No node begins a backup within `time_limit`, the transfer breaks, or the file cannot be written.
+pub fn take(config: &Config, read: &str, path: &Path, time_limit: Duration) -> Result<(NodeId, u64), Error> {
     if path.exists() && !archive::is_backup(path) {
         return Err(Error::Setup(format!(
             "{} exists, and is not a backup; name another file",
             path.display()
         )));
     }
-    let mut aside = Aside::create(path)?;
+    let mut temp = TempFile::create(path)?;
     let (id, bytes) = crate::runtime()?.block_on(async {
-        let (id, mut pieces) = begin(config, read, patience).await?;
+        let (id, mut pieces) = begin(config, read, time_limit).await?;
         let broken = |why| Error::Machine(format!("the backup from {id} broke off: {why}; try again"));
         let mut length = 0;
         loop {
@@ -73,25 +73,29 @@ pub fn take(config: &Config, read: &str, path: &Path, patience: Duration) -> Res
             let Some(Piece { bytes }) = piece.map_err(|status| broken(reason(&status)))? else {
                 return Ok::<_, Error>((id, length));
             };
-            aside.file.write_all(&bytes).map_err(Error::file(path))?;
+            temp.file.write_all(&bytes).map_err(Error::file(path))?;
             length += bytes.len() as u64;
         }
     })?;
     let unsound = |error| {
         Error::Machine(format!("the backup from {id} failed verification, and is discarded: {error}"))
     };
-    Source::open(&aside.path).and_then(|source| source.replay(&mut Unread)).map_err(unsound)?;
-    aside.replace(path).map_err(Error::file(path))?;
+    Source::open(&temp.path).and_then(|source| source.replay(&mut Unread)).map_err(unsound)?;
+    temp.replace(path).map_err(Error::file(path))?;
     Ok((id, bytes))
 }
 
 /// Asks the nodes in turn, until one begins to send.
-async fn begin(config: &Config, read: &str, patience: Duration) -> Result<(NodeId, Streaming<Piece>), Error> {
+async fn begin(
+    config: &Config,
+    read: &str,
+    time_limit: Duration,
+) -> Result<(NodeId, Streaming<Piece>), Error> {
     let tls = Tls::read(config, certs::CLIENT)?;
-    let deadline = Instant::now() + patience;
+    let deadline = Instant::now() + time_limit;
     loop {
-        let mut heard = String::new();
-        let mut is_hopeless = true;
+        let mut failures = String::new();
+        let mut are_all_permanent = true;
         for Member { id, address, .. } in &config.nodes {
             let endpoint = tls::endpoint(config, tls.as_ref(), *id, address)?.keep_alive_timeout(SILENCE);
             let request = TakeRequest { cluster: config.name.clone(), read: read.to_owned() };
@@ -105,17 +109,17 @@ async fn begin(config: &Config, read: &str, patience: Duration) -> Result<(NodeI
                 Code::Unimplemented => "it runs a release without backups; upgrade it".to_owned(),
                 _ => reason(&status),
             };
-            heard += &format!("\n  {address}: {why}");
-            is_hopeless &=
+            failures += &format!("\n  {address}: {why}");
+            are_all_permanent &=
                 [Code::Unimplemented, Code::PermissionDenied, Code::InvalidArgument].contains(&status.code());
         }
-        if is_hopeless {
-            return Err(Error::Setup(format!("the nodes refuse a backup:{heard}")));
+        if are_all_permanent {
+            return Err(Error::Setup(format!("the nodes refuse a backup:{failures}")));
         }
         if Instant::now() > deadline {
             return Err(Error::Machine(format!(
                 "no node can vouch for all acknowledged writes. If the cluster will not serve again, `synod admin restore` takes the \
-                 data folder of a stopped node.{heard}"
+                 data folder of a stopped node.{failures}"
             )));
         }
         sleep(PAUSE).await;
@@ -123,32 +127,33 @@ async fn begin(config: &Config, read: &str, patience: Duration) -> Result<(NodeI
 }
 
 /// A temporary file next to the backup's path. It is removed unless it is renamed to that path.
-struct Aside {
+struct TempFile {
     path: PathBuf,
     file: File,
 }
 
-impl Aside {
-    fn create(place: &Path) -> Result<Aside, Error> {
-        let mut path = place.as_os_str().to_owned();
+impl TempFile {
+    fn create(target: &Path) -> Result<TempFile, Error> {
+        let mut path = target.as_os_str().to_owned();
         path.push(format!(".{}.partial", std::process::id()));
         let mut options = OpenOptions::new();
         // A backup contains all values unencrypted.
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let file = options.write(true).create(true).truncate(true).open(&path).map_err(Error::file(place))?;
-        Ok(Aside { path: path.into(), file })
+        let file =
+            options.write(true).create(true).truncate(true).open(&path).map_err(Error::file(target))?;
+        Ok(TempFile { path: path.into(), file })
     }
 
-    fn replace(&self, place: &Path) -> std::io::Result<()> {
+    fn replace(&self, target: &Path) -> std::io::Result<()> {
         self.file.sync_all()?;
-        fs::rename(&self.path, place)?;
-        let folder = place.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
+        fs::rename(&self.path, target)?;
+        let folder = target.parent().filter(|it| !it.as_os_str().is_empty()).unwrap_or(Path::new("."));
         if cfg!(unix) { File::open(folder)?.sync_all() } else { Ok(()) }
     }
 }
 
-impl Drop for Aside {
+impl Drop for TempFile {
     fn drop(&mut self) {
         let _ = fs::remove_file(&self.path);
     }

@@ -1,4 +1,6 @@
 //! A client of a cluster. It finds the leader, and repeats a call under its session until it is answered, so that it takes effect once.
+//!
+//! A session is a client id and a call number, by which the cluster recognizes a retry. A higher number of the same client *outdates* it.
 use std::{cell::Cell, time::Duration};
 
 use synod_protocol::NodeId;
@@ -52,7 +54,7 @@ pub(crate) fn other_cluster(its: &str, meant: &str) -> String {
 
 /// Adds the name of the cluster to each call. Another cluster may listen at the addresses of the config.
 #[derive(Clone)]
-struct Named {
+struct CallMetadata {
     cluster: AsciiMetadataValue,
     follows_leader: bool,
     forces: bool,
@@ -60,7 +62,7 @@ struct Named {
     timeout: Option<Duration>,
 }
 
-impl Interceptor for Named {
+impl Interceptor for CallMetadata {
     fn call(&mut self, mut request: Request<()>) -> Result<Request<()>, Status> {
         request.metadata_mut().insert(CLUSTER, self.cluster.clone());
         if self.follows_leader {
@@ -76,7 +78,7 @@ impl Interceptor for Named {
     }
 }
 
-type Channel = InterceptedService<tonic::transport::Channel, Named>;
+type Channel = InterceptedService<tonic::transport::Channel, CallMetadata>;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -154,7 +156,7 @@ impl CallError {
 pub(crate) struct Connections {
     /// Node 1 comes first.
     channels: Vec<(String, tonic::transport::Channel)>,
-    named: Named,
+    named: CallMetadata,
     cluster: String,
     /// The index of the node that is asked first.
     next: usize,
@@ -179,7 +181,8 @@ impl Connections {
         let cluster = config.name.clone();
         let name =
             cluster.parse().map_err(|_| Error::Setup(format!("{cluster:?} is not a valid cluster name")))?;
-        let named = Named { cluster: name, follows_leader: only.is_none(), forces: false, timeout: None };
+        let named =
+            CallMetadata { cluster: name, follows_leader: only.is_none(), forces: false, timeout: None };
         let channel = |node: &crate::Member| {
             // On a slow link, a ping waits behind the request.
             let endpoint = tls::endpoint(config, tls.as_ref(), node.id, &node.address)?;
@@ -197,7 +200,10 @@ impl Connections {
     }
 
     fn channel(&self, index: usize, timeout: Option<Duration>) -> Channel {
-        InterceptedService::new(self.channels[index].1.clone(), Named { timeout, ..self.named.clone() })
+        InterceptedService::new(
+            self.channels[index].1.clone(),
+            CallMetadata { timeout, ..self.named.clone() },
+        )
     }
 
     /// Makes the next call start at the node with this index, modulo the number of nodes.
@@ -246,7 +252,7 @@ impl Connections {
         let soon = deadline.min(Instant::now() + ATTEMPT_TIMEOUT * self.channels.len() as u32);
         let opened =
             self.retry(soon, false, |channel, _| open(channel)).await.map_err(|error| match error {
-                CallError::Unknown(heard) => CallError::Unreachable(heard),
+                CallError::Unknown(failures) => CallError::Unreachable(failures),
                 other => other,
             })?;
         // A redirect leaves open whether a write took effect. A write that goes straight to the leader can be refused for certain.
@@ -277,9 +283,9 @@ impl Connections {
         attempt: impl Fn(Channel, bool) -> F,
     ) -> Result<T, CallError> {
         // Keep each node's most informative failure for the error message.
-        let mut heard: Vec<Option<String>> = vec![None; self.channels.len()];
-        let mut is_stranger = vec![false; self.channels.len()];
-        let mut tries = vec![ATTEMPT_TIMEOUT; self.channels.len()];
+        let mut failures: Vec<Option<String>> = vec![None; self.channels.len()];
+        let mut is_other_cluster = vec![false; self.channels.len()];
+        let mut timeouts = vec![ATTEMPT_TIMEOUT; self.channels.len()];
         let mut was_redirected = false;
         let mut may_have_written = false;
         let mut may_start_over = false;
@@ -287,13 +293,13 @@ impl Connections {
         while let Some(left) = deadline.checked_duration_since(Instant::now()).filter(|left| !left.is_zero())
         {
             let address = &self.channels[self.next].0;
-            let time = tries[self.next].min(left);
+            let time = timeouts[self.next].min(left);
             let channel = self.channel(self.next, Some(time + GRACE));
             let status = match timeout(time, attempt(channel, may_start_over)).await {
                 Ok(Ok(answer)) => return Ok(answer),
                 Ok(Err(status)) => status,
                 Err(_) => {
-                    tries[self.next] = 2 * time;
+                    timeouts[self.next] = 2 * time;
                     Status::deadline_exceeded("it does not answer")
                 }
             };
@@ -301,15 +307,15 @@ impl Connections {
                 return Err(error);
             }
             // A single node of another cluster counts as down. An earlier attempt may have reached the right node at its address.
-            is_stranger[self.next] |=
-                heard[self.next].is_none() && status.message().starts_with(OTHER_CLUSTER);
-            if is_stranger.iter().all(|it| *it) || (self.stays && is_stranger[self.next]) {
+            is_other_cluster[self.next] |=
+                failures[self.next].is_none() && status.message().starts_with(OTHER_CLUSTER);
+            if is_other_cluster.iter().all(|it| *it) || (self.stays && is_other_cluster[self.next]) {
                 return Err(CallError::Refused(format!("{address}: {}", reason(&status))));
             }
             // An attempt that the call's deadline cut short must not hide the node's earlier answer.
             let was_cut_short = time < ATTEMPT_TIMEOUT && status.code() == Code::DeadlineExceeded;
-            if !was_cut_short || heard[self.next].is_none() {
-                heard[self.next] = Some(format!("{address}: {}", reason(&status)));
+            if !was_cut_short || failures[self.next].is_none() {
+                failures[self.next] = Some(format!("{address}: {}", reason(&status)));
             }
 
             let cause = Reason::of(&status);
@@ -338,11 +344,11 @@ impl Connections {
             }
             was_redirected = leader.is_some();
         }
-        let heard: String = heard.into_iter().flatten().map(|line| format!("\n  {line}")).collect();
+        let failures: String = failures.into_iter().flatten().map(|line| format!("\n  {line}")).collect();
         Err(if may_start_over {
-            CallError::Refused(format!("{OVERLOADED}{heard}"))
+            CallError::Refused(format!("{OVERLOADED}{failures}"))
         } else {
-            CallError::Unknown(heard)
+            CallError::Unknown(failures)
         })
     }
 }
@@ -381,6 +387,7 @@ fn is_final(address: &str, status: &Status, may_have_written: bool) -> Option<Ca
     }
 }
 
+/// Makes one attempt at one node.
 async fn once(channel: Channel, session: Option<Session>, operation: Operation) -> Result<Outcome, Status> {
     let mut kv = KvClient::new(channel.clone()).max_decoding_message_size(usize::MAX);
     let mut admin = AdminClient::new(channel.clone());

@@ -65,7 +65,7 @@ pub struct ConfigError {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Written {
+struct RawConfig {
     name: Spanned<String>,
     algorithm: Option<String>,
     certs: Option<Spanned<PathBuf>>,
@@ -75,14 +75,14 @@ struct Written {
     begin_with_all: bool,
     store_limit: Option<Spanned<toml::Value>>,
     #[serde(default)]
-    node: Vec<WrittenNode>,
+    node: Vec<RawNode>,
     #[serde(default)]
     settings: BTreeMap<String, serde_json::Value>,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct WrittenNode {
+struct RawNode {
     id: Spanned<u32>,
     address: Spanned<String>,
     listen: Option<Spanned<String>>,
@@ -114,14 +114,14 @@ impl ConfigFile {
     fn parse(text: &str, path: &Path) -> Result<ConfigFile, ConfigError> {
         let misread =
             |error: toml::de::Error| (error.span().map_or(0, |span| span.start), error.message().to_owned());
-        let written = toml::from_str::<Written>(text).map_err(misread);
-        let checked = |written: Written| {
+        let written = toml::from_str::<RawConfig>(text).map_err(misread);
+        let validate = |written: RawConfig| {
             let begin_with_all = written.begin_with_all;
             let store_limit = written.store_limit.as_ref().map(store_limit).transpose()?;
-            let config = written.checked(path.parent().unwrap_or(Path::new("")))?;
+            let config = written.validate(path.parent().unwrap_or(Path::new("")))?;
             Ok(ConfigFile { path: path.to_owned(), config, begin_with_all, store_limit })
         };
-        written.and_then(checked).map_err(|(at, why)| {
+        written.and_then(validate).map_err(|(at, why)| {
             let line = 1 + text.bytes().take(at).filter(|byte| *byte == b'\n').count();
             let has_backslash = text.lines().nth(line - 1).is_some_and(|line| line.contains('\\'));
             let hint = if has_backslash { "; write a path with backslashes in 'single quotes'" } else { "" };
@@ -149,7 +149,7 @@ impl Config {
         self.nodes.get((id.0 as usize).checked_sub(1)?)
     }
 
-    /// Returns a node's certificate has this name.
+    /// Returns the name that a node's certificate must have.
     pub fn certified_name(&self, id: NodeId) -> String {
         format!("{id}.{}.synod", self.name)
     }
@@ -186,8 +186,8 @@ fn text_of(bytes: &[u8]) -> String {
     }
 }
 
-impl Written {
-    fn checked(self, folder: &Path) -> Result<Config, ErrorAtOffset> {
+impl RawConfig {
+    fn validate(self, folder: &Path) -> Result<Config, ErrorAtOffset> {
         let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         let name = self.name.get_ref();
         if !(1..=63).contains(&name.len()) || !name.chars().all(is_plain) || name.trim_matches('-') != name {
@@ -206,7 +206,7 @@ impl Written {
         }
         let mut nodes = BTreeMap::<NodeId, Member>::new();
         for node in &self.node {
-            let member = node.checked(count, folder, self.certs.is_some() || self.plaintext)?;
+            let member = node.validate(count, folder, self.certs.is_some() || self.plaintext)?;
             if nodes.contains_key(&member.id) {
                 return Err((
                     node.id.span().start,
@@ -233,8 +233,8 @@ impl Written {
     }
 }
 
-impl WrittenNode {
-    fn checked(&self, nodes: u32, folder: &Path, may_leave_loopback: bool) -> Result<Member, ErrorAtOffset> {
+impl RawNode {
+    fn validate(&self, nodes: u32, folder: &Path, may_leave_loopback: bool) -> Result<Member, ErrorAtOffset> {
         let node = |id: u32, at| match (1..=nodes).contains(&id) {
             true => Ok(NodeId(id)),
             false => Err((at, format!("the ids of {nodes} nodes are 1 to {nodes}"))),

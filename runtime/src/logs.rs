@@ -93,11 +93,11 @@ pub fn log_to_stderr() {
 /// Logs a warning, unless the same one was logged in the last half minute. A peer that tries again and again must not fill the disk.
 pub fn warn(text: &str) {
     const QUIET: Duration = Duration::from_secs(30);
-    const MOST: usize = 100;
-    static SAID: LazyLock<Mutex<HashMap<String, Instant>>> = LazyLock::new(Mutex::default);
-    let Ok(mut logged) = SAID.lock() else { return };
+    const MAX_RECENT: usize = 100;
+    static RECENT: LazyLock<Mutex<HashMap<String, Instant>>> = LazyLock::new(Mutex::default);
+    let Ok(mut logged) = RECENT.lock() else { return };
     logged.retain(|_, at| at.elapsed() < QUIET);
-    if logged.len() < MOST && !logged.contains_key(text) {
+    if logged.len() < MAX_RECENT && !logged.contains_key(text) {
         logged.insert(text.to_owned(), Instant::now());
         tracing::warn!("{text}");
     }

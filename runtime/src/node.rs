@@ -91,6 +91,7 @@ struct Facts {
     /// The config at the start. `latest` has the current addresses.
     config: Config,
     latest: Latest,
+    /// The slots that limit the number of connections.
     places: Arc<Places>,
     /// How many calls found the queue from the clients full.
     queue_overflows: AtomicU64,
@@ -102,6 +103,7 @@ struct Facts {
     members: FirstMembers,
     boots: u64,
     log_was_torn: bool,
+    /// The identity that the node presents to its peers.
     greeting: outbound::Greeting,
     clock: clock::Clock,
     store_limit: Option<u64>,
@@ -135,6 +137,8 @@ fn flushed(result: Result<(), Error>) -> Result<(), Error> {
     result
 }
 
+/// Locks the data folder, replays the log, checks the folder with the peers, boots the algorithm, starts the services, and runs the event
+/// loop.
 fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>) -> Result<(), Error> {
     if booting.needs_connections() {
         return Err(Error::Setup(format!(
@@ -171,9 +175,9 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     let data = &member.data;
     let members = FirstMembers::new(config, &algorithm, node_config, booting.settings());
     let known = peer_table::PeerTable::read(data)?;
-    let greet = &|greeting: &_, patience| {
+    let greet = &|greeting: &_, time_limit| {
         let now = latest.get();
-        runtime.block_on(outbound::greet(&now.config, now.tls.as_ref(), greeting, patience))
+        runtime.block_on(outbound::greet(&now.config, now.tls.as_ref(), greeting, time_limit))
     };
     let (begins_with_all, store_limit) = file.map_or((false, None), |it| (it.begin_with_all, it.store_limit));
     let start =
@@ -192,6 +196,7 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     let life = life(disk, boots);
     let node_config = node_config.clone();
     let mut clock = clock::Clock::start(booting.clock_bound());
+    // Tests create this file to put the clock a day ahead.
     if options.is_forgetful && data.join("wrong-clock").exists() {
         clock.at_boot = clock.at_boot.after(Duration::from_secs(86_400));
     }

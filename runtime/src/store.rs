@@ -2,6 +2,9 @@
 //!
 //! Any algorithm whose requests have this format gets the typed API, with the store's commands either bare or inside `{"Command":…}`. Any
 //! other one refuses them, and has the service `Calls`.
+//!
+//! The first release addressed keys only *by number*. Later ones send the key's text, its *name*, which the store maps to the same
+//! number.
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 use tonic::Status;
@@ -108,8 +111,8 @@ impl ByNumber {
     }
 }
 
-/// Turns a write by number into the same write by name, which the store's limits always bind. The store cannot bind the first form,
-/// because old logs hold it. A key from 2⁶³ on has no such form: its digits name another key.
+/// Turns a write by number into the same write by name, to which the store's size limits always apply. The store cannot always enforce
+/// them on writes by number, because old logs must replay unchanged. A key from 2⁶³ on is a hash, and has no such form.
 pub(crate) fn limited(json: &str) -> Option<String> {
     serde_json::from_str::<ByNumber>(json).ok()?.named().map(|named| named.to_string())
 }

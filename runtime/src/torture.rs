@@ -48,7 +48,9 @@ pub struct Plan {
     pub seed: u64,
     /// The nodes record their steps in this folder, and the faults are noted there.
     pub record: Option<PathBuf>,
+    /// Returns a request in JSON for a seed, a client and the number of its call.
     pub request: fn(u64, ClientId, u64) -> String,
+    /// Says whether a client needs a new session after this response.
     pub ends_session: fn(&str) -> bool,
     /// The faults end early when this is set.
     pub interrupted: Arc<AtomicBool>,
@@ -92,12 +94,12 @@ pub struct Witness {
     pub unread: u64,
 }
 
-/// Runs the plan. `tell` is called for each fault, with its time and the number of calls that were answered until then.
+/// Runs the plan. `log` is called for each fault, with its time and the number of calls that were answered until then.
 ///
 /// # Errors
 /// The cluster cannot be started or reached.
-pub fn run(plan: Plan, tell: &mut dyn FnMut(Duration, u64, &str)) -> Result<Report, Error> {
-    run_on(plan, None, tell)
+pub fn run(plan: Plan, log: &mut dyn FnMut(Duration, u64, &str)) -> Result<Report, Error> {
+    run_on(plan, None, log)
 }
 
 /// Runs the plan as [`run`] does. The fault [`Fault::AddedNodes`] listens on these ports, if they are given.
@@ -107,7 +109,7 @@ pub fn run(plan: Plan, tell: &mut dyn FnMut(Duration, u64, &str)) -> Result<Repo
 pub fn run_on(
     mut plan: Plan,
     spare_ports: Option<Range<u16>>,
-    tell: &mut dyn FnMut(Duration, u64, &str),
+    log: &mut dyn FnMut(Duration, u64, &str),
 ) -> Result<Report, Error> {
     crate::runtime()?.block_on(async {
         let mut own = None;
@@ -121,34 +123,38 @@ pub fn run_on(
         let connections = Connections::new(&plan.config)?;
         check_unused(&connections).await?;
         let clients = clients::Clients::start(&plan, &connections);
-        let mut tell = |what: &str| tell(clients.elapsed(), clients.answered(), what);
+        let mut log = |what: &str| log(clients.elapsed(), clients.answered(), what);
         let ends = Instant::now() + plan.duration;
         let mut report = Report::default();
         let mut nemesis = own.map(|(launch, local, links)| {
             nemesis::Nemesis::new(&plan, launch, local, links, &connections, spare_ports)
         });
         match &mut nemesis {
-            Some(nemesis) => nemesis.strike_until(ends, &mut report, &mut tell).await?,
+            Some(nemesis) => nemesis.inject_until(ends, &mut report, &mut log).await?,
             None => wait_until(ends, &plan.interrupted).await,
         }
-        report.missing.iter().for_each(|ended| tell(ended));
-        tell("the faults are over");
+        report.missing.iter().for_each(|ended| log(ended));
+        log("the faults are over");
         // If a node exited unexpectedly, the test has already failed, so do not wait long for the others.
-        let patience = if report.missing.is_empty() { RECOVERY } else { RECOVERY / 30 };
+        let time_limit = if report.missing.is_empty() { RECOVERY } else { RECOVERY / 30 };
         let healed = Instant::now();
-        let deadline = Instant::now() + patience;
+        let deadline = Instant::now() + time_limit;
         let (calls, serves) = clients.finish(deadline).await;
         report.calls = calls.calls;
         report.serves_after = serves.then(|| healed.elapsed());
         report.missing.extend(
-            not_back(&connections, deadline.max(Instant::now() + patience / 6), &mut report.highest_term)
-                .await,
+            wait_for_recovery(
+                &connections,
+                deadline.max(Instant::now() + time_limit / 6),
+                &mut report.highest_term,
+            )
+            .await,
         );
         if let Some(puts) = calls.witnessed {
             report.witness = Some(clients::read_back(&connections, puts, serves).await);
         }
         if let Some(nemesis) = &mut nemesis {
-            nemesis.look(&mut report).await;
+            nemesis.observe(&mut report).await;
         }
         Ok(report)
     })
@@ -177,7 +183,7 @@ async fn wait_until(moment: Instant, interrupted: &AtomicBool) {
 }
 
 /// Waits until every node answers, and has committed as much as any had when the wait began. Returns a sentence for each that does not.
-async fn not_back(
+async fn wait_for_recovery(
     connections: &Connections,
     deadline: Instant,
     highest_term: &mut Option<u64>,

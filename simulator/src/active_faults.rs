@@ -53,7 +53,7 @@ impl Engine<'_> {
         }
         server.clock.jump(server.clock_jumped);
         if is_strobed {
-            // The next beat reverses the direction.
+            // A strobed clock alternates between too slow and too fast. It restarts slow, until the fault next toggles it.
             server.clock.strobe(self.now, false);
         }
     }

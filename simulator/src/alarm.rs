@@ -28,7 +28,7 @@ impl Alarm {
     pub(crate) fn set<E>(&mut self, due: Time, queue: &mut Queue<E>, event: impl FnOnce() -> E) {
         self.due = due;
         if due < self.event.at {
-            self.take_back(queue);
+            self.cancel_event(queue);
             self.event = queue.push_with(due, event);
         }
     }
@@ -36,12 +36,12 @@ impl Alarm {
     #[inline]
     pub(crate) fn cancel<E>(&mut self, queue: &mut Queue<E>) {
         self.due = NEVER;
-        self.take_back(queue);
+        self.cancel_event(queue);
         self.event = NONE;
     }
 
     #[inline]
-    fn take_back<E>(&self, queue: &mut Queue<E>) {
+    fn cancel_event<E>(&self, queue: &mut Queue<E>) {
         if self.event.at != NEVER {
             queue.cancel(self.event);
         }

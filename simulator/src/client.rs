@@ -4,6 +4,11 @@
 //! A call without a response may still take effect at any later time, so it stays open in the history for ever. By default its client goes
 //! on under a new id, with a session of its own, as Jepsen's clients do. With `client.keeps_id` it goes on with its next number, as a real
 //! client with a deadline does.
+//!
+//! Faults are injected in the safety phase, and the liveness phase then checks that calls succeed again. A slot is a position in the list
+//! of clients, which such a successor takes over. In an open loop, calls arrive at a given rate instead of after a think time. `script`
+//! is present only if the run's random decisions are recorded or replayed for shrinking. It is unrelated to the `scripted` calls, which a
+//! scenario lists.
 use std::ops::Range;
 use std::time::Duration;
 

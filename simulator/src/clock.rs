@@ -65,6 +65,7 @@ impl Clock {
         self.set_rate(now, if fast { self.drift * STROBE } else { self.drift / STROBE });
     }
 
+    /// Ends strobing, so that the clock runs at its own drifting rate again.
     pub(crate) fn calm(&mut self, now: Time) {
         // The heal calls this for every clock, even one that was never strobed and must stay synchronised.
         if self.rate != self.drift {
@@ -118,17 +119,17 @@ fn shifted(time: Time, by: i64) -> Time {
     Time(time.0.saturating_add_signed(by))
 }
 
-/// Keys of the draws that belong to one incarnation of a node.
+/// The seeds of the random timer delays and fsync durations of one incarnation of a node, which lasts from a boot to the next crash.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct LifeKeys {
+pub(crate) struct IncarnationKeys {
     pub(crate) timer: Key,
     pub(crate) sync: Key,
 }
 
-impl LifeKeys {
-    pub(crate) fn new(seed: u64, node: u32, incarnation: u64) -> LifeKeys {
+impl IncarnationKeys {
+    pub(crate) fn new(seed: u64, node: u32, incarnation: u64) -> IncarnationKeys {
         let key = |site| Key::new(seed, site, node.into(), incarnation);
-        LifeKeys { timer: key(Site::Timer), sync: key(Site::Sync) }
+        IncarnationKeys { timer: key(Site::Timer), sync: key(Site::Sync) }
     }
 }
 

@@ -2,6 +2,9 @@
 //!
 //! The engine is compiled once. It refers to messages, requests, answers and timers by numbers, and counts records. Whatever needs
 //! their types is behind [`Cluster`], which is compiled for each algorithm and should therefore stay small.
+//!
+//! A record is one entry of a node's write-ahead log. The `Stream` numbers and hashes the steps of the run, and `Plain` is a step without
+//! typed content. A `Store` is a simulated disk that holds encoded bytes.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -96,7 +99,7 @@ pub(crate) trait Cluster {
     fn wipe(&mut self, id: NodeId);
     /// Encodes the newest record of the node.
     fn write_newest(&self, id: NodeId, store: &mut Store);
-    /// Replaces the records of a node that is down by those that its disk decodes to.
+    /// Replaces the records of a node that is down by those that its disk decodes to. Checksums are checked only if `verified` is set.
     fn read_back(&mut self, id: NodeId, store: &mut Store, verified: bool) -> Result<ReadBack, Damage>;
 
     fn copy(&mut self, payload: Payload) -> Payload;
@@ -135,11 +138,12 @@ pub(crate) trait Cluster {
     fn settle(&mut self, call: usize, reached: bool);
 
     /// Returns the nodes at which half of the faults are aimed.
-    fn favourites(&self) -> Vec<NodeId>;
+    fn preferred_targets(&self) -> Vec<NodeId>;
     /// Returns whether the node is up, and has joined the cluster.
     fn is_whole(&self, id: NodeId) -> bool;
     /// Describes the node's unfinished work. A node that is down or Byzantine has none.
     fn unsettled(&self, id: NodeId) -> Option<String>;
+    /// Returns whether the algorithm has a convergence check.
     fn must_converge(&self) -> bool;
     /// Describes how the correct nodes have failed to converge, if they have.
     fn disagreement(&self) -> Option<String>;

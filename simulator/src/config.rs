@@ -1,4 +1,7 @@
 //! The configuration of a run. A seed means nothing without it, so print all of it beside the seed.
+//!
+//! A run has two main phases. In the safety phase, the nemesis injects faults while clients make calls. In the liveness phase, enough
+//! nodes are healed, and new calls must succeed.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -45,7 +48,7 @@ pub struct Config {
     pub nemesis: Nemesis,
     /// How much of the cluster may fail.
     pub tolerance: Tolerance,
-    /// The Byzantine nodes. Twins are not counted in `nodes`.
+    /// The Byzantine nodes. Their twins (second copies with the same identity) are not counted in `nodes`.
     #[serde(default, skip_serializing_if = "Lying::is_empty")]
     pub liars: Lying,
     /// Scripted faults, in addition to those of the nemesis.
@@ -54,7 +57,8 @@ pub struct Config {
     /// [`Config::workload`]. The one exception is the setting `client.rate`, which is kept here.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub load: BTreeMap<String, String>,
-    /// If present, every draw has its nominal value except these ([`keyed`](crate::keyed)).
+    /// If present, the run is a shrunk one: each random decision has its fault-free default, except those listed here
+    /// ([`keyed`](crate::keyed)).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deviations: Option<Vec<Deviation>>,
 }
@@ -198,6 +202,7 @@ pub struct Nemesis {
     pub strikes: BTreeMap<Fault, Strikes>,
 }
 
+/// The schedule of one class of faults. Each time is drawn from its range.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Strikes {
     /// The time from the end of a fault to the next one.

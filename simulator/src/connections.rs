@@ -2,6 +2,9 @@
 //!
 //! Packets travel as on any link, so delays, clogs, bandwidth and priorities apply. The receiving side holds a packet back until all
 //! earlier messages were handled. A packet that is lost breaks its connection.
+//!
+//! After a break, each end gets a notice: a message from the simulator that reports the new connection. A message normally leaves only
+//! after its sender's earlier disk records are durable. An early send does not wait, but still keeps its position in the connection.
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
@@ -49,7 +52,8 @@ struct End {
     unhandled: VecDeque<(Position, Option<PacketId>)>,
     /// The connection broke, and the node has not been notified.
     is_broken: bool,
-    /// The peer must be notified first. A list of actions has only notices, and takes a second notice at one end for a second break.
+    /// The peer must be notified first. An untimed replay records notices but not breaks, so it would take two notices in a row at one
+    /// end for two breaks.
     is_second: bool,
     /// The queue has an attempt to connect this end.
     is_planned: bool,
@@ -155,9 +159,9 @@ impl Engine<'_> {
         let Some(connections) = &mut self.connections else { return drawn };
         let is_young = self.now - connections.ends.at(from, to).since.0 < RETRANSMITS_FOR;
         match drawn {
-            Delivery::Carried { after, .. } => Delivery::Carried { after, twin_after: None },
+            Delivery::Carried { after, .. } => Delivery::Carried { after, duplicate_after: None },
             Delivery::Lost if is_young => {
-                Delivery::Carried { after: nanos(RETRANSMISSION), twin_after: None }
+                Delivery::Carried { after: nanos(RETRANSMISSION), duplicate_after: None }
             }
             Delivery::Lost => Delivery::Lost,
         }

@@ -1,4 +1,8 @@
 //! Crashes and restarts of nodes. A crash happens at once, or at a [`CrashPoint`].
+//!
+//! Outputs (messages and replies) wait until earlier disk records are fsynced, and a release sends those that one fsync has unblocked. A
+//! `FaultSource` is the fault class or scenario rule behind a crash. Faults are injected only in `Phase::Safety`. `script` is present
+//! only if the run's random decisions are recorded or replayed for shrinking.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -41,6 +45,7 @@ impl Engine<'_> {
         self.stay_down(victim, down_for, Some(source));
     }
 
+    /// Makes the node crash when it next reaches this point, or after `CRASHES_WITHIN`.
     pub(crate) fn crash_soon(
         &mut self,
         source: FaultSource,
@@ -53,13 +58,13 @@ impl Engine<'_> {
         }
         let server = &mut self.servers[node_index(victim)];
         server.pending_crash = Some(PendingCrash { source, down_for, point });
-        self.queue.push(self.now.after(CRASHES_WITHIN), Event::Crash(victim, server.life));
+        self.queue.push(self.now.after(CRASHES_WITHIN), Event::Crash(victim, server.incarnation));
     }
 
     /// Crashes a node if a crash is pending or it is in a crash loop. Does nothing in a later incarnation of the node, or after the heal.
     pub(crate) fn crash_if_pending(&mut self, id: NodeId, incarnation: u64) {
         let server = &self.servers[node_index(id)];
-        if server.life != incarnation || self.phase != Phase::Safety {
+        if server.incarnation != incarnation || self.phase != Phase::Safety {
             return;
         }
         if server.crash_loop.is_some() {
@@ -74,7 +79,7 @@ impl Engine<'_> {
         let pending = self.servers[node_index(id)].pending_crash.take();
         self.crash(id);
         self.resume(id);
-        self.return_from(id, pending);
+        self.schedule_restart(id, pending);
     }
 
     /// Returns how many outputs the node sends before it crashes, if it crashes in this release. At least one stays unsent.
@@ -83,9 +88,9 @@ impl Engine<'_> {
         server.pending_crash.filter(|crash| crash.point == CrashPoint::InARelease)?;
         let outputs =
             server.outputs.iter().filter(|output| output.after_records <= server.disk.synced).count();
-        // The first two draws belong to other decisions of this crash.
-        let bits = Key::new(self.config.seed, Site::Crash, id.0.into(), server.life).bits(2);
-        let at = [id.0.into(), server.life, 2];
+        // Draws 0 and 1 of a crash decide how many outputs leave within a step, and how many records survive.
+        let bits = Key::new(self.config.seed, Site::Crash, id.0.into(), server.incarnation).bits(2);
+        let at = [id.0.into(), server.incarnation, 2];
         (outputs > 0).then(|| {
             let drawn = Span::of(0, outputs as u64).at(bits);
             self.script.as_mut().map_or(drawn, |script| script.crash(at, drawn, outputs as u64 - 1))
@@ -101,7 +106,7 @@ impl Engine<'_> {
         }
     }
 
-    pub(crate) fn return_from(&mut self, id: NodeId, crash: Option<PendingCrash>) {
+    pub(crate) fn schedule_restart(&mut self, id: NodeId, crash: Option<PendingCrash>) {
         if let Some(PendingCrash { source, down_for, .. }) = crash {
             self.stay_down(id, down_for, Some(source));
         }
@@ -109,7 +114,7 @@ impl Engine<'_> {
 
     /// Boots a node for the first time, or after a crash unless another fault keeps it down. Once all victims of a fault are due to be
     /// back, it plans the next fault.
-    pub(crate) fn boot_after_strike(&mut self, id: NodeId, source: Option<FaultSource>) {
+    pub(crate) fn boot_after_fault(&mut self, id: NodeId, source: Option<FaultSource>) {
         if self.phase != Phase::Safety {
             return;
         }
@@ -121,7 +126,7 @@ impl Engine<'_> {
             let crash_loop = server.crash_loop.as_mut();
             let up = crash_loop.map(|draws| draws.within(&self.config.process.loop_up)).or(pending);
             if let Some(up) = up {
-                self.queue.push(self.now.after(up), Event::Crash(id, server.life));
+                self.queue.push(self.now.after(up), Event::Crash(id, server.incarnation));
             }
         }
         if let Some(source) = source

@@ -1,4 +1,7 @@
 //! The non-generic state of a run, and the main event loop.
+//!
+//! Faults are injected in the safety phase, by the `nemesis`. The liveness phase then heals enough nodes, and checks that they serve
+//! calls and finish their work.
 use std::time::Duration;
 
 use synod_protocol::{Caller, NodeId, Place, Time, Violation, fault::FaultEvent};
@@ -32,6 +35,7 @@ pub(crate) struct State<C: ?Sized> {
     standstill: u64,
     step_limit: StepLimit,
     pub(crate) queue: Queue<Event>,
+    /// Numbers and hashes the steps, and keeps the violation.
     pub(crate) stream: Stream,
     pub(crate) phase: Phase,
     pub(crate) liveness: Liveness,
@@ -52,6 +56,7 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) nemesis: Nemesis,
     /// Says which nodes may fail, but never permanently.
     pub(crate) comes_back: fn(NodeId) -> bool,
+    /// Counts the paused and slow nodes, and the events that have waited for them.
     pub(crate) stalls: Stalls,
     /// Records the draws of the run, or replaces them.
     pub(crate) script: Option<Box<Script>>,
@@ -78,6 +83,7 @@ pub(crate) enum Event {
     Boot(NodeId, Option<FaultSource>),
     /// A node crashes if it is still in this incarnation, and a crash is pending or it is in a crash loop.
     Crash(NodeId, u64),
+    /// The next fault of this source begins.
     Strike(FaultSource),
     /// An intermittent fault toggles.
     Beat(FaultSource),
@@ -186,6 +192,7 @@ impl Engine<'_> {
         let (at, Some(event)) = self.queue.pop() else { return false };
         self.standstill = if at == self.now { self.standstill + 1 } else { 0 };
         self.now = at;
+        // A resumed node handles its whole backlog at one time, so those events raise the limit.
         if self.standstill > MAX_AT_ONCE && self.standstill - MAX_AT_ONCE > self.stalls.released {
             self.report_standstill(event);
             return false;
@@ -198,11 +205,11 @@ impl Engine<'_> {
             Event::Timer(id, timer) => self.timer_due(id, timer),
             Event::Synced(id, incarnation) => self.synced(id, incarnation),
             Event::Client(slot) => self.client_wakes(slot),
-            Event::Boot(id, source) => self.boot_after_strike(id, source),
+            Event::Boot(id, source) => self.boot_after_fault(id, source),
             Event::Crash(id, incarnation) => self.crash_if_pending(id, incarnation),
             Event::Strike(source) => self.strike(source),
             Event::Beat(source) => self.beat(source),
-            Event::StrikeEnds(source) => self.end_strike(source),
+            Event::StrikeEnds(source) => self.end_fault_of(source),
             Event::StepDone(id, number) => self.step_done(id, number),
             Event::Deliver => self.deliver(),
             Event::Heal => self.heal(),

@@ -1,4 +1,7 @@
 //! Classes of faults, which can be switched on and off one by one.
+//!
+//! A continuous class, such as loss, is a parameter of the links, disks or clocks. A scheduled (or striking) class, such as crash, is
+//! injected at intervals, and `Strikes` is its schedule.
 use std::{fmt, ops::Range, str::FromStr, time::Duration};
 
 use serde::{Deserialize, Serialize};

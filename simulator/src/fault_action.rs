@@ -1,4 +1,7 @@
 //! Begins and ends injected faults.
+//!
+//! `announce` reports a fault to observers, and `traffic` holds back or filters messages. Each fault has its own random generator,
+//! `draws`.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -110,7 +113,7 @@ impl FaultAction {
         self.kind().timing() == Timing::Interval && !self.is_cut() && !matches!(self, FaultAction::Filter(_))
     }
 
-    /// Describes the fault at these nodes, for people who read deviations.
+    /// Describes the fault at these nodes, for the report of a shrunk run.
     pub(crate) fn describe(&self, targets: &str) -> String {
         match self {
             FaultAction::Cut(_) | FaultAction::Flap { .. } => self.at(&[]).to_string(),
@@ -198,7 +201,7 @@ impl OngoingFault {
     }
 
     /// Returns when an intermittent fault toggles next, unless it ends before that.
-    pub(crate) fn next_beat(&mut self, config: &Config, now: Time) -> Option<Time> {
+    pub(crate) fn next_toggle(&mut self, config: &Config, now: Time) -> Option<Time> {
         let pause = match self.action {
             FaultAction::ClockStrobe { .. } => &config.clock.strobe,
             FaultAction::Flap { .. } => &config.network.flap,
@@ -210,6 +213,7 @@ impl OngoingFault {
 }
 
 impl Engine<'_> {
+    /// Applies a fault to those victims that it may hit, and returns what is needed to toggle and end it.
     pub(crate) fn begin_fault(
         &mut self,
         mut action: FaultAction,
@@ -354,9 +358,11 @@ impl Engine<'_> {
     /// Returns whether the run's limit allows damage to this node. Damage never hits a node that has failed permanently, nor any node while
     /// a wiped one is still recovering its state.
     fn may_damage(&mut self, id: NodeId) -> bool {
-        if self.servers[node_index(id)].has_ended || self.servers.iter().any(|server| server.is_new) {
+        if self.servers[node_index(id)].has_failed_for_good || self.servers.iter().any(|server| server.is_new)
+        {
             return false;
         }
+        // The algorithm assumes that such a node never fails permanently.
         if (self.comes_back)(id) {
             return false;
         }

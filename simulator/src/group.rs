@@ -1,4 +1,6 @@
 //! Fault tolerance for each group of nodes, for clusters such as a sharded store, in which every group needs a quorum of its own.
+//!
+//! After fault injection, the liveness phase heals only as many nodes as the cluster needs, and checks that they make progress.
 use synod_protocol::{NodeId, majority};
 
 use crate::Config;
@@ -39,7 +41,8 @@ impl Group {
     }
 }
 
-/// Draws which nodes the liveness phase heals, and returns them and the others. Lost nodes are taken only if no other one will do.
+/// Chooses the nodes that the liveness phase heals, and returns them and the others. Correct nodes that never fail (`spared`), or never
+/// permanently (`comes_back`), are always healed. Byzantine nodes and the `lost` ones, whose state is gone, are chosen last.
 pub(crate) fn choose_healed_nodes(
     config: &Config,
     groups: &[Group],
@@ -48,10 +51,10 @@ pub(crate) fn choose_healed_nodes(
 ) -> (Vec<NodeId>, Vec<NodeId>) {
     let mut nodes: Vec<NodeId> = (1..=config.nodes).map(NodeId).collect();
     Draws::new(config.seed, Site::Core, 0, 0).shuffle(&mut nodes);
-    let lies = |id: &NodeId| config.liars.plan.is_liar(*id);
+    let is_byzantine = |id: &NodeId| config.liars.plan.is_liar(*id);
     let is_always_healed =
-        |id: &NodeId| (config.tolerance.spared.contains(id) || comes_back(*id)) && !lies(id);
-    nodes.sort_by_key(|id| (!is_always_healed(id), lost.contains(id), lies(id)));
+        |id: &NodeId| (config.tolerance.spared.contains(id) || comes_back(*id)) && !is_byzantine(id);
+    nodes.sort_by_key(|id| (!is_always_healed(id), lost.contains(id), is_byzantine(id)));
     let mut healed = Vec::new();
     let mut others = Vec::new();
     for id in nodes {

@@ -2,6 +2,9 @@
 //!
 //! Effects are added to the hash while they are executed, and not with their step. So the program branches on the kind of each effect only
 //! once, which saves time because a processor cannot predict these branches.
+//!
+//! Small fields are packed into one word: the top four bits (`n << 60`) tag the kind of step or effect, the low 34 bits name a node or
+//! client, and a count may start at bit 34. `Plain` is a step that has no values of the algorithm's types.
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::time::Duration;

@@ -1,4 +1,7 @@
 //! Injects and ends the faults that the nemesis has planned.
+//!
+//! The nemesis is the fault scheduler, and a `Strike` is one fault with its victims. Its source is an enabled class of faults, a rule of
+//! the user's scenario, or the `script` that records and replays a run for shrinking. Faults are injected only in `Phase::Safety`.
 use synod_protocol::fault::{FaultEvent, FaultKind};
 use synod_protocol::{NodeId, Time, Violation};
 
@@ -26,20 +29,22 @@ impl Engine<'_> {
         }
     }
 
+    /// Queues the source's next fault, if it has a time.
     pub(crate) fn plan(&mut self, source: FaultSource) {
         if let Some(at) = self.nemesis.plan(source, &self.config, self.now) {
             self.queue.push(at, Event::Strike(source));
         }
     }
 
+    /// Chooses the victims of the source's fault that is due now, and injects it.
     pub(crate) fn strike(&mut self, source: FaultSource) {
         if self.phase != Phase::Safety || self.nemesis.is_over() {
             return;
         }
         let strike = match source {
             FaultSource::Class(fault) => {
-                let favourites = self.cluster.favourites();
-                self.nemesis.strike_by_class(fault, &favourites, &self.config, self.now)
+                let preferred_targets = self.cluster.preferred_targets();
+                self.nemesis.strike_by_class(fault, &preferred_targets, &self.config, self.now)
             }
             FaultSource::Rule(rule) => return self.strike_by_rule(rule, None),
             FaultSource::Script(number) => {
@@ -49,9 +54,10 @@ impl Engine<'_> {
         self.inject(source, strike);
     }
 
-    fn strike_by_rule(&mut self, rule: u16, it: Option<NodeId>) {
-        let favourites = self.cluster.favourites();
-        let strike = self.nemesis.strike_by_rule(rule, it, &favourites, &self.config, self.now);
+    fn strike_by_rule(&mut self, rule: u16, matching_node: Option<NodeId>) {
+        let preferred_targets = self.cluster.preferred_targets();
+        let strike =
+            self.nemesis.strike_by_rule(rule, matching_node, &preferred_targets, &self.config, self.now);
         self.inject(FaultSource::Rule(rule), strike);
     }
 
@@ -80,7 +86,7 @@ impl Engine<'_> {
                     script.note_fault(self.now, until, &action, &victims, &draws);
                 }
                 let mut fault = self.begin_fault(action, victims, until, draws);
-                if let Some(beat) = fault.next_beat(&self.config, self.now) {
+                if let Some(beat) = fault.next_toggle(&self.config, self.now) {
                     self.queue.push(beat, Event::Beat(source));
                 }
                 self.nemesis.begin(source, fault);
@@ -94,14 +100,14 @@ impl Engine<'_> {
         let Some(mut fault) = self.nemesis.take_ongoing(source) else { return };
         if self.phase == Phase::Safety {
             self.alternate(&mut fault);
-            if let Some(beat) = fault.next_beat(&self.config, self.now) {
+            if let Some(beat) = fault.next_toggle(&self.config, self.now) {
                 self.queue.push(beat, Event::Beat(source));
             }
         }
         self.nemesis.resume(source, fault);
     }
 
-    pub(crate) fn end_strike(&mut self, source: FaultSource) {
+    pub(crate) fn end_fault_of(&mut self, source: FaultSource) {
         if self.phase != Phase::Safety {
             return;
         }
@@ -125,7 +131,9 @@ impl Engine<'_> {
                 continue;
             }
             match self.cluster.predicate(predicate) {
-                Ok(it) => strikes.extend(it.map(|it| (number, it))),
+                Ok(matching_node) => {
+                    strikes.extend(matching_node.map(|matching_node| (number, matching_node)))
+                }
                 Err(known) => {
                     let known = known.join(", ");
                     let message =
@@ -134,8 +142,8 @@ impl Engine<'_> {
                 }
             }
         }
-        for (rule, it) in strikes {
-            self.strike_by_rule(rule, Some(it));
+        for (rule, matching_node) in strikes {
+            self.strike_by_rule(rule, Some(matching_node));
         }
     }
 

@@ -2,7 +2,8 @@
 //!
 //! Some violations depend on timing: a lease that trusts a clock, two timeouts that race, a cluster that makes no progress. An
 //! [`untimed`](crate::untimed) list of actions cannot show them. But few of the thousands of draws in such a run matter, and each has a key
-//! `(site, a, b, k)` that does not change when others are removed. Shrinking uses this:
+//! `(site, a, b, k)` that does not change when others are removed. A draw is one random decision: `site` is its kind, `a` and `b`
+//! say where it is made, such as on which link, and `k` counts the draws there. Shrinking uses this:
 //!
 //! 1. *Each draw has a nominal value.* A packet takes the middle of the usual delays, and is neither lost nor repeated. A timer fires at
 //!    the same share of its range each time, sooner on nodes with lower numbers. Clocks are right, a crash keeps what was synced and no
@@ -155,14 +156,14 @@ impl Strike {
         let mut strike = self.clone();
         let exists = |id: &NodeId| id.0 <= nodes;
         strike.victims.retain(exists);
-        let struck = match &mut strike.kind {
+        let hits_any = match &mut strike.kind {
             StrikeKind::Fault { action: FaultAction::Cut(cut) | FaultAction::Flap { cut, .. }, .. } => {
                 cut.links.retain(|(from, to)| exists(from) && exists(to));
                 !cut.links.is_empty()
             }
             _ => !strike.victims.is_empty(),
         };
-        struck.then_some(strike)
+        hits_any.then_some(strike)
     }
 }
 
@@ -227,10 +228,10 @@ impl Deviation {
                 Deviation::Call(Call { client: to.0, number: to.1, ..*call })
             }
             Deviation::Draw(draw) if draw.b == number => {
-                let ways = if draw.site == Site::Client { [0, 0] } else { [CLIENT, CLIENT | ANSWER] };
-                let way = ways.into_iter().find(|way| draw.a == way | u64::from(client.0));
-                way.map_or(self.clone(), |way| {
-                    Deviation::Draw(Draw { a: way | u64::from(to.0.0), b: to.1, ..*draw })
+                let flag_sets = if draw.site == Site::Client { [0, 0] } else { [CLIENT, CLIENT | ANSWER] };
+                let flags = flag_sets.into_iter().find(|flags| draw.a == flags | u64::from(client.0));
+                flags.map_or(self.clone(), |flags| {
+                    Deviation::Draw(Draw { a: flags | u64::from(to.0.0), b: to.1, ..*draw })
                 })
             }
             other => other.clone(),
@@ -270,6 +271,7 @@ impl fmt::Display for Draw {
                 write!(f, "the {} sync of n{a} takes {time:?}", Nth(k + 1))?;
                 incarnation(f)
             }
+            // Draw 1 of a crash counts the surviving records, and the others count outputs.
             Site::Crash if k == 1 => {
                 write!(f, "{value} unsynced records survive the {} crash of n{a}", Nth(b))
             }
@@ -323,6 +325,7 @@ impl fmt::Display for Strike {
     }
 }
 
+/// Names a packet by the `a`, `b` and `k` of its draw.
 struct Packet(u64, u64, u64);
 
 impl fmt::Display for Packet {

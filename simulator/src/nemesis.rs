@@ -1,7 +1,11 @@
-//! The nemesis decides the kind, time and victims of each fault. It is not generic, and the module `strikes` executes its decisions.
+//! The nemesis decides the kind, time and victims of each fault. It is not generic, and the module `injection` executes its decisions.
 //!
 //! Each class of faults, each rule of a scenario and each fault of a script has its own [`FaultSchedule`] and its own draws, so that one can be
 //! left out without moving the others.
+//!
+//! A class is an enabled kind of fault, a scenario is the user's list of rules, and a script lists the faults of a shrunk run. The
+//! preferred targets are the nodes that the algorithm marks as important, such as leaders. The `favourite` is the one that a fault is
+//! aimed at.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -85,6 +89,7 @@ pub(crate) struct Nemesis {
 /// The faults of one source. They are numbered from 1, and one ends before the next begins.
 #[derive(Clone, Default)]
 struct FaultSchedule {
+    /// How many faults of this source were planned.
     strikes: u64,
     /// The draws of the next fault.
     draws: Option<Draws>,
@@ -92,7 +97,7 @@ struct FaultSchedule {
     /// The number of victims of the last fault that are still down.
     down: usize,
     /// Whether a fault of this source has hit a node.
-    has_struck: bool,
+    has_hit: bool,
     /// From this time on, the next fault waits for its predicate to hold.
     waits_from: Option<Time>,
 }
@@ -162,7 +167,7 @@ impl Nemesis {
     pub(crate) fn took_down(&mut self, source: FaultSource, nodes: usize) {
         let schedule = self.schedule(source);
         schedule.down = nodes;
-        schedule.has_struck = true;
+        schedule.has_hit = true;
     }
 
     /// Records that a victim has restarted, and returns whether it was the last one.
@@ -174,7 +179,7 @@ impl Nemesis {
 
     pub(crate) fn begin(&mut self, source: FaultSource, fault: OngoingFault) {
         let schedule = self.schedule(source);
-        schedule.has_struck |= fault.hits_anybody();
+        schedule.has_hit |= fault.hits_anybody();
         schedule.ongoing = Some(fault);
     }
 
@@ -189,8 +194,8 @@ impl Nemesis {
 
     /// Returns the rules of the scenario that never hit a node, counted from 1.
     pub(crate) fn idle_rules(&self, rules: usize) -> Vec<usize> {
-        let has_struck = |rule: &usize| self.rules.get(rule - 1).is_some_and(|schedule| schedule.has_struck);
-        (1..=rules).filter(|rule| !has_struck(rule)).collect()
+        let has_hit = |rule: &usize| self.rules.get(rule - 1).is_some_and(|schedule| schedule.has_hit);
+        (1..=rules).filter(|rule| !has_hit(rule)).collect()
     }
 
     pub(crate) fn is_over(&self) -> bool {
@@ -212,7 +217,7 @@ impl Nemesis {
     pub(crate) fn strike_by_class(
         &mut self,
         fault: FaultKind,
-        favourites: &[NodeId],
+        preferred_targets: &[NodeId],
         config: &Config,
         now: Time,
     ) -> Option<Strike> {
@@ -220,7 +225,7 @@ impl Nemesis {
         let mut draws = self.take_draws(FaultSource::Class(fault))?;
         let until = now.after(draws.within(lasts));
         let at_favourite = draws.chance(config.nemesis.at_favourite);
-        let favourite = draws.pick(favourites).copied().filter(|_| at_favourite);
+        let favourite = draws.pick(preferred_targets).copied().filter(|_| at_favourite);
         let target = favourite.filter(|id| !config.tolerance.spared.contains(id));
         let any_target = |draws: &mut Draws| draws.pick(&config.targets()).copied();
         let cut = match fault {
@@ -285,12 +290,12 @@ fn crash_together(
 
 /// Faults by rule.
 impl Nemesis {
-    /// Decides on the planned fault of a rule: one of its actions. `it` is the node for which its predicate holds.
+    /// Decides on the planned fault of a rule: one of its actions. `matching_node` is the node for which its predicate holds.
     pub(crate) fn strike_by_rule(
         &mut self,
         rule: u16,
-        it: Option<NodeId>,
-        favourites: &[NodeId],
+        matching_node: Option<NodeId>,
+        preferred_targets: &[NodeId],
         config: &Config,
         now: Time,
     ) -> Option<Strike> {
@@ -298,7 +303,7 @@ impl Nemesis {
         let rule = config.scenario.as_ref()?.rules.get(usize::from(rule))?;
         let action = draws.pick(&rule.pick)?;
         let until = now.after(draws.within(&action.lasts));
-        let victims = victims(config, action, it, favourites, &mut draws);
+        let victims = victims(config, action, matching_node, preferred_targets, &mut draws);
         Some(by_action(config.nodes, action, victims, until, draws).unwrap_or(Strike::Nobody))
     }
 }
@@ -345,8 +350,8 @@ fn by_action(
 fn victims(
     config: &Config,
     action: &Action,
-    it: Option<NodeId>,
-    favourites: &[NodeId],
+    matching_node: Option<NodeId>,
+    preferred_targets: &[NodeId],
     draws: &mut Draws,
 ) -> Vec<NodeId> {
     let mut nodes = match action.does.is_of_links() {
@@ -361,9 +366,9 @@ fn victims(
         Who::All => nodes.len(),
         Who::Favourite | Who::It | Who::Node(_) => {
             let wanted = match action.who {
-                Who::Favourite => draws.pick(favourites).copied(),
+                Who::Favourite => draws.pick(preferred_targets).copied(),
                 Who::Node(id) => Some(id),
-                _ => it,
+                _ => matching_node,
             };
             return wanted.into_iter().filter(|node| nodes.contains(node)).collect();
         }

@@ -1,4 +1,6 @@
 //! Links: whether a packet is lost, how long it takes, and which links are cut.
+//!
+//! A `Key` is a stateless random generator: `bits(k)` is its k-th number, so the fate of one packet does not depend on others.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -21,7 +23,7 @@ pub(crate) struct Lane {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Delivery {
     Lost,
-    Carried { after: u64, twin_after: Option<u64> },
+    Carried { after: u64, duplicate_after: Option<u64> },
 }
 
 /// This bit is set in the number of an end that is a client, so that it is never the number of a node.
@@ -128,13 +130,13 @@ impl LinkModel {
         if self.loss.is_possible() && self.loss.hits(lane.loss.bits(k)) {
             return Delivery::Lost;
         }
-        let has_twin = self.duplication.is_possible() && self.duplication.hits(lane.duplication.bits(k));
-        let twin_after = has_twin.then(|| self.twin_after(lane, k));
-        Delivery::Carried { after: self.delay.at(lane.delay, k, 0), twin_after }
+        let is_duplicated = self.duplication.is_possible() && self.duplication.hits(lane.duplication.bits(k));
+        let duplicate_after = is_duplicated.then(|| self.duplicate_after(lane, k));
+        Delivery::Carried { after: self.delay.at(lane.delay, k, 0), duplicate_after }
     }
 
     #[cold]
-    fn twin_after(&self, lane: &Lane, k: u64) -> u64 {
+    fn duplicate_after(&self, lane: &Lane, k: u64) -> u64 {
         self.delay.at(lane.delay, k, 2)
     }
 }

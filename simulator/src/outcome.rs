@@ -1,4 +1,7 @@
 //! The outcome of a run.
+//!
+//! After fault injection, the simulator heals as many nodes as the algorithm needs. In `Liveness`, `core` lists those nodes, `ended`
+//! counts the nodes that have failed permanently, and `owes` describes the unfinished work of the node `who`.
 use std::time::Duration;
 
 use crate::coverage::Tally;

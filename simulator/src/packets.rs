@@ -1,4 +1,8 @@
 //! Carries packets of nodes and clients from sending to arrival.
+//!
+//! An output is a message or a reply. It is identified by `cause`, the number of the step that produced it, and `effect`, its index in
+//! that step. `connections` is present for links like TCP, and `traffic` applies clogs, filters, bandwidth and priorities. `script` is
+//! present only if the run's random decisions are recorded or replayed for shrinking.
 use synod_protocol::{Caller, Loss, NodeId, PacketId, Place, Time};
 
 use crate::cluster::{Packet, Payload};
@@ -79,12 +83,12 @@ impl Engine<'_> {
     #[inline(always)]
     pub(crate) fn carry(&mut self, packet: Packet, delivery: Delivery, event: impl FnOnce() -> Event) -> u32 {
         match delivery {
-            Delivery::Carried { after, twin_after: None } => {
+            Delivery::Carried { after, duplicate_after: None } => {
                 self.queue.push_with(Time(self.now.0 + after), event);
                 1
             }
-            Delivery::Carried { after, twin_after: Some(twin_after) } => {
-                self.carry_both(after, twin_after, event())
+            Delivery::Carried { after, duplicate_after: Some(duplicate_after) } => {
+                self.carry_both(after, duplicate_after, event())
             }
             Delivery::Lost => {
                 self.drop_packet(packet, Loss::Lost);
@@ -95,14 +99,14 @@ impl Engine<'_> {
 
     /// Queues the arrivals of a packet and of its copy.
     #[cold]
-    fn carry_both(&mut self, after: u64, twin_after: u64, event: Event) -> u32 {
-        self.carry_twin(twin_after, event);
+    fn carry_both(&mut self, after: u64, duplicate_after: u64, event: Event) -> u32 {
+        self.carry_duplicate(duplicate_after, event);
         self.queue.push(Time(self.now.0 + after), event);
         2
     }
 
     /// Makes a copy of a packet, and queues its arrival.
-    pub(crate) fn carry_twin(&mut self, after: u64, mut event: Event) {
+    pub(crate) fn carry_duplicate(&mut self, after: u64, mut event: Event) {
         let Some(packet) = event.packet_mut() else { return };
         let twin = Packet { id: self.new_packet(), payload: self.cluster.copy(packet.payload) };
         self.counts.duplicated += 1;

@@ -1,4 +1,6 @@
 //! Shapes of partitions, after Jepsen's.
+//!
+//! The preferred target is the node that a fault is aimed at, such as the leader.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, compat, fault::Partition, majority};
 
@@ -76,19 +78,19 @@ impl Shape {
 }
 
 /// Draws a partition of any shape. The preferred target is on the small side.
-pub(crate) fn two_way(nodes: u32, favourite: Option<NodeId>, draws: &mut Draws) -> Option<Cut> {
+pub(crate) fn two_way(nodes: u32, target: Option<NodeId>, draws: &mut Draws) -> Option<Cut> {
     let shape = match draws.below(4) {
         0 => Shape::Bridge,
         1 => Shape::Ring,
         2 => Shape::One,
         _ => Shape::Halves,
     };
-    shaped(shape, nodes, favourite, draws)
+    shaped(shape, nodes, target, draws)
 }
 
 /// Returns a partition of this shape, or into halves where there are too few nodes for it.
-pub(crate) fn shaped(shape: Shape, nodes: u32, favourite: Option<NodeId>, draws: &mut Draws) -> Option<Cut> {
-    let mut ids = shuffled(nodes, favourite, draws);
+pub(crate) fn shaped(shape: Shape, nodes: u32, target: Option<NodeId>, draws: &mut Draws) -> Option<Cut> {
+    let mut ids = shuffled(nodes, target, draws);
     if ids.len() < 2 {
         return None;
     }
@@ -107,9 +109,9 @@ pub(crate) fn separated(nodes: u32, some: &[NodeId]) -> Cut {
 }
 
 /// Draws a one-way cut: one node cannot send, or cannot receive, or a single link fails in one direction.
-pub(crate) fn one_way(nodes: u32, favourite: Option<NodeId>, draws: &mut Draws) -> Option<Cut> {
+pub(crate) fn one_way(nodes: u32, target: Option<NodeId>, draws: &mut Draws) -> Option<Cut> {
     let shape = draws.below(3);
-    let ids = shuffled(nodes, favourite, draws);
+    let ids = shuffled(nodes, target, draws);
     let (&victim, others) = ids.split_first()?;
     let (&other, _) = others.split_first()?;
     Some(match shape {
@@ -120,10 +122,10 @@ pub(crate) fn one_way(nodes: u32, favourite: Option<NodeId>, draws: &mut Draws) 
 }
 
 /// Returns the nodes in a drawn order, in which the preferred target comes first.
-fn shuffled(nodes: u32, favourite: Option<NodeId>, draws: &mut Draws) -> Vec<NodeId> {
+fn shuffled(nodes: u32, target: Option<NodeId>, draws: &mut Draws) -> Vec<NodeId> {
     let mut ids: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
     draws.shuffle(&mut ids);
-    if let Some(index) = ids.iter().position(|id| Some(*id) == favourite) {
+    if let Some(index) = ids.iter().position(|id| Some(*id) == target) {
         ids.swap(0, index);
     }
     ids
@@ -150,9 +152,9 @@ fn ring(ids: &[NodeId]) -> Cut {
         let separated = a.abs_diff(b);
         separated.min(count - separated) > reach
     };
-    let places = || 0..count;
-    let links = places()
-        .flat_map(|a| places().filter(move |&b| is_far(a, b)).map(move |b| (ids[a], ids[b])))
+    let positions = || 0..count;
+    let links = positions()
+        .flat_map(|a| positions().filter(move |&b| is_far(a, b)).map(move |b| (ids[a], ids[b])))
         .collect();
     Cut { links, partition: Partition::Ring(ids.to_vec()) }
 }

@@ -2,6 +2,8 @@
 //! its work. If the algorithm has a convergence check, the other nodes are healed last, and all must converge.
 //!
 //! An observer cannot check liveness, because it sees only steps, and a stuck cluster lacks them.
+//!
+//! `core` is the set of nodes that were healed first. Liars are Byzantine nodes.
 use std::time::Duration;
 
 use synod_protocol::fault::{self, FaultEvent};
@@ -54,7 +56,8 @@ impl Engine<'_> {
         }
         // A node that lacks some of its state counts as lost, or may soon be.
         let is_lost = |id: &NodeId| {
-            let has_lost_disk = self.servers[node_index(*id)].has_ended || self.nemesis.damaged.contains(id);
+            let has_lost_disk =
+                self.servers[node_index(*id)].has_failed_for_good || self.nemesis.damaged.contains(id);
             has_lost_disk || !self.is_whole(*id)
         };
         let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_lost).collect();
@@ -92,9 +95,9 @@ impl Engine<'_> {
 
     /// Ends the run if too many nodes have failed permanently for the cluster to serve. The configuration must have allowed that.
     fn too_few_are_left(&mut self, healed: &[NodeId]) -> bool {
-        let is_short = healed.iter().any(|id| self.servers[node_index(*id)].has_ended);
+        let is_short = healed.iter().any(|id| self.servers[node_index(*id)].has_failed_for_good);
         if is_short {
-            let ended = self.servers.iter().filter(|server| server.has_ended).count() as u32;
+            let ended = self.servers.iter().filter(|server| server.has_failed_for_good).count() as u32;
             self.phase = Phase::Over;
             self.liveness = Liveness::TooFewLeft { ended };
         }
@@ -152,7 +155,8 @@ impl Engine<'_> {
     fn heal_the_others(&mut self, healed: &[NodeId]) {
         self.phase = Phase::Converging { until: self.now.after(self.converges_within()) };
         self.links.cuts = Cuts::none(self.config.nodes);
-        let is_back = |id: &NodeId| !healed.contains(id) && !self.servers[node_index(*id)].has_ended;
+        let is_back =
+            |id: &NodeId| !healed.contains(id) && !self.servers[node_index(*id)].has_failed_for_good;
         let others: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_back).collect();
         if !others.is_empty() {
             self.heal_nodes(&others, fault::Phase::convergence(others.clone()));

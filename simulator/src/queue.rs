@@ -44,13 +44,13 @@ impl<E> Queue<E> {
     }
 
     /// Moves all events to another queue, in the same order. Reports the new ticket of each.
-    pub(crate) fn moved_to(mut self, kind: QueueKind, mut tell: impl FnMut(&E, Ticket)) -> Self
+    pub(crate) fn moved_to(mut self, kind: QueueKind, mut on_moved: impl FnMut(&E, Ticket)) -> Self
     where
         E: Clone,
     {
         let mut other = Queue::new(kind);
         while let (at, Some(event)) = self.pop() {
-            tell(&event, other.push(at, event.clone()));
+            on_moved(&event, other.push(at, event.clone()));
         }
         other
     }
@@ -133,7 +133,7 @@ mod tests {
     }
 
     proptest! {
-        /// Times of all scales: in the tick under the hand, in the ring, and far.
+        /// Times of all scales: in the wheel's current tick, in its later slots, and beyond its range.
         #[test]
         fn events_come_in_order_of_time_then_of_arrival_unless_cancelled(
             steps in prop::collection::vec(step(), 0..300),

@@ -22,8 +22,8 @@ pub fn repeating<N: Node>(
         Some(latest) if !is_any => latest,
         _ => {
             let mut forms = forms(repeat, &request, calls);
-            let place = draws.below(forms.len().max(1) as u64) as usize;
-            if forms.is_empty() { request } else { forms.swap_remove(place) }
+            let index = draws.below(forms.len().max(1) as u64) as usize;
+            if forms.is_empty() { request } else { forms.swap_remove(index) }
         }
     }
 }
@@ -53,5 +53,5 @@ fn recent<N: Node>(calls: &[ClientCall<N>]) -> impl Iterator<Item = &ClientCall<
 /// A request that can use no response, such as a read, would otherwise be tried with every call of the run.
 const MAX_CALLS: usize = 1_024;
 
-/// Older answers are not repeated.
+/// The most variants of one request. Responses older than these are not reused.
 const MAX_FORMS: usize = 16;

@@ -37,6 +37,8 @@
 //! # let vocabulary = synod_simulator::Vocabulary { predicates: &["leader_has_uncommitted_entries"], kinds: &[] };
 //! # assert_eq!(Scenario::read(text, vocabulary), Ok(scenario));
 //! ```
+//!
+//! Rules apply during the safety phase, the part of a run in which faults are injected. A knob is a named setting of the simulator.
 use std::fmt;
 use std::ops::Range;
 use std::sync::Arc;

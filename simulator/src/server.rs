@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use synod_protocol::{Caller, NodeId, Time};
 
 use crate::active_faults::ActiveFaults;
-use crate::clock::{Clock, LifeKeys};
+use crate::clock::{Clock, IncarnationKeys};
 use crate::cluster::{Cluster, Payload, TimerId};
 use crate::config::Config;
 use crate::crashes::PendingCrash;
@@ -20,9 +20,10 @@ use crate::timers::Timers;
 pub(crate) struct Server {
     pub(crate) is_up: bool,
     /// The incarnation number, from 1. Each boot increments it.
-    pub(crate) life: u64,
+    pub(crate) incarnation: u64,
     pub(crate) clock: Clock,
-    pub(crate) keys: LifeKeys,
+    /// The seeds of timer delays and fsync durations.
+    pub(crate) keys: IncarnationKeys,
     pub(crate) timers: Timers<TimerId>,
     /// How many timers the node set in this incarnation.
     pub(crate) timers_set: u64,
@@ -33,12 +34,12 @@ pub(crate) struct Server {
     /// Outputs that wait for records, oldest first.
     pub(crate) outputs: VecDeque<Output>,
     pub(crate) pending_crash: Option<PendingCrash>,
-    /// Whether the node was wiped and has not recovered its state yet.
+    /// Whether the node has yet to join the cluster, after a wipe or at the start of a run that allows wipes.
     pub(crate) is_new: bool,
     /// How often the disk was replaced.
     pub(crate) wipes: u64,
     /// The disk failed, and the node never restarts.
-    pub(crate) has_ended: bool,
+    pub(crate) has_failed_for_good: bool,
     pub(crate) active_faults: ActiveFaults,
     /// Present if the node is paused or slow.
     pub(crate) stall: Option<Box<Stall>>,
@@ -71,6 +72,7 @@ pub(crate) struct Disk {
 /// An output that waits for records.
 #[derive(Clone)]
 pub(crate) struct Output {
+    /// The number of the step that produced this message or reply. `effect` is its index among that step's effects.
     pub(crate) cause: u64,
     pub(crate) effect: u32,
     /// It leaves when all records up to this one are durable.
@@ -93,9 +95,9 @@ impl Server {
     fn new(config: &Config, id: NodeId) -> Self {
         Server {
             is_up: false,
-            life: 0,
+            incarnation: 0,
             clock: Clock::new(config.seed, &config.clock, id.0, 0),
-            keys: LifeKeys::new(config.seed, id.0, 0),
+            keys: IncarnationKeys::new(config.seed, id.0, 0),
             timers: Timers::default(),
             timers_set: 0,
             choice_seed: 0,
@@ -104,7 +106,7 @@ impl Server {
             pending_crash: None,
             is_new: config.process.may_wipe,
             wipes: 0,
-            has_ended: false,
+            has_failed_for_good: false,
             active_faults: ActiveFaults::default(),
             stall: None,
             crash_loop: None,
@@ -112,16 +114,16 @@ impl Server {
         }
     }
 
-    pub(crate) fn begin_life(&mut self, config: &Config, id: NodeId) {
-        self.life += 1;
-        self.clock = Clock::new(config.seed, &config.clock, id.0, self.life);
-        self.keys = LifeKeys::new(config.seed, id.0, self.life);
+    pub(crate) fn begin_incarnation(&mut self, config: &Config, id: NodeId) {
+        self.incarnation += 1;
+        self.clock = Clock::new(config.seed, &config.clock, id.0, self.incarnation);
+        self.keys = IncarnationKeys::new(config.seed, id.0, self.incarnation);
         self.timers_set = 0;
         self.disk.syncs = 0;
     }
 
     /// Ends an incarnation. Its disk keeps the records up to this number.
-    pub(crate) fn end_life(
+    pub(crate) fn end_incarnation(
         &mut self,
         id: NodeId,
         records: u64,

@@ -1,4 +1,7 @@
 //! The public API of a run, which connects the engine to the types of an algorithm.
+//!
+//! A run first injects faults. It then heals as many nodes as the algorithm needs, and checks in this liveness phase that they serve
+//! calls. The builder methods tell the simulator what it cannot know about an algorithm.
 use synod_protocol::{ClientCall, Message, Node, NodeId, Nodes, Observer, Time};
 
 use crate::assertion::install_hook;
@@ -63,7 +66,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     ) -> Result<Self, ConfigError> {
         config.check()?;
         config.check_thresholds(N::THRESHOLDS)?;
-        // From here on, a twin is a node like any other.
+        // A twin, the second copy of a Byzantine node, counts as a node of its own from here on.
         config.nodes = config.places();
         install_hook();
         let cluster = Typed::new(&config, node, workload, observer);

@@ -69,7 +69,7 @@ impl Engine<'_> {
         }
         let pace = stall.pace.get_or_insert_with(|| {
             self.stalls.slow_phases += 1;
-            let key = Key::new(self.config.seed, Site::Pace, id.0.into(), server.life);
+            let key = Key::new(self.config.seed, Site::Pace, id.0.into(), server.incarnation);
             let step = Span::new(&self.config.process.slow_step);
             Pace { number: self.stalls.slow_phases, step, key, steps: 0, is_busy: false, takes_next: false }
         });

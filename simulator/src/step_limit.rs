@@ -19,11 +19,11 @@ pub(crate) struct StepLimit {
 }
 
 impl StepLimit {
-    pub(crate) fn new(config: &Config, places: u32) -> StepLimit {
+    pub(crate) fn new(config: &Config, nodes: u32) -> StepLimit {
         match config.load.get(MAX_STEPS).and_then(|text| text.parse().ok()) {
             Some(base) => StepLimit { base, allowance: 0 },
             // One call may make every node send a few messages to every other node.
-            None => StepLimit { base: BASE, allowance: 1_000 + 10 * u64::from(places).pow(2) },
+            None => StepLimit { base: BASE, allowance: 1_000 + 10 * u64::from(nodes).pow(2) },
         }
     }
 

@@ -1,4 +1,8 @@
 //! Delivers inputs to nodes, and executes their effects.
+//!
+//! Outputs (messages and replies) wait until the node's earlier disk records are fsynced, except for early sends. `cause` is the number
+//! of the step that produced an effect. A stalled node is paused or slow, and its inputs are held in its inbox. `script` is present only
+//! if the run's random decisions are recorded or replayed for shrinking.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -57,6 +61,7 @@ impl<'a> Engine<'a> {
         }
     }
 
+    /// Borrows the nodes together with the context for one step of this node.
     #[inline]
     fn turn(&mut self, id: NodeId, clock: Time) -> (&mut (dyn Cluster + 'a), Turn<'_>) {
         let choice_seed = &mut self.servers[node_index(id)].choice_seed;
@@ -70,7 +75,7 @@ impl<'a> Engine<'a> {
         let (cluster, turn) = self.turn(id, clock);
         let Some(cause) = cluster.step(turn, input) else { return };
         if self.servers[node_index(id)].is_new {
-            self.check_whole(id);
+            self.check_joined(id);
         }
         self.execute_effects(id, cause, clock);
     }
@@ -81,14 +86,14 @@ impl<'a> Engine<'a> {
             return;
         }
         let server = &mut self.servers[node_index(id)];
-        server.begin_life(&self.config, id);
-        self.counts.restarts += u64::from(server.life > 1);
+        server.begin_incarnation(&self.config, id);
+        self.counts.restarts += u64::from(server.incarnation > 1);
         self.apply_scripted_clock(id);
         self.apply_clock_faults(id);
         let server = &mut self.servers[node_index(id)];
         let clock = server.clock.read(self.now);
         let wipes = server.wipes;
-        let incarnation = server.life;
+        let incarnation = server.incarnation;
         server.choice_seed = Draws::new(self.config.seed, Site::Choice, id.0.into(), incarnation).bits();
         let (cluster, turn) = self.turn(id, clock);
         if !cluster.boot(turn, wipes) {
@@ -101,7 +106,7 @@ impl<'a> Engine<'a> {
         self.apply_faults(id);
         let (cluster, turn) = self.turn(id, clock);
         let cause = cluster.join(turn);
-        self.check_whole(id);
+        self.check_joined(id);
         self.execute_effects(id, cause, clock);
     }
 
@@ -161,7 +166,7 @@ impl<'a> Engine<'a> {
         let server = &mut self.servers[node_index(id)];
         let mut takes = Span::new(after).drawn(server.keys.timer, server.timers_set);
         if let Some(script) = &mut self.script {
-            takes = script.timer([id.0.into(), server.life, server.timers_set], after, takes);
+            takes = script.timer([id.0.into(), server.incarnation, server.timers_set], after, takes);
         }
         server.timers_set += 1;
         let due = server.clock.when(Time(clock.0.saturating_add(takes))).max(self.now);
@@ -196,7 +201,7 @@ impl<'a> Engine<'a> {
         }
         let outputs = self.cluster.outputs_if_it_writes()?;
         let node = id.0.into();
-        let incarnation = server.life;
+        let incarnation = server.incarnation;
         let drawn = Draws::new(self.config.seed, Site::Crash, node, incarnation).below(outputs + 1);
         Some(
             self.script.as_mut().map_or(drawn, |script| script.crash([node, incarnation, 0], drawn, outputs)),

@@ -1,4 +1,4 @@
-//! Recovery at boot, wiped disks and failed disks (rule 3 of the contract).
+//! Recovery at boot, wiped disks and failed disks (a restart must never lose an fsynced record).
 //!
 //! A node whose disk is damaged never boots again. If it booted from less than it had promised, every algorithm
 //! that relies on its disk would break, and that would say nothing about the algorithm. For the same reason no more
@@ -14,14 +14,14 @@ use crate::stream::Plain;
 impl Engine<'_> {
     /// Reads the disk of a node that is to boot, if the run has disks that hold bytes. Returns whether the node can boot.
     pub(crate) fn read_back(&mut self, id: NodeId) -> bool {
-        let verified = self.config.disk.checksums;
+        let has_checksums = self.config.disk.checksums;
         let server = &mut self.servers[node_index(id)];
-        if server.has_ended {
+        if server.has_failed_for_good {
             return false;
         }
         let disk = &mut server.disk;
         let Some(store) = &mut disk.store else { return true };
-        match self.cluster.read_back(id, store, verified) {
+        match self.cluster.read_back(id, store, has_checksums) {
             Ok(read) => {
                 self.counts.torn_records += u64::from(read.was_torn);
                 match read.records {
@@ -31,7 +31,7 @@ impl Engine<'_> {
                         return false;
                     }
                 }
-                if !verified {
+                if !has_checksums {
                     // The disk may be corrupt, so the node's state before the crash cannot stand in for it.
                     self.cluster.forget_crashed(id);
                 }
@@ -50,9 +50,10 @@ impl Engine<'_> {
         let keeps = |id: &NodeId| {
             self.config.needed() == self.servers.len() || self.config.tolerance.keep_disks.contains(id)
         };
-        let victim = victim.filter(|id| !keeps(id) && !self.servers[node_index(*id)].has_ended);
-        let victim = victim.filter(|id| self.nemesis.damaged.is_empty() && self.others_are_whole(*id));
+        let victim = victim.filter(|id| !keeps(id) && !self.servers[node_index(*id)].has_failed_for_good);
+        let victim = victim.filter(|id| self.nemesis.damaged.is_empty() && self.others_have_joined(*id));
         let victim = victim.filter(|id| self.nemesis.groups_can_spare(*id));
+        // Without a victim, skip this fault and schedule the source's next one.
         let Some(victim) = victim else { return self.plan(source) };
         if let Some(script) = &mut self.script {
             script.note_wipe(self.now, victim, down_for);
@@ -69,7 +70,7 @@ impl Engine<'_> {
         self.stay_down(victim, down_for, Some(source));
     }
 
-    fn others_are_whole(&self, id: NodeId) -> bool {
+    fn others_have_joined(&self, id: NodeId) -> bool {
         let mut others = (1..=self.config.nodes).map(NodeId).filter(|other| *other != id);
         others.all(|other| self.is_up(other) && self.is_whole(other))
     }
@@ -80,7 +81,7 @@ impl Engine<'_> {
     }
 
     #[cold]
-    pub(crate) fn check_whole(&mut self, id: NodeId) {
+    pub(crate) fn check_joined(&mut self, id: NodeId) {
         self.servers[node_index(id)].is_new &= !self.cluster.is_whole(id);
     }
 
@@ -92,15 +93,15 @@ impl Engine<'_> {
     /// Stops a node permanently.
     fn end(&mut self, id: NodeId, why: &str) {
         let server = &mut self.servers[node_index(id)];
-        server.has_ended = true;
+        server.has_failed_for_good = true;
         let pending = server.pending_crash.take();
-        server.end_life(id, server.disk.synced, &mut self.queue, &mut self.cluster);
+        server.end_incarnation(id, server.disk.synced, &mut self.queue, &mut self.cluster);
         self.cluster.forget_crashed(id);
         self.counts.ended += 1;
         self.emit(Place::Node(id), Plain::Ended { why });
         self.resume(id);
         // A fault is over when all its victims are back. If it was about to crash this node, a restart is planned although the node will
         // not boot, or no further fault would follow.
-        self.return_from(id, pending);
+        self.schedule_restart(id, pending);
     }
 }

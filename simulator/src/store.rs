@@ -8,6 +8,9 @@
 //! since. Then it reads everything from the first frame on. So each frame is decoded at the first boot after it was written,
 //! and whenever something may have happened to it. The marks are read at each boot. The tests compare this with reading
 //! everything each time.
+//!
+//! A frame is one record with its number and checksum. Frames start at the offset `LOG`. The two sectors before it each hold a mark: the
+//! number of records that were fsynced, by which recovery tells a torn tail from lost data.
 use std::collections::VecDeque;
 
 use serde::de::DeserializeOwned;
@@ -108,12 +111,12 @@ impl Store {
             let mut draws = self.draws();
             let first = self.end / SECTOR;
             let end = (self.end + length).div_ceil(SECTOR);
-            let strays = first + draws.below((end - first) as u64) as usize;
+            let intended_sector = first + draws.below((end - first) as u64) as usize;
             // It overwrites any other sector of the log, or the free one behind it.
             let others = end.max(self.device.sectors()) - LOG / SECTOR;
             let victim = LOG / SECTOR + draws.below(others as u64) as usize;
-            let victim = victim + usize::from(victim >= strays);
-            self.device.write_misdirected(self.end, &self.cache[..length], strays, victim);
+            let victim = victim + usize::from(victim >= intended_sector);
+            self.device.write_misdirected(self.end, &self.cache[..length], intended_sector, victim);
         } else {
             self.device.write(self.end, &self.cache[..length]);
         }
@@ -154,7 +157,7 @@ impl Store {
     }
 
     /// Reads the records that the last boot has not decoded, or all of them if those may have changed, and cuts off what was
-    /// never durable. If `verified` is false, whatever looks like a record is believed. `folded` is how many records the
+    /// never durable. If `verified` is false, whatever looks like a record is believed. `known_records` is how many records the
     /// caller has from the last boot.
     ///
     /// # Errors
@@ -162,11 +165,11 @@ impl Store {
     pub(crate) fn recover<R: DeserializeOwned>(
         &mut self,
         verified: bool,
-        folded: u64,
+        known_records: u64,
     ) -> Result<Recovered<R>, Damage> {
         let from = match self.read {
             Some(Read { end, verified: was_verified })
-                if was_verified == verified && end.records == folded && self.device.is_untouched() =>
+                if was_verified == verified && end.records == known_records && self.device.is_untouched() =>
             {
                 end
             }

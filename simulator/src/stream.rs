@@ -19,6 +19,7 @@ pub(crate) struct Stream {
 
 /// The minimum number of steps between two hashed states. The interval grows with the state, so that hashing does not dominate a long run.
 const STATE_HASHED_EVERY: u64 = 1_024;
+/// Each 64-bit word of a hashed state delays the next one by this many steps.
 const STEPS_PER_WORD: u64 = 4;
 
 /// The variants of [`StepKind`] that contain no type of an algorithm.

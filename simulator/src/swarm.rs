@@ -1,5 +1,8 @@
 //! Swarm testing (Groce et al. 2012): the seed draws the configuration of a run. A fault, a size or a load may hide a bug, which
 //! then shows in the runs without it.
+//!
+//! `geometric(low, high, x)` maps a uniform x to a log-uniform value in that range. With priorities, messages are delivered in an order
+//! drawn as by PCT, instead of after random delays.
 use std::time::Duration;
 
 use crate::fault::geometric;
@@ -13,7 +16,8 @@ const TAIL: u64 = 1_010;
 
 /// Configurations that the seed draws.
 impl Config {
-    /// Draws which of these fault classes are enabled, and the intensity of each. The first eight are enabled more often.
+    /// Draws which of these fault classes are enabled, and the intensity of each. The basic classes, which `Fault` lists up to
+    /// `Clock`, are enabled more often.
     #[must_use]
     pub fn swarm(mut self, faults: &[Fault]) -> Config {
         for &fault in faults {
@@ -37,7 +41,7 @@ impl Config {
     #[must_use]
     pub fn swarm_of_all(self, faults: &[Fault]) -> Config {
         let mut config = self.swarm(faults);
-        let draws = |place| Draws::new(config.seed, Site::Swarm, place, 0);
+        let draws = |key| Draws::new(config.seed, Site::Swarm, key, 0);
         let mut size = draws(SIZE);
         let mut load = draws(LOAD);
         let mut order = draws(ORDER);

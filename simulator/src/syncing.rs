@@ -1,4 +1,8 @@
 //! Syncs of disks, the outputs that they release, and what a crash leaves.
+//!
+//! A node's outputs (messages and replies) wait until the records written before them are fsynced. A stalled node is paused or slow, and
+//! its events are held. `script` is present only if the run's random decisions are recorded or replayed for shrinking. It identifies each
+//! by node, incarnation and a counter.
 use synod_protocol::{NodeId, Place, Time};
 
 use crate::draw::{Key, Site, Span};
@@ -22,12 +26,12 @@ impl Engine<'_> {
         if let Some(script) = &mut self.script {
             let range =
                 if server.disk.is_slow { &self.config.disk.slow_sync } else { &self.config.disk.sync };
-            takes = script.sync([id.0.into(), server.life, server.disk.syncs], range, takes);
+            takes = script.sync([id.0.into(), server.incarnation, server.disk.syncs], range, takes);
         }
         let at = Time(self.now.0 + takes);
         server.disk.syncs += 1;
         server.disk.syncing = Some(server.disk.written);
-        self.queue.push(at, Event::Synced(id, server.life));
+        self.queue.push(at, Event::Synced(id, server.incarnation));
     }
 
     /// Completes an fsync that the node began in this incarnation.
@@ -37,7 +41,7 @@ impl Engine<'_> {
             return self.hold(id, Event::Synced(id, incarnation));
         }
         let server = &mut self.servers[node_index(id)];
-        if server.life != incarnation {
+        if server.incarnation != incarnation {
             return;
         }
         let Some(records) = server.disk.syncing.take() else { return };
@@ -68,13 +72,15 @@ impl Engine<'_> {
         let server = &mut self.servers[node_index(id)];
         let synced = server.disk.synced;
         let written = server.disk.written;
-        let bits = Key::new(self.config.seed, Site::Crash, id.0.into(), server.life).bits(1);
+        // Draw 1 of a crash decides how many records survive. Those that a full disk refused (`unwritten`) cannot.
+        let bits = Key::new(self.config.seed, Site::Crash, id.0.into(), server.incarnation).bits(1);
         let max = written - server.disk.unwritten;
         let mut records = Span::of(synced, max + 1).at(bits);
         if let Some(script) = &mut self.script {
-            records = synced + script.crash([id.0.into(), server.life, 1], records - synced, max - synced);
+            records =
+                synced + script.crash([id.0.into(), server.incarnation, 1], records - synced, max - synced);
         }
-        server.end_life(id, records, &mut self.queue, &mut self.cluster);
+        server.end_incarnation(id, records, &mut self.queue, &mut self.cluster);
         self.counts.crashes += 1;
         self.counts.records_lost += written - records;
         self.emit(Place::Node(id), Plain::Crashed { records });

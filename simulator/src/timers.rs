@@ -1,4 +1,6 @@
 //! The alarms of a node, one for each of its timers.
+//!
+//! An `Alarm` is a deadline with at most one event in the queue. Its `ring` handles that event, and returns whether the timer is due.
 use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash};
 
@@ -14,14 +16,14 @@ pub(crate) struct Timers<T> {
     /// In the order in which they were first armed.
     list: Vec<(T, Alarm)>,
     /// The index of each timer in the list, if there are more than a [`FEW`].
-    places: HashMap<T, usize, Digests>,
+    indices: HashMap<T, usize, Digests>,
     /// At this length, the list is cleaned up.
-    full: usize,
+    cleanup_length: usize,
 }
 
 pub(crate) const FEW: usize = 8;
 const MANY: usize = FEW + 1;
-const FULL: usize = 64;
+const MIN_CLEANUP_LENGTH: usize = 64;
 
 /// A fast hasher that is the same in each run.
 #[derive(Clone, Copy, Default)]
@@ -37,7 +39,7 @@ impl BuildHasher for Digests {
 
 impl<T> Default for Timers<T> {
     fn default() -> Self {
-        Timers { list: Vec::new(), places: HashMap::default(), full: FULL }
+        Timers { list: Vec::new(), indices: HashMap::default(), cleanup_length: MIN_CLEANUP_LENGTH }
     }
 }
 
@@ -49,17 +51,17 @@ impl<T: Copy + Eq + Hash> Timers<T> {
         if let Some(alarm) = self.alarm(timer) {
             return alarm.set(due, queue, event);
         }
-        if self.list.len() >= self.full {
-            self.forget();
+        if self.list.len() >= self.cleanup_length {
+            self.remove_unarmed();
         }
         let mut alarm = Alarm::OFF;
         alarm.set(due, queue, event);
         self.list.push((timer, alarm));
         match self.list.len() {
             0..=FEW => {}
-            MANY => self.know_all(),
+            MANY => self.rebuild_index(),
             count => {
-                self.places.insert(timer, count - 1);
+                self.indices.insert(timer, count - 1);
             }
         }
     }
@@ -69,7 +71,7 @@ impl<T: Copy + Eq + Hash> Timers<T> {
         if self.list.len() <= FEW {
             return self.list.iter_mut().find(|(known, _)| *known == timer).map(|(_, alarm)| alarm);
         }
-        let place = *self.places.get(&timer)?;
+        let place = *self.indices.get(&timer)?;
         self.list.get_mut(place).map(|(_, alarm)| alarm)
     }
 
@@ -79,7 +81,7 @@ impl<T: Copy + Eq + Hash> Timers<T> {
         let Some(alarm) = self.alarm(timer) else { return };
         alarm.cancel(queue);
         if self.list.len() > FEW {
-            self.places.remove(&timer);
+            self.indices.remove(&timer);
         }
     }
 
@@ -93,17 +95,17 @@ impl<T: Copy + Eq + Hash> Timers<T> {
 
     /// Removes the timers that are not armed and have no event.
     #[cold]
-    fn forget(&mut self) {
+    fn remove_unarmed(&mut self) {
         self.list.retain(|(_, alarm)| !alarm.is_off());
-        self.full = FULL.max(2 * self.list.len());
-        self.places.clear();
+        self.cleanup_length = MIN_CLEANUP_LENGTH.max(2 * self.list.len());
+        self.indices.clear();
         if self.list.len() > FEW {
-            self.know_all();
+            self.rebuild_index();
         }
     }
 
-    fn know_all(&mut self) {
-        self.places.extend(self.list.iter().enumerate().map(|(index, (timer, _))| (*timer, index)));
+    fn rebuild_index(&mut self) {
+        self.indices.extend(self.list.iter().enumerate().map(|(index, (timer, _))| (*timer, index)));
     }
 }
 
@@ -147,7 +149,7 @@ mod tests {
                 prop_assert_eq!(armed.len(), plain.len());
                 prop_assert_eq!(queue.iter().count(), plain.len());
                 prop_assert!(armed.iter().all(|timer| plain.contains_key(timer)));
-                prop_assert!(timers.list.len() <= FULL.max(4 * 50), "what is over is forgotten");
+                prop_assert!(timers.list.len() <= MIN_CLEANUP_LENGTH.max(4 * 50), "what is over is forgotten");
             }
         }
     }

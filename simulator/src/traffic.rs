@@ -2,8 +2,10 @@
 //! have one of these have a [`Traffic`].
 //!
 //! Priorities belong to links and not to messages, because the messages of a link then keep their order, as the
-//! steps of a thread do in the paper. A message is overtaken by those of other links, and that is where bugs of
+//! steps of a thread do in PCT (Burckhardt et al. 2010). A message is overtaken by those of other links, and that is where bugs of
 //! ordering between nodes are.
+//!
+//! A clog holds all messages on a node's links until it ends. A `script` records or replays each message's fate, for shrinking.
 use std::collections::VecDeque;
 
 use synod_protocol::{NodeId, Time};
@@ -142,7 +144,7 @@ impl Traffic {
         (cluster, message): (&dyn Cluster, Payload),
         delivery: Delivery,
     ) -> Delivery {
-        let Delivery::Carried { mut after, mut twin_after } = delivery else { return Delivery::Lost };
+        let Delivery::Carried { mut after, mut duplicate_after } = delivery else { return Delivery::Lost };
         let kind = cluster.kind(message);
         if self.filters.iter().any(|filter| filter.kind == kind && [from, to].contains(&filter.node)) {
             return Delivery::Lost;
@@ -157,9 +159,9 @@ impl Traffic {
             }
             link.free_at = Time(begins.0 + takes);
             after += waits;
-            twin_after = twin_after.map(|after| after + waits);
+            duplicate_after = duplicate_after.map(|after| after + waits);
         }
-        Delivery::Carried { after, twin_after }
+        Delivery::Carried { after, duplicate_after }
     }
 
     /// Returns how many messages wait for their turn by priority or for the end of a clog.
@@ -272,13 +274,13 @@ impl Engine<'_> {
             return traffic.held.push(Held { link, packet, delivery, event });
         }
         match (&mut traffic.pool, delivery) {
-            (Some(pool), Delivery::Carried { twin_after, .. }) => {
+            (Some(pool), Delivery::Carried { duplicate_after, .. }) => {
                 pool.add(link, event);
                 if pool.waiting == 1 {
                     self.queue.push(pool.next_slot(now), Event::Deliver);
                 }
-                if let Some(after) = twin_after {
-                    self.carry_twin(after, event);
+                if let Some(after) = duplicate_after {
+                    self.carry_duplicate(after, event);
                 }
             }
             _ => {

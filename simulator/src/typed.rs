@@ -1,4 +1,7 @@
 //! The generic part of a simulation. It stores the values behind the engine's handles, and calls the nodes.
+//!
+//! The engine is not generic, and drives this through the trait `Cluster`. A `Turn` says which node takes a step and when. The `Stream`
+//! numbers and hashes steps, and keeps the first violation. `Plain` is a step without values of the algorithm's types.
 use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::mem::ManuallyDrop;
@@ -50,9 +53,13 @@ pub(crate) struct Typed<N: Node, W, O> {
 /// Functions by which the caller describes its algorithm.
 #[derive(Clone)]
 pub(crate) struct Hooks<N: Node> {
+    /// Whether faults should prefer this node, such as a leader.
     pub(crate) favourite: fn(&N) -> bool,
+    /// Whether a node with a new disk has joined the cluster.
     pub(crate) is_whole: fn(&N) -> bool,
+    /// Describes the node's unfinished work, if it has any.
     pub(crate) unsettled: fn(&N) -> Option<String>,
+    /// The convergence check at the end of the run.
     pub(crate) disagreement: Option<Disagreement<N>>,
     pub(crate) takes_effect: fn(&N::Response) -> bool,
     pub(crate) ends_session: fn(&N::Response) -> bool,
@@ -64,7 +71,7 @@ pub(crate) struct Hooks<N: Node> {
 pub(crate) struct Observed<N, O> {
     /// `None`: the node is down.
     pub(crate) nodes: Vec<Option<N>>,
-    /// The places of the liars, as bits.
+    /// One bit for each Byzantine node.
     liars: u32,
     pub(crate) observer: O,
 }
@@ -407,14 +414,14 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
         self.calls[call].reached = reached;
     }
 
-    fn favourites(&self) -> Vec<NodeId> {
-        let mut favourites = Vec::new();
+    fn preferred_targets(&self) -> Vec<NodeId> {
+        let mut preferred_targets = Vec::new();
         for (id, node) in self.observed.nodes().iter() {
             if (self.hooks.favourite)(node) {
-                favourites.push(id);
+                preferred_targets.push(id);
             }
         }
-        favourites
+        preferred_targets
     }
 
     fn is_whole(&self, id: NodeId) -> bool {

@@ -1,4 +1,7 @@
 //! Chooses the tables to merge, and merges them. A flush is a merge whose only input is a memtable.
+//!
+//! In this LSM tree, a *run* is a sequence of tables with disjoint, ascending key ranges. A snapshot sees the versions whose sequence
+//! numbers are below its *end*. Monkey is the allocation of Bloom filter bits by Dayan, Athanassoulis and Idreos (2017).
 use std::{f64::consts::LN_2, ops::Range};
 
 use crate::{
@@ -51,7 +54,7 @@ impl Levels {
         let mut first_run = 0;
         for runs in self.runs.chunk_by(|one, other| one.level == other.level) {
             let level = runs[0].level;
-            let most_runs = match (options.compaction, level) {
+            let max_runs = match (options.compaction, level) {
                 (Compaction::Tiered, _) => options.size_ratio - 1,
                 (Compaction::Levelled, 0) => options.size_ratio.min(LEVEL_0_RUNS) - 1,
                 (Compaction::Levelled, _) => 1,
@@ -59,8 +62,8 @@ impl Levels {
             let is_levelled = options.compaction == Compaction::Levelled;
             let below =
                 self.runs.get(first_run + runs.len()).filter(|run| is_levelled && run.level == level + 1);
-            let mut parts = if runs.len() > most_runs {
-                whole(runs)
+            let mut parts = if runs.len() > max_runs {
+                all_tables(runs)
             } else if is_levelled && level > 0 && total_bytes(&runs[0].tables) > options.capacity(level) {
                 vec![cheapest_table(&runs[0], below)]
             } else {
@@ -91,7 +94,7 @@ impl Levels {
     pub(crate) fn full_job(&self) -> Option<Job> {
         Some(Job {
             first_run: 0,
-            parts: whole(&self.runs),
+            parts: all_tables(&self.runs),
             target: Target::NewRun(self.runs.last()?.level.max(1)),
         })
     }
@@ -203,7 +206,7 @@ impl Levels {
     }
 }
 
-fn whole(runs: &[Run]) -> Vec<Range<usize>> {
+fn all_tables(runs: &[Run]) -> Vec<Range<usize>> {
     runs.iter().map(|run| 0..run.tables.len()).collect()
 }
 

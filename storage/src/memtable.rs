@@ -21,6 +21,7 @@ pub(crate) struct Memtable {
     pub(crate) bytes: usize,
 }
 
+/// A sequence number, and a value or `None` for a tombstone.
 type Version = (u64, Option<Box<[u8]>>);
 
 /// Most keys have one version, which then needs no allocation.
@@ -31,6 +32,7 @@ struct Versions {
 }
 
 impl Versions {
+    /// Returns the newest version for the age 0, the one before it for 1, and so on.
     fn by_age(&self, age: usize) -> Option<&Version> {
         if age == 0 { Some(&self.newest) } else { self.older.iter().nth_back(age - 1) }
     }

@@ -44,6 +44,8 @@ pub fn validate<A: Conforms>(seeds: Range<u64>) {
         let (steps, events): (Vec<_>, Vec<_>) = run.actions.into_iter().unzip();
         has_actions |=
             events.iter().any(|event| !["Restart", "Crash", "Sync"].iter().any(|it| event["action"] == *it));
+        // `follow` validates the events against the spec, and `matched` is the index of the first one that it rejects. An event with the
+        // key `beyond` is outside what the spec covers.
         let rejected = match follow(&specs, spec, &run.constants, &events) {
             Ok(Followed::Rejected(rejected)) if events[rejected.matched]["beyond"].is_null() => rejected,
             // A run may leave the spec after a fault that the algorithm is not made for.

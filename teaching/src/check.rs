@@ -1,10 +1,13 @@
 //! Tests a lab by grading its reference solution, an empty solution, and its typical mistakes.
+//!
+//! A *part* is one graded check, and a solution *loses* it by failing. A `Desk` is the lab's build directory, in which solutions are
+//! built and graded. `Bodies` selects the version of the student's functions that is graded.
 use crate::{Bodies, Desk, DeskOptions, Format, Grade, Project, Result, Submission};
 
 /// The maximum number of steps in the feedback on a typical mistake.
 const MAX_STEPS: usize = 30;
 
-/// Checks a lab, and says whether it holds. `tell` gets a line for each check, followed by the grade if it fails or `shows_all` is set.
+/// Checks a lab, and says whether it holds. `print` gets a line for each check, followed by the grade if it fails or `shows_all` is set.
 ///
 /// # Errors
 /// The lab cannot be cut or built.
@@ -12,13 +15,13 @@ pub fn check(
     project: &Project,
     options: &DeskOptions,
     shows_all: bool,
-    tell: &mut dyn FnMut(&str) -> Result,
+    print: &mut dyn FnMut(&str) -> Result,
 ) -> Result<bool> {
     let desk = Desk::open(project, options)?;
     let lab = &project.lab;
     let mut holds = desk.warnings.is_empty();
     let mark = |holds| if holds { '✓' } else { '✗' };
-    tell(&format!(
+    print(&format!(
         "{} {}: it compiles without a warning\n{}",
         mark(holds),
         lab.name,
@@ -32,7 +35,7 @@ pub fn check(
         let steps = steps.map(|steps| format!(", explained in at most {steps} steps")).unwrap_or_default();
         let row =
             format!("{} {}: {claim} ({} of {}{steps})\n", mark(is_right), lab.name, grade.points, grade.of);
-        tell(&if shows_all || !is_right { row + &Format::Text.write(&[grade]) } else { row })
+        print(&if shows_all || !is_right { row + &Format::Text.write(&[grade]) } else { row })
     };
     expect("the reference gets all points", Bodies::Reference, &|grade| grade.points == grade.of)?;
     expect("`todo!` gets none, and the first part says what to write", Bodies::Todo, &|grade| {

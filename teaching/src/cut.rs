@@ -5,6 +5,9 @@
 //! given       impl<S: StateMachine> Server<S> { fn on_vote(&mut self, voter: NodeId) { yours::<fn(&mut Self, NodeId)>(3)(self, voter) } }
 //! student     pub fn on_vote(server: &mut Server<Store>, voter: NodeId) { todo!() }
 //! ```
+//!
+//! A `Write` is the function's entry in `lab.toml`. Its `task` becomes the student's doc comment, `fixed` hides parameters and gives them
+//! constant values, and `around` is given code that wraps the call. `types` maps type parameters to concrete types.
 use std::collections::BTreeMap;
 
 use crate::{
@@ -66,6 +69,7 @@ impl Cut {
         Ok(cut)
     }
 
+    /// Says why the function cannot be cut out, if it cannot.
     fn flaw(&self) -> Option<String> {
         let Function { parameters, output, .. } = &self.function;
         let has = |name: &String| parameters.iter().any(|it| it.name.as_ref() == Some(name));
@@ -106,7 +110,11 @@ impl Cut {
 
     /// Its entry in the table of pointers.
     pub(crate) fn pointer(&self) -> String {
-        format!("&(solution::{} as {})", self.write.name(), self.pointer_type(|text| self.outside(text)))
+        format!(
+            "&(solution::{} as {})",
+            self.write.name(),
+            self.pointer_type(|text| self.for_student_crate(text))
+        )
     }
 
     /// Returns the function as the student's file has it.
@@ -115,16 +123,18 @@ impl Cut {
         let body = match bodies {
             Bodies::Empty if self.function.output.is_none() => String::new(),
             Bodies::Todo | Bodies::Empty => as_body(&format!("todo!(\"write `{name}`\")"), ""),
-            Bodies::Reference => self.solved(&self.body)?,
-            Bodies::Mistaken(mistake) => self.solved(&self.body.replace(&mistake.replace, &mistake.by))?,
+            Bodies::Reference => self.solution_body(&self.body)?,
+            Bodies::Mistaken(mistake) => {
+                self.solution_body(&self.body.replace(&mistake.replace, &mistake.by))?
+            }
         };
         let parameter = |Parameter { name, is_mutable, ty }: &Parameter| {
             let mutable = if *is_mutable { "mut " } else { "" };
-            self.outside(&format!("{mutable}{}: {ty}", name.as_deref().unwrap_or_default()))
+            self.for_student_crate(&format!("{mutable}{}: {ty}", name.as_deref().unwrap_or_default()))
         };
         let parameters: Vec<String> = self.parameters().map(parameter).collect();
         let lifetimes = self.lifetimes().unwrap_or_default();
-        let arrow = self.outside(&self.arrow());
+        let arrow = self.for_student_crate(&self.arrow());
         let mut signature = format!("pub fn {name}{lifetimes}({}){arrow}", parameters.join(", "));
         if signature.len() + " {".len() > WIDTH {
             signature = format!("pub fn {name}{lifetimes}(\n    {},\n){arrow}", parameters.join(",\n    "));
@@ -137,20 +147,20 @@ impl Cut {
     /// Returns how many lines of code our solution has.
     pub(crate) fn lines(&self) -> Result<usize, String> {
         let is_code = |line: &&str| !line.trim().is_empty() && !line.trim().starts_with("//");
-        Ok(self.solved(&self.body)?.lines().filter(is_code).count())
+        Ok(self.solution_body(&self.body)?.lines().filter(is_code).count())
     }
 
     /// Makes a body of the reference fit for the student's file.
-    fn solved(&self, body: &str) -> Result<String, String> {
+    fn solution_body(&self, body: &str) -> Result<String, String> {
         // With `around`, the given code notes the events, and they must not be noted twice.
         let body = if self.write.around.is_some() { source::without_notes(body)? } else { body.to_owned() };
         let fixed = self.write.fixed.iter().map(|(name, value)| format!("\n    let {name} = {value};"));
         let body = body.replace(&format!("\n{}", self.function.indent), "\n");
-        Ok(self.outside(&(fixed.collect::<String>() + &body)))
+        Ok(self.for_student_crate(&(fixed.collect::<String>() + &body)))
     }
 
     /// Spells code of the reference as another crate must: without `self`, `Self`, `crate` and type parameters.
-    fn outside(&self, code: &str) -> String {
+    fn for_student_crate(&self, code: &str) -> String {
         // `S::Command` comes before `S` in this order.
         let concrete = |code: &str| {
             self.types

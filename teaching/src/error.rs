@@ -1,4 +1,6 @@
 //! An error in cutting or grading a lab. A problem with a submission is not an error: it is part of the grade.
+//!
+//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes.
 use std::{
     fs, io,
     path::{Path, PathBuf},
@@ -23,6 +25,7 @@ pub enum Error {
     #[error(
         "the lab {lab} cannot be built, so nothing was graded. Its first build downloads crates. The build says:\n{told}"
     )]
+    /// The lab does not build even without a submission. `told` is the output of the build.
     Build { lab: String, told: String },
 }
 

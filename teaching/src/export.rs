@@ -1,4 +1,8 @@
 //! `synod lab export`: a template repository with the projects of some labs, for a class to clone.
+//!
+//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes. The rest
+//! is the *given* code, which may contain another lab's solution. In an *open* lab the student writes a whole node, in Python, Go or
+//! Rust.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -70,12 +74,13 @@ pub(crate) fn export(checkout: &Checkout, args: &ExportArgs) -> Result<String> {
         ));
     }
     // Each lab that is cut from a crate gives away the others of that crate. This is checked first, because cutting takes time.
-    let gives = |lab: &Lab, other: &Lab| {
+    let reveals = |lab: &Lab, other: &Lab| {
         let is_given =
             |file: &str| lab.crates.iter().any(|folder| file.starts_with(&format!("{folder}/src/")));
         other.name != lab.name && other.writes.iter().any(|write| is_given(&write.file))
     };
-    let clashing = labs.iter().filter(|lab| labs.iter().any(|other| gives(lab, other) || gives(other, lab)));
+    let clashing =
+        labs.iter().filter(|lab| labs.iter().any(|other| reveals(lab, other) || reveals(other, lab)));
     refuse(&clashing.map(|lab| lab.name.as_str()).collect::<Vec<_>>())?;
     let mut projects = Vec::new();
     for lab in labs.iter().filter(|lab| !lab.is_open) {

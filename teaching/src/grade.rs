@@ -1,4 +1,6 @@
 //! The points of a submission, and feedback for each part that it lost. `--format json` prints these types.
+//!
+//! A *part* is one check, which earns all of its points or none. `of` is the maximum number of points.
 use serde::{Deserialize, Serialize};
 
 use crate::{Lab, Part, Result};
@@ -29,6 +31,7 @@ pub struct Scored {
     pub story: Option<Story>,
 }
 
+/// The feedback on a part that failed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Story {
     pub text: String,

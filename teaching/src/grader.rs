@@ -1,4 +1,6 @@
 //! Builds and checks submissions in a fresh project of the lab, in which only `src/solution.rs` changes.
+//!
+//! A `Desk` is such a project in a locked build directory. A *part* is one graded check, and a `Story` is the feedback on its failure.
 use std::{
     env,
     ffi::OsString,
@@ -51,7 +53,7 @@ impl DeskOptions {
 }
 
 /// The limits of the compiler. A solution takes it a few seconds.
-pub(crate) const OF_A_BUILD: Limits = Limits { seconds: 120, memory_mib: 4096 };
+pub(crate) const BUILD_LIMITS: Limits = Limits { seconds: 120, memory_mib: 4096 };
 
 /// Feedback and compiler messages are truncated to this many characters.
 const MAX_CHARACTERS: usize = 12_000;
@@ -136,15 +138,16 @@ impl<'a> Desk<'a> {
 
     /// Returns the program that checks this solution, or why there is none.
     fn program(&self, solution: &str) -> Result<std::result::Result<PathBuf, String>> {
-        let mut command = OF_A_BUILD.command(cargo());
+        let mut command = BUILD_LIMITS.command(cargo());
         command.arg("--offline");
         let Built { program, errors, ended, .. } = self.build(solution, command)?;
         Ok(program.ok_or_else(|| match errors.is_empty() {
-            true => format!("the compiler gave up: {}", OF_A_BUILD.why(&ended)),
+            true => format!("the compiler gave up: {}", BUILD_LIMITS.why(&ended)),
             false => self.shown(&format!("it does not compile:\n{}", errors[..errors.len().min(3)].concat())),
         }))
     }
 
+    /// Writes the solution into the project, and compiles the lab's test program with this Cargo command.
     pub(crate) fn build(&self, solution: &str, mut cargo: Command) -> Result<Built> {
         let path = self.folder().join(SOLUTION);
         fs::write(&path, solution).map_err(Error::at(&path))?;

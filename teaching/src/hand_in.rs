@@ -53,12 +53,12 @@ pub(crate) fn solution(hand_in: &Path, lab: &str) -> Result<(String, String), St
         let name = hand_in.file_name().unwrap_or_default().to_string_lossy();
         // A link among the hand-ins could name another student's solution.
         if hand_in.is_symlink() {
-            return Err(format!("{} is a link to a file outside of the submission", shown(&name)));
+            return Err(format!("{} is a link to a file outside of the submission", sanitize(&name)));
         }
         search.file(folder, &name);
     }
     search.keep_project_of(lab)?;
-    search.chosen()
+    search.choose_solution()
 }
 
 impl Search {
@@ -158,7 +158,7 @@ impl Search {
 
     /// Takes the files called `solution.rs`, or else those with `solution` in their names, or else all Rust files that a project does not
     /// come with. If they differ, the grader does not guess.
-    fn chosen(self) -> Result<(String, String), String> {
+    fn choose_solution(self) -> Result<(String, String), String> {
         if self.entries > MAX_ENTRIES {
             return Err(format!("it has more than {MAX_ENTRIES} files: hand in {SOLUTION} alone"));
         }
@@ -178,7 +178,7 @@ impl Search {
                     "several files could be the solution, and they differ: {paths}. Keep one"
                 ));
             }
-            return Ok((shown(&first.path), text.map_err(|why| shown(&why))?));
+            return Ok((sanitize(&first.path), text.map_err(|why| sanitize(&why))?));
         }
         let seen = listed(self.others.iter().chain(self.sources.iter().map(|it| &it.path)));
         Err(format!("there is no file {SOLUTION}{}{seen}", if seen.is_empty() { "" } else { "; found: " }))
@@ -204,7 +204,7 @@ fn is_zip(path: &str) -> bool {
 }
 
 fn listed<'a>(names: impl Iterator<Item = &'a String>) -> String {
-    let mut names: Vec<String> = names.take(6).map(|name| shown(name)).collect();
+    let mut names: Vec<String> = names.take(6).map(|name| sanitize(name)).collect();
     if let Some(sixth) = names.get_mut(5) {
         *sixth = "…".into();
     }
@@ -212,7 +212,7 @@ fn listed<'a>(names: impl Iterator<Item = &'a String>) -> String {
 }
 
 /// Shortens text that a student chose, and removes its control characters.
-fn shown(text: &str) -> String {
+fn sanitize(text: &str) -> String {
     text.chars().filter(|c| !c.is_control()).take(200).collect()
 }
 
@@ -228,7 +228,7 @@ fn decoded(path: &str, bytes: &[u8]) -> Result<String, String> {
     Ok(encoding::decoded(bytes).replace("\r\n", "\n"))
 }
 
-/// Reads at most `most + 1` bytes. A link that leaves the folder could name another student's solution.
+/// Reads at most `max + 1` bytes. A link that leaves the folder could name another student's solution.
 fn bytes(folder: &Path, path: &str, max: usize) -> Result<Vec<u8>, String> {
     let unreadable = |error: std::io::Error| format!("{path} cannot be read: {}", error.kind());
     let file = folder.join(path).canonicalize().map_err(|_| format!("there is no file {path}"))?;

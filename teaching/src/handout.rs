@@ -1,11 +1,13 @@
 //! The README of a student's project: the lab's handout, followed by what `lab.toml` and the reference say.
 use crate::{Lab, rules::REFUSED};
 
-/// `lines` is the length of our solution.
+/// Returns the README. `lines` is the length of the reference solution. `lab.writes` are the functions that the student writes, and
+/// `lab.parts` the graded checks.
 pub(crate) fn readme(lab: &Lab, handout: &str, lines: usize) -> String {
     let functions: Vec<String> = lab.writes.iter().map(|write| format!("`{}`", write.name())).collect();
     let mut parts = String::new();
     for part in &lab.parts {
+        // Every later part needs the first one, which the text says once for all.
         let needs: Vec<String> = part.needs.iter().skip(1).map(|name| format!("`{name}`")).collect();
         let needs = if needs.is_empty() { String::new() } else { format!(" (needs {})", needs.join(", ")) };
         parts += &format!("| `{}` | {} | {}{needs} |\n", part.name, part.points, part.holds);

@@ -1,4 +1,7 @@
 //! The format of `teaching/courses/NAME/lab.toml`. `teaching/courses/README.md` explains each key.
+//!
+//! A lab is a copy of an algorithm's code (the *reference*) without the bodies of the functions that the student writes. The rest is the
+//! *given* code, and the lab's *judge* checks the result.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
@@ -20,14 +23,19 @@ pub struct Lab {
     pub order: u32,
     /// An estimate of a student's time.
     pub takes: String,
+    /// The folders of the crates that the project gets a copy of.
     #[serde(default)]
     pub(crate) crates: Vec<String>,
+    /// Further crates that the student's code and the judge depend on.
     #[serde(default)]
     pub(crate) uses: Vec<String>,
+    /// Further `use` paths for the student's file.
     #[serde(default)]
     pub(crate) imports: Vec<String>,
+    /// Files from elsewhere that are copied into the judge, or into the solution of an open lab.
     #[serde(default)]
     pub(crate) borrows: Vec<String>,
+    /// The concrete type for each type parameter of the student's functions.
     #[serde(default)]
     pub(crate) types: BTreeMap<String, String>,
     #[serde(default, rename = "write")]
@@ -52,12 +60,17 @@ pub struct Lab {
 pub(crate) struct Write {
     pub(crate) file: String,
     pub(crate) function: String,
+    /// The type whose method it is, if its name alone is ambiguous.
     pub(crate) of: Option<String>,
     name: Option<String>,
+    /// The name that replaces `self` in the student's file.
     pub(crate) receiver: Option<String>,
+    /// The doc comment that the student gets.
     pub(crate) task: String,
+    /// Parameters that the student's function lacks, each with its value in the reference solution.
     #[serde(default)]
     pub(crate) fixed: BTreeMap<String, String>,
+    /// Given code around the call of the student's function, for which `YOURS` stands.
     pub(crate) around: Option<String>,
 }
 
@@ -159,8 +172,8 @@ impl Lab {
             );
         }
         let is_among = |parts: &[Part], name: &String| parts.iter().any(|part| part.name == *name);
-        for (place, Part { name, needs, points, .. }) in self.parts.iter().enumerate() {
-            let earlier = &self.parts[..place];
+        for (index, Part { name, needs, points, .. }) in self.parts.iter().enumerate() {
+            let earlier = &self.parts[..index];
             if !is_name(name, '_') || is_among(earlier, name) {
                 return Some(format!("the part {name:?} needs a unique name that is valid for a function"));
             }
@@ -178,7 +191,7 @@ impl Lab {
         }
         let mut names = self.writes.iter().map(Write::name).enumerate();
         let (_, twice) =
-            names.find(|(place, name)| self.writes[..*place].iter().any(|it| it.name() == *name))?;
+            names.find(|(index, name)| self.writes[..*index].iter().any(|it| it.name() == *name))?;
         Some(format!("two functions are called {twice}: give one of them another `name`"))
     }
 }

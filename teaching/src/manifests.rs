@@ -1,4 +1,7 @@
 //! The manifests of a student's project: that of each given crate, of the judge, and of the student's own.
+//!
+//! A *given* crate is a copy of an algorithm without the functions that the student writes. The *judge* is the crate that checks them,
+//! and the *library* is the rest of Synod that both need.
 use std::hash::Hasher;
 
 use fnv::FnvHasher;
@@ -38,7 +41,7 @@ impl Given {
         }
         let sources = format!("teaching/courses/{}/reference", lab.name);
         if checkout.root().join(&sources).is_dir() {
-            let dependencies = of_the_workspace(common(lab, &all).chain(["serde"]));
+            let dependencies = workspace_dependencies(common(lab, &all).chain(["serde"]));
             all.push(Given {
                 name: lab.name.clone(),
                 sources,
@@ -69,7 +72,7 @@ fn common<'a>(lab: &'a Lab, given: &'a [Given]) -> impl Iterator<Item = &'a str>
         .chain(["synod-protocol"])
 }
 
-const OF_THE_JUDGE: [&str; 7] = [
+const JUDGE_DEPENDENCIES: [&str; 7] = [
     "synod-teaching-judge",
     "synod-lab",
     "synod-simulator",
@@ -99,6 +102,7 @@ pub(crate) fn manifests(
 ) -> Result<(Files, Option<Library>)> {
     let workspace = Workspace::read(checkout.root())?;
     let mut needed = Vec::new();
+    // Formats the dependencies of a manifest, and collects those that the library must have. `up` leads from it to the project's root.
     let mut lines = |dependencies: &Table, up: &str| -> Result<String> {
         let library = format!("{up}{LIBRARY}/");
         let line = |(name, own): (&String, &Value)| {
@@ -128,7 +132,7 @@ pub(crate) fn manifests(
     let mut files = Files::new();
     for it in given {
         let mut dependencies = it.dependencies.clone();
-        dependencies.extend(of_the_workspace(["synod-teaching-pointer"]));
+        dependencies.extend(workspace_dependencies(["synod-teaching-pointer"]));
         // The judge turns `std` on anyway. With `alloc` beside it, this lab would not share its build of the library with the others.
         let features =
             dependencies.get_mut("serde_json").and_then(|it| it.get_mut("features")?.as_array_mut());
@@ -143,10 +147,11 @@ pub(crate) fn manifests(
             format!("{package}\n[dependencies]\n{dependencies}\n{lints}"),
         );
     }
-    let of_the_judge = lines(&of_the_workspace(common(lab, given).chain(OF_THE_JUDGE)), "../../")?;
+    let judge_dependencies =
+        lines(&workspace_dependencies(common(lab, given).chain(JUDGE_DEPENDENCIES)), "../../")?;
     files.insert(
         "given/judge/Cargo.toml".into(),
-        format!("{}\n[dependencies]\n{of_the_judge}", package("judge")),
+        format!("{}\n[dependencies]\n{judge_dependencies}", package("judge")),
     );
     let hot =
         HOT.map(String::from).into_iter().chain(given.iter().map(Given::package)).chain(["judge".into()]);
@@ -154,8 +159,8 @@ pub(crate) fn manifests(
         .replace("[package]\n", &package(&format!("my-{}", lab.name)))
         .replace("LAB", &lab.name)
         .replace("HOT\n", &hot.map(|name| format!("{name}.opt-level = 1\n")).collect::<String>())
-        .replace("DEPENDENCIES\n", &lines(&of_the_workspace(common(lab, given)), "")?)
-        .replace("HARNESS\n", &lines(&of_the_workspace(["synod-teaching-judge", "proc-macro2"]), "")?);
+        .replace("DEPENDENCIES\n", &lines(&workspace_dependencies(common(lab, given)), "")?)
+        .replace("HARNESS\n", &lines(&workspace_dependencies(["synod-teaching-judge", "proc-macro2"]), "")?);
     files.insert("Cargo.toml".into(), manifest);
     files.insert(format!("{}/Cargo.toml", hints::PROGRAM), package("cargo-lab"));
     files.insert(".cargo/config.toml".into(), include_str!("../template/config.toml").into());
@@ -191,7 +196,7 @@ fn table(checkout: &Checkout, lab: &Lab, path: &str) -> Result<Table> {
     checkout.read(path)?.parse().map_err(|error| lab.wrong(format!("{path}: {error}")))
 }
 
-fn of_the_workspace<'a>(names: impl IntoIterator<Item = &'a str>) -> Table {
+fn workspace_dependencies<'a>(names: impl IntoIterator<Item = &'a str>) -> Table {
     let inherited = || Value::Table(Table::from_iter([("workspace".to_owned(), Value::Boolean(true))]));
     names.into_iter().map(|name| (name.to_owned(), inherited())).collect()
 }

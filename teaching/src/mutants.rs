@@ -1,4 +1,7 @@
 //! Finds the small changes that could be made to a solution: operators, conditions, constants, dropped statements, and early replies.
+//!
+//! A solution's handlers put their effects into a parameter `out`: records for the disk, messages, replies, and events (`note`). A
+//! message waits for the records before it, so moving it ahead of them imitates a reply before the fsync.
 use std::{collections::BTreeMap, ops::Range};
 
 use syn::{
@@ -45,11 +48,11 @@ const SWAPS: [(&str, &str); 9] = [
 ];
 
 /// Methods whose call is easily left out.
-const FORGOTTEN: [&str; 9] =
+const OMITTABLE: [&str; 9] =
     ["min", "max", "next", "previous", "rev", "plus", "skip", "saturating_add", "saturating_sub"];
 
 /// Methods whose closure returns a condition.
-const ASKING: [&str; 13] = [
+const TAKES_PREDICATE: [&str; 13] = [
     "filter",
     "any",
     "all",
@@ -66,7 +69,7 @@ const ASKING: [&str; 13] = [
 ];
 
 /// Methods that return a condition, beside those that begin with `is_` or `has_`.
-const TELLING: [&str; 5] = ["any", "all", "contains", "contains_key", "reached"];
+const RETURNS_BOOL: [&str; 5] = ["any", "all", "contains", "contains_key", "reached"];
 
 /// The names of methods that send a message or an answer begin with one of these words.
 const OUTPUTS: [&str; 6] = ["send", "reply", "redirect", "acknowledge", "release", "ask_"];
@@ -191,17 +194,17 @@ impl Finder<'_> {
                 self.swap(whole, bytes(&call.method), if name == one { other } else { one });
             }
         }
-        if FORGOTTEN.contains(&name) {
+        if OMITTABLE.contains(&name) {
             let receiver = text[bytes(&call.receiver)].to_owned();
             self.add(bytes(whole), &format!("lacks .{name}"), Change::Replace(receiver));
         }
         if let ("min" | "max", Some(other)) = (name, call.args.first()) {
             self.add(bytes(whole), "is its argument", Change::Replace(text[bytes(other)].to_owned()));
         }
-        if let (true, Some(Expr::Closure(closure))) = (ASKING.contains(&name), call.args.last()) {
+        if let (true, Some(Expr::Closure(closure))) = (TAKES_PREDICATE.contains(&name), call.args.last()) {
             self.condition(&closure.body);
         }
-        if TELLING.contains(&name) || name.starts_with("is_") || name.starts_with("has_") {
+        if RETURNS_BOOL.contains(&name) || name.starts_with("is_") || name.starts_with("has_") {
             self.condition(whole);
         }
     }

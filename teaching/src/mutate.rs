@@ -2,6 +2,9 @@
 //!
 //! A mutant must lose a part without any seed, so that its grade does not depend on the secret. The only exceptions are those that the
 //! lab's `equivalent.toml` lists. They are correct solutions, and must keep all points.
+//!
+//! A *part* is one graded check, and a solution *loses* it by failing. A *script* is a check that uses no seeds. The *secret* is an
+//! instructor's text from which hidden seeds are derived. A `Desk` is the lab's build directory, in which solutions are built and graded.
 use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
@@ -33,7 +36,7 @@ struct Loss {
     why: String,
 }
 
-/// Checks all mutants of a lab, and says whether each was caught or is listed. `tell` gets the findings, and a line with the counts.
+/// Checks all mutants of a lab, and says whether each was caught or is listed. `print` gets the findings, and a line with the counts.
 ///
 /// # Errors
 /// The lab cannot be cut or built, or its `equivalent.toml` cannot be read.
@@ -41,19 +44,19 @@ pub fn mutate(
     project: &Project,
     options: &DeskOptions,
     how: Mutation,
-    tell: &mut dyn FnMut(&str) -> Result,
+    print: &mut dyn FnMut(&str) -> Result,
 ) -> Result<bool> {
     let lab = &project.lab.name;
     let mutants = mutants_of(project)?;
     let mut listed = listed(project)?;
     let desk = Desk::open(project, options)?;
-    let (program, left_out) = built(&desk, project, &mutants)?;
+    let (program, uncompilable) = built(&desk, project, &mutants)?;
     let seeds = if how.uses_seeds { options.first_seeds() } else { Vec::new() };
     let judge = |mutant| first_loss(&program, options, &seeds, mutant);
     if let Some(Loss { part, why, .. }) = judge(None)? {
-        return tell(&format!("✗ {lab}: the solution itself loses {part}: {why}\n")).map(|()| false);
+        return print(&format!("✗ {lab}: the solution itself loses {part}: {why}\n")).map(|()| false);
     }
-    let tried: Vec<usize> = (0..mutants.len()).filter(|number| !left_out.contains(number)).collect();
+    let tried: Vec<usize> = (0..mutants.len()).filter(|number| !uncompilable.contains(number)).collect();
     let mut caught = 0;
     let mut equivalent = 0;
     let mut open = 0;
@@ -72,19 +75,19 @@ pub fn mutate(
         };
         *count += 1;
         if how.shows_all || verdict.starts_with('✗') {
-            tell(&format!("[{function}] {change:?} {verdict}\n"))?;
+            print(&format!("[{function}] {change:?} {verdict}\n"))?;
         }
     }
     for (function, change) in &listed {
-        tell(&format!(
+        print(&format!(
             "[{function}] {change:?} ✗ is listed as equivalent, but this mutant no longer exists\n"
         ))?;
     }
     let holds = open == 0 && listed.is_empty();
     let counts = format!("{} mutants tried, {caught} caught, {equivalent} equivalent", tried.len());
     let skipped = if how.uses_seeds { "" } else { "; none was judged with seeds" };
-    let rest = format!("{} more do not compile{skipped}", left_out.len());
-    tell(&match holds {
+    let rest = format!("{} more do not compile{skipped}", uncompilable.len());
+    print(&match holds {
         true => format!("✓ {lab}: {counts}; {rest}\n"),
         false => {
             format!("✗ {lab}: {counts}, {open} open; {rest}. See teaching/courses/{lab}/equivalent.toml\n")
@@ -121,17 +124,17 @@ pub(crate) fn listed(project: &Project) -> Result<BTreeSet<Name>> {
 /// Builds one program with all mutants that compile. Returns it, and the numbers of the others.
 fn built(desk: &Desk<'_>, project: &Project, mutants: &[Mutant]) -> Result<(PathBuf, BTreeSet<usize>)> {
     let solution = project.solution(Bodies::Reference)?;
-    let mut left_out = BTreeSet::new();
+    let mut uncompilable = BTreeSet::new();
     loop {
-        let schema = Schema::of(&solution, mutants, &left_out);
+        let schema = Schema::of(&solution, mutants, &uncompilable);
         let built = desk.build(&schema.text, Command::new(cargo()))?;
         if let Some(program) = built.program {
-            return Ok((program, left_out));
+            return Ok((program, uncompilable));
         }
         // Each round leaves out at least one more mutant, or is the last.
-        let before = left_out.len();
-        left_out.extend(built.places.iter().filter_map(|places| schema.culprit(places)));
-        if left_out.len() == before {
+        let before = uncompilable.len();
+        uncompilable.extend(built.places.iter().filter_map(|places| schema.culprit(places)));
+        if uncompilable.len() == before {
             return Err(Error::Build { lab: project.lab.name.clone(), told: built.errors.concat() });
         }
     }

@@ -2,6 +2,9 @@
 //!
 //! The labs are folders of `teaching/open/`. Their judge is a crate there. An installed `synod` has it built in. With a checkout,
 //! it is built when it is first needed, so that it fits the labs of that checkout.
+//!
+//! A *part* is one graded check, and a solution *loses* it by failing. A `Story` is the feedback on that failure. `shown` sanitises text
+//! that a submission may have influenced.
 mod language;
 mod mutants;
 mod sources;
@@ -182,6 +185,7 @@ impl<'a> Grader<'a> {
         self.judge_with(&self.options.first_seeds(), program, part, failures)
     }
 
+    /// Runs the judge on one part, once for each of these first seeds. Returns the feedback on the first failure, or `None` if all pass.
     fn judge_with(
         &self,
         first_seeds: &[u64],

@@ -1,4 +1,8 @@
 //! A student's project: the given crates, the judge, and the file with the student's functions.
+//!
+//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes. The rest
+//! is the *given* code. The *judge* is the crate that checks the student's functions, with one function for each graded *part*. The
+//! *library* is the copy of Synod's other crates.
 use std::{collections::BTreeSet, fs, path::Path};
 
 use synod_teaching_sources::Library;

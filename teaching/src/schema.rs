@@ -28,12 +28,14 @@ impl Schema {
                 Change::Replace(code) => (format!("(if !{on} {{ "), format!(" }} else {{ {code} }})")),
                 Change::Drop => (format!("if !{on} {{ "), " }".to_owned()),
                 Change::NoMatch => (format!("!{on} && "), String::new()),
+                // This mutant moves the statement's outputs before the function's earlier effects. The template defines `send_first`.
                 Change::Early { body } => {
                     bodies.insert(*body);
                     let send = format!("if {on} {{ send_first(out, first_effect, own_effect) }}");
                     ("{ let own_effect = out.as_slice().len(); ".to_owned(), format!("; {send} }}"))
                 }
             };
+            // An insertion sorts by its byte, then by its depth if it opens a switch, then by its reversed depth if it closes one.
             let depth = (Reverse(at.len()), number);
             insertions.push(((at.start, Some(depth), None), Some(number), before));
             insertions.push(((at.end, None, Some(Reverse(depth))), Some(number), after));

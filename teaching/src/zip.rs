@@ -47,7 +47,7 @@ pub(crate) fn entries(archive: &[u8]) -> Result<Vec<Entry>, &'static str> {
 }
 
 impl Entry {
-    /// Reads the file, but at most `most + 1` bytes of it, whatever size the archive claims.
+    /// Reads the file, but at most `max + 1` bytes of it, whatever size the archive claims.
     pub(crate) fn read(&self, archive: &[u8], max: usize) -> Result<Vec<u8>, &'static str> {
         if self.is_encrypted {
             return Err("is encrypted");

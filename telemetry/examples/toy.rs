@@ -23,6 +23,7 @@ mod toy;
 fn main() -> Result<(), Box<dyn Error>> {
     let mut arguments = env::args().skip(1);
     let folder = PathBuf::from(arguments.next().ok_or("name a folder for the files")?);
+    // Seed 7, with 30 seconds of faults.
     let config = toy::faulty(7, 30);
     let header = Header::new("toy", config.seed, config.nodes, json!({ "loss": config.network.loss }));
     let steps = toy::run(config);
@@ -33,6 +34,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     steps.iter().try_for_each(|step| trace.step(step))?;
     trace.finish()?;
 
+    // `tell` converts the steps to spans, which the toy's `Teller` names and groups into traces.
     let spans = tell(&header, &steps, toy::Teller::default())?;
     otlp_json::write(file("trace.otlp.jsonl")?, &spans)?;
     jaeger_json::write(file("trace.jaeger.json")?, &spans)?;

@@ -1,4 +1,7 @@
 //! Span attributes, and the keys that this crate uses.
+//!
+//! A story is one activity of a run that gets a trace, such as a client's call or an election. A summary span stands for a whole exchange
+//! in it, such as a request with its retries and its reply.
 use std::{borrow::Cow, fmt};
 
 use serde::Serialize;

@@ -1,4 +1,7 @@
 //! Deterministic trace and span ids: the same seed gives the same ids. A live export gets its own.
+//!
+//! A story is one activity that gets a trace, such as a client's call or an election. A row is a span that summarises an exchange of
+//! messages in it. A live export sends spans to a collector instead of a file.
 #[cfg(feature = "grpc")]
 use std::fmt;
 use std::hash::Hasher;

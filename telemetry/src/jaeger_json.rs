@@ -48,6 +48,7 @@ fn write_trace(out: &mut impl Write, run: &Spans, trace: &Trace) -> io::Result<(
     let names = services.into_iter().map(|service| &*run.services[service]);
     let resources: Vec<_> =
         names.map(|service_name| (service_name, resource::resource(run, service_name))).collect();
+    // The first attribute of a resource is the service's name, which has a field of its own here.
     let processes: BTreeMap<&str, Process<'_>> = resources
         .iter()
         .map(|(service_name, resource)| {
@@ -193,7 +194,8 @@ impl<'a> Tag<'a> {
     }
 }
 
-/// Returns the epoch for traces of this kind.
+/// Returns the date at which a trace's times start. `is_story` means a summary trace, of a call or of an event of the cluster; the other
+/// traces hold single messages.
 fn epoch_of(trace: &Trace) -> Epoch {
     match (trace.is_story(), trace.is_call()) {
         (true, false) => Epoch::FILE.days_later(2),

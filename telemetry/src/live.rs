@@ -2,6 +2,8 @@
 //!
 //! An [`Exporter`] blocks on a tokio runtime of its own, so call it outside of async code. An export loses no span silently: it counts
 //! the spans that the collector rejects, and an error says how many spans arrived before it.
+//!
+//! A `Refusal` is a failed attempt; `is_silence` means that no response came, as when the connection broke.
 use std::time::{Duration, Instant, SystemTime};
 
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTracePartialSuccess;
@@ -65,7 +67,7 @@ pub enum ExportError {
     /// The endpoint has never answered. A retry may succeed once a collector listens there.
     #[error(
         "nothing accepts OTLP over {} at {endpoint}: {why}; is Jaeger up, and is this its {} by default)?",
-        way(.endpoint), port(.endpoint)
+        protocol_name(.endpoint), port(.endpoint)
     )]
     Unreachable { endpoint: String, why: String },
     /// A request timed out. A retry may succeed.
@@ -75,7 +77,7 @@ pub enum ExportError {
     )]
     NoAnswer { endpoint: String, waited: Duration, accepted: u64 },
     /// The collector or a proxy refused a request. `code` says whether a retry may succeed.
-    #[error("{endpoint} refused spans, after {accepted} accepted ones: {code:?}: {why}{}", elsewhere(.endpoint, *.code))]
+    #[error("{endpoint} refused spans, after {accepted} accepted ones: {code:?}: {why}{}", port_hint(.endpoint, *.code))]
     Refused { endpoint: String, code: Code, why: String, accepted: u64 },
     /// The collector accepted some spans and rejected others. Only [`Exporter::export`] returns this.
     #[error("{endpoint} accepted {accepted} spans and rejected {rejected}: {why}")]
@@ -86,16 +88,16 @@ pub enum ExportError {
 }
 
 /// Returns the protocol's name. An HTTP endpoint has a path, and a gRPC endpoint has none.
-fn way(endpoint: &str) -> &'static str {
+fn protocol_name(endpoint: &str) -> &'static str {
     if endpoint.trim_end_matches('/').matches('/').count() > 2 { "HTTP" } else { "gRPC" }
 }
 
 fn port(endpoint: &str) -> &'static str {
-    if way(endpoint) == "HTTP" { "HTTP port (4318" } else { "gRPC port (4317" }
+    if protocol_name(endpoint) == "HTTP" { "HTTP port (4318" } else { "gRPC port (4317" }
 }
 
 /// A server that does not implement the export is probably not a collector, so the message suggests the usual port.
-fn elsewhere(endpoint: &str, code: Code) -> String {
+fn port_hint(endpoint: &str, code: Code) -> String {
     match code {
         Code::Unimplemented => format!("; is this its {} by default)?", port(endpoint)),
         _ => String::new(),
@@ -256,8 +258,8 @@ impl Exporter {
         let patience = self.target.patience.answer;
         let mut waited = Duration::ZERO;
         for attempt in 1.. {
-            let patience_now = patience.min(self.left(began));
-            let refusal = match self.client.send(payload(), patience_now) {
+            let attempt_timeout = patience.min(self.time_left(began));
+            let refusal = match self.client.send(payload(), attempt_timeout) {
                 Some(Ok(answer)) => {
                     self.has_answered = true;
                     return Ok(answer);
@@ -270,7 +272,7 @@ impl Exporter {
                 }
             };
             self.has_answered |= !refusal.is_silence;
-            if let Some(wait) = self.wait(&refusal, attempt, waited, self.left(began)) {
+            if let Some(wait) = self.wait(&refusal, attempt, waited, self.time_left(began)) {
                 waited += wait;
                 continue;
             }
@@ -290,7 +292,7 @@ impl Exporter {
     }
 
     /// Returns how much time there is for a request that was first sent at this moment.
-    fn left(&self, began: Instant) -> Duration {
+    fn time_left(&self, began: Instant) -> Duration {
         let Target { patience, backoff, limit, .. } = &self.target;
         // Otherwise a collector that takes its time to refuse could be asked for minutes.
         let limit = limit.unwrap_or(patience.answer.saturating_add(backoff.in_all));
@@ -298,7 +300,13 @@ impl Exporter {
     }
 
     /// Sleeps before the next attempt, and returns the delay. Returns `None` if no attempt is left.
-    fn wait(&self, refusal: &Refusal, attempt: u32, waited: Duration, left: Duration) -> Option<Duration> {
+    fn wait(
+        &self,
+        refusal: &Refusal,
+        attempt: u32,
+        waited: Duration,
+        time_left: Duration,
+    ) -> Option<Duration> {
         let Target { patience, mut backoff, .. } = self.target;
         if refusal.is_silence && !self.has_answered {
             // Perhaps there is no collector at all.
@@ -307,7 +315,7 @@ impl Exporter {
         // A collector that has answered before will probably be reachable again.
         let is_retryable = refusal.is_retryable || refusal.is_silence && self.has_answered;
         let asked = refusal.retry_after;
-        let wait = backoff.wait(attempt, waited, asked).filter(|wait| is_retryable && *wait <= left)?;
+        let wait = backoff.wait(attempt, waited, asked).filter(|wait| is_retryable && *wait <= time_left)?;
         // The jitter must not undercut the delay that the collector asked for.
         let pause = jittered(wait).max(asked.unwrap_or_default());
         self.client.sleep(pause);

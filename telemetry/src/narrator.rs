@@ -1,4 +1,7 @@
 //! The [`Narrator`] trait, with which an algorithm groups its steps into traces and names their spans.
+//!
+//! A step is one input that a node handles, with its effects. A row is a span of a summary trace. A `Note` is an algorithm's description
+//! of an event, and a view is the summary of a node's state.
 use std::{
     borrow::Cow,
     fmt::{self, Write},

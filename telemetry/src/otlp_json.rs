@@ -122,6 +122,7 @@ impl<'a> OtlpSpan<'a> {
             span_id: Text(span.id),
             parent_span_id: span.parent.map(Text),
             name: &span.name,
+            // These are the numbers of OTLP's `SpanKind`. The status code 2 below means an error.
             kind: match span.kind {
                 Kind::Internal => 1,
                 Kind::Producer => 4,

@@ -1,6 +1,6 @@
 //! Summary traces ("stories"), whose spans ("rows") describe a run in the algorithm's terms and link to its messages.
 //!
-//! `tell` gives each message a span, in traces that show causality. An election is hard to read in those, so this module derives a second
+//! The span builder gives each message a span, in traces that show causality. An election is hard to read in those, so this module derives a second
 //! kind of trace from them: one for each leader change ([`leaders`]), each client call ([`calls`]), and each server that joins ([`tasks`]).
 //! Everything here is plain data and is compiled once, whatever the algorithm.
 use std::collections::{BTreeMap, HashMap, HashSet};
@@ -34,7 +34,8 @@ pub(crate) struct Notes {
     pub(crate) turns: Vec<Noted>,
     /// The tasks, in the order in which they began.
     pub(crate) tasks: Vec<NotedTask>,
-    /// The rounds of each call by its key, and those of elections under the empty key.
+    /// The voting rounds of each call by its key, and those of elections under the empty key. Each has its end time, its node and its
+    /// step.
     rounds: HashMap<String, Vec<(Time, NodeId, At, Round)>>,
     /// This node leads from its first boot, without an election.
     pub(crate) first_leader: Option<NodeId>,
@@ -192,11 +193,12 @@ pub(crate) fn add(
     let calls = calls::stories(&recorded, &changes);
     let tasks = tasks::stories(&recorded, algorithm);
     let stories: Vec<Row> = changes.into_iter().chain(calls).chain(tasks).collect();
-    let mut bound = Bound { ids, services: services.clone(), rows: stories.len(), traces: Vec::new() };
-    stories.into_iter().enumerate().for_each(|(nth, story)| bound.bind(nth, story));
-    bound.traces.append(traces);
-    *services = bound.services;
-    *traces = bound.traces;
+    let mut builder =
+        TraceBuilder { ids, services: services.clone(), rows: stories.len(), traces: Vec::new() };
+    stories.into_iter().enumerate().for_each(|(nth, story)| builder.add_trace(nth, story));
+    builder.traces.append(traces);
+    *services = builder.services;
+    *traces = builder.traces;
 }
 
 impl<'a> Recorded<'a> {
@@ -225,6 +227,7 @@ impl<'a> Recorded<'a> {
         Link { trace: self.traces[at.0].id, span: self.span(at).id }
     }
 
+    /// Returns the children of a span.
     fn below(&self, at: At) -> impl Iterator<Item = At> {
         self.children.get(&self.span(at).id).into_iter().flatten().copied()
     }
@@ -272,7 +275,7 @@ fn link(ids: Ids, nth: usize) -> Link {
 }
 
 /// Makes traces of rows.
-struct Bound {
+struct TraceBuilder {
     ids: Ids,
     services: Vec<String>,
     /// The number of rows that have an id so far.
@@ -280,8 +283,8 @@ struct Bound {
     traces: Vec<Trace>,
 }
 
-impl Bound {
-    fn bind(&mut self, nth: usize, mut story: Row) {
+impl TraceBuilder {
+    fn add_trace(&mut self, nth: usize, mut story: Row) {
         // A search matches single spans, and users search by the root's service, so the root needs the attribute too.
         if !story.attributes.iter().any(|attribute| attribute.key == key::LOST) && story.has_lost() {
             story.attributes.push(Attribute::new(key::LOST, true));

@@ -2,6 +2,9 @@
 //!
 //! Times count from the start of the run, and an [`Epoch`] turns them into dates on export. The same spans can thus go to files, whose
 //! bytes must not depend on the date, and to a live Jaeger, which hides spans older than its search window.
+//!
+//! A message trace has a span for each packet and step of one activity, such as a call or an election. A summary trace, or story, has one
+//! span for each request with its reply. Only summary spans carry the attribute `key::TIME`, which is how they are recognised.
 use std::{
     borrow::Cow,
     collections::{BTreeSet, HashMap},

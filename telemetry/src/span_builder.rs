@@ -1,7 +1,10 @@
 //! Turns the steps of a run into spans.
 //!
 //! A packet is one span, from when it is sent until it is delivered or dropped. The receiving step is its child, and lasts until its own
-//! outputs are sent. Handling takes no time, so a step's length is its wait for fsync (rule 1 of the contract).
+//! outputs are sent. Handling takes no time, so a step's length is its wait for fsync (outputs wait for earlier writes).
+//!
+//! A story is one activity with a trace of its own, such as a call or an election; the algorithm's `Narrator` assigns steps to stories.
+//! `Book` holds these traces, and `At` is the position of a span in it. `Home` says whose service a span belongs to.
 use std::{collections::BTreeMap, marker::PhantomData};
 
 use synod_protocol::{

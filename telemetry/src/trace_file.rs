@@ -21,14 +21,14 @@
 //! |---|---|---|
 //! | `booted` | `clock`, `records`, `effects`, `view` | node |
 //! | `handled` | `clock`, `packet` (`null` for a timer), `input`, `effects`, `view` | node |
-//! | `sent` | `packet`, `to`, `cause` (a step's number), `effect` (its place in that step's effects) | node |
+//! | `sent` | `packet`, `to`, `cause` (a step's number), `effect` (its index in that step's effects) | node |
 //! | `synced`, `crashed` | `records` | node |
 //! | `ended` | `why` | node |
 //! | `called` | `packet`, `caller`, `request` | client |
 //! | `returned` | `packet`, `caller`, `answer`: `{"Done":…}` or `{"Elsewhere":…}` | client |
 //! | `gave_up` | `caller` | client |
 //! | `dropped` | `packet`, `why`: `lost`, `partitioned` or `down` | network |
-//! | `duplicated` | `packet`, `twin` | network |
+//! | `duplicated` | `packet`, `twin` (the id of the copy) | network |
 //! | `fault` | `what`: `"cut n1 n3 \| n2 n4 n5"` | network |
 //!
 //! `input` is `{"Message":[from, …]}`, `{"Timer":…}` or `{"Request":[caller, …]}`; `effects` are `Send`, `Reply`, `Persist`, `SetTimer`,
@@ -60,7 +60,7 @@ pub struct Header {
     /// The algorithm's name, as service names use it: `raft`.
     pub algorithm: String,
     pub seed: u64,
-    /// The number of nodes, including twins. They are numbered from 1.
+    /// The number of nodes, including twins: the second copies of Byzantine nodes. They are numbered from 1.
     pub nodes: u32,
     /// The other settings that determine the run.
     pub config: Value,

@@ -1,7 +1,8 @@
 //! Which crate may depend on which.
 //!
-//! Algorithms and harnesses never depend on each other. They share `protocol`, and the lab crates put them together. That is why a
-//! model checker, a simulator and a real runtime can all run the same source of an algorithm.
+//! Algorithms and harnesses never depend on each other. They share `protocol`, and the lab crates put them together. That is why a model
+//! checker, a simulator and a real runtime can all run the same source of an algorithm. A harness is what drives nodes, and a family is a
+//! group of related algorithms with one lab crate.
 //!
 //! Crates are named here without `synod-`: `raft-lab` is the package `synod-raft-lab`, in the folder `raft/lab`.
 use serde::Deserialize;
@@ -237,6 +238,7 @@ const RESERVED: &[(&str, &[&str], &str)] = &[
     ("tla-checker", &["tla"], "two engines check the specs, and other crates see neither"),
 ];
 
+/// Creates a rule from the name of a crate, the crates of this repository and from elsewhere that it may use, and the reason.
 const fn rule(
     name: &'static str,
     ours: &'static [&'static str],

@@ -1,4 +1,9 @@
 //! The model checker's counterexamples work like any others. Raft violates nothing, so these tests use broken variants.
+//!
+//! `Doomed` has the false invariant that no server leads a third term, and `Forgetful` records a read of a value that was never written.
+//! A scope is a named configuration of the checker, and its opening is a scripted start that may single out a node. A `Subject` is a
+//! table of type-erased functions for one algorithm, and `holds` replays the text of a counterexample. The closure passed to `explore` is
+//! a progress callback that never stops the search.
 use synod_lab::{
     Subject,
     counterexample::replay::Until,
@@ -40,12 +45,12 @@ fn a_violated_invariant_and_what_clients_saw_are_found_also_with_symmetry() {
 #[test]
 #[ignore = "slow"]
 fn symmetry_leaves_one_of_each_and_the_verdict() {
-    for (scope, all, states) in [("boot", 15_597, 2_619), ("takeover", 6_991, 3_498)] {
+    for (scope, without_symmetry, with_symmetry) in [("boot", 15_597, 2_619), ("takeover", 6_991, 3_498)] {
         let options = options(Some(scope), Engine::Dfs { symmetry: true });
         let explored = explore::<Raft>(&options, &|_| true).expect("it can be checked");
         assert!(explored.found.is_none() && explored.is_exhausted, "{explored:?}");
-        assert_eq!(explored.counts.unique, states, "{scope}");
-        assert!(states < all && states * 6 >= all, "{scope}");
+        assert_eq!(explored.counts.unique, with_symmetry, "{scope}");
+        assert!(with_symmetry < without_symmetry && with_symmetry * 6 >= without_symmetry, "{scope}");
         assert!(explored.bounds.contains("interchangeable nodes (symmetry)"), "{}", explored.bounds);
     }
 }

@@ -1,4 +1,8 @@
 //! The comparison page is up to date, and agrees with the papers.
+//!
+//! The page compares the simulated performance of replication algorithms, the contestants, and a `Side` has the measurements of one. In
+//! CRAQ (Terrace and Freedman 2009), every server of a chain answers reads. A read is dirty if its object has an uncommitted write, so
+//! that the server must ask the tail.
 use std::{fs, path::Path, sync::LazyLock, time::Duration};
 
 use synod_cli::compare::{Figures, Page, Side, busy, contestants};
@@ -64,7 +68,7 @@ fn dirty_reads_take_longer_than_clean_ones() {
     );
 }
 
-/// The page says that a tail answers more calls than it could be sent one by one. This is why.
+/// Batching explains why the page shows a tail that answers more calls than it could receive in separate messages.
 #[test]
 #[ignore = "slow"]
 fn one_message_down_the_chain_brings_several_writes() {
@@ -77,6 +81,7 @@ fn one_message_down_the_chain_brings_several_writes() {
 #[ignore = "slow"]
 fn under_load_a_later_window_tells_the_same() {
     for one in contestants() {
+        // Five servers, with 20 % writes.
         let load = busy(5, 20);
         let later = load.window.end..load.window.end + Duration::from_millis(400);
         let later = (one.measure)(&Load { window: later, ..load }).calls_per_second();

@@ -1,5 +1,12 @@
 //! A sweep's violation becomes a counterexample that is printed, replayed, stepped through and shrunk again. Raft violates nothing, so
 //! these tests use broken variants.
+//!
+//! `Doomed` has the false invariant that no server leads a third term, and `Forgetful` records a read of a value that was never written.
+//! `Lazy` never starts an election, and `Punctual` has an invariant that fast clocks violate.
+//!
+//! A counterexample is a list of actions or, if it needs timing, a run's deviations from a fault-free one. `before` is its length before
+//! shrinking. A `Subject` is a table of type-erased functions for one algorithm. `holds` replays a file's text, and `walk` is the
+//! interactive stepper: `n` next, `b` back, `g 5` go to step 5, `1` show n1, `d` diagram, `q` quit.
 use std::{
     path::Path,
     sync::{LazyLock, atomic::AtomicBool},
@@ -40,13 +47,14 @@ fn plain(lines: &[String]) -> String {
     lines.iter().map(|line| anstream::adapter::strip_str(line).to_string() + "\n").collect()
 }
 
+/// Replays up to this row of the diagram, or to the end, and captures the state of the node with the number `state`.
 fn replay<A: Simulated>(found: &Counterexample, row: Option<usize>, state: u32) -> Replayed {
     let until = Until { row, state: Some(NodeId(state)) };
     (Subject::of::<A>().replay)(found, until).expect("it can be played")
 }
 
 /// Returns whether the replay ends in the original violation.
-fn is_as_told(found: &Counterexample, replayed: &Replayed) -> bool {
+fn has_same_violation(found: &Counterexample, replayed: &Replayed) -> bool {
     replayed.violation.as_ref().is_some_and(|violation| is_same(violation, &found.violation))
 }
 
@@ -99,7 +107,7 @@ fn a_counterexample_is_replayed_up_to_any_step() {
     let found = report.counterexample();
     let at = |row, state| replay::<Doomed>(found, row, state);
     let whole = at(None, 1);
-    assert!(is_as_told(found, &whole) && !whole.stopped && whole.skipped.is_none());
+    assert!(has_same_violation(found, &whole) && !whole.stopped && whole.skipped.is_none());
     // The state of a node at each step, forwards and backwards.
     let first = at(Some(1), 1);
     assert_eq!((first.rows.len(), first.stopped, first.violation), (1, true, None));
@@ -141,9 +149,9 @@ fn what_needs_timing_says_so_and_is_made_again_from_its_seed() {
     let violated = holds::<Lazy>(replay_file).expect_err("it is violated").to_string();
     assert_snapshot!(violated, @"Liveness violated: n1 n3 were up and connected, but only 0 of 1 operations succeeded in 20s: c1 got no response to get 0; 4 other calls are also unanswered");
     let whole = replay::<Lazy>(found, None, 1);
-    assert!(is_as_told(found, &whole));
+    assert!(has_same_violation(found, &whole));
     let last = replay::<Lazy>(found, Some(whole.rows.len()), 1);
-    assert!(is_as_told(found, &last) && !last.stopped);
+    assert!(has_same_violation(found, &last) && !last.stopped);
     let first = replay::<Lazy>(found, Some(1), 2);
     assert!(first.stopped && first.state.is_some_and(|state| state.contains("Follower")));
     stays_as_it_is::<Lazy>(&report);
@@ -181,7 +189,7 @@ fn what_needs_times_is_told_by_what_was_odd() {
         test.contains("//! the clock of n") && test.contains("#[test]\nfn punctual_right_clocks_seed_"),
         "{test}"
     );
-    assert!(is_as_told(found, &replay::<Punctual>(found, None, 1)));
+    assert!(has_same_violation(found, &replay::<Punctual>(found, None, 1)));
     stays_as_it_is::<Punctual>(&report);
 
     // Without its deviations the file counts as edited. Replayed anyway, it violates nothing.

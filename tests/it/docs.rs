@@ -1,4 +1,7 @@
 //! The repository's rules for its Markdown files, as tests.
+//!
+//! A rule returns what is wrong with one file. `holds` applies a rule to every file of the repository. `fails` and `passes` apply it to a
+//! made-up path and text.
 use std::{fs, path::Path, sync::LazyLock};
 
 use crate::{
@@ -8,17 +11,17 @@ use crate::{
 
 #[test]
 fn snippets_that_name_their_file_stand_in_it() {
-    holds(quotes_what_stands_there);
+    holds(snippets_match_their_files);
     let quote = |lines: &str| format!("So:\n\n```toml\n# raft/Cargo.toml\n{lines}\n```\n");
-    fails(quotes_what_stands_there, "docs/a.md", &quote("name = \"synod-raftt\""));
-    fails(quotes_what_stands_there, "docs/a.md", &quote("[lints]\n…\n[package]"));
-    fails(quotes_what_stands_there, "docs/a.md", "\n```rust\n// raft/src/nowhere.rs\nfn a() {}\n```\n");
-    passes(quotes_what_stands_there, "docs/a.md", &quote("[package]\n…\n[lints]"));
-    passes(quotes_what_stands_there, "docs/a.md", "\n```rust\n// A comment.\nfn a() {}\n```\n");
+    fails(snippets_match_their_files, "docs/a.md", &quote("name = \"synod-raftt\""));
+    fails(snippets_match_their_files, "docs/a.md", &quote("[lints]\n…\n[package]"));
+    fails(snippets_match_their_files, "docs/a.md", "\n```rust\n// raft/src/nowhere.rs\nfn a() {}\n```\n");
+    passes(snippets_match_their_files, "docs/a.md", &quote("[package]\n…\n[lints]"));
+    passes(snippets_match_their_files, "docs/a.md", "\n```rust\n// A comment.\nfn a() {}\n```\n");
 }
 
 /// A snippet whose first line is a comment with a path has lines of that file, in their order; `…` is what it leaves out.
-fn quotes_what_stands_there(file: &File) -> Option<String> {
+fn snippets_match_their_files(file: &File) -> Option<String> {
     if !file.path.ends_with(".md") {
         return None;
     }
@@ -74,16 +77,15 @@ fn links_lead_to_files_and_headings() {
 
 fn links_to_what_exists(file: &File) -> Option<String> {
     let page = file.path.ends_with(".md").then(|| Page::parse(&file.text))?;
-    let broken = page
-        .links
-        .iter()
-        .filter_map(|(line, link)| Some(format!("\n  line {line}: {link}: {}", follow(file, link).err()?)));
+    let broken = page.links.iter().filter_map(|(line, link)| {
+        Some(format!("\n  line {line}: {link}: {}", resolve_link(file, link).err()?))
+    });
     let undefined = page.undefined.iter().map(|name| format!("\n  [{name}] is not defined"));
     Some(broken.chain(undefined).collect::<String>()).filter(|all| !all.is_empty())
 }
 
 /// Returns the path that a link of this file leads to. Another site is not asked.
-fn follow(file: &File, link: &str) -> Result<String, &'static str> {
+fn resolve_link(file: &File, link: &str) -> Result<String, &'static str> {
     // The list has the true spelling, also where the file system ignores case.
     static PATHS: LazyLock<Vec<String>> = LazyLock::new(paths);
     let (target, anchor) = link.split_once('#').unwrap_or((link, ""));
@@ -127,7 +129,7 @@ fn pages_that_rust_sources_name_exist() {
         let named = words.filter(|_| is_checked).map(|word| word.trim_matches(['.', '/']));
         let top = File { path: "README.md".into(), text: String::new() };
         let mut pages = named.filter(|word| word.starts_with("docs/") && word.contains(".md"));
-        pages.find_map(|page| Some(format!("{page}: {}", follow(&top, page).err()?)))
+        pages.find_map(|page| Some(format!("{page}: {}", resolve_link(&top, page).err()?)))
     };
     holds(rule);
     fails(rule, "raft/src/lib.rs", "//! See `docs/nowhere.md`.");
@@ -139,7 +141,7 @@ fn pages_that_rust_sources_name_exist() {
 fn every_page_is_one_chapter_of_the_book() {
     let summary = File { path: "docs/SUMMARY.md".into(), text: read("docs/SUMMARY.md") };
     let links = Page::parse(&summary.text).links;
-    let chapters: Vec<_> = links.iter().filter_map(|(_, link)| follow(&summary, link).ok()).collect();
+    let chapters: Vec<_> = links.iter().filter_map(|(_, link)| resolve_link(&summary, link).ok()).collect();
     let is_exempt = |part: &str| ["handout.md", "SUMMARY.md", "template"].contains(&part);
     // The `tests` at the top is a crate, and any other holds test data.
     let is_page = |path: &String| path.ends_with(".md") && !path.contains("/tests/");

@@ -21,12 +21,14 @@ impl File {
 /// A rule says what is wrong with a file.
 type Rule = fn(&File) -> Option<String>;
 
+/// Asserts that every text file of the repository passes the rule.
 pub(crate) fn holds(rule: Rule) {
     let complaints =
         files().iter().filter_map(|file| Some(format!("{}: {}", file.path, rule(file)?))).collect::<Vec<_>>();
     assert!(complaints.is_empty(), "\n{}", complaints.join("\n"));
 }
 
+/// Asserts that the rule rejects a made-up file.
 pub(crate) fn fails(rule: Rule, path: &str, text: &str) {
     let file = File { path: path.into(), text: text.into() };
     assert!(rule(&file).is_some(), "the rule let this pass as {path}:\n{text}");
@@ -40,7 +42,7 @@ pub(crate) fn passes(rule: Rule, path: &str, text: &str) {
 /// Returns the paths of all files that are, or are about to be, part of the repository. In a source archive, which has no history, that is
 /// every file.
 pub(crate) fn paths() -> Vec<String> {
-    let paths = known_to_git(root()).unwrap_or_else(|| lying_around(root()));
+    let paths = known_to_git(root()).unwrap_or_else(|| files_on_disk(root()));
     // A file may be deleted and not committed yet.
     paths.into_iter().filter(|path| root().join(path).exists()).collect()
 }
@@ -73,7 +75,7 @@ fn known_to_git(root: &Path) -> Option<Vec<String>> {
     Some(paths.split('\0').filter(|path| !path.is_empty()).map(str::to_owned).collect())
 }
 
-fn lying_around(root: &Path) -> Vec<String> {
+fn files_on_disk(root: &Path) -> Vec<String> {
     const NOT_OURS: &[&str] = &["target", "synod-out", ".git"];
     let mut folders = vec![PathBuf::new()];
     let mut paths = Vec::new();
@@ -98,7 +100,7 @@ fn lying_around(root: &Path) -> Vec<String> {
 
 #[test]
 fn a_source_archive_is_looked_at_as_the_repository_is() {
-    let around = lying_around(root());
+    let around = files_on_disk(root());
     let missed = files().into_iter().map(|file| file.path).find(|path| !around.contains(path));
     assert_eq!(missed, None);
 }

@@ -1,4 +1,7 @@
 //! A state machine of one's own on `synod_raft::Server`, swept under all faults. `docs/raft.md` sends its readers here.
+//!
+//! `synod::sweep` simulates one run for each seed. `Watch` checks Raft's invariants, and `promise` checks the clients' history against a
+//! queue. After the faults, only the responses for which `takes_effect` holds count as progress.
 use std::{collections::VecDeque, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -68,7 +71,7 @@ impl Algorithm for JobQueue {
 }
 
 impl Simulated for JobQueue {
-    /// These include lost disks. A further one is taken only when all servers have joined.
+    /// These include wiped disks. The simulator wipes one only when `is_whole` says that all other servers have joined.
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
 
     fn is_whole(server: &Self::Node) -> bool {

@@ -1,4 +1,8 @@
 //! End-to-end tests of the program with broken algorithms, for the failure reports that Raft never triggers.
+//!
+//! Each is a variant of Raft. `doomed` has the false invariant that no server leads a third term, and `forgetful` records a read of a
+//! value that was never written. The workload of `leaky` depends on a global counter, and that of `restless` on the process id. Exit code
+//! 1 means a violation, and 2 invalid input. In JSON, `as_told` says that a replay ended in the recorded violation.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -61,16 +65,16 @@ fn the_runs_of_these_tests_are_those_of_the_program() {
 fn a_violation_ends_the_run_and_says_how_to_see_it_again() {
     let dir = folder("violated");
     let (text, _) = synod(&dir, "run doomed --seed 7", 1);
-    let red: Vec<&str> = text.lines().skip_while(|line| !line.contains('✗')).collect();
-    assert!(red.len() <= 15, "{text}");
-    let red = red.join("\n");
+    let failure_lines: Vec<&str> = text.lines().skip_while(|line| !line.contains('✗')).collect();
+    assert!(failure_lines.len() <= 15, "{text}");
+    let failure_lines = failure_lines.join("\n");
     for expected in [
         "✗ invariants       Two terms violated: n",
         "seed 7 violates a property",
         "synod-wrong shrink synod-out/doomed-seed-7/trace.jsonl",
         "synod-wrong run doomed --seed 7 --verbose",
     ] {
-        assert!(red.contains(expected), "{expected:?} is not in\n{red}");
+        assert!(failure_lines.contains(expected), "{expected:?} is not in\n{failure_lines}");
     }
     let document = json(&dir, "run doomed --seed 7 --files none", 1);
     assert_eq!((&document["verdict"], &document["files"]), (&json!("violated"), &json!([])));
@@ -140,31 +144,35 @@ fn a_counterexample_that_was_harmed_is_refused() {
     synod(&dir, "sweep doomed --seeds 0..40 --jobs 2 --out .", 1);
     let files = fs::read_dir(&dir).expect("a folder").map(|file| file.expect("it can be listed").path());
     let written = files.into_iter().find(|path| path.to_string_lossy().ends_with(".replay.jsonl"));
-    let story = fs::read_to_string(written.expect("it was written")).expect("text");
-    let lines: Vec<&str> = story.lines().collect();
+    let replay_text = fs::read_to_string(written.expect("it was written")).expect("text");
+    let lines: Vec<&str> = replay_text.lines().collect();
     let without_end = lines[..lines.len() - 1].join("\n");
     for (name, text, expected) in [
         (
             "version",
-            story.replace("synod.replay/2", "synod.replay/3"),
+            replay_text.replace("synod.replay/2", "synod.replay/3"),
             "the file has the format synod.replay/3, but this program reads synod.replay/2 and synod.replay/1",
         ),
-        ("algorithm", story.replacen("\"doomed\"", "\"raff\"", 1), "raff, which this program does not know"),
+        (
+            "algorithm",
+            replay_text.replacen("\"doomed\"", "\"raff\"", 1),
+            "raff, which this program does not know",
+        ),
         ("empty", String::new(), "line 1 is not the header"),
         ("prose", "once upon a time\n".to_owned(), "line 1 is not the header"),
-        ("seed", story.replacen("\"seed\":", "\"seed\":1", 1), "line 1 does not match its checksum"),
-        ("half-header", story[..lines[0].len() / 2].to_owned(), "the file ends after line 1"),
+        ("seed", replay_text.replacen("\"seed\":", "\"seed\":1", 1), "line 1 does not match its checksum"),
+        ("half-header", replay_text[..lines[0].len() / 2].to_owned(), "the file ends after line 1"),
         (
             "fewer-fields",
-            story.replacen("\"node_config\"", "\"node\"", 1),
+            replay_text.replacen("\"node_config\"", "\"node\"", 1),
             "another version of synod wrote it",
         ),
         ("no-end", without_end, "it was cut short"),
-        ("half-line", story[..story.len() * 2 / 3].to_owned(), "cut short"),
-        ("action", story.replacen("{\"fire\"", "{\"explode\"", 1), "line 2 is neither an action"),
-        ("edited", story.replacen("\"node\":1", "\"node\":2", 3), "pass --edited"),
+        ("half-line", replay_text[..replay_text.len() * 2 / 3].to_owned(), "cut short"),
+        ("action", replay_text.replacen("{\"fire\"", "{\"explode\"", 1), "line 2 is neither an action"),
+        ("edited", replay_text.replacen("\"node\":1", "\"node\":2", 3), "pass --edited"),
         ("fewer", [&lines[..2], &lines[3..]].concat().join("\n"), "pass --edited"),
-        ("after", format!("{story}{}\n", lines[1]), "follows the end marker"),
+        ("after", format!("{replay_text}{}\n", lines[1]), "follows the end marker"),
     ] {
         fs::write(dir.join(name), text).expect("a file");
         for verb in ["replay", "shrink"] {
@@ -178,10 +186,10 @@ fn a_counterexample_that_was_harmed_is_refused() {
     assert!(text.starts_with("  when this was written: "), "{text}");
     // A size that no cluster has is refused.
     let nodes =
-        story.split_once("\"nodes\":").and_then(|(_, rest)| rest.split_once(',')).expect("a header").0;
+        replay_text.split_once("\"nodes\":").and_then(|(_, rest)| rest.split_once(',')).expect("a header").0;
     let mut messages = Vec::new();
     for count in ["0", "4000000000", "9"] {
-        let text = story.replacen(&format!("\"nodes\":{nodes}"), &format!("\"nodes\":{count}"), 1);
+        let text = replay_text.replacen(&format!("\"nodes\":{nodes}"), &format!("\"nodes\":{count}"), 1);
         fs::write(dir.join("sized"), text).expect("a file");
         let (_, stderr) = synod(&dir, "replay sized --edited", 2);
         messages.push(stderr.to_owned());

@@ -2,6 +2,9 @@
 //!
 //! The handlers say which spec their code follows (`Spec: Raft!HandleAppendEntriesRequest`), the list of algorithms says which specs
 //! there are, and `tla/x/exceptions.toml` has the exceptions. So a new algorithm needs no edit here.
+//!
+//! A handler notes an event by calling `out.note(…)`, and an event may name the TLA+ action that it starts. The test scans the source
+//! text, and compares three sets: the spec's actions, those in `Spec:` lines, and those of events.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -123,6 +126,7 @@ impl Code {
         Code(files().into_iter().filter_map(source).collect())
     }
 
+    /// Pairs each spec with the smallest folder that contains all handlers which name it.
     fn links(&self, composed: &[String]) -> Vec<Link> {
         let composed: Vec<_> = composed.iter().map(|spec| with_extended(spec)).collect();
         let mut folders = BTreeMap::<BTreeSet<String>, String>::new();
@@ -231,8 +235,8 @@ fn in_each_folder_of_specs(name: &str) -> Vec<PathBuf> {
     folders.map(|it| it.expect("it can be listed").path().join(name)).filter(|file| file.is_file()).collect()
 }
 
-/// The definitions that `Next`, `ElectionNext` and so on are made of, as far as they say what becomes of variables:
-/// themselves, or by what they are made of.
+/// Returns the actions of a spec: the definitions that `Next`, `ElectionNext` and so on refer to, and that prime a variable or use
+/// `UNCHANGED`, directly or through other definitions.
 fn actions(spec: &str) -> BTreeSet<String> {
     let definitions = definitions(spec);
     let mut changing: BTreeSet<&str> = BTreeSet::new();

@@ -2,6 +2,9 @@
 //!
 //! A rule looks at one file at a time and says what is wrong with it. Each is tried on a bad file too:
 //! a rule that cannot complain would hold for any repository.
+//!
+//! `holds` applies a rule to every file of the repository. `fails` and `passes` apply it to a made-up path and text. A pure crate is one
+//! that must be `no_std`, such as an algorithm.
 use std::{
     fs,
     path::{Path, PathBuf},

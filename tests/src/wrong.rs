@@ -1,4 +1,8 @@
 //! Variants of Raft with something wrong in what surrounds it: its clients, its settings, or the properties that it is held to.
+//!
+//! Tests of failure reports need them, because the real Raft never fails. `request` generates the workload, `promise` is the consistency
+//! check of the clients' history, and `invariants` are checked after each step. `Explored` gives the model checker's configurations
+//! (scopes), each with an opening of scripted first steps.
 use std::{
     process,
     sync::atomic::{AtomicU64, Ordering},
@@ -77,7 +81,7 @@ like_raft!(
 like_raft!(
     /// A client's second call, if it reads, sees a value that was never written.
     Forgetful, "forgetful", config: Raft::config, request: Raft::request,
-    promise: Promise::objects(DataType::KeyValue, misheard), invariants: Raft::invariants()
+    promise: Promise::objects(DataType::KeyValue, corrupted_operation), invariants: Raft::invariants()
 );
 like_raft!(
     /// No server ever starts an election.
@@ -123,7 +127,7 @@ impl Observer<RaftNode> for RightClocks {
     }
 }
 
-fn misheard(call: &ClientCall<RaftNode>) -> Option<Operation> {
+fn corrupted_operation(call: &ClientCall<RaftNode>) -> Option<Operation> {
     let nonsense = Output::Value(Some(Value::Number(-1)));
     let returned = call.returned.as_ref().map(|(at, output)| match (&call.request, call.number) {
         (Command::Get { .. }, 2) => (*at, &nonsense),

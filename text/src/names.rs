@@ -1,4 +1,7 @@
 //! Stable character ids, for cursors and for undo among concurrent edits.
+//!
+//! A character's *name* is its unique id: a Lamport time and a replica. `order.spans` holds all characters in text order, including
+//! deleted ones, as runs. `Id` is a name with this copy's local number for the replica.
 use std::ops::Range;
 
 use crate::{ElementId, Text, TextError, span::Id};
@@ -45,6 +48,7 @@ impl Text {
         let placed = placed.ok_or(TextError::NoSuchElement(name))?;
         let index = self.order.index_of(placed);
         let here = self.order.place(index);
+        // If an insertion at this index would get the same parent and side, the history can store just the index.
         let follows = (here.parent, here.side) == (placed.parent, placed.side);
         self.insert_placed(self.agent, placed, index as usize, follows, text, len);
         Ok(index as usize)

@@ -9,6 +9,9 @@
 //! ```
 //!
 //! Nothing is ever taken out of the tree, since a deleted element keeps its place. So there is no rebalancing but splits.
+//!
+//! An *element* is a character. Its *name* is its id: a Lamport time and an *agent*, this copy's number for a replica. `Hangs` gives its
+//! parent in Fugue's ordering tree, which is separate from this B-tree.
 use std::collections::BTreeMap;
 
 use crate::{
@@ -83,7 +86,7 @@ struct Recent {
     leaf: u32,
     /// How many visible elements are before it.
     before: u32,
-    /// How many more visible elements the leaf has than the nodes above it know.
+    /// The change in this leaf's visible count that `flush_counts` has not yet applied to its ancestors.
     untold: i32,
 }
 
@@ -125,7 +128,7 @@ impl Spans {
     pub(crate) fn find_index(&mut self, index: u32) -> Position {
         let Recent { leaf, before, .. } = self.recent;
         if index < before || index - before >= self.leaves[leaf as usize].visible {
-            self.tell_nodes();
+            self.flush_counts();
             let (leaf, before) = self.descend(index);
             self.recent = Recent { leaf, before, untold: 0 };
         }
@@ -189,7 +192,7 @@ impl Spans {
 
     /// Returns how many visible elements are before this one, or before this gap.
     pub(crate) fn index_of(&mut self, at: Position) -> u32 {
-        self.come_to(at.leaf);
+        self.focus_leaf(at.leaf);
         self.recent.before + self.index_in_leaf(at)
     }
 
@@ -205,9 +208,9 @@ impl Spans {
     }
 
     /// Makes this the recent leaf.
-    fn come_to(&mut self, leaf: u32) {
+    fn focus_leaf(&mut self, leaf: u32) {
         if self.recent.leaf != leaf {
-            self.tell_nodes();
+            self.flush_counts();
             self.recent = Recent { leaf, before: self.visible_before(leaf), untold: 0 };
         }
     }
@@ -273,7 +276,7 @@ impl Spans {
 
     /// Inserts new elements into a gap. Returns the gap after them.
     pub(crate) fn insert(&mut self, gap: Position, new: Span) -> Position {
-        self.come_to(gap.leaf);
+        self.focus_leaf(gap.leaf);
         let agent = new.first.agent as usize;
         if self.latest.len() <= agent {
             self.latest.resize(agent + 1, Latest { time: 0, leaf: NONE });
@@ -315,7 +318,7 @@ impl Spans {
 
     /// Deletes `len` visible elements of one span, from this one on.
     pub(crate) fn delete(&mut self, at: Position, len: u32) {
-        self.come_to(at.leaf);
+        self.focus_leaf(at.leaf);
         let Position { leaf, span, offset } = self.make_room(at, false);
         delete_part(&mut self.leaves[leaf as usize].spans, span, offset, len);
         self.add_visible(leaf, -len.cast_signed());
@@ -325,12 +328,12 @@ impl Spans {
         let visible = &mut self.leaves[leaf as usize].visible;
         *visible = visible.wrapping_add_signed(change);
         // A split may have led to the leaf after the recent one.
-        self.come_to(leaf);
+        self.focus_leaf(leaf);
         self.recent.untold += change;
     }
 
     /// Adds what changed in the recent leaf to the nodes above it.
-    fn tell_nodes(&mut self) {
+    fn flush_counts(&mut self) {
         let change = std::mem::take(&mut self.recent.untold);
         if change == 0 {
             return;
@@ -377,7 +380,7 @@ impl Spans {
 
     /// Adds a leaf directly before (0) or after (1) another one, with spans that were taken from that.
     fn add_leaf(&mut self, neighbour: u32, side: usize, moved: Vec<Span>) -> u32 {
-        self.tell_nodes();
+        self.flush_counts();
         let new = self.leaves.len() as u32;
         let visible = moved.iter().map(Span::visible).sum::<u32>();
         for span in &moved {

@@ -1,4 +1,8 @@
 //! Checks a model with the built-in engine, and falls back to TLC if that gives no verdict.
+//!
+//! The built-in engine is this crate's own parser (`translate`) and `search`. It ends as `Unfinished` at a limit, at a mistake in the
+//! spec, or at a construct that it does not support. There is a third path, `unvetted`: the external crate `tla-checker` with its own
+//! parser, which is trusted only for specs whose results are known. Work is a deterministic count of evaluation steps.
 use std::time::Duration;
 
 use crate::{
@@ -16,16 +20,16 @@ const WORK_BEFORE_TLC: u64 = 30_000_000;
 /// Checks a model from a spec directory.
 pub(crate) fn of_spec_dir(specs: &SpecDir, model: &Model, options: &Options) -> Result<Report, TlaError> {
     let by_tlc = || Ok(Report::new(Engine::Tlc, tlc::run(specs, model)?));
-    let by_the_crate = || Ok(Report::new(Engine::TlaChecker, unvetted::run(specs, model)?));
+    let by_unvetted = || Ok(Report::new(Engine::TlaChecker, unvetted::run(specs, model)?));
     match options.engine {
         Some(Engine::Tlc) => return by_tlc(),
-        _ if specs.is_unvetted() => return by_the_crate(),
+        _ if specs.is_unvetted() => return by_unvetted(),
         _ => {}
     }
     match built_in(&specs.module(model), specs.checks_deadlock(model), options) {
         // TLC has confirmed the results of this crate's specs, also where the translation is too cautious for them.
-        Err(Unfinished::Fault(_)) if specs.is_built_in(&model.cfg) => by_the_crate(),
-        found => found.or_else(|why| hand_over(why, &model.cfg, options, by_tlc)),
+        Err(Unfinished::SpecError(_)) if specs.is_built_in(&model.cfg) => by_unvetted(),
+        found => found.or_else(|why| fall_back_to_tlc(why, &model.cfg, options, by_tlc)),
     }
 }
 
@@ -40,13 +44,13 @@ pub(crate) fn of_module(
         return by_tlc();
     }
     built_in(module, checks_deadlock, options)
-        .or_else(|why| hand_over(why, &module.cfg.display().to_string(), options, by_tlc))
+        .or_else(|why| fall_back_to_tlc(why, &module.cfg.display().to_string(), options, by_tlc))
 }
 
 fn built_in(module: &Module, checks_deadlock: bool, options: &Options) -> Result<Report, Unfinished> {
     let has_tlc = options.engine.is_none() && tlc::is_installed();
-    let progress = options.progress.map(|(after, tell)| {
-        (after, tell, module.cfg.file_name().unwrap_or_default().to_string_lossy().into())
+    let progress = options.progress.map(|(after, on_progress)| {
+        (after, on_progress, module.cfg.file_name().unwrap_or_default().to_string_lossy().into())
     });
     let work = if has_tlc { WORK_BEFORE_TLC } else { u64::MAX };
     let limits = Limits { memory: options.memory, work, time: Duration::MAX, progress };
@@ -66,7 +70,7 @@ pub(crate) fn warnings(model: &Translated) -> Vec<String> {
     model.warnings.iter().cloned().chain(is_cut.then(|| cut.into())).collect()
 }
 
-fn hand_over(
+fn fall_back_to_tlc(
     why: Unfinished,
     cfg: &str,
     options: &Options,
@@ -76,7 +80,7 @@ fn hand_over(
         None => None,
         Some(Ok(report)) => {
             let fault = match why {
-                Unfinished::Fault(fault) => fault,
+                Unfinished::SpecError(fault) => fault,
                 Unfinished::Limit(_, states, at) => {
                     at.refuse(format!("a model this large: it stopped after {states} states"))
                 }
@@ -87,7 +91,7 @@ fn hand_over(
         Some(Err(error)) => {
             return Err(match why {
                 // Both engines reject the module, and the built-in one may have a suggestion.
-                Unfinished::Fault(it) if it.is_mistake => {
+                Unfinished::SpecError(it) if it.is_mistake => {
                     it.at.mistake(format!("{}\n{error}", it.what)).error(None)
                 }
                 _ => error,
@@ -95,7 +99,7 @@ fn hand_over(
         }
     };
     Err(match why {
-        Unfinished::Fault(fault) => fault.error(no_tlc),
+        Unfinished::SpecError(fault) => fault.error(no_tlc),
         Unfinished::Limit(limit, distinct, _) => {
             TlaError::LimitReached { engine: Engine::TlaChecker, cfg: cfg.into(), limit, distinct }
         }

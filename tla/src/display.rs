@@ -1,4 +1,7 @@
 //! Formats expressions as TLA+, as far as guards and observed states need it.
+//!
+//! Trace validation uses this to quote the condition that failed. The expressions may come from this crate's translation, which inlines
+//! definitions, adds `$N` to bound names, and wraps checks around subexpressions. Those additions are hidden again.
 use tla_checker::{
     ast::{Expr, Value},
     checker::format_value,

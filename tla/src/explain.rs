@@ -115,6 +115,7 @@ impl Walk<'_> {
         failure
     }
 
+    /// Searches one alternative, and then restores the counters, so that all alternatives are scored from the same start.
     fn attempt(&mut self, expr: &Expr, env: &Env) -> Option<Failure> {
         let within = self.within.len();
         let passed = self.passed;
@@ -145,7 +146,7 @@ impl Walk<'_> {
         };
         let text = display(expr);
         let values = sides.map(|(a, sign, b)| format!("{a} {sign} {b}")).filter(|it| *it != text);
-        // A long value explains nothing, nor does the set of messages, from which most have been dropped.
+        // A long value explains nothing, nor does the set of messages, from which validation drops those that it no longer needs.
         let values = values.filter(|values| values.len() <= 120 && !text.ends_with(" msgs"));
         Some(self.failure(values.map_or(text.clone(), |values| format!("{text}, which is {values}"))))
     }

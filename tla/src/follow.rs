@@ -3,6 +3,9 @@
 //! A trace spec takes one event of the trace in each step. The states that fit the events so far are stepped event by event, and the
 //! trace is accepted if a state is left at its end. No state is kept or hashed. TLC comes to the same verdict by negated
 //! reachability: the invariant `TraceNotAccepted` is violated exactly if the trace is accepted.
+//!
+//! To follow a trace means to validate it. An event is a JSON object with an `action` and a `node`, and optionally the message `m` that
+//! it handles and the node's recorded state `post`. The pseudo-action `Receive` only checks that `m` was sent.
 use std::sync::{Mutex, PoisonError};
 
 use serde_json::{Value as Json, json};
@@ -57,7 +60,7 @@ pub fn follow(
     follow_telling(specs, spec, constants, events, &mut |_| ())
 }
 
-/// Works like [`follow`], and periodically calls `tell` with the number of events matched so far.
+/// Works like [`follow`], and periodically calls `on_progress` with the number of events matched so far.
 ///
 /// # Errors
 /// The same as for [`follow`].
@@ -66,13 +69,13 @@ pub fn follow_telling(
     spec: &str,
     constants: &[(&str, Json)],
     events: &[Json],
-    tell: &mut dyn FnMut(usize),
+    on_progress: &mut dyn FnMut(usize),
 ) -> Result<Followed, TlaError> {
     let mut stepper = Stepper::new(specs, spec, constants)?;
     let first = stepper.begin(events)?;
     let mut passed = |matched: usize, _: &[State]| {
-        if matched.is_multiple_of(TELL_EVERY) {
-            tell(matched);
+        if matched.is_multiple_of(PROGRESS_EVERY) {
+            on_progress(matched);
         }
     };
     Ok(match stepper.run(first, 0, &mut passed)? {
@@ -83,7 +86,7 @@ pub fn follow_telling(
     })
 }
 
-const TELL_EVERY: usize = 250;
+const PROGRESS_EVERY: usize = 250;
 
 /// A trace that the spec accepts. Corrupted copies of it are checked quickly, because validation starts where a copy first differs.
 /// Anything that the trace spec derives from the whole trace at the start must therefore be equal in both.
@@ -159,12 +162,12 @@ fn diagnose(
         let conjunct = stepper.failing_in_property(&property, &state);
         (format!("{action} is enabled, but then the property {property} is violated"), conjunct)
     } else {
-        let mut unseen = event.clone();
-        if let Some(fields) = unseen.as_object_mut() {
+        let mut without_post = event.clone();
+        if let Some(fields) = without_post.as_object_mut() {
             fields.remove("post");
         }
         let receive = json!({"action": "Receive", "node": event["node"], "m": event["m"]});
-        let next = stepper.try_instead(before, matched, &unseen)?;
+        let next = stepper.try_instead(before, matched, &without_post)?;
         let why = if next.is_some() {
             format!("{action} is enabled, but does not lead to the node's recorded state: {}", event["post"])
         } else if !event["m"].is_null() && stepper.try_instead(before, matched, &receive)?.is_none() {

@@ -7,9 +7,9 @@ use synod_tla::{Engine, Module, TlaError, Verdict};
 const RECORDED: &str = "vhhhhhhhvvhvhvvhhhhhvhvhvvvhhvvvhvhvhhvvhh-hvvvhvvhhvvhhvhhh\
     vhhhh-h-hhh-hvvvv--hhhv-vvhhhvhvvvh-vhvhvvvvvvhhvvhhvhvv-vhh";
 
-struct Dice(u64);
+struct Rng(u64);
 
-impl Dice {
+impl Rng {
     fn below(&mut self, bound: usize) -> usize {
         self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         ((self.0 ^ self.0 >> 29).wrapping_mul(0xbf58_476d_1ce4_e5b9) >> 40) as usize % bound
@@ -26,7 +26,7 @@ impl Dice {
         let second =
             self.pick(&["UNCHANGED #b", "UNCHANGED #b", "#b' = #a", "#b' = (#b + 1) % 2", "#b' = #a'"]);
         let first_variable = self.below(2);
-        named(
+        with_variables(
             &format!(r"{guard} /\ {first} /\ {second}"),
             [variables[first_variable], variables[1 - first_variable]],
         )
@@ -39,14 +39,14 @@ impl Dice {
         format!(
             "WITH {} <- {}, {} <- {}",
             inner[0],
-            named(first, outer),
+            with_variables(first, outer),
             inner[1],
-            named(second, [outer[1], outer[0]])
+            with_variables(second, [outer[1], outer[0]])
         )
     }
 }
 
-fn named(pattern: &str, [a, b]: [&str; 2]) -> String {
+fn with_variables(pattern: &str, [a, b]: [&str; 2]) -> String {
     pattern.replace("#a", a).replace("#b", b)
 }
 
@@ -56,14 +56,14 @@ fn module(name: &str, [a, b]: [&str; 2], body: &str) -> String {
 
 /// Returns the files of a model: `Root.tla` instantiates `Inner.tla`, directly or through `Middle.tla`.
 fn files(seed: u64) -> [(&'static str, String); 4] {
-    let dice = &mut Dice(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
+    let rng = &mut Rng(seed.wrapping_mul(0x9e37_79b9_7f4a_7c15));
     // Some inner modules reuse the root's names, to check that the engine keeps their variables apart.
     let root = ["x", "y"];
     let middle = ["m", "n"];
-    let inner = [["a", "b"], ["x", "y"], ["y", "x"]][dice.below(3)];
-    let fair = dice.pick(&["WF_", "SF_"]);
-    let subscript = dice.pick(&["<<#a, #b>>", "<<#a, #b>>", "#a"]);
-    let formula = dice.pick(&[
+    let inner = [["a", "b"], ["x", "y"], ["y", "x"]][rng.below(3)];
+    let fair = rng.pick(&["WF_", "SF_"]);
+    let subscript = rng.pick(&["<<#a, #b>>", "<<#a, #b>>", "#a"]);
+    let formula = rng.pick(&[
         "FAIR(One)",
         "FAIR(One)",
         r"FAIR(One) /\ FAIR(Two)",
@@ -77,37 +77,37 @@ fn files(seed: u64) -> [(&'static str, String); 4] {
         "<>[](~ENABLED <<Two>>_#b)",
         r"[](ENABLED (One /\ #a' > #a) \/ #b = 0)",
     ]);
-    let one = dice.action(inner);
-    let two = dice.action(inner);
+    let one = rng.action(inner);
+    let two = rng.action(inner);
     let body = format!("One == {one}\nTwo == {two}\nFair(A) == FAIR(A)\nFormula == {formula}");
     let inner_text =
-        module("Inner", inner, &named(&body.replace("FAIR", &format!("{fair}{subscript}")), inner));
-    let with = dice.substitution(inner, middle);
+        module("Inner", inner, &with_variables(&body.replace("FAIR", &format!("{fair}{subscript}")), inner));
+    let with = rng.substitution(inner, middle);
     let middle_text = module("Middle", middle, &format!("J == INSTANCE Inner {with}\nFormula == J!Formula"));
-    let with = dice.substitution(inner, root);
-    let (instance, used) = match dice.below(12) {
+    let with = rng.substitution(inner, root);
+    let (instance, used) = match rng.below(12) {
         0..4 => (format!("I == INSTANCE Inner {with}"), "I!Formula"),
         4..7 => (format!("INSTANCE Inner {with}"), "Formula"),
         7..10 => (
-            format!("I == INSTANCE Middle {}", dice.substitution(middle, root)),
-            dice.pick(&["I!Formula", "I!J!Formula"]),
+            format!("I == INSTANCE Middle {}", rng.substitution(middle, root)),
+            rng.pick(&["I!Formula", "I!J!Formula"]),
         ),
         10 => (format!("I(p) == INSTANCE Inner {with}"), "I(0)!Formula"),
         _ => (format!("I == INSTANCE Inner WITH {} <- y, {} <- x", inner[0], inner[1]), "WF_vars(I!One)"),
     };
-    let own = dice.pick(&[
+    let own = rng.pick(&[
         "TRUE",
         "WF_vars(Next)",
         r"WF_vars(Left) /\ WF_vars(Right)",
         r"SF_vars(Left) /\ SF_vars(Right)",
     ]);
     // Fairness from an instance may also be assumed.
-    let (assumed, property) = match formula.starts_with("FAIR") && dice.below(4) == 0 {
-        true => (used, dice.pick(&["[]<>(x # 0)", "<>(y # 0)", "<>[](x = y)"])),
+    let (assumed, property) = match formula.starts_with("FAIR") && rng.below(4) == 0 {
+        true => (used, rng.pick(&["[]<>(x # 0)", "<>(y # 0)", "<>[](x = y)"])),
         false => (own, used),
     };
-    let left = dice.action(root);
-    let right = dice.action(root);
+    let left = rng.action(root);
+    let right = rng.action(root);
     let body = format!(
         "vars == <<x, y>>\nLeft == {left}\nRight == {right}\nNext == Left \\/ Right\n{instance}\n\
          Spec == x = 0 /\\ y = 0 /\\ [][Next]_vars /\\ {assumed}\nProperty == {property}"

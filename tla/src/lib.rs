@@ -6,9 +6,9 @@
 //! ```
 //! use synod_tla::{Engine, SpecDir};
 //!
-//! let shelf = SpecDir::unpack()?;
-//! let model = shelf.model("atomic-commit/MCTwoPhase.small")?;
-//! let outcome = Engine::TlaChecker.run(&shelf, model)?;
+//! let specs = SpecDir::unpack()?;
+//! let model = specs.model("atomic-commit/MCTwoPhase.small")?;
+//! let outcome = Engine::TlaChecker.run(&specs, model)?;
 //! assert_eq!(outcome.distinct, 288); // the well-known count for Gray & Lamport's spec
 //! assert_eq!(model.compare(&outcome), Ok(()));
 //! # Ok::<(), synod_tla::TlaError>(())

@@ -1,5 +1,9 @@
 //! Runs the checks that the tests leave to TLC. `scripts/tlc` starts this program in the root of the checkout, and explains its options. It
 //! reads the specs from `tla/`, so an edited spec needs no new build.
+//!
+//! A check is a model with its expected result, a planted bug (`Edit`), the coverage of a folder's specs (`Reach`), or a module from a
+//! README or a test fixture. A model's `when` says who checks it: the tests (`Test`), this program by default (`Ci`), or `--longest`
+//! (`Asked`).
 use std::{
     env,
     path::Path,
@@ -16,6 +20,7 @@ use check::Check;
 mod check;
 mod generated;
 
+/// The exit codes for an unexpected result, a usage error, and a missing tool or file.
 const DIFFERS: u8 = 1;
 const USAGE: u8 = 2;
 const MISSING: u8 = 10;
@@ -27,7 +32,7 @@ const GENERATED: u64 = 20;
 const SMALL_STATES: u64 = 10_000;
 
 fn main() -> ExitCode {
-    ExitCode::from(run().unwrap_or_else(|error| complain("", &error)))
+    ExitCode::from(run().unwrap_or_else(|error| report_error("", &error)))
 }
 
 fn run() -> Result<u8, TlaError> {
@@ -59,7 +64,7 @@ fn run() -> Result<u8, TlaError> {
 }
 
 /// Prints the error, and returns its exit code.
-fn complain(about: &str, error: &TlaError) -> u8 {
+fn report_error(about: &str, error: &TlaError) -> u8 {
     eprintln!("error: {about}{error}");
     if matches!(error, TlaError::NoTlc { .. } | TlaError::Files { .. }) { MISSING } else { DIFFERS }
 }
@@ -107,7 +112,7 @@ fn select<'a>(
     Ok(checks)
 }
 
-/// Compares the model with the other small ones that hold and that the tests leave to TLC.
+/// Returns whether this model has the fewest states among the small `Ci` models of its module that must hold.
 fn is_smallest_of_its_module(model: &Model, all: &[Check<'_>]) -> bool {
     let models = all.iter().filter_map(|check| match check {
         Check::Model(other) if other.algorithm() == model.algorithm() => Some(other),
@@ -126,7 +131,7 @@ fn check_all(specs: &SpecDir, checks: &[Check<'_>]) -> u8 {
     let work = || {
         let mut worst = 0;
         while let Some(check) = checks.get(next.fetch_add(1, Ordering::Relaxed)) {
-            let code = make(specs, check);
+            let code = run_check(specs, check);
             worst = worst.max(code);
             if code == MISSING {
                 // Without TLC, no other check can be made either.
@@ -143,7 +148,7 @@ fn check_all(specs: &SpecDir, checks: &[Check<'_>]) -> u8 {
 }
 
 /// Runs one check, prints its result, and returns its exit code.
-fn make(specs: &SpecDir, check: &Check<'_>) -> u8 {
+fn run_check(specs: &SpecDir, check: &Check<'_>) -> u8 {
     let began = Instant::now();
     let name = check.name();
     match check.run(specs) {
@@ -155,7 +160,7 @@ fn make(specs: &SpecDir, check: &Check<'_>) -> u8 {
             println!("{name}: NOT AS EXPECTED: {difference}");
             DIFFERS
         }
-        Err(error) => complain(&format!("{name}: "), &error),
+        Err(error) => report_error(&format!("{name}: "), &error),
     }
 }
 

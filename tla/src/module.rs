@@ -48,10 +48,10 @@ impl Options {
         Options { memory: bytes, ..self }
     }
 
-    /// The built-in engine calls `tell` with a progress line after this time, and then at growing intervals of up to a minute.
+    /// The built-in engine calls `on_progress` with a progress line after this time, and then at growing intervals of up to a minute.
     #[must_use]
-    pub fn progress(self, after: Duration, tell: fn(&str)) -> Self {
-        Options { progress: Some((after, tell)), ..self }
+    pub fn progress(self, after: Duration, on_progress: fn(&str)) -> Self {
+        Options { progress: Some((after, on_progress)), ..self }
     }
 }
 
@@ -98,7 +98,7 @@ impl Module {
         let cfg = candidates
             .iter()
             .cloned()
-            .chain(candidates.iter().cloned().map(moved))
+            .chain(candidates.iter().cloned().map(resolve_cfg_path))
             .find(|path| path.is_file());
         Ok(Module {
             tla: tla.to_owned(),
@@ -175,7 +175,7 @@ impl Module {
                     .into();
             return Err(TlaError::BadModule { path: self.tla.clone(), why });
         }
-        report.judge(&cfg);
+        report.assign_verdicts(&cfg);
         if report.engine == Engine::Tlc
             && let Ok(model) = translate(&self.tla, &self.cfg, Purpose::Model)
         {
@@ -198,7 +198,7 @@ impl Module {
 pub(crate) const MODELS: &str = "models";
 
 /// Returns the path of a cfg in the subfolder [`MODELS`] if it is only there, and any other path as it is.
-pub(crate) fn moved(path: PathBuf) -> PathBuf {
+pub(crate) fn resolve_cfg_path(path: PathBuf) -> PathBuf {
     let below = path.with_file_name(MODELS).join(path.file_name().unwrap_or_default());
     if path.extension().is_some_and(|end| end == "cfg") && !path.exists() && below.is_file() {
         below

@@ -1,4 +1,7 @@
 //! Checks the mutants of a spec with its models. Only a violated property catches a mutant.
+//!
+//! A mutant is the spec with one small edit of a definition, and a model is a module with a cfg. Work is the search's deterministic count
+//! of evaluation steps.
 use std::{
     collections::BTreeMap,
     path::Path,
@@ -13,7 +16,7 @@ use crate::{
     Module, Mutant, Options, Report, SpecDir, TlaError, Verdict, cfg,
     module::folder_of,
     search::{Limits, Unfinished, search},
-    translate::{Fault, Parsed, Translated, with_a_deep_stack},
+    translate::{Parsed, SpecError, Translated, with_a_deep_stack},
 };
 
 /// A mutant may make a model infinite. So each model first gets this multiple of its usual work, before any gets the rest of the time.
@@ -43,6 +46,7 @@ pub struct Mutation {
     memory: usize,
 }
 
+/// A model, with its translation and result before any mutation.
 struct Original {
     module: Module,
     checks_deadlock: bool,
@@ -72,12 +76,13 @@ impl Original {
         mutant.constraints.clone_from(&original.constraints);
         mutant.action_constraints.clone_from(&original.action_constraints);
         mutant.assumptions.clear();
-        // An edit may remove the first use of a word, which must not change every `CHOOSE`.
+        // `CHOOSE` orders strings by their first occurrence (`ranks`). An edit that removes one must not change that order.
         mutant.ranks = original.ranks.clone();
         mutant
     }
 }
 
+/// Replaces the items for which `stays` is true with their unmutated versions.
 fn restore<T: Clone>(mutated: &mut Vec<T>, original: &[T], stays: impl Fn(&T) -> bool) {
     mutated.retain(|it| !stays(it));
     mutated.splice(..0, original.iter().filter(|it| stays(it)).cloned());
@@ -114,15 +119,15 @@ impl Mutation {
                 return Err(refuse("it names no INVARIANT or PROPERTY that could catch a mutant".into()));
             }
             let checks_deadlock = cfg::checks_deadlock(&text).unwrap_or(deadlocks);
-            let progress = options.progress.map(|(after, tell)| (after, tell, name));
+            let progress = options.progress.map(|(after, on_progress)| (after, on_progress, name));
             let limits = Limits { memory, work: u64::MAX, time: Duration::MAX, progress };
             let checked = with_a_deep_stack(&module.tla, || {
                 let translated = parsed.read(module).and_then(|()| parsed.translate(module))?;
                 search(&translated, checks_deadlock, limits).map(|report| (translated, report))
             });
             let (translated, report) = checked.map_err(|why| match why {
-                Unfinished::Fault(it) if it.is_mistake => it.error(None),
-                Unfinished::Fault(it) => {
+                Unfinished::SpecError(it) if it.is_mistake => it.error(None),
+                Unfinished::SpecError(it) => {
                     refuse(format!("only the built-in engine checks mutants. {}", it.refusal()))
                 }
                 Unfinished::Limit(limit, ..) => {
@@ -177,7 +182,7 @@ impl Mutation {
         fate.unwrap_or_else(|fault| Some(Fate::Error(fault.what)))
     }
 
-    fn fate(&self, mutant: &Mutant, time: Duration) -> Result<Option<Fate>, Fault> {
+    fn fate(&self, mutant: &Mutant, time: Duration) -> Result<Option<Fate>, SpecError> {
         let began = Instant::now();
         let parsed = self.parsed.with(mutant)?;
         let users = self.models.iter().filter(|it| it.translated.used.contains(&mutant.definition));
@@ -213,7 +218,7 @@ impl Mutation {
                 Err(Unfinished::Limit(it, ..)) => {
                     limit = limit.or(Some(format!("{name} reached the limit of {it}")))
                 }
-                Err(Unfinished::Fault(it)) => error = error.or(Some(format!("{name}: {}", it.what))),
+                Err(Unfinished::SpecError(it)) => error = error.or(Some(format!("{name}: {}", it.what))),
             }
         }
         let hint = match changes.iter().filter(|it| it.is_ne()).max() {

@@ -100,7 +100,7 @@ impl Report {
 
     /// Assigns a verdict to each property of the cfg, and warns if the check was vacuous. On entry, `verdicts` has only the properties that
     /// the engine left undecided.
-    pub(crate) fn judge(&mut self, cfg: &str) {
+    pub(crate) fn assign_verdicts(&mut self, cfg: &str) {
         let (violated, undecided) = match (&self.outcome.verdict, &self.all_violated) {
             (Verdict::Holds, _) if self.outcome.distinct == 0 => {
                 (Vec::new(), Some("the model has no state".into()))

@@ -2,6 +2,10 @@
 //!
 //! The checks run in TLC's order: first the invariants of a newly generated state, and then the action properties of the step to it. A
 //! state outside a `CONSTRAINT` is checked too, but has no successors.
+//!
+//! The model's formulas are compiled to closures (`Code`) that run on a `Machine`, which holds the values of the variables.
+//! `machine.load(false, ..)` sets the current state, and `load(true, ..)` the next. The `Store` interns values, so a state is a `Row` of
+//! their indices. A site is one occurrence of an action in `Next`. Work is a deterministic count of evaluation steps.
 use std::{sync::Arc, time::Duration};
 
 use tla_checker::{
@@ -13,10 +17,10 @@ use crate::{
     Engine, Moment, Outcome, Report, Verdict, Violation,
     module::Progress,
     report::not_checked,
-    translate::{Action, Fault, Place, Translated},
+    translate::{Action, Location, SpecError, Translated},
 };
 use compile::Compiler;
-use machine::{Code, Machine, Run, Stop};
+use machine::{Code, EvalResult, Machine, Stop};
 use relation::{Position, Relation};
 use store::{Edge, Row, Store};
 
@@ -47,14 +51,14 @@ pub(crate) struct Limits {
 
 /// Why the search has no verdict.
 pub(crate) enum Unfinished {
-    Fault(Fault),
+    SpecError(SpecError),
     /// The resource that ran out, the number of states by then, and the place of the specification.
-    Limit(&'static str, u64, Place),
+    Limit(&'static str, u64, Location),
 }
 
-impl From<Fault> for Unfinished {
-    fn from(fault: Fault) -> Self {
-        Unfinished::Fault(fault)
+impl From<SpecError> for Unfinished {
+    fn from(fault: SpecError) -> Self {
+        Unfinished::SpecError(fault)
     }
 }
 
@@ -122,7 +126,7 @@ pub(crate) fn search(
 
 impl Search {
     /// Returns the name of the first false assumption. After an error, `at` is the place of its assumption.
-    fn assume<'a>(&mut self, model: &'a Translated, at: &mut &'a Place) -> Run<Option<String>> {
+    fn assume<'a>(&mut self, model: &'a Translated, at: &mut &'a Location) -> EvalResult<Option<String>> {
         for (place, assumption) in &model.assumptions {
             *at = place;
             let test = self.compiler.test(assumption);
@@ -174,7 +178,7 @@ impl Search {
     }
 
     /// Returns the name of the first safety property that is violated.
-    fn explore(&mut self, model: &Translated, checks_deadlock: bool) -> Run<Option<String>> {
+    fn explore(&mut self, model: &Translated, checks_deadlock: bool) -> EvalResult<Option<String>> {
         let Some(formulas) = self.compile(model) else { return Ok(None) };
         let keeps_edges = !model.spec.liveness_properties.is_empty();
         loop {
@@ -220,7 +224,7 @@ impl Search {
     }
 
     /// For liveness, TLC puts a state and its successors into a hash table, where any two may collide and be compared.
-    fn compare_successors(&mut self, edges: &[Edge]) -> Run<()> {
+    fn compare_successors(&mut self, edges: &[Edge]) -> EvalResult<()> {
         let states =
             edges.iter().map(|(to, _)| *to).chain(self.current).map(|state| &self.store.states[state].0);
         (0..self.machine.variables).try_for_each(|variable| {
@@ -236,7 +240,7 @@ impl Search {
     }
 
     /// Returns the successors of the current state, or the initial states if there is none.
-    fn generate(&mut self, relation: &Relation) -> Run<Vec<(Row, Option<u32>)>> {
+    fn generate(&mut self, relation: &Relation) -> EvalResult<Vec<(Row, Option<u32>)>> {
         let Search { machine, store, actions, compiler, .. } = self;
         let from = self.current.map(|current| store.states[current].0.clone());
         machine.forget_next();
@@ -275,7 +279,7 @@ impl Search {
         formulas: &Formulas,
         row: Row,
         action: Option<u32>,
-    ) -> Run<Result<Option<usize>, Arc<str>>> {
+    ) -> EvalResult<Result<Option<usize>, Arc<str>>> {
         let mut number = self.store.find(&row);
         let mut violated = None;
         let mut outside = None;
@@ -305,14 +309,14 @@ impl Search {
         Ok(violated.map_or(Ok(number.filter(|_| is_allowed)), Err))
     }
 
-    fn step_breaks(&mut self, checks: &Checks, to: &[u32]) -> Run<Option<Arc<str>>> {
+    fn step_breaks(&mut self, checks: &Checks, to: &[u32]) -> EvalResult<Option<Arc<str>>> {
         let Some(current) = self.current.filter(|_| !checks.is_empty()) else { return Ok(None) };
         self.machine.load(false, self.store.values(&self.store.states[current].0));
         self.machine.load(true, self.store.values(to));
         self.first_false(checks)
     }
 
-    fn first_false(&mut self, checks: &Checks) -> Run<Option<Arc<str>>> {
+    fn first_false(&mut self, checks: &Checks) -> EvalResult<Option<Arc<str>>> {
         for (name, test) in checks {
             let holds = test(&mut self.machine).inspect_err(|_| self.within.clone_from(name))?;
             if !holds {
@@ -322,14 +326,14 @@ impl Search {
         Ok(None)
     }
 
-    fn take_memory(&mut self, bytes: usize) -> Run<()> {
+    fn take_memory(&mut self, bytes: usize) -> EvalResult<()> {
         self.store.bytes += bytes;
         self.machine.taken = self.store.bytes;
         self.machine.fits(self.store.bytes)
     }
 
     /// Checks liveness when all states are known and safe.
-    fn finished(&mut self, model: &Translated) -> Run<Report> {
+    fn finished(&mut self, model: &Translated) -> EvalResult<Report> {
         let mut violated = Vec::new();
         let mut open = Vec::new();
         let result = if self.edges.is_empty() { Ok(()) } else { self.liveness(&model.spec, &mut violated) };
@@ -397,7 +401,7 @@ impl Search {
     }
 
     /// An evaluation error gives no verdict, since TLC may be able to evaluate the expression.
-    fn unfinished(&self, stop: Stop, model: &Translated, at: &Place) -> Unfinished {
+    fn unfinished(&self, stop: Stop, model: &Translated, at: &Location) -> Unfinished {
         let action = actions::of_step(&self.machine.actions, &self.compiler.sites, &self.actions);
         let (name, at) = match (&self.within, action.map(|number| &self.actions[number])) {
             (Some(name), _) => (Some(name.to_string()), model.places.get(name).unwrap_or(at)),
@@ -405,7 +409,7 @@ impl Search {
             (None, None) => (None, at),
         };
         let within = name.map_or(String::new(), |name| format!("in {name}, "));
-        Unfinished::Fault(match stop {
+        Unfinished::SpecError(match stop {
             Stop::Limit(limit) => {
                 return Unfinished::Limit(limit, self.store.states.len() as u64, model.at.clone());
             }

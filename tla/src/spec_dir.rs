@@ -10,7 +10,7 @@ use tempfile::TempDir;
 
 use crate::{
     Expected, Model, Module, Options, Report, TlaError, When, cfg, checker,
-    module::{MODELS, moved},
+    module::{MODELS, resolve_cfg_path},
 };
 
 /// The specs that this program was built with: the path of each file below the crate's folder, and its text.
@@ -121,7 +121,7 @@ impl SpecDir {
     /// # Errors
     /// It cannot be read.
     pub fn read(&self, name: &str) -> Result<String, TlaError> {
-        let path = moved(self.folder.join(name));
+        let path = resolve_cfg_path(self.folder.join(name));
         fs::read_to_string(&path).map_err(|source| TlaError::Files { path, source })
     }
 
@@ -143,7 +143,7 @@ impl SpecDir {
     /// # Errors
     /// It cannot be written.
     pub fn write(&self, name: &str, text: &str) -> Result<PathBuf, TlaError> {
-        let path = moved(self.folder.join(name));
+        let path = resolve_cfg_path(self.folder.join(name));
         let written = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| fs::write(&path, text));
         written.map_err(|source| TlaError::Files { path: path.clone(), source })?;
         Ok(path)
@@ -183,7 +183,7 @@ impl SpecDir {
     /// Returns the files of a model.
     pub fn module(&self, model: &Model) -> Module {
         let tla = self.folder.join(model.algorithm()).join(format!("{}.tla", model.module()));
-        Module { tla, cfg: moved(self.folder.join(format!("{}.cfg", model.cfg))) }
+        Module { tla, cfg: resolve_cfg_path(self.folder.join(format!("{}.cfg", model.cfg))) }
     }
 
     /// Checks a model as [`Module::check_with`] does, but looks for deadlocks only if its cfg has `CHECK_DEADLOCK TRUE`.

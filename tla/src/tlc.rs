@@ -20,14 +20,14 @@ mod property;
 const JAR: &str = "TLA2TOOLS_JAR";
 
 pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
-    run_and_listen(specs, model).map(|(outcome, _)| outcome)
+    run_with_output(specs, model).map(|(outcome, _)| outcome)
 }
 
 /// Returns the outcome, and all that TLC printed.
 ///
 /// TLC is retried once if it rejects the spec, because it has failed spuriously to read a module, without naming a location in it. A real
 /// mistake fails the second time, too.
-pub(crate) fn run_and_listen(specs: &SpecDir, model: &Model) -> Result<(Outcome, String), TlaError> {
+pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Outcome, String), TlaError> {
     let attempt =
         || once(&specs.module(model), specs.checks_deadlock(model), model.name().starts_with("large"));
     let bad = |why| TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why };

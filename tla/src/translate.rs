@@ -3,15 +3,18 @@
 //! That crate's own reader silently differs from TLC: in precedence, in the scope of names, in `Nat`, and in what it skips. This reader
 //! accepts a list of constructs, and refuses everything else with its place. Where the evaluator is more lenient than TLC, the translation
 //! adds a guard that ends the check. So the engine finds TLC's verdict or none.
+//!
+//! `mistake` makes an error that TLC reports too, and `refuse` one for a construct that this engine leaves to TLC. A kind is an inferred
+//! type.
 use std::{collections::BTreeMap, fs, path::Path, sync::Arc, thread};
 
 use tla_checker::ast::{Expr, Spec};
 
-use syntax::{Module, Parser, What};
+use syntax::{Module, Parser, UnitKind};
 
 mod fault;
 pub use fault::Refusal;
-pub(crate) use fault::{Fault, Place, did_you_mean};
+pub(crate) use fault::{Location, SpecError, did_you_mean};
 mod tokens;
 pub(crate) use tokens::{Lexeme, imports, lexemes};
 mod syntax;
@@ -62,7 +65,7 @@ impl Purpose<'_> {
 
 pub(crate) struct Translated {
     pub(crate) spec: Spec,
-    pub(crate) assumptions: Vec<(Place, Expr)>,
+    pub(crate) assumptions: Vec<(Location, Expr)>,
     pub(crate) constraints: Vec<(Arc<str>, Expr)>,
     pub(crate) action_constraints: Vec<(Arc<str>, Expr)>,
     /// Notes on what the translation ignored.
@@ -75,16 +78,17 @@ pub(crate) struct Translated {
     /// The invariants and properties that use an action of the specification, as `ENABLED Send` does.
     pub(crate) about_actions: Vec<Arc<str>>,
     /// The places of the definitions that the cfg names.
-    pub(crate) places: BTreeMap<Arc<str>, Place>,
+    pub(crate) places: BTreeMap<Arc<str>, Location>,
+    /// TLC's order of strings and model values, which decides a `CHOOSE`.
     pub(crate) ranks: Ranks,
     /// Whether values of different kinds may meet, so that the search must check each comparison.
     pub(crate) mixes_kinds: bool,
     /// The place of the SPECIFICATION or INIT.
-    pub(crate) at: Place,
+    pub(crate) at: Location,
 }
 
 impl Translated {
-    fn empty(vars: Vec<Arc<str>>, at: &Place) -> Translated {
+    fn empty(vars: Vec<Arc<str>>, at: &Location) -> Translated {
         let spec = Spec {
             vars,
             constants: Vec::new(),
@@ -123,7 +127,7 @@ impl Translated {
 }
 
 /// Translates a module, with the modules beside it that it extends or instantiates.
-pub(crate) fn translate(module: &Path, cfg: &Path, purpose: Purpose<'_>) -> Result<Translated, Fault> {
+pub(crate) fn translate(module: &Path, cfg: &Path, purpose: Purpose<'_>) -> Result<Translated, SpecError> {
     with_a_deep_stack(module, || {
         let mut modules = BTreeMap::new();
         let root = read_module(module, read(module)?, &mut modules, &mut Vec::new())?;
@@ -133,7 +137,7 @@ pub(crate) fn translate(module: &Path, cfg: &Path, purpose: Purpose<'_>) -> Resu
 }
 
 /// Runs recursive work on a thread of its own. A panic in it gives no verdict, and so leaves the module to TLC.
-pub(crate) fn with_a_deep_stack<T: Send, E: Send + From<Fault>>(
+pub(crate) fn with_a_deep_stack<T: Send, E: Send + From<SpecError>>(
     module: &Path,
     work: impl FnOnce() -> Result<T, E> + Send,
 ) -> Result<T, E> {
@@ -143,11 +147,11 @@ pub(crate) fn with_a_deep_stack<T: Send, E: Send + From<Fault>>(
     done.unwrap_or_else(|| Err(head_of(module).refuse("this module: the engine failed on it").into()))
 }
 
-pub(crate) fn head_of(file: &Path) -> Place {
-    Place { file: file.display().to_string().into(), line: 1 }
+pub(crate) fn head_of(file: &Path) -> Location {
+    Location { file: file.display().to_string().into(), line: 1 }
 }
 
-fn read(path: &Path) -> Result<(Arc<str>, String), Fault> {
+fn read(path: &Path) -> Result<(Arc<str>, String), SpecError> {
     let at = head_of(path);
     let bytes = fs::read(path).map_err(|error| at.refuse(format!("a file that cannot be read ({error})")))?;
     if matches!(bytes[..], [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [0, ..] | [_, 0, ..]) {
@@ -162,7 +166,7 @@ fn read_module(
     (file, text): (Arc<str>, String),
     modules: &mut Modules,
     within: &mut Vec<String>,
-) -> Result<String, Fault> {
+) -> Result<String, SpecError> {
     let module = Parser::new(&file, &tokens::of_module(&file, &text)?).module()?;
     let name = module.name.clone();
     if path.file_stem().is_none_or(|stem| *stem != *name) {
@@ -173,7 +177,9 @@ fn read_module(
     }
     within.push(name.clone());
     for unit in &module.units {
-        let (What::Extends(other) | What::Instance { module: other, .. }) = &unit.what else { continue };
+        let (UnitKind::Extends(other) | UnitKind::Instance { module: other, .. }) = &unit.what else {
+            continue;
+        };
         let beside = path.with_file_name(format!("{other}.tla"));
         match (scope::is_standard(other), beside.is_file()) {
             _ if within.contains(other) => {

@@ -18,6 +18,7 @@ use crate::{
 #[derive(Debug)]
 pub(crate) struct Step {
     pub(crate) name: &'static str,
+    /// The question that the step answers, for the list and the progress output.
     pub(crate) asks: &'static str,
     run: fn() -> Result<()>,
 }
@@ -199,7 +200,8 @@ fn alone() -> Result<()> {
     run_checked(&mut cargo("clippy --locked --package synod-cli --no-default-features -- -D warnings"))?;
     let quick = quick_program_with("raft");
     run_checked(&mut cargo(&format!("clippy --locked {quick} -- -D warnings")))?;
-    // The tests run the whole program, so only this sees how a smaller one refuses. `determinism` uses the same build.
+    // The tests run the whole program, so only this sees how a smaller one refuses. `determinism` uses the same build. Exit code 10 means
+    // that something is missing, and 2 is a usage error.
     for (subcommand, arguments, code) in [("spec", "2pc", 10), ("cluster", "raft --for 1s", 2)] {
         let mut synod =
             cargo(&format!("run --quiet --locked --profile quick {quick} -- {subcommand} {arguments}"));

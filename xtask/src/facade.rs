@@ -64,6 +64,7 @@ fn types_without_a_page(page: &str) -> Vec<String> {
         let text: String = text.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
         let is_type = |word: &&str| {
             let is_camel_case = word.starts_with(char::is_uppercase) && word.contains(char::is_lowercase);
+            // `@` stands for the word. These patterns match associated types, which need no path.
             let is_associated =
                 ["@ =", "@: ", "::@", ":: @"].iter().any(|it| text.contains(&it.replace('@', word)));
             // `Strategy` is proptest's, whose documentation rustdoc cannot link to.

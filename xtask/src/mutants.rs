@@ -1,4 +1,7 @@
 //! `cargo x mutants` plants each bug of `*/mutants/*.toml` in a copy of the source, and asks the bug's detectors to catch it.
+//!
+//! A detector is a sweep of simulated seeds, a model check, or a named test. A mutant's detectors are tried in order until one catches
+//! it. `Bench` owns the copy, and builds and runs them.
 use std::{io::Write, path::Path};
 
 use anyhow::{Result, ensure};

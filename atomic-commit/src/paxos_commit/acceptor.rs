@@ -3,6 +3,10 @@
 //! An acceptor that forgot a transaction looks the same as one that never heard of it. To remember which transactions
 //! it never heard of would take memory that grows with all that the network loses. So an acceptor asks the leader
 //! before it takes part in an old transaction (`PaxosCommit::on_phase_1a`).
+//!
+//! A transaction is *over* when every participant has its decision on disk. It is *outdated* here if this acceptor has no state for it,
+//! and has dropped a call of the same client with the same or a higher number. The durable counter `taken_up` counts the outdated
+//! transactions that the acceptor has joined nevertheless. Sections refer to Gray & Lamport (2006).
 use alloc::collections::BTreeMap;
 
 use synod_protocol::{Effects, NodeId};

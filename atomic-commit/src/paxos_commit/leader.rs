@@ -1,5 +1,9 @@
 //! The leader of a transaction. Any node can lead, and several can at once. A leader collects the accepted votes. It needs no records of
 //! its own, because its state as an acceptor shows which ballots it has begun.
+//!
+//! Each participant's vote is one instance of Paxos (Gray & Lamport 2006). In ballot 0 the participants propose their own votes, and a
+//! later ballot first runs phase 1. A transaction is *over* when all participants have the decision, and *outdated* at an acceptor that
+//! may have dropped its state. A *rival* is a different transaction under the same client and call number.
 use alloc::{
     collections::{BTreeMap, BTreeSet, btree_map::Entry},
     sync::Arc,
@@ -35,10 +39,8 @@ enum Phase {
     One(BTreeMap<NodeId, BTreeMap<NodeId, (Ballot, Vote)>>),
     /// The leader waits until votes are chosen. Maps each participant to its vote in this ballot and the acceptors of that vote.
     Two(BTreeMap<NodeId, (Vote, BTreeSet<NodeId>)>),
-    Decided {
-        votes: Votes,
-        unacknowledged: BTreeSet<NodeId>,
-    },
+    /// The leader waits for acknowledgements. `votes` has the chosen votes of a commit, and is empty for an abort.
+    Decided { votes: Votes, unacknowledged: BTreeSet<NodeId> },
 }
 
 impl Leading {
@@ -192,6 +194,7 @@ impl PaxosCommit {
         }
     }
 
+    /// Resends the decision to those participants that lack no earlier one. For the others it is held back until they acknowledge one.
     pub(crate) fn send_again(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         let PaxosCommit { leading, held_back, .. } = self;
         let Some(waiting) = leading.get(&txn).and_then(Leading::unacknowledged) else { return };

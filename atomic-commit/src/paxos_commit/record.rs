@@ -59,7 +59,7 @@ pub enum Record {
         /// The value of each participant's instance of Paxos.
         votes: Votes,
     },
-    /// The acceptor drops its promise and votes for a transaction that is over.
+    /// Marks a transaction as over. Its promise and votes are dropped once the acceptor knows a later call of the client.
     Forgotten {
         /// The transaction concerned.
         txn: TxnId,
@@ -100,6 +100,8 @@ impl Persistent {
             && self.forgotten.get(&txn.client).is_some_and(|up_to| txn.number <= *up_to)
     }
 
+    /// Returns the acceptor's state for a transaction, and creates it if needed. That counts in `taken_up` if the transaction was
+    /// outdated.
     fn take_part(&mut self, txn: TxnId) -> &mut Ballots {
         self.taken_up += u64::from(self.is_outdated(txn));
         self.ballots.entry(txn).or_default()

@@ -1,4 +1,7 @@
 //! Counts the accepted votes, so that a checker knows which are chosen even if no leader does.
+//!
+//! In Paxos Commit (Gray & Lamport 2006), each participant's vote is decided by its own instance of Paxos. The tally maps each
+//! transaction and proposal to the acceptors that have accepted it.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,
@@ -38,6 +41,7 @@ impl Tally {
     /// The violation, if an instance has.
     pub fn follow<N: Protocol>(&mut self, id: NodeId, node: &N, is_up: impl Fn(NodeId) -> bool) -> Checked {
         let Some(acceptor) = node.acceptor() else { return Ok(()) };
+        // Retract the acceptances that this node has lost in a crash. Outdated transactions were dropped on purpose, and still count.
         for (txn, proposals) in self.0.iter_mut().filter(|(txn, _)| !acceptor.is_outdated(**txn)) {
             let latest = |of| Some(acceptor.ballots.get(txn)?.accepted.get(&of)?.0);
             proposals.retain(|proposal, by| {
@@ -121,6 +125,7 @@ impl Tally {
         Err(Violation::new(name::AGREEMENT, message))
     }
 
+    /// Returns the proposals that a majority has accepted. Only acceptors for which `counts` holds are counted.
     fn chosen<N: Protocol>(
         &self,
         node: &N,

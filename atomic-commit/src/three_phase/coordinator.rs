@@ -1,4 +1,7 @@
 //! The coordinator collects the votes, announces that all were yes, and only then commits.
+//!
+//! A client's calls are all coordinated by one node, its `home`. `patience` is the timeout for votes and for the acknowledgements of a
+//! pre-commit. A vote's `reads` are `None` for a no.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -182,6 +185,7 @@ impl ThreePhase {
         }
     }
 
+    /// Resends the decision to those participants that lack no earlier one. For the others it is held back until they acknowledge one.
     pub(crate) fn send_again(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         let ThreePhase { unacknowledged, held_back, .. } = self;
         let Some(waiting) = unacknowledged.get(&txn) else { return };

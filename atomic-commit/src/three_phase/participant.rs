@@ -1,4 +1,8 @@
 //! The participant prepares, learns that all others did, and applies the decision.
+//!
+//! A branch is one participant's part of a transaction. `Past::Never` means that this node has not voted on the transaction, and still
+//! may. The coordinator is the client's `home` node, and may be a participant too. `recovered` holds the transactions that were undecided
+//! when this node restarted, and `asking` those for which it is collecting the others' states.
 use alloc::sync::Arc;
 use core::{ops::Range, time::Duration};
 
@@ -12,6 +16,8 @@ use crate::{
 };
 
 impl ThreePhase {
+    /// Votes yes if the branch gets its locks, and no otherwise. The vote is written before it is sent.
+    ///
     /// Spec: ThreePhase!Prepare, ThreePhase!Refuse
     pub(crate) fn on_prepare(
         &mut self,
@@ -104,6 +110,8 @@ impl ThreePhase {
         out.cancel_timer(Timer::Conclude(txn));
     }
 
+    /// Applies the decision as a participant, and acknowledges it. An abort that overtakes its `Prepare` is recorded as a refusal.
+    ///
     /// Spec: ThreePhase!Learn, ThreePhase!Refuse
     pub(crate) fn learn(&mut self, txn: TxnId, decision: Decision, out: &mut Effects<Self>) {
         let branches = &self.persistent.branches;

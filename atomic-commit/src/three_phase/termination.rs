@@ -1,4 +1,7 @@
 //! Termination without the coordinator, and recovery (Bernstein, Hadzilacos & Goodman 1987, §7.5).
+//!
+//! A `Standing` is a transaction's state at one node: uncertain, pre-committed or decided, in ascending order. A node "was down" if it
+//! restarted while the transaction was undecided. `patience` is the timeout for replies.
 use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
 
 use synod_protocol::{Effects, NodeId};
@@ -143,6 +146,7 @@ impl ThreePhase {
         if asking.is_pre_committing {
             return self.end(txn, Decision::Commit, out);
         }
+        // Each node that answered, and this one: its id, its state, and whether it was down.
         let all: Vec<(NodeId, Standing, bool)> = asking
             .states
             .iter()

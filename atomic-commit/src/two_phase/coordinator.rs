@@ -1,4 +1,7 @@
 //! The coordinator collects votes, decides, and remembers a commit for as long as a participant may ask for it.
+//!
+//! A client's calls are all coordinated by one node, its `home`. `life` is this node's incarnation number, which is part of each
+//! transaction's id. `patience` is the timeout for votes.
 use alloc::{collections::BTreeMap, sync::Arc, vec::Vec};
 
 use synod_protocol::{Caller, Effects, NodeId};
@@ -98,7 +101,7 @@ impl TwoPhase {
         }
     }
 
-    /// Commits, since all voted yes. The record is written first, so that any node that hears of the commit can rely on it (T01).
+    /// Commits, since all voted yes. The record is written first, so that any node that hears of the commit can rely on it.
     ///
     /// Spec: PresumedAbort!Decide
     fn commit(&mut self, txn: TxnId, out: &mut Effects<Self>) {
@@ -139,7 +142,7 @@ impl TwoPhase {
         self.abort(txn, out);
     }
 
-    /// A decision is forgotten only when every participant has it on disk (T03): until then any of them may ask, and
+    /// A decision is forgotten only when every participant has it on disk: until then any of them may ask, and
     /// would be told the opposite.
     ///
     /// Spec: PresumedAbort!HandleAck, PresumedAbort!Forget

@@ -1,4 +1,6 @@
 //! The messages between coordinators and participants.
+//!
+//! A transaction's name is its `TxnId`: the client, the call number, and the coordinator's incarnation number (its "life").
 use alloc::{sync::Arc, vec::Vec};
 
 use serde::{Deserialize, Serialize};

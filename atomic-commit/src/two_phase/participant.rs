@@ -1,4 +1,7 @@
 //! The participant votes, waits for the decision, asks for it if necessary, and applies it.
+//!
+//! A branch is one participant's part of a transaction. The coordinator is the client's `home` node. `Past` is what this node knows of a
+//! transaction that is not prepared here.
 use alloc::sync::Arc;
 
 use synod_protocol::{Effects, NodeId};
@@ -11,7 +14,7 @@ use crate::{
 };
 
 impl TwoPhase {
-    /// Votes. A yes is a promise, and is on disk before it leaves (T02); so is a no, or a repeated request could
+    /// Votes. A yes is a promise, and is on disk before it leaves; so is a no, or a repeated request could
     /// turn it into a yes.
     ///
     /// Spec: PresumedAbort!Prepare, PresumedAbort!Refuse
@@ -80,7 +83,7 @@ impl TwoPhase {
         }
     }
 
-    /// A participant in doubt asks every node that may know the decision, and goes on waiting. It never decides alone (T04, T05).
+    /// A participant in doubt asks every node that may know the decision, and goes on waiting. It never decides alone.
     ///
     /// Spec: PresumedAbort!Ask
     pub(crate) fn ask(&mut self, txn: TxnId, out: &mut Effects<Self>) {

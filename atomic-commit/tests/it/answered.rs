@@ -2,6 +2,13 @@
 //!
 //! The coordinator takes part in the transaction itself, so a crash may leave its two parts with different knowledge: it may fall between
 //! two records of one step. The network is synchronous: a timeout fires only when no message is in flight.
+//!
+//! * `call(node, client, number, ops)` submits a client's call at a node.
+//! * Of n nodes, node k mod n + 1 holds key k.
+//! * `said(client, number)` returns the responses to a call.
+//! * `Doubt` is the timeout of a participant that waits for the decision.
+//! * `Lead` is the timeout at which a leader begins a new ballot.
+//! * `Patience` is the coordinator's timeout in three-phase commit.
 use std::collections::BTreeMap;
 
 use synod_atomic_commit::{
@@ -12,12 +19,12 @@ use crate::cluster::{Cluster, append};
 
 /// When a node crashes: the number of messages and timers before it, and the number of records that survive of the
 /// step in which it happens.
-type Moment = (usize, usize);
+type CrashPoint = (usize, usize);
 
 /// More steps than any protocol needs to terminate.
 const STEPS: usize = 150;
 
-/// Shorter waits end before longer ones.
+/// The timers of all three protocols, in the order in which they are preferred: shorter timeouts first.
 const TIMERS: [&str; 6] = ["Votes", "Patience", "Lead", "Conclude", "Resend", "Doubt"];
 
 fn ops() -> [MicroOp; 2] {
@@ -40,7 +47,7 @@ type Fired = BTreeMap<(&'static str, u32), u32>;
 
 /// Delivers one message. If there is none, fires the shortest armed timer that has fired least often. Returns `None` if nothing is left to
 /// do.
-fn go_on<P: Protocol>(cluster: &mut Cluster<P>, fired: &mut Fired) -> Option<()> {
+fn advance<P: Protocol>(cluster: &mut Cluster<P>, fired: &mut Fired) -> Option<()> {
     if cluster.deliver_oldest() {
         return Some(());
     }
@@ -55,8 +62,9 @@ fn go_on<P: Protocol>(cluster: &mut Cluster<P>, fired: &mut Fired) -> Option<()>
     Some(())
 }
 
-/// `None`: no message arrives at n1 at one of these moments.
-fn is_answered<P: Protocol>(is_locked: bool, crashes: &[Moment]) -> Option<bool> {
+/// Crashes and restarts n1 at each of these points, lets client 2 retry, and returns whether it gets a response. Returns `None` if no
+/// message arrives at n1 at one of the points.
+fn is_answered<P: Protocol>(is_locked: bool, crashes: &[CrashPoint]) -> Option<bool> {
     let mut cluster = begun::<P>(is_locked);
     let mut fired = Fired::new();
     let mut left = crashes.iter().peekable();
@@ -65,7 +73,7 @@ fn is_answered<P: Protocol>(is_locked: bool, crashes: &[Moment]) -> Option<bool>
             cluster.network.first().filter(|it| it.to.0 == 1)?;
             cluster.crash_during_delivery(*records);
             cluster.restart(1);
-        } else if go_on(&mut cluster, &mut fired).is_none() {
+        } else if advance(&mut cluster, &mut fired).is_none() {
             break;
         }
     }
@@ -73,7 +81,7 @@ fn is_answered<P: Protocol>(is_locked: bool, crashes: &[Moment]) -> Option<bool>
         return None;
     }
     cluster.call(1, 2, 1, &ops());
-    (0..STEPS).take_while(|_| go_on(&mut cluster, &mut fired).is_some()).count();
+    (0..STEPS).take_while(|_| advance(&mut cluster, &mut fired).is_some()).count();
     Some(!cluster.said(2, 1).is_empty())
 }
 

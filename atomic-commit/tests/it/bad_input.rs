@@ -1,5 +1,18 @@
 //! Inputs that no correct node, client or operator produces, for each protocol. Each is refused, or ignored with an event, and changes
 //! nothing. A node refuses to boot only if it could not keep an invariant at all, and then names that invariant.
+//!
+//! Client 3 makes the calls, n1 coordinates them, and n9 is no member. Valid keys are 0 to 11.
+//!
+//! * `call(node, client, number, ops)` submits a client's call at a node.
+//! * Of n nodes, node k mod n + 1 holds key k.
+//! * `txn(client, number, incarnation)` is a transaction's id. The incarnation is the coordinator's, or 0 in three-phase commit.
+//! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
+//! * `said(client, number)` returns the responses to a call.
+//! * `has_committed` and `has_aborted` take a client and a call number.
+//! * `list(key)` returns a key's committed values.
+//! * `hand(from, to, message)` injects a message.
+//! * `noted(node, event)` says whether the node has emitted the event.
+//! * `told` logs the steps so far, with their effects.
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use insta::assert_snapshot;
@@ -13,7 +26,7 @@ use crate::cluster::{Cluster, append, asked, n, read, txn};
 
 /// A protocol, with the names and messages that differ between protocols.
 trait Tested: Protocol {
-    /// The first run of this call of client 3.
+    /// Returns the transaction id of the first execution of this call of client 3.
     fn name(number: u64, ops: &[MicroOp]) -> TxnId;
 
     fn prepare(number: u64, branch: &Branch) -> Self::Message;
@@ -130,7 +143,7 @@ each! {
 }
 
 /// Asserts that the node only reports this event.
-fn only_notes<P: Protocol>(
+fn assert_only_emits<P: Protocol>(
     cluster: &mut Cluster<P>,
     from: u32,
     to: u32,
@@ -145,7 +158,7 @@ fn only_notes<P: Protocol>(
 }
 
 /// Starts a call of n1's client that appends to keys 0 and 1, at n1 and n2. All its messages are still in flight.
-fn called<P: Tested>(number: u64) -> Cluster<P> {
+fn with_open_call<P: Tested>(number: u64) -> Cluster<P> {
     let mut cluster = Cluster::new(3);
     cluster.call(1, 3, number, &CALL);
     cluster
@@ -156,10 +169,16 @@ fn nodes_outside_the_configuration_are_not_heard<P: Tested>() {
     assert_eq!(kinds, P::KINDS.iter().copied().collect(), "one of each kind");
     for of_what_is_under_way in [true, false] {
         for message in P::of_each_kind(if of_what_is_under_way { 1 } else { 2 }) {
-            let mut cluster = called::<P>(1);
+            let mut cluster = with_open_call::<P>(1);
             cluster.deliver_kind_to("Prepare", 2);
-            only_notes(&mut cluster, 9, 2, message.clone(), CommitEvent::IgnoredNonsense { from: n(9) });
-            only_notes(&mut cluster, 9, 1, message, CommitEvent::IgnoredNonsense { from: n(9) });
+            assert_only_emits(
+                &mut cluster,
+                9,
+                2,
+                message.clone(),
+                CommitEvent::IgnoredNonsense { from: n(9) },
+            );
+            assert_only_emits(&mut cluster, 9, 1, message, CommitEvent::IgnoredNonsense { from: n(9) });
         }
     }
 }
@@ -181,7 +200,7 @@ fn branches_that_make_no_sense_are_not_prepared<P: Tested>() {
     ] {
         let mut cluster = Cluster::<P>::new(3);
         let message = P::prepare(1, &branch(participants, ops));
-        only_notes(&mut cluster, 1, 2, message, nonsense.clone());
+        assert_only_emits(&mut cluster, 1, 2, message, nonsense.clone());
     }
     let mut cluster = Cluster::<P>::new(3);
     cluster.hand(1, 2, P::prepare(1, &branch(&[1, 2], &[append(1, 1)])));
@@ -222,7 +241,7 @@ fn a_member_alone_is_a_cluster<P: Tested>() {
 }
 
 /// Asserts that every request with this number gets the outcome of the first one, or no response.
-fn all_are_told_of_the_first<P: Tested>(cluster: &Cluster<P>) {
+fn assert_first_outcome_only<P: Tested>(cluster: &Cluster<P>) {
     assert!(cluster.said(3, 1).iter().all(|answer| match answer {
         Answer::Done(Response::Committed { reads }) => reads[..] == [Arc::new(vec![8])],
         Answer::Done(_) => false,
@@ -242,12 +261,12 @@ fn another_command_under_the_same_number<P: Tested>() {
         &[],
     ] {
         for via in 1..=3 {
-            let mut cluster = called::<P>(1);
+            let mut cluster = with_open_call::<P>(1);
             cluster.deliver();
             assert!(cluster.has_committed(3, 1));
             cluster.call_and_deliver(via, 3, 1, others);
             assert_eq!((cluster.list(0), cluster.list(1), cluster.list(2)), (vec![7], vec![8], vec![]));
-            all_are_told_of_the_first(&cluster);
+            assert_first_outcome_only(&cluster);
             cluster.call_and_deliver(1, 3, 2, &[append(0, 10), append(1, 10), append(2, 10)]);
             assert!(cluster.has_committed(3, 2), "nobody else is in its way");
         }
@@ -263,7 +282,7 @@ fn another_command_while_the_first_is_open<P: Tested>() {
         &[append(0, 9), append(12, 9)],
         &[],
     ] {
-        let mut cluster = called::<P>(1);
+        let mut cluster = with_open_call::<P>(1);
         cluster.deliver_kind_to("Prepare", 2);
         let on_their_way = cluster.network.len();
         cluster.call(1, 3, 1, others);
@@ -271,13 +290,13 @@ fn another_command_while_the_first_is_open<P: Tested>() {
         assert_eq!(cluster.network.len(), on_their_way, "nobody is asked");
         cluster.deliver();
         assert_eq!((cluster.list(0), cluster.list(1), cluster.list(2)), (vec![7], vec![8], vec![]));
-        all_are_told_of_the_first(&cluster);
+        assert_first_outcome_only(&cluster);
     }
 }
 
 /// After the last number there is none, and an earlier one is outdated.
 fn the_last_numbers<P: Tested>() {
-    let mut cluster = called::<P>(u64::MAX);
+    let mut cluster = with_open_call::<P>(u64::MAX);
     cluster.deliver();
     assert!(cluster.has_committed(3, u64::MAX));
     for _ in 0..2 {
@@ -298,7 +317,7 @@ fn boots<P: Tested>(id: u32, config: &Config, durable: P::Durable) -> P {
 }
 
 /// Returns the panic message of a node that cannot boot.
-fn why_not<P: Tested>(id: u32, config: Config, durable: P::Durable) -> String {
+fn boot_panic<P: Tested>(id: u32, config: Config, durable: P::Durable) -> String {
     let caught =
         std::panic::catch_unwind(std::panic::AssertUnwindSafe(|| drop(boots::<P>(id, &config, durable))));
     *caught.expect_err("it must not boot").downcast::<String>().expect("a reason")
@@ -315,7 +334,7 @@ fn settings_that_cannot_work_are_refused<P: Tested>() {
         (1, Config { resend: Duration::MAX, ..defaults() }, "at most a day"),
         (1, Config { doubt: defaults().doubt.start..Duration::MAX, ..defaults() }, "at most a day"),
     ] {
-        let error = why_not::<P>(id, config, P::Durable::default());
+        let error = boot_panic::<P>(id, config, P::Durable::default());
         assert!(error.contains(reason), "{error}");
     }
 }
@@ -327,6 +346,6 @@ fn the_last_life() {
     let persistent = |life| two_phase::Persistent { life, ..Default::default() };
     let node = boots::<two_phase::TwoPhase>(1, &config, persistent(Run::LAST_LIFE - 1));
     assert_eq!(node.persistent().life, Run::LAST_LIFE);
-    let error = why_not::<two_phase::TwoPhase>(1, config, persistent(Run::LAST_LIFE));
+    let error = boot_panic::<two_phase::TwoPhase>(1, config, persistent(Run::LAST_LIFE));
     assert_snapshot!(error, @"Exactly once: no two lives of n1 have the same number");
 }

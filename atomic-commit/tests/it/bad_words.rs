@@ -1,5 +1,17 @@
 //! Messages that no correct member would send at that point: votes and states of other nodes, ballots without a leader, and the highest
 //! possible ballots.
+//!
+//! * `call(node, client, number, ops)` submits a client's call at a node.
+//! * Of n nodes, node k mod n + 1 holds key k.
+//! * `txn(client, number, incarnation)` is a transaction's id. The incarnation is the coordinator's, or 0 in three-phase commit.
+//! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
+//! * `said(client, number)` returns the responses to a call.
+//! * `has_committed` and `has_aborted` take a client and a call number.
+//! * `list(key)` returns a key's committed values.
+//! * `hand(from, to, message)` injects a message.
+//! * `noted(node, event)` says whether the node has emitted the event.
+//! * `Doubt` is the timeout of a participant that waits for the decision.
+//! * `Lead` is the timeout at which a leader begins a new ballot.
 use std::{collections::BTreeMap, sync::Arc};
 
 use synod_atomic_commit::{
@@ -14,15 +26,17 @@ use crate::cluster::{Cluster, append, asked, n, read, txn};
 
 const CALL: [MicroOp; 2] = [append(0, 7), append(1, 8)];
 
-fn it<P: Protocol>(txn: TxnId) -> (Cluster<P>, TxnId) {
+/// Returns four nodes at which call 1 of client 3 has just begun, together with its id `txn`.
+fn begin<P: Protocol>(txn: TxnId) -> (Cluster<P>, TxnId) {
     let mut cluster = Cluster::new(4);
     // n4 coordinates without participating. n1 and n2 participate, and n3 is not involved.
     cluster.call(4, 3, 1, &CALL);
     (cluster, txn)
 }
 
-/// Takes the step without the invariant monitor, because the message may contradict the decision.
-fn is_nonsense<P: Protocol>(cluster: &Cluster<P>, from: u32, to: u32, message: P::Message) {
+/// Asserts that node `to` only emits `IgnoredNonsense` for this message, and keeps its state. The step runs on a copy, without the
+/// invariant monitor, because the message may contradict the decision.
+fn assert_ignored<P: Protocol>(cluster: &Cluster<P>, from: u32, to: u32, message: P::Message) {
     let mut after = cluster.node(to).clone();
     let mut out = Effects::default();
     out.step(Time::ZERO, &mut after, &Input::Message(n(from), message.clone()));
@@ -38,16 +52,16 @@ fn is_nonsense<P: Protocol>(cluster: &Cluster<P>, from: u32, to: u32, message: P
 #[test]
 fn in_two_phase_commit() {
     use two_phase::Body::*;
-    let (mut cluster, txn) = it::<TwoPhase>(txn(3, 1, 1));
-    let says = |body| TwoPhaseMessage { txn, body };
+    let (mut cluster, txn) = begin::<TwoPhase>(txn(3, 1, 1));
+    let with_body = |body| TwoPhaseMessage { txn, body };
     // A non-participant votes.
-    is_nonsense(&cluster, 3, 4, says(VoteYes { reads: vec![] }));
-    is_nonsense(&cluster, 3, 4, says(VoteNo));
+    assert_ignored(&cluster, 3, 4, with_body(VoteYes { reads: vec![] }));
+    assert_ignored(&cluster, 3, 4, with_body(VoteNo));
     // A commit arrives before the vote, and a yes names a future incarnation.
-    is_nonsense(&cluster, 4, 1, says(Commit));
+    assert_ignored(&cluster, 4, 1, with_body(Commit));
     let later = TxnId { run: Run::in_life(u32::MAX), ..txn };
-    is_nonsense(&cluster, 1, 4, TwoPhaseMessage { txn: later, body: VoteYes { reads: vec![] } });
-    is_nonsense(&cluster, 1, 4, TwoPhaseMessage { txn: later, body: Inquire });
+    assert_ignored(&cluster, 1, 4, TwoPhaseMessage { txn: later, body: VoteYes { reads: vec![] } });
+    assert_ignored(&cluster, 1, 4, TwoPhaseMessage { txn: later, body: Inquire });
     cluster.deliver();
     assert!(cluster.has_committed(3, 1));
 }
@@ -55,23 +69,23 @@ fn in_two_phase_commit() {
 #[test]
 fn in_three_phase_commit() {
     use three_phase::Body::*;
-    let (mut cluster, txn) = it::<ThreePhase>(txn(3, 1, 0));
-    let says = |body| ThreePhaseMessage { txn, body };
+    let (mut cluster, txn) = begin::<ThreePhase>(txn(3, 1, 0));
+    let with_body = |body| ThreePhaseMessage { txn, body };
     // A non-participant votes. A commit arrives before the votes, at a participant and at the coordinator.
-    is_nonsense(&cluster, 3, 4, says(VoteYes { reads: vec![] }));
-    is_nonsense(&cluster, 3, 4, says(VoteNo));
-    is_nonsense(&cluster, 4, 1, says(Commit));
-    is_nonsense(&cluster, 1, 4, says(Commit));
+    assert_ignored(&cluster, 3, 4, with_body(VoteYes { reads: vec![] }));
+    assert_ignored(&cluster, 3, 4, with_body(VoteNo));
+    assert_ignored(&cluster, 4, 1, with_body(Commit));
+    assert_ignored(&cluster, 1, 4, with_body(Commit));
     cluster.deliver_kind("Prepare");
     cluster.deliver_kind("VoteYes");
     // It acknowledges a pre-commit, too, and reports its state.
-    is_nonsense(&cluster, 3, 4, says(PreAck));
+    assert_ignored(&cluster, 3, 4, with_body(PreAck));
     cluster.lose_kind_to("PreCommit", 1);
     cluster.lose_kind_to("PreCommit", 2);
     cluster.crash(4);
     cluster.fire(1, "Doubt", txn);
-    is_nonsense(&cluster, 3, 1, says(State { standing: Standing::Uncertain, was_down: true }));
-    is_nonsense(&cluster, 3, 1, says(State { standing: Standing::PreCommitted, was_down: false }));
+    assert_ignored(&cluster, 3, 1, with_body(State { standing: Standing::Uncertain, was_down: true }));
+    assert_ignored(&cluster, 3, 1, with_body(State { standing: Standing::PreCommitted, was_down: false }));
     cluster.deliver();
     cluster.fire_and_deliver(1, "Conclude", txn);
     assert!(cluster.list(0).is_empty() && cluster.node(1).locks().is_empty());
@@ -80,7 +94,7 @@ fn in_three_phase_commit() {
 /// An answer from a member outside of the transaction does not count towards a total failure.
 #[test]
 fn a_stranger_completes_no_total_failure() {
-    let (mut cluster, txn) = it::<ThreePhase>(txn(3, 1, 0));
+    let (mut cluster, txn) = begin::<ThreePhase>(txn(3, 1, 0));
     cluster.deliver_kind("Prepare");
     cluster.crash(1);
     cluster.crash(2);
@@ -107,39 +121,39 @@ fn prepared() -> Vote {
 #[test]
 fn in_paxos_commit() {
     use paxos_commit::Body::*;
-    let (mut cluster, txn) = it::<PaxosCommit>(asked(3, 1, &CALL));
-    let says = |body| PaxosCommitMessage { txn, body };
+    let (mut cluster, txn) = begin::<PaxosCommit>(asked(3, 1, &CALL));
+    let with_body = |body| PaxosCommitMessage { txn, body };
     let votes = |of: &[u32]| -> Votes { of.iter().map(|of| (n(*of), prepared())).collect() };
     let propose = |ballot, of, leader| Phase2a { ballot, votes: votes(of), leader: n(leader) };
     // These ballots have no leader, a different leader, or one that may not lead.
     for ballot in
         [ballot(0, Some(2)), ballot(1, None), ballot(u64::MAX, None), ballot(1, Some(1)), Ballot::ZERO]
     {
-        is_nonsense(&cluster, 2, 3, says(Phase1a { ballot, not_over: None }));
+        assert_ignored(&cluster, 2, 3, with_body(Phase1a { ballot, not_over: None }));
     }
     for ballot in [ballot(0, Some(2)), ballot(1, None), ballot(u64::MAX, None), ballot(u64::MAX, Some(1))] {
-        is_nonsense(&cluster, 2, 3, says(propose(ballot, &[2], 4)));
+        assert_ignored(&cluster, 2, 3, with_body(propose(ballot, &[2], 4)));
     }
     for ballot in [Ballot::ZERO, ballot(u64::MAX, None), ballot(u64::MAX, Some(9))] {
-        is_nonsense(&cluster, 2, 4, says(Promised { ballot }));
+        assert_ignored(&cluster, 2, 4, with_body(Promised { ballot }));
     }
     // These votes of ballot 0 belong to another node, no node or a non-member, or are to be reported to a non-member.
-    is_nonsense(&cluster, 2, 3, says(propose(Ballot::ZERO, &[1], 4)));
-    is_nonsense(&cluster, 2, 3, says(propose(Ballot::ZERO, &[], 4)));
-    is_nonsense(&cluster, 2, 3, says(propose(Ballot::ZERO, &[2], 9)));
-    is_nonsense(&cluster, 2, 3, says(propose(ballot(1, Some(2)), &[1, 2, 9], 2)));
+    assert_ignored(&cluster, 2, 3, with_body(propose(Ballot::ZERO, &[1], 4)));
+    assert_ignored(&cluster, 2, 3, with_body(propose(Ballot::ZERO, &[], 4)));
+    assert_ignored(&cluster, 2, 3, with_body(propose(Ballot::ZERO, &[2], 9)));
+    assert_ignored(&cluster, 2, 3, with_body(propose(ballot(1, Some(2)), &[1, 2, 9], 2)));
     // A commit before the vote.
-    is_nonsense(&cluster, 4, 1, says(Commit));
+    assert_ignored(&cluster, 4, 1, with_body(Commit));
     // A non-participant votes, and a vote differs from the one accepted in the same ballot.
-    is_nonsense(&cluster, 2, 4, says(Phase2b { ballot: Ballot::ZERO, votes: votes(&[3]) }));
-    cluster.hand(2, 4, says(Phase2b { ballot: Ballot::ZERO, votes: votes(&[1]) }));
+    assert_ignored(&cluster, 2, 4, with_body(Phase2b { ballot: Ballot::ZERO, votes: votes(&[3]) }));
+    cluster.hand(2, 4, with_body(Phase2b { ballot: Ballot::ZERO, votes: votes(&[1]) }));
     let other = Votes::from([(n(1), Vote::Aborted)]);
-    is_nonsense(&cluster, 3, 4, says(Phase2b { ballot: Ballot::ZERO, votes: other }));
-    // An acceptor took what comes only later.
+    assert_ignored(&cluster, 3, 4, with_body(Phase2b { ballot: Ballot::ZERO, votes: other }));
+    // A promise reports a vote from the promised ballot or a later one.
     cluster.fire(4, "Lead", txn);
     for taken in [ballot(1, Some(4)), ballot(2, Some(1)), ballot(u64::MAX, Some(1))] {
         let accepted = BTreeMap::from([(n(1), (taken, prepared()))]);
-        is_nonsense(&cluster, 1, 4, says(Phase1b { ballot: ballot(1, Some(4)), accepted }));
+        assert_ignored(&cluster, 1, 4, with_body(Phase1b { ballot: ballot(1, Some(4)), accepted }));
     }
     cluster.deliver();
     assert!(cluster.has_committed(3, 1) || cluster.has_aborted(3, 1));
@@ -149,7 +163,7 @@ fn in_paxos_commit() {
 #[test]
 fn the_last_ballot() {
     use paxos_commit::Body::*;
-    let (mut cluster, txn) = it::<PaxosCommit>(asked(3, 1, &CALL));
+    let (mut cluster, txn) = begin::<PaxosCommit>(asked(3, 1, &CALL));
     let last = ballot(u64::MAX, Some(2));
     cluster.deliver_kind("Prepare");
     cluster.drop_if(|_| true);
@@ -199,7 +213,7 @@ fn more_faults_than_acceptors_for() {
 /// The original call is answered.
 #[test]
 fn another_command_is_not_led() {
-    let (mut cluster, txn) = it::<PaxosCommit>(asked(3, 1, &CALL));
+    let (mut cluster, txn) = begin::<PaxosCommit>(asked(3, 1, &CALL));
     cluster.deliver_kind("Prepare");
     cluster.deliver_kind_to("Phase2a", 3);
     cluster.crash(4);
@@ -225,15 +239,15 @@ fn another_command_is_not_led() {
 /// earlier call. An acceptor that has promised for one request does not promise for another.
 #[test]
 fn another_command_does_not_prepare() {
-    let (mut cluster, txn) = it::<PaxosCommit>(asked(3, 1, &CALL));
+    let (mut cluster, txn) = begin::<PaxosCommit>(asked(3, 1, &CALL));
     let branch = |participants: &[u32], key| {
         let participants = participants.iter().copied().map(n).collect();
         Arc::new(Branch { participants, ops: vec![append(key, 9)] })
     };
     let prepare = |branch| PaxosCommitMessage { txn, body: paxos_commit::Body::Prepare(branch) };
     cluster.deliver_kind("Prepare");
-    is_nonsense(&cluster, 3, 1, prepare(branch(&[1, 2], 0)));
-    is_nonsense(&cluster, 3, 1, prepare(branch(&[1, 2, 3], 0)));
+    assert_ignored(&cluster, 3, 1, prepare(branch(&[1, 2], 0)));
+    assert_ignored(&cluster, 3, 1, prepare(branch(&[1, 2, 3], 0)));
     cluster.deliver();
-    is_nonsense(&cluster, 3, 3, prepare(branch(&[1, 2, 3], 2)));
+    assert_ignored(&cluster, 3, 3, prepare(branch(&[1, 2, 3], 2)));
 }

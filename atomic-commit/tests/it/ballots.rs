@@ -1,5 +1,15 @@
 //! Paxos Commit: a ballot is begun only once, even across restarts of its leader. Its promises may arrive twice or late, and must not count
 //! for a second ballot with the same number and another proposal.
+//!
+//! * `call(node, client, number, ops)` submits a client's call at a node.
+//! * Of n nodes, node k mod n + 1 holds key k.
+//! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
+//! * `said(client, number)` returns the responses to a call.
+//! * `has_committed` and `has_aborted` take a client and a call number.
+//! * `list(key)` returns a key's committed values.
+//! * `hand(from, to, message)` injects a message.
+//! * `Doubt` is the timeout of a participant that waits for the decision.
+//! * `Lead` is the timeout at which a leader begins a new ballot.
 use synod_atomic_commit::{
     Ballot, CommitEvent, TxnId,
     paxos_commit::{Body, PaxosCommit, PaxosCommitMessage},
@@ -9,9 +19,9 @@ use synod_protocol::by_hand::Envelope;
 use crate::cluster::{Cluster, append, asked, n};
 
 /// The ballots that a node has begun for a transaction.
-fn begun(cluster: &Cluster<PaxosCommit>, by: u32, about: TxnId) -> Vec<Ballot> {
+fn started_ballots(cluster: &Cluster<PaxosCommit>, by: u32, txn_id: TxnId) -> Vec<Ballot> {
     let ballot = |(node, event)| match event {
-        CommitEvent::StartedBallot { txn, ballot } if node == by && txn == about => Some(ballot),
+        CommitEvent::StartedBallot { txn, ballot } if node == by && txn == txn_id => Some(ballot),
         _ => None,
     };
     cluster.events().into_iter().filter_map(ballot).collect()
@@ -37,14 +47,14 @@ fn repeat(cluster: &mut Cluster<PaxosCommit>, promises: Vec<Envelope<PaxosCommit
 #[test]
 fn a_ballot_is_not_begun_again_after_a_crash() {
     let ops = [append(0, 7), append(2, 7)];
-    let about = asked(3, 1, &ops);
+    let txn_id = asked(3, 1, &ops);
     let mut cluster = Cluster::<PaxosCommit>::new(3);
     cluster.call(3, 3, 1, &ops);
     cluster.deliver_kind("Prepare");
     // Both votes reach only n2.
     cluster.deliver_kind_to("Phase2a", 2);
     cluster.drop_if(|_| true);
-    cluster.fire(3, "Lead", about);
+    cluster.fire(3, "Lead", txn_id);
     let late = cluster.network.iter().find(|it| it.to == n(2)).cloned().expect("n2 is asked, too");
     cluster.drop_if(|it| it.to == n(2));
     cluster.deliver_kind("Phase1a");
@@ -57,44 +67,44 @@ fn a_ballot_is_not_begun_again_after_a_crash() {
     cluster.drop_if(|_| true);
 
     cluster.reboot(3);
-    cluster.fire(3, "Doubt", about);
+    cluster.fire(3, "Doubt", txn_id);
     repeat(&mut cluster, of_n2);
     repeat(&mut cluster, of_n1);
     cluster.deliver();
     assert_eq!((cluster.list(0), cluster.list(2)), (vec![], vec![]), "as the client was told");
-    let begun = begun(&cluster, 3, about);
-    assert!(begun.len() == 2 && are_ascending(&begun), "{begun:?}");
+    let started_ballots = started_ballots(&cluster, 3, txn_id);
+    assert!(started_ballots.len() == 2 && are_ascending(&started_ballots), "{started_ballots:?}");
 }
 
 /// It commits, all acknowledge, and its leader forgets that it led it. Then the client asks again.
 #[test]
 fn a_ballot_is_not_begun_again_when_a_client_asks_again() {
     let ops = [append(2, 7)];
-    let about = asked(3, 1, &ops);
+    let txn_id = asked(3, 1, &ops);
     let mut cluster = Cluster::<PaxosCommit>::new(5);
     cluster.call(3, 3, 1, &ops);
     cluster.deliver_kind("Prepare");
     cluster.deliver_kind_to("Phase2a", 2);
     cluster.drop_if(|_| true);
-    cluster.fire(3, "Lead", about);
+    cluster.fire(3, "Lead", txn_id);
     cluster.deliver_kind("Phase1a");
-    // Three of five have nothing: a majority, had n2 not been heard first.
+    // Three of five promises report no vote. They would lead to an abort, but the promise of n2, with the yes, arrives first.
     let empty: Vec<_> =
         promises(&cluster).into_iter().filter(|it| [1, 4, 5].map(n).contains(&it.from)).collect();
     assert_eq!(empty.len(), 3);
     cluster.deliver_if(|it| it.from == n(2));
     cluster.deliver();
-    assert!(cluster.has_committed(3, 1) && !cluster.is_armed(3, "Resend", about));
+    assert!(cluster.has_committed(3, 1) && !cluster.is_armed(3, "Resend", txn_id));
 
     cluster.call(3, 3, 1, &ops);
     cluster.drop_if(|_| true);
-    cluster.fire(3, "Lead", about);
+    cluster.fire(3, "Lead", txn_id);
     let asks = cluster.network.clone();
     cluster.drop_if(|_| true);
     repeat(&mut cluster, empty);
     cluster.network.extend(asks);
     cluster.deliver();
     assert!(!cluster.has_aborted(3, 1) && cluster.said(3, 1).len() == 2);
-    let begun = begun(&cluster, 3, about);
-    assert!(begun.len() == 2 && are_ascending(&begun), "{begun:?}");
+    let started_ballots = started_ballots(&cluster, 3, txn_id);
+    assert!(started_ballots.len() == 2 && are_ascending(&started_ballots), "{started_ballots:?}");
 }

@@ -1,4 +1,8 @@
 //! A scripted cluster: nothing happens unless the test says so, and AC1 to AC4 are checked after each step.
+//!
+//! It wraps the generic `by_hand::Cluster`, which holds the nodes, their disks and the messages in flight. AC1 to AC4 are agreement,
+//! unanimity, no arbitrary abort and stability. A client's "home" is the node that coordinates its calls, and a "run" is one execution of
+//! a call, with its own `TxnId`.
 use std::{
     collections::BTreeSet,
     mem,
@@ -66,7 +70,7 @@ pub(crate) fn n(id: u32) -> NodeId {
     NodeId(id)
 }
 
-/// The run of call `number` of client `client` in this life of its coordinator; in three-phase commit, in life 0.
+/// Returns the id of a client's call in this incarnation of its coordinator. Three-phase commit always uses incarnation 0.
 pub(crate) fn txn(client: u32, number: u64, incarnation: u32) -> TxnId {
     TxnId { client: ClientId(client), number, run: Run::in_life(incarnation) }
 }
@@ -152,6 +156,7 @@ impl<P: Protocol> Cluster<P> {
         answers.iter().any(|answer| matches!(answer, Answer::Done(Response::Aborted { .. })))
     }
 
+    /// Returns whether this node has emitted the event.
     pub(crate) fn noted(&self, id: u32, event: &CommitEvent) -> bool {
         self.events().iter().any(|(node, noted)| *node == id && noted == event)
     }

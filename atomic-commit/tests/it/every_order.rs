@@ -38,7 +38,7 @@ struct Explored {
     committed_without: usize,
 }
 
-/// Ranks the timers. Any timer of the lowest rank may fire.
+/// Ranks the timers. Any timer of the lowest rank may fire, so a constant rank allows every order.
 type Due<P> = fn(NodeId, &<P as synod_protocol::Node>::Timer) -> u32;
 
 /// A cluster size, one transaction, and the node that its client asks.
@@ -51,18 +51,19 @@ struct World<P: Protocol> {
 }
 
 impl<P: Protocol> World<P> {
+    /// Visits all reachable states, and then searches backwards from the terminated ones. The states that this search misses are blocked.
     fn explore(&self) -> Explored {
         let first = self.first();
         let mut numbers = HashMap::from([(fingerprint(&first), 0)]);
         let mut states = vec![first];
         // For each state, the states that lead to it by a step other than a crash: no node may need a crash to terminate.
-        let mut before: Vec<Vec<usize>> = vec![vec![]];
+        let mut predecessors: Vec<Vec<usize>> = vec![vec![]];
         let mut explored = Explored::default();
         let mut ended = Vec::new();
         let mut here = 0;
         while here < states.len() {
             let state = states[here].clone();
-            self.holds(&state);
+            self.check_invariants(&state);
             if self.has_ended(&state) {
                 ended.push(here);
             }
@@ -72,10 +73,10 @@ impl<P: Protocol> World<P> {
                 let number = *numbers.entry(fingerprint(&next)).or_insert(states.len());
                 if number == states.len() {
                     states.push(next);
-                    before.push(vec![]);
+                    predecessors.push(vec![]);
                 }
                 if !crashes {
-                    before[number].push(here);
+                    predecessors[number].push(here);
                 }
             }
             // Only its number is needed any more.
@@ -85,7 +86,7 @@ impl<P: Protocol> World<P> {
         let mut comes_to_an_end = vec![false; states.len()];
         while let Some(here) = ended.pop() {
             if !std::mem::replace(&mut comes_to_an_end[here], true) {
-                ended.extend(&before[here]);
+                ended.extend(&predecessors[here]);
             }
         }
         explored.states = states.len();
@@ -100,7 +101,7 @@ impl<P: Protocol> World<P> {
         let armed = vec![BTreeSet::new(); self.nodes as usize];
         let state = State { nodes, network: vec![], armed, victim: None };
         let caller = Caller { client: self.txn.client, number: self.txn.number, via: n(self.asked) };
-        stepped(&state, n(self.asked), &Input::Request(caller, Transaction(self.ops.clone())))
+        after_step(&state, n(self.asked), &Input::Request(caller, Transaction(self.ops.clone())))
     }
 
     /// Returns the successor states, and for each whether a crash leads to it.
@@ -111,7 +112,7 @@ impl<P: Protocol> World<P> {
             let (from, to, message) = &state.network[index];
             let mut without = state.clone();
             without.network.remove(index);
-            next.push((stepped(&without, *to, &Input::Message(*from, message.clone())), false));
+            next.push((after_step(&without, *to, &Input::Message(*from, message.clone())), false));
             if !is_up(*from) {
                 next.push((without, false));
             }
@@ -124,7 +125,7 @@ impl<P: Protocol> World<P> {
             for (id, timer) in armed.iter().filter(|(id, timer)| Some((self.due)(*id, timer)) == first) {
                 let mut fired = state.clone();
                 fired.armed[id.0 as usize - 1].remove(timer);
-                next.push((stepped(&fired, *id, &Input::Timer(*timer)), false));
+                next.push((after_step(&fired, *id, &Input::Timer(*timer)), false));
             }
         }
         if state.victim.is_none() {
@@ -141,7 +142,7 @@ impl<P: Protocol> World<P> {
     }
 
     /// Checks AC1, and that the locks match the prepared branches.
-    fn holds(&self, state: &State<P>) {
+    fn check_invariants(&self, state: &State<P>) {
         let up: Vec<&P> = state.nodes.iter().flatten().collect();
         for (place, one) in up.iter().enumerate() {
             invariants::locks_are_kept(*one).expect("locks are those of promises");
@@ -161,7 +162,7 @@ impl<P: Protocol> World<P> {
     }
 }
 
-fn stepped<P: Protocol>(state: &State<P>, id: NodeId, input: &Input<P>) -> State<P> {
+fn after_step<P: Protocol>(state: &State<P>, id: NodeId, input: &Input<P>) -> State<P> {
     let mut next = state.clone();
     let mut out = Effects::default();
     let node = next.nodes[id.0 as usize - 1].as_mut().expect("it is up");
@@ -191,7 +192,8 @@ fn fingerprint<P: Protocol>(state: &State<P>) -> u128 {
     u128::from(nodes) << 64 | u128::from(network.fold(0, u64::wrapping_add))
 }
 
-/// Explores one transaction with this many nodes and participants. The client calls n1.
+/// Explores one transaction with this many nodes and participants. The client calls n1. `incarnation` is the coordinator's, as it appears
+/// in the transaction's id, or `None` for Paxos Commit, whose ids contain a digest of the operations.
 fn explored<P: Protocol>(nodes: u32, participants: u64, incarnation: Option<u32>, due: Due<P>) -> Explored {
     // The client's home is n1 too.
     let ops = (0..participants).map(|key| append(key, 7)).collect::<Vec<_>>();

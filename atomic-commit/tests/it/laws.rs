@@ -1,5 +1,8 @@
 //! Laws: a node survives any sequence of inputs, each action writes at most one record before its outputs, and the node's memory equals the
 //! fold of its records.
+//!
+//! The node under test is n1 of three. It holds key 0, and coordinates client 0. A transaction id's `Run` is the coordinator's
+//! incarnation (`life`) in two-phase commit, `ONLY` in three-phase commit, and a digest of the operations in Paxos Commit.
 use std::{collections::BTreeMap, sync::Arc};
 
 use proptest::{collection::vec, option, prelude::*};
@@ -62,7 +65,7 @@ fn ops() -> impl Strategy<Value = Vec<MicroOp>> {
 }
 
 /// On keys of n1 and n2.
-fn usual_ops() -> impl Strategy<Value = Vec<MicroOp>> {
+fn valid_ops() -> impl Strategy<Value = Vec<MicroOp>> {
     let op = (prop_oneof![3 => Just(Key(0)), 1 => Just(Key(1))], any::<bool>());
     let op = op.prop_map(|(key, appends)| match appends {
         true => MicroOp::Append { key, value: 7 },
@@ -73,16 +76,16 @@ fn usual_ops() -> impl Strategy<Value = Vec<MicroOp>> {
 
 /// An arbitrary branch, or equally often one that is valid for n1.
 fn branch() -> impl Strategy<Value = Arc<Branch>> {
-    let whatever = (vec(node(), 0..4), ops());
+    let arbitrary = (vec(node(), 0..4), ops());
     let others = prop_oneof![Just(vec![]), Just(vec![2]), Just(vec![3]), Just(vec![2, 3])];
-    let its_own = (others, usual_ops()).prop_map(|(others, ops)| {
+    let valid = (others, valid_ops()).prop_map(|(others, ops)| {
         let participants = [1].into_iter().chain(others).map(NodeId).collect();
         (participants, ops)
     });
     let branch = |(participants, ops): (Vec<NodeId>, Vec<MicroOp>)| {
         Arc::new(Branch { participants: participants.into(), ops })
     };
-    prop_oneof![whatever.prop_map(branch), its_own.prop_map(branch)]
+    prop_oneof![arbitrary.prop_map(branch), valid.prop_map(branch)]
 }
 
 fn reads() -> impl Strategy<Value = Vec<List>> {
@@ -183,7 +186,7 @@ fn actions<M: Clone + std::fmt::Debug + 'static>(
         8 => (node(), message).prop_map(|(from, message)| Action::Message(from, message)),
         4 => (0usize..4).prop_map(Action::Own),
         2 => any::<bool>().prop_map(|second| Action::Request(ClientId(0), 1, commands()[usize::from(second)].clone())),
-        2 => usual_ops().prop_map(|ops| Action::Request(ClientId(0), 1, ops)),
+        2 => valid_ops().prop_map(|ops| Action::Request(ClientId(0), 1, ops)),
         2 => (client(), number(), ops()).prop_map(|(client, number, ops)| Action::Request(client, number, ops)),
         2 => (0usize..8).prop_map(Action::Fire),
         1 => Just(Action::Crash),
@@ -191,7 +194,8 @@ fn actions<M: Clone + std::fmt::Debug + 'static>(
     vec(action, 0..100)
 }
 
-fn stands<P: Protocol>(actions: Vec<Action<P::Message>>) -> Result<(), TestCaseError> {
+/// Applies the actions to one node, and checks the laws after each. `is_cut_clean` is the law about records and outputs.
+fn check_laws<P: Protocol>(actions: Vec<Action<P::Message>>) -> Result<(), TestCaseError> {
     let config = Config { keys: 6, ..Config::new((1..=3).map(NodeId)) };
     let id = NodeId(1);
     let mut out = Effects::<P>::default();
@@ -251,19 +255,19 @@ proptest! {
     #[test]
     #[ignore = "slow"]
     fn two_phase_stands(actions in actions(two_phase_message())) {
-        stands::<two_phase::TwoPhase>(actions)?;
+        check_laws::<two_phase::TwoPhase>(actions)?;
     }
 
     #[test]
     #[ignore = "slow"]
     fn three_phase_stands(actions in actions(three_phase_message())) {
-        stands::<three_phase::ThreePhase>(actions)?;
+        check_laws::<three_phase::ThreePhase>(actions)?;
     }
 
     #[test]
     #[ignore = "slow"]
     fn paxos_commit_stands(actions in actions(paxos_commit_message())) {
-        stands::<paxos_commit::PaxosCommit>(actions)?;
+        check_laws::<paxos_commit::PaxosCommit>(actions)?;
     }
 
     /// Transaction ids are ordered by call number, and then by life. Other runs under one number have no order.

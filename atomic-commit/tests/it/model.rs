@@ -30,13 +30,14 @@ fn published_counts_come_from_the_code() {
 #[derive(Clone)]
 struct State {
     nodes: Vec<TwoPhase>,
-    /// Numbers of messages that were ever sent.
+    /// The messages that were ever sent: bit i stands for `Model::messages[i]`.
     network: u128,
-    /// Whose yes the coordinator ever got.
+    /// The participants whose yes the coordinator ever received, one bit per node id.
     heard: u16,
 }
 
-/// The participants' states, the yes votes received and sent, and the coordinator's decision.
+/// A state of `TwoPhase.tla`: `rmState`, `tmState`, the yes votes received and those sent (one bit per node id), and whether a commit and
+/// an abort were sent.
 type Projection = (Vec<&'static str>, &'static str, u16, u16, [bool; 2]);
 
 struct Model {
@@ -49,6 +50,7 @@ struct Model {
     config: Config,
 }
 
+/// Returns the number of distinct spec states that the code reaches with this many participants.
 fn projected(participants: u32) -> usize {
     let members = participants + 1;
     let config = Config { keys: members.into(), ..Config::new((1..=members).map(NodeId)) };
@@ -116,7 +118,7 @@ impl Model {
         }
     }
 
-    /// Returns the next state and the step's events.
+    /// Returns the next state and the step's events. Unless `sends` is set, the step's messages are lost.
     fn step(
         &mut self,
         state: &State,

@@ -2,6 +2,8 @@
 //!
 //! Each run is cut short at each of its messages: a node goes down, with some of what it was just sending unsent. The network is
 //! synchronous: messages arrive before any timeout, and participants time out one after the other. The same crashes block two-phase commit.
+//!
+//! The lower bounds on the counts guard against a test that tries too few crashes.
 use synod_atomic_commit::{
     Config, MicroOp, Protocol, Run, Transaction, TxnId, paxos_commit::PaxosCommit, three_phase::ThreePhase,
     two_phase::TwoPhase,
@@ -12,7 +14,7 @@ use crate::cluster::{Cluster, append, n, txn};
 
 /// The outcomes of the runs.
 #[derive(Debug, Default)]
-struct Ends {
+struct Outcomes {
     runs: u32,
     /// Runs in which a surviving participant stays prepared without a decision.
     blocked: u32,
@@ -22,36 +24,38 @@ struct Ends {
     committed_without: u32,
 }
 
-/// One transaction at n1, n2 and n3, coordinated by n1 or by n4, which takes no part.
-fn ends<P: Protocol>(run: Run, timers: &[&str]) -> Ends {
-    let mut ends = Ends::default();
+/// Tries every crash on one transaction at n1, n2 and n3. Its coordinator, the client's `home`, is n1 or the non-participant n4. `run` is
+/// the protocol's part of the transaction id, and `timers` names the timers that may fire, in order of priority.
+fn outcomes<P: Protocol>(run: Run, timers: &[&str]) -> Outcomes {
+    let mut outcomes = Outcomes::default();
     for (nodes, client) in [(3, 3), (4, 3)] {
         let txn = TxnId { run, ..txn(client, 1, 0) };
         let home = Config::new((1..=nodes).map(NodeId)).home(txn.client).0;
         for victim in 1..=nodes {
             for after in 0.. {
                 for unsent in 0..=nodes as usize {
-                    let Some(cluster) = crashed::<P>((nodes, home), txn, (after, victim, unsent), timers)
+                    let Some(cluster) =
+                        run_with_crash::<P>((nodes, home), txn, (after, victim, unsent), timers)
                     else {
                         break;
                     };
-                    ends.runs += 1;
+                    outcomes.runs += 1;
                     let mut up = cluster.ids().filter(|id| *id != victim);
                     if up.any(|id| cluster.is_prepared(id, txn)) {
-                        ends.blocked += 1;
-                        ends.blocked_with_coordinator += u32::from(victim != home);
+                        outcomes.blocked += 1;
+                        outcomes.blocked_with_coordinator += u32::from(victim != home);
                     }
                     let mut up = cluster.ids().filter(|id| *id != victim);
                     let has_committed = up.any(|id| !cluster.list(u64::from(id) - 1).is_empty());
-                    ends.committed_without += u32::from(victim == home && has_committed);
+                    outcomes.committed_without += u32::from(victim == home && has_committed);
                 }
-                if crashed::<P>((nodes, home), txn, (after, victim, 0), timers).is_none() {
+                if run_with_crash::<P>((nodes, home), txn, (after, victim, 0), timers).is_none() {
                     break;
                 }
             }
         }
     }
-    ends
+    outcomes
 }
 
 fn ops() -> Vec<MicroOp> {
@@ -60,7 +64,7 @@ fn ops() -> Vec<MicroOp> {
 
 /// Plays the run in which the victim crashes after a given number of deliveries, with a given number of its last messages unsent. Returns
 /// `None` if the run has too few messages.
-fn crashed<P: Protocol>(
+fn run_with_crash<P: Protocol>(
     (nodes, home): (u32, u32),
     txn: TxnId,
     (after, victim, unsent): (usize, u32, usize),
@@ -94,22 +98,22 @@ fn crashed<P: Protocol>(
 
 #[test]
 fn no_crash_blocks_three_phase_commit() {
-    let ends = ends::<ThreePhase>(Run::ONLY, &["Patience", "Conclude", "Doubt"]);
-    assert_eq!(ends.blocked, 0, "{ends:?}");
-    assert!(ends.runs > 200 && ends.committed_without > 20, "{ends:?}");
+    let outcomes = outcomes::<ThreePhase>(Run::ONLY, &["Patience", "Conclude", "Doubt"]);
+    assert_eq!(outcomes.blocked, 0, "{outcomes:?}");
+    assert!(outcomes.runs > 200 && outcomes.committed_without > 20, "{outcomes:?}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn no_crash_blocks_paxos_commit() {
-    let ends = ends::<PaxosCommit>(Run::asking(&Transaction(ops())), &["Lead", "Doubt"]);
-    assert_eq!(ends.blocked, 0, "{ends:?}");
-    assert!(ends.runs > 200 && ends.committed_without > 20, "{ends:?}");
+    let outcomes = outcomes::<PaxosCommit>(Run::asking(&Transaction(ops())), &["Lead", "Doubt"]);
+    assert_eq!(outcomes.blocked, 0, "{outcomes:?}");
+    assert!(outcomes.runs > 200 && outcomes.committed_without > 20, "{outcomes:?}");
 }
 
 /// Only the coordinator's crash blocks it, and only between the votes and the decision.
 #[test]
 fn the_crash_of_its_coordinator_blocks_two_phase_commit() {
-    let ends = ends::<TwoPhase>(Run::in_life(1), &["Votes", "Doubt"]);
-    assert!(ends.blocked > 0 && ends.blocked_with_coordinator == 0, "{ends:?}");
+    let outcomes = outcomes::<TwoPhase>(Run::in_life(1), &["Votes", "Doubt"]);
+    assert!(outcomes.blocked > 0 && outcomes.blocked_with_coordinator == 0, "{outcomes:?}");
 }

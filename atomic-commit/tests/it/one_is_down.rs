@@ -1,4 +1,12 @@
 //! A participant that is down costs its coordinators few messages, however many decisions it misses.
+//!
+//! `runs_of(client, number)` returns the transaction ids of a call that have a timer armed.
+//!
+//! * `call(node, client, number, ops)` submits a client's call at a node.
+//! * Of n nodes, node k mod n + 1 holds key k.
+//! * `has_committed` and `has_aborted` take a client and a call number.
+//! * `Lead` is the timeout at which a leader begins a new ballot.
+//! * `Patience` is the coordinator's timeout in three-phase commit.
 use synod_atomic_commit::{
     CommitEvent, Protocol, TxnId, paxos_commit::PaxosCommit, three_phase::ThreePhase, two_phase::TwoPhase,
 };
@@ -7,7 +15,7 @@ use crate::cluster::{Cluster, append};
 
 const CALLS: u64 = 100;
 
-/// Client 3 is at home at n1. It makes this many calls that need n2 and n3, while n3 is down.
+/// Client 3 makes `CALLS` calls at its coordinator n1. Each needs n2 and n3, and aborts on a timeout because n3 is down.
 fn without_n3<P: Protocol>() -> Cluster<P> {
     let mut cluster = Cluster::<P>::new(3);
     cluster.crash(3);
@@ -15,9 +23,9 @@ fn without_n3<P: Protocol>() -> Cluster<P> {
         cluster.call_and_deliver(1, 3, number, &[append(1, number as i64), append(2, number as i64)]);
         while !cluster.has_aborted(3, number) {
             for run in cluster.runs_of(3, number) {
-                for patience in ["Votes", "Patience", "Lead"] {
-                    if cluster.is_armed(1, patience, run) {
-                        cluster.fire_and_deliver(1, patience, run);
+                for timeout in ["Votes", "Patience", "Lead"] {
+                    if cluster.is_armed(1, timeout, run) {
+                        cluster.fire_and_deliver(1, timeout, run);
                     }
                 }
             }
@@ -64,8 +72,8 @@ fn one_that_is_down_is_reminded_of_one_decision() {
     is_reminded_of_one::<PaxosCommit>();
 }
 
-/// Why a transaction that needs a silent participant is not aborted at once: that one may be back, and its coordinator learns so from
-/// its vote. By then it owes all the acknowledgements still.
+/// A restarted participant can commit a new transaction before it has acknowledged the decisions that it missed. This is why a
+/// coordinator does not abort at once if a participant has been silent.
 fn takes_part_as_soon_as_it_is_back<P: Protocol>() {
     let mut cluster = without_n3::<P>();
     resend(&mut cluster);

@@ -1,4 +1,19 @@
 //! Paxos Commit: acceptors forget finished transactions, which must not be confused with those that they never heard of.
+//!
+//! An acceptor without state for an old call replies `Outdated { taken_up }`, where `taken_up` counts the outdated transactions that it
+//! has joined. A prepared leader echoes that count in `not_over`, and the acceptor joins if the count is still current.
+//!
+//! * `call(node, client, number, ops)` submits a client's call at a node.
+//! * Of n nodes, node k mod n + 1 holds key k.
+//! * `Cluster::prepared()` has three nodes. Call 1 of client 3 has asked n1 for `BOTH`, which appends 7 to keys 1 and 2. The yes votes of
+//!   n2 and n3 are in flight.
+//! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
+//! * `has_committed` and `has_aborted` take a client and a call number.
+//! * `list(key)` returns a key's committed values.
+//! * `hand(from, to, message)` injects a message.
+//! * `told` logs the steps so far, with their effects.
+//! * `Doubt` is the timeout of a participant that waits for the decision.
+//! * `Lead` is the timeout at which a leader begins a new ballot.
 use synod_atomic_commit::{
     Ballot, Close, MicroOp, Past, Protocol, TxnId,
     paxos_commit::{Body, PaxosCommit, PaxosCommitMessage},
@@ -15,7 +30,7 @@ fn first() -> ([MicroOp; 1], TxnId) {
 
 /// n3 has promised. Its vote has reached n2, which has told the client that the call committed, and is cut off then. n1 has
 /// heard nothing of it but the client's later calls.
-fn told_by_one_who_is_gone() -> Cluster<PaxosCommit> {
+fn committed_by_isolated_leader() -> Cluster<PaxosCommit> {
     let (ops, first) = first();
     let mut cluster = Cluster::<PaxosCommit>::new(3);
     cluster.call(2, 3, 1, &ops);
@@ -26,19 +41,19 @@ fn told_by_one_who_is_gone() -> Cluster<PaxosCommit> {
     cluster.drop_if(|_| true);
     assert!(cluster.has_committed(3, 1) && cluster.is_prepared(3, first));
     cluster.isolate(2);
-    gone_on(&mut cluster, 1);
+    make_later_calls(&mut cluster, 1);
     cluster
 }
 
-fn lead(cluster: &mut Cluster<PaxosCommit>) {
+fn let_n3_take_over(cluster: &mut Cluster<PaxosCommit>) {
     cluster.fire_and_deliver(3, "Doubt", first().1);
 }
 
 /// A majority is up, but one of its acceptors cannot tell the transaction from a finished one. A prepared participant can.
 #[test]
 fn a_majority_ends_what_one_of_it_never_heard_of() {
-    let mut cluster = told_by_one_who_is_gone();
-    lead(&mut cluster);
+    let mut cluster = committed_by_isolated_leader();
+    let_n3_take_over(&mut cluster);
     assert_eq!(cluster.node(3).branches().past(first().1), Past::Closed(Close::Committed));
     assert_eq!(cluster.list(2), [7], "as the client was told");
 }
@@ -46,8 +61,8 @@ fn a_majority_ends_what_one_of_it_never_heard_of() {
 /// The same message arrives late, when the transaction is over and forgotten. If it were treated as new, it could be aborted.
 #[test]
 fn a_late_word_is_not_believed() {
-    let mut cluster = told_by_one_who_is_gone();
-    lead(&mut cluster);
+    let mut cluster = committed_by_isolated_leader();
+    let_n3_take_over(&mut cluster);
     let first = first().1;
     assert!(cluster.node(1).persistent().is_outdated(first), "taken up, and dropped again");
     let before = cluster.node(1).clone();
@@ -63,12 +78,12 @@ fn a_late_word_is_not_believed() {
 /// Acceptors without state for the transaction decide nothing, however many they are. A prepared leader tells each that it is not over.
 #[test]
 fn acceptors_that_have_nothing_end_nothing() {
-    let about = asked(3, 1, &BOTH);
+    let txn_id = asked(3, 1, &BOTH);
     let mut cluster = Cluster::<PaxosCommit>::prepared();
-    cluster.fire(2, "Doubt", about);
+    cluster.fire(2, "Doubt", txn_id);
     for from in [1, 3] {
-        cluster.hand(from, 2, PaxosCommitMessage { txn: about, body: Body::Outdated { taken_up: 4 } });
-        assert!(cluster.is_prepared(2, about));
+        cluster.hand(from, 2, PaxosCommitMessage { txn: txn_id, body: Body::Outdated { taken_up: 4 } });
+        assert!(cluster.is_prepared(2, txn_id));
         let last = cluster.network.last().expect("it answers");
         let is_answer = matches!(last.message.body, Body::Phase1a { not_over: Some(4), .. });
         assert!(is_answer && last.to == n(from), "{last:?}");
@@ -78,16 +93,16 @@ fn acceptors_that_have_nothing_end_nothing() {
 /// A leader that is not prepared gives up an outdated transaction: the client has made later calls, and waits no more.
 #[test]
 fn who_has_promised_nothing_leaves_it() {
-    let about = asked(3, 1, &BOTH);
+    let txn_id = asked(3, 1, &BOTH);
     let mut cluster = Cluster::<PaxosCommit>::new(3);
     cluster.call(1, 3, 1, &BOTH);
-    assert!(cluster.is_armed(1, "Lead", about));
-    cluster.hand(2, 1, PaxosCommitMessage { txn: about, body: Body::Outdated { taken_up: 0 } });
-    assert!(!cluster.is_armed(1, "Lead", about) && cluster.node(1).locks().is_empty());
+    assert!(cluster.is_armed(1, "Lead", txn_id));
+    cluster.hand(2, 1, PaxosCommitMessage { txn: txn_id, body: Body::Outdated { taken_up: 0 } });
+    assert!(!cluster.is_armed(1, "Lead", txn_id) && cluster.node(1).locks().is_empty());
 }
 
 /// The client has made later calls, of which this acceptor heard, and it has nothing of the first.
-fn gone_on(cluster: &mut Cluster<PaxosCommit>, at: u32) {
+fn make_later_calls(cluster: &mut Cluster<PaxosCommit>, at: u32) {
     for number in 2..=3 {
         cluster.call_and_deliver(1, 3, number, &[append(0, number as i64)]);
         assert!(cluster.has_committed(3, number));
@@ -98,42 +113,42 @@ fn gone_on(cluster: &mut Cluster<PaxosCommit>, at: u32) {
 /// A prepared participant need not ask itself whether it is over. It leads, and remembers what it has begun.
 #[test]
 fn who_is_prepared_takes_it_up_at_once() {
-    let (ops, about) = first();
+    let (ops, txn_id) = first();
     let mut cluster = Cluster::<PaxosCommit>::new(3);
     cluster.call(2, 3, 1, &ops);
     cluster.deliver_kind("Prepare");
     cluster.drop_if(|_| true);
-    gone_on(&mut cluster, 3);
+    make_later_calls(&mut cluster, 3);
     for round in 1..=2 {
-        cluster.fire(3, "Doubt", about);
+        cluster.fire(3, "Doubt", txn_id);
         let persistent = cluster.node(3).persistent();
         let ballot = Ballot { round, leader: Some(n(3)) };
-        assert_eq!((persistent.ballots[&about].promised, persistent.taken_up), (ballot, 1));
+        assert_eq!((persistent.ballots[&txn_id].promised, persistent.taken_up), (ballot, 1));
         cluster.drop_if(|_| true);
         cluster.reboot(3);
     }
-    lead(&mut cluster);
-    assert!(!cluster.is_prepared(3, about) && cluster.node(3).persistent().is_outdated(about));
+    let_n3_take_over(&mut cluster);
+    assert!(!cluster.is_prepared(3, txn_id) && cluster.node(3).persistent().is_outdated(txn_id));
 }
 
 /// A node that is not prepared begins no ballot for an outdated transaction: it would not remember the ballot when all
 /// is over.
 #[test]
 fn who_is_not_prepared_begins_nothing_outdated() {
-    let (ops, about) = first();
+    let (ops, txn_id) = first();
     let mut cluster = Cluster::<PaxosCommit>::new(3);
     cluster.call(2, 3, 1, &ops);
     cluster.drop_if(|_| true);
-    gone_on(&mut cluster, 2);
-    cluster.fire(2, "Lead", about);
-    assert!(cluster.network.is_empty() && !cluster.is_armed(2, "Lead", about));
-    assert!(cluster.node(2).persistent().is_outdated(about));
+    make_later_calls(&mut cluster, 2);
+    cluster.fire(2, "Lead", txn_id);
+    assert!(cluster.network.is_empty() && !cluster.is_armed(2, "Lead", txn_id));
+    assert!(cluster.node(2).persistent().is_outdated(txn_id));
 }
 
 #[test]
 fn a_late_forget_changes_nothing() {
-    let mut cluster = told_by_one_who_is_gone();
-    lead(&mut cluster);
+    let mut cluster = committed_by_isolated_leader();
+    let_n3_take_over(&mut cluster);
     cluster.call(1, 3, 4, &[append(0, 4)]);
     cluster.deliver_if(|envelope| envelope.message.kind() != "Phase2b");
     let before = cluster.node(1).clone();

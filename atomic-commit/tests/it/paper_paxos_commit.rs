@@ -1,4 +1,17 @@
 //! Paxos Commit: one test per claim of Gray & Lamport (2006).
+//!
+//! * `call(node, client, number, ops)` submits a client's call at a node.
+//! * Of n nodes, node k mod n + 1 holds key k.
+//! * `Cluster::prepared()` has three nodes. Call 1 of client 3 has asked n1 for `BOTH`, which appends 7 to keys 1 and 2. The yes votes of
+//!   n2 and n3 are in flight.
+//! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
+//! * `said(client, number)` returns the responses to a call.
+//! * `has_committed` and `has_aborted` take a client and a call number.
+//! * `list(key)` returns a key's committed values.
+//! * `hand(from, to, message)` injects a message.
+//! * `noted(node, event)` says whether the node has emitted the event.
+//! * `Doubt` is the timeout of a participant that waits for the decision.
+//! * `Lead` is the timeout at which a leader begins a new ballot.
 use synod_atomic_commit::{
     Ballot, Branch, CommitEvent, Decision, Protocol,
     paxos_commit::{Body, PaxosCommit, PaxosCommitMessage},
@@ -6,7 +19,7 @@ use synod_atomic_commit::{
 
 use crate::cluster::{BOTH, Cluster, append, asked, n, read};
 
-const IT: fn() -> synod_atomic_commit::TxnId = || asked(3, 1, &BOTH);
+const TXN: fn() -> synod_atomic_commit::TxnId = || asked(3, 1, &BOTH);
 
 /// "The transaction commits if and only if each instance chooses Prepared." §4
 #[test]
@@ -60,10 +73,10 @@ fn no_single_crash_blocks() {
             cluster.crash(dead);
             cluster.deliver();
             for id in (1..=3).filter(|id| *id != dead) {
-                if cluster.is_prepared(id, IT()) {
-                    cluster.fire_and_deliver(id, "Doubt", IT());
+                if cluster.is_prepared(id, TXN()) {
+                    cluster.fire_and_deliver(id, "Doubt", TXN());
                 }
-                assert!(!cluster.is_prepared(id, IT()), "n{id} waits, with n{dead} dead after {delivered}");
+                assert!(!cluster.is_prepared(id, TXN()), "n{id} waits, with n{dead} dead after {delivered}");
             }
         }
     }
@@ -76,9 +89,9 @@ fn a_silent_participant_is_aborted() {
     cluster.call(1, 3, 1, &BOTH);
     cluster.lose_kind_to("Prepare", 3);
     cluster.deliver();
-    cluster.fire_and_deliver(1, "Lead", IT());
+    cluster.fire_and_deliver(1, "Lead", TXN());
     assert!(cluster.has_aborted(3, 1));
-    assert!(cluster.noted(2, &CommitEvent::Learned { txn: IT(), decision: Decision::Abort }));
+    assert!(cluster.noted(2, &CommitEvent::Learned { txn: TXN(), decision: Decision::Abort }));
 }
 
 /// What may have been chosen is proposed again, so two leaders decide alike. §3
@@ -88,12 +101,12 @@ fn two_leaders_decide_alike() {
     cluster.deliver_kind("Phase2a");
     // The leader's answers are lost, and both participants lead at once.
     cluster.drop_if(|_| true);
-    cluster.fire(2, "Doubt", IT());
-    cluster.fire(3, "Doubt", IT());
+    cluster.fire(2, "Doubt", TXN());
+    cluster.fire(3, "Doubt", TXN());
     cluster.deliver();
     for id in [2, 3] {
-        let learned = CommitEvent::Learned { txn: IT(), decision: Decision::Commit };
-        assert!(cluster.noted(id, &learned) || !cluster.is_prepared(id, IT()));
+        let learned = CommitEvent::Learned { txn: TXN(), decision: Decision::Commit };
+        assert!(cluster.noted(id, &learned) || !cluster.is_prepared(id, TXN()));
     }
     assert_eq!((cluster.list(1), cluster.list(2)), (vec![7], vec![7]));
 }
@@ -104,10 +117,10 @@ fn promises_are_kept() {
     let mut cluster = Cluster::<PaxosCommit>::prepared();
     let ballot = Ballot::ZERO.next(n(2)).expect("there are more");
     let body = Body::Phase1a { ballot, not_over: None };
-    cluster.hand(2, 3, PaxosCommitMessage { txn: IT(), body });
+    cluster.hand(2, 3, PaxosCommitMessage { txn: TXN(), body });
     cluster.reboot(3);
     cluster.deliver_kind_to("Phase2a", 3);
-    let ballots = &cluster.node(3).persistent().ballots[&IT()];
+    let ballots = &cluster.node(3).persistent().ballots[&TXN()];
     assert_eq!((ballots.promised, ballots.accepted.len()), (ballot, 0));
 }
 
@@ -141,9 +154,9 @@ fn earlier_calls_are_forgotten() {
     let mut cluster = Cluster::<PaxosCommit>::prepared();
     cluster.deliver();
     cluster.call_and_deliver(1, 3, 2, &[append(1, 8)]);
-    assert!((1..=3).all(|id| !cluster.node(id).persistent().ballots.contains_key(&IT())));
+    assert!((1..=3).all(|id| !cluster.node(id).persistent().ballots.contains_key(&TXN())));
     cluster.call(2, 3, 1, &BOTH);
-    assert!(cluster.noted(2, &CommitEvent::SawCallAgain { txn: IT() }) && cluster.network.is_empty());
+    assert!(cluster.noted(2, &CommitEvent::SawCallAgain { txn: TXN() }) && cluster.network.is_empty());
     assert_eq!(cluster.said(3, 1).len(), 1);
     // Nor is something else prepared under its number, which they would not bring to an end.
     let other = [append(0, 9), append(1, 9)];

@@ -1,4 +1,18 @@
 //! Three-phase commit: one test per claim of Bernstein, Hadzilacos & Goodman (1987), §7.5.
+//!
+//! * `call(node, client, number, ops)` submits a client's call at a node.
+//! * Of n nodes, node k mod n + 1 holds key k.
+//! * `Cluster::prepared()` has three nodes. Call 1 of client 3 has asked n1 for `BOTH`, which appends 7 to keys 1 and 2. The yes votes of
+//!   n2 and n3 are in flight.
+//! * `txn(client, number, incarnation)` is a transaction's id. The incarnation is the coordinator's, or 0 in three-phase commit.
+//! * `said(client, number)` returns the responses to a call.
+//! * `has_committed` and `has_aborted` take a client and a call number.
+//! * `list(key)` returns a key's committed values.
+//! * `hand(from, to, message)` injects a message.
+//! * `noted(node, event)` says whether the node has emitted the event.
+//! * `told` logs the steps so far, with their effects.
+//! * `Doubt` is the timeout of a participant that waits for the decision.
+//! * `Patience` is the coordinator's timeout in three-phase commit.
 use synod_atomic_commit::{
     CommitEvent, Decision, Key, MicroOp, Protocol,
     three_phase::{Body, ThreePhase, ThreePhaseMessage, Timer},
@@ -9,10 +23,10 @@ use crate::cluster::{BOTH, Cluster, n, txn};
 
 /// The node that took over collects the others' states, and concludes at its timeout.
 fn finish(cluster: &mut Cluster<ThreePhase>, id: u32) {
-    let about = txn(3, 1, 0);
-    cluster.fire_and_deliver(id, "Doubt", about);
-    while cluster.is_armed(id, "Conclude", about) {
-        cluster.fire_and_deliver(id, "Conclude", about);
+    let txn_id = txn(3, 1, 0);
+    cluster.fire_and_deliver(id, "Doubt", txn_id);
+    while cluster.is_armed(id, "Conclude", txn_id) {
+        cluster.fire_and_deliver(id, "Conclude", txn_id);
     }
 }
 
@@ -87,19 +101,19 @@ fn who_takes_over_may_crash_too() {
     cluster.deliver_kind_to("PreCommit", 2);
     cluster.crash(1);
     cluster.drop_if(|_| true);
-    let about = txn(4, 1, 0);
-    cluster.fire_and_deliver(2, "Doubt", about);
-    cluster.fire(2, "Conclude", about);
+    let txn_id = txn(4, 1, 0);
+    cluster.fire_and_deliver(2, "Doubt", txn_id);
+    cluster.fire(2, "Conclude", txn_id);
     cluster.deliver_kind_to("PreCommit", 3);
     cluster.crash(2);
     cluster.drop_if(|_| true);
-    cluster.fire_and_deliver(4, "Doubt", about);
-    cluster.fire_and_deliver(4, "Conclude", about);
-    cluster.fire_and_deliver(4, "Conclude", about);
+    cluster.fire_and_deliver(4, "Doubt", txn_id);
+    cluster.fire_and_deliver(4, "Conclude", txn_id);
+    cluster.fire_and_deliver(4, "Conclude", txn_id);
     assert_eq!((cluster.list(2), cluster.list(3)), (vec![7], vec![7]));
     // A restarted participant is sent the decision.
     cluster.restart(2);
-    cluster.fire_and_deliver(2, "Doubt", about);
+    cluster.fire_and_deliver(2, "Doubt", txn_id);
     assert_eq!(cluster.list(1), [7]);
 }
 
@@ -153,6 +167,7 @@ fn after_a_total_failure_all_must_be_back() {
     assert_eq!((cluster.list(1), cluster.list(2)), (vec![7], vec![7]));
 }
 
+/// Lets the node ask for the others' states and conclude once, which may leave the transaction undecided.
 fn finish_once(cluster: &mut Cluster<ThreePhase>, id: u32) {
     cluster.fire_and_deliver(id, "Doubt", txn(3, 1, 0));
     if cluster.is_armed(id, "Conclude", txn(3, 1, 0)) {

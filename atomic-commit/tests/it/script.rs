@@ -1,4 +1,7 @@
 //! The commands of a dialogue, and the format of its transcript.
+//!
+//! A dialogue is a golden file in `tests/dialogues`: commands that drive a scripted cluster, each followed by its expected output. `open`
+//! handles the first command. `act` runs any other, and prints the steps (`told`) and the responses that it caused.
 use std::fmt::Write;
 
 use serde::Serialize;
@@ -24,10 +27,10 @@ impl<P: Protocol> Stage for Cluster<P> {
     fn act(&mut self, words: &[&str]) -> String {
         let mut text = run(self, words);
         for done in self.told.drain(..) {
-            text += &tell(&done);
+            text += &format_step(&done);
         }
         for (caller, answer) in self.answers.drain(..) {
-            text += &format!("{} → {}: {}\n", caller.via, caller.client, said(&answer));
+            text += &format!("{} → {}: {}\n", caller.via, caller.client, format_answer(&answer));
         }
         for violation in self.take_violations() {
             text += &format!("!!      {violation}\n");
@@ -55,13 +58,13 @@ fn run<P: Protocol>(cluster: &mut Cluster<P>, words: &[&str]) -> String {
         ["part", id] => cluster.isolate(node(id)),
         ["heal"] => cluster.heal(),
         ["expect", "violations"] => cluster.expect_violations(),
-        ["look"] => return look(cluster),
+        ["look"] => return format_nodes(cluster),
         other => panic!("no such command: {other:?}"),
     }
     String::new()
 }
 
-/// `c1.2`, or `c1.2/3` in the third life of its coordinator.
+/// Parses `c1.2` or `c1.2/3` into the client, the call number, and the coordinator's incarnation if it is given.
 fn parse_call(word: &str) -> (u32, u64, Option<u32>) {
     let (call, incarnation) =
         word.split_once('/').map_or((word, None), |(call, incarnation)| (call, Some(incarnation)));
@@ -70,7 +73,7 @@ fn parse_call(word: &str) -> (u32, u64, Option<u32>) {
     (client.parse().expect("a client"), number.parse().expect("a number"), incarnation)
 }
 
-/// Returns the named run. If no life is named, that is the first run with an armed timer.
+/// Returns the id of the named transaction. Without an incarnation, that is the call's first id that has a timer armed.
 fn run_of<P: Protocol>(cluster: &Cluster<P>, word: &str) -> TxnId {
     let (client, number, incarnation) = parse_call(word);
     let first = || cluster.runs_of(client, number).first().copied().expect("a timer is armed for it");
@@ -87,7 +90,7 @@ fn parse_op(text: &str) -> MicroOp {
 }
 
 /// Formats each node's lists and prepared transactions.
-fn look<P: Protocol>(cluster: &Cluster<P>) -> String {
+fn format_nodes<P: Protocol>(cluster: &Cluster<P>) -> String {
     let mut text = String::new();
     for id in cluster.ids() {
         if !cluster.is_up(id) {
@@ -105,7 +108,7 @@ fn look<P: Protocol>(cluster: &Cluster<P>) -> String {
     text
 }
 
-fn tell<P: Protocol>(done: &Done<P>) -> String {
+fn format_step<P: Protocol>(done: &Done<P>) -> String {
     let node: NodeId = done.node;
     let mut text = match &done.input {
         None => format!("{node} boots\n"),
@@ -123,8 +126,8 @@ fn tell<P: Protocol>(done: &Done<P>) -> String {
     };
     for effect in &done.effects {
         let line = match effect {
-            Effect::Event(event) => Some(tell_event(event)),
-            Effect::Persist(record) => Some(format!("disk: {}", path(record))),
+            Effect::Event(event) => Some(format_event(event)),
+            Effect::Persist(record) => Some(format!("disk: {}", record_name(record))),
             // Messages are printed only when they arrive.
             _ => None,
         };
@@ -136,7 +139,7 @@ fn tell<P: Protocol>(done: &Done<P>) -> String {
 }
 
 /// The name and the fields, without the transaction: the line above it says which.
-fn tell_event(event: &CommitEvent) -> String {
+fn format_event(event: &CommitEvent) -> String {
     let value = serde_json::to_value(event).expect("events are plain data");
     let mut text = event.name().replace('_', " ");
     let fields = value.as_object().and_then(|variant| variant.values().next()?.as_object()).cloned();
@@ -154,7 +157,7 @@ fn tell_event(event: &CommitEvent) -> String {
 }
 
 /// `{"branch":{"prepared":{…}}}` is `branch prepared`.
-fn path(record: &impl Serialize) -> String {
+fn record_name(record: &impl Serialize) -> String {
     let mut value = serde_json::to_value(record).expect("records are plain data");
     let mut names = Vec::new();
     loop {
@@ -177,7 +180,7 @@ fn path(record: &impl Serialize) -> String {
     }
 }
 
-fn said(answer: &Answer<Response>) -> String {
+fn format_answer(answer: &Answer<Response>) -> String {
     match answer {
         Answer::Done(Response::Committed { reads }) => {
             reads.iter().fold("committed".into(), |text, list| format!("{text} {list:?}"))

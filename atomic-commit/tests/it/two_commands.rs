@@ -1,5 +1,19 @@
 //! Paxos Commit, and a client that asks for two things under one number: these are two transactions, each of them all or nothing (AC1 by
 //! name, which the cluster checks at each step); and a node that knows of the first refuses the second.
+//!
+//! A transaction's "name" is its id.
+//!
+//! * `call(node, client, number, ops)` submits a client's call at a node.
+//! * Of n nodes, node k mod n + 1 holds key k.
+//! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
+//! * `said(client, number)` returns the responses to a call.
+//! * `has_committed` and `has_aborted` take a client and a call number.
+//! * `list(key)` returns a key's committed values.
+//! * `hand(from, to, message)` injects a message.
+//! * `noted(node, event)` says whether the node has emitted the event.
+//! * `told` logs the steps so far, with their effects.
+//! * `Doubt` is the timeout of a participant that waits for the decision.
+//! * `Lead` is the timeout at which a leader begins a new ballot.
 use std::sync::Arc;
 
 use proptest::{collection::vec, prelude::*, sample::select};
@@ -11,6 +25,7 @@ use synod_protocol::Effect;
 
 use crate::cluster::{Cluster, append, asked, n, read};
 
+/// Returns the id that these operations have as call 1 of client 3.
 fn call(ops: &[MicroOp]) -> TxnId {
     asked(3, 1, ops)
 }
@@ -118,6 +133,7 @@ fn at_most_one_of_two_that_meet() {
     }
 }
 
+/// Builds the `Prepare` for n2, with those operations whose keys n2 holds.
 fn prepare(ops: &[MicroOp], participants: &[u32]) -> PaxosCommitMessage {
     let participants = participants.iter().copied().map(n).collect();
     let branch = Branch { participants, ops: ops.iter().filter(|op| op.key().0 % 3 == 1).copied().collect() };
@@ -241,20 +257,20 @@ fn a_name_says_what_was_asked() {
 /// What may happen to a cluster that is asked for several things under one number.
 #[derive(Clone, Debug)]
 enum Action {
-    Ask { via: u32, number: u64, what: usize },
+    Ask { via: u32, number: u64, command_index: usize },
     Deliver(usize),
     Lose(usize),
-    Fire { id: u32, timer: &'static str, number: u64, what: usize },
+    Fire { id: u32, timer: &'static str, number: u64, command_index: usize },
     Crash(u32),
 }
 
 fn actions() -> impl Strategy<Value = Vec<Action>> {
     let action = prop_oneof![
-        3 => (1u32..4, 1u64..4, 0usize..3).prop_map(|(via, number, what)| Action::Ask { via, number, what }),
+        3 => (1u32..4, 1u64..4, 0usize..3).prop_map(|(via, number, command_index)| Action::Ask { via, number, command_index }),
         30 => (0usize..12).prop_map(Action::Deliver),
         3 => (0usize..12).prop_map(Action::Lose),
         9 => (1u32..4, select(vec!["Doubt", "Lead", "Resend"]), 1u64..4, 0usize..3)
-            .prop_map(|(id, timer, number, what)| Action::Fire { id, timer, number, what }),
+            .prop_map(|(id, timer, number, command_index)| Action::Fire { id, timer, number, command_index }),
         1 => (1u32..4).prop_map(Action::Crash),
     ];
     vec(action, 0..120)
@@ -277,26 +293,26 @@ proptest! {
     #[test]
     #[ignore = "slow"]
     fn each_is_all_or_nothing(commands in commands(), actions in actions()) {
-        let under = |number: u64, what: usize| {
+        let ops_of = |number: u64, command_index: usize| {
             let of = |op: &MicroOp| match op {
                 MicroOp::Append { key, value } => append(key.0, value + number as i64),
                 MicroOp::Read { .. } => *op,
             };
-            commands[what].iter().map(of).collect::<Vec<_>>()
+            commands[command_index].iter().map(of).collect::<Vec<_>>()
         };
-        let all = || (1..=3).flat_map(|number| (0..3).map(move |what| (number, what)));
-        let name = |number, what| asked(3, number, &under(number, what));
+        let all = || (1..=3).flat_map(|number| (0..3).map(move |command_index| (number, command_index)));
+        let name = |number, command_index| asked(3, number, &ops_of(number, command_index));
         let mut cluster = Cluster::<PaxosCommit>::new(3);
         for action in actions {
             match action {
-                Action::Ask { via, number, what } => cluster.call(via, 3, number, &under(number, what)),
+                Action::Ask { via, number, command_index } => cluster.call(via, 3, number, &ops_of(number, command_index)),
                 Action::Deliver(nth) if nth < cluster.network.len() => {
                     let it = cluster.network.remove(nth);
                     cluster.hand(it.from.0, it.to.0, it.message);
                 }
                 Action::Lose(nth) if nth < cluster.network.len() => drop(cluster.network.remove(nth)),
-                Action::Fire { id, timer, number, what } if cluster.is_armed(id, timer, name(number, what)) => {
-                    cluster.fire(id, timer, name(number, what));
+                Action::Fire { id, timer, number, command_index } if cluster.is_armed(id, timer, name(number, command_index)) => {
+                    cluster.fire(id, timer, name(number, command_index));
                 }
                 Action::Crash(id) => {
                     cluster.reboot(id);
@@ -304,11 +320,11 @@ proptest! {
                 _ => {}
             }
         }
-        settle(&mut cluster, &all().map(|(number, what)| name(number, what)).collect::<Vec<_>>());
-        for (number, what) in all() {
+        settle(&mut cluster, &all().map(|(number, command_index)| name(number, command_index)).collect::<Vec<_>>());
+        for (number, command_index) in all() {
             let count = |key, ops: &[MicroOp]| ops.iter().filter(|op| op.key() == Key(key)).count();
-            let asked: Vec<usize> = (0..6).map(|key| count(key, &under(number, what))).collect();
-            let value = 10 * (what as i64 + 1) + number as i64;
+            let asked: Vec<usize> = (0..6).map(|key| count(key, &ops_of(number, command_index))).collect();
+            let value = 10 * (command_index as i64 + 1) + number as i64;
             let took = |key| cluster.list(key).iter().filter(|element| **element == value).count();
             let took: Vec<usize> = (0..6).map(took).collect();
             prop_assert!(took == asked || took == [0; 6], "{took:?} of {asked:?}");

@@ -1,4 +1,12 @@
 //! Tests which votes the watch counts as chosen, and that after a crash it keeps the facts whose records survived.
+//!
+//! `Watch` checks the invariants over a simulated run. `Tally` counts the votes that Paxos Commit's acceptors have accepted, and is also
+//! used by the model checker.
+//!
+//! * `call(node, client, number, ops)` submits a client's call at a node.
+//! * Of n nodes, node k mod n + 1 holds key k.
+//! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
+//! * `hand(from, to, message)` injects a message.
 use std::sync::Arc;
 
 use synod_atomic_commit::{
@@ -9,7 +17,11 @@ use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, StepKind, Tim
 
 use crate::cluster::{Cluster, append, asked, n};
 
-fn see(watch: &mut Watch<PaxosCommit>, id: NodeId, what: StepKind<'_, PaxosCommit>) -> Result<(), Violation> {
+fn report_step(
+    watch: &mut Watch<PaxosCommit>,
+    id: NodeId,
+    what: StepKind<'_, PaxosCommit>,
+) -> Result<(), Violation> {
     watch.observe(&Step { number: 0, at: Time::ZERO, place: Place::Node(id), what }, Nodes::new(&[]))
 }
 
@@ -18,9 +30,9 @@ fn booted(effects: Vec<Effect<PaxosCommit>>) -> StepKind<'static, PaxosCommit> {
     StepKind::Booted { clock: Time::ZERO, records: 0, effects: effects.into(), view, durable: None }
 }
 
-/// n1 writes a record, and then decides to abort, which it notes and does not write. It crashes. n2 decides to commit: is
-/// that found?
-fn is_found(synced: Option<u64>, survived: u64) -> bool {
+/// n1 writes one record, decides to abort without writing that, and crashes. Then n2 decides to commit. Returns whether the watch reports
+/// the disagreement. `synced` is the number of n1's records that an fsync covered, and `survived` the number that the crash kept.
+fn finds_disagreement(synced: Option<u64>, survived: u64) -> bool {
     let ops = vec![append(1, 7)];
     let txn: TxnId = asked(3, 1, &ops);
     let decided = |decision| Effect::Event(CommitEvent::Decided { txn, decision });
@@ -28,13 +40,13 @@ fn is_found(synced: Option<u64>, survived: u64) -> bool {
     let prepared = Effect::Persist(Record::Branch(BranchRecord::Prepared { txn, branch }));
     let other = Effect::Persist(Record::Forgotten { txn: asked(3, 0, &[]) });
     let mut watch = Watch::default();
-    let mut sees = |id, what| see(&mut watch, n(id), what);
-    sees(1, booted(vec![other, decided(Decision::Abort)])).expect("nobody has decided");
+    let mut report = |id, what| report_step(&mut watch, n(id), what);
+    report(1, booted(vec![other, decided(Decision::Abort)])).expect("nobody has decided");
     if let Some(records) = synced {
-        sees(1, StepKind::Synced { records }).expect("nothing new");
+        report(1, StepKind::Synced { records }).expect("nothing new");
     }
-    sees(1, StepKind::Crashed { records: survived }).expect("nothing new");
-    match sees(2, booted(vec![prepared, decided(Decision::Commit)])) {
+    report(1, StepKind::Crashed { records: survived }).expect("nothing new");
+    match report(2, booted(vec![prepared, decided(Decision::Commit)])) {
         Err(violation) => violation.property == "AC1 Agreement",
         Ok(()) => false,
     }
@@ -43,14 +55,14 @@ fn is_found(synced: Option<u64>, survived: u64) -> bool {
 /// In Paxos Commit a decision has no record. Once the records before it are durable it may have been sent, and is final.
 #[test]
 fn a_decision_that_was_told_is_remembered() {
-    assert!(is_found(Some(1), 1), "it was durable for a while");
-    assert!(is_found(None, 1), "it was durable just then");
+    assert!(finds_disagreement(Some(1), 1), "it was durable for a while");
+    assert!(finds_disagreement(None, 1), "it was durable just then");
 }
 
 #[test]
 fn a_decision_that_nobody_can_have_heard_of_is_not() {
-    assert!(!is_found(None, 0));
-    assert!(!is_found(Some(0), 0));
+    assert!(!finds_disagreement(None, 0));
+    assert!(!finds_disagreement(Some(0), 0));
 }
 
 /// n1 is the only participant, and its yes is in flight to the acceptors. n3 leads.

@@ -85,6 +85,7 @@ pub fn with_wrong_answer(history: &History) -> Result<Option<History>> {
     const TRIES: usize = 100;
     let operations: Vec<Operation> = history.operations().collect();
     let answer = |operation: &Operation| operation.returned.as_ref().map(|end| end.output.clone());
+    // Selects the operations that returned a value.
     let tells = |operation: &&Operation| !matches!(answer(operation), None | Some(Output::Null));
     for late in (operations.len() * 9 / 10..operations.len()).take(TRIES) {
         let victim = &operations[late];

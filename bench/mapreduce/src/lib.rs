@@ -46,6 +46,7 @@ fn alias_table(mut weights: Vec<f64>) -> Vec<(u32, u32)> {
 
 /// Five letters that no other word begins with, and up to four more.
 fn word(rank: u64) -> ([u8; 9], u8) {
+    // The factor is coprime to 26, so different ranks get different prefixes.
     let first = rank * 7_654_321 % 26u64.pow(5);
     let letters = (0..5).map(|place| first / 26u64.pow(place) % 26);
     let more = (0..4).map(|place| mix64(rank) >> (8 * place) & 15);

@@ -55,7 +55,7 @@ async fn connect(address: &str, count: usize) -> Result<Vec<SendRequest<Bytes>>>
     Ok(connections)
 }
 
-/// Any call that fails ends the measurement.
+/// Runs closed-loop clients, and returns the latency of each call. Any call that fails ends the measurement.
 async fn load(address: &str, uri: Uri, puts: bool, clients: usize, time: Duration) -> Result<Vec<Duration>> {
     let connections = connect(address, clients.min(MAX_CONNECTIONS)).await?;
     let ends = Instant::now() + time;
@@ -64,6 +64,7 @@ async fn load(address: &str, uri: Uri, puts: bool, clients: usize, time: Duratio
         tokio::spawn(async move {
             let mut latencies = Vec::new();
             while Instant::now() < ends {
+                // Multiplying by a prime scatters consecutive calls over the keys.
                 let key = (number + latencies.len() * clients) as u64 * 7_919 % KEYS;
                 let began = Instant::now();
                 let headers = call(sender.clone(), &uri, message(key, puts), None).await?;
@@ -80,6 +81,7 @@ async fn load(address: &str, uri: Uri, puts: bool, clients: usize, time: Duratio
     Ok(all)
 }
 
+/// Encodes a get, or with `has_value` a put, as a gRPC frame. `N << 3 | 2` is protobuf's tag for the length-delimited field N.
 fn message(key: u64, has_value: bool) -> Bytes {
     let key = key.to_string();
     let mut bytes = vec![0, 0, 0, 0, 0, 1 << 3 | 2, key.len() as u8];

@@ -38,11 +38,13 @@ pub(crate) async fn offer(address: &str, uri: Uri, puts: bool, rate: u32, time: 
         sleep_until(due.into()).await;
         let (sender, uri) = (connections[number as usize % CONNECTIONS].clone(), uri.clone());
         let task = tokio::spawn(async move {
+            // Multiplying by a prime scatters consecutive calls over the keys.
             let answer = call(sender, &uri, message(number * 7_919 % KEYS, puts), Some(due + DEADLINE));
             let end = match timeout_at((due + DEADLINE).into(), answer).await {
                 Ok(Ok(headers)) if due.elapsed() < DEADLINE => match status(&headers) {
                     Ok("0") => End::Useful,
                     Ok("8") => End::Refused,
+                    // These are gRPC's `CANCELLED` and `DEADLINE_EXCEEDED`.
                     Ok("1" | "4") => End::Late,
                     _ => End::Failed,
                 },

@@ -70,11 +70,13 @@ fn compare_buckets() -> u64 {
     admitted
 }
 
+/// Asserts that both retry budgets decide alike. Returns how many retries were allowed, and how many were requested.
 async fn compare_budgets() -> (u64, u64) {
     let (mut allowed, mut asked) = (0, 0);
     for seed in 0..SEEDS {
         let mut below = numbers(seed);
         let (seconds, per_second) = (1 + below(60), below(3) as u32);
+        // This is the number of retries that 1,000 calls earn.
         let share = [0, 50, 100, 200, 300, 500, 1_000, 1_500, 2_000][below(9) as usize];
         let (window, per_second) = (Duration::from_secs(seconds), per_second.max((share == 0).into()));
         let mut ours = WindowBudget::new(window, per_second, share, Time::ZERO).expect("they are in range");

@@ -2,6 +2,9 @@
 //!
 //! Each trial is a run of the simulator in which nothing is left to chance: its calls, crashes and delays are given as deviations, as in a
 //! replay file.
+//!
+//! A deviation overrides one random decision of the simulator; a `Strike` is an injected fault. `Abd` is the register of Attiya, Bar-Noy
+//! and Dolev. In `Dynamo`, a key's homes are its replicas: the first servers of its preference list.
 use std::time::Duration;
 
 use serde_json::json;
@@ -153,7 +156,7 @@ impl Chance {
 
 /// One put, and a get at the moment of its answer, with three replicas and R = W = 1.
 ///
-/// In the paper's model the coordinator is not a replica. `is_apart` comes to that with a fourth home, which coordinates the put, waits for
+/// In Bailis's model the coordinator is not a replica. `is_apart` emulates that with a fourth home, which coordinates the put, waits for
 /// one more, and is out of the get's reach.
 fn get_sees_put(is_apart: bool, writes: Delay, chance: &mut Chance) -> bool {
     let extra = usize::from(is_apart);
@@ -164,6 +167,7 @@ fn get_sees_put(is_apart: bool, writes: Delay, chance: &mut Chance) -> bool {
     let (writer, reader) = (ring[0], ring[4]);
     // Each link carries one message before the get is answered: the put, the get, or the answer to one of them.
     let first = |site, from: NodeId, to: NodeId, value| {
+        // Fixes the delay or the loss of the first message (`k: 0`) on the link from `a` to `b`.
         Deviation::Draw(Draw { site, a: from.0.into(), b: to.0.into(), k: 0, value })
     };
     let mut deviations = Vec::from_iter(is_apart.then(|| first(Site::Loss, reader, writer, 1)));

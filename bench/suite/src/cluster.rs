@@ -1,4 +1,7 @@
 //! Raft, Paxos and two-phase commit under the simulator. Raft and Paxos have the settings and the clients of `synod run`.
+//!
+//! `Config::safety` is the time limit of the phase in which faults are injected. An observer receives every step of a run; `()` ignores
+//! them. A sweep is a search for bugs over many seeds.
 use std::{cell::RefCell, time::Duration};
 
 use criterion::{Criterion, Throughput::Elements};

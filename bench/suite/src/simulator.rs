@@ -1,4 +1,6 @@
 //! Synod's simulator beside turmoil. `bench/madsim` gives madsim the same work, in a process of its own.
+//!
+//! In the `echo` workload, nodes send each message, or ball, straight back. The `idle` workload has only the heartbeats of a leader.
 mod echo;
 mod peer;
 

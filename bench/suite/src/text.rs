@@ -1,4 +1,7 @@
 //! Synod's text CRDT beside diamond-types and yrs, on recorded edits and on its own worst cases.
+//!
+//! `ListCRDT` is the text of diamond-types. An `Edit` has an index, the number of characters deleted there, and the inserted text.
+//! `letter(index, n)` inserts one letter, and `Trace::end` is the expected final text.
 mod ours;
 mod peers;
 pub mod traces;
@@ -31,6 +34,7 @@ pub trait Editor {
 pub trait Replica: Editor {
     /// Edits like [`Editor::edit`], and returns the message for the others.
     fn edit_and_tell(&mut self, edit: &Edit) -> Vec<u8>;
+    /// Applies a message from another replica.
     fn hear(&mut self, message: &[u8]);
 }
 

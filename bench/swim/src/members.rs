@@ -1,4 +1,7 @@
-//! The two implementations behind one trait, with the same settings and the same encoding (postcard).
+//! Puts Synod's SWIM (`Ours`) and Foca's (`Theirs`) behind one trait, with the same settings and the same encoding (postcard).
+//!
+//! In `Config`, `addresses` is the number of members and `k` the number of indirect probes. `lambda` scales how often an update is
+//! retransmitted, and `alpha` scales the suspicion timeout.
 use std::time::Duration;
 
 use foca::{Foca, Identity, NoCustomBroadcast, Notification, PostcardCodec, Runtime};
@@ -108,7 +111,7 @@ pub struct Theirs(Foca<Id, PostcardCodec, SmallRng, NoCustomBroadcast>);
 impl Member for Theirs {
     type Timer = foca::Timer<Id>;
 
-    /// Foca's optional gossip and announcements are off, as in the paper.
+    /// Foca's optional gossip and announcements are off, as in SWIM (Das et al. 2002).
     fn boot(id: u32, config: &Config, seed: u64, outputs: &mut Outputs<Self::Timer>) -> Self {
         let others = config.addresses - 1;
         let transmissions = (config.lambda * (others.ilog2() + 1)) as u8;

@@ -1,4 +1,10 @@
-//! Random runs, and arbitrary inputs.
+//! Property tests of broadcast under each of the four guarantees (`ALL`): random schedules, and arbitrary inputs to one server.
+//!
+//! `group` is a cluster of three servers that checks the guarantee after each step. With `slow_disk`, a server's records and the messages
+//! after them wait for `sync`. `call` takes the receiving node, the client, the number of its call, and the request.
+//!
+//! `Whatever` is an arbitrary input or a restart. `survives` feeds a list of them to one node, and runs the given check on the node and
+//! its disk after each.
 use proptest::{prelude::*, sample::Index};
 use synod_broadcast::{
     Broadcast, BroadcastMessage, CausalMessage, Dot, Guarantee, ProcessId, Timer, VersionVector,
@@ -45,7 +51,7 @@ fn message() -> impl Strategy<Value = CausalMessage<String>> {
     })
 }
 
-fn whatever() -> impl Strategy<Value = Whatever<BroadcastMessage<String>, String>> {
+fn any_input() -> impl Strategy<Value = Whatever<BroadcastMessage<String>, String>> {
     let names = prop::collection::vec((0..5u64, 1..9u64), 0..6).prop_map(|names| {
         let dot = |(process, counter)| Dot { process: ProcessId(process), counter };
         BroadcastMessage::Has(names.into_iter().map(dot).collect())
@@ -72,16 +78,16 @@ proptest! {
             let mut group = group(guarantee);
             (1..=3).for_each(|id| group.slow_disk(id));
             for (number, step) in (1..).zip(&steps) {
-                let on_its_way = group.network.len();
+                let in_flight = group.network.len();
                 match step {
                     Step::Say(node) => drop(group.call(*node, 1, number, format!("{number}"))),
-                    Step::Deliver(which) if on_its_way > 0 => {
-                        let packet = group.network[which.index(on_its_way)].clone();
+                    Step::Deliver(which) if in_flight > 0 => {
+                        let packet = group.network[which.index(in_flight)].clone();
                         group.deliver_one(|other| *other == packet);
                     }
-                    Step::Lose(which) if on_its_way > 0 => drop(group.network.remove(which.index(on_its_way))),
-                    Step::Repeat(which) if on_its_way > 0 => {
-                        let packet = group.network[which.index(on_its_way)].clone();
+                    Step::Lose(which) if in_flight > 0 => drop(group.network.remove(which.index(in_flight))),
+                    Step::Repeat(which) if in_flight > 0 => {
+                        let packet = group.network[which.index(in_flight)].clone();
                         group.network.push(packet);
                     }
                     Step::Exchange(node) if guarantee > Guarantee::BestEffort => group.fire(*node, Timer::Exchange),
@@ -113,14 +119,14 @@ proptest! {
     }
 
     #[test]
-    fn a_server_survives_whatever_it_is_told(inputs in prop::collection::vec(whatever(), 0..40)) {
+    fn a_server_survives_whatever_it_is_told(inputs in prop::collection::vec(any_input(), 0..40)) {
         for guarantee in ALL {
-            let looked = survives::<Broadcast<String>>(&config(guarantee), NodeId(1), &inputs, |node, disk| {
+            let checked = survives::<Broadcast<String>>(&config(guarantee), NodeId(1), &inputs, |node, disk| {
                 let names = node.log().messages.iter().map(CausalMessage::dot);
                 let is_sound = node.log() == disk && names.collect::<std::collections::BTreeSet<_>>().len() == disk.messages.len();
                 is_sound.then_some(()).ok_or_else(|| "a message stands twice in the log".into())
             });
-            prop_assert!(looked.is_ok(), "{:?}", looked);
+            prop_assert!(checked.is_ok(), "{:?}", checked);
         }
     }
 }

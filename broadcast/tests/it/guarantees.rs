@@ -1,4 +1,7 @@
 //! What each guarantee adds to the one before it, in the smallest run that shows it.
+//!
+//! Messages stay in flight until a test delivers or drops them. `call` takes the receiving node, the client, the number of its call, and
+//! the request. `Cluster::with` takes the settings, the number of nodes, and a check to run after each step.
 use insta::assert_snapshot;
 use synod_broadcast::{
     Broadcast, BroadcastEvent, BroadcastMessage, CausalMessage, Config, Dot, Guarantee, ProcessId, Timer,
@@ -24,8 +27,8 @@ pub(crate) fn delivered(group: &Group, id: u32) -> Vec<&str> {
     group.node(id).log().messages.iter().map(|message| &*message.body).collect()
 }
 
-/// Broadcasts a client's message through this server.
-fn say(group: &mut Group, via: u32, number: u64, text: &str) {
+/// Broadcasts `text` through server `via`, as call `number` of that server's client.
+fn broadcast(group: &mut Group, via: u32, number: u64, text: &str) {
     group.call(via, via, number, text.to_owned());
 }
 
@@ -35,7 +38,7 @@ fn exchange(group: &mut Group, id: u32) {
     group.deliver();
 }
 
-fn name(process: u64, counter: u64) -> Dot {
+fn message_id(process: u64, counter: u64) -> Dot {
     Dot { process: ProcessId(process), counter }
 }
 
@@ -46,7 +49,7 @@ fn all_deliver_what_one_sends() {
         let mut group = group(guarantee);
         let call = group.call(1, 1, 1, "Lunch?".into());
         group.deliver();
-        assert_eq!(group.answers_to(call), [&Answer::Done(name(1, 1))]);
+        assert_eq!(group.answers_to(call), [&Answer::Done(message_id(1, 1))]);
         for id in 1..=3 {
             assert_eq!(delivered(&group, id), ["Lunch?"], "{guarantee:?}");
         }
@@ -58,7 +61,7 @@ fn all_deliver_what_one_sends() {
 fn a_reliable_message_outlives_its_sender() {
     for guarantee in ALL {
         let mut group = group(guarantee);
-        say(&mut group, 1, 1, "Lunch?");
+        broadcast(&mut group, 1, 1, "Lunch?");
         group.deliver_link(1, 2);
         group.drop_if(|_| true);
         group.crash(1);
@@ -76,16 +79,16 @@ fn a_reliable_message_outlives_its_sender() {
 fn a_later_message_waits_for_an_earlier_one() {
     for guarantee in ALL {
         let mut group = group(guarantee);
-        say(&mut group, 1, 1, "Lunch?");
+        broadcast(&mut group, 1, 1, "Lunch?");
         group.drop_if(|packet| packet.to == NodeId(3));
-        say(&mut group, 1, 2, "At noon.");
+        broadcast(&mut group, 1, 2, "At noon.");
         group.deliver();
         if guarantee < Guarantee::Fifo {
             assert_eq!(delivered(&group, 3), ["At noon."], "{guarantee:?}");
             continue;
         }
         assert_eq!(delivered(&group, 3), [""; 0]);
-        assert!(group.events().contains(&(3, BroadcastEvent::Waits { message: name(1, 2) })));
+        assert!(group.events().contains(&(3, BroadcastEvent::Waits { message: message_id(1, 2) })));
         exchange(&mut group, 3);
         assert_eq!(delivered(&group, 3), ["Lunch?", "At noon."], "{guarantee:?}");
     }
@@ -96,9 +99,9 @@ fn a_later_message_waits_for_an_earlier_one() {
 fn an_answer_waits_for_its_question() {
     for guarantee in ALL {
         let mut group = group(guarantee);
-        say(&mut group, 1, 1, "Lunch?");
+        broadcast(&mut group, 1, 1, "Lunch?");
         group.deliver_link(1, 2);
-        say(&mut group, 2, 1, "Yes!");
+        broadcast(&mut group, 2, 1, "Yes!");
         group.deliver_link(2, 3);
         let waits = guarantee == Guarantee::Causal;
         assert_eq!(delivered(&group, 3).is_empty(), waits, "{guarantee:?}");
@@ -114,7 +117,7 @@ fn a_crash_takes_back_only_what_nobody_has_seen() {
     for guarantee in ALL {
         let mut group = group(guarantee);
         group.slow_disk(1);
-        say(&mut group, 1, 1, "Lunch?");
+        broadcast(&mut group, 1, 1, "Lunch?");
         assert!(group.network.is_empty() && group.answers.is_empty(), "they wait for the disk");
         // On any other disk, only what comes after the record waits for it.
         let effects = &group.told.last().expect("a step").effects;
@@ -122,26 +125,26 @@ fn a_crash_takes_back_only_what_nobody_has_seen() {
         assert!(record < effects.iter().position(Effect::is_output), "{guarantee:?}: {effects:?}");
         group.crash(1);
         group.restart(1);
-        say(&mut group, 1, 2, "Dinner?");
+        broadcast(&mut group, 1, 2, "Dinner?");
         group.sync(1);
         group.deliver();
         for id in 1..=3 {
             assert_eq!(delivered(&group, id), ["Dinner?"], "{guarantee:?}");
-            assert_eq!(group.node(id).log().messages[0].dot(), name(1, 1));
+            assert_eq!(group.node(id).log().messages[0].dot(), message_id(1, 1));
         }
     }
 }
 
-/// Messages are passed on in an order in which each can be delivered at once. So one that was away for long needs no room.
+/// Messages are passed on in an order in which each can be delivered at once. So a lagging server needs no buffer space.
 #[test]
 fn a_long_backlog_arrives_causes_first() {
     let mut group: Group =
         Cluster::with(Config { most_waiting: 1, ..config(Guarantee::Causal) }, 3, |_| Ok(()));
     group.isolate(3);
     for number in 1..=100 {
-        say(&mut group, 2, number, "ping");
+        broadcast(&mut group, 2, number, "ping");
         group.deliver();
-        say(&mut group, 1, number, "pong");
+        broadcast(&mut group, 1, number, "pong");
         group.deliver();
     }
     group.heal();
@@ -156,18 +159,18 @@ fn a_server_that_was_down_catches_up_under_load() {
     for guarantee in [Guarantee::Reliable, Guarantee::Fifo, Guarantee::Causal] {
         let mut group = group(guarantee);
         let mut sent = 0;
-        let mut say_some = |group: &mut Group| {
+        let mut broadcast_many = |group: &mut Group| {
             for _ in 0..200 {
                 sent += 1;
-                say(group, 1 + sent as u32 % 2, sent, "ping");
+                broadcast(group, 1 + sent as u32 % 2, sent, "ping");
                 group.deliver();
             }
         };
         group.crash(3);
-        (0..5).for_each(|_| say_some(&mut group));
+        (0..5).for_each(|_| broadcast_many(&mut group));
         group.restart(3);
         for _ in 0..3 {
-            say_some(&mut group);
+            broadcast_many(&mut group);
             (1..=3).for_each(|id| exchange(&mut group, id));
             assert_eq!(group.node(3).log().names, group.node(1).log().names, "{guarantee:?}");
         }
@@ -188,6 +191,7 @@ fn what_no_member_can_have_sent_is_refused() {
             .expect("low numbers"),
         body: "nonsense".to_owned(),
     };
+    // Each case has the node that sends the packet, the message in it, and part of the expected reason.
     let cases = [
         (2, message(9, &[(9, 1)]), "is not a member"),
         (9, message(2, &[(2, 1)]), "is not a member"),
@@ -213,7 +217,7 @@ fn what_no_member_can_have_sent_is_refused() {
 #[test]
 fn the_watch_holds_a_sender_to_its_request() {
     let mut group = group(Guarantee::Reliable);
-    say(&mut group, 1, 1, "Lunch?");
+    broadcast(&mut group, 1, 1, "Lunch?");
     let nodes = [Some(group.node(1).clone())];
     let asked =
         group.steps.iter().find(|step| matches!(step.what, StepKind::Handled { .. })).expect("the call");

@@ -1,4 +1,4 @@
-//! The paper's client (§4.1). Synod's clients believe the first answer, so this node counts replies for them.
+//! The PBFT client (Castro and Liskov 1999, §4.1). Synod's clients accept the first answer, so this node counts replies for them.
 //!
 //! The gateway belongs to the clients' side: it must not lie, and it keeps nothing over a crash.
 use alloc::{collections::BTreeMap, vec::Vec};
@@ -13,8 +13,9 @@ use super::{
 /// The gateway forgets a call after this many retransmissions, unless its client asks again.
 const RETRIES: u32 = 16;
 
-/// While this many calls are open, a new one waits for others, for about the time `HOLD`.
+/// With this many unanswered calls, the gateway delays a new call by about `HOLD`, to sign it together with others.
 const BUSY_CALLS: usize = 8;
+/// The delay is timed by `Timer::Status`, which at the gateway calls `submit`.
 const HOLD: Duration = Duration::from_millis(1);
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -1,4 +1,7 @@
-//! The messages of the paper, and those of retransmission and state transfer.
+//! The messages of Castro and Liskov (1999), and those of retransmission and state transfer.
+//!
+//! In the paper's notation, v is a view, n a sequence number, d a digest, o an operation, t a request's number, c a client, i a replica
+//! and r a result. C and P are the fields `stable` and `prepared`; V and O are `view_changes` and `pre_prepares`.
 use alloc::{string::String, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -114,7 +117,7 @@ pub struct Outcome<S: StateMachine> {
 #[serde(bound = "")]
 pub struct ViewChange<S: StateMachine> {
     pub view: u64,
-    /// `None` means that the initial state, which needs no proof.
+    /// The latest stable checkpoint. `None` stands for the initial state, which needs no proof.
     pub stable: Option<Certificate>,
     /// For each later number that the sender has prepared, the certificate of the highest view, in ascending order of the numbers.
     pub prepared: Vec<Certified<S>>,

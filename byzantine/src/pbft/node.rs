@@ -1,4 +1,6 @@
 //! A node is a replica or the gateway. This file only dispatches.
+//!
+//! The gateway acts as the PBFT client: it signs the clients' requests, and waits for f + 1 equal replies.
 use alloc::boxed::Box;
 
 use serde::{Deserialize, Serialize};
@@ -44,6 +46,7 @@ impl<S: StateMachine> Node for Pbft<S> {
     type Durable = Disk<S>;
     type View = View;
 
+    /// Low values for size limits. Some simulated runs use them, so that small inputs reach the limits.
     const THRESHOLDS: &'static [(&'static str, usize)] =
         &[("batch_bytes", 700), ("waiting_requests", 3), ("pieces_per_fetch", 4), ("busy_calls", 1)];
 

@@ -1,5 +1,10 @@
-//! The paper's liveness guarantees, as invariants of the correct replicas. A run whose calls are answered in the end can still break each
+//! PBFT's liveness guarantees, as invariants of the correct replicas. A run whose calls are answered in the end can still break each
 //! of them.
+//!
+//! Liveness needs synchrony, so the monitor measures it. A message or a disk sync is timely if it takes at most `hop`. A late or lost
+//! one, or a crash, is a fault. The cluster is calm while there is no fault, view change, state transfer or overload. A tick is a firing
+//! of a replica's status timer. A backup times a client by running its view-change timer for that client's request. Liars are Byzantine
+//! replicas.
 use alloc::collections::{BTreeMap, BTreeSet};
 use core::time::Duration;
 
@@ -234,8 +239,8 @@ impl Progress {
         Ok(())
     }
 
-    /// Without faults, a transfer starts again once for what an earlier fault has left, and once for each replica that names a checkpoint
-    /// and does not send it.
+    /// Bounds the checkpoints that one state transfer tries without faults. It allows the first attempt, one restart caused by an earlier
+    /// fault, and one for each other replica that cannot supply the state.
     fn catches_up<S: StateMachine>(
         &mut self,
         replica: &Replica<S>,

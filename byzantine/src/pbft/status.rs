@@ -1,6 +1,9 @@
 //! Retransmission. The paper assumes that a message arrives if it is sent often enough; Castro's thesis does that with status messages.
 //!
 //! A replica that makes no progress sends its status, and the others send what it lacks.
+//!
+//! A `Status` has a replica's view, its stable checkpoint and its last executed sequence number. A tick is a firing of the status timer.
+//! A replica lacks the state while it is fetching a checkpoint.
 use synod_protocol::{NodeId, StateMachine};
 
 use super::{
@@ -14,7 +17,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// An idle replica asks as well, because it cannot know that it has missed everything about a batch.
     ///
-    /// A backup also repeats the request that it times, because the gateway may have given up before this primary heard of it.
+    /// A backup also repeats its oldest waiting request, because the gateway may have given up before this primary heard of it.
     pub(super) fn on_status_timeout(&mut self, out: &mut Out<S>) {
         let status = self.status();
         let is_behind = core::mem::take(&mut self.is_behind);

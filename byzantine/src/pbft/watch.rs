@@ -1,4 +1,7 @@
 //! The invariants of the correct replicas.
+//!
+//! A number is a sequence number, and a liar is a Byzantine replica. This file checks safety; the last three of `PROPERTIES` concern
+//! liveness, and are delegated to `Progress`.
 use alloc::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     format,
@@ -121,6 +124,7 @@ impl Facts {
         }
     }
 
+    /// Checks that no view prepares another batch for `seq`, from the view in which it was committed on.
     fn survives(&self, seq: u64) -> Result<(), Violation> {
         let Some(&(first, digest)) = self.committed.get(&seq) else { return Ok(()) };
         self.prepared.range((seq, first)..=(seq, u64::MAX)).try_for_each(|((_, view), other)| {
@@ -141,7 +145,7 @@ pub struct Watch<S: StateMachine> {
     /// For each node, the number of its durable records, and the later ones.
     disks: BTreeMap<NodeId, (u64, VecDeque<Record<S>>)>,
     correct: BTreeSet<NodeId>,
-    /// The votes of correct replicas that have reached another node.
+    /// The votes of correct replicas that have reached another node, by voter, phase, view and sequence number.
     votes: BTreeMap<(NodeId, Phase, u64, u64), Hash>,
     progress: Progress,
 }

@@ -1,4 +1,8 @@
-//! The claims of Bracha's paper. A test plays a liar by handing messages to the correct nodes.
+//! The claims of Bracha (1987). A test plays a Byzantine node (a liar) by injecting messages.
+//!
+//! `hand(from, to, message)` delivers a message that the test has made up. `call` takes the receiving node, the client, the number of its
+//! call, and the request. The broadcast values, such as 7 and 8, are arbitrary. The window limits each sender's open broadcasts, to 16 by
+//! default.
 use proptest::{prelude::*, test_runner::RngSeed};
 use synod_byzantine::bracha::{Bracha, BrachaEvent, BrachaMessage, Config, Flaw, Name, Timer};
 use synod_protocol::{Answer, NodeId, by_hand};
@@ -32,7 +36,7 @@ fn ready(value: u64) -> Message {
 }
 
 /// Delivers all messages, and returns what the nodes that are up have delivered as the first broadcast of n1.
-fn settled(cluster: &mut Cluster) -> Vec<Option<u64>> {
+fn deliver_all(cluster: &mut Cluster) -> Vec<Option<u64>> {
     while cluster.deliver() > 0 {}
     let up = cluster.ids().filter(|id| cluster.is_up(*id));
     up.map(|id| cluster.node(id).log().delivered.get(FIRST).copied()).collect()
@@ -48,7 +52,7 @@ fn all_deliver_the_value_of_a_correct_sender_with_the_papers_number_of_messages(
             cluster.deliver_one(|_| true);
             count += 1;
         }
-        assert_eq!((settled(&mut cluster), count), (vec![Some(7); nodes as usize], messages));
+        assert_eq!((deliver_all(&mut cluster), count), (vec![Some(7); nodes as usize], messages));
         assert_eq!(cluster.answers_to(caller), [&Answer::Done(FIRST)]);
     }
 }
@@ -70,7 +74,7 @@ fn a_sender_that_splits_five_nodes_gets_no_value_delivered() {
     for (to, value) in [(2, 7), (3, 7), (4, 8), (5, 8)] {
         [send(value), echo(value), ready(value)].into_iter().for_each(|lie| cluster.hand(1, to, lie));
     }
-    assert_eq!(settled(&mut cluster), [None; 4]);
+    assert_eq!(deliver_all(&mut cluster), [None; 4]);
 }
 
 #[test]
@@ -80,7 +84,7 @@ fn a_node_that_the_sender_left_out_delivers_too() {
     for to in [3, 4] {
         [send(8), echo(8), ready(8)].into_iter().for_each(|lie| cluster.hand(1, to, lie));
     }
-    assert_eq!(settled(&mut cluster), [Some(8); 3]);
+    assert_eq!(deliver_all(&mut cluster), [Some(8); 3]);
 }
 
 #[test]
@@ -88,7 +92,7 @@ fn a_node_does_not_deliver_what_the_others_may_never_deliver() {
     let mut cluster = with_liar(4);
     cluster.hand(1, 3, send(7));
     [send(7), echo(7), ready(7)].into_iter().for_each(|lie| cluster.hand(1, 2, lie));
-    assert_eq!(settled(&mut cluster), [None; 3]);
+    assert_eq!(deliver_all(&mut cluster), [None; 3]);
     assert_eq!(cluster.node(2).log().ready.get(FIRST), Some(&7));
 }
 
@@ -134,7 +138,7 @@ fn the_correct_nodes_finish_a_broadcast_after_all_of_them_have_crashed() {
         cluster.restart(id);
     }
     (1..=3).for_each(|id| cluster.fire(id, Timer::Resend));
-    assert_eq!(settled(&mut cluster), [Some(7); 3]);
+    assert_eq!(deliver_all(&mut cluster), [Some(7); 3]);
 }
 
 #[test]
@@ -143,11 +147,11 @@ fn a_node_that_is_many_windows_behind_catches_up_after_one_timer() {
     cluster.crash(4);
     for number in 1..=9 {
         cluster.call(1, 1, number, number);
-        settled(&mut cluster);
+        deliver_all(&mut cluster);
     }
     cluster.restart(4);
     [1, 4].into_iter().for_each(|id| cluster.fire(id, Timer::Resend));
-    settled(&mut cluster);
+    deliver_all(&mut cluster);
     assert_eq!(cluster.node(4).log().delivered.count(), 9);
 }
 
@@ -163,7 +167,7 @@ fn a_broadcast_that_overtakes_the_one_before_waits_for_no_timer() {
     assert!(
         cluster.events().contains(&(3, BrachaEvent::Ignored { from: NodeId(1), flaw: Flaw::OutsideWindow }))
     );
-    settled(&mut cluster);
+    deliver_all(&mut cluster);
     assert_eq!([1, 2, 3].map(|id| cluster.node(id).log().delivered.count()), [2; 3]);
 }
 

@@ -1,5 +1,8 @@
 //! Backup and restore for chains. A backup is the store after all of a server's updates. A restore writes puts that the tail has
 //! acknowledged.
+//!
+//! `Salvaged` is a store that was read from a data folder. It comes with a `Seed` function, which writes the first records of each node
+//! of the new cluster from batches of numbered puts.
 use synod_chain_replication::{Change, Config, Entry, Epoch, Index, Persistent, Record};
 use synod_kv::{Command, Store};
 use synod_lab_core::restore::{
@@ -21,7 +24,8 @@ fn reader() -> Box<dyn Salvage> {
     salvage::<ChainNode>(Chain::config(2), read_chain)
 }
 
-/// The name of each restored server's disk.
+/// The name of each restored server's disk. The master numbers a server's disks from 1 to detect a replacement, and stores that number as
+/// a `Time`.
 const FIRST_DISK: Time = Time(1);
 /// The error for a master's data folder.
 pub const OF_A_MASTER: &str = "it belongs to a master, which holds no keys; use the folder of a server";
@@ -43,7 +47,7 @@ pub fn read_chain(durable: Persistent<Store>) -> Result<Salvaged, String> {
     })
 }
 
-/// The tail may have acknowledged the updates that this server only knows to be sent, so they count too.
+/// Returns the store after all of this server's updates. The unacknowledged ones count too, because the tail may have answered them.
 pub fn read(mut durable: Persistent<Store>, seed: puts::Seed) -> Result<Salvaged, String> {
     // A state without any update is the beginning of one that was arriving in pieces.
     if durable.last() == Index::ZERO && durable.replicated != Replicated::default() {
@@ -63,7 +67,8 @@ pub fn first_decisions(config: &Config) -> impl Iterator<Item = Change> {
     std::iter::once(begin).chain(names)
 }
 
-/// All servers get the same updates.
+/// Writes the first records of server `id`: its disk's name, and all puts as committed updates. Writes nothing for a node that is no
+/// server.
 pub fn seed_server(
     config: &Config,
     id: NodeId,

@@ -1,5 +1,15 @@
 //! Bad input is refused, or ignored with an event, and does no harm. Cases that `paper_updates` and `paper_failures` test are not repeated
 //! here.
+//!
+//! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
+//! * `call(node, client, number, command)` submits a client's call at a node.
+//! * `ask` does the same, delivers all messages, and returns the responses.
+//! * `told_to(call)` returns a call's responses so far.
+//! * `done()` is the response to a write, and `holds(value)` that to a read.
+//! * `detect(alive)` lets the master hear only these servers, and change the chain. `reconfigure` also delivers all messages.
+//! * `value(server, key)` returns a committed value.
+//! * `hand(from, to, epoch, body)` injects a message.
+//! * `least` is the shortest chain that may serve.
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use insta::assert_snapshot;
@@ -21,7 +31,7 @@ fn strangers_are_ignored() {
     cluster.ask(1, 1, 1, put(7, 1));
     let caller = Caller { client: ClientId(2), number: 1, via: n(1) };
     let round = Round { life: 1, number: 1 };
-    let words = || -> Vec<Body<Store>> {
+    let bodies = || -> Vec<Body<Store>> {
         vec![
             Body::Update { first: Index(2), entries: [].into() },
             Body::Ack { acked: Index(1), has: Index(1) },
@@ -40,7 +50,7 @@ fn strangers_are_ignored() {
         for to in 1..=4 {
             for (epoch, body) in [0, 1, 7, u64::MAX]
                 .into_iter()
-                .flat_map(|epoch| words().into_iter().map(move |body| (epoch, body)))
+                .flat_map(|epoch| bodies().into_iter().map(move |body| (epoch, body)))
             {
                 let before = cluster.node(to).clone();
                 cluster.hand(from, to, epoch, body.clone());

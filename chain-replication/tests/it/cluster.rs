@@ -1,4 +1,6 @@
 //! A scripted chain: nothing happens unless the test says so, and the invariants are checked after each step.
+//!
+//! It wraps the generic `by_hand::Cluster`, which holds the nodes, their disks, the messages in flight, and a log of steps (`told`).
 use std::ops::{Deref, DerefMut};
 
 use synod_chain_replication::{
@@ -104,12 +106,12 @@ impl Cluster {
         self.config.master.0
     }
 
-    /// Returns the clean value at this server.
+    /// Returns the committed value of a key at this server.
     pub(crate) fn value(&self, id: u32, key: u64) -> Option<&Value> {
         self.node(id).state_machine().get(key)
     }
 
-    /// How far each server knows the tail to be, and how far it is itself.
+    /// Returns, for each server, the last index that it knows to be committed and the last index that it has stored.
     pub(crate) fn ends(&self) -> Vec<(Index, Index)> {
         self.config.servers.iter().map(|id| (self.node(id.0).acked(), self.node(id.0).last())).collect()
     }

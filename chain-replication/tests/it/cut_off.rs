@@ -1,4 +1,12 @@
 //! Servers that hear only some of the others: what they keep, what they answer, and whom they keep out.
+//!
+//! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
+//! * `call(node, client, number, command)` submits a client's call at a node.
+//! * `ask` does the same, delivers all messages, and returns the responses.
+//! * `done()` is the response to a write, and `holds(value)` that to a read.
+//! * `detect(alive)` lets the master hear only these servers, and change the chain. `reconfigure` also delivers all messages.
+//! * `decided()` returns the master's latest epoch, chain and joining server.
+//! * `least` is the shortest chain that may serve.
 use synod_chain_replication::{Config, Timer};
 use synod_kv::Command;
 use synod_protocol::{Answer, Caller, ClientId};
@@ -6,13 +14,13 @@ use synod_protocol::{Answer, Caller, ClientId};
 use crate::cluster::{Cluster, Envelope, config, done, get, holds, put};
 
 /// Counts the redirected calls.
-fn sent_away(cluster: &Cluster, client: u32) -> usize {
+fn redirected(cluster: &Cluster, client: u32) -> usize {
     let is_it = |to: &Caller| to.client == ClientId(client);
     cluster.answers.iter().filter(|(to, answer)| is_it(to) && matches!(answer, Answer::Elsewhere(_))).count()
 }
 
 /// Makes 2,000 calls at a server, each given up by the client before the next.
-fn given_up(cluster: &mut Cluster, via: u32, command: impl Fn(u64) -> Command) {
+fn make_abandoned_calls(cluster: &mut Cluster, via: u32, command: impl Fn(u64) -> Command) {
     for number in 1..=2_000 {
         cluster.call(via, 1, number, command(number));
         cluster.drop_if(|_| true);
@@ -25,10 +33,10 @@ fn a_head_that_is_cut_off_takes_a_bounded_number_of_writes() {
     let mut cluster = Cluster::new(3);
     cluster.isolate(1);
     cluster.reconfigure(&[2, 3]);
-    given_up(&mut cluster, 1, |number| put(7, number as i64));
+    make_abandoned_calls(&mut cluster, 1, |number| put(7, number as i64));
     let kept = cluster.node(1).sent().len();
     assert!(kept <= 1_024, "{kept} writes are kept");
-    assert_eq!(kept + sent_away(&cluster, 1), 2_000, "a write that is not taken is sent elsewhere");
+    assert_eq!(kept + redirected(&cluster, 1), 2_000, "a write that is not taken is sent elsewhere");
     cluster.heal();
     for _ in 0..3 {
         cluster.reconfigure(&[1, 2, 3]);
@@ -41,8 +49,8 @@ fn a_head_that_is_cut_off_takes_a_bounded_number_of_writes() {
 fn a_tail_that_is_cut_off_takes_a_bounded_number_of_reads() {
     let mut cluster = Cluster::new(3);
     cluster.isolate(3);
-    given_up(&mut cluster, 3, |_| get(7));
-    assert!(sent_away(&cluster, 1) >= 2_000 - 1_024, "{} reads were sent away", sent_away(&cluster, 1));
+    make_abandoned_calls(&mut cluster, 3, |_| get(7));
+    assert!(redirected(&cluster, 1) >= 2_000 - 1_024, "{} reads were sent away", redirected(&cluster, 1));
 }
 
 /// The master detects failed servers, but not failed links. Here n2 is the first that it lets join, and n2 cannot hear the tail.

@@ -1,5 +1,12 @@
 //! A new tail joins although clients never pause (§3.5): the tests count the round trips and the resend intervals that
 //! this takes.
+//!
+//! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
+//! * `call(node, client, number, command)` submits a client's call at a node.
+//! * `detect(alive)` lets the master hear only these servers, and change the chain. `reconfigure` also delivers all messages.
+//! * `decided()` returns the master's latest epoch, chain and joining server.
+//! * Messages are selected by sender, receiver and kind, in that order.
+//! * `Cluster::admitting` starts with the last server about to rejoin as the tail.
 use synod_chain_replication::{Config, Timer};
 
 use crate::cluster::{Cluster, Envelope, config, is, put};
@@ -29,13 +36,13 @@ impl Load {
         }
     }
 
-    /// This many round trips fit in the interval after which n1 sends again.
+    /// Runs one resend interval of n1: five round trips, and then its timer.
     fn interval(&mut self) {
         (0..5).for_each(|_| self.trip());
         self.cluster.fire(1, Timer::Resend);
     }
 
-    /// The next one that is under way is lost.
+    /// Runs until a message matches `lost`, and drops that message.
     fn lose(&mut self, lost: impl Fn(&Envelope) -> bool) {
         while !self.cluster.network.iter().any(&lost) {
             assert!(self.trips < 100, "no such message is sent");
@@ -89,7 +96,7 @@ fn a_lost_update_is_sent_again_while_writes_go_on() {
     assert!(load.has_joined());
 }
 
-/// A joining server and does not answer costs the tail a bounded number of updates, and few copies of the state.
+/// A joining server that does not answer costs the tail a bounded number of updates, and few copies of the state.
 #[test]
 fn who_does_not_answer_costs_little() {
     let mut cluster = Cluster::admitting(Config { max_entries_per_update: 1, ..config(2) });

@@ -1,4 +1,14 @@
 //! A large state reaches a joining server in pieces, despite lost messages and restarts.
+//!
+//! The whole state of these tests takes eight pieces.
+//!
+//! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
+//! * `call(node, client, number, command)` submits a client's call at a node.
+//! * `ask` does the same, delivers all messages, and returns the responses.
+//! * `detect(alive)` lets the master hear only these servers, and change the chain. `reconfigure` also delivers all messages.
+//! * `decided()` returns the master's latest epoch, chain and joining server.
+//! * `hand(from, to, epoch, body)` injects a message.
+//! * `least` is the shortest chain that may serve.
 use synod_chain_replication::{Body, Config, Record, Timer};
 use synod_kv::{Command, Value};
 use synod_protocol::weight;
@@ -18,10 +28,12 @@ fn joining(least: usize) -> Cluster {
     cluster
 }
 
+/// Returns how many pieces n2 has written.
 fn pieces(cluster: &Cluster) -> usize {
     cluster.records(2).iter().filter(|record| matches!(record, Record::Piece(_))).count()
 }
 
+/// Runs until n2 has written `count` pieces in total.
 fn deliver_pieces(cluster: &mut Cluster, count: usize) {
     while pieces(cluster) < count {
         if cluster.network.is_empty() {

@@ -1,4 +1,8 @@
 //! Laws over random inputs: no input makes a node panic, and configurations keep the master's promises.
+//!
+//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one node, and calls a check after each step. In
+//! `config(3)`, n1 to n3 are the chain and n4 is the master. `least` is the shortest chain that may serve, and `base` the last chain that
+//! did.
 use std::sync::Arc;
 
 use proptest::{collection::vec, prelude::*, sample::select};
@@ -78,7 +82,7 @@ fn body() -> impl Strategy<Value = Body<Store>> {
     ]
 }
 
-fn whatever() -> impl Strategy<Value = Whatever<ChainMessage<Store>, Command>> {
+fn any_input() -> impl Strategy<Value = Whatever<ChainMessage<Store>, Command>> {
     let message = (number(), body()).prop_map(|(epoch, body)| ChainMessage { epoch: Epoch(epoch), body });
     prop_oneof![
         8 => (0..7u32, message).prop_map(|(from, message)| Whatever::Message(NodeId(from), message)),
@@ -98,17 +102,17 @@ proptest! {
         alone in any::<bool>(),
         rejoins in any::<bool>(),
         reads in select(vec![Reads::Tail, Reads::Apportioned, Reads::Eventual]),
-        inputs in vec(whatever(), 0..60),
+        inputs in vec(any_input(), 0..60),
     ) {
         let config = match alone {
             true => Config { reads, ..Config::new([NodeId(id)], NodeId(id)) },
             false => Config { reads, rejoins, ..config(3) },
         };
-        let looked = survives::<Chain<Store>>(&config, NodeId(id), &inputs, |node, disk| {
+        let checked = survives::<Chain<Store>>(&config, NodeId(id), &inputs, |node, disk| {
             let says_the_same = node.persistent() == disk && node.acked() <= node.last();
             says_the_same.then_some(()).ok_or_else(|| format!("memory {:?}, disk {disk:?}", node.persistent()))
         });
-        looked.map_err(TestCaseError::fail)?;
+        checked.map_err(TestCaseError::fail)?;
     }
 
     /// Epochs grow by one or stay; no server is in a chain twice; no chain is empty; a server that enters the chain was joining and was
@@ -120,8 +124,8 @@ proptest! {
     ) {
         let servers: Vec<NodeId> = (1..=4).map(NodeId).collect();
         let mut all = Configurations::new(&servers, least);
-        for (kind, off, nodes) in changes {
-            let epoch = Epoch(all.current.epoch.0.saturating_add_signed(off));
+        for (kind, epoch_offset, nodes) in changes {
+            let epoch = Epoch(all.current.epoch.0.saturating_add_signed(epoch_offset));
             let change = match (kind, nodes.first()) {
                 (0, _) => Change::Exclude { epoch, dead: nodes.into_iter().collect() },
                 (1, Some(&server)) => Change::Admit { epoch, server },

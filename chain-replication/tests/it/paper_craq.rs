@@ -1,4 +1,15 @@
-//! CRAQ, one test per claim of Terrace & Freedman 2009, and per bug that others had (C01, C06).
+//! CRAQ, one test per claim of Terrace & Freedman 2009, and per bug that others had.
+//!
+//! An object is dirty at a server that has an unacknowledged write of it, and clean otherwise. Before a server answers a read, the master
+//! confirms its epoch.
+//!
+//! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
+//! * `call(node, client, number, command)` submits a client's call at a node.
+//! * `ask` does the same, delivers all messages, and returns the responses.
+//! * `told_to(call)` returns a call's responses so far.
+//! * `done()` is the response to a write, and `holds(value)` that to a read.
+//! * `reconfigure_without_telling(server, alive)` changes the chain, but hides that from one server.
+//! * Messages are selected by sender, receiver and kind, in that order.
 use synod_chain_replication::{ChainEvent, Config, Reads, Timer};
 use synod_kv::operation;
 use synod_linearizability::{History, Options, Verdict, check};
@@ -20,7 +31,7 @@ fn clean_objects_are_read_anywhere() {
 }
 
 /// "Otherwise, the node contacts the tail and asks for the tail's last committed version": what is under way is not
-/// returned before it is answered (C01). (§2.3)
+/// returned before it is answered. (§2.3)
 #[test]
 fn dirty_objects_are_read_by_the_tails_word() {
     let mut cluster = Cluster::craq(3);
@@ -50,7 +61,7 @@ fn other_objects_stay_clean() {
 }
 
 /// The tail's reply is about the time of the question: one for an earlier read does not answer a later one, and reads do not go back in
-/// time from server to server (C06).
+/// time from server to server.
 #[test]
 fn reads_do_not_go_back_in_time() {
     let mut cluster = Cluster::craq(3);
@@ -72,7 +83,7 @@ fn reads_do_not_go_back_in_time() {
     assert_eq!(cluster.told_to(second), [holds(2)], "it was asked after n3 had returned 2");
 }
 
-/// A server that was taken out of the chain answers nothing, however clean it is (C05).
+/// A server that was taken out of the chain answers nothing, however clean it is.
 #[test]
 fn a_middle_of_the_past_answers_no_reads() {
     let mut cluster = Cluster::craq(3);
@@ -85,7 +96,7 @@ fn a_middle_of_the_past_answers_no_reads() {
     assert!(!cluster.told_to(read).contains(&holds(1)));
 }
 
-/// A confirmation of an earlier life says nothing about now: rounds begin again with each life.
+/// A confirmation that was requested before a restart must not count for a read after it, although round numbers start again.
 #[test]
 fn a_confirmation_outlives_no_crash() {
     let mut cluster = Cluster::craq(3);
@@ -112,6 +123,7 @@ fn a_confirmation_outlives_no_crash() {
 fn the_eventual_mode_is_not_linearizable() {
     for (reads, is_linearizable) in [(Reads::Eventual, false), (Reads::Apportioned, true)] {
         let mut cluster = Cluster::with(Config { reads, ..config(3) });
+        // Each entry has the client, the command, the times of the call and of its return, and the responses.
         let mut history = vec![(1, put(7, 1), 0, Some(1), cluster.ask(1, 1, 1, put(7, 1)))];
         cluster.call(1, 1, 2, put(7, 2));
         history.push((1, put(7, 2), 2, None, vec![]));

@@ -1,5 +1,19 @@
 //! Failures of head, middle and tail, new tails, and epochs: one test per claim of van Renesse & Schneider 2004,
-//! §3, and per bug that others had (the catalogue's numbers: C02–C05).
+//! §3, and per bug that others had.
+//!
+//! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
+//! * `call(node, client, number, command)` submits a client's call at a node.
+//! * `ask` does the same, delivers all messages, and returns the responses.
+//! * `told_to(call)` returns a call's responses so far.
+//! * `done()` is the response to a write, and `holds(value)` that to a read.
+//! * `detect(alive)` lets the master hear only these servers, and change the chain. `reconfigure` also delivers all messages.
+//! * `reconfigure_without_telling(server, alive)` changes the chain, but hides that from one server.
+//! * `decided()` returns the master's latest epoch, chain and joining server.
+//! * `value(server, key)` returns a committed value.
+//! * `hand(from, to, epoch, body)` injects a message.
+//! * Messages are selected by sender, receiver and kind, in that order.
+//! * `Cluster::admitting` starts with the last server about to rejoin as the tail.
+//! * `least` is the shortest chain that may serve.
 use synod_chain_replication::{Body, ChainEvent, Change, Config, Configurations, Epoch, Index, Timer};
 use synod_kv::{Command, Value};
 use synod_protocol::{Message, NodeId};
@@ -21,7 +35,7 @@ fn the_second_becomes_the_head() {
     assert_eq!(cluster.value(3, 7), Some(&Value::Number(1)));
 }
 
-/// A new head knows what the old one passed on: the client's retry takes effect once (C03).
+/// A new head knows what the old one passed on: the client's retry takes effect once.
 #[test]
 fn a_new_head_does_not_repeat_what_the_old_one_did() {
     let mut cluster = Cluster::new(3);
@@ -40,7 +54,7 @@ fn a_new_head_does_not_repeat_what_the_old_one_did() {
 }
 
 /// "Failure of the tail": the one before has all that the tail had, and what it has is committed by that: nothing
-/// stays dirty, and the clients hear of it (C02). (§3.3)
+/// stays dirty, and the clients hear of it. (§3.3)
 #[test]
 fn the_one_before_becomes_the_tail() {
     let mut cluster = Cluster::new(3);
@@ -55,7 +69,7 @@ fn the_one_before_becomes_the_tail() {
     assert!((1..=2).all(|id| cluster.node(id).acked() == Index(1)), "nothing stays dirty");
 }
 
-/// "Failure of other servers": the predecessor sends what the failed one may not have passed on, first (C04).
+/// "Failure of other servers": the predecessor sends what the failed one may not have passed on, first.
 /// (§3.4.2)
 #[test]
 fn a_new_successor_gets_what_was_sent_to_the_old_one() {
@@ -72,7 +86,7 @@ fn a_new_successor_gets_what_was_sent_to_the_old_one() {
     assert_eq!(cluster.value(3, 7), Some(&Value::Number(2)));
 }
 
-/// A tail that was wrongly suspected answers no reads: the master does not confirm its epoch (C05).
+/// A tail that was wrongly suspected answers no reads: the master does not confirm its epoch.
 #[test]
 fn a_tail_of_the_past_answers_no_reads() {
     let mut cluster = Cluster::new(3);
@@ -87,7 +101,7 @@ fn a_tail_of_the_past_answers_no_reads() {
     assert!(!cluster.told_to(read).contains(&holds(1)), "it learned that it is out, and sent the client on");
 }
 
-/// A head that was wrongly suspected commits nothing: the others do not listen to its epoch (C05).
+/// A head that was wrongly suspected commits nothing: the others do not listen to its epoch.
 #[test]
 fn a_head_of_the_past_is_not_listened_to() {
     let mut cluster = Cluster::new(3);

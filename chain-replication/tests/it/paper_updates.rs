@@ -1,4 +1,17 @@
 //! Updates along the chain, one test per claim of van Renesse & Schneider 2004.
+//!
+//! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
+//! * `call(node, client, number, command)` submits a client's call at a node.
+//! * `ask` does the same, delivers all messages, and returns the responses.
+//! * `told_to(call)` returns a call's responses so far.
+//! * `done()` is the response to a write, and `holds(value)` that to a read.
+//! * `detect(alive)` lets the master hear only these servers, and change the chain. `reconfigure` also delivers all messages.
+//! * `decided()` returns the master's latest epoch, chain and joining server.
+//! * `ends()` returns each server's last committed and last stored index.
+//! * `value(server, key)` returns a committed value.
+//! * `hand(from, to, epoch, body)` injects a message.
+//! * Messages are selected by sender, receiver and kind, in that order.
+//! * `least` is the shortest chain that may serve.
 use synod_chain_replication::{Body, ChainEvent, Config, Epoch, Index, Timer};
 use synod_kv::{Command, Value};
 use synod_protocol::{Answer, Message};
@@ -163,6 +176,7 @@ fn nonsense_is_ignored() {
     let before = cluster.ends();
     let ack = |acked, has| Body::Ack { acked: Index(acked), has: Index(has) };
     let update = |first| Body::Update { first: Index(first), entries: [].into() };
+    // Each case has the sender, the receiver, the epoch, the body, and what is wrong with it.
     let cases = [
         (9, 2, 1, update(2), "a node of no cluster"),
         (3, 2, 1, update(2), "the successor"),

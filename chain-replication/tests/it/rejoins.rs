@@ -1,4 +1,18 @@
-//! Servers that lose their disks come back as new ones (§3.5, after a failure that leaves nothing).
+//! Servers that lose their disks come back as new ones (van Renesse & Schneider 2004, §3.5, after a failure that leaves nothing).
+//!
+//! A server with an empty disk sends `Unnamed`, and the master replies with a disk number (`Named`). The server then sends `Hello`, and
+//! `is_nobody` until the master's `Welcome`. With the setting `rejoins`, a server's first disk goes through this too.
+//!
+//! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
+//! * `call(node, client, number, command)` submits a client's call at a node.
+//! * `ask` does the same, delivers all messages, and returns the responses.
+//! * `told_to(call)` returns a call's responses so far.
+//! * `done()` is the response to a write, and `holds(value)` that to a read.
+//! * `detect(alive)` lets the master hear only these servers, and change the chain. `reconfigure` also delivers all messages.
+//! * `decided()` returns the master's latest epoch, chain and joining server.
+//! * `value(server, key)` returns a committed value.
+//! * `hand(from, to, epoch, body)` injects a message.
+//! * Messages are selected by sender, receiver and kind, in that order.
 use std::collections::VecDeque;
 
 use synod_chain_replication::{Body, ChainMessage, Config, ConfigError, Epoch, RoleName, Timer};
@@ -7,7 +21,7 @@ use synod_protocol::{Answer, Caller, ClientId, Effect, Effects, Input, Message a
 
 use crate::cluster::{Cluster, Envelope, Server, config, done, get, holds, is, n, put};
 
-fn forgetful(servers: u32) -> Cluster {
+fn with_rejoins(servers: u32) -> Cluster {
     Cluster::with(Config { rejoins: true, ..config(servers) })
 }
 
@@ -24,18 +38,18 @@ fn let_join(cluster: &mut Cluster) {
 }
 
 /// Takes the messages that `kept` picks off the network, so that the test can deliver them later.
-fn keep(cluster: &mut Cluster, kept: impl Fn(&Envelope) -> bool) -> Vec<Envelope> {
+fn hold_back(cluster: &mut Cluster, kept: impl Fn(&Envelope) -> bool) -> Vec<Envelope> {
     cluster.network.extract_if(.., |envelope| kept(envelope)).collect()
 }
 
-fn late(cluster: &mut Cluster, envelopes: Vec<Envelope>) {
+fn deliver_late(cluster: &mut Cluster, envelopes: Vec<Envelope>) {
     cluster.network.extend(envelopes);
     cluster.deliver();
 }
 
 #[test]
 fn an_empty_disk_is_nobodys_before_it_is_welcome() {
-    let mut cluster = forgetful(3);
+    let mut cluster = with_rejoins(3);
     assert_eq!(cluster.decided(), (1, vec![1, 2, 3], None), "the first disks are those of the first chain");
     loses_its_disk(&mut cluster, 2);
     assert_eq!(cluster.node(2).view().role, RoleName::Outside);
@@ -49,7 +63,7 @@ fn an_empty_disk_is_nobodys_before_it_is_welcome() {
 #[test]
 fn who_lost_its_disk_leaves_the_chain_and_is_given_the_state_whatever_the_clock_says() {
     for (lost, clock) in [(1, 0), (2, 0), (3, 0), (1, 1), (2, 1), (3, 1)] {
-        let mut cluster = forgetful(3);
+        let mut cluster = with_rejoins(3);
         assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
         cluster.crash(lost);
         cluster.wipe(lost);
@@ -69,7 +83,7 @@ fn who_lost_its_disk_leaves_the_chain_and_is_given_the_state_whatever_the_clock_
 /// A server with a new disk ignores messages that the master sent to it when it was in the chain with its old disk.
 #[test]
 fn what_was_said_to_another_disk_makes_nobody_a_member() {
-    let mut cluster = forgetful(2);
+    let mut cluster = with_rejoins(2);
     assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
     let first = cluster.node(2).configuration().clone();
     let disk = cluster.disk(2).disk.expect("it has a name");
@@ -87,10 +101,10 @@ fn what_was_said_to_another_disk_makes_nobody_a_member() {
 /// The network repeats what was said of a disk that is lost since. The server has another one, and stays where it is.
 #[test]
 fn what_comes_late_of_a_lost_disk_costs_nobody_its_place() {
-    let mut cluster = forgetful(3);
+    let mut cluster = with_rejoins(3);
     loses_its_disk(&mut cluster, 2);
-    let mut reply = keep(&mut cluster, |envelope| is(envelope, 2, 4, "Unnamed"));
-    late(&mut cluster, reply.clone());
+    let mut reply = hold_back(&mut cluster, |envelope| is(envelope, 2, 4, "Unnamed"));
+    deliver_late(&mut cluster, reply.clone());
     let disk = cluster.disk(2).disk.expect("it has a name");
     let hello = ChainMessage { epoch: Epoch(0), body: Body::Hello { disk } };
     reply.push(Envelope { from: n(2), to: n(4), message: hello });
@@ -101,7 +115,7 @@ fn what_comes_late_of_a_lost_disk_costs_nobody_its_place() {
     let_join(&mut cluster);
     let whole = cluster.decided();
     assert_eq!(whole.1, [1, 3, 2]);
-    late(&mut cluster, reply);
+    deliver_late(&mut cluster, reply);
     assert_eq!(cluster.decided(), whole);
     assert_eq!(cluster.ask(2, 2, 1, get(7)), [holds(42)]);
 }
@@ -110,7 +124,7 @@ fn what_comes_late_of_a_lost_disk_costs_nobody_its_place() {
 #[test]
 fn a_late_name_does_not_make_a_new_disk_the_lost_one() {
     for lost in [3, 2, 1] {
-        let mut cluster = forgetful(3);
+        let mut cluster = with_rejoins(3);
         assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
         let disk = cluster.disk(lost).disk.expect("it has a name");
         cluster.crash(lost);
@@ -126,7 +140,7 @@ fn a_late_name_does_not_make_a_new_disk_the_lost_one() {
 /// A name that was given and not used does not take the place of a disk that lives.
 #[test]
 fn a_name_is_asked_for_until_it_is_heard() {
-    let mut cluster = forgetful(3);
+    let mut cluster = with_rejoins(3);
     loses_its_disk(&mut cluster, 2);
     for kind in ["Unnamed", "Named", "Hello", "Welcome"] {
         cluster.deliver_if(|envelope| envelope.message.kind() != kind);
@@ -142,7 +156,7 @@ fn a_name_is_asked_for_until_it_is_heard() {
 /// The tail has what the middle had and lost: the update is answered, and not lost.
 #[test]
 fn what_the_tail_has_is_answered_although_others_lost_it() {
-    let mut cluster = forgetful(3);
+    let mut cluster = with_rejoins(3);
     let call = cluster.call(1, 1, 1, put(7, 42));
     cluster.deliver_kind(1, 2, "Update");
     loses_its_disk(&mut cluster, 2);
@@ -157,7 +171,7 @@ fn what_the_tail_has_is_answered_although_others_lost_it() {
 /// The last server that has everything cannot be replaced, not even by itself with a new disk.
 #[test]
 fn who_lost_everything_is_not_welcome() {
-    let mut cluster = forgetful(1);
+    let mut cluster = with_rejoins(1);
     assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
     loses_its_disk(&mut cluster, 1);
     cluster.deliver();
@@ -271,17 +285,17 @@ fn a_cluster_goes_on_when_the_setting_is_turned_on() {
 /// The tail alone has everything, so its new disk cannot end the epoch until its `Joined` has arrived.
 #[test]
 fn a_late_joined_of_a_lost_disk_still_counts() {
-    let mut cluster = forgetful(2);
+    let mut cluster = with_rejoins(2);
     assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
     loses_its_disk(&mut cluster, 2);
     cluster.deliver();
     cluster.detect(&[1, 2]);
     cluster.deliver_if(|envelope| envelope.message.kind() != "Joined");
-    let joined = keep(&mut cluster, |_| true);
+    let joined = hold_back(&mut cluster, |_| true);
     loses_its_disk(&mut cluster, 1);
     cluster.deliver();
     assert_eq!(cluster.decided(), (3, vec![1], Some(2)));
-    late(&mut cluster, joined);
+    deliver_late(&mut cluster, joined);
     cluster.fire(1, Timer::Heartbeat);
     cluster.deliver();
     assert_eq!(cluster.decided(), (5, vec![2], None));
@@ -290,24 +304,24 @@ fn a_late_joined_of_a_lost_disk_still_counts() {
 
 #[test]
 fn a_late_state_replaces_nothing() {
-    let mut cluster = forgetful(2);
+    let mut cluster = with_rejoins(2);
     loses_its_disk(&mut cluster, 2);
     cluster.deliver();
     cluster.detect(&[1, 2]);
     cluster.deliver_if(|envelope| envelope.message.kind() != "State");
-    let state = keep(&mut cluster, |_| true);
+    let state = hold_back(&mut cluster, |_| true);
     cluster.network.extend(state.clone());
     cluster.call(1, 1, 1, put(7, 42));
     cluster.deliver_if(|envelope| envelope.message.kind() != "Joined");
     cluster.drop_if(|_| true);
-    late(&mut cluster, state.clone());
+    deliver_late(&mut cluster, state.clone());
     assert_eq!((cluster.node(2).role(), cluster.node(2).last().0), (RoleName::Joining, 1));
     loses_its_disk(&mut cluster, 2);
     cluster.deliver();
     cluster.detect(&[1, 2]);
     cluster.deliver_if(|envelope| envelope.message.kind() != "State");
     cluster.drop_if(|_| true);
-    late(&mut cluster, state);
+    deliver_late(&mut cluster, state);
     assert_eq!((cluster.node(2).role(), cluster.disk(2).copied_in), (RoleName::Joining, Epoch(0)));
 }
 

@@ -1,4 +1,6 @@
 //! The chain's commands in a dialogue, and the format of its transcript.
+//!
+//! A dialogue is a golden file in `tests/dialogues`: commands that drive a scripted cluster, each followed by its expected output.
 use serde::Serialize;
 use synod_chain_replication::{Body, ChainEvent, Config, Configuration, Reads, Record, Timer};
 use synod_kv::{Command, Output, Store, Value, operation};
@@ -14,6 +16,7 @@ use super::cluster::{Cluster, Server, Wire, config, get};
 pub(crate) struct Stage {
     pub(crate) cluster: Cluster,
     calls: Vec<Call>,
+    /// The number of commands so far, which serves as the history's clock.
     moment: u64,
 }
 
@@ -33,7 +36,7 @@ impl Call {
 
 impl Stage {
     /// What clients were told since the last command.
-    fn listen(&mut self) -> Vec<(Caller, Answer<Output>)> {
+    fn take_answers(&mut self) -> Vec<(Caller, Answer<Output>)> {
         let answers: Vec<_> = self.cluster.answers.drain(..).collect();
         for (caller, answer) in &answers {
             let call = self.calls.iter_mut().find(|call| call.is(caller) && call.told.is_none());
@@ -45,8 +48,9 @@ impl Stage {
     }
 
     /// Checks whether the clients' history is linearizable.
-    fn judge(&self) -> String {
+    fn check_history(&self) -> String {
         let operations = self.calls.iter().map(|Call { caller, command, called, told }| {
+            // Times are scaled, so that a response falls after its own command and before the next.
             let returned = told.as_ref().map(|(at, output)| (Time(10 * at + 5), output));
             operation(caller.client, command, Time(10 * called), returned)
         });
@@ -89,25 +93,26 @@ impl dialogue::Stage for Stage {
             // The master receives these servers' heartbeats, and runs its failure detector.
             ["hear", ids @ ..] => self.cluster.detect(&ids.iter().map(|id| node(id)).collect::<Vec<_>>()),
             ["chain"] => text = chain(&self.cluster),
-            ["judge"] => text = self.judge(),
+            ["judge"] => text = self.check_history(),
             _ => {
                 let cluster = &mut *self.cluster;
-                assert!(dialogue::act::<Along, _>(cluster, words), "no such command: {words:?}");
+                assert!(dialogue::act::<ChainFormat, _>(cluster, words), "no such command: {words:?}");
             }
         }
-        let done = self.cluster.told.drain(..).map(|done| dialogue::tell_step::<Along>(&done));
+        let done = self.cluster.told.drain(..).map(|done| dialogue::tell_step::<ChainFormat>(&done));
         text.extend(done);
-        text.extend(self.listen().into_iter().map(|(caller, answer)| {
+        text.extend(self.take_answers().into_iter().map(|(caller, answer)| {
             let Caller { client, number, .. } = caller;
-            format!("        → {client}#{number}: {}\n", dialogue::said::<Along>(&answer))
+            format!("        → {client}#{number}: {}\n", dialogue::said::<ChainFormat>(&answer))
         }));
         text
     }
 }
 
-struct Along;
+/// Formats the transcript: `ask` prints a request, `say` a response, `tell` a message, and `disk` a record.
+struct ChainFormat;
 
-impl Words for Along {
+impl Words for ChainFormat {
     type Node = Server;
 
     fn request(words: &[&str]) -> Command {
@@ -139,7 +144,7 @@ impl Words for Along {
             Body::Version { acked, .. } => format!("{acked}"),
             Body::Call { caller, command } => format!("{}#{}: {}", caller.client, caller.number, **command),
             Body::Configured(configuration) | Body::Welcome { configuration, .. } => {
-                tell_configuration(configuration)
+                format_configuration(configuration)
             }
             Body::VersionQuery { .. }
             | Body::Unnamed { .. }
@@ -159,7 +164,7 @@ impl Words for Along {
             Record::Restored { .. } => "the state, in place of all it had".into(),
             Record::Piece(_) => "a piece of the state".into(),
             Record::HandedOver => "handed over".into(),
-            Record::Configured(configuration) => tell_configuration(configuration),
+            Record::Configured(configuration) => format_configuration(configuration),
             Record::Booted { .. } | Record::Named { .. } | Record::Decided(_) => return None,
         })
     }
@@ -182,7 +187,7 @@ impl Words for Along {
     }
 }
 
-fn tell_configuration(Configuration { epoch, chain, joining, .. }: &Configuration) -> String {
+fn format_configuration(Configuration { epoch, chain, joining, .. }: &Configuration) -> String {
     let chain: Vec<String> = chain.iter().map(ToString::to_string).collect();
     let joining = joining.map_or(String::new(), |server| format!(", {server} joins"));
     format!("epoch {epoch} is {}{joining}", chain.join(" → "))
@@ -211,7 +216,7 @@ fn chain(cluster: &Cluster) -> String {
         let epoch = node.epoch();
         text += &format!("n{id}  {role:<8} of epoch {epoch}: {} of {} clean\n", node.acked(), node.last());
     }
-    text + &tell_configuration(&cluster.node(cluster.master()).persistent().configurations.current) + "\n"
+    text + &format_configuration(&cluster.node(cluster.master()).persistent().configurations.current) + "\n"
 }
 
 pub(crate) fn compact(value: &impl Serialize) -> String {

@@ -6,9 +6,12 @@ use synod_protocol::{Message as _, Nodes, Observer, Violation, by_hand::Cluster}
 
 use crate::cluster::{Server, config, n, put};
 
-/// n1 alone answers an update while n2 joins. Then the master is told, falsely, that n2 has everything.
-fn promote_too_early<W: Observer<Server> + Default>(moment: fn(Nodes<'_, Server>) -> Result<(), Violation>) {
-    let mut cluster = Cluster::<Server, W>::with(config(2), 3, moment);
+/// The master n3 excludes n2, and lets it rejoin in epoch 3. Meanwhile n1 alone answers an update. Then a forged `Joined` from n1 makes
+/// the master promote n2, which lacks that update. The observer `W` sees every step, and `check_states` all nodes after each step.
+fn promote_too_early<W: Observer<Server> + Default>(
+    check_states: fn(Nodes<'_, Server>) -> Result<(), Violation>,
+) {
+    let mut cluster = Cluster::<Server, W>::with(config(2), 3, check_states);
     let mut detect = |alive: &[u32]| {
         alive.iter().for_each(|id| cluster.fire(*id, Timer::Heartbeat));
         cluster.deliver_if(|it| it.to == n(3));

@@ -1,6 +1,7 @@
 //! The debugger's clock, which decides when each packet arrives and each timer fires. All times are in microseconds.
 //!
-//! The clock only orders actions. The nodes read the time of the untimed run, so a saved session replays without this clock.
+//! The cluster itself is untimed: it executes whichever delivery or timeout it is given. This clock only chooses their order. No node
+//! reads it, so a saved session replays without it.
 use std::{collections::BTreeMap, ops::Range, time::Duration};
 
 use synod_lab_core::stage::live::{Cluster, Content, Timer};
@@ -11,7 +12,7 @@ use synod_simulator::{Draws, Site, untimed::Address};
 const LINK: Range<Duration> = Duration::from_millis(6)..Duration::from_millis(10);
 const TO_ITSELF: u64 = 2_000;
 
-/// A client that is told of no other node waits this long, and then tries the next one.
+/// A client that is redirected without a hint at another node waits this long, and then tries the next node.
 const BACKOFF: u64 = 60_000;
 
 #[derive(Clone, Debug)]
@@ -19,7 +20,7 @@ pub(crate) struct Packet {
     pub address: Address,
     pub content: Content,
     pub since: u64,
-    /// `None`: it is an answer that no client takes. It stays in the run's network, and the page does not show it.
+    /// The time of arrival. It is `None` for an answer that no client waits for, which stays in the network and is hidden on the page.
     pub due: Option<u64>,
 }
 
@@ -51,7 +52,7 @@ pub(crate) struct Clock {
 }
 
 impl Clock {
-    /// Gives a time to what the last action has sent or armed, and forgets what it has ended.
+    /// Schedules the packets and timers that are new in the cluster, and removes those that it no longer has.
     pub(crate) fn follow(&mut self, cluster: &dyn Cluster) {
         let now = self.now;
         let mut known = std::mem::take(&mut self.packets);

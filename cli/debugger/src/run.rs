@@ -1,4 +1,7 @@
 //! A cluster under the debugger's clock, which turns commands into actions.
+//!
+//! A command is the user's input, such as `step`. An action is one JSON line of a replay file, such as a delivery or a crash. Each action
+//! adds steps to the trace, which the `Camera` records for the timeline. A caption is the timeline's sentence about a notable step.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
@@ -20,9 +23,10 @@ use crate::{
 /// `step` and `round` stop after this many events, because an idle cluster sends heartbeats forever.
 const MAX_AT_ONCE: usize = 400;
 
-/// The microseconds between the calls of the workload. It pauses while its last call is open, but for at most this many such periods.
+/// The microseconds between the calls of the workload.
 const CALL_PERIOD: u64 = 150_000;
-const CALL_PATIENCE: u64 = 6;
+/// The workload pauses while its last call is unanswered, but for at most this many periods.
+const MAX_PAUSED_PERIODS: u64 = 6;
 
 /// A call follows this many redirects, because nodes may point at each other forever.
 const MAX_REDIRECTS: u32 = 20;
@@ -169,6 +173,7 @@ impl Run {
         self.camera.captions() + self.answers
     }
 
+    /// Executes and records one action. In a request or retry, `arrives` means that it is delivered at once.
     fn act(&mut self, action: &Json) -> Result<(), String> {
         self.actions.push(self.cluster.act(&action.to_string()).ok_or(NOT_NOW)?);
         if let Some(client) = action["request"]["client"].as_u64() {
@@ -193,6 +198,7 @@ impl Run {
         }
     }
 
+    /// Brings the timeline and the clock up to date with the cluster.
     fn follow(&mut self) {
         self.steps = self.cluster.record(&mut self.camera);
         self.clock.follow(&*self.cluster);
@@ -223,6 +229,7 @@ impl Run {
         true
     }
 
+    /// Delivers a packet, or drops it if its link is cut or its receiver is down. A redirect makes its client retry.
     fn arrive(&mut self, number: u64) {
         let Some(packet) = self.clock.packets.get_mut(&number) else { return };
         packet.due = None;
@@ -251,11 +258,12 @@ impl Run {
         }
     }
 
+    /// Sends the next request of the workload to a random node that is up.
     fn call(&mut self) {
         let now = self.clock.now;
         self.clock.next_call = Some(now + CALL_PERIOD);
         let waits = |(client, since)| {
-            self.cluster.asked_last(client).is_some() && now < since + CALL_PATIENCE * CALL_PERIOD
+            self.cluster.asked_last(client).is_some() && now < since + MAX_PAUSED_PERIODS * CALL_PERIOD
         };
         if self.last_call.is_some_and(waits) {
             return;

@@ -1,4 +1,8 @@
 //! The list of a session's commands, and the ways to go back in it.
+//!
+//! Going back boots a new cluster and executes a changed list. A command such as `until` covers many events of the clock (arrivals,
+//! timeouts and calls), and each event adds steps to the trace. `Counterexample` is the type of any replayable run here; `nothing(..)`
+//! fills its `violation` if there is none.
 use synod_lab_core::{
     Counterexample, RunDefaults, Subject,
     counterexample::{Course, nothing},
@@ -63,7 +67,7 @@ impl Session {
         session
     }
 
-    /// Begins with a new cluster. `set` has settings of the nodes and the liars, as `synod run --set` takes them.
+    /// Begins with a new cluster. `set` has settings of the nodes and of Byzantine faults (`liars.*`), as `synod run --set` takes them.
     ///
     /// # Errors
     /// The size or a setting does not fit the algorithm.
@@ -165,6 +169,7 @@ impl Session {
         self.execute_all(commands)
     }
 
+    /// Starts again with other commands, and keeps the former ones for `undo`. Returns the indexes of those that could not happen.
     fn replace(&mut self, commands: Vec<String>) -> Vec<usize> {
         let former = self.commands();
         let skipped = self.start_again(commands);
@@ -186,6 +191,7 @@ impl Session {
         Ok(())
     }
 
+    /// Cuts the session off after this step. The command that contains the step becomes `next N`, with only the events up to it.
     fn continue_from(&mut self, step: u64) -> Result<(), String> {
         let kept = self.done.partition_point(|done| done.steps <= step);
         let mut commands = self.commands()[..kept].to_vec();

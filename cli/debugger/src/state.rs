@@ -1,4 +1,6 @@
 //! Answers the page's requests for a session's state, its timeline and its exports.
+//!
+//! A `Film` is the data of the HTML timeline, which the run's `camera` records step by step.
 use serde_json::{Value as Json, json};
 use synod_film::Film;
 use synod_lab_core::stage::{in_words, typed_request};
@@ -48,6 +50,8 @@ impl Session {
         Some(cut_off.iter().fold(film, |film, (after, nodes)| film.cut_off_after(*after, nodes)))
     }
 
+    /// Returns all that the page draws, as JSON. `held` lists the properties that hold, `missing` the messages that never arrived before
+    /// a violation, and `told` is a message about the last command.
     pub(crate) fn state(&mut self) -> Answer {
         let Some(film) = self.film() else { return unreadable() };
         let Run { subject, cluster, clock, actions, .. } = &self.run;
@@ -104,6 +108,7 @@ impl Session {
     }
 }
 
+/// Describes a packet in flight for the page. The id 0 stands for any client, and `look` selects how the packet is drawn.
 fn flight(Packet { address, content, since, due }: &Packet) -> Json {
     let id = |place| if let Place::Node(id) = place { id.0 } else { 0 };
     let from = id(address.from);

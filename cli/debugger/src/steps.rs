@@ -1,4 +1,8 @@
 //! Turns the number of a step in a timeline into the actions that lead to it, so that the debugger can go on from there.
+//!
+//! A step is a line of the trace. An action is a delivery, timeout, request or fault, and causes a few steps. A `Counterexample` is any
+//! replayable run: a timed simulation or a list of actions. `subject.stage` executes either without timing and returns the final state
+//! with the actions; `GoOn::most` limits how many steps of a timed run it converts.
 use synod_lab_core::{
     Counterexample, Subject,
     counterexample::{Course, nothing},
@@ -7,7 +11,7 @@ use synod_lab_core::{
 
 use crate::MAX_ACTIONS;
 
-/// A run takes a few steps for each action, so no later step can be reached with the actions that a stage takes.
+/// A run takes a few steps for each action, so no later step can be reached with the actions that the debugger allows.
 const MAX_STEPS: u64 = 5 * MAX_ACTIONS as u64;
 
 /// Returns the actions of a run up to a step, and a warning if the debugger cannot show the same state as the timeline.

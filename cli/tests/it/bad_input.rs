@@ -1,4 +1,7 @@
 //! Bad input: a clear message, exit code 2 or 10, and nothing half-written.
+//!
+//! `exits` and `fails` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a violation, 10 for a
+//! failure of the environment.
 use std::{
     fs::{self, File},
     io::BufReader,
@@ -160,7 +163,7 @@ fn recorded<A: Conforms>(trace: &Path) -> Result<Recorded, RecordedError> {
     read::<A>(&mut BufReader::new(File::open(trace).expect("the trace is there")), None)
 }
 
-/// A run whose acceptors change brings what its trace spec needs to follow it to the end.
+/// The trace of a run whose acceptors change has all that trace validation needs, including the reconfigurations.
 #[test]
 #[ignore = "slow"]
 fn a_run_in_which_acceptors_change_is_followed() {
@@ -203,7 +206,7 @@ fn a_recorded_run_knows_its_configuration() {
     assert_eq!((constant("Phase1"), constant("Phase2")), (Some(3.into()), Some(2.into())));
     // Two of its servers are spares.
     let spares = "--set node.members=[1,2,3] --set node.spares=[4,5]";
-    // The three that are healed in the end are no majority of all five.
+    // The three nodes that the simulator heals in the end need not include a quorum of members, so liveness may be violated.
     assert!(matches!(
         synod(&folder, &format!("run multipaxos {spares} {default}")).status.code(),
         Some(0 | 1)
@@ -228,7 +231,7 @@ fn a_recorded_run_knows_its_configuration() {
     reads are answered elsewhere than at the tail, which the trace spec of chain does not model, so this run cannot be validated
     its chain has more than eight servers, which the trace spec of chain does not model, so this run cannot be validated
     ");
-    // Nor is a trace compared that does not say how its nodes were configured.
+    // A trace without the configuration of its nodes cannot be validated.
     let text = fs::read_to_string(&trace).expect("a trace");
     let (header, steps) = text.split_once('\n').expect("a header");
     let mut header: Value = serde_json::from_str(header).expect("JSON");

@@ -1,4 +1,10 @@
 //! `synod check`: what it prints, refuses and serves. (Exact numbers of states are pinned in the lab crates.)
+//!
+//! The command is the model checker. A scope is a named starting state with bounds, and its budget limits the crashes, timeouts and so on
+//! along one path. `labelled` picks the line of the output that starts with a label.
+//!
+//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input,
+//! 3 for no verdict.
 use std::{
     io::{Read, Write},
     net::{TcpListener, TcpStream},
@@ -139,7 +145,7 @@ fn nonsense_is_refused() {
 
 #[test]
 fn the_explorer_shows_what_may_happen_first() {
-    const PATIENCE: Duration = Duration::from_secs(120);
+    const TIMEOUT: Duration = Duration::from_secs(120);
     // A port that was free a moment ago.
     let free =
         TcpListener::bind("127.0.0.1:0").and_then(|listener| listener.local_addr()).expect("a port is free");
@@ -148,7 +154,7 @@ fn the_explorer_shows_what_may_happen_first() {
     // The program probes the port before it serves, and drops a connection made at that moment.
     let ask = || -> std::io::Result<String> {
         let mut connection = TcpStream::connect(free)?;
-        connection.set_read_timeout(Some(PATIENCE))?;
+        connection.set_read_timeout(Some(TIMEOUT))?;
         connection.write_all(b"GET /.states/0 HTTP/1.1\r\nHost: here\r\nConnection: close\r\n\r\n")?;
         let mut answer = String::new();
         connection.read_to_string(&mut answer).map(|_| answer)
@@ -159,7 +165,7 @@ fn the_explorer_shows_what_may_happen_first() {
             Ok(answer) if !answer.is_empty() => break answer,
             _ => assert!(!server.has_ended(), "the server has ended: {:?}", server.output()),
         }
-        assert!(began.elapsed() < PATIENCE, "the server does not answer");
+        assert!(began.elapsed() < TIMEOUT, "the server does not answer");
         yield_now();
     };
     assert!(answer.starts_with("HTTP/1.1 200") && answer.contains("n1: Election fires"), "{answer:.300}");

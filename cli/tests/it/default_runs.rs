@@ -1,17 +1,20 @@
 //! Without flags, `synod run ALGORITHM` shows what is characteristic of that algorithm.
+//!
+//! The tests search the summary of events that the run prints; in their names, “tells” means that the summary reports something. `again`
+//! extracts the printed command that repeats the run.
 use std::collections::BTreeMap;
 
 use crate::{again, exits, folder, has, has_all, prints, read_file};
 
-/// Returns the summary of a run that holds.
-fn told(test: &str, line: &str) -> String {
+/// Runs a command in the folder named `test`, asserts that nothing is violated, and returns the summary.
+fn summary(test: &str, line: &str) -> String {
     prints(&folder(test), &format!("{line} --files none"), 0)
 }
 
 /// A pre-vote is not counted as a vote, and the summary has the clients' longest wait during a change of leader.
 #[test]
 fn raft_tells_pre_votes_from_votes_and_who_waited() {
-    let text = told("story-raft", "run raft --seed 7 --ops 300 --sim-time 8s --verbose");
+    let text = summary("story-raft", "run raft --seed 7 --ops 300 --sim-time 8s --verbose");
     let mut asks_for = BTreeMap::new();
     for line in text.lines() {
         match line.split_whitespace().collect::<Vec<_>>()[..] {
@@ -34,7 +37,7 @@ fn raft_tells_pre_votes_from_votes_and_who_waited() {
 #[test]
 #[ignore = "slow"]
 fn three_phase_commit_tells_how_transactions_ended() {
-    let text = told("story-3pc", "run 3pc --seed 2 --faults partition,loss,delay --ops 300 --sim-time 8s");
+    let text = summary("story-3pc", "run 3pc --seed 2 --faults partition,loss,delay --ops 300 --sim-time 8s");
     let begun = text.lines().filter_map(|line| line.split_once(" takes over ")?.1.split(':').next());
     let begun: Vec<&str> = begun.collect();
     assert!(!begun.is_empty() && !text.contains("more lines"), "{text}");
@@ -53,7 +56,7 @@ fn three_phase_commit_tells_how_transactions_ended() {
 #[test]
 fn one_decree_is_a_duel_with_a_late_learner() {
     for seed in 1..=4 {
-        let text = told("story-paxos", &format!("run paxos --seed {seed}"));
+        let text = summary("story-paxos", &format!("run paxos --seed {seed}"));
         has_all(&text, &["got too few responses", "it must propose", "no server knows it yet"]);
         has_all(&text, &["is chosen", "after the first"]);
         assert!(!text.contains("more lines"), "seed {seed}: it is told to its end\n{text}");
@@ -65,26 +68,26 @@ fn one_decree_is_a_duel_with_a_late_learner() {
 #[ignore = "slow"]
 fn paxos_commit_goes_on_without_its_leaders() {
     for seed in 1..=2 {
-        let text = told("story-paxos-commit", &format!("run paxos-commit --seed {seed}"));
+        let text = summary("story-paxos-commit", &format!("run paxos-commit --seed {seed}"));
         has_all(&text, &[" ends c", "had left open", "no lock is held for"]);
         has(&text, "ended by others while their leader was down");
         assert!(!text.contains("begins ballot"), "{text}");
     }
 }
 
-/// Reads at every server are what CRAQ has and a chain has not.
+/// CRAQ answers reads at every server, and plain chain replication only at the tail.
 #[test]
 #[ignore = "slow"]
 fn craq_tells_its_dirty_reads_and_a_chain_has_none() {
     let short = "--seed 1 --ops 300 --sim-time 6s";
-    let craq = told("story-craq", &format!("run craq {short}"));
+    let craq = summary("story-craq", &format!("run craq {short}"));
     let expected =
         ["(a clean read)", "(a dirty read): it asks the tail", "the tail tells", "which may still be lost"];
     has_all(&craq, &expected);
     let dirty = |text: &str| text.matches("(a dirty read)").count();
-    let all = told("story-craq-all", &format!("run craq {short} --verbose"));
+    let all = summary("story-craq-all", &format!("run craq {short} --verbose"));
     assert!(dirty(&craq) == 3 && dirty(&all) > 3, "the first are told, and with --verbose all:\n{all}");
-    let chain = told("story-chain", &format!("run chain {short}"));
+    let chain = summary("story-chain", &format!("run chain {short}"));
     assert!(expected.iter().all(|expected| !chain.contains(expected)), "{chain}");
 }
 
@@ -92,23 +95,23 @@ fn craq_tells_its_dirty_reads_and_a_chain_has_none() {
 #[test]
 #[ignore = "slow"]
 fn what_a_person_asks_for_is_not_overruled_by_what_is_usual() {
-    let default = told("usual", "run paxos --seed 3");
+    let default = summary("usual", "run paxos --seed 3");
     assert_eq!(again(&default), "run paxos --seed 3");
     assert!(default.starts_with("paxos, seed 3: "), "{default}");
     let scenario = "the scenario \"a duel, and a late learner\"";
     assert!(default.contains(scenario), "{default}");
 
-    let shorter = told("usual-ops", "run paxos --seed 3 --ops 3000 --clients 8 --sim-time 2s --verbose");
+    let shorter = summary("usual-ops", "run paxos --seed 3 --ops 3000 --clients 8 --sim-time 2s --verbose");
     assert_eq!(again(&shorter), "run paxos --seed 3 --clients 8 --ops 3000 --sim-time 2s");
     has_all(&shorter, &["operations = 3000", "safety = 2s"]);
 
-    let faults = told("usual-faults", "run paxos --seed 3 --faults all --ops 300 --verbose");
+    let faults = summary("usual-faults", "run paxos --seed 3 --faults all --ops 300 --verbose");
     assert_eq!(again(&faults), "run paxos --seed 3 --faults all --ops 300");
     assert!(faults.contains("safety = 60s") && !faults.contains(scenario), "{faults}");
 
     // The scenario names servers that a smaller cluster does not have.
     for size in ["--nodes 3", "--set nodes=3"] {
-        let smaller = told("usual-size", &format!("run paxos --seed 3 --ops 300 {size}"));
+        let smaller = summary("usual-size", &format!("run paxos --seed 3 --ops 300 {size}"));
         assert!(smaller.starts_with("paxos, seed 3: 3 nodes") && !smaller.contains(scenario), "{smaller}");
     }
 }
@@ -121,7 +124,7 @@ fn the_worst_moment_to_lose_a_coordinator_tells_the_protocols_apart() {
         [("2pc", " in doubt about c1.1: it may not decide alone"), ("3pc", " takes over c1.1")]
     {
         let line = format!("run {name} --seed 1 --clients 1 --ops 6 --scenario {scenario}");
-        let text = told(&format!("story-worst-{name}"), &line);
+        let text = summary(&format!("story-worst-{name}"), &line);
         has(&text, expected);
     }
 }

@@ -43,6 +43,7 @@ fn fault_events(trace: &str) -> Vec<FaultEvent> {
     faults.map(|step| serde_json::from_value(step["fault_event"].clone()).unwrap()).collect()
 }
 
+/// `power-failure` is a `FaultKind` without a variant in the older `Fault` enum. It crashes all three nodes at once.
 #[test]
 fn a_kind_without_a_variant_in_the_released_enum_is_injected_and_repeats() {
     let dir = folder("power-failure");

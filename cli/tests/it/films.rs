@@ -1,24 +1,29 @@
 //! Timelines and diagrams of runs, counterexamples and replays.
+//!
+//! A film is the HTML timeline that `--html` writes, a picture is the diagram of `--svg`, and a verb is a subcommand.
+//!
+//! `exits`, `prints` and `fails` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a violation, 2
+//! for bad input.
 use std::{fs, path::Path};
 
 use crate::{exits, fails, folder, has, names_in, prints, read_file, stderr, synod, write_file};
 
 /// The replay files that are drawn in the documentation.
-const STORIES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/stories");
+const DOC_REPLAYS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/stories");
 
 /// A change of an algorithm, or of how pictures are drawn, shows here which pictures differ now.
 #[test]
 fn the_pictures_in_the_documentation_are_what_the_code_does() {
     let dir = folder("pictures");
-    let files = names_in(Path::new(STORIES));
-    let stories: Vec<_> = files.iter().filter_map(|name| name.strip_suffix(".replay.jsonl")).collect();
-    assert!(stories.len() >= 3, "{stories:?}");
-    for name in stories {
-        let text = prints(&dir, &format!("replay {STORIES}/{name}.replay.jsonl --svg {name}.svg"), 0);
+    let files = names_in(Path::new(DOC_REPLAYS));
+    let replays: Vec<_> = files.iter().filter_map(|name| name.strip_suffix(".replay.jsonl")).collect();
+    assert!(replays.len() >= 3, "{replays:?}");
+    for name in replays {
+        let text = prints(&dir, &format!("replay {DOC_REPLAYS}/{name}.replay.jsonl --svg {name}.svg"), 0);
         // They were played by hand, and never violated anything.
         assert!(text.contains("\n  nothing is violated\n") && !text.contains("Nothing violated"), "{text}");
         let drawn = fs::read(dir.join(format!("{name}.svg"))).expect("it was drawn");
-        let known = fs::read(format!("{STORIES}/{name}.svg")).unwrap_or_default();
+        let known = fs::read(format!("{DOC_REPLAYS}/{name}.svg")).unwrap_or_default();
         assert!(
             drawn == known,
             "docs/stories/{name}.svg is not what the code does now. Look at what changed, and draw it anew:\n  \
@@ -79,7 +84,7 @@ fn a_model_that_breaks_has_a_film() {
 fn no_film_takes_the_place_of_another_file() {
     let dir = folder("kept");
     write_file(&dir, "notes.txt", "mine");
-    let replay_file = format!("{STORIES}/raft-election.replay.jsonl");
+    let replay_file = format!("{DOC_REPLAYS}/raft-election.replay.jsonl");
     for line in [
         "run raft --seed 7 --ops 20 --files none --html notes.txt".to_owned(),
         format!("replay {replay_file} --html notes.txt"),

@@ -1,4 +1,7 @@
 //! Small histories in the formats that users bring, each with its expected verdict. The files explain their names.
+//!
+//! `synod lin` exits with 0 if the history is consistent, 1 if it is not, 2 if the input is invalid or ambiguous, and 3 without a
+//! verdict, as when no response could have been wrong.
 use std::{fs, io::Write, path::Path};
 
 use flate2::{Compression, write::GzEncoder};
@@ -130,7 +133,7 @@ const CASES: [(&str, i32, &str); 95] = [
 const HISTORIES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/histories");
 
 /// Words that only a programmer in Rust would understand.
-const OF_RUST: [&str; 8] = ["u64", "i64", "struct ", "Scalar(", "Keyword(", "Vector(", "Some(", "Err("];
+const RUST_JARGON: [&str; 8] = ["u64", "i64", "struct ", "Scalar(", "Keyword(", "Vector(", "Some(", "Err("];
 
 #[test]
 #[ignore = "slow"]
@@ -140,9 +143,9 @@ fn each_history_gets_its_answer() {
         let output = synod(Path::new(HISTORIES), &format!("lin {line}"));
         let text = stdout(&output);
         let errors = stderr(&output);
-        let told = if code == 2 { &errors } else { &text };
-        let is_of_rust = OF_RUST.iter().any(|word| text.contains(word) || errors.contains(word));
-        if output.status.code() != Some(code) || !told.contains(expected) || is_of_rust {
+        let message = if code == 2 { &errors } else { &text };
+        let has_jargon = RUST_JARGON.iter().any(|word| text.contains(word) || errors.contains(word));
+        if output.status.code() != Some(code) || !message.contains(expected) || has_jargon {
             wrong.push(format!(
                 "{line}: {code} {expected:?}, not {:?}:\n{text}{errors}",
                 output.status.code()
@@ -213,7 +216,7 @@ fn however_a_file_was_saved_it_gets_the_same_answer() {
     assert_eq!(output_for(&synod(&dir, "lin bom.edn")), expected);
 }
 
-/// A message stays short, however long the value is.
+/// A read of a value that nobody wrote gets a hint: the recording began late, or the initial value differs.
 #[test]
 fn a_history_that_begins_in_the_middle_is_recognised() {
     let dir = folder("lin-middle");
@@ -235,6 +238,7 @@ fn a_history_that_begins_in_the_middle_is_recognised() {
     "#);
 }
 
+/// A message stays short, however long the value is.
 #[test]
 #[ignore = "slow"]
 fn a_long_value_is_not_repeated() {

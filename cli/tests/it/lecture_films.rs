@@ -1,8 +1,14 @@
 //! Where the timeline of a lecture opens, and what its legend names.
+//!
+//! A lecture is an algorithm's small, fixed demonstration run, and its film is the HTML timeline. The timeline draws each node's role as
+//! a band, and its data as rows of cells.
 use serde_json::{Value, json};
 
 use crate::{film_data, folder, read_file, synod};
 
+/// Returns the timeline's data, an array. Element 0 is the header, whose `opens` is the first step displayed. Element 6 is a table of
+/// slots, which are lists of cells that begin with their text. Element 7 lists changes as `[step, node, rows]`, where `row[2]` has
+/// indexes of slots.
 fn film(name: &str) -> Value {
     let dir = folder(&format!("lecture-film-{name}"));
     synod(&dir, &format!("run {name} --lecture --files none --html film.html"));
@@ -13,30 +19,33 @@ fn film(name: &str) -> Value {
 fn opening(film: &Value) -> (Value, Vec<String>) {
     let list = |list: &Value| list.as_array().expect("a list").clone();
     let number = |number: &Value| number.as_u64().expect("a number") as usize;
-    let mut held = vec![String::new(); number(&film[0]["nodes"])];
+    let mut cells_by_node = vec![String::new(); number(&film[0]["nodes"])];
     for change in list(&film[7]).iter().filter(|change| change[0].as_i64() <= film[0]["opens"].as_i64()) {
         let slots = list(&change[2]).into_iter().flat_map(|row| list(&row[2]));
         let cells: Vec<_> = slots.filter_map(|slot| film[6][number(&slot)][0][0].as_str()).collect();
-        held[number(&change[1])] = cells.join(", ");
+        cells_by_node[number(&change[1])] = cells.join(", ");
     }
-    (film[0]["why"].clone(), held)
+    (film[0]["why"].clone(), cells_by_node)
 }
 
 #[test]
 fn the_lecture_on_abd_opens_at_the_write_back_and_has_no_legend() {
     let film = film("abd");
-    let (why, held) = opening(&film);
+    let (why, cells_by_node) = opening(&film);
     assert_eq!(why, "“n2: WRITES BACK 1.c1”");
-    assert_eq!(held, ["x=1 (1.c1), store x: n1, write back x: n1", "x=1 (1.c1), write back x: n2", ""]);
+    assert_eq!(
+        cells_by_node,
+        ["x=1 (1.c1), store x: n1, write back x: n1", "x=1 (1.c1), write back x: n2", ""]
+    );
     assert_eq!(film[0]["legend"], json!({ "bands": [], "cells": [] }));
 }
 
 #[test]
 fn the_lecture_on_dynamo_opens_at_the_first_hint_and_explains_stand_ins() {
     let film = film("dynamo");
-    let (why, held) = opening(&film);
+    let (why, cells_by_node) = opening(&film);
     assert_eq!(why, "“n2: STANDS IN for n4: keeps a hint of x”");
-    assert_eq!(held, ["", "x=5 for n4, x=3 for n4", "x=5, x=3", "", ""]);
+    assert_eq!(cells_by_node, ["", "x=5 for n4, x=3 for n4", "x=5, x=3", "", ""]);
     let bands = ["A framed band waits for another node: “stand-in”."];
     assert_eq!(film[0]["legend"], json!({ "bands": bands, "cells": [] }));
 }

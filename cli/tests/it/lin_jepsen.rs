@@ -1,7 +1,8 @@
 //! `synod lin` catches each kind of error that Jepsen's checker of a workload reports. The comments name those checkers.
 use crate::{folder, says, write_file};
 
-/// Checks histories with a common beginning, each for its exit code. An operation is `TYPE F VALUE`.
+/// Checks histories with a common beginning. An operation is Jepsen's `TYPE F VALUE`, such as `ok enqueue 1`. Each ending has further
+/// operations, flags, and the exit code: 0 for valid, 1 for a violation, 2 for ambiguous or bad input, and 3 if nothing could be checked.
 #[track_caller]
 fn check(workload: &str, beginning: &str, endings: &[(&str, &str, i32)]) {
     let dir = folder(&format!("lin-jepsen-{workload}"));

@@ -10,7 +10,8 @@ type Row<'a> = (&'a str, &'a str, &'a str);
 const WRONG: [Row<'_>; 3] = [("write", "/a", "1"), ("write", "/b", "2"), ("read", "/a", "2")];
 const RIGHT: [Row<'_>; 3] = [("write", "/a", "1"), ("write", "/b", "2"), ("read", "/a", "1")];
 
-/// One client's operations in every format that can have further columns.
+/// One client's operations in every format that can have further columns. By index: 0 CSV operations, 1 CSV events, 2 JSON operations, 3
+/// Porcupine's JSON, 4 JSON events, 5 Jepsen's EDN, 6 EDN transactions.
 fn formats(column: &str, rows: &[Row<'_>]) -> [String; 7] {
     let mut texts = [const { String::new() }; 7];
     texts[0] = format!("client,op,{column},value,start,end\n");
@@ -38,6 +39,8 @@ fn formats(column: &str, rows: &[Row<'_>]) -> [String; 7] {
     texts
 }
 
+/// Runs `synod lin` with `flags` on `text`. Asserts the exit code (0 valid, 1 violated, 2 refused as ambiguous) and that the output has
+/// `words`.
 #[track_caller]
 fn check(dir: &Path, text: &str, flags: &str, code: i32, words: &str) {
     write_file(dir, "h", text);

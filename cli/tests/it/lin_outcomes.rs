@@ -7,7 +7,8 @@ use serde_json::{Value, json};
 
 use crate::{folder, json_of, output_of, program, says, stdout, write_file};
 
-/// Checks a table whose rows are `op,value,cells`, one after the other on one key.
+/// Runs `synod lin` on sequential operations on one key. A row is `op,value` followed by the cells of `columns`. Asserts the exit code (0
+/// valid, 1 violated, 2 refused as ambiguous, 3 not checked) and that the output has `words`.
 #[track_caller]
 fn check(dir: &Path, columns: &str, rows: &[&str], flags: &str, code: i32, words: &str) {
     let rows = rows.iter().zip(1..).map(|(row, time)| format!("1,k,{time}0,{time}5,{row}\n"));
@@ -153,7 +154,7 @@ fn a_search_ends_within_the_memory_that_the_process_may_have() {
 /// An operation and its value, which is `None` for a read that found nothing.
 type Call = (&'static str, Option<u32>);
 
-/// Returns a correct history, and the same with a lost write, a stale read or a duplicate in this round.
+/// Returns a correct history, and the same with a fault in `round`: 0 is a lost write, 1 a stale read, and 2 a duplicate dequeue.
 fn planted(fault: usize, rounds: u32, round: u32) -> [Vec<Call>; 2] {
     let [write, read] = if fault == 2 { ["enqueue", "dequeue"] } else { ["write", "read"] };
     let right: Vec<_> =
@@ -163,7 +164,9 @@ fn planted(fault: usize, rounds: u32, round: u32) -> [Vec<Call>; 2] {
     [right, wrong]
 }
 
-/// Writes a history in each format. The words are those of a write, of a read, and of a read that found nothing.
+/// Writes a history in each format: CSV operations (0) and events (1), JSON rows (2), Synod's own (3), Porcupine's operations (4) and
+/// events (5), and Jepsen's JSON (6), EDN (7) and text log (8).
+/// The words are those of a write, of a read, and of a read that found nothing.
 fn formats(calls: &[Call], column: &str, words: [&str; 3]) -> Vec<String> {
     let mut texts = vec![String::new(); 9];
     texts[0] = format!("client,op,value,start,end,{column}\n");

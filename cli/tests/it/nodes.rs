@@ -1,4 +1,5 @@
-//! Raft in real processes, from outside.
+//! Starts Raft nodes as real processes, and tests them through the command line and their metrics pages. `synod torture` injects faults
+//! into such a cluster, and `--tortured` gives a node short log segments, among other things.
 use std::{
     fs,
     io::{BufReader, Read, Write},
@@ -21,7 +22,7 @@ mod store;
 mod operations;
 
 /// Only a test that fails waits this long.
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
 #[track_caller]
 pub(crate) fn eventually<T>(what: &str, mut get: impl FnMut() -> Option<T>) -> T {
@@ -30,7 +31,7 @@ pub(crate) fn eventually<T>(what: &str, mut get: impl FnMut() -> Option<T>) -> T
         if let Some(found) = get() {
             return found;
         }
-        assert!(began.elapsed() < PATIENCE, "never: {what}");
+        assert!(began.elapsed() < TIMEOUT, "never: {what}");
         thread::yield_now();
     }
 }
@@ -82,6 +83,8 @@ impl Cluster {
         prints(&self.folder, &format!("{line} --timeout 60s"), 0)
     }
 
+    /// Runs a command, and asserts a part of its stderr and its exit code: 1 for a negative answer, 2 for bad usage, 10 for a failure of
+    /// the environment.
     fn refuses(&self, line: &str, code: i32, expected: &str) {
         fails(&self.folder, line, code, expected);
     }
@@ -102,6 +105,7 @@ impl Cluster {
 }
 
 impl Running {
+    /// Waits until the node logs these words.
     fn says(&mut self, words: &str) {
         assert!(self.0.says(words), "{words:?} is not in\n{}", self.0.log());
     }
@@ -189,7 +193,8 @@ fn a_full_disk_ends_the_node_and_loses_nothing() {
     assert!(acknowledged.iter().all(|key| cluster.prints(&format!("kv get {key}")).trim() == value));
 }
 
-/// The folder has a snapshot with one of Raft's in it, and votes, entries and another snapshot of Raft's as records.
+/// The fixture has the first on-disk format: a storage snapshot that contains a Raft snapshot, followed by records of votes, entries and
+/// a second Raft snapshot.
 #[test]
 #[ignore = "slow"]
 fn a_data_folder_of_format_1_opens() {
@@ -244,7 +249,8 @@ fn a_recorded_torture_makes_a_film_and_conforms() {
     }
 }
 
-/// Makes every step again, with shadows of the nodes, their disks and their timers.
+/// Replays a recorded trace through `Checker`, which verifies that the runtime treated the nodes' messages, writes and timers as the
+/// `Node` trait requires.
 fn keeps_the_contract(trace: &Path) {
     let trace = Reader::new(BufReader::new(fs::File::open(trace).expect("it is there"))).expect("a trace");
     let settings = serde_json::from_value(trace.header().node_config.clone()).expect("they are Raft's");

@@ -1,4 +1,10 @@
-//! Options take effect, and findings are always reported.
+//! Checks that the options of `synod run` and `synod sweep` take effect, and that findings are reported even when something else fails.
+//!
+//! A sweep simulates a range of seeds, and its tally is the report that sums them up. A part is one `--shard` of it. A scenario is a TOML
+//! file whose rules inject faults; `at = "50%"` is a share of the run's duration.
+//!
+//! `exits`, `prints`, `fails` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a
+//! violation, 2 for bad input, 3 for no verdict.
 use std::fs;
 
 use insta::assert_snapshot;
@@ -118,7 +124,7 @@ fn what_was_not_shrunk_is_named() {
     assert_eq!(fs::read_dir(dir.join("o")).expect("a folder").count(), 1, "the tally alone");
 }
 
-/// Two nodes are a master and a server. Otherwise each seed would be a violation.
+/// `chain-raft` needs a master and a server. With one node, every seed would be reported as a violation.
 #[test]
 fn a_sweep_with_too_few_nodes_is_refused() {
     let dir = folder("too-few-nodes");

@@ -1,4 +1,7 @@
 //! `synod run --otlp`: what a collector gets, and what the program reports.
+//!
+//! `SHORT` is the command line of a short Raft run. The summary that it prints lists elections as `TIME NODE leads term N, …` followed by
+//! the voters. The export has overview traces of main events such as elections, and separate traces of messages.
 use std::{
     collections::BTreeSet,
     io::{BufRead, BufReader, Read, Write},
@@ -15,16 +18,16 @@ use crate::{SHORT, exits, folder, has, json_of, prints, program, read_file, stde
 fn collector() -> (SocketAddr, Receiver<(String, Vec<u8>)>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let address = listener.local_addr().expect("it is bound");
-    let (tell, told) = channel();
+    let (sender, receiver) = channel();
     thread::spawn(move || {
         for (stream, nth) in listener.incoming().zip(0..) {
             let stream = stream.expect("somebody asks");
             // The receiver is gone when the test has ended.
-            let _ = tell.send(received(&stream));
+            let _ = sender.send(received(&stream));
             answer(stream, nth);
         }
     });
-    (address, told)
+    (address, receiver)
 }
 
 /// Returns a request's first line, and its body.
@@ -77,8 +80,8 @@ fn a_run_arrives_and_can_be_found_although_the_collector_throttles_and_rejects_a
     // Each election, and the longest wait, is printed with the id of its trace.
     let traces: Vec<&str> =
         text.lines().filter_map(|line| line.split_once(" · trace ")).map(|it| it.1).collect();
-    let is_told = |line: &&str| line.contains(" leads term ") || line.starts_with("longest wait ");
-    let received = text.lines().filter(is_told).count();
+    let has_trace = |line: &&str| line.contains(" leads term ") || line.starts_with("longest wait ");
+    let received = text.lines().filter(has_trace).count();
     assert_eq!(traces.len(), received, "{text}");
     assert_eq!(text.lines().filter(|line| line.starts_with("longest wait ")).count(), 1, "{text}");
     for trace in traces {
@@ -129,18 +132,18 @@ fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
 fn jaeger_shows_the_votes_that_the_story_tells() {
     let dir = folder("otlp-votes");
     let run = "run raft --seed 7 --ops 400 --sim-time 20s --verbose --whole --out run --files trace,jaeger";
-    let story = prints(&dir, run, 0);
+    let summary = prints(&dir, run, 0);
     let text = |name: &str| read_file(&dir.join("run"), name);
     let file: Value = serde_json::from_str(&text("trace.jaeger.json")).expect("JSON");
     let traces = file["data"].as_array().expect("traces");
-    let mut stories = traces.iter().filter(|trace| trace["spans"][0]["processID"] == "raft");
+    let mut elections = traces.iter().filter(|trace| trace["spans"][0]["processID"] == "raft");
     let mut leaders = 0;
     let mut refusals = BTreeSet::new();
-    for line in story.lines().filter(|line| line.contains(" leads term ")) {
+    for line in summary.lines().filter(|line| line.contains(" leads term ")) {
         let words: Vec<&str> = line.split_whitespace().collect();
         let leader = words[1];
         let term = words[4].trim_end_matches(',');
-        let rows = stories.next().expect("each has its trace")["spans"].as_array().expect("spans");
+        let rows = elections.next().expect("each has its trace")["spans"].as_array().expect("spans");
         let name = |row: &Value| row["operationName"].as_str().expect("a name").to_owned();
         assert!(
             name(&rows[0]).starts_with(&format!("term {term:0>2}: {leader} leads")),
@@ -157,12 +160,12 @@ fn jaeger_shows_the_votes_that_the_story_tells() {
         refusals.extend(rows.iter().map(name).filter(|name| name.starts_with("no: ")));
         leaders += 1;
     }
-    assert!(leaders > 2 && stories.next().is_none(), "{story}");
+    assert!(leaders > 2 && elections.next().is_none(), "{summary}");
     // The vote requests of all elections and pre-votes are one link away from a span.
     let spans_of = |trace: &'_ Value| trace["spans"].as_array().expect("spans").clone();
-    let is_story =
+    let is_overview =
         |trace: &&Value| !trace["spans"][0]["processID"].as_str().expect("a service").ends_with(" messages");
-    let links = traces.iter().filter(is_story).flat_map(spans_of).flat_map(|span| {
+    let links = traces.iter().filter(is_overview).flat_map(spans_of).flat_map(|span| {
         let references = span["references"].as_array().expect("a list").clone();
         references
             .into_iter()
@@ -170,7 +173,7 @@ fn jaeger_shows_the_votes_that_the_story_tells() {
             .map(|it| it["traceID"].to_string())
     });
     let links: BTreeSet<String> = links.collect();
-    for trace in traces.iter().filter(|trace| !is_story(trace)) {
+    for trace in traces.iter().filter(|trace| !is_overview(trace)) {
         let asks = |span: &Value| {
             ["PreVote", "RequestVote", "request"].iter().any(|it| span["operationName"] == *it)
         };
@@ -195,7 +198,7 @@ fn jaeger_shows_the_votes_that_the_story_tells() {
 #[test]
 #[ignore = "slow"]
 fn the_longest_wait_has_its_trace_beside_it() {
-    let (address, _told) = collector();
+    let (address, _requests) = collector();
     let dir = folder("otlp-wait");
     let run = |line: &str| {
         let text = prints(&dir, &format!("{line} --files none --otlp http://{address}/v1/traces"), 0);

@@ -1,4 +1,4 @@
-//! The commands of the book's first part.
+//! Runs the commands on the pages of the “Start” part of `docs/SUMMARY.md`, and compares their output with the pages.
 //!
 //! A `console` block is run, and must show real output. `…` stands for any lines if it is alone on its line, and otherwise for any text
 //! within the line, such as a wall-clock time. A command that cannot run in a test belongs in an `sh` block.
@@ -46,14 +46,16 @@ pub(crate) fn mistakes(dir: &Path, page: &str) -> Vec<String> {
     // These are copies, because a command may write beside its input.
     let copy = "mkdir tests && cp -R \"$0/docs\" \"$0/scenarios\" . && cp -R \"$0/tests/stories\" tests";
     assert!(Program::shell(copy).arg(ROOT).current_dir(dir).output().status.success());
-    let mistake = |(command, shown): &(String, String)| {
+    let mistake = |(command, documented): &(String, String)| {
         if !command.starts_with("synod ") {
-            return Some(format!("`{command}` is no `$ synod …`, so it belongs in an `sh` block\n{shown}"));
+            return Some(format!(
+                "`{command}` is no `$ synod …`, so it belongs in an `sh` block\n{documented}"
+            ));
         }
         // A page may leave out the beginning and the end of the output.
-        match run(dir, command, &format!("…\n{shown}…")) {
+        match run(dir, command, &format!("…\n{documented}…")) {
             Ok(Some(0)) => None,
-            Ok(Some(1)) if shown.contains('✗') => None,
+            Ok(Some(1)) if documented.contains('✗') => None,
             Ok(code) => Some(format!("`{command}` ends with {code:?}; only 0 passes, or 1 below a shown ✗")),
             Err(why) => Some(why),
         }
@@ -81,25 +83,26 @@ fn blocks(page: &str, language: &str) -> Vec<Vec<String>> {
 pub(crate) fn examples(page: &str) -> Vec<(String, String)> {
     let texts = blocks(page, "console").into_iter().map(|lines| format!("\n{}", lines.join("\n")));
     let example = |text: &str| {
-        let (command, shown) = text.split_once('\n').unwrap_or((text, ""));
-        (command.to_owned(), shown.trim_end().lines().map(|line| format!("{line}\n")).collect())
+        let (command, documented) = text.split_once('\n').unwrap_or((text, ""));
+        (command.to_owned(), documented.trim_end().lines().map(|line| format!("{line}\n")).collect())
     };
     texts
         .flat_map(|text| text.split("\n$ ").filter(|it| !it.is_empty()).map(example).collect::<Vec<_>>())
         .collect()
 }
 
-/// Runs a command line in a shell, and returns its exit code if `shown` is its stdout followed by its stderr.
-pub(crate) fn run(dir: &Path, command: &str, shown: &str) -> Result<Option<i32>, String> {
+/// Runs a command line in a shell, and returns its exit code if `documented` is its stdout followed by its stderr.
+pub(crate) fn run(dir: &Path, command: &str, documented: &str) -> Result<Option<i32>, String> {
     let mut shell = Program::shell(&format!("synod() {{ \"$SYNOD\" \"$@\"; }}; {command}"));
     shell.env("SYNOD", env!("CARGO_BIN_EXE_synod")).current_dir(dir).limit(Duration::from_secs(300));
-    compare(command, &shell.output(), shown)
+    compare(command, &shell.output(), documented)
 }
 
 /// Returns the exit code if the output is as shown.
-pub(crate) fn compare(command: &str, output: &Output, shown: &str) -> Result<Option<i32>, String> {
+pub(crate) fn compare(command: &str, output: &Output, documented: &str) -> Result<Option<i32>, String> {
     let printed = stdout(output) + &stderr(output);
-    let [wanted, lines] = [shown, &printed].map(|text| text.lines().map(str::trim_end).collect::<Vec<_>>());
+    let [wanted, lines] =
+        [documented, &printed].map(|text| text.lines().map(str::trim_end).collect::<Vec<_>>());
     let absent = wanted.iter().find(|it| it.trim() != "…" && !lines.iter().any(|line| fits(it, line)));
     let why =
         absent.map_or("these lines in this order, with `…` for each gap".into(), |it| format!("{it:?}"));
@@ -107,18 +110,18 @@ pub(crate) fn compare(command: &str, output: &Output, shown: &str) -> Result<Opt
     code.ok_or_else(|| format!("`{command}` does not print {why}. It prints:\n{printed}"))
 }
 
-fn lines_fit(shown: &[&str], printed: &[&str]) -> bool {
-    match (shown, printed) {
+fn lines_fit(documented: &[&str], printed: &[&str]) -> bool {
+    match (documented, printed) {
         ([gap, rest @ ..], _) if gap.trim() == "…" => {
             (0..=printed.len()).any(|at| lines_fit(rest, &printed[at..]))
         }
         ([line, rest @ ..], [first, others @ ..]) => fits(line, first) && lines_fit(rest, others),
-        _ => shown.is_empty() && printed.is_empty(),
+        _ => documented.is_empty() && printed.is_empty(),
     }
 }
 
-fn fits(shown: &str, printed: &str) -> bool {
-    let Some((head, tail)) = shown.split_once('…') else { return shown == printed };
+fn fits(documented: &str, printed: &str) -> bool {
+    let Some((head, tail)) = documented.split_once('…') else { return documented == printed };
     let rest = printed.strip_prefix(head);
     rest.is_some_and(|rest| (0..=rest.len()).any(|at| rest.get(at..).is_some_and(|rest| fits(tail, rest))))
 }

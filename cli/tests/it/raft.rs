@@ -1,4 +1,7 @@
 //! These tests use Raft's leases and settings from the command line, as `docs/raft.md` describes them.
+//!
+//! `prints` and `fails` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a violation, 2 for bad
+//! input.
 use crate::{fails, folder, has, prints, stdout, synod};
 
 const LEASE_HUNT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/lease-hunt.toml");

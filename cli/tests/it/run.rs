@@ -1,4 +1,8 @@
 //! What a run prints and writes.
+//!
+//! `SHORT` is `run raft --seed 7 --ops 150 --sim-time 4s`. `report` runs a command with `--json`, and `again` extracts the printed
+//! command that repeats a run. With `--swarm`, the seed also chooses the cluster, workload and faults. A long trace keeps only excerpts,
+//! with `left_out` lines in the gaps.
 use std::{fs, mem::discriminant, path::Path};
 
 use insta::assert_snapshot;
@@ -54,10 +58,10 @@ fn a_run_is_told_and_judged() {
     assert_eq!(again(&text), SHORT);
     assert!(text.ends_with(&format!("more detail  synod {SHORT} --verbose\n")), "{text}");
     // Only --verbose prints all settings, counts and the hash.
-    let knobs = ["network.loss = ", "client.think = ", "messages     ", "operations   ", "trace hash "];
-    assert!(knobs.iter().all(|knob| !text.contains(knob)), "{text}");
+    let details = ["network.loss = ", "client.think = ", "messages     ", "operations   ", "trace hash "];
+    assert!(details.iter().all(|detail| !text.contains(detail)), "{text}");
     let verbose = stdout(&synod(&dir, &format!("{SHORT} --verbose")));
-    assert!(knobs.iter().all(|knob| verbose.contains(knob)), "{verbose}");
+    assert!(details.iter().all(|detail| verbose.contains(detail)), "{verbose}");
 }
 
 /// The program spends no time on files that were not requested.
@@ -110,7 +114,7 @@ fn the_same_seed_gives_the_same_bytes() {
     assert!(read_file(&dir, "a/trace.jsonl") != read_file(&dir, "c/trace.jsonl"));
 }
 
-/// The files say what the run said.
+/// The counts in the written files match those of the JSON report.
 #[test]
 #[ignore = "slow"]
 fn the_report_is_one_document_and_the_files_can_be_read_back() {
@@ -190,7 +194,7 @@ fn a_long_run_is_written_in_stretches() {
     let whole = read_file(&dir, "w/trace.jsonl");
     assert_eq!(whole.lines().count() as u64, count + 1);
 
-    after_a_gap_everybody_stands_as_in_the_whole_trace(&String::from_utf8_lossy(&trace), &whole);
+    assert_roles_match_after_gaps(&String::from_utf8_lossy(&trace), &whole);
 
     // A timeline and a picture of it say what they lack, on the terminal, too.
     for (option, name) in [("--html", "film.html"), ("--svg", "picture.svg")] {
@@ -205,14 +209,14 @@ fn a_long_run_is_written_in_stretches() {
     assert_eq!(printed, "wrote chosen.svg\n");
 
     assert_snapshot!(stdout(&synod(&dir, "shrink o/trace.jsonl")), @"nothing is violated: there is nothing to shrink");
-    steps_are_ordered_if_none_is_missing_that_matters(&dir, &trace, whole.as_bytes());
+    assert_causal_order_matches(&dir, &trace, whole.as_bytes());
 }
 
 /// The leader and the crashed nodes are known after omitted steps. At every fifth gap, both traces are truncated and compared.
-fn after_a_gap_everybody_stands_as_in_the_whole_trace(stretches: &str, whole: &str) {
+fn assert_roles_match_after_gaps(excerpts: &str, whole: &str) {
     let roles = |trace: &[&str]| Film::read(trace.concat().as_bytes()).expect("a trace").roles();
     let whole: Vec<&str> = whole.split_inclusive('\n').collect();
-    let lines: Vec<&str> = stretches.split_inclusive('\n').collect();
+    let lines: Vec<&str> = excerpts.split_inclusive('\n').collect();
     let mut steps = 0;
     let mut gaps = 0;
     for (index, line) in lines.iter().enumerate().skip(1) {
@@ -231,9 +235,9 @@ fn after_a_gap_everybody_stands_as_in_the_whole_trace(stretches: &str, whole: &s
 }
 
 /// A trace that lacks steps gives the same order of two steps as the whole trace, or says that it cannot know the order.
-fn steps_are_ordered_if_none_is_missing_that_matters(dir: &Path, stretches: &[u8], whole: &[u8]) {
+fn assert_causal_order_matches(dir: &Path, excerpts: &[u8], whole: &[u8]) {
     let read = |trace| Causality::read(Reader::new(trace).expect("a header")).expect("steps");
-    let part = read(stretches);
+    let part = read(excerpts);
     let all = read(whole);
     let numbers: Vec<usize> = part.events().iter().map(|event| event.number).collect();
     let gap = (0..).zip(&numbers).position(|(due, number)| due != *number).expect("some were left out");
@@ -344,7 +348,7 @@ fn a_quiet_cluster_loses_nothing() {
     assert_eq!(document["messages"]["duplicated"], 0);
     assert_eq!(document["counts"]["crashes"], 0);
     assert_eq!(document["operations"]["unknown"], 0);
-    // The heal keeps a quorum only; if the leader is not in it, there is a second election.
+    // The final liveness phase keeps only a quorum connected; if the leader is not in it, there is a second election.
     assert!((1..=2).contains(&document["elections"]["won"].as_u64().expect("a count")));
 }
 

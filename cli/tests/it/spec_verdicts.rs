@@ -1,4 +1,7 @@
 //! `synod spec My.tla` says what it checked, and never "holds" of what it did not.
+//!
+//! `exits`, `prints` and `says` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a violation, 3
+//! for no verdict.
 use std::{fs, path::PathBuf};
 
 use insta::assert_snapshot;
@@ -105,6 +108,7 @@ fn tlc_takes_over_a_model_that_proves_large() {
     use std::os::unix::fs::PermissionsExt;
 
     let dir = model("spec-takeover", &[("M", QUEUE)], "INIT Init NEXT Next");
+    // A fake `java` prints the messages of TLC: 2193 reports success, and 2199 the statistics.
     let says =
         |code, text| format!("echo '@!@!@STARTMSG {code}:0 @!@!@\n{text}\n@!@!@ENDMSG {code} @!@!@'\n");
     let java = format!(

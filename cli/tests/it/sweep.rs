@@ -1,5 +1,10 @@
 //! `synod sweep` and `synod doctor`: what they print and write, and what is refused. (What becomes of a violation is tested in the
 //! crate `tests`, with bugs that no algorithm here has.)
+//!
+//! A sweep simulates a range of seeds, and its tally is the report that sums them up. A part is one `--shard` of it. The tally's
+//! `sometimes` has the coverage counters of named situations.
+//!
+//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input.
 use std::fs;
 
 use insta::assert_snapshot;
@@ -200,7 +205,7 @@ fn a_sweep_turns_the_settings_of_the_nodes() {
         ["update_waited_for_an_earlier_one", "several_titles_at_once"]
             .map(|situation| tally["sometimes"][situation].as_u64().expect("it is counted") > 0)
     };
-    // Only operations wait for earlier ones, and no node names anything where all count votes.
+    // Updates wait for earlier ones only with operation-based replication. Titles cannot conflict if the only data type is the vote counter.
     assert_eq!(swept("--set node.replication=op"), [true, true]);
     assert_eq!(swept("--set node.replication=state"), [false, true]);
     assert_eq!(swept("--set node.replication=op --set node.type=votes"), [true, false]);

@@ -1,4 +1,7 @@
 //! The messages and exit codes for the mistakes of a new user.
+//!
+//! A verb is a subcommand, and `SHORT` is the command line of a short Raft run. Exit code 2 is a usage error, 10 a failure of the
+//! environment and 130 an interrupt.
 use std::{
     fs::{self, File},
     io,
@@ -17,11 +20,12 @@ fn with_a_run(test: &str) -> PathBuf {
     dir
 }
 
+/// Asserts a usage error that contains `expected` exactly once, and no raw message of a parser or of the system.
 fn explains(dir: &Path, line: &str, expected: &str) {
     let error = stderr(&exits(dir, line, 2));
     assert_eq!(error.matches(expected).count(), 1, "{line}: {expected:?} must be there once\n{error}");
-    for riddle in ["invalid digit", "-- -", "os error", "unrecognized subcommand 'raft'"] {
-        assert!(!error.contains(riddle), "{line}: {riddle:?} is in\n{error}");
+    for cryptic in ["invalid digit", "-- -", "os error", "unrecognized subcommand 'raft'"] {
+        assert!(!error.contains(cryptic), "{line}: {cryptic:?} is in\n{error}");
     }
 }
 
@@ -133,9 +137,9 @@ fn the_first_screen_is_one() {
     let dir = folder("first-screen");
     let text = stdout(&synod(&dir, "run raft --seed 7 --files history"));
     assert!(text.lines().count() <= 40, "{text}");
-    let is_told = |words: &[&str]| words.iter().all(|word| text.contains(word));
+    let has_words = |words: &[&str]| words.iter().all(|word| text.contains(word));
     assert!(
-        is_told(&["raft, seed 7: ", "leads term", "more lines", "the end", "elections ", "✓ liveness"]),
+        has_words(&["raft, seed 7: ", "leads term", "more lines", "the end", "elections ", "✓ liveness"]),
         "{text}"
     );
     assert!(!text.contains("messages ") && !text.contains("untested"), "{text}");

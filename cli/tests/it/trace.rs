@@ -1,4 +1,7 @@
 //! `synod trace`: what happened before what in a recorded run.
+//!
+//! `SHORT` is the command line of a short Raft run. A step is one line of its trace, and its `place` is the node or client where it
+//! happened.
 use std::collections::BTreeMap;
 
 use serde_json::Value;
@@ -41,11 +44,11 @@ fn two_steps_are_ordered_by_messages_or_concurrent() {
     let printed = stdout(&synod(&dir, &format!("trace o/trace.jsonl --before {vote} {fires}")));
     has(&printed, &format!("step {fires} happened before step {vote}, by"));
 
-    the_page_reads_it(&stdout(&synod(&dir, "trace o/trace.jsonl --to shiviz")));
+    assert_valid_for_shiviz(&stdout(&synod(&dir, "trace o/trace.jsonl --to shiviz")));
 }
 
 /// What ShiViz demands: the own counters of a host are 1, 2, 3, …, and no clock counts an event that is not there.
-fn the_page_reads_it(log: &str) {
+fn assert_valid_for_shiviz(log: &str) {
     let lines: Vec<&str> = log.lines().collect();
     let mut hosts: BTreeMap<&str, u64> = BTreeMap::new();
     assert!(lines.len() > 1_000 && lines.len().is_multiple_of(2));

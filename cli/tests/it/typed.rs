@@ -1,4 +1,6 @@
 //! The follow-up commands that a sweep and a run print all work.
+//!
+//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 1 for a violation, 3 for no verdict.
 use insta::assert_snapshot;
 use synod_lab::{ALGORITHMS, Counterexample, counterexample::Course, node_knobs};
 use synod_protocol::Violation;
@@ -27,14 +29,19 @@ fn what_is_printed_can_be_typed() {
     for command in &printed {
         let output = type_in(command);
         // Up to a step before the end, nothing is violated.
-        let due = if command.contains("--until") { [Some(0), Some(1)] } else { [Some(1); 2] };
-        assert!(due.contains(&output.status.code()), "{command}: {}{}", stdout(&output), stderr(&output));
+        let expected_codes = if command.contains("--until") { [Some(0), Some(1)] } else { [Some(1); 2] };
+        assert!(
+            expected_codes.contains(&output.status.code()),
+            "{command}: {}{}",
+            stdout(&output),
+            stderr(&output)
+        );
     }
     let test = read_file(&dir, "o/3pc-seed-6.rs");
     assert!(test.contains(&format!("Found by `{}`", printed[0])), "{}", &test[..400]);
 }
 
-/// No list of actions can express this failure: no cluster serves within a millisecond.
+/// No cluster answers within a millisecond. This failure depends on timing, so it shrinks to a timed run and not to a list of actions.
 #[test]
 fn a_run_that_needs_its_times_is_shrunk_from_its_trace() {
     let dir = folder("from-a-trace");
@@ -43,7 +50,7 @@ fn a_run_that_needs_its_times_is_shrunk_from_its_trace() {
     has(&prints(&dir, "shrink o/trace.jsonl", 1), "fails in a timed run");
 }
 
-/// Two-phase commit begins with a digit, and no function does.
+/// The name `2pc` begins with a digit, so the generated regression test needs a prefix to be a Rust identifier.
 #[test]
 fn a_test_has_a_name_that_rust_takes() {
     let two_phase = ALGORITHMS.iter().find(|entry| entry.name() == "2pc").expect("it is registered");
@@ -58,7 +65,8 @@ fn a_test_has_a_name_that_rust_takes() {
     has(&text, "\nfn in_2pc_ac1__agreement_seed_6() {");
 }
 
-/// A sweep lists the settings that a failing seed drew for its nodes, and `--set` takes each line of the list.
+/// A sweep lists the random node settings of a failing seed (`listed`). Applying those lines as `--set` does (`turned`) gives the same
+/// settings.
 #[test]
 fn the_settings_of_nodes_are_listed_as_they_can_be_typed() {
     let mut all = String::new();

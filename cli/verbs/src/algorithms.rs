@@ -1,4 +1,7 @@
 //! The algorithms that this program knows: those of this repository, or those that a user's `main` names.
+//!
+//! An `Entry` has the type-erased functions with which the subcommands run one algorithm. A `Listing` is the entry of a built-in
+//! algorithm, with metadata such as its aliases.
 use std::sync::OnceLock;
 
 use synod_lab_core::{Entry, Listing};
@@ -16,7 +19,7 @@ static ALGORITHMS: OnceLock<Vec<Entry>> = OnceLock::new();
 static REPOSITORY: OnceLock<Repository> = OnceLock::new();
 
 /// Sets the list, before the command line is read.
-pub(crate) fn know(entries: &[Entry], repository: Repository) {
+pub(crate) fn register(entries: &[Entry], repository: Repository) {
     // Only the first call counts. A test that calls `main` again does so with the same algorithms.
     let _ = ALGORITHMS.set(entries.to_vec());
     let _ = REPOSITORY.set(repository);

@@ -1,4 +1,5 @@
-//! The command line.
+//! Defines the subcommands, the options of `sweep`, `doctor` and `check`, and the parsers that options share. An `Entry` is a registered
+//! algorithm, and `LiarArgs` has the options for Byzantine nodes.
 use std::{ops::RangeInclusive, path::PathBuf, time::Duration};
 
 use clap::{
@@ -22,7 +23,7 @@ use crate::{
         trace::TraceArgs,
     },
     conform, exit,
-    film::FilmOfFound,
+    film::TimelineArgs,
     spec,
     suggestions::nearest,
 };
@@ -140,7 +141,7 @@ pub(crate) struct SweepArgs {
     pub scenario: Option<PathBuf>,
 
     /// Override a setting of the simulator or the nodes in every run, as in `synod run`
-    #[arg(long, value_name = "NAME=VALUE", value_parser = knob_of_a_run, conflicts_with = "merge")]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_run_setting, conflicts_with = "merge")]
     pub set: Vec<Knob>,
 
     #[command(flatten)]
@@ -163,7 +164,7 @@ pub(crate) struct SweepArgs {
     pub out: Option<PathBuf>,
 
     #[command(flatten)]
-    pub film: FilmOfFound,
+    pub film: TimelineArgs,
 
     /// Merge the reports of all shards instead of running seeds
     #[arg(long, value_name = "FILE", num_args = 1.., conflicts_with_all = ["algorithm", "seeds", "shard", "faults", "jobs", "keep_going", "out", "html", "twins", "mutations"])]
@@ -268,7 +269,7 @@ pub(crate) struct CheckArgs {
     pub max_depth: Option<u64>,
 
     /// Time limit [default: none; 10s for --engine simulation]
-    #[arg(long, value_name = "D", value_parser = patience, allow_hyphen_values = true)]
+    #[arg(long, value_name = "D", value_parser = time_limit, allow_hyphen_values = true)]
     pub timeout: Option<Duration>,
 
     /// Show the shortest path to an event that the report lists under "sometimes" (a coverage goal), such as
@@ -285,7 +286,7 @@ pub(crate) struct CheckArgs {
     pub out: Option<PathBuf>,
 
     #[command(flatten)]
-    pub film: FilmOfFound,
+    pub film: TimelineArgs,
 
     /// Print the result as JSON
     #[arg(long)]
@@ -350,7 +351,8 @@ pub(crate) fn bytes(text: &str) -> Result<usize, String> {
     usize::try_from(size.as_u64()).map_err(|_| "more than this machine can address".into())
 }
 
-pub(crate) fn patience(text: &str) -> Result<Duration, String> {
+/// Parses a wall-clock time limit.
+pub(crate) fn time_limit(text: &str) -> Result<Duration, String> {
     humantime::parse_duration(text).map_err(|error| format!("{error}; write 10s or 5m"))
 }
 
@@ -428,7 +430,7 @@ fn knob(text: &str) -> Result<Knob, String> {
 }
 
 /// Parses a setting of the simulator or of the nodes. Those of the nodes are checked later, because only the algorithm knows them.
-fn knob_of_a_run(text: &str) -> Result<Knob, String> {
+fn parse_run_setting(text: &str) -> Result<Knob, String> {
     match text.split_once('=') {
         Some((name, value)) if name.trim().starts_with(node_knobs::PREFIX) => {
             Ok(Knob((name.trim().to_owned(), value.trim().to_owned())))
@@ -464,6 +466,7 @@ pub(crate) fn algorithm_if(can: fn(&Entry) -> bool) -> impl TypedValueParser<Val
     })
 }
 
+/// Parses a duration of virtual time.
 fn span(text: &str) -> Result<Duration, String> {
     let span =
         humantime::parse_duration(text).map_err(|error| format!("{error}; write 60s, 5m or 1500ms"))?;

@@ -132,7 +132,7 @@ pub(crate) fn algorithm_in(path: &Path) -> Result<&'static Entry, Failure> {
 const ONE_SIGNAL: Duration = Duration::from_secs(1);
 
 /// Makes Ctrl-C remove unfinished files and exit.
-fn ends_without_a_trace(verb: &str) {
+fn clean_up_on_interrupt(verb: &str) {
     let handler = || {
         if is_terminal() {
             // The newline ends the progress line.

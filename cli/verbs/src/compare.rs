@@ -51,7 +51,7 @@ pub(crate) fn compare(args: &CompareArgs) -> Result<Exit, Failure> {
     Ok(Exit::Holds)
 }
 
-/// Measures many loads on all cores; the results are in the order of the loads.
+/// Runs each algorithm (`Contestant`) under its load. `hunt` is a parallel map that delivers the results in order.
 fn on_all_cores(jobs: &[(Contestant, Load)]) -> Vec<Measured> {
     let cores = thread::available_parallelism().map_or(1, usize::from);
     let mut all = Vec::new();

@@ -38,7 +38,7 @@ impl Failure {
 }
 
 /// Formats an error with its causes. A cause that an error already names is not repeated.
-pub(crate) fn told(error: &anyhow::Error) -> String {
+pub(crate) fn error_chain(error: &anyhow::Error) -> String {
     let mut text = String::new();
     for cause in error.chain().map(ToString::to_string) {
         if text.is_empty() {
@@ -54,11 +54,11 @@ pub(crate) fn told(error: &anyhow::Error) -> String {
 mod tests {
     use anyhow::anyhow;
 
-    use super::told;
+    use super::error_chain;
 
     #[test]
     fn a_cause_is_said_once() {
         let error = anyhow!("no such file").context("--scenario a.toml: no such file").context("a run");
-        assert_eq!(told(&error), "a run: --scenario a.toml: no such file");
+        assert_eq!(error_chain(&error), "a run: --scenario a.toml: no such file");
     }
 }

@@ -1,4 +1,8 @@
 //! `--html` and `--svg`: the HTML timeline (film) and the sequence diagram of a run. See `docs/film.md`.
+//!
+//! A `Camera` builds a `Film` from the steps of a trace, and `Shown` says how many of them a file shows. A film's origin is an embedded
+//! replay file, from which `synod play` repeats the run. `node` is the nodes' configuration, and `run.promise` the verdict on the
+//! clients' history.
 use std::{
     fs::{self, File},
     io::{self, BufRead, BufWriter, Read, Write},
@@ -25,10 +29,10 @@ use crate::{algorithms, exit::Exit, failure::Failure};
 
 /// The largest trace, in bytes, that a timeline shows in full: some hundred thousand steps. A longer run is excerpted, unless the user asks
 /// for all steps.
-const WHOLE: usize = 40_000_000;
+const MAX_TRACE_BYTES: usize = 40_000_000;
 
 /// This many bytes of a trace are compared with a new run. `synod run` writes a shorter trace in full.
-const COMPARED: usize = 4_100_000;
+const COMPARED_BYTES: usize = 4_100_000;
 
 /// Repeats a run to build its timeline.
 pub(crate) fn of_run(
@@ -42,7 +46,7 @@ pub(crate) fn of_run(
     let header = Header::new(entry.name(), config.seed, config.nodes, settings)
         .with_node_config(node.clone())
         .with_liars(&config.liars.plan);
-    let limit = Limit { bytes: WHOLE, steps: run.counts.steps, moments: run.story.moments() };
+    let limit = Limit { bytes: MAX_TRACE_BYTES, steps: run.counts.steps, moments: run.story.moments() };
     let mut camera = Camera::interpreted(entry.subject.interpreter);
     let wanted = Wanted {
         trace: Some(&mut camera),
@@ -52,12 +56,12 @@ pub(crate) fn of_run(
     };
     (entry.record)(config, node, &header, wanted).map_err(Failure::internal)?;
     let film = camera.film().map_err(Failure::internal)?;
-    let film = film.with_origin(timed(config, node).recording(&entry.subject));
-    Ok(judged(film, run))
+    let film = film.with_origin(replayable(config, node).recording(&entry.subject));
+    Ok(with_run_results(film, run))
 }
 
 /// Describes a run so that `synod play` can make it again.
-fn timed(config: &Config, node: &Json) -> Counterexample {
+fn replayable(config: &Config, node: &Json) -> Counterexample {
     let seed = Some(config.seed);
     let nodes = config.nodes;
     let node = node.clone();
@@ -74,7 +78,7 @@ pub(crate) fn read(trace: impl BufRead) -> Result<Film, TraceFileError> {
 /// Writes the timeline of a recorded run, and prints the file's name.
 pub(crate) fn of_trace(film: Film, trace: impl BufRead, page: &Path) -> Result<Exit, Failure> {
     let shown = write(&with_verdict(film, trace), page)?;
-    wrote(page, shown);
+    print_file_name(page, shown);
     Ok(Exit::Holds)
 }
 
@@ -88,24 +92,24 @@ fn with_verdict(film: Film, trace: impl BufRead) -> Film {
         (entry.subject.read_node)(&header.node_config).ok()?;
         let config = serde_json::from_value::<Config>(header.config.clone()).ok()?;
         let run = (entry.run)(&config, &header.node_config, false, &mut |_| {}).ok()?;
-        let timed = timed(&config, &header.node_config);
+        let replayable = replayable(&config, &header.node_config);
         let is_the_same = film.last_step().map(|step| step + 1) == Some(run.counts.steps)
-            && begins_alike(&entry.subject, &timed, trace);
-        is_the_same.then(|| (timed.recording(&entry.subject), run))
+            && begins_alike(&entry.subject, &replayable, trace);
+        is_the_same.then(|| (replayable.recording(&entry.subject), run))
     });
     match run {
-        Some((origin, run)) => judged(film.with_origin(origin), &run),
+        Some((origin, run)) => with_run_results(film.with_origin(origin), &run),
         None => film,
     }
 }
 
 /// Returns whether the first megabytes of a run have the steps that the trace has under the same numbers. A trace may leave steps out.
 fn begins_alike(subject: &Subject, run: &Counterexample, trace: impl BufRead) -> bool {
-    let mut buffer = vec![0; COMPARED];
+    let mut buffer = vec![0; COMPARED_BYTES];
     let mut rest = &mut buffer[..];
     // The run ends when the buffer is full.
     (subject.stage)(run, &Default::default(), &mut rest);
-    let written = COMPARED - rest.len();
+    let written = COMPARED_BYTES - rest.len();
     let lines = buffer[..written].split_inclusive(|byte| *byte == b'\n');
     let steps: Vec<&[u8]> = lines.skip(1).filter(|line| line.ends_with(b"\n")).collect();
     let parsed = |line: &[u8]| serde_json::from_slice::<Json>(line).ok();
@@ -134,7 +138,7 @@ pub(crate) fn draw(
     let film = if steps.is_some() { film } else { with_verdict(film, trace) };
     let (text, shown) = film.drawn(steps).map_err(Failure::usage)?;
     save_picture(picture, &text)?;
-    wrote(picture, shown);
+    print_file_name(picture, shown);
     Ok(Exit::Holds)
 }
 
@@ -157,7 +161,7 @@ pub(crate) fn save_picture(picture: &Path, text: &str) -> Result<(), Failure> {
 }
 
 /// Adds the data that needs the whole run: its counts for each second, and its verdict.
-fn judged(film: Film, run: &Run) -> Film {
+fn with_run_results(film: Film, run: &Run) -> Film {
     let mut film = film.with_verdicts(run.verdicts());
     let series = run.story.series();
     if series.has_chart() {
@@ -234,13 +238,13 @@ fn written<T>(page: &Path, write: impl Fn(&mut BufWriter<File>) -> io::Result<T>
 
 /// `--html` of those subcommands that look for a violation.
 #[derive(Debug, Args)]
-pub(crate) struct FilmOfFound {
+pub(crate) struct TimelineArgs {
     /// Also write the counterexample as a self-contained HTML timeline (docs/film.md)
     #[arg(long, value_name = "FILE")]
     pub html: Option<PathBuf>,
 }
 
-impl FilmOfFound {
+impl TimelineArgs {
     /// # Errors
     /// The page cannot be written. Call this before the search, to fail early.
     pub(crate) fn check(&self) -> Result<(), Failure> {
@@ -277,7 +281,7 @@ fn unwritable(option: &str, page: &Path, error: &io::Error) -> Failure {
 }
 
 /// Prints the file's name, and what it omits of a long run.
-fn wrote(file: &Path, shown: Shown) {
+fn print_file_name(file: &Path, shown: Shown) {
     println!("wrote {}", file.display());
     if let Some(left_out) = shown.left_out() {
         println!("  {left_out}");

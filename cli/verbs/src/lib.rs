@@ -1,6 +1,9 @@
 //! The subcommands of `synod`, for any set of algorithms: the command line, and what is printed. `synod-lab-core` does the work.
 //!
 //! This crate depends on no algorithm's lab crate, so an edit to an algorithm does not compile it again.
+//!
+//! An `Entry` has the type-erased functions that run one algorithm. `suggestions` replaces clap's errors for common mistakes, and
+//! `mapreduce::typed` translates Hadoop's one-dash options before clap sees them.
 use std::{
     any::Any,
     env,
@@ -51,20 +54,20 @@ pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {
     // `synod mapreduce` has workers that are processes of this program.
     #[cfg(feature = "algorithms")]
     synod_mapreduce_files::work_if_asked(synod_mapreduce_files::JOBS);
-    algorithms::know(entries, repository);
+    algorithms::register(entries, repository);
     // `synod` knows only the algorithms of this repository, so another program prints commands that start itself.
     if let Some(path) =
         env::args().next().filter(|path| Path::new(path).file_stem() != Some("synod".as_ref()))
     {
         started_as(&path);
     }
-    let tell = panic::take_hook();
-    panic::set_hook(Box::new(move |panic| match unprintable(panic.payload()) {
+    let default_hook = panic::take_hook();
+    panic::set_hook(Box::new(move |panic| match println_error(panic.payload()) {
         // A failure to print an error cannot be reported.
         Some(why) => drop(writeln!(io::stderr(), "error: the result cannot be printed: {why}")),
-        None => tell(panic),
+        None => default_hook(panic),
     }));
-    panic::catch_unwind(exit_code).unwrap_or_else(|payload| match unprintable(&*payload) {
+    panic::catch_unwind(exit_code).unwrap_or_else(|payload| match println_error(&*payload) {
         Some(_) => Exit::Environment.into(),
         // This is a bug in Synod. The panic message has been printed.
         None => Exit::Internal.into(),
@@ -82,7 +85,7 @@ fn exit_code() -> ExitCode {
 }
 
 /// Returns the cause if the panic came from a failed `println!`, for instance on a full disk. Such a panic is not a bug.
-fn unprintable(payload: &(dyn Any + Send)) -> Option<&str> {
+fn println_error(payload: &(dyn Any + Send)) -> Option<&str> {
     payload.downcast_ref::<String>()?.strip_prefix("failed printing to ")
 }
 
@@ -106,13 +109,13 @@ fn execute() -> Exit {
     let parsed = command.try_get_matches_from_mut(typed);
     let cli = match parsed.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
-        Err(mut told) => {
-            if let Some(what) = suggestions::instead_of(&told, &words) {
+        Err(mut parse_error) => {
+            if let Some(what) = suggestions::instead_of(&parse_error, &words) {
                 eprintln!("error: {what}");
                 return Exit::Usage;
             }
-            suggestions::name_the_flag(&mut told, &words);
-            return tell(&told);
+            suggestions::name_the_flag(&mut parse_error, &words);
+            return print_clap_message(&parse_error);
         }
     };
     let Some(verb) = cli.verb else {
@@ -153,7 +156,7 @@ fn execute() -> Exit {
         CliCommand::Man(args) => commands::man::man(&args),
     };
     result.unwrap_or_else(|Failure { exit, error }| {
-        eprintln!("error: {}", failure::told(&error));
+        eprintln!("error: {}", failure::error_chain(&error));
         exit
     })
 }
@@ -173,13 +176,13 @@ fn command() -> Command {
 }
 
 /// Prints the requested help, or the usage error.
-fn tell(told: &clap::Error) -> Exit {
-    match told.print() {
+fn print_clap_message(parse_error: &clap::Error) -> Exit {
+    match parse_error.print() {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
             let _ = writeln!(io::stderr(), "error: the output cannot be printed: {error}");
             Exit::Environment
         }
-        _ if told.use_stderr() => Exit::Usage,
+        _ if parse_error.use_stderr() => Exit::Usage,
         _ => Exit::Holds,
     }
 }

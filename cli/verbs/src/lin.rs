@@ -1,4 +1,7 @@
 //! `synod lin`: checks recorded histories.
+//!
+//! A file holds single operations, which are checked for linearizability or a weaker model, or transactions, which are checked for an
+//! isolation level. It gets a `Judgement` (the result) or a `Refusal` (why it was not checked). A `Tally` counts its calls by outcome.
 pub(crate) mod consistency;
 mod details;
 mod hints;
@@ -41,7 +44,7 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
     if let Some(word) = outcomes::contradiction(&args.outcome) {
         return usage(format!("--outcome gives `{word}` two meanings; leave one of them out"));
     }
-    let result = judge(args);
+    let result = check_files(args);
     if args.json {
         println!("{:#}", json(&result));
     }
@@ -65,13 +68,13 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
     }
     for FileResult { path, judgement, .. } in &result {
         let remarks = match judgement {
-            Ok(Subject::Operations(found)) => &found.remarks,
-            Ok(Subject::Transactions(found)) => &found.remarks,
+            Ok(CheckedHistory::Operations(found)) => &found.remarks,
+            Ok(CheckedHistory::Transactions(found)) => &found.remarks,
             Err(_) => continue,
         };
         remarks.iter().for_each(|remark| eprintln!("note: {}: {remark}", path.display()));
     }
-    if let (Some(page), [FileResult { judgement: Ok(Subject::Operations(found)), .. }]) =
+    if let (Some(page), [FileResult { judgement: Ok(CheckedHistory::Operations(found)), .. }]) =
         (&args.html, &result[..])
         && found.has_page()
     {
@@ -84,7 +87,7 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
 #[derive(Debug)]
 struct FileResult {
     path: PathBuf,
-    judgement: Result<Subject, Refusal>,
+    judgement: Result<CheckedHistory, Refusal>,
     notes: Notes,
 }
 
@@ -99,7 +102,7 @@ struct Notes {
 
 /// The kind of history in a file, with its verdict.
 #[derive(Debug)]
-enum Subject {
+enum CheckedHistory {
     /// Single operations on objects.
     Operations(operations::Judgement),
     /// Transactions on lists or registers.
@@ -107,7 +110,7 @@ enum Subject {
 }
 
 /// Checks the files one after the other, since each check uses all cores. Text output is printed as soon as a file is done.
-fn judge(args: &LinArgs) -> Vec<FileResult> {
+fn check_files(args: &LinArgs) -> Vec<FileResult> {
     let template = "{bar:30} {pos} of {len} histories, {msg}, eta {eta}";
     let bar =
         if args.json { ProgressBar::hidden() } else { progress_bar(Some(args.files.len() as u64), template) };
@@ -115,13 +118,13 @@ fn judge(args: &LinArgs) -> Vec<FileResult> {
         bar.set_message(path.display().to_string());
         let options = bounds(args);
         let mut notes = Notes::default();
-        let judgement = judge_file(path, args, &options, &mut notes);
+        let judgement = check_file(path, args, &options, &mut notes);
         let mut result = FileResult { path: path.clone(), judgement, notes };
         if args.json {
-            result.ask_for_more(args, &options);
+            result.hints_and_weaker_models(args, &options);
         } else {
             // The bar would be drawn into a line that is not finished.
-            bar.suspend(|| result.tell(args, &options));
+            bar.suspend(|| result.print_verdict(args, &options));
         }
         bar.inc(1);
         result
@@ -139,7 +142,12 @@ fn bounds(args: &LinArgs) -> Options {
     options.started()
 }
 
-fn judge_file(path: &Path, args: &LinArgs, options: &Options, notes: &mut Notes) -> Result<Subject, Refusal> {
+fn check_file(
+    path: &Path,
+    args: &LinArgs,
+    options: &Options,
+    notes: &mut Notes,
+) -> Result<CheckedHistory, Refusal> {
     let text = input::read(path)?;
     // Logs of older versions of Jepsen look the same, but a failed swap means something else there.
     notes.is_guessed = args.format.is_none() && Format::of(&text) == Format::Etcd && has_failed_swap(&text);
@@ -147,12 +155,12 @@ fn judge_file(path: &Path, args: &LinArgs, options: &Options, notes: &mut Notes)
         return Err(Refusal::Unsuitable(what));
     }
     if may_be_transactions(args) && TransactionHistory::is_recognised(&text) {
-        judge_transactions(&text, args, options).map(Subject::Transactions)
+        check_transactions(&text, args, options).map(CheckedHistory::Transactions)
     } else {
         notes.unread_columns = Format::unread_columns(&text);
         let declared = keys::declared(args);
         notes.unread_columns.retain(|name| !declared.declares(name));
-        operations::Judgement::of(path, &text, args, options).map(Subject::Operations)
+        operations::Judgement::of(path, &text, args, options).map(CheckedHistory::Operations)
     }
 }
 
@@ -188,7 +196,7 @@ fn may_be_transactions(args: &LinArgs) -> bool {
     args.model.is_none() && matches!(args.format, None | Some(Format::Jsonl | Format::Jepsen))
 }
 
-fn judge_transactions(
+fn check_transactions(
     text: &str,
     args: &LinArgs,
     options: &Options,
@@ -219,23 +227,23 @@ fn judge_transactions(
 
 impl FileResult {
     /// Prints the verdict, and only then looks for a hint and for weaker models, so that the user does not wait for these.
-    fn tell(&mut self, args: &LinArgs, options: &Options) {
+    fn print_verdict(&mut self, args: &LinArgs, options: &Options) {
         let path = self.path.display();
         let text = match &self.judgement {
             Err(refusal) => {
                 eprintln!("error: {path}: {refusal}");
                 return;
             }
-            Ok(Subject::Transactions(found)) => found.text(),
-            Ok(Subject::Operations(found)) => found.text(),
+            Ok(CheckedHistory::Transactions(found)) => found.text(),
+            Ok(CheckedHistory::Operations(found)) => found.text(),
         };
         // The path comes first, so that editors recognise it in a list of messages.
         print!("{path}: {text}");
         // An error is ignored here: if stdout cannot be written, printing the rest of the line fails, too, and reports it.
         let _ = stdout().flush();
-        print!("{}", self.ask_for_more(args, options));
-        if let Ok(Subject::Operations(found)) = &self.judgement {
-            found.shown.iter().for_each(|line| print!("\n{line}"));
+        print!("{}", self.hints_and_weaker_models(args, options));
+        if let Ok(CheckedHistory::Operations(found)) = &self.judgement {
+            found.detail_lines.iter().for_each(|line| print!("\n{line}"));
         }
         // A plain pass stays at one line for each file, which scripts rely on.
         let separator = if self.exit() == Exit::Holds && !text.contains('\n') { "; " } else { "\n  " };
@@ -247,14 +255,14 @@ impl FileResult {
 
     fn tally(&self) -> Option<&Tally> {
         match self.judgement.as_ref().ok()? {
-            Subject::Operations(found) => Some(&found.tally),
-            Subject::Transactions(found) => Some(&found.tally),
+            CheckedHistory::Operations(found) => Some(&found.tally),
+            CheckedHistory::Transactions(found) => Some(&found.tally),
         }
     }
 
-    fn ask_for_more(&mut self, args: &LinArgs, options: &Options) -> String {
+    fn hints_and_weaker_models(&mut self, args: &LinArgs, options: &Options) -> String {
         match &mut self.judgement {
-            Ok(Subject::Operations(found)) => found.ask_for_more(args, options),
+            Ok(CheckedHistory::Operations(found)) => found.hints_and_weaker_models(args, options),
             _ => String::new(),
         }
     }
@@ -263,8 +271,8 @@ impl FileResult {
         let path = self.path.display().to_string();
         let mut members = match &self.judgement {
             Err(refusal) => json!({ "verdict": "refused", "error": refusal.to_string() }),
-            Ok(Subject::Transactions(found)) => found.json(),
-            Ok(Subject::Operations(found)) => found.json(),
+            Ok(CheckedHistory::Transactions(found)) => found.json(),
+            Ok(CheckedHistory::Operations(found)) => found.json(),
         };
         if let Some(tally) = self.tally() {
             members["outcomes"] = outcomes::json(tally);
@@ -276,8 +284,8 @@ impl FileResult {
     fn exit(&self) -> Exit {
         match &self.judgement {
             Err(refusal) => refusal.exit(),
-            Ok(Subject::Transactions(found)) => found.exit(),
-            Ok(Subject::Operations(found)) => found.exit(),
+            Ok(CheckedHistory::Transactions(found)) => found.exit(),
+            Ok(CheckedHistory::Operations(found)) => found.exit(),
         }
     }
 }

@@ -99,7 +99,7 @@ impl ConfigArg {
 
 /// The options for exporting and recording the steps of nodes.
 #[derive(Clone, Debug, Args)]
-struct Watching {
+struct TelemetryArgs {
     /// Export spans and metrics to this OTLP endpoint: http://127.0.0.1:4317 for gRPC, http://127.0.0.1:4318 for
     /// HTTP [default: OTEL_EXPORTER_OTLP_ENDPOINT, or http://localhost:4317]
     #[arg(long, value_name = "ENDPOINT")]
@@ -114,7 +114,7 @@ struct Watching {
     record: Option<PathBuf>,
 }
 
-impl Watching {
+impl TelemetryArgs {
     /// Returns the options as a child process gets them.
     #[cfg_attr(not(unix), expect(dead_code, reason = "only `cluster` and `torture` start children"))]
     fn arguments(&self) -> Vec<OsString> {
@@ -129,35 +129,38 @@ impl Watching {
     }
 }
 
-/// Returns the algorithm's settings for this cluster. `place` names where they were written.
-fn settings(entry: &Entry, config: &Config, place: &str) -> Result<Json, Failure> {
-    settings_from(entry.real.node, entry, config, place)
+/// Returns the algorithm's settings for this cluster. `source_name` names where they were written.
+fn settings(entry: &Entry, config: &Config, source_name: &str) -> Result<Json, Failure> {
+    settings_from(entry.real.node, entry, config, source_name)
 }
 
+/// Applies the config's settings to `default(nodes)`, the algorithm's node configuration, and validates the result.
 fn settings_from(
     default: fn(u32) -> Json,
     entry: &Entry,
     config: &Config,
-    place: &str,
+    source_name: &str,
 ) -> Result<Json, Failure> {
     let name = entry.name();
     let nodes = config.nodes.len() as u32;
     let min = entry.subject.least_nodes;
-    let refused = |why: String| Failure::usage(anyhow!("{place}: {why}"));
+    let refused = |why: String| Failure::usage(anyhow!("{source_name}: {why}"));
     if let Some(other) = config.algorithm.as_ref().filter(|it| *it != name) {
         return Err(refused(format!("this is a cluster of {other}, not of {name}")));
     }
     if nodes < min {
         return Err(refused(format!("{name} needs at least {min} nodes")));
     }
-    let knob = |(name, value): &(String, String)| (format!("{}{name}", node_knobs::PREFIX), value.clone());
-    let set: Vec<_> = config.settings.iter().map(knob).collect();
-    let turned = |set: &[_]| node_knobs::turned_from(&entry.subject, default(nodes), nodes, set);
-    // Any real node may lose its disk. The config has the last word, and may rule these settings out: a master that is also a server does.
+    let prefixed =
+        |(name, value): &(String, String)| (format!("{}{name}", node_knobs::PREFIX), value.clone());
+    let set: Vec<_> = config.settings.iter().map(prefixed).collect();
+    let apply = |set: &[_]| node_knobs::turned_from(&entry.subject, default(nodes), nodes, set);
+    // Any real node may lose its disk, so the settings for rejoining are on by default. They are dropped if they conflict with the
+    // config, as for a chain whose master is also a server.
     let for_lost_disks =
-        disks::settings(entry, nodes).into_iter().map(|(name, value)| knob(&(name, value.to_string())));
-    let turned = turned(&for_lost_disks.chain(set.clone()).collect::<Vec<_>>()).or_else(|_| turned(&set));
-    turned.map_err(|why| refused(why.replace("--set node.", "")))
+        disks::settings(entry, nodes).into_iter().map(|(name, value)| prefixed(&(name, value.to_string())));
+    let applied = apply(&for_lost_disks.chain(set.clone()).collect::<Vec<_>>()).or_else(|_| apply(&set));
+    applied.map_err(|why| refused(why.replace("--set node.", "")))
 }
 
 fn duration(text: &str) -> Result<Duration, String> {

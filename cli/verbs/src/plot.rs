@@ -59,7 +59,7 @@ impl Plot<'_> {
         let rows = self.columns.iter().map(Vec::len).max().unwrap_or_default();
         let size = (PANEL.0 * self.columns.len().max(2) as u32, HEAD + PANEL.1 * rows as u32);
         let area = SVGBackend::with_string(text, size).into_drawing_area();
-        area.fill(&WHITE).map_err(told)?;
+        area.fill(&WHITE).map_err(error_text)?;
         let (head, body) = area.split_vertically(HEAD);
         self.draw_head(&head)?;
         let cells = body.split_evenly((rows, self.columns.len()));
@@ -68,16 +68,16 @@ impl Plot<'_> {
                 self.draw_panel(panel, &cells[row * self.columns.len() + column])?;
             }
         }
-        area.present().map_err(told)
+        area.present().map_err(error_text)
     }
 
     /// Draws the title, and below it the legend.
     fn draw_head(&self, head: &Area<'_>) -> Result<(), String> {
-        head.draw(&Text::new(self.title, (12, 8), ("sans-serif", 17))).map_err(told)?;
+        head.draw(&Text::new(self.title, (12, 8), ("sans-serif", 17))).map_err(error_text)?;
         for ((name, colour), left) in self.kinds.iter().zip((12..).step_by(130)) {
             let line = PathElement::new([(left, 42), (left + 18, 42)], colour.stroke_width(3));
-            head.draw(&line).map_err(told)?;
-            head.draw(&Text::new(*name, (left + 24, 35), ("sans-serif", 13))).map_err(told)?;
+            head.draw(&line).map_err(error_text)?;
+            head.draw(&Text::new(*name, (left + 24, 35), ("sans-serif", 13))).map_err(error_text)?;
         }
         Ok(())
     }
@@ -99,7 +99,7 @@ impl Plot<'_> {
                 Axis { range: (from - margin..to + margin).into(), labels: panel.labels.clone() },
                 0.0..panel.top,
             )
-            .map_err(told)?;
+            .map_err(error_text)?;
         chart
             .configure_mesh()
             .x_desc(self.x)
@@ -110,11 +110,13 @@ impl Plot<'_> {
             .x_label_formatter(&|x| name(x).map_or_else(|| format!("{x:.0}"), |(_, name)| (*name).to_owned()))
             .y_label_formatter(&|y| format!("{y:.9}").trim_end_matches('0').trim_end_matches('.').to_owned())
             .draw()
-            .map_err(told)?;
+            .map_err(error_text)?;
         for ((_, colour), line) in self.kinds.iter().zip(&panel.lines) {
-            chart.draw_series(LineSeries::new(line.iter().copied(), colour.stroke_width(2))).map_err(told)?;
+            chart
+                .draw_series(LineSeries::new(line.iter().copied(), colour.stroke_width(2)))
+                .map_err(error_text)?;
             let points = line.iter().filter(|_| line.len() <= FEW);
-            chart.draw_series(points.map(|at| Circle::new(*at, 3, colour.filled()))).map_err(told)?;
+            chart.draw_series(points.map(|at| Circle::new(*at, 3, colour.filled()))).map_err(error_text)?;
         }
         Ok(())
     }
@@ -141,6 +143,6 @@ impl Ranged for Axis {
     }
 }
 
-fn told(error: impl Display) -> String {
+fn error_text(error: impl Display) -> String {
     error.to_string()
 }

@@ -95,7 +95,7 @@ pub(crate) struct SpecArgs {
     pub mutate: bool,
 
     /// Time limit for each mutant, with all its models
-    #[arg(long, value_name = "D", default_value = "30s", requires = "mutate", value_parser = crate::args::patience)]
+    #[arg(long, value_name = "D", default_value = "30s", requires = "mutate", value_parser = crate::args::time_limit)]
     pub timeout: Duration,
 
     /// Try only the mutants whose `FILE: NAME` contains this text, such as `Put:`. May be repeated

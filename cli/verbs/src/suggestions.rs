@@ -198,7 +198,7 @@ enum Kind {
 /// Recognises a file of this program by its first line.
 fn kind(path: &Path) -> Option<Kind> {
     /// No file of this program has a first line as long as this.
-    const MOST: u64 = 1 << 20;
+    const MAX_LINE_BYTES: u64 = 1 << 20;
     if path.extension().is_some_and(|ending| ending == "toml") {
         return path.is_file().then_some(Kind::Scenario);
     }
@@ -207,7 +207,7 @@ fn kind(path: &Path) -> Option<Kind> {
         return None;
     }
     let mut first = Vec::new();
-    BufReader::new(File::open(path).ok()?.take(MOST)).read_until(b'\n', &mut first).ok()?;
+    BufReader::new(File::open(path).ok()?.take(MAX_LINE_BYTES)).read_until(b'\n', &mut first).ok()?;
     let first: Value = serde_json::from_slice(&first).ok()?;
     match first["schema"].as_str() {
         Some(schema) if schema.starts_with("synod.trace/") => Some(Kind::Trace),

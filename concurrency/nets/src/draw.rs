@@ -144,7 +144,7 @@ impl Net {
         }
         let mut points = vec![(0.0, 0.0); widths.len()];
         // The sum and the number of the positions above a node that lead to it.
-        let mut pulls = vec![(0.0, 0.0); widths.len()];
+        let mut predecessors = vec![(0.0, 0.0); widths.len()];
         let mut is_placed = vec![false; widths.len()];
         let mut layer: Vec<usize> = (0..self.places.len()).filter(|p| self.places[*p].tokens > 0).collect();
         let mut y = 0.0;
@@ -154,8 +154,9 @@ impl Net {
                 let Some(node) = unreached.find(|node| !is_placed[*node]) else { return points };
                 layer.push(node);
             }
-            let wish = |node: usize| (pulls[node].0 / f64::max(pulls[node].1, 1.0)) as i64;
-            let mut order: Vec<_> = layer.drain(..).map(|node| (wish(node), node as i64)).collect();
+            let preferred_x =
+                |node: usize| (predecessors[node].0 / f64::max(predecessors[node].1, 1.0)) as i64;
+            let mut order: Vec<_> = layer.drain(..).map(|node| (preferred_x(node), node as i64)).collect();
             order.sort_unstable();
             order.dedup();
             let room = |node: i64| 2.0 * RADIUS + 24.0 + widths[node as usize].max(40.0);
@@ -167,8 +168,8 @@ impl Net {
             }
             for node in order.iter().map(|(_, node)| *node as usize) {
                 for &next in neighbours[node].iter().filter(|next| !is_placed[**next]) {
-                    pulls[next] = (pulls[next].0 + points[node].0, pulls[next].1 + 1.0);
-                    if next < self.places.len() || pulls[next].1 >= inputs[next] {
+                    predecessors[next] = (predecessors[next].0 + points[node].0, predecessors[next].1 + 1.0);
+                    if next < self.places.len() || predecessors[next].1 >= inputs[next] {
                         layer.push(next);
                     }
                 }

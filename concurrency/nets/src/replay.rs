@@ -45,6 +45,7 @@ pub struct Misfit {
 pub fn replay(trace: &mut dyn BufRead, should_continue: GoesOn<'_>) -> Result<Replay, ReadError> {
     let mut replay = Replay::default();
     let events = read(trace, &mut replay, should_continue)?;
+    // `nets[n]` is the net for a transaction with `n` participants.
     let mut nets: Vec<Net> = Vec::new();
     let mut cases: HashMap<&str, Case<'_>> = HashMap::new();
     // The transactions on which a restart of their coordinator may still have an effect.
@@ -117,6 +118,7 @@ struct Case<'a> {
     marking: Vec<u64>,
 }
 
+/// Returns the event that a transition stands for: its name up to the slash that distinguishes variants.
 fn label(transition: &str) -> &str {
     transition.split('/').next().unwrap_or(transition)
 }
@@ -143,7 +145,7 @@ fn read(
     should_continue: GoesOn<'_>,
 ) -> Result<Vec<Event>, ReadError> {
     let mut events: Vec<Event> = Vec::new();
-    // Each node has its number of records, and the index of the first event of its current incarnation.
+    // An entry is (node, records written, index of the first event of the node's current incarnation).
     let mut nodes: Vec<(u64, u64, usize)> = Vec::new();
     for (line, text) in (1..).zip(trace.lines()) {
         let error = |message: String| ReadError { line, message };

@@ -1,4 +1,8 @@
 //! The breadth-first search of the reachable markings.
+//!
+//! A *pump* is a firing sequence that can repeat for ever and adds tokens each time, which proves the net unbounded. `Rules` holds the
+//! net's inhibitor arcs, capacities and priorities. `should_continue` gets the numbers of markings and of bytes, and stops the search by
+//! returning `false`.
 use crate::{
     Analysis, Bound, Condition, End, GoesOn, Net, Pump, Reachability, Witness, extended::Rules,
     markings::Markings,
@@ -40,6 +44,7 @@ pub(crate) fn search(
     }
 }
 
+/// Searches with `bits` bits for each place, and ends with `End::Overflow` if a place needs more.
 fn search_with(
     bits: usize,
     net: &Net,

@@ -8,6 +8,10 @@
 //! 3. When no pair is left to visit, the pairs that do not differ form a bisimulation, up to a renaming of fresh names.
 //!
 //! Pairs are visited breadth first, so a difference can show even if the processes have infinitely many states.
+//!
+//! States, labels and lists of names are interned as `u32` numbers. A label is its kind, its channel and its names. Names below `FRESH`
+//! are constants, those in `FRESH..PRIVATE` were exchanged with the environment, and the rest are restricted. An `Instance` is a state
+//! with the names that its fresh names stand for.
 use std::collections::HashSet;
 
 use crate::{
@@ -151,7 +155,7 @@ impl Game<'_> {
             if self.pairs[challenge.pair as usize].lost_by.is_some() {
                 continue;
             }
-            self.space.ask(self.pairs.len())?;
+            self.space.check_limits(self.pairs.len())?;
             match self.answer(challenge)? {
                 Answer::Open(pair) => {
                     self.challenges[number as usize].next =
@@ -186,7 +190,7 @@ impl Game<'_> {
             at += 1;
             // Silent moves can permute n names in n! ways without reaching a new state.
             if at.is_multiple_of(1024) {
-                self.space.ask(self.pairs.len())?;
+                self.space.check_limits(self.pairs.len())?;
             }
             let mut next = Vec::new();
             if is_matched {
@@ -305,11 +309,12 @@ impl Game<'_> {
                 answers,
             });
             let Some((next, sides)) = best else { break };
-            names.fresh = spelt(&self.pair(sides).1, &names);
+            names.fresh = spellings(&self.pair(sides).1, &names);
             pair = next as usize;
         }
         let [left, right] = self.pairs[pair].sides.map(|side| {
-            let names = Names { fresh: spelt(self.space.lists.get(side.names), &names), ..Names::default() };
+            let names =
+                Names { fresh: spellings(self.space.lists.get(side.names), &names), ..Names::default() };
             names.state(self.space.program, self.space.states.get(side.state))
         });
         Ok(Difference { rounds, left, right })
@@ -324,6 +329,6 @@ fn renamed(words: &[u32], names: &[Name]) -> Vec<u32> {
         .collect()
 }
 
-fn spelt(fresh: &[Name], names: &Names) -> Vec<String> {
+fn spellings(fresh: &[Name], names: &Names) -> Vec<String> {
     fresh.iter().map(|name| names.fresh[(name - FRESH) as usize].clone()).collect()
 }

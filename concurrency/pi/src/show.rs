@@ -1,4 +1,8 @@
 //! Prints labels and states in the syntax of the files.
+//!
+//! Names are numbers: constants lie below `FRESH`, names exchanged with the environment in `FRESH..PRIVATE`, and restricted names above.
+//! A label is its kind, its channel and its names. A state is a list of parallel components, each a syntax node followed by the values of
+//! its free variables.
 use crate::{
     Program,
     program::{Binders, NodeId, Operand, Term},
@@ -33,7 +37,7 @@ impl Names {
                 if is_new && written >= PRIVATE { "^" } else { "" }.to_owned() + &self.name(program, name),
             );
         }
-        if label[0] == INPUT { applied(&spelt[0], "(", &spelt[1..], ")") } else { output(&spelt) }
+        if label[0] == INPUT { with_arguments(&spelt[0], "(", &spelt[1..], ")") } else { output(&spelt) }
     }
 
     pub(crate) fn output(&self, program: &Program, message: &[Name]) -> String {
@@ -59,7 +63,7 @@ impl Names {
             let within =
                 if components.len() == 1 && private.is_empty() { Within::Nothing } else { Within::Prefix };
             parts.push(match agent {
-                Some(agent) => applied(&agent.name, "<", &scope, ">"),
+                Some(agent) => with_arguments(&agent.name, "<", &scope, ">"),
                 None => program.show(component[0] as usize, &scope, within),
             });
         }
@@ -94,13 +98,13 @@ enum Within {
 }
 
 impl Program {
-    /// Returns a spelling like `wish` that captures neither a free name nor one of `taken`.
-    pub(crate) fn unused(&self, wish: &str, taken: &[String]) -> String {
-        let mut name = wish.to_owned();
+    /// Returns a spelling like `preferred` that captures neither a free name nor one of `taken`.
+    pub(crate) fn unused(&self, preferred: &str, taken: &[String]) -> String {
+        let mut name = preferred.to_owned();
         let mut number = 1;
         while taken.contains(&name) || self.globals.contains(&name) {
             number += 1;
-            name = format!("{wish}_{number}");
+            name = format!("{preferred}_{number}");
         }
         name
     }
@@ -127,9 +131,9 @@ impl Program {
             Term::Nil => return "0".into(),
             Term::Sum(_) => return joined(" + "),
             Term::Parallel(_) => return joined(" | "),
-            Term::Call { agent, .. } => return applied(&self.agents[*agent].name, "<", &names, ">"),
+            Term::Call { agent, .. } => return with_arguments(&self.agents[*agent].name, "<", &names, ">"),
             Term::Silent { .. } => "t.".into(),
-            Term::Input { binders, .. } => applied(&names[0], "(", bound(binders), ")") + ".",
+            Term::Input { binders, .. } => with_arguments(&names[0], "(", bound(binders), ")") + ".",
             Term::Output { .. } => output(&names) + ".",
             Term::New { binders, .. } => format!("(^{})", bound(binders).join(",")),
             Term::Match { is_equal, .. } => format!("[{}]", names.join(if *is_equal { "=" } else { "!=" })),
@@ -139,9 +143,9 @@ impl Program {
 }
 
 fn output(message: &[String]) -> String {
-    applied(&format!("'{}", message[0]), "<", &message[1..], ">")
+    with_arguments(&format!("'{}", message[0]), "<", &message[1..], ">")
 }
 
-fn applied(head: &str, open: &str, names: &[String], close: &str) -> String {
+fn with_arguments(head: &str, open: &str, names: &[String], close: &str) -> String {
     if names.is_empty() { head.to_owned() } else { format!("{head}{open}{}{close}", names.join(",")) }
 }

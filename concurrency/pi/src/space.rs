@@ -63,15 +63,15 @@ pub(crate) struct Space<'a> {
     edges: Vec<Option<Rc<[Edge]>>>,
     /// The memory of the edges, and all that the user of the space adds for its own data.
     pub bytes: usize,
-    goes_on: GoesOn<'a>,
+    should_continue: GoesOn<'a>,
 }
 
 impl<'a> Space<'a> {
-    pub(crate) fn new(program: &'a Program, processes: &[Process], goes_on: GoesOn<'a>) -> Space<'a> {
+    pub(crate) fn new(program: &'a Program, processes: &[Process], should_continue: GoesOn<'a>) -> Space<'a> {
         let globals = program.globals_of(processes);
         let states = Table::default();
         let lists = Table::default();
-        Space { program, globals, states, lists, edges: Vec::new(), bytes: 0, goes_on }
+        Space { program, globals, states, lists, edges: Vec::new(), bytes: 0, should_continue }
     }
 
     pub(crate) fn start(&mut self, process: Process) -> Result<Instance, Stop> {
@@ -83,7 +83,7 @@ impl<'a> Space<'a> {
         if let Some(Some(edges)) = self.edges.get(state as usize) {
             return Ok(edges.clone());
         }
-        self.ask(0)?;
+        self.check_limits(0)?;
         let mut edges = Vec::new();
         for found in Stepper::new(self.program).moves(self.states.get(state), &self.globals)? {
             let to = Instance {
@@ -100,9 +100,9 @@ impl<'a> Space<'a> {
     }
 
     /// Asks the caller whether to go on. The pairs of a comparison count as states if they are more than the states.
-    pub(crate) fn ask(&mut self, pairs: usize) -> Result<(), Stop> {
+    pub(crate) fn check_limits(&mut self, pairs: usize) -> Result<(), Stop> {
         let states = self.states.len().max(pairs);
         let bytes = self.bytes + self.states.bytes + self.lists.bytes;
-        if states < 1 << 31 && (self.goes_on)(states, bytes) { Ok(()) } else { Err(Stop::Asked) }
+        if states < 1 << 31 && (self.should_continue)(states, bytes) { Ok(()) } else { Err(Stop::Asked) }
     }
 }

@@ -1,4 +1,9 @@
 //! One test for each rule of OTP's supervisor. `scripts/compare-erlang` compares the same rules with Erlang itself.
+//!
+//! `flat(strategy, intensity)` is the supervisor n1 with the workers n2 to n5, and `with_parents` lists the parents of n2, n3 and so on.
+//! `send_command(tree, command, node)` makes a request. `log` delivers all signals, and lists the starts and the exits, each exit by its
+//! reason. `settle` also asserts that the tree is then at rest. `check` sends a command, settles and compares the log. `taken n4` means
+//! that a start failed because the old n4 still runs.
 use std::time::Duration;
 
 use synod_concurrency::{
@@ -8,7 +13,7 @@ use synod_concurrency::{
     Timer,
 };
 
-use crate::tree::{ask, check, flat, log, settle, started};
+use crate::tree::{check, flat, log, send_command, settle, started};
 
 #[test]
 fn one_for_one_restarts_only_the_child() {
@@ -91,7 +96,7 @@ fn nested_intensities_multiply() {
     let tree = &mut started(config);
     let mut starts = 1;
     for _ in 0..200 {
-        ask(tree, Crash, 3);
+        send_command(tree, Crash, 3);
         starts += settle(tree).matches("start n3").count();
     }
     assert_eq!((starts, tree.node(1).whereis()), (11 * 11, None));
@@ -104,14 +109,14 @@ fn a_slow_child_is_killed_at_its_limit_and_brutal_kill_does_not_wait() {
     config.place(5).cleanup = Duration::from_secs(9);
     config.place(5).shutdown = Some(Duration::ZERO);
     let tree = &mut started(config);
-    ask(tree, Crash, 3);
+    send_command(tree, Crash, 3);
     assert_eq!(log(tree), "kill n5");
     tree.fire(1, Timer::Limit);
     assert_eq!(settle(tree), "kill n4, start n3, start n4, start n5");
     assert!(!tree.is_armed(4, Timer::Cleanup), "the new n4 would end the cleanup of the old one");
 }
 
-/// The guide warns of this: a supervisor with a time limit may be killed before its children have stopped.
+/// OTP's documentation warns of this: a supervisor with a time limit may be killed before its children have stopped.
 #[test]
 fn a_supervisor_that_is_killed_at_its_limit_leaves_an_orphan() {
     let mut config = Config::with_parents(&[1, 1, 2]);
@@ -120,7 +125,7 @@ fn a_supervisor_that_is_killed_at_its_limit_leaves_an_orphan() {
     config.place(2).shutdown = Some(Duration::from_secs(1));
     config.place(4).cleanup = Duration::from_secs(2);
     let tree = &mut started(config);
-    ask(tree, Crash, 3);
+    send_command(tree, Crash, 3);
     assert_eq!(log(tree), "");
     tree.fire(1, Timer::Limit);
     let failed_start = "start n2, taken n4, shutdown n2";

@@ -1,16 +1,20 @@
 //! Signals that cross, overtake each other, or come twice.
+//!
+//! `flat(strategy, intensity)` is the supervisor n1 with the workers n2 to n5, and `with_parents` lists the parents of n2, n3 and so on.
+//! `send_command(tree, command, node)` makes a request. `log` delivers all signals, and lists the starts and the exits, each exit by its
+//! reason. `settle` also asserts that the tree is then at rest. An orphan is a process that has outlived its supervisor.
 use std::time::Duration;
 
 use synod_concurrency::{Command::Crash, Config, Strategy::OneForAll, Timer};
 use synod_protocol::NodeId;
 
-use crate::tree::{ask, flat, log, settle, started};
+use crate::tree::{flat, log, send_command, settle, started};
 
 #[test]
 fn two_crashes_at_once_cost_one_restart() {
     let tree = &mut started(flat(OneForAll, 1));
-    ask(tree, Crash, 2);
-    ask(tree, Crash, 3);
+    send_command(tree, Crash, 2);
+    send_command(tree, Crash, 3);
     assert_eq!(settle(tree), "shutdown n5, shutdown n4, start n2, start n3, start n4, start n5");
 }
 
@@ -18,7 +22,7 @@ fn two_crashes_at_once_cost_one_restart() {
 #[test]
 fn signals_are_handled_once_and_in_the_order_of_their_sender() {
     let tree = &mut started(Config::with_parents(&[1, 2]));
-    ask(tree, Crash, 2);
+    send_command(tree, Crash, 2);
     tree.deliver_if(|envelope| envelope.to != NodeId(3));
     assert_eq!(tree.kinds_on_the_way(), [(2, 3, "Exit"), (2, 3, "Start")]);
     tree.network.reverse();
@@ -32,7 +36,7 @@ fn an_orphans_exit_is_no_answer_to_the_new_supervisor() {
     let mut config = Config::with_parents(&[1, 2]);
     config.place(3).cleanup = Duration::from_secs(1);
     let tree = &mut started(config);
-    ask(tree, Crash, 2);
+    send_command(tree, Crash, 2);
     tree.deliver_link(2, 3);
     tree.deliver_if(|envelope| envelope.to != NodeId(3));
     tree.fire(3, Timer::Cleanup);
@@ -42,8 +46,8 @@ fn an_orphans_exit_is_no_answer_to_the_new_supervisor() {
 #[test]
 fn a_child_that_is_starting_learns_of_its_supervisors_end() {
     let tree = &mut started(Config::with_parents(&[1]));
-    ask(tree, Crash, 2);
+    send_command(tree, Crash, 2);
     tree.deliver_link(2, 1);
-    ask(tree, Crash, 1);
+    send_command(tree, Crash, 1);
     assert_eq!(log(tree), "start n2, killed n2");
 }

@@ -1,4 +1,7 @@
 //! A tree for tests, and the log of its processes.
+//!
+//! `Cluster` runs the nodes of a supervision tree under the test's control, and `Watch` checks the invariants after each step. A *place*
+//! is a node's number.
 use synod_concurrency::{Command, Config, Process, ProcessEvent, Request, Strategy, Watch, at_rest};
 use synod_protocol::by_hand::Cluster;
 
@@ -20,7 +23,8 @@ pub(crate) fn started(config: Config) -> Tree {
     tree
 }
 
-pub(crate) fn ask(tree: &mut Tree, command: Command, place: u32) {
+/// Sends the command to the node `place`, as call 1 of client 1. The resulting signals stay in flight.
+pub(crate) fn send_command(tree: &mut Tree, command: Command, place: u32) {
     tree.call(place, 1, 1, Request { command, place: None });
 }
 
@@ -46,8 +50,9 @@ pub(crate) fn settle(tree: &mut Tree) -> String {
     log
 }
 
+/// Sends the command, lets the tree settle, and compares the log.
 #[track_caller]
 pub(crate) fn check(tree: &mut Tree, command: Command, place: u32, expected: &str) {
-    ask(tree, command, place);
+    send_command(tree, command, place);
     assert_eq!(settle(tree), expected);
 }

@@ -1,4 +1,6 @@
 //! The invariants that need the history of a run: what each update did, and what its author had seen.
+//!
+//! A dot identifies an update by its replica and a counter. A `Known` pairs a document or a delta with a version vector, `updates`.
 use alloc::{collections::BTreeMap, format, vec::Vec};
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, StepKind, Violation};
@@ -8,9 +10,9 @@ use super::{CrdtEvent, Document, Known, Record, Replica, process, watch::STRONG_
 
 const CAUSAL_CONSISTENCY: &str = "Causal Consistency";
 
-/// A document with n times this many updates is compared after each n-th update. The comparisons of a run then take time in proportion to
-/// its length.
-const COMPARED_EACH_TIME: u64 = 512;
+/// Comparing documents is expensive, so one with n updates is compared only after every n / 512 new ones. The total cost then stays
+/// linear in the length of the run.
+const COMPARISON_INTERVAL_DIVISOR: u64 = 512;
 
 /// Checks each replica against the updates that it has. Unlike [`Watch`](super::Watch), it needs no second replica that has the same
 /// updates at the same moment.
@@ -33,6 +35,7 @@ impl<T: Document> History<T> {
     /// The names of the checked properties, as they appear in violations.
     pub const PROPERTIES: &'static [&'static str] = &[STRONG_CONVERGENCE, CAUSAL_CONSISTENCY];
 
+    /// Joins the replica's new updates into its expected state, and checks both properties.
     fn check(&mut self, id: NodeId, known: &Known<T>) -> Result<(), Violation> {
         let (due, unchecked) = self.due.entry(id).or_default();
         let mut news = Vec::new();
@@ -59,7 +62,7 @@ impl<T: Document> History<T> {
         due.document.join(&all);
         due.updates.clone_from(&known.updates);
         *unchecked += news.len() as u64;
-        if *unchecked < count(&known.updates) / COMPARED_EACH_TIME {
+        if *unchecked < count(&known.updates) / COMPARISON_INTERVAL_DIVISOR {
             return Ok(());
         }
         *unchecked = 0;

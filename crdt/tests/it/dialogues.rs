@@ -1,5 +1,7 @@
-//! Golden dialogues: what one would show in a lecture, as a play (see `synod_protocol::by_hand::dialogue`). Two people have a copy of a
-//! text each. `UPDATE_DIALOGUES=1 cargo test -p synod-crdt` regenerates the files: read the difference before you commit it.
+//! Golden tests that contrast the text CRDTs RGA and Fugue. A dialogue is a file in `tests/dialogues` with commands and their expected
+//! transcript. `Stage` runs the commands, and `Typing` formats requests (`ask`), responses (`say`) and messages (`tell`).
+//!
+//! `UPDATE_DIALOGUES=1 cargo test -p synod-crdt` regenerates the files: read the difference before you commit it.
 use std::marker::PhantomData;
 
 use serde::{Deserialize, Serialize};
@@ -151,7 +153,7 @@ impl<R: Letters> Words for Typing<R> {
         String::new()
     }
 
-    /// Who has which letters, so that they are not sent again.
+    /// The transcript omits the `Has` acknowledgements.
     fn is_routine(input: &Input<Self::Node>) -> bool {
         matches!(input, Input::Message(_, CrdtMessage::Has(_)))
     }

@@ -1,4 +1,7 @@
 //! Large sets and maps: what a change costs, and that the index behind it changes nothing else.
+//!
+//! `ANNA` and `BEN` are replica IDs. A map indexes its values by dot (update ID), so that a join need not scan them. `check` runs random
+//! updates and merges, and tests the lattice laws.
 use std::cell::Cell;
 
 use proptest::prelude::*;
@@ -13,32 +16,32 @@ use crate::{
     trial::{check, more_steps},
 };
 
-thread_local! { static ASKED: Cell<usize> = const { Cell::new(0) }; }
+thread_local! { static ACCESSES: Cell<usize> = const { Cell::new(0) }; }
 
 /// A flag that counts the accesses to all flags of its type. A scan of a map accesses every one.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Counted(DotSet);
 
 impl Counted {
-    fn asked(&self) -> &DotSet {
-        ASKED.set(ASKED.get() + 1);
+    fn accessed(&self) -> &DotSet {
+        ACCESSES.set(ACCESSES.get() + 1);
         &self.0
     }
 }
 
 impl DotStore for Counted {
     fn dots(&self) -> Vec<Dot> {
-        self.asked().dots()
+        self.accessed().dots()
     }
     fn join(&mut self, seen: &CausalContext, other: &Self, seen_by_other: &CausalContext) {
-        self.asked();
+        self.accessed();
         self.0.join(seen, &other.0, seen_by_other);
     }
     fn is_empty(&self) -> bool {
-        self.asked().is_empty()
+        self.accessed().is_empty()
     }
     fn has(&self, dot: Dot) -> bool {
-        self.asked().has(dot)
+        self.accessed().has(dot)
     }
 }
 
@@ -51,14 +54,17 @@ fn enable(flag: &Counted, dot: Dot) -> Causal<Counted> {
 
 const SIZE: u32 = 3_000;
 
-/// Anna makes this change, and Ben hears of it: each of them asks only the few values that it concerns.
+/// Anna makes this change, and Ben joins its delta. Together they must access fewer than 100 values.
 #[track_caller]
-fn asks_few<S: DotStore>([anna, ben]: [&mut Causal<S>; 2], change: impl FnOnce(&S, Dot) -> Causal<S>) {
-    ASKED.set(0);
+fn assert_few_accesses<S: DotStore>(
+    [anna, ben]: [&mut Causal<S>; 2],
+    change: impl FnOnce(&S, Dot) -> Causal<S>,
+) {
+    ACCESSES.set(0);
     let delta = anna.update(ANNA, change).expect("an update");
     ben.receive(BEN, &delta).expect("each number is used once");
-    let asked = ASKED.get();
-    assert!((1..100).contains(&asked), "{asked} questions to {SIZE} values");
+    let accessed = ACCESSES.get();
+    assert!((1..100).contains(&accessed), "{accessed} questions to {SIZE} values");
     assert!(anna == ben);
 }
 
@@ -70,9 +76,9 @@ fn a_change_concerns_few_values() {
     // Ben opens a file.
     let file = serde_json::to_string(&anna).expect("plain data");
     let mut ben: Causal<Flags> = serde_json::from_str(&file).expect("it was just written");
-    asks_few([&mut anna, &mut ben], |flags, dot| flip(flags, SIZE, dot));
-    asks_few([&mut anna, &mut ben], |flags, dot| flip(flags, 7, dot));
-    asks_few([&mut anna, &mut ben], |flags, _| flags.remove(&8));
+    assert_few_accesses([&mut anna, &mut ben], |flags, dot| flip(flags, SIZE, dot));
+    assert_few_accesses([&mut anna, &mut ben], |flags, dot| flip(flags, 7, dot));
+    assert_few_accesses([&mut anna, &mut ben], |flags, _| flags.remove(&8));
 
     let mut anna: Causal<Pages> = Causal::default();
     let flip =
@@ -80,17 +86,17 @@ fn a_change_concerns_few_values() {
     anna.update_all(ANNA, 0..SIZE, flip).expect("an update");
     let file = serde_json::to_string(&anna).expect("plain data");
     let mut ben: Causal<Pages> = serde_json::from_str(&file).expect("it was just written");
-    asks_few([&mut anna, &mut ben], |pages, dot| flip(pages, SIZE, dot));
-    asks_few([&mut anna, &mut ben], |pages, _| pages.update(1, |flags| flags.remove(&51)));
+    assert_few_accesses([&mut anna, &mut ben], |pages, dot| flip(pages, SIZE, dot));
+    assert_few_accesses([&mut anna, &mut ben], |pages, _| pages.update(1, |flags| flags.remove(&51)));
     assert_eq!(ben.read().get(&1).expect("a page").get(&51), None);
 
     // To remove a long list takes a few steps for each of its elements, also if other lists were written to in between.
     let per_page = SIZE as usize / 50;
     for page in 2..5 {
-        ASKED.set(0);
+        ACCESSES.set(0);
         let delta = anna.update(ANNA, |pages, _| pages.remove(&page)).expect("an update");
         ben.receive(BEN, &delta).expect("each number is used once");
-        assert!(ASKED.get() < per_page * 20, "{} questions for {per_page} values", ASKED.get());
+        assert!(ACCESSES.get() < per_page * 20, "{} questions for {per_page} values", ACCESSES.get());
     }
     assert!(anna == ben);
 }

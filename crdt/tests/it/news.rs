@@ -1,4 +1,8 @@
-//! A replica joins only the news in what it is sent, and that has the same effect as joining all of it.
+//! Tests of `board.news_in(part)`, which extracts what is new to `board` from a state or a delta, and of `board.joins_alike(a, b)`, which
+//! says whether joining `a` and joining `b` give the same result.
+//!
+//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of folders. `carry_out`
+//! applies a change, and returns its delta.
 use synod_crdt::{
     Document, ProcessId,
     board::{Board, Change},

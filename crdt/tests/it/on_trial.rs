@@ -1,4 +1,8 @@
-//! Each type with its definition: what is read, given the updates that arrived.
+//! A reference model of each CRDT, for the property tests.
+//!
+//! `execute` applies an operation to the real type, and returns its delta. `expected` computes what `read` must return, from all updates
+//! of the `Run` and the indices of those that have `arrived` at a replica. `replaces` says whether an operation cancels an earlier one
+//! that it has seen, and `run.effective` lists the arrived updates that no arrived update cancels.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_crdt::{
@@ -6,28 +10,29 @@ use synod_crdt::{
     MultiValueRegister, ObservedRemoveMap, PnCounter, ProcessId, RemoveWinsSet, Rule, Sequence, TwoPhaseSet,
 };
 
-use crate::trial::{OnTrial, Run, Update};
+use crate::trial::{Modelled, Run, Update};
 
-const GOOD: &str = "few updates";
+const CANNOT_OVERFLOW: &str = "few updates";
 
-/// A count includes all that the same replica counted before.
+/// Returns the updates that a counter's value includes. A delta carries its replica's running total, so it implies that replica's earlier
+/// updates of the same total.
 fn counted<'a, Op>(
     run: &'a Run<Op>,
     arrived: &'a BTreeSet<usize>,
-    is_one_count: impl Fn(&Op, &Op) -> bool + 'a,
+    is_same_total: impl Fn(&Op, &Op) -> bool + 'a,
 ) -> impl Iterator<Item = &'a Update<Op>> {
     run.0.iter().enumerate().filter_map(move |(number, update)| {
         let includes =
-            |later: &Update<Op>| later.replica == update.replica && is_one_count(&later.op, &update.op);
+            |later: &Update<Op>| later.replica == update.replica && is_same_total(&later.op, &update.op);
         arrived.range(number..).any(|later| includes(&run.0[*later])).then_some(update)
     })
 }
 
-impl OnTrial for GCounter {
+impl Modelled for GCounter {
     type Op = u8;
     type Reading = u128;
     fn execute(&mut self, replica: ProcessId, by: &u8) -> Self {
-        self.increment(replica, u64::from(*by)).expect(GOOD)
+        self.increment(replica, u64::from(*by)).expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> u128 {
         self.value()
@@ -37,11 +42,11 @@ impl OnTrial for GCounter {
     }
 }
 
-impl OnTrial for PnCounter {
+impl Modelled for PnCounter {
     type Op = i8;
     type Reading = i128;
     fn execute(&mut self, replica: ProcessId, by: &i8) -> Self {
-        self.add(replica, i64::from(*by)).expect(GOOD)
+        self.add(replica, i64::from(*by)).expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> i128 {
         self.value()
@@ -51,7 +56,7 @@ impl OnTrial for PnCounter {
     }
 }
 
-impl OnTrial for BTreeSet<u8> {
+impl Modelled for BTreeSet<u8> {
     type Op = u8;
     type Reading = BTreeSet<u8>;
     fn execute(&mut self, _: ProcessId, element: &u8) -> Self {
@@ -80,7 +85,7 @@ impl SetOp {
     }
 }
 
-impl OnTrial for TwoPhaseSet<u8> {
+impl Modelled for TwoPhaseSet<u8> {
     type Op = SetOp;
     type Reading = BTreeSet<u8>;
     fn execute(&mut self, _: ProcessId, op: &SetOp) -> Self {
@@ -99,7 +104,7 @@ impl OnTrial for TwoPhaseSet<u8> {
     }
 }
 
-impl OnTrial for Causal<AddWinsSet<u8>> {
+impl Modelled for Causal<AddWinsSet<u8>> {
     type Op = SetOp;
     type Reading = BTreeSet<u8>;
     fn execute(&mut self, replica: ProcessId, op: &SetOp) -> Self {
@@ -108,7 +113,7 @@ impl OnTrial for Causal<AddWinsSet<u8>> {
             Remove(element) => set.remove(element),
             Clear => set.clear(),
         };
-        self.update(replica, change).expect(GOOD)
+        self.update(replica, change).expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> BTreeSet<u8> {
         AddWinsSet::iter(Causal::read(self)).copied().collect()
@@ -123,7 +128,7 @@ impl OnTrial for Causal<AddWinsSet<u8>> {
     }
 }
 
-impl OnTrial for Causal<RemoveWinsSet<u8>> {
+impl Modelled for Causal<RemoveWinsSet<u8>> {
     type Op = SetOp;
     type Reading = BTreeSet<u8>;
     fn execute(&mut self, replica: ProcessId, op: &SetOp) -> Self {
@@ -132,7 +137,7 @@ impl OnTrial for Causal<RemoveWinsSet<u8>> {
             Remove(element) => set.remove(*element, dot),
             Clear => Causal::default(),
         };
-        self.update(replica, change).expect(GOOD)
+        self.update(replica, change).expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> BTreeSet<u8> {
         RemoveWinsSet::iter(Causal::read(self)).copied().collect()
@@ -147,11 +152,11 @@ impl OnTrial for Causal<RemoveWinsSet<u8>> {
     }
 }
 
-impl OnTrial for LastWriterWins<u8> {
+impl Modelled for LastWriterWins<u8> {
     type Op = u8;
     type Reading = Option<u8>;
     fn execute(&mut self, replica: ProcessId, value: &u8) -> Self {
-        self.write(replica, *value).expect(GOOD)
+        self.write(replica, *value).expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> Option<u8> {
         self.get().copied()
@@ -161,12 +166,12 @@ impl OnTrial for LastWriterWins<u8> {
     }
 }
 
-impl OnTrial for Causal<MultiValueRegister<u8>> {
+impl Modelled for Causal<MultiValueRegister<u8>> {
     type Op = u8;
     /// By value, with how often it was written at the same time.
     type Reading = BTreeMap<u8, usize>;
     fn execute(&mut self, replica: ProcessId, value: &u8) -> Self {
-        self.update(replica, |register, dot| register.write(*value, dot)).expect(GOOD)
+        self.update(replica, |register, dot| register.write(*value, dot)).expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> BTreeMap<u8, usize> {
         tally(Causal::read(self).values().copied())
@@ -185,13 +190,13 @@ fn tally<T: Ord>(values: impl Iterator<Item = T>) -> BTreeMap<T, usize> {
     tally
 }
 
-/// An update is whether it enables.
-impl OnTrial for Causal<EnableWinsFlag> {
+/// The operation `true` enables the flag, and `false` disables it.
+impl Modelled for Causal<EnableWinsFlag> {
     type Op = bool;
     type Reading = bool;
     fn execute(&mut self, replica: ProcessId, enables: &bool) -> Self {
         self.update(replica, |flag, dot| if *enables { flag.enable(dot) } else { flag.disable() })
-            .expect(GOOD)
+            .expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> bool {
         Causal::read(self).is_enabled()
@@ -204,12 +209,12 @@ impl OnTrial for Causal<EnableWinsFlag> {
     }
 }
 
-impl OnTrial for Causal<DisableWinsFlag> {
+impl Modelled for Causal<DisableWinsFlag> {
     type Op = bool;
     type Reading = bool;
     fn execute(&mut self, replica: ProcessId, enables: &bool) -> Self {
         self.update(replica, |flag, dot| if *enables { flag.enable() } else { flag.disable(dot) })
-            .expect(GOOD)
+            .expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> bool {
         Causal::read(self).is_enabled()
@@ -232,7 +237,7 @@ pub(crate) enum MapOp {
     RemoveOuter(u8),
 }
 
-impl OnTrial for Causal<Nested> {
+impl Modelled for Causal<Nested> {
     type Op = MapOp;
     type Reading = BTreeMap<(u8, u8, u8), usize>;
     fn execute(&mut self, replica: ProcessId, op: &MapOp) -> Self {
@@ -243,7 +248,7 @@ impl OnTrial for Causal<Nested> {
             MapOp::RemoveInner(outer, inner) => map.update(outer, |map| map.remove(&inner)),
             MapOp::RemoveOuter(outer) => map.remove(&outer),
         };
-        self.update(replica, change).expect(GOOD)
+        self.update(replica, change).expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> Self::Reading {
         let inner = Causal::read(self).iter().flat_map(|(outer, map)| map.iter().map(move |it| (*outer, it)));
@@ -267,11 +272,11 @@ impl OnTrial for Causal<Nested> {
 }
 
 /// A child, and its new parent.
-impl OnTrial for MovableTree<u8, ()> {
+impl Modelled for MovableTree<u8, ()> {
     type Op = (u8, u8);
     type Reading = BTreeMap<u8, u8>;
     fn execute(&mut self, replica: ProcessId, (child, parent): &(u8, u8)) -> Self {
-        self.put(replica, *child, *parent, ()).expect(GOOD)
+        self.put(replica, *child, *parent, ()).expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> BTreeMap<u8, u8> {
         let places: BTreeMap<u8, u8> =
@@ -301,13 +306,13 @@ impl OnTrial for MovableTree<u8, ()> {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ListOp {
-    /// At about this share of the length.
+    /// The position, in 256ths of the length, and the value.
     Insert(u8, u8),
     Delete(u8),
 }
 
 /// This tests the updates and the laws. `sequences.rs` tests the resulting order.
-impl<R: Rule> OnTrial for Sequence<u8, R> {
+impl<R: Rule> Modelled for Sequence<u8, R> {
     type Op = ListOp;
     type Reading = ();
     const DELTAS_NEED_THEIR_CAUSES: bool = true;
@@ -318,13 +323,13 @@ impl<R: Rule> OnTrial for Sequence<u8, R> {
             ListOp::Insert(share, value) => {
                 let index = at(share, self.len() + 1);
                 expected.insert(index, value);
-                self.insert(replica, index, value).expect(GOOD)
+                self.insert(replica, index, value).expect(CANNOT_OVERFLOW)
             }
             ListOp::Delete(_) if self.is_empty() => Self::default(),
             ListOp::Delete(share) => {
                 let index = at(share, self.len());
                 expected.remove(index);
-                self.delete(index).expect(GOOD)
+                self.delete(index).expect(CANNOT_OVERFLOW)
             }
         };
         assert!(self.iter().eq(&expected), "as in any list");

@@ -1,4 +1,8 @@
 //! Registers in which the last writer wins: by the time of day, in maps, and with values that have no order.
+//!
+//! `check` runs random updates and merges on three replicas, and compares `read` with the reference model `expected`.
+//! `run.effective(arrived)` lists a replica's updates that are not overwritten or removed, and an update's `ended` lists those that it
+//! overwrote.
 use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
@@ -9,7 +13,7 @@ use synod_crdt::{
 
 use crate::{
     ANNA, BEN,
-    trial::{OnTrial, Run, check, joined, steps},
+    trial::{Modelled, Run, check, joined, steps},
 };
 
 #[test]
@@ -60,12 +64,12 @@ type Settings = ObservedRemoveMap<u8, LastWriterWins<u8>>;
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Setting {
-    /// A value that is written at this time of day.
+    /// The name of the setting, its value, and the wall-clock time of the write.
     Write(u8, u8, u64),
     Remove(u8),
 }
 
-impl OnTrial for Causal<Settings> {
+impl Modelled for Causal<Settings> {
     type Op = Setting;
     type Reading = BTreeMap<u8, u8>;
 
@@ -97,7 +101,7 @@ impl OnTrial for Causal<Settings> {
     }
 }
 
-/// The time of day, or right after what the writer had read.
+/// Returns the expected timestamp of a write: its wall-clock time, or one more than that of the writes it replaced, whichever is later.
 fn time(run: &Run<Setting>, number: usize) -> u64 {
     let Setting::Write(_, _, time_of_day) = run.0[number].op else { return 0 };
     let read = run.0[number].ended.iter().map(|earlier| time(run, *earlier) + 1).max();

@@ -1,4 +1,9 @@
-//! Servers that replicate a board in the three ways: they agree, under any loss, order and crash.
+//! Tests of state-based, delta-based and operation-based replication under loss, reordering and crashes.
+//!
+//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of folders. `known()` is a
+//! server's board with its version vector, and `owes()` says whether another server may lack one of its updates. `call` takes the
+//! receiving node, the client, the number of its call, and the request. `Whatever` is an arbitrary input or a restart. `survives` feeds a
+//! list of them to one node, and runs the given check on the node and its disk after each.
 use insta::assert_snapshot;
 use proptest::{prelude::*, sample::Index};
 use synod_crdt::{
@@ -17,7 +22,7 @@ use synod_protocol::{
 type Server = Replica<Board>;
 type Servers = Cluster<Server, (Watch, History<Board>)>;
 
-const WAYS: [Replication; 3] = [Replication::State, Replication::Delta, Replication::Op];
+const MODES: [Replication; 3] = [Replication::State, Replication::Delta, Replication::Op];
 
 fn config(replication: Replication) -> Config {
     Config { replication, ..Config::new((1..=3).map(NodeId)) }
@@ -87,15 +92,15 @@ proptest! {
     #[test]
     #[ignore = "slow"]
     fn the_three_ways_agree(rounds in prop::collection::vec(prop::collection::vec((1..4u32, change()), 0..6), 1..5)) {
-        let mut ways = WAYS.map(servers);
+        let mut clusters = MODES.map(servers);
         for (round, changes) in (1..).zip(&rounds) {
-            for servers in &mut ways {
+            for servers in &mut clusters {
                 for (client, (at, change)) in (1..).zip(changes) {
                     servers.call(*at, client, round, Request::Change(change.clone()));
                 }
                 settle(servers);
             }
-            let [state, delta, op] = ways.each_ref().map(|servers| servers.node(1).known());
+            let [state, delta, op] = clusters.each_ref().map(|servers| servers.node(1).known());
             prop_assert_eq!(state, delta);
             prop_assert_eq!(state, op);
         }
@@ -104,23 +109,23 @@ proptest! {
     /// Messages are lost, repeated and reordered; slow disks lose what was not safe. All the while, replicas with the same updates are
     /// equal ([`Watch`]). In the end all are, and every acknowledged change is there.
     #[test]
-    fn they_agree_after_any_storm(steps in prop::collection::vec(step(), 0..60), way in 0..3usize, most_kept in 1..4usize) {
-        let mut servers: Servers = Cluster::with(Config { most_kept, ..config(WAYS[way]) }, 3, |_| Ok(()));
+    fn they_agree_after_any_storm(steps in prop::collection::vec(step(), 0..60), mode in 0..3usize, most_kept in 1..4usize) {
+        let mut servers: Servers = Cluster::with(Config { most_kept, ..config(MODES[mode]) }, 3, |_| Ok(()));
         (1..=3).for_each(|id| servers.slow_disk(id));
         for (number, step) in (1..).zip(steps) {
             let which = |index: Index| (!servers.network.is_empty()).then(|| index.index(servers.network.len()));
             match step {
                 Step::Change(at, change) => drop(servers.call(at, number, 1, Request::Change(change))),
                 Step::Deliver(index) => {
-                    if let Some(place) = which(index) {
-                        let message = servers.network.remove(place);
+                    if let Some(position) = which(index) {
+                        let message = servers.network.remove(position);
                         servers.hand(message.from.0, message.to.0, message.message);
                     }
                 }
-                Step::Lose(index) => drop(which(index).map(|place| servers.network.remove(place))),
+                Step::Lose(index) => drop(which(index).map(|position| servers.network.remove(position))),
                 Step::Repeat(index) => {
-                    if let Some(place) = which(index) {
-                        let again = servers.network[place].clone();
+                    if let Some(position) = which(index) {
+                        let again = servers.network[position].clone();
                         servers.network.push(again);
                     }
                 }
@@ -151,8 +156,8 @@ proptest! {
 
     /// No message, valid or not, causes a panic. Each step writes at most one record, and the disk agrees with memory.
     #[test]
-    fn a_replica_survives_whatever_comes(inputs in prop::collection::vec(whatever(), 0..30), way in 0..3usize) {
-        let config = Config { most_kept: 3, ..config(WAYS[way]) };
+    fn a_replica_survives_whatever_comes(inputs in prop::collection::vec(any_input(), 0..30), mode in 0..3usize) {
+        let config = Config { most_kept: 3, ..config(MODES[mode]) };
         survives::<Server>(&config, NodeId(1), &inputs, |node, disk| {
             (*node.known() == disk.known).then_some(()).ok_or_else(|| "memory and disk differ".into())
         })
@@ -160,7 +165,7 @@ proptest! {
     }
 }
 
-fn whatever() -> impl Strategy<Value = Whatever<CrdtMessage<Board>, Request<Change>>> {
+fn any_input() -> impl Strategy<Value = Whatever<CrdtMessage<Board>, Request<Change>>> {
     let number = || prop_oneof![8 => 0..4u64, 1 => Just(u64::MAX), 1 => Just(u64::MAX - 1)];
     let process = || prop_oneof![6 => 1..4u64, 1 => Just(9u64), 1 => Just(u64::MAX)].prop_map(ProcessId);
     let updates = move || {
@@ -268,7 +273,7 @@ fn what_is_sent_grows_in_proportion_to_the_changes() {
 }
 
 /// Hands n3 the second update of a run, which n2 made after it had seen the first. No other replica has the same updates as n3.
-fn hand_on_alone(updates: &[(u64, u64)]) {
+fn deliver_without_cause(updates: &[(u64, u64)]) {
     let mut servers = servers(Replication::Delta);
     vote(&mut servers, 1, 1);
     servers.fire(1, Timer::Exchange);
@@ -284,13 +289,13 @@ fn hand_on_alone(updates: &[(u64, u64)]) {
 #[test]
 #[should_panic(expected = "Causal Consistency")]
 fn the_history_finds_an_update_without_its_cause() {
-    hand_on_alone(&[(2, 1)]);
+    deliver_without_cause(&[(2, 1)]);
 }
 
 #[test]
 #[should_panic(expected = "Strong Convergence")]
 fn the_history_finds_a_document_that_lacks_one_of_its_updates() {
-    hand_on_alone(&[(1, 1), (2, 1)]);
+    deliver_without_cause(&[(1, 1), (2, 1)]);
 }
 
 /// An update stays in the log while one member may lack it.

@@ -7,8 +7,8 @@ use synod_crdt::{Fugue, FugueRule, Lattice, ProcessId, RgaRule, Rule, Sequence};
 use crate::trial::joined;
 
 /// Types the text from back to front, always at the same place.
-fn type_backwards<R: Rule>(text: &mut Sequence<char, R>, who: ProcessId, index: usize, typed: &str) {
-    for letter in typed.chars().rev() {
+fn type_backwards<R: Rule>(text: &mut Sequence<char, R>, who: ProcessId, index: usize, insertions: &str) {
+    for letter in insertions.chars().rev() {
         text.insert(who, index, letter).expect("a place in the text");
     }
 }
@@ -29,19 +29,19 @@ fn typed_back_to_front_at_one_place() {
     assert_eq!(both_type::<FugueRule>(), "EGGSmilk");
 }
 
-/// A person's text: it grows at any of its places, in any direction.
-fn typed() -> impl Strategy<Value = Vec<Index>> {
+/// Generates the positions at which one user inserts, each relative to that user's own text so far.
+fn insertions() -> impl Strategy<Value = Vec<Index>> {
     prop::collection::vec(any::<Index>(), 1..8)
 }
 
 /// A text by one person, some of it deleted again.
-fn text<R: Rule>(places: &[Index], deleted: &[Index]) -> Sequence<u32, R> {
+fn text<R: Rule>(positions: &[Index], deleted: &[Index]) -> Sequence<u32, R> {
     let mut text = Sequence::default();
-    for (value, place) in (0..).zip(places) {
-        text.insert(ProcessId(9), place.index(text.len() + 1), value).expect("a place in the text");
+    for (value, offset) in (0..).zip(positions) {
+        text.insert(ProcessId(9), offset.index(text.len() + 1), value).expect("a place in the text");
     }
-    for place in deleted.iter().take(places.len()) {
-        text.delete(place.index(text.len())).expect("a place in the text");
+    for offset in deleted.iter().take(positions.len()) {
+        text.delete(offset.index(text.len())).expect("a place in the text");
     }
     text
 }
@@ -55,15 +55,15 @@ proptest! {
         before in prop::collection::vec(any::<Index>(), 0..8),
         deleted in prop::collection::vec(any::<Index>(), 0..8),
         at in any::<Index>(),
-        people in [typed(), typed(), typed()],
+        people in [insertions(), insertions(), insertions()],
     ) {
         let start: Fugue<u32> = text(&before, &deleted);
         let at = at.index(start.len() + 1);
         let mut all = start.clone();
-        for (person, places) in (1..).zip(&people) {
+        for (person, positions) in (1..).zip(&people) {
             let mut own = start.clone();
-            for (typed, place) in places.iter().enumerate() {
-                own.insert(ProcessId(person), at + place.index(typed + 1), person as u32 * 100).expect("a place");
+            for (insertions, offset) in positions.iter().enumerate() {
+                own.insert(ProcessId(person), at + offset.index(insertions + 1), person as u32 * 100).expect("a place");
             }
             all.join(&own);
         }
@@ -84,14 +84,14 @@ proptest! {
         // The words that each replica, and the author of each word, had seen.
         let mut seen: Vec<BTreeSet<usize>> = vec![BTreeSet::new(); 4];
         let mut seen_by_author = Vec::new();
-        for (word, (at, hears_of, place, backwards, letters)) in words.iter().enumerate() {
+        for (word, (at, hears_of, offset, backwards, letters)) in words.iter().enumerate() {
             let (other, theirs) = (texts[*hears_of].clone(), seen[*hears_of].clone());
             texts[*at].join(&other);
             seen[*at].extend(theirs);
-            let place = place.index(texts[*at].len() + 1);
+            let offset = offset.index(texts[*at].len() + 1);
             for letter in 0..usize::from(*letters) {
-                let place = if *backwards { place } else { place + letter };
-                texts[*at].insert(ProcessId(*at as u64), place, word).expect("a place");
+                let offset = if *backwards { offset } else { offset + letter };
+                texts[*at].insert(ProcessId(*at as u64), offset, word).expect("a place");
             }
             seen_by_author.push(seen[*at].clone());
             seen[*at].insert(word);
@@ -120,6 +120,8 @@ proptest! {
     }
 }
 
+/// Each step is `(kind, replica, choice)`. Kinds 0 to 2 insert, 3 deletes, and the others join another replica. `choice` picks the
+/// position, or that replica.
 fn has_one_order<R: Rule>(steps: &[(u8, usize, Index)]) -> Result<(), TestCaseError> {
     let mut replicas: [Sequence<u32, R>; 3] = Default::default();
     let mut known = [const { (BTreeSet::new(), BTreeSet::new()) }; 3];
@@ -174,16 +176,16 @@ fn a_long_text_keeps_its_order() {
     for turn in 0..600 {
         let who = ProcessId(turn as u64 % 3);
         let text = &mut copies[turn % 3];
-        let mut due: Vec<usize> = text.iter().copied().collect();
-        let index = turn * 7_919 % (due.len() + 1);
-        if turn % 5 == 0 && index < due.len() {
-            due.remove(index);
+        let mut expected: Vec<usize> = text.iter().copied().collect();
+        let index = turn * 7_919 % (expected.len() + 1);
+        if turn % 5 == 0 && index < expected.len() {
+            expected.remove(index);
             deltas.push(text.delete(index).expect("there is such a value"));
         } else {
-            due.insert(index, turn);
+            expected.insert(index, turn);
             deltas.push(text.insert(who, index, turn).expect("there is such a place"));
         }
-        assert!(text.iter().eq(&due) && text.len() == due.len(), "turn {turn}");
+        assert!(text.iter().eq(&expected) && text.len() == expected.len(), "turn {turn}");
         if turn % 50 == 49 {
             for text in &mut copies {
                 deltas.iter().rev().for_each(|delta| text.join(delta));

@@ -1,5 +1,5 @@
-//! A trial: three replicas of a type make random updates and exchange states and deltas, in any order. All the while, what people read
-//! is compared with the type's definition.
+//! The driver of the property tests. Three replicas of a CRDT make random updates, and exchange states and deltas in any order. After
+//! each step, the visible value is compared with a reference model.
 use std::{collections::BTreeSet, fmt::Debug};
 
 use proptest::{prelude::*, sample::Index};
@@ -8,7 +8,8 @@ use synod_crdt::{Lattice, ProcessId};
 
 pub(crate) const REPLICAS: usize = 3;
 
-pub(crate) trait OnTrial: Lattice + Debug + Serialize + DeserializeOwned {
+/// A CRDT with its reference model. `arrived` holds the indices, in the `Run`, of the updates that a replica has received.
+pub(crate) trait Modelled: Lattice + Debug + Serialize + DeserializeOwned {
     type Op: Clone + Debug;
     /// The visible value.
     type Reading: PartialEq + Debug;
@@ -24,7 +25,7 @@ pub(crate) trait OnTrial: Lattice + Debug + Serialize + DeserializeOwned {
     /// Returns the value that the type's definition gives for these updates.
     fn expected(run: &Run<Self::Op>, arrived: &BTreeSet<usize>) -> Self::Reading;
 
-    /// A delta says nothing without those that it refers to.
+    /// Whether a delta is invisible until those that it refers to have arrived. If so, `Step::Delta` is skipped.
     const DELTAS_NEED_THEIR_CAUSES: bool = false;
 }
 
@@ -34,14 +35,14 @@ pub(crate) struct Run<Op>(pub Vec<Update<Op>>);
 pub(crate) struct Update<Op> {
     pub replica: ProcessId,
     pub op: Op,
-    /// One more than the highest that the replica had seen.
+    /// The Lamport time of the update.
     pub time: u64,
-    /// The updates that it had seen, and whose effect it ended.
+    /// The indices of the earlier updates that this one overwrote or removed.
     pub ended: BTreeSet<usize>,
 }
 
 impl<Op> Run<Op> {
-    /// The updates whose effect is there.
+    /// Returns the arrived updates that no arrived update has overwritten or removed, with their indices.
     pub(crate) fn effective<'a>(
         &'a self,
         arrived: &'a BTreeSet<usize>,
@@ -100,7 +101,7 @@ pub(crate) fn joined<T: Lattice>(a: &T, b: &T) -> T {
     both
 }
 
-pub(crate) fn check<T: OnTrial>(steps: Vec<Step<T::Op>>) -> Result<(), TestCaseError> {
+pub(crate) fn check<T: Modelled>(steps: Vec<Step<T::Op>>) -> Result<(), TestCaseError> {
     let mut states = vec![T::default(); REPLICAS];
     let mut arrived = vec![BTreeSet::new(); REPLICAS];
     let mut deltas: Vec<T> = Vec::new();

@@ -1,4 +1,7 @@
 //! Two replicas share an ID, or one is restored from an older file. That gives an error, and nothing is lost.
+//!
+//! A dot identifies an update by its replica and a counter. Such replicas give one dot to two different updates, and `receive` must fail
+//! with `UsedTwice`.
 use std::fmt::Debug;
 
 use insta::assert_snapshot;
@@ -16,7 +19,9 @@ const GOOD: &str = "an update";
 
 /// Anna saves a file, makes a change, and sends it to Ben. Her program is killed, and goes on from the file with another change.
 #[track_caller]
-fn is_noticed<T: Lattice + Debug + Serialize + DeserializeOwned>(change: impl Fn(&mut T, &'static str)) {
+fn assert_reuse_is_detected<T: Lattice + Debug + Serialize + DeserializeOwned>(
+    change: impl Fn(&mut T, &'static str),
+) {
     let mut anna = T::default();
     change(&mut anna, "tea");
     let file = serde_json::to_vec(&anna).expect("plain data");
@@ -36,34 +41,42 @@ fn is_noticed<T: Lattice + Debug + Serialize + DeserializeOwned>(change: impl Fn
 
 /// Does the same for a type with dots.
 #[track_caller]
-fn is_noticed_in<S: DotStore + Debug + Serialize + DeserializeOwned>(
+fn assert_reuse_is_detected_in<S: DotStore + Debug + Serialize + DeserializeOwned>(
     change: impl Fn(&S, String, Dot) -> Causal<S>,
 ) {
-    is_noticed(|state: &mut Causal<S>, item| {
+    assert_reuse_is_detected(|state: &mut Causal<S>, item| {
         state.update(ANNA, |store, dot| change(store, item.into(), dot)).expect(GOOD);
     });
 }
 
 #[test]
 fn a_copy_that_goes_on_from_an_older_file() {
-    is_noticed_in(AddWinsSet::<String>::add);
-    is_noticed_in(RemoveWinsSet::<String>::remove);
-    is_noticed_in(|list: &RemoveWinsSet<String>, item, dot| match item.as_str() {
+    assert_reuse_is_detected_in(AddWinsSet::<String>::add);
+    assert_reuse_is_detected_in(RemoveWinsSet::<String>::remove);
+    assert_reuse_is_detected_in(|list: &RemoveWinsSet<String>, item, dot| match item.as_str() {
         "eggs" => list.remove("milk".into(), dot),
         _ => list.add(item, dot),
     });
-    is_noticed_in(MultiValueRegister::<String>::write);
+    assert_reuse_is_detected_in(MultiValueRegister::<String>::write);
     type Lists = ObservedRemoveMap<String, AddWinsSet<String>>;
-    is_noticed_in(|lists: &Lists, item, dot| lists.update(item.clone(), |it| it.add(item, dot)));
-    is_noticed_in(|lists: &Lists, item, dot| lists.update("food".into(), |it| it.add(item, dot)));
+    assert_reuse_is_detected_in(|lists: &Lists, item, dot| {
+        lists.update(item.clone(), |it| it.add(item, dot))
+    });
+    assert_reuse_is_detected_in(|lists: &Lists, item, dot| {
+        lists.update("food".into(), |it| it.add(item, dot))
+    });
     type Settings = ObservedRemoveMap<u8, LastWriterWins<String>>;
-    is_noticed_in(|settings: &Settings, value, dot| settings.update(1, |it| it.write(value, dot)));
+    assert_reuse_is_detected_in(|settings: &Settings, value, dot| {
+        settings.update(1, |it| it.write(value, dot))
+    });
 
-    is_noticed(|title: &mut LastWriterWins<String>, value| {
+    assert_reuse_is_detected(|title: &mut LastWriterWins<String>, value| {
         drop(title.write(ANNA, value.into()).expect(GOOD))
     });
-    is_noticed(|text: &mut Fugue<String>, word| drop(text.insert(ANNA, 0, word.into()).expect(GOOD)));
-    is_noticed(|tree: &mut MovableTree<String, ()>, folder| {
+    assert_reuse_is_detected(|text: &mut Fugue<String>, word| {
+        drop(text.insert(ANNA, 0, word.into()).expect(GOOD))
+    });
+    assert_reuse_is_detected(|tree: &mut MovableTree<String, ()>, folder| {
         tree.put(ANNA, folder.into(), "root".into(), ()).expect(GOOD);
     });
     let letter = |word: &str| word.chars().next().expect("a word");
@@ -73,7 +86,9 @@ fn a_copy_that_goes_on_from_an_older_file() {
         |letter: char| Change::Name(letter.into()),
         |letter: char| Change::Move { folder: letter as u8, into: 0 },
     ] {
-        is_noticed(|board: &mut Board, word| drop(board.carry_out(ANNA, &change(letter(word))).expect(GOOD)));
+        assert_reuse_is_detected(|board: &mut Board, word| {
+            drop(board.carry_out(ANNA, &change(letter(word))).expect(GOOD))
+        });
     }
 }
 

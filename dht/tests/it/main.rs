@@ -1,4 +1,6 @@
-//! Chord by hand: a test for each claim.
+//! Shared helpers for Chord's tests, in which each test fires the timers and delivers the messages itself.
+//!
+//! The ring is ideal when all successor lists and predecessors are correct, and each key is at its owner.
 use synod_dht::{Chord, Config, Request, Response, Timer, Watch, point_of, watch};
 use synod_protocol::{Answer, by_hand};
 
@@ -11,8 +13,9 @@ type Cluster = by_hand::Cluster<Chord, Watch>;
 /// The key whose point lies between n4 and n5 of [`five`].
 const X: u64 = 0;
 
-/// Returns five nodes with lists of two, in the order n1, n4, n5, n2, n3. The last two have not joined yet.
+/// Returns five nodes with successor lists of length two, in the ring order n1, n4, n5, n2, n3. n4 and n5 have not joined yet.
 fn five() -> Cluster {
+    // These are the positions of n1 to n5, on a scale that puts `X` at 25.
     let ids = [10, 40, 50, 20, 30].map(|place| point_of(X) + place - 25).into();
     Cluster::with(Config { ids, ..Config::new(5, 2) }, 5, |_| Ok(()))
 }

@@ -1,4 +1,10 @@
 //! The store keeps each key in one place while nodes join, leave and crash.
+//!
+//! In `five()`, n1 to n3 form the initial ring (the base), and n2 owns the key `X`. Once n4 and n5 have joined, as after `settle`, n5
+//! owns it. `round(cluster, id)` runs one node's stabilization, and `rounds(cluster, n)` runs n rounds of all nodes. A parcel is a
+//! message that hands a range of the identifier circle (a span), with its data, to another node.
+//!
+//! `ask(cluster, node, (client, call number), request)` returns `None` if the call gets no result. The same pair again is a retry.
 use synod_dht::{ChordEvent, ChordMessage, Request, Response};
 use synod_protocol::NodeId;
 
@@ -70,7 +76,7 @@ fn a_lost_parcel_is_sent_again_after_a_crash_and_taken_once() {
     let mut cluster = five();
     put(&mut cluster, (1, 1), 7);
     cluster.fire(5, synod_dht::Timer::Round);
-    cluster.deliver_if(|letter| !matches!(letter.message, ChordMessage::Handover(_)));
+    cluster.deliver_if(|envelope| !matches!(envelope.message, ChordMessage::Handover(_)));
     let parcel = cluster.network.pop().expect("the parcel is on its way").message;
     cluster.crash(2);
     cluster.restart(2);
@@ -88,7 +94,7 @@ fn a_node_that_leaves_waits_for_a_parcel_that_it_missed_while_it_was_down() {
     let mut cluster = five();
     put(&mut cluster, (1, 1), 7);
     cluster.fire(5, synod_dht::Timer::Round);
-    cluster.deliver_if(|letter| !matches!(letter.message, ChordMessage::Handover(_)));
+    cluster.deliver_if(|envelope| !matches!(envelope.message, ChordMessage::Handover(_)));
     cluster.crash(5);
     cluster.network.clear();
     cluster.restart(5);

@@ -1,4 +1,13 @@
 //! Tests the contents of a timeline, and the errors for invalid traces.
+//!
+//! `document` decodes the JSON array in a page. Its parts refer to each other by index, and -1 means none:
+//!
+//! * `data[0]` is the header, `data[1]` the names, and `data[2]` the JSON values.
+//! * `data[3]` has the node states as `[value, role, epoch, rank]`. Rank 1 leads, and 3 waits.
+//! * `data[4]` has the steps as `[kind, delay, lane, packet, detail, view, effects, spec actions]`. Kind 0 is a gap, 16 a spec action,
+//!   and 17 its change to another lane. Lanes number the nodes from 0, and then the clients.
+//! * `data[5]` has the packets as `[from, to, value, name, sent, cause, end, outcome, original]`. Outcome 0 is in flight, 1 delivered,
+//!   and 3 lost to a partition.
 mod edited;
 mod rows;
 mod snapshots;
@@ -173,9 +182,9 @@ fn a_stretch_becomes_a_picture() {
 
 /// An algorithm that says more than its trace.
 #[derive(Debug)]
-struct Says;
+struct ToyInterpreter;
 
-impl Interpreter for Says {
+impl Interpreter for ToyInterpreter {
     fn step(&mut self, line: &[u8]) -> Interpretation {
         let line: Value = serde_json::from_slice(line).expect("it is a line of the trace");
         let role = Role::new("in doubt", Rank::Waits).of("c1.1");
@@ -188,7 +197,7 @@ impl Interpreter for Says {
 #[test]
 fn an_algorithm_names_its_roles_and_the_actions_of_its_spec() {
     let text = trace(&[(node(1), booted("leader")), (node(2), booted("leader"))]);
-    let film = Film::interpreted(text.as_bytes(), |_| Some(Box::new(Says))).expect("it is a trace");
+    let film = Film::interpreted(text.as_bytes(), |_| Some(Box::new(ToyInterpreter))).expect("it is a trace");
     let data = document(&page(&film));
     let names = |view: &Value| {
         [&view[1], &view[2]].map(|name| data[1][name.as_u64().expect("a name") as usize].clone())
@@ -201,7 +210,7 @@ fn an_algorithm_names_its_roles_and_the_actions_of_its_spec() {
 
     let notes = |place| (node(place), ticks("a", json!([{ "Event": { "Odd": 1 } }])));
     let text = trace(&[notes(1), notes(2)]);
-    let film = Film::interpreted(text.as_bytes(), |_| Some(Box::new(Says))).expect("it is a trace");
+    let film = Film::interpreted(text.as_bytes(), |_| Some(Box::new(ToyInterpreter))).expect("it is a trace");
     let values = document(&page(&film))[2].to_string();
     assert!(["Odd", "Rare"].iter().all(|event| values.contains(&format!("{{\"{event}\":1}}"))), "{values}");
 }
@@ -211,7 +220,8 @@ fn an_algorithm_names_its_roles_and_the_actions_of_its_spec() {
 fn an_algorithm_is_not_asked_about_nodes_that_are_not_there() {
     for stranger in [0, 3, u32::MAX] {
         let text = trace(&[(node(1), booted("leader")), (node(stranger), booted("leader"))]);
-        let film = Film::interpreted(text.as_bytes(), |_| Some(Box::new(Says))).expect("it is a trace");
+        let film =
+            Film::interpreted(text.as_bytes(), |_| Some(Box::new(ToyInterpreter))).expect("it is a trace");
         let steps = &document(&page(&film))[4];
         assert_ne!(steps[1][7], steps[0][7], "n{stranger}: {steps}");
     }

@@ -1,4 +1,9 @@
 //! Tests rows, captions, and the opening step of a lecture.
+//!
+//! A row is a node's log or other list, which the timeline draws as cells. `trace` builds a trace from `(node, step)` pairs, and
+//! `ticks(role, effects)` is a timer step. `document` decodes a page's JSON array: part 0 is the header, 6 the slots as `[cell, replaced
+//! cell, is lost]`, 7 the changes as `[step, lane, rows]`, 8 the captions, and 9 and 10 the labels of requests and responses. Each row is
+//! `[name, omitted cells, slots]`.
 use serde_json::{Value, json};
 use synod_film::{
     Cell, Film, Interpretation, Interpreter, MOST_CELLS, Moment, Rank, Role, Row, Status, origin_in,
@@ -46,14 +51,15 @@ fn interpreted(trace: &str) -> Film {
     Film::interpreted(trace.as_bytes(), |_| Some(Box::new(Logs::default()))).expect("it is a trace")
 }
 
-fn shows(mut step: Value, view: Value) -> Value {
+fn with_view(mut step: Value, view: Value) -> Value {
     step.as_object_mut().and_then(|what| what.values_mut().next()).expect("something happened")["view"] =
         view;
     step
 }
 
+/// Returns a step after which n1 has this log.
 fn holds(log: Value) -> (Value, Value) {
-    (node(1), shows(ticks("", json!([])), json!({ "log": log })))
+    (node(1), with_view(ticks("", json!([])), json!({ "log": log })))
 }
 
 fn crashed() -> Value {
@@ -86,7 +92,7 @@ fn an_entry_that_gives_way_stays_below_its_successor() {
         holds(json!([["a", 1], ["b", 2]])),
         holds(json!([["a", 1], ["b", 2], ["d", 2]])),
         (node(1), crashed()),
-        (node(1), shows(booted(""), json!({ "log": [["a", 1], ["b", 2]] }))),
+        (node(1), with_view(booted(""), json!({ "log": [["a", 1], ["b", 2]] }))),
         holds(json!([["a", 1], ["b", 2], ["d", 2]])),
     ]));
     let expected = [
@@ -122,7 +128,7 @@ fn the_beginning_of_a_long_log_is_left_out_and_not_taken_for_overwritten() {
 #[test]
 fn without_an_interpreter_the_lists_of_a_view_are_drawn() {
     let view =
-        |queue: Value| (node(1), shows(ticks("", json!([])), json!({ "term": 1, "wait_queue": queue })));
+        |queue: Value| (node(1), with_view(ticks("", json!([])), json!({ "term": 1, "wait_queue": queue })));
     let film = film(&trace(&[view(json!([1, "two"])), view(json!(["two"]))]));
     assert_eq!(changes(&film), ["0: wait queue 1 two", "1: wait queue two"]);
 }
@@ -138,7 +144,7 @@ fn behind_a_gap_only_what_the_interpreter_knows_is_drawn() {
 
 #[test]
 fn a_film_opens_at_a_takeover_and_a_lecture_at_its_cause() {
-    let leads = |id, txn: &str| (node(id), shows(ticks("", json!([])), json!({ "leads": txn })));
+    let leads = |id, txn: &str| (node(id), with_view(ticks("", json!([])), json!({ "leads": txn })));
     let steps = trace(&[
         leads(2, "c1.1"),
         leads(1, "c1.1"),

@@ -1,4 +1,7 @@
 //! Rumours and SWIM in the lab. This crate lets the harnesses simulate, model-check, validate, measure and draw them.
+//!
+//! A `Listing` registers an algorithm with the command line. `held_to_spec` enables trace validation against its TLA+ spec, and
+//! `explored` enables model checking.
 // This lets the modules below refer to the lab's core as `crate::…`.
 use synod_lab_core::*;
 
@@ -29,7 +32,7 @@ pub const SWIM: Listing = Listing::of(
 #[used]
 static HOT: &[fn()] = &[hot::explored::<Rumour>, hot::explored::<Swim>];
 
-/// Parses a workload that has one parameter, a number up to `max`.
+/// Parses a workload whose only parameter is named `known`, a number up to `max`. `due` describes the valid values for the error message.
 fn only_setting(
     words: &load::WorkloadParams,
     known: &'static str,

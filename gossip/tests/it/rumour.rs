@@ -1,4 +1,11 @@
 //! The claims of Demers et al. (1987), one test each. The lab's tests have the statistical ones.
+//!
+//! A site is a replica, and a rumour is an update, which is hot while the site still spreads it. A cycle of gossip is useless if the
+//! receiver already knew the rumour. A site stops after `k` of them (2 by default), or with `coin` at random. A blind site gets no
+//! feedback.
+//!
+//! `call` takes the receiving node, the client, the number of its call, and the request. `choose_next` fixes a site's next random
+//! choices: the index of its partner, or a coin toss in which 0 means stop.
 use insta::assert_snapshot;
 use synod_gossip::rumour::{
     Config, Exchange, Request, Rumour, RumourMessage,
@@ -10,7 +17,7 @@ use synod_protocol::by_hand::Cluster;
 type Sites = Cluster<Rumour, Watch>;
 
 /// n1 has written 7 to key 0.
-fn written(config: Config) -> Sites {
+fn after_first_write(config: Config) -> Sites {
     let mut sites = Sites::with(config.clone(), config.sites, |_| Ok(()));
     sites.call(1, 1, 1, Request::Write { key: 0, value: 7 });
     sites
@@ -32,7 +39,7 @@ fn push(sites: &mut Sites, to: u32) {
 /// §1.4
 #[test]
 fn a_site_loses_interest_after_k_useless_cycles_in_a_row() {
-    let mut sites = written(Config::new(3));
+    let mut sites = after_first_write(Config::new(3));
     for to in [2, 2, 3, 2, 3] {
         push(&mut sites, to);
         assert!(sites.node(1).is_hot(0), "the push to n3 was useful, and has reset the counter");
@@ -44,7 +51,7 @@ fn a_site_loses_interest_after_k_useless_cycles_in_a_row() {
 /// §1.4
 #[test]
 fn a_blind_site_counts_useful_cycles_too() {
-    let mut sites = written(Config { feedback: false, ..Config::new(3) });
+    let mut sites = after_first_write(Config { feedback: false, ..Config::new(3) });
     push(&mut sites, 2);
     push(&mut sites, 3);
     sites.fire(1, Cycle);
@@ -54,7 +61,7 @@ fn a_blind_site_counts_useful_cycles_too() {
 /// §1.4
 #[test]
 fn a_coin_is_tossed_only_after_a_useless_cycle() {
-    let mut sites = written(Config { coin: true, ..Config::new(2) });
+    let mut sites = after_first_write(Config { coin: true, ..Config::new(2) });
     for _ in 0..2 {
         sites.fire(1, Cycle);
         sites.deliver();
@@ -72,7 +79,7 @@ fn a_coin_is_tossed_only_after_a_useless_cycle() {
 /// §1.4
 #[test]
 fn a_rumour_can_be_pulled_from_the_next_cycle_on() {
-    let mut sites = written(Config { exchange: Exchange::Pull, ..Config::new(2) });
+    let mut sites = after_first_write(Config { exchange: Exchange::Pull, ..Config::new(2) });
     for expected in [None, Some(7)] {
         sites.fire(2, Cycle);
         sites.deliver();
@@ -84,7 +91,7 @@ fn a_rumour_can_be_pulled_from_the_next_cycle_on() {
 /// §1.5
 #[test]
 fn anti_entropy_repairs_both_sites_when_the_rumours_are_gone() {
-    let mut sites = written(Config::new(2));
+    let mut sites = after_first_write(Config::new(2));
     sites.call(2, 2, 1, Request::Write { key: 1, value: 8 });
     for id in [1, 2] {
         sites.crash(id);
@@ -101,7 +108,7 @@ fn anti_entropy_repairs_both_sites_when_the_rumours_are_gone() {
 /// §2
 #[test]
 fn a_death_certificate_removes_an_old_copy_and_is_not_replaced_by_it() {
-    let mut sites = written(Config::new(2));
+    let mut sites = after_first_write(Config::new(2));
     sites.fire(1, Cycle);
     sites.deliver();
     sites.call(1, 1, 2, Request::Delete { key: 0 });
@@ -116,7 +123,7 @@ fn a_death_certificate_removes_an_old_copy_and_is_not_replaced_by_it() {
 /// §2
 #[test]
 fn a_death_certificate_survives_a_restart() {
-    let mut sites = written(Config::new(2));
+    let mut sites = after_first_write(Config::new(2));
     let old = sites.node(1).database().update(0).expect("it was written");
     sites.call(1, 1, 2, Request::Delete { key: 0 });
     sites.crash(1);
@@ -127,7 +134,7 @@ fn a_death_certificate_survives_a_restart() {
 
 #[test]
 fn feedback_about_an_old_version_does_not_cool_the_new_one() {
-    let mut sites = written(Config { k: 1, ..Config::new(2) });
+    let mut sites = after_first_write(Config { k: 1, ..Config::new(2) });
     let old = sites.node(1).database().get(0).expect("it was written").version;
     sites.call(1, 1, 2, Request::Write { key: 0, value: 8 });
     sites.hand(2, 1, RumourMessage::Feedback(vec![(0, old, false)]));

@@ -1,4 +1,7 @@
 //! The claims of SWIM (Das et al. 2002) and Lifeguard (Dadgar et al. 2018), and bugs that other implementations had.
+//!
+//! The founders are the initial members, which know each other from the start. `call` takes the receiving node, the client, the number of
+//! its call, and the request. `choose_next` fixes a member's next random choices, such as the index of its probe target.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -18,19 +21,20 @@ fn group(config: Config) -> Group {
     Group::with(config.clone(), config.addresses, |_| Ok(()))
 }
 
-fn held(group: &Group, id: u32, member: u32) -> (State, u64) {
+/// Returns the state and the incarnation of `member`, as node `id` sees them.
+fn status_at(group: &Group, id: u32, member: u32) -> (State, u64) {
     let status = group.node(id).status(NodeId(member));
     (status.state, status.incarnation)
 }
 
 /// Hands n1 a packet of `by` with one update.
-fn tell(group: &mut Group, by: u32, member: u32, (state, incarnation): (State, u64)) {
+fn send_update_to_n1(group: &mut Group, by: u32, member: u32, (state, incarnation): (State, u64)) {
     let update = Update { member: NodeId(member), status: Status { incarnation, state }, by: NodeId(by) };
     group.hand(by, 1, SwimMessage { body: Body::Members, updates: vec![update] });
 }
 
 /// Lets periods of a member pass in which all its packets are lost.
-fn alone(group: &mut Group, id: u32, periods: u32) {
+fn run_isolated(group: &mut Group, id: u32, periods: u32) {
     for _ in 0..periods {
         group.fire(id, Period);
         group.drop_if(|_| true);
@@ -38,7 +42,7 @@ fn alone(group: &mut Group, id: u32, periods: u32) {
 }
 
 /// Lets periods of all members pass, without a loss.
-fn together(group: &mut Group, periods: u32) {
+fn run_all(group: &mut Group, periods: u32) {
     for _ in 0..periods {
         let up: Vec<_> = group.ids().filter(|id| group.is_up(*id)).collect();
         up.into_iter().for_each(|id| group.fire(id, Period));
@@ -51,12 +55,12 @@ fn together(group: &mut Group, periods: u32) {
 fn an_indirect_ping_saves_a_member_behind_a_broken_link() {
     let mut group = group(Config::new(3));
     group.choose_next(1, &[0]);
-    alone(&mut group, 1, 1);
+    run_isolated(&mut group, 1, 1);
     group.fire(1, AckOverdue);
     assert_eq!(group.deliver(), 4);
     group.fire(1, Period);
     assert_eq!(group.events().pop(), Some((1, SwimEvent::Reached { target: NodeId(2), via: NodeId(3) })));
-    assert_eq!(held(&group, 1, 2), (Alive, 0));
+    assert_eq!(status_at(&group, 1, 2), (Alive, 0));
 }
 
 /// §3.1
@@ -78,11 +82,11 @@ fn the_ack_of_an_earlier_period_does_not_count() {
     group.fire(1, Period);
     let ping = group.network[0].message.clone();
     group.deliver();
-    alone(&mut group, 1, 1);
+    run_isolated(&mut group, 1, 1);
     group.hand(1, 2, ping);
     group.deliver();
     group.fire(1, Period);
-    assert_eq!(held(&group, 1, 2), (Suspect, 0));
+    assert_eq!(status_at(&group, 1, 2), (Suspect, 0));
 }
 
 /// §4.3
@@ -108,13 +112,13 @@ fn a_member_that_joins_is_probed_in_the_running_round() {
         let mut group = group(Config { founders, ..Config::new(32) });
         group.drop_if(|_| true);
         group.call(32, 1, 1, Request::Leave);
-        together(&mut group, 31);
+        run_all(&mut group, 31);
         group.call(32, 1, 2, Request::Join);
-        together(&mut group, 6);
-        assert!((1..32).all(|id| held(&group, id, 32) == (Alive, 1)));
+        run_all(&mut group, 6);
+        assert!((1..32).all(|id| status_at(&group, id, 32) == (Alive, 1)));
         group.crash(32);
-        together(&mut group, 6);
-        assert!((1..32).any(|id| held(&group, id, 32) == (Suspect, 1)), "{founders} founders");
+        run_all(&mut group, 6);
+        assert!((1..32).any(|id| status_at(&group, id, 32) == (Suspect, 1)), "{founders} founders");
     }
 }
 
@@ -125,12 +129,16 @@ fn a_restarted_founder_soon_learns_who_is_gone() {
         let mut group = group(Config::new(16));
         group.call(15, 1, 1, Request::Leave);
         [15, 16].into_iter().for_each(|id| group.crash(id));
-        together(&mut group, 60);
+        run_all(&mut group, 60);
         group.crash(1);
         group.restart(1);
-        alone(&mut group, 1, lost);
-        together(&mut group, periods);
-        assert_eq!([held(&group, 1, 15), held(&group, 1, 16)], [(Left, 0), (Failed, 0)], "{lost} lost");
+        run_isolated(&mut group, 1, lost);
+        run_all(&mut group, periods);
+        assert_eq!(
+            [status_at(&group, 1, 15), status_at(&group, 1, 16)],
+            [(Left, 0), (Failed, 0)],
+            "{lost} lost"
+        );
     }
 }
 
@@ -138,14 +146,14 @@ fn a_restarted_founder_soon_learns_who_is_gone() {
 #[test]
 fn a_suspect_refutes_with_the_next_incarnation_and_keeps_it_over_a_restart() {
     let mut group = group(Config::new(2));
-    alone(&mut group, 1, 1);
+    run_isolated(&mut group, 1, 1);
     group.fire(1, Period);
-    assert_eq!(held(&group, 1, 2), (Suspect, 0));
+    assert_eq!(status_at(&group, 1, 2), (Suspect, 0));
     group.deliver();
-    assert_eq!(held(&group, 1, 2), (Alive, 1));
+    assert_eq!(status_at(&group, 1, 2), (Alive, 1));
     group.crash(2);
     group.restart(2);
-    assert_eq!(held(&group, 2, 2), (Alive, 1));
+    assert_eq!(status_at(&group, 2, 2), (Alive, 1));
 }
 
 /// §4.2, with this crate's deviation for a member that returns.
@@ -167,8 +175,8 @@ fn updates_override_each_other_by_incarnation_and_then_by_state() {
         if group.is_up(3) {
             group.crash(3);
         }
-        tell(&mut group, 2, 3, reported);
-        assert_eq!(held(&group, 1, 3), expected, "after {reported:?}");
+        send_update_to_n1(&mut group, 2, 3, reported);
+        assert_eq!(status_at(&group, 1, 3), expected, "after {reported:?}");
     }
 }
 
@@ -176,10 +184,10 @@ fn updates_override_each_other_by_incarnation_and_then_by_state() {
 fn a_failed_probe_says_nothing_against_a_later_incarnation() {
     let mut group = group(Config::new(2));
     group.crash(2);
-    alone(&mut group, 1, 1);
-    tell(&mut group, 2, 2, (Alive, 1));
-    alone(&mut group, 1, 1);
-    assert_eq!(held(&group, 1, 2), (Alive, 1));
+    run_isolated(&mut group, 1, 1);
+    send_update_to_n1(&mut group, 2, 2, (Alive, 1));
+    run_isolated(&mut group, 1, 1);
+    assert_eq!(status_at(&group, 1, 2), (Alive, 1));
 }
 
 /// Lifeguard §IV.B: among 100 members, 60 periods without a confirmation, and 10 with three.
@@ -189,11 +197,11 @@ fn independent_confirmations_shorten_a_suspicion() {
         let mut group = group(Config { lifeguard, ..Config::new(100) });
         // n1 probes the members in their order, so it does not get to the suspect, and adds no confirmation of its own.
         group.choose_next(1, &[0; 70]);
-        accusers.iter().for_each(|by| tell(&mut group, *by, 100, (Suspect, 0)));
+        accusers.iter().for_each(|by| send_update_to_n1(&mut group, *by, 100, (Suspect, 0)));
         (0..70).find(|_| {
             group.fire(1, Period);
             group.deliver();
-            held(&group, 1, 100) == (Failed, 0)
+            status_at(&group, 1, 100) == (Failed, 0)
         })
     };
     let accusers: [&[u32]; 6] = [&[2], &[2, 2], &[2, 3], &[2, 3, 4], &[2, 3, 4, 5], &[2, 3, 4, 5, 6]];
@@ -204,10 +212,10 @@ fn independent_confirmations_shorten_a_suspicion() {
 #[test]
 fn a_node_that_has_left_declares_nobody_failed() {
     let mut group = group(Config::new(3));
-    tell(&mut group, 2, 3, (Suspect, 0));
+    send_update_to_n1(&mut group, 2, 3, (Suspect, 0));
     group.call(1, 1, 1, Request::Leave);
-    alone(&mut group, 1, 40);
-    assert_eq!(held(&group, 1, 3), (Suspect, 0));
+    run_isolated(&mut group, 1, 40);
+    assert_eq!(status_at(&group, 1, 3), (Suspect, 0));
 }
 
 /// §4.1
@@ -221,9 +229,9 @@ fn fresh_news_goes_first_and_each_update_is_sent_lambda_log_n_times() {
         group.deliver();
         news
     };
-    tell(&mut group, 2, 7, (Left, 0));
+    send_update_to_n1(&mut group, 2, 7, (Left, 0));
     assert_eq!(next(&mut group), Some(7));
-    tell(&mut group, 2, 8, (Left, 0));
+    send_update_to_n1(&mut group, 2, 8, (Left, 0));
     let sent: Vec<_> = (0..6).map(|_| next(&mut group)).collect();
     assert_eq!(sent, [Some(8), Some(7), Some(8), Some(7), Some(8), None]);
 }
@@ -247,11 +255,11 @@ fn a_leaver_is_not_suspected_even_if_its_goodbye_is_lost_and_can_return() {
     for _ in 0..2 {
         group.fire(1, Period);
         group.deliver();
-        assert_eq!(held(&group, 1, 2), (Left, 0));
+        assert_eq!(status_at(&group, 1, 2), (Left, 0));
     }
     group.call(2, 1, 2, Request::Join);
     group.deliver();
-    assert_eq!(held(&group, 1, 2), (Alive, 1));
+    assert_eq!(status_at(&group, 1, 2), (Alive, 1));
 }
 
 /// The list of a node that has left is out of date, because no detector looks after it.
@@ -263,7 +271,7 @@ fn a_node_that_has_left_teaches_a_newcomer_no_dead_member() {
     group.drop_if(|_| true);
     group.fire(3, Reconnect);
     group.deliver();
-    assert_eq!(held(&group, 3, 1), (Left, 0));
+    assert_eq!(status_at(&group, 3, 1), (Left, 0));
     assert_eq!(group.node(3).group(), [NodeId(3)]);
 }
 
@@ -272,18 +280,18 @@ fn a_node_that_has_left_teaches_a_newcomer_no_dead_member() {
 fn members_that_have_declared_each_other_failed_meet_again() {
     let mut group = group(Config::new(2));
     for id in [1, 2] {
-        alone(&mut group, id, 10);
+        run_isolated(&mut group, id, 10);
         for _ in 0..10 {
             group.fire(id, Reconnect);
             group.drop_if(|_| true);
         }
-        assert_eq!(held(&group, id, 3 - id), (Failed, 0));
+        assert_eq!(status_at(&group, id, 3 - id), (Failed, 0));
     }
     for id in [1, 2] {
         group.fire(id, Reconnect);
         group.deliver();
     }
-    assert_eq!((held(&group, 1, 2), held(&group, 2, 1)), ((Alive, 1), (Alive, 1)));
+    assert_eq!((status_at(&group, 1, 2), status_at(&group, 2, 1)), ((Alive, 1), (Alive, 1)));
 }
 
 #[test]

@@ -14,7 +14,7 @@ use serde::{
     ser::{SerializeMap, SerializeSeq, SerializeStruct},
 };
 
-use super::{Entry, Held, Store};
+use super::{Entry, Store, StoredValue};
 use crate::{Key, Name, Value, name::FIRST_HASH};
 
 /// A copy of the pairs of a store, by key. A key with a name comes twice: first with its name, and then with its value.
@@ -33,8 +33,11 @@ impl Store {
     pub(super) fn from_pairs(snapshot: &Snapshot) -> Store {
         let mut store = Store::default();
         for (key, value) in snapshot.0.iter() {
+            // If the key is loaded already, its earlier pair was its name, and this pair is its value.
             let name = match store.get(*key) {
-                Some(Value::Text(text)) => Some(Name::from(text.as_str())).filter(|name| names(name, *key)),
+                Some(Value::Text(text)) => {
+                    Some(Name::from(text.as_str())).filter(|name| is_name_of(name, *key))
+                }
                 _ => None,
             };
             store.load(*key, value.clone(), name);
@@ -44,11 +47,12 @@ impl Store {
 
     fn load(&mut self, key: Key, value: Value, name: Option<Name>) {
         self.delete(key);
-        self.add(key, Entry { value: Held::new(value), name: name.map(|name| name.text) });
+        self.add(key, Entry { value: StoredValue::new(value), name: name.map(|name| name.text) });
     }
 }
 
-fn names(name: &Name, key: Key) -> bool {
+/// Returns whether `key` is the hash of this name. Keys below `FIRST_HASH` are plain numbers.
+fn is_name_of(name: &Name, key: Key) -> bool {
     name.key() == key && key >= FIRST_HASH
 }
 

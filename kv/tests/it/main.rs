@@ -1,4 +1,7 @@
 //! The store against a plain map, its workload, and its history.
+//!
+//! `Workload::new(keys, skew, reads_percent, values)` generates commands. `operation(client, command, called, returned)` converts a call
+//! for the linearizability checker.
 use std::collections::BTreeMap;
 
 use proptest::prelude::*;
@@ -21,7 +24,7 @@ fn commands(seed: u64, workload: &Workload, count: u64) -> Vec<Command> {
 }
 
 /// The simplest model of the store, which keeps each value as text.
-fn apply_plainly(map: &mut BTreeMap<u64, String>, command: &Command) -> String {
+fn apply_to_model(map: &mut BTreeMap<u64, String>, command: &Command) -> String {
     let text = |value: &Value| match value {
         Value::Number(number) => number.to_string(),
         Value::Text(text) => text.clone(),
@@ -48,7 +51,7 @@ fn apply_plainly(map: &mut BTreeMap<u64, String>, command: &Command) -> String {
     }
 }
 
-fn in_words(output: &Output) -> String {
+fn as_model_output(output: &Output) -> String {
     match output {
         Output::Done => "None".into(),
         Output::Set(set) => set.to_string(),
@@ -67,7 +70,7 @@ proptest! {
         let workload = Workload::new(4, Skew::Zipf, 40, values);
         let (mut store, mut map) = (Store::default(), BTreeMap::new());
         for command in commands(seed, &workload, 80) {
-            prop_assert_eq!(in_words(&store.apply(&command)), apply_plainly(&mut map, &command), "{}", command);
+            prop_assert_eq!(as_model_output(&store.apply(&command)), apply_to_model(&mut map, &command), "{}", command);
         }
         prop_assert_eq!(store.len(), map.len());
     }
@@ -117,14 +120,14 @@ proptest! {
             }
             operations.push(operation(ClientId(1), command, Time(10 * at), Some((Time(10 * at + 5), &output))));
         }
-        let judge = |operations: &[_]| check(&History::new(operations.to_vec()).expect("one after the other"), &Options::default());
-        let verdict = judge(&operations);
+        let check_history = |operations: &[_]| check(&History::new(operations.to_vec()).expect("one after the other"), &Options::default());
+        let verdict = check_history(&operations);
         prop_assert!(matches!(verdict, Verdict::Linearizable { .. }), "{:?}", verdict);
         if let Some((position, command)) = last_get {
             let at = 10 * position as u64;
             let never = Output::Value(Some(Value::Number(77)));
             operations[position] = operation(ClientId(1), &command, Time(at), Some((Time(at + 5), &never)));
-            prop_assert!(matches!(judge(&operations), Verdict::NotLinearizable(_)));
+            prop_assert!(matches!(check_history(&operations), Verdict::NotLinearizable(_)));
         }
     }
 }

@@ -1,4 +1,7 @@
 //! Keys with names: against a plain map, in listings, in snapshots and in histories.
+//!
+//! The store maps each name to a numeric key: a plain decimal below 2⁶³ to itself, and any other text to a hash from 2⁶³ on. A hashed key
+//! that was written only by number counts as `unnamed` in a listing.
 use std::{
     collections::BTreeMap,
     hash::{BuildHasher, RandomState},
@@ -35,7 +38,7 @@ fn any_command() -> impl Strategy<Value = (String, Op)> {
     ("[019aé]{0,3}", op)
 }
 
-fn judge(calls: &[(Command, Output)]) -> Verdict {
+fn check_linearizability(calls: &[(Command, Output)]) -> Verdict {
     let operations = calls.iter().zip(0u32..).map(|((command, output), nth)| {
         let at = 10 * u64::from(nth);
         operation(ClientId(1), command, Time(at), Some((Time(at + 5), output)))
@@ -56,7 +59,7 @@ proptest! {
         let (mut store, mut map, mut calls) = (Store::default(), BTreeMap::new(), Vec::new());
         for (name, op) in commands {
             let old = map.remove(&name).map(|old: String| Value::Text(old));
-            let (new, due) = match (&op, old) {
+            let (new, expected) = match (&op, old) {
                 (Op::Get, old) => (old.clone(), Output::Value(old)),
                 (Op::Delete, _) => (None, Output::Done),
                 (Op::Put(value), _) => (Some(value.clone()), Output::Done),
@@ -65,20 +68,21 @@ proptest! {
                 (Op::Cas { from, to }, old) if *from == old => (Some(to.clone()), Output::Set(true)),
                 (Op::Cas { .. }, old) => (old, Output::Set(false)),
             };
-            let is_judged = !matches!((&op, &due), (Op::Cas { from: None, .. }, Output::Set(false)));
+            // The checker's model cannot express a failed compare-and-set that expected an absent key.
+            let is_modelled = !matches!((&op, &expected), (Op::Cas { from: None, .. }, Output::Set(false)));
             let (command, before) = (Command::named(&name, op), store.clone());
             if let Some(Value::Text(new)) = new {
                 map.insert(name, new);
             }
-            prop_assert_eq!(&store.apply(&command), &due);
+            prop_assert_eq!(&store.apply(&command), &expected);
             prop_assert!(!Store::is_read_only(&command) || store == before);
             for read in [list(&prefix, None, 0), Command::named(&prefix, Op::Get), Command::Get { key: 1 }] {
                 prop_assert!(Store::is_read_only(&read));
                 prop_assert!(Store::interferes(&command, &read) || store.query(&read) == before.query(&read));
             }
-            calls.extend(is_judged.then_some((command, due)));
+            calls.extend(is_modelled.then_some((command, expected)));
         }
-        prop_assert!(matches!(judge(&calls), Verdict::Linearizable { .. }), "{:?}", judge(&calls));
+        prop_assert!(matches!(check_linearizability(&calls), Verdict::Linearizable { .. }), "{:?}", check_linearizability(&calls));
 
         let mut listed: Vec<String> = Vec::new();
         for _ in 0..=map.len() {
@@ -174,7 +178,7 @@ fn a_store_without_names_is_written_and_hashed_as_a_plain_map() {
 #[test]
 fn a_history_shows_an_absent_key_that_is_set_twice() {
     let create = |to| (Command::named("lock", Op::Cas { from: None, to: text(to) }), Output::Set(true));
-    assert!(matches!(judge(&[create("a"), create("b")]), Verdict::NotLinearizable(_)));
+    assert!(matches!(check_linearizability(&[create("a"), create("b")]), Verdict::NotLinearizable(_)));
 }
 
 #[test]

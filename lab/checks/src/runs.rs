@@ -1,4 +1,7 @@
-//! Runs as `synod run` makes them, for tests that look inside.
+//! Simulates runs as `synod run` does, for tests that inspect their steps or their outcome.
+//!
+//! `Config::safety` is the length of the phase with faults, and `think` is the range of a client's pause between calls. A complaint is
+//! the description of a failed check.
 use std::{num::NonZero, ops::ControlFlow, sync::atomic::AtomicBool, thread, time::Duration};
 
 use synod_lab_core::{
@@ -17,6 +20,7 @@ pub fn config<A: Simulated>(seed: u64, size: &RunDefaults, faults: &[Fault]) -> 
     config.safety = size.sim_time;
     // Clients think so long that the calls, if nothing goes wrong, fill four fifths of the time.
     let per_call = size.sim_time.mul_f64(0.8 * f64::from(size.clients) / size.operations as f64);
+    // The call itself is allowed 20 ms. The range ends at twice the mean pause.
     let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;
     config.client.think = Duration::ZERO..think.min(Duration::from_secs(10));
     config.tolerance = A::tolerance(size.nodes);

@@ -1,5 +1,7 @@
 //! `synod check` of an algorithm: each scope that `scopes/` has is explored to its end, and the exact number of states is
 //! pinned, so that a change of what can happen is noticed.
+//!
+//! A scope is a named, bounded configuration for the model checker. A file in `scopes/` is TOML, with the expected counts of each scope.
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
@@ -14,7 +16,7 @@ const QUICK_STATES: u64 = 3_000;
 /// The result of exploring a scope.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
-struct Counted {
+struct ScopeCounts {
     /// The number of nodes, if it overrides that of the scope.
     nodes: Option<u32>,
     states: u64,
@@ -26,44 +28,44 @@ struct Counted {
     violates: Option<String>,
 }
 
-fn explored<A: Explored>(
+fn explore_scope<A: Explored>(
     scope: &str,
     nodes: Option<u32>,
     engine: Engine,
-    most_states: Option<u64>,
-) -> Counted {
+    max_states: Option<u64>,
+) -> ScopeCounts {
     let options = Options {
         scope: Some(scope.to_owned()),
         nodes,
         budget: None,
         engine,
         threads: 1,
-        limits: Limits { states: most_states, ..Limits::default() },
+        limits: Limits { states: max_states, ..Limits::default() },
         show: None,
     };
     let explored = checked::<A>(&options).expect("it can be checked");
     if let Some(found) = explored.counterexample {
         let violates = Some(found.violation.property.into_owned());
-        return Counted { nodes, violates, ..Counted::default() };
+        return ScopeCounts { nodes, violates, ..ScopeCounts::default() };
     }
-    assert!(explored.is_exhausted || most_states.is_some());
-    let never = explored.sometimes.iter().filter(|about| !about.did).map(|about| about.name.to_owned());
+    assert!(explored.is_exhausted || max_states.is_some());
+    let never = explored.sometimes.iter().filter(|goal| !goal.did).map(|goal| goal.name.to_owned());
     let counts = explored.counts;
     let states = counts.unique;
     let steps = counts.generated;
     let depth = counts.depth;
-    Counted { nodes, states, steps, depth, never: never.collect(), violates: None }
+    ScopeCounts { nodes, states, steps, depth, never: never.collect(), violates: None }
 }
 
 /// Reads the text of a file in `scopes/`.
-fn parse(algorithm: &str, text: &str) -> BTreeMap<String, Counted> {
+fn parse(algorithm: &str, text: &str) -> BTreeMap<String, ScopeCounts> {
     let pinned: BTreeMap<_, _> = toml::from_str(text).unwrap_or_else(|error| panic!("{algorithm}: {error}"));
     assert!(!pinned.is_empty(), "{algorithm} pins no scope");
     pinned
 }
 
 /// Returns the scope with the fewest states, among those that violate nothing.
-fn smallest(algorithm: &str, text: &str) -> (String, Counted) {
+fn smallest(algorithm: &str, text: &str) -> (String, ScopeCounts) {
     let holding = parse(algorithm, text).into_iter().filter(|(_, pinned)| pinned.violates.is_none());
     holding.min_by_key(|(_, pinned)| pinned.states).expect("some scope holds")
 }
@@ -73,7 +75,7 @@ pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
     let pinned = Vec::from_iter(parse(A::NAME, pinned));
     let wrong = complaints(pinned.len() as u64, &|index| {
         let (scope, pinned) = &pinned[index as usize];
-        let found = explored::<A>(scope, pinned.nodes, Engine::Bfs, None);
+        let found = explore_scope::<A>(scope, pinned.nodes, Engine::Bfs, None);
         (found != *pinned).then(|| format!("{}, scope {scope}: {found:?}\n  and not {pinned:?}", A::NAME))
     });
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -83,9 +85,9 @@ pub fn scopes_are_as_pinned<A: Explored>(pinned: &str) {
 pub fn smallest_scope_holds<A: Explored>(pinned: &str) {
     let (scope, pinned) = smallest(A::NAME, pinned);
     if pinned.states <= QUICK_STATES {
-        assert_eq!(explored::<A>(&scope, pinned.nodes, Engine::Bfs, None), pinned, "scope {scope}");
+        assert_eq!(explore_scope::<A>(&scope, pinned.nodes, Engine::Bfs, None), pinned, "scope {scope}");
     } else {
-        let found = explored::<A>(&scope, pinned.nodes, Engine::Bfs, Some(QUICK_STATES));
+        let found = explore_scope::<A>(&scope, pinned.nodes, Engine::Bfs, Some(QUICK_STATES));
         assert!(found.violates.is_none() && found.states >= QUICK_STATES, "scope {scope}: {found:?}");
     }
 }
@@ -93,7 +95,7 @@ pub fn smallest_scope_holds<A: Explored>(pinned: &str) {
 /// Explores the smallest scope with stateright's own checker, which must find the states and goals that Synod's search found.
 pub fn stateright_finds_the_pinned_count<A: Explored>(pinned: &str) {
     let (scope, pinned) = smallest(A::NAME, pinned);
-    let found = explored::<A>(&scope, pinned.nodes, Engine::Dfs { symmetry: false }, None);
+    let found = explore_scope::<A>(&scope, pinned.nodes, Engine::Dfs { symmetry: false }, None);
     assert_eq!(found.violates, None, "scope {scope}");
     assert_eq!(found.states, pinned.states, "scope {scope}");
     assert_eq!(found.never, pinned.never, "scope {scope}");

@@ -1,4 +1,7 @@
 //! Algorithms with a leader, on disks that are slower than their election timeout, and with a leader whose disk hangs.
+//!
+//! `size(3, 400, 20)` is a run with 3 nodes, 400 calls and 20 seconds. `Who::Favourite` is the current leader. A knob is a setting of the
+//! simulator: `disk.sync` is the time of a normal fsync, and `disk.slow_sync` that during a disk fault.
 use std::time::Duration;
 
 use synod_lab_core::Simulated;
@@ -44,12 +47,12 @@ fn times<A: Simulated>(config: &Config, election: &'static str) -> Times {
     observers.0
 }
 
-fn between(times: &[Duration], from_second: u32, to_second: u32) -> usize {
+fn count_between(times: &[Duration], from_second: u32, to_second: u32) -> usize {
     times.iter().filter(|at| (SECOND * from_second..SECOND * to_second).contains(*at)).count()
 }
 
 /// Makes a run in which an fsync on these disks takes `sync`, from second 3 to second 13.
-fn slowed<A: Simulated>(seed: u64, who: Who, sync: &str, election: &'static str) -> Times {
+fn run_with_slow_disks<A: Simulated>(seed: u64, who: Who, sync: &str, election: &'static str) -> Times {
     let slow = Action::new(Fault::Disk, SECOND * 10..SECOND * 10).who(who);
     let scenario = Scenario::new("slow disks").at(Moment::After(SECOND * 3), [slow]);
     let mut config = config::<A>(seed, &size(3, 400, 20), &[]).with_scenario(scenario);
@@ -70,8 +73,8 @@ fn a_leader_is_elected_on_slow_disks_and_stays<A: Simulated>(election: &'static 
         let mut config = config::<A>(seed, &size(5, 1_000, 25), &[]);
         config.set_knob("disk.sync", "150ms..300ms").expect("a knob");
         let Times { elections, answers, .. } = times::<A>(&config, election);
-        assert!(between(&elections, 0, 6) > 0, "{}, seed {seed}: no election was seen", A::NAME);
-        assert_eq!(between(&elections, 6, 25), 0, "{}, seed {seed}: {elections:?}", A::NAME);
+        assert!(count_between(&elections, 0, 6) > 0, "{}, seed {seed}: no election was seen", A::NAME);
+        assert_eq!(count_between(&elections, 6, 25), 0, "{}, seed {seed}: {elections:?}", A::NAME);
         assert!(answers.len() > 50, "{}, seed {seed}: {} answers", A::NAME, answers.len());
     }
 }
@@ -79,18 +82,20 @@ fn a_leader_is_elected_on_slow_disks_and_stays<A: Simulated>(election: &'static 
 fn a_leader_stays_when_its_own_disk_or_all_disks_get_slow<A: Simulated>(election: &'static str) {
     for seed in 0..3 {
         for who in [Who::Favourite, Who::All] {
-            let Times { elections, answers, .. } = slowed::<A>(seed, who, "200ms..400ms", election);
-            assert_eq!(between(&elections, 3, 20), 0, "{}, seed {seed}: {elections:?}", A::NAME);
-            assert!(between(&answers, 4, 13) > 10, "{}, seed {seed}: {answers:?}", A::NAME);
+            let Times { elections, answers, .. } =
+                run_with_slow_disks::<A>(seed, who, "200ms..400ms", election);
+            assert_eq!(count_between(&elections, 3, 20), 0, "{}, seed {seed}: {elections:?}", A::NAME);
+            assert!(count_between(&answers, 4, 13) > 10, "{}, seed {seed}: {answers:?}", A::NAME);
         }
     }
 }
 
-/// hashicorp/raft 503: heartbeats that wait for no disk keep a leader in office that can write nothing.
+/// Issue 503 of hashicorp/raft: heartbeats that wait for no disk keep a leader in office that can write nothing.
 fn a_leader_whose_disk_hangs_is_replaced<A: Simulated>(election: &'static str) {
     for seed in 0..3 {
-        let Times { elections, answers, .. } = slowed::<A>(seed, Who::Favourite, "20s..21s", election);
-        assert!(between(&elections, 3, 7) > 0, "{}, seed {seed}: {elections:?}", A::NAME);
-        assert!(between(&answers, 7, 13) > 20, "{}, seed {seed}: {answers:?}", A::NAME);
+        let Times { elections, answers, .. } =
+            run_with_slow_disks::<A>(seed, Who::Favourite, "20s..21s", election);
+        assert!(count_between(&elections, 3, 7) > 0, "{}, seed {seed}: {elections:?}", A::NAME);
+        assert!(count_between(&answers, 7, 13) > 20, "{}, seed {seed}: {answers:?}", A::NAME);
     }
 }

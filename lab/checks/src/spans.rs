@@ -1,4 +1,7 @@
 //! The spans of runs, as `synod run` exports them.
+//!
+//! A row is a span as Jaeger lists it. `tell` converts recorded steps to spans, and the algorithm's narrator groups them into traces.
+//! `is_story` selects the summary traces, which link to their messages instead of containing them.
 use std::collections::BTreeSet;
 
 use synod_lab_core::{Fault, RunDefaults, Simulated};
@@ -18,26 +21,32 @@ pub fn spans<A: Simulated>(seed: u64, size: &RunDefaults, faults: &[Fault]) -> (
 }
 
 /// The number of characters that Jaeger shows of a row at depth three, on the screen of a small laptop.
-const ROOM: usize = 30;
+const MAX_NAME_CHARS: usize = 30;
 
-/// Checks that, in runs with all faults, each wanted row appears below its parent at least once. The rows omit server numbers. The outcome
-/// of a request, with its reason, must never be truncated.
+/// Checks that each `(parent, child)` pair of span names appears in some run of 5 nodes and 10 seconds with the default faults. Names are
+/// compared without digits, and a root's parent is `""`. The name of a child, up to any parenthesis, must fit on the screen.
 pub fn has_rows<A: Simulated>(calls: u64, wanted: &[(&str, &str)]) {
     let mut rows = BTreeSet::new();
     for seed in 1..=4 {
         let (spans, _) = spans::<A>(seed, &size(5, calls, 10), &Fault::DEFAULT);
-        let called = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
+        let without_digits = |name: &str| name.replace(|c: char| c.is_ascii_digit(), "");
         for Trace { spans, .. } in spans.traces.iter().filter(|trace| trace.is_story()) {
             for row in spans {
                 let reason = row.name.split(" (").next().unwrap_or_default();
-                assert!(row.parent.is_none() || reason.chars().count() <= ROOM, "{reason:?} is too long");
-                let above = spans.iter().find(|above| Some(above.id) == row.parent);
-                rows.insert((above.map_or(String::new(), |above| called(&above.name)), called(&row.name)));
+                assert!(
+                    row.parent.is_none() || reason.chars().count() <= MAX_NAME_CHARS,
+                    "{reason:?} is too long"
+                );
+                let parent_row = spans.iter().find(|parent_row| Some(parent_row.id) == row.parent);
+                rows.insert((
+                    parent_row.map_or(String::new(), |parent_row| without_digits(&parent_row.name)),
+                    without_digits(&row.name),
+                ));
             }
         }
     }
-    for (above, row) in wanted {
-        let exists = rows.contains(&((*above).to_owned(), (*row).to_owned()));
-        assert!(exists, "{} has no {row:?} below {above:?}: {rows:#?}", A::NAME);
+    for (parent_row, row) in wanted {
+        let exists = rows.contains(&((*parent_row).to_owned(), (*row).to_owned()));
+        assert!(exists, "{} has no {row:?} below {parent_row:?}: {rows:#?}", A::NAME);
     }
 }

@@ -1,4 +1,7 @@
 //! Sweeps an algorithm, to check that it keeps its guarantees under the faults that it tolerates, and reaches its coverage goals.
+//!
+//! A sweep simulates many seeds, each with a random cluster and random faults. A coverage goal (`sometimes`) is a situation that some
+//! seed should reach. A `Subject` is the table of an algorithm's type-erased functions.
 use std::{env, sync::atomic::AtomicBool};
 
 use synod_lab_core::{
@@ -64,7 +67,8 @@ pub fn sweep_reaches_every_goal<A: Simulated>() {
     }
 }
 
-/// Sweeps under the faults that the algorithm tolerates, and returns what the runs covered.
+/// Sweeps under the faults that the algorithm tolerates, and returns what the runs covered. If it tolerates the loss of a disk
+/// (`Fault::Wipe`), `lost_disk_seeds` further seeds inject only that fault.
 fn without_violation<A: Simulated>(seeds: u64, lost_disk_seeds: u64) -> (Goals, Coverage) {
     let name = A::NAME;
     let (tally, coverage) = covered::<A>(seeds, A::FAULTS, &[]);

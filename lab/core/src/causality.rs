@@ -2,6 +2,8 @@
 //!
 //! Two steps are ordered if they belong to one node or client, or if a chain of messages connects them. This module reads steps without
 //! their types, so it works on the trace of any algorithm.
+//!
+//! A `Place` is a node, a client or the network. Public functions take step numbers; private ones take indexes into the recorded events.
 use std::{
     cmp::Ordering,
     collections::{BTreeMap, VecDeque},
@@ -81,7 +83,7 @@ impl Causality {
     /// Fails if the trace cannot be read, or contains impossible steps.
     pub fn read(trace: Reader<impl BufRead>) -> Result<Causality, TraceFileError> {
         let mut values = trace.values();
-        let mut reading = Reading::default();
+        let mut reading = EventBuilder::default();
         while let Some(step) = values.next() {
             match step {
                 Err(TraceFileError::LeftOut { .. }) => values.pass_gap(),
@@ -108,10 +110,10 @@ impl Causality {
 
     /// Returns the step with this number, if it was recorded.
     pub fn event(&self, step: usize) -> Option<&Event> {
-        Some(&self.events[self.place(step).ok()?])
+        Some(&self.events[self.index_of(step).ok()?])
     }
 
-    fn place(&self, step: usize) -> Result<usize, Unordered> {
+    fn index_of(&self, step: usize) -> Result<usize, Unordered> {
         let index = self.events.binary_search_by_key(&step, |event| event.number);
         index.map_err(|after| match after == self.events.len() {
             true => Unordered::NoSuchStep(step),
@@ -125,8 +127,8 @@ impl Causality {
     /// Fails if the trace omits one of the steps, or steps on which the answer depends.
     pub fn order(&self, a: usize, b: usize) -> Result<Order, Unordered> {
         // Steps are numbered in the order of time, so only the earlier one can have caused the other.
-        let to = self.place(a.max(b))?;
-        let from = self.place(a.min(b))?;
+        let to = self.index_of(a.max(b))?;
+        let from = self.index_of(a.min(b))?;
         Ok(match (self.path(from, to), a.cmp(&b)) {
             (_, Ordering::Equal) => Order::Same,
             (None, _) if self.may_miss_a_path(from, to) => return Err(Unordered::Gap),
@@ -157,7 +159,7 @@ impl Causality {
         let mut next = VecDeque::from([(to, 0)]);
         while let Some((step, messages)) = next.pop_front() {
             if step == from {
-                return Some((self.turns(from, to, &reached), messages));
+                return Some((self.path_steps(from, to, &reached), messages));
             }
             if reached[&step].0 < messages {
                 continue;
@@ -180,7 +182,7 @@ impl Causality {
 
     /// Returns the numbers of the first and the last step of the path, and of each pair of steps at which a message leads from one place to
     /// another.
-    fn turns(&self, from: usize, to: usize, reached: &BTreeMap<usize, (usize, usize)>) -> Vec<usize> {
+    fn path_steps(&self, from: usize, to: usize, reached: &BTreeMap<usize, (usize, usize)>) -> Vec<usize> {
         let mut path = vec![from];
         let mut step = from;
         while step != to {
@@ -237,16 +239,16 @@ pub fn name(place: Place) -> String {
 
 /// A [`Step`](synod_protocol::Step) without the types of its algorithm.
 #[derive(Deserialize)]
-struct Seen {
+struct UntypedStep {
     number: u64,
     at: Time,
     place: Place,
-    what: What,
+    what: UntypedKind,
 }
 
 #[derive(Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum What {
+enum UntypedKind {
     Booted { effects: Vec<Json> },
     Handled { packet: Option<PacketId>, input: Json, effects: Vec<Json> },
     Sent { packet: PacketId, to: Place, cause: u64, effect: u32 },
@@ -264,11 +266,11 @@ enum What {
 }
 
 #[derive(Default)]
-struct Reading {
+struct EventBuilder {
     events: Vec<Event>,
     latest: BTreeMap<Place, usize>,
     packets: BTreeMap<PacketId, Packet>,
-    /// The outputs that steps have queued and that are not yet sent.
+    /// The descriptions of queued outputs that are not yet sent, by step number and index of the effect.
     outputs: BTreeMap<(u64, u32), String>,
 }
 
@@ -290,13 +292,13 @@ impl Packet {
     }
 }
 
-impl Reading {
-    fn add(&mut self, Seen { number, at, place, what }: Seen) {
+impl EventBuilder {
+    fn add(&mut self, UntypedStep { number, at, place, what }: UntypedStep) {
         let arrived = match &what {
-            What::Handled { packet, .. } => *packet,
-            What::Returned { packet, .. }
-            | What::Dropped { packet, .. }
-            | What::Duplicated { packet, .. } => Some(*packet),
+            UntypedKind::Handled { packet, .. } => *packet,
+            UntypedKind::Returned { packet, .. }
+            | UntypedKind::Dropped { packet, .. }
+            | UntypedKind::Duplicated { packet, .. } => Some(*packet),
             _ => None,
         };
         let sent = arrived.and_then(|packet| self.packets.get(&packet));
@@ -304,11 +306,11 @@ impl Reading {
         let (sent_by, message) =
             sent.map_or((None, "a message".to_owned()), |sent| (Some(sent.sent_by), sent.between()));
         let text = match what {
-            What::Booted { effects } => {
+            UntypedKind::Booted { effects } => {
                 self.note_outputs(number, &effects);
-                [vec!["boots".to_owned()], noted(&effects)].concat().join("; ")
+                [vec!["boots".to_owned()], event_names(&effects)].concat().join("; ")
             }
-            What::Handled { input, effects, .. } => {
+            UntypedKind::Handled { input, effects, .. } => {
                 self.note_outputs(number, &effects);
                 // The input says what it is even if the step that sent it was left out.
                 let input = match (input.get("Timer"), input.get("Message")) {
@@ -319,38 +321,39 @@ impl Reading {
                         format!("gets call {} from c{}", caller["number"], caller["client"])
                     }
                 };
-                [vec![input], noted(&effects)].concat().join("; ")
+                [vec![input], event_names(&effects)].concat().join("; ")
             }
-            What::Sent { packet, to, cause, effect } => {
+            UntypedKind::Sent { packet, to, cause, effect } => {
                 let what = self.outputs.remove(&(cause, effect)).unwrap_or_else(|| "a message".to_owned());
                 let text = format!("sends {what} to {}", name(to));
                 self.packets.insert(packet, Packet { sent_by: self.events.len(), what, from: place, to });
                 text
             }
-            What::Called { packet, caller, request } => {
+            UntypedKind::Called { packet, caller, request } => {
                 let what = format!("call {}", caller.number);
                 let text = format!("makes {what} at {}: {}", caller.via, brief(&request));
                 let to = Place::Node(caller.via);
                 self.packets.insert(packet, Packet { sent_by: self.events.len(), what, from: place, to });
                 text
             }
-            What::Duplicated { packet, twin } => {
+            // `twin` is the id of the copy.
+            UntypedKind::Duplicated { packet, twin } => {
                 if let Some(sent) = self.packets.get(&packet).cloned() {
                     self.packets.insert(twin, sent);
                 }
                 format!("repeats {message}")
             }
-            What::Dropped { why, .. } => format!("loses {message}: {why}"),
-            What::Returned { caller, answer, .. } => {
+            UntypedKind::Dropped { why, .. } => format!("loses {message}: {why}"),
+            UntypedKind::Returned { caller, answer, .. } => {
                 format!("gets {}", answer_to(&caller.number.into(), &answer))
             }
-            What::GaveUp { caller } => format!("gives up call {}", caller.number),
-            What::Synced { records } => format!("has {} on disk", count(records, "record")),
-            What::Crashed { records } => format!("crashes with {} on disk", count(records, "record")),
-            What::Ended { why } => format!("fails permanently: {why}"),
-            What::Wiped => "gets an empty disk".to_owned(),
-            What::Fault { what } => what,
-            What::Chose { choices } => {
+            UntypedKind::GaveUp { caller } => format!("gives up call {}", caller.number),
+            UntypedKind::Synced { records } => format!("has {} on disk", count(records, "record")),
+            UntypedKind::Crashed { records } => format!("crashes with {} on disk", count(records, "record")),
+            UntypedKind::Ended { why } => format!("fails permanently: {why}"),
+            UntypedKind::Wiped => "gets an empty disk".to_owned(),
+            UntypedKind::Fault { what } => what,
+            UntypedKind::Chose { choices } => {
                 format!("chooses {}", choices.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))
             }
         };
@@ -388,7 +391,7 @@ fn kind(value: &Json) -> String {
 }
 
 /// Formats the events that a node emitted.
-fn noted(effects: &[Json]) -> Vec<String> {
+fn event_names(effects: &[Json]) -> Vec<String> {
     let events = effects.iter().filter_map(|effect| synod_film::kind(effect.get("Event")?));
     events.map(synod_film::in_words).collect()
 }

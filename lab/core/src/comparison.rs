@@ -105,7 +105,7 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
     let config = load.config(nodes, &A::tolerance(nodes).spared.into_iter().collect::<Vec<_>>());
     let config = Config { tolerance: A::tolerance(nodes), ..config };
     let workload = Workload::new(load.keys, Skew::Uniform, load.reads_percent, Values::Unique);
-    let asks = load::Load::new(move |client, nth, draws| plain(&workload, client, nth, draws).into());
+    let asks = load::Load::new(move |client, nth, draws| get_or_put(&workload, client, nth, draws).into());
     let traffic = RefCell::new(Traffic {
         window: load.window.clone(),
         answers_dirty: A::answers_dirty,
@@ -127,6 +127,7 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
         bytes: traffic.bytes,
         ..Measured::default()
     };
+    // The algorithm's consistency guarantee maps calls to operations, which distinguishes reads from writes.
     let Kind::Objects { operation, .. } = A::promise().0 else { return measured };
     for call in &outcome.calls {
         let Some((at, _)) = call.returned else { continue };
@@ -153,7 +154,7 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
 }
 
 /// Draws a call of a workload in which every write is a put of a number, so that all objects have the same size.
-fn plain(workload: &Workload, client: ClientId, nth: u64, draws: &mut Draws) -> Command {
+fn get_or_put(workload: &Workload, client: ClientId, nth: u64, draws: &mut Draws) -> Command {
     match workload.command(client, nth, || draws.bits()) {
         command @ Command::Get { .. } => command,
         other => {
@@ -168,6 +169,8 @@ fn within(window: &Range<Duration>, at: Time) -> bool {
 }
 
 impl Load {
+    /// Configures the simulator with messages of about 1 ms and fsyncs of about 0.1 ms. The run ends with the window, and has no liveness
+    /// phase. `spared` lists the nodes that never fail.
     fn config(&self, nodes: u32, spared: &[NodeId]) -> Config {
         let us = Duration::from_micros;
         let mut config = Config::new(SEED);

@@ -42,19 +42,19 @@ pub const CONFIRMED_READS: &str = "Confirmed Reads";
 /// Monitors the reads of a run. It records nothing while no read is pending, because a message sent before a read cannot confirm it.
 pub(crate) struct ReadWatch<N: Node> {
     reads: ConfirmedReads<N>,
-    seen: Seen,
+    tracker: Tracker,
 }
 
 /// The non-generic part of the monitor, which is compiled only once.
 #[derive(Clone, Default)]
-struct Seen {
+struct Tracker {
     /// Each client's pending read: its number, and the step in which it began.
     open: BTreeMap<ClientId, (u64, u64)>,
     /// For each node, the latest stamp that it has received from each other node.
     received: Vec<Vec<Stamp>>,
     /// For each node, the messages that have not left it: step, effect, and the latest step of the addressee that it had seen then.
-    leaving: Vec<VecDeque<((u64, u32), u64)>>,
-    on_their_way: Packets,
+    unsent: Vec<VecDeque<((u64, u32), u64)>>,
+    in_flight: Packets,
     has_checked: bool,
     has_liars: bool,
 }
@@ -72,29 +72,29 @@ struct Stamp {
 #[derive(Clone, Debug, Default)]
 struct Packets {
     first: u64,
-    words: VecDeque<Option<Stamp>>,
+    stamps: VecDeque<Option<Stamp>>,
 }
 
 impl Packets {
     fn insert(&mut self, PacketId(packet): PacketId, stamp: Stamp) {
-        if self.words.is_empty() {
+        if self.stamps.is_empty() {
             self.first = packet;
         }
         let Some(index) = packet.checked_sub(self.first) else { return };
         let index = index as usize;
-        if index >= self.words.len() {
-            self.words.resize(index + 1, None);
+        if index >= self.stamps.len() {
+            self.stamps.resize(index + 1, None);
         }
-        self.words[index] = Some(stamp);
+        self.stamps[index] = Some(stamp);
     }
 
     fn get(&self, PacketId(packet): PacketId) -> Option<Stamp> {
-        *self.words.get(packet.checked_sub(self.first)? as usize)?
+        *self.stamps.get(packet.checked_sub(self.first)? as usize)?
     }
 
     fn take(&mut self, PacketId(packet): PacketId) -> Option<Stamp> {
-        let stamp = self.words.get_mut(packet.checked_sub(self.first)? as usize)?.take();
-        while self.words.pop_front_if(|stamp| stamp.is_none()).is_some() {
+        let stamp = self.stamps.get_mut(packet.checked_sub(self.first)? as usize)?.take();
+        while self.stamps.pop_front_if(|stamp| stamp.is_none()).is_some() {
             self.first += 1;
         }
         stamp
@@ -103,22 +103,22 @@ impl Packets {
 
 impl<N: Node> Clone for ReadWatch<N> {
     fn clone(&self) -> Self {
-        ReadWatch { reads: self.reads, seen: self.seen.clone() }
+        ReadWatch { reads: self.reads, tracker: self.tracker.clone() }
     }
 }
 
 impl<N: Node> ReadWatch<N> {
     pub(crate) fn new(reads: ConfirmedReads<N>) -> Self {
-        ReadWatch { reads, seen: Seen::default() }
+        ReadWatch { reads, tracker: Tracker::default() }
     }
 
     fn answered(&mut self, node: &N, id: NodeId, caller: Caller) -> Result<(), Violation> {
-        let Some(asked_in) = self.seen.asked_in(caller) else { return Ok(()) };
-        (self.reads.by)(node).map_or(Ok(()), |by| self.seen.confirms(&by, id, caller, asked_in))
+        let Some(asked_in) = self.tracker.asked_in(caller) else { return Ok(()) };
+        (self.reads.by)(node).map_or(Ok(()), |by| self.tracker.confirms(&by, id, caller, asked_in))
     }
 }
 
-impl Seen {
+impl Tracker {
     /// Returns the step in which this read began, if it is pending.
     fn asked_in(&self, caller: Caller) -> Option<u64> {
         self.open.get(&caller.client).filter(|(number, _)| *number == caller.number).map(|(_, step)| *step)
@@ -135,13 +135,13 @@ impl Seen {
 
     fn closed(&mut self, client: ClientId) {
         if self.open.remove(&client).is_some() && self.open.is_empty() {
-            self.leaving.iter_mut().for_each(VecDeque::clear);
-            self.on_their_way = Packets::default();
+            self.unsent.iter_mut().for_each(VecDeque::clear);
+            self.in_flight = Packets::default();
         }
     }
 
     fn received(&mut self, id: NodeId, from: NodeId, packet: PacketId) {
-        if let Some(stamp) = self.on_their_way.take(packet) {
+        if let Some(stamp) = self.in_flight.take(packet) {
             let latest = at(at(&mut self.received, id), from);
             latest.sent_in = latest.sent_in.max(stamp.sent_in);
             latest.has_seen = latest.has_seen.max(stamp.has_seen);
@@ -151,20 +151,22 @@ impl Seen {
     /// Records what the node knows in the step that sends a message. The message carries nothing newer, however late it leaves.
     fn sends(&mut self, id: NodeId, to: NodeId, output: (u64, u32)) {
         let has_seen = at(at(&mut self.received, id), to).sent_in;
-        at(&mut self.leaving, id).push_back((output, has_seen));
+        at(&mut self.unsent, id).push_back((output, has_seen));
     }
 
-    /// The output is mostly the oldest, but an early send overtakes those that wait.
+    /// Stamps a message as it leaves its node. `output` is its step and the index of its effect. Messages mostly leave in order, after
+    /// the node's fsync, but one from `send_early` overtakes those that wait.
     fn sent(&mut self, id: NodeId, packet: PacketId, output: (u64, u32)) {
-        let leaving = at(&mut self.leaving, id);
-        let oldest = leaving.pop_front_if(|(other, _)| *other == output);
-        let found = oldest
-            .or_else(|| leaving.remove(leaving.binary_search_by_key(&output, |(other, _)| *other).ok()?));
+        let unsent = at(&mut self.unsent, id);
+        let oldest = unsent.pop_front_if(|(other, _)| *other == output);
+        let found =
+            oldest.or_else(|| unsent.remove(unsent.binary_search_by_key(&output, |(other, _)| *other).ok()?));
         if let Some((_, has_seen)) = found {
-            self.on_their_way.insert(packet, Stamp { sent_in: output.0, has_seen });
+            self.in_flight.insert(packet, Stamp { sent_in: output.0, has_seen });
         }
     }
 
+    /// Fails unless a quorum has shown node `id` that it saw a step of `id` after step `asked_in`, in which the read began.
     fn confirms(&mut self, by: &Quorum, id: NodeId, caller: Caller, asked_in: u64) -> Result<(), Violation> {
         let Caller { client, number, .. } = caller;
         self.has_checked = true;
@@ -192,25 +194,25 @@ fn at<T: Clone + Default>(kept: &mut Vec<T>, id: NodeId) -> &mut T {
 
 impl<N: Node> Observer<N> for ReadWatch<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        // A liar confirms nothing, and its steps are hidden.
+        // A Byzantine node confirms nothing, and its steps are hidden.
         if nodes.has_liars() {
-            self.seen.has_liars = true;
+            self.tracker.has_liars = true;
             return Ok(());
         }
         if let StepKind::Called { caller, request, .. } = &step.what {
-            self.seen.called(step.number, *caller, &|| (self.reads.is_read)(request));
+            self.tracker.called(step.number, *caller, &|| (self.reads.is_read)(request));
         }
-        if self.seen.open.is_empty() {
+        if self.tracker.open.is_empty() {
             return Ok(());
         }
         match (&step.what, step.place) {
             (StepKind::Handled { packet, input, effects, .. }, Place::Node(id)) => {
                 if let (Some(packet), Input::Message(from, _)) = (packet, &**input) {
-                    self.seen.received(id, *from, *packet);
+                    self.tracker.received(id, *from, *packet);
                 }
                 for (effect, number) in effects.iter().zip(0..) {
                     if let Effect::Send(to, _) = effect {
-                        self.seen.sends(id, *to, (step.number, number));
+                        self.tracker.sends(id, *to, (step.number, number));
                     }
                 }
                 for effect in effects.iter() {
@@ -220,31 +222,31 @@ impl<N: Node> Observer<N> for ReadWatch<N> {
                 }
             }
             (StepKind::Sent { packet, to: Place::Node(_), cause, effect }, Place::Node(id)) => {
-                self.seen.sent(id, *packet, (*cause, *effect));
+                self.tracker.sent(id, *packet, (*cause, *effect));
             }
-            (StepKind::Crashed { .. }, Place::Node(id)) => at(&mut self.seen.leaving, id).clear(),
+            (StepKind::Crashed { .. }, Place::Node(id)) => at(&mut self.tracker.unsent, id).clear(),
             (StepKind::Duplicated { packet, twin }, _) => {
-                if let Some(stamp) = self.seen.on_their_way.get(*packet) {
-                    self.seen.on_their_way.insert(*twin, stamp);
+                if let Some(stamp) = self.tracker.in_flight.get(*packet) {
+                    self.tracker.in_flight.insert(*twin, stamp);
                 }
             }
             (StepKind::Dropped { packet, .. }, _) => {
-                self.seen.on_their_way.take(*packet);
+                self.tracker.in_flight.take(*packet);
             }
             // A client that is redirected to another node repeats the same read there, so the read stays open.
             (StepKind::Returned { caller, answer, .. }, _) if matches!(**answer, Answer::Done(_)) => {
-                self.seen.closed(caller.client);
+                self.tracker.closed(caller.client);
             }
-            (StepKind::GaveUp { caller }, _) => self.seen.closed(caller.client),
+            (StepKind::GaveUp { caller }, _) => self.tracker.closed(caller.client),
             _ => {}
         }
         Ok(())
     }
 
     fn not_checked(&self, property: &str) -> Option<String> {
-        let reason = match self.seen {
-            Seen { has_liars: true, .. } => "some nodes lie",
-            Seen { has_checked: false, .. } => "no read that needs a confirmation was answered",
+        let reason = match self.tracker {
+            Tracker { has_liars: true, .. } => "some nodes lie",
+            Tracker { has_checked: false, .. } => "no read that needs a confirmation was answered",
             _ => return None,
         };
         (property == CONFIRMED_READS).then(|| reason.to_owned())

@@ -1,4 +1,8 @@
 //! Trace validation: maps the steps of a recorded run to the actions of a TLA+ spec.
+//!
+//! A trace spec is a TLA+ module that accepts, or follows, a list of actions if the spec allows them in that order. A run's actions are
+//! `(step number, action)` pairs. A node's view is the part of its state that traces record, and its records are its writes to disk. An
+//! early send is a message that leaves before those writes are synced. A liar is a Byzantine node.
 use std::{collections::BTreeSet, time::Duration};
 
 use serde_json::{Value as Json, json};

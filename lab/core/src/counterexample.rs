@@ -1,4 +1,8 @@
 //! A violation, and the shortest path to it that was found.
+//!
+//! The path, or `Course`, is either a list of untimed actions or a timed simulation. A timed one lists its deviations: the faults, calls
+//! and unusual delays that the violation needs. A timed run ends with a liveness phase, which heals only as many nodes as the algorithm
+//! needs and cuts off the others. Liars are Byzantine nodes, and a `Subject` is a type-erased algorithm.
 use synod_model_check::ASSERTION;
 use synod_protocol::{NodeId, Violation, ViolationKind, majority};
 use synod_simulator::{Config, keyed::Deviation};
@@ -212,6 +216,7 @@ impl Counterexample {
     pub(crate) fn drawn(&self, subject: &Subject, max: usize) -> (Vec<String>, usize, Option<NodeId>) {
         match (subject.replay)(self, replay::Until::default()) {
             Ok(replay::Replayed { rows, .. }) => {
+                // A timed run is full of heartbeats, which `telling` leaves out.
                 let lines = if self.needs_timing() { rows.telling(max) } else { rows.end(max) };
                 (lines, rows.len(), rows.last_node())
             }

@@ -1,4 +1,7 @@
 //! The plain data that the functions of a [`Subject`](crate::Subject) take and return. `counterexample` and `stage` re-export it.
+//!
+//! An action is one move of an untimed run, such as a delivery, a timeout or a crash. A timed run has deviations instead: its calls,
+//! faults and unusual delays. Liars are Byzantine nodes.
 use std::collections::BTreeSet;
 
 use serde::Serialize;

@@ -54,7 +54,7 @@ pub struct Rows {
     /// Whether any client has received a response.
     is_answered: bool,
     rows: Vec<Row>,
-    /// The verdicts on the replay that was drawn. They are kept here because `Replayed` cannot gain a field.
+    /// The verdicts on the replay that was drawn. They are kept here because a new field in the public `Replayed` would break its users.
     pub(crate) verdicts: Verdicts,
 }
 
@@ -354,6 +354,7 @@ impl Rows {
         lines
     }
 
+    /// Returns the width of a lane. If the cluster is small enough, 44 columns remain for the text.
     fn lane(&self) -> usize {
         ((WIDTH - MARGIN - 44) / self.is_up.len().max(1)).clamp(4, 12)
     }
@@ -368,11 +369,11 @@ impl Rows {
         let row = &self.rows[index];
         let number = index + 1;
         let lane = self.lane();
-        let drawn = row.drawn(lane);
+        let lanes = row.draw_lanes(lane);
         let room = WIDTH.saturating_sub(MARGIN + lane * self.is_up.len() + 1);
         let text = clipped(&row.text, room);
         let style = if row.is_bad { BAD } else { Style::new() };
-        format!("{DIM}{number:>3}{DIM:#} {drawn} {style}{text}{style:#}")
+        format!("{DIM}{number:>3}{DIM:#} {lanes} {style}{text}{style:#}")
     }
 }
 
@@ -389,7 +390,7 @@ fn clipped(text: &str, room: usize) -> String {
 
 impl Row {
     /// Draws this row across all lanes.
-    fn drawn(&self, lane: usize) -> String {
+    fn draw_lanes(&self, lane: usize) -> String {
         let middle = |id: NodeId| (id.0 as usize - 1) * lane + (lane - 1) / 2;
         let mut cells: Vec<char> = vec![' '; lane * self.lanes.len()];
         for (id, is_up) in (1..).map(NodeId).zip(&self.lanes) {

@@ -3,6 +3,10 @@
 //! A fixed configuration finds only the bugs that it exposes. So each seed draws the numbers of nodes and clients, the classes, severity
 //! and rate of faults, and the algorithm's settings (swarm testing, Groce et al. 2012). Faults may come faster than elections, because
 //! leadership bugs need several leaders within a few calls, and leaders that fail right after a write.
+//!
+//! `Draws::new(seed, site, key, …)` is a random stream of its own for each key, so one choice does not shift the others. A run has a
+//! `safety` phase with faults, and then a liveness phase without new ones. The nemesis injects the faults (`Strikes`), and aims the share
+//! `at_favourite` of them at the leader. Clients `think` between calls. A knob is a setting, and a scenario is a fault-injection script.
 use std::{hash::Hasher, ops::Range, path::PathBuf, time::Duration};
 
 use serde_json::Value as Json;
@@ -135,7 +139,8 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
     let base = Config::new(seed);
     // Half of the seeds omit the rarer classes, because a cluster under many simultaneous faults makes little progress.
     let is_plain = Draws::new(seed, Site::Swarm, PLAIN, 0).chance(0.5);
-    // A liar that composes needs a cluster that makes much progress, so some of these seeds have no faults but crashes.
+    // A Byzantine node that builds messages from earlier ones (`composes`) needs a cluster that makes much progress, so some of these
+    // seeds have no faults but crashes.
     let is_quiet = subject.liars.composes
         && faults == subject.faults
         && Draws::new(seed, Site::Swarm, QUIET, 0).chance(0.2);
@@ -224,10 +229,10 @@ fn make_room(subject: &Subject, config: &mut Config, scenario: &Scenario) {
     }
     loop {
         let tolerance = (subject.tolerance)(&config.workload(), config.nodes);
-        let followed = Config { tolerance, ..config.clone() }.with_scenario(scenario.clone());
-        let same_nodes = followed.nodes == config.nodes;
-        let same_time = followed.safety == config.safety;
-        match followed.check() {
+        let scripted = Config { tolerance, ..config.clone() }.with_scenario(scenario.clone());
+        let same_nodes = scripted.nodes == config.nodes;
+        let same_time = scripted.safety == config.safety;
+        match scripted.check() {
             Err(ConfigError::NoNode { node, .. }) if same_nodes && node <= MAX_NODES => config.nodes = node,
             // The scenario targets the node that never fails. In a larger cluster, that is another node.
             Err(ConfigError::NeverFails { .. }) if same_nodes && config.nodes < MAX_NODES => {
@@ -245,17 +250,18 @@ fn make_room(subject: &Subject, config: &mut Config, scenario: &Scenario) {
 
 /// Adds small values for the algorithm's size thresholds. One seed in three gets some, because most runs should be like real ones.
 pub(crate) fn with_thresholds(
-    mut words: WorkloadParams,
+    mut params: WorkloadParams,
     thresholds: &[(&str, usize)],
     draws: &mut Draws,
 ) -> WorkloadParams {
     let has_some = draws.below(3) == 0;
     for (name, small) in thresholds.iter().filter(|_| has_some && draws.chance(0.6)) {
-        words.insert(format!("threshold.{name}"), small.to_string());
+        params.insert(format!("threshold.{name}"), small.to_string());
     }
-    words
+    params
 }
 
+/// Picks an element uniformly. Callers repeat a value to make it more likely.
 fn one_of<T: Copy>(draws: &mut Draws, among: &[T]) -> T {
     among[draws.below(among.len() as u64) as usize]
 }

@@ -86,7 +86,8 @@ impl<N: Node> Observer<N> for Endless {
             StepKind::Returned { packet, .. } => {
                 self.arrived(*packet, step.number);
                 self.unanswered = self.unanswered.saturating_sub(1);
-                // A busy node may ask its disk again each time that it hears from it. That is no loop if clients are answered meanwhile.
+                // A busy node may keep messaging itself to learn when its writes are synced. An answer to a client shows progress, so it
+                // ends the chain.
                 self.last = None;
             }
             StepKind::Dropped { packet, .. } => self.arrived(*packet, step.number),

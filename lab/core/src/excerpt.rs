@@ -2,9 +2,9 @@
 use std::collections::VecDeque;
 
 /// The number of stretches is limited, and so are the bytes of all stretches together and of each one.
-const STRETCHES: usize = 128;
-const ALL: i64 = 1_920_000;
-const LONGEST: i64 = 60_000;
+const MAX_STRETCHES: usize = 128;
+const TOTAL_BYTES: i64 = 1_920_000;
+const MAX_STRETCH_BYTES: i64 = 60_000;
 
 /// How many steps before its moment a stretch begins, because what led to an election matters as much as the election.
 const BEFORE: u64 = 20;
@@ -29,17 +29,18 @@ impl Excerpt {
     /// `steps` is the length of the run, and `moments` are the steps in which something happened, in ascending order. If there are more
     /// moments than stretches, the stretches are spread evenly over them.
     pub(crate) fn new(steps: u64, moments: &[u64]) -> Excerpt {
-        let stretches = STRETCHES.min(moments.len() + 1);
+        let stretches = MAX_STRETCHES.min(moments.len() + 1);
         // The first stretch is the beginning of the run.
         let picked = (1..stretches).map(|nth| moments[(nth - 1) * moments.len() / (stretches - 1)]);
         Excerpt {
             moments: std::iter::once(0).chain(picked).collect(),
-            stretch: LONGEST.min(ALL / stretches as i64),
+            stretch: MAX_STRETCH_BYTES.min(TOTAL_BYTES / stretches as i64),
             credit: 0,
             end: steps.saturating_sub(AT_THE_END),
         }
     }
 
+    /// Returns whether to write this step. Call it with ascending step numbers.
     pub(crate) fn keeps(&mut self, step: u64) -> bool {
         while self.moments.pop_front_if(|moment| moment.saturating_sub(BEFORE) <= step).is_some() {
             self.credit += self.stretch;

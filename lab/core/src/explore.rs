@@ -1,4 +1,8 @@
 //! Model-checks a small cluster within a fault budget, and turns a violation into a counterexample.
+//!
+//! A scope is a named configuration to check: the cluster, each client's script of requests, a budget of faults, and an opening, which is
+//! a fixed sequence of steps before the search starts. A `Watch` holds invariants (`always`) and coverage goals (`sometimes`, here also
+//! called events). The promise is the consistency guarantee to clients, and liars are Byzantine nodes.
 #[cfg(feature = "stateright")]
 use std::net::SocketAddr;
 use std::sync::atomic::Ordering;
@@ -208,11 +212,15 @@ fn listed<N: Node>(scopes: Vec<Scope<N>>) -> Vec<Listed> {
 }
 
 pub(crate) fn cluster<A: Simulated, M: Watch<A::Node>>(scope: Scope<A::Node>) -> Cluster<A::Node, M> {
-    Cluster::new(scope, Some(Promise { name: A::promise().property(), judge: |calls| kept::<A>(calls) }))
+    Cluster::new(
+        scope,
+        Some(Promise { name: A::promise().property(), judge: |calls| promise_violation::<A>(calls) }),
+    )
 }
 
 /// Returns the violation if these calls break what clients were promised.
-fn kept<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Option<Violation> {
+fn promise_violation<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Option<Violation> {
+    // The model has no time, so each position in the order of events becomes one millisecond.
     let seen: Vec<_> = calls.iter().map(|call| call.to_owned_at(|place| Time(place * 1_000_000))).collect();
     match verdict::clients::<A>(&seen) {
         Clients::Unexplained(violation) => Some(violation),
@@ -351,9 +359,9 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     let has_settled = cluster.has_settled();
     let mut skipped = Verdicts::default();
     let Options { engine, threads, limits, .. } = options;
-    let (checked, way): (Checked<A::Node>, _) =
+    let (checked, goal_path): (Checked<A::Node>, _) =
         search(cluster, event, *engine, *threads, limits, &|counts| should_continue(counts), &mut skipped)?;
-    let shown = way.map(|actions| to_actions::shown::<A>(&scope, &actions, event));
+    let shown = goal_path.map(|actions| to_actions::shown::<A>(&scope, &actions, event));
     let found = checked.counterexample.as_ref().map(|found| {
         let (counterexample, can_be_replayed) = to_actions::counterexample_of::<A>(&scope, found);
         Found { counterexample, depth: found.actions.len(), can_be_replayed }

@@ -1,4 +1,8 @@
 //! HTML timelines: the annotations that an algorithm adds to its traces, and the timeline of a counterexample.
+//!
+//! `Film` is the timeline. Its `Interpreter` supplies, for each step, a caption, the node's role, the TLA+ actions, and the node's
+//! contents as rows of cells (`holds`). A view is the part of a node's state that the trace records. A lecture is the small run of `synod
+//! run --lecture`, whose timeline starts at the step that `opens_lecture` marks.
 use std::{fmt, mem};
 
 use serde_json::Value as Json;
@@ -34,7 +38,7 @@ struct Spec<N: Node> {
 }
 
 /// Reads the lines of a trace with the types of the algorithm.
-struct Typed<A: Simulated> {
+struct TypedInterpreter<A: Simulated> {
     roles: Option<Box<dyn Roles<A::Node>>>,
     captions: Option<Box<dyn Captions<A::Node>>>,
     /// This gives the roles of an algorithm that has no [`Roles`], and the captions of one that has no [`Captions`].
@@ -55,7 +59,7 @@ struct Typed<A: Simulated> {
     opens_lecture: bool,
 }
 
-impl<A: Simulated> fmt::Debug for Typed<A> {
+impl<A: Simulated> fmt::Debug for TypedInterpreter<A> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "the steps of {}", A::NAME)
     }
@@ -63,15 +67,18 @@ impl<A: Simulated> fmt::Debug for Typed<A> {
 
 /// Creates the timeline's interpreter for an algorithm without a spec.
 pub(crate) fn interpreter<A: Simulated>(header: &Header) -> Option<Box<dyn Interpreter>> {
-    Some(Box::new(Typed::<A>::new(header, None)))
+    Some(Box::new(TypedInterpreter::<A>::new(header, None)))
 }
 
 /// Creates the timeline's interpreter for an algorithm with a spec.
 pub(crate) fn interpreter_with_spec<A: Conforms>(header: &Header) -> Option<Box<dyn Interpreter>> {
-    Some(Box::new(Typed::<A>::new(header, Some(Spec { module_of: A::module_of, actions: A::actions }))))
+    Some(Box::new(TypedInterpreter::<A>::new(
+        header,
+        Some(Spec { module_of: A::module_of, actions: A::actions }),
+    )))
 }
 
-impl<A: Simulated> Interpreter for Typed<A> {
+impl<A: Simulated> Interpreter for TypedInterpreter<A> {
     fn step(&mut self, line: &[u8]) -> Interpretation {
         self.caption = None;
         self.rows = Vec::new();
@@ -106,7 +113,7 @@ impl<A: Simulated> Interpreter for Typed<A> {
                 });
             }
         }
-        self.caption = joined(captions);
+        self.caption = join_captions(captions);
         let role = match &mut self.roles {
             Some(roles) => roles.role(id, &step),
             None => self.leaders.role(id).filter(|_| !has_role_in_view(&json)),
@@ -156,7 +163,7 @@ fn has_role_in_view(step: &Json) -> bool {
 }
 
 /// Joins the captions of a step's events so that they fit in a line or two.
-fn joined(mut captions: Vec<String>) -> Option<String> {
+fn join_captions(mut captions: Vec<String>) -> Option<String> {
     captions.dedup();
     if captions.len() > MAX_CAPTIONS {
         captions.truncate(MAX_CAPTIONS);
@@ -166,7 +173,7 @@ fn joined(mut captions: Vec<String>) -> Option<String> {
     (!captions.is_empty()).then(|| captions.join(between))
 }
 
-impl<A: Simulated> Typed<A> {
+impl<A: Simulated> TypedInterpreter<A> {
     fn new(header: &Header, spec: Option<Spec<A::Node>>) -> Self {
         let replicas = A::holds().and_then(|holds| {
             let config = from_json(&header.node_config).ok()?;
@@ -174,7 +181,7 @@ impl<A: Simulated> Typed<A> {
             Some(Replicas::new(config, holds, header))
         });
         let config = header.config.clone();
-        Typed {
+        TypedInterpreter {
             roles: A::roles(),
             captions: A::captions(),
             leaders: Leaders::default(),
@@ -206,14 +213,18 @@ impl<A: Simulated> Typed<A> {
         };
         let before = self.views[index].as_ref().filter(|_| input.is_some());
         let mapped = (spec.actions)(&Done { node, input, effects, before });
-        let actions = named(spec.module_of, input.is_none(), &mapped);
+        let actions = qualified_names(spec.module_of, input.is_none(), &mapped);
         self.views[index] = Some(view.clone());
         actions
     }
 }
 
 /// Returns the qualified names of a step's actions.
-fn named(module_of: fn(&str) -> &'static str, is_restart: bool, mapped: &[(usize, Json)]) -> Vec<String> {
+fn qualified_names(
+    module_of: fn(&str) -> &'static str,
+    is_restart: bool,
+    mapped: &[(usize, Json)],
+) -> Vec<String> {
     let restart = is_restart.then_some("Restart");
     let names = restart.into_iter().chain(mapped.iter().filter_map(|(_, action)| action["action"].as_str()));
     let mut actions: Vec<String> = names.map(|name| format!("{}!{name}", module_of(name))).collect();
@@ -247,7 +258,7 @@ impl Counterexample {
             .unwrap_or_default()
     }
 
-    /// The trace was written a moment ago, so it can be read.
+    /// Replays the run into a trace, and builds its timeline. `None` would mean that this fresh trace cannot be read.
     fn filmed(&self, subject: &Subject) -> Option<Film> {
         let mut trace = Vec::new();
         let (scene, _) = (subject.stage)(self, &GoOn::default(), &mut trace);

@@ -1,10 +1,13 @@
 //! Macros for the trait methods that the built-in algorithms only forward.
+//!
+//! For example, `forward! { label: text::label, invariants: Checks::default(), }` inside an `impl Simulated` defines `label` to call
+//! `text::label`, and `invariants` to return the boxed value. Each `@` rule below writes the method of its name.
 
 /// Implements methods of [`Simulated`](crate::Simulated) from a list of `method: expression`.
 ///
 /// The expression is the function to call if the method takes a message, event, request, response or workload. Otherwise it is the value
-/// to return, without `Box` and `Some`. `ask` and `say` keep their released names, because the new ones forward to them: a caller then
-/// gets the same text under either name.
+/// to return, without `Box` and `Some`. `ask` and `say` are the deprecated names of `format_request` and `format_response`,
+/// whose defaults call them, so a caller gets the same text under either name.
 #[doc(hidden)]
 #[macro_export]
 macro_rules! forward {

@@ -16,11 +16,12 @@ pub mod short;
 
 /// The default workload. Half of the calls read, and most calls use a few of the ten keys. No value is written twice, so a history shows
 /// which write a read saw.
-static USUAL: LazyLock<Workload> = LazyLock::new(|| Workload::new(10, Skew::Zipf, 50, Values::Unique));
+static DEFAULT_WORKLOAD: LazyLock<Workload> =
+    LazyLock::new(|| Workload::new(10, Skew::Zipf, 50, Values::Unique));
 
 /// Returns the command for a client's `nth` call in the default workload.
 pub fn command(client: ClientId, nth: u64, draws: &mut Draws) -> Command {
-    USUAL.command(client, nth, || draws.bits())
+    DEFAULT_WORKLOAD.command(client, nth, || draws.bits())
 }
 
 /// Returns the store's guarantee, which is linearizability.
@@ -87,6 +88,7 @@ pub fn drawn(draws: &mut Draws) -> WorkloadParams {
     words.into_iter().map(|(name, value)| (name.to_owned(), value)).collect()
 }
 
+/// The parameter that lets a client keep its id after it abandons a call. The simulator reads it, so the workload ignores it.
 const KEEPS_ID: &str = "client.keeps_id";
 
 /// Draws parameters like [`drawn`]. In one seed of four, clients also abandon calls early and continue under the same id.

@@ -1,4 +1,9 @@
 //! Draws the liars of a run, and keeps their plan in counterexamples. `docs/liars.md` explains what liars do.
+//!
+//! A liar is a Byzantine node, and a plan (`Liars`) says how each misbehaves. A twin is a second copy of a liar with the same identity.
+//! Each `Split` says, for a period, which nodes hear which copy; the nodes in `both` hear both. A `Mutation` is a rule that changes one
+//! in `one_in` of a liar's messages to some receivers, or composes new ones from earlier messages. `Lying` holds the user's settings.
+//! Lists from which a value is drawn repeat the values that should be more likely.
 use std::any::Any;
 
 use serde_json::{Value as Json, json};
@@ -26,7 +31,8 @@ pub struct Traits {
     kinds: &'static [&'static str],
     pub(crate) composes: bool,
     pub(crate) mutator: Mutator,
-    /// Returns functions of higher modules. They travel here because `Subject` is released and cannot gain a field.
+    /// Returns the debugger's entry point. It is unrelated to liars, and is kept here because a new field in the public `Subject` would
+    /// break its users.
     pub(crate) extension: fn() -> &'static dyn Any,
     /// Returns the model checker of an `Entry`, which cannot gain a field either.
     pub(crate) model_checker: fn() -> &'static dyn Any,
@@ -109,8 +115,8 @@ impl Traits {
             draws.shuffle(&mut liars);
         }
         if let Some(first) = asked.first {
-            let place = liars.iter().position(|id| id.0 == first)?;
-            liars.rotate_left(place);
+            let index = liars.iter().position(|id| id.0 == first)?;
+            liars.rotate_left(index);
         }
         if count == 0 {
             return Some(Liars::default());
@@ -137,9 +143,9 @@ impl Traits {
         Some(plan)
     }
 
-    fn mutation(&self, liar: NodeId, nodes: u32, is_a_run: bool, draws: &mut Draws) -> Mutation {
+    fn mutation(&self, liar: NodeId, nodes: u32, is_timed: bool, draws: &mut Draws) -> Mutation {
         use Change::{Decrement, Drop, Earlier, Flip, Increment, Repeat, Silence};
-        let earlier = Earlier { remembers: if is_a_run { 12 } else { 0 } };
+        let earlier = Earlier { remembers: if is_timed { 12 } else { 0 } };
         let changes =
             [Silence, Increment, Increment, Decrement, Decrement, Flip, Drop, Repeat, earlier, earlier];
         let mut to: Vec<NodeId> = (1..=nodes).map(NodeId).filter(|id| *id != liar).collect();
@@ -147,7 +153,7 @@ impl Traits {
         to.truncate(1 + draws.below(to.len() as u64) as usize);
         to.sort_unstable();
         let kind = draws.pick(self.kinds).filter(|_| draws.chance(0.7)).map(ToString::to_string);
-        let one_in = if is_a_run { [1, 1, 2, 6][draws.below(4) as usize] } else { 1 };
+        let one_in = if is_timed { [1, 1, 2, 6][draws.below(4) as usize] } else { 1 };
         let change = changes[draws.below(changes.len() as u64) as usize];
         // JavaScript reads the plan in timelines, and its numbers have 53 bits.
         Mutation { liar, kind, to, one_in, change, seed: draws.bits() >> 32 }

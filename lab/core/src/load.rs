@@ -1,4 +1,6 @@
 //! The clients' workload, and its parameters: `load.NAME = VALUE`.
+//!
+//! A sweep draws random parameters for each seed (`drawn_load`). `Draws` is a seeded random stream.
 use std::{collections::BTreeMap, fmt, sync::Arc, time::Duration};
 
 use synod_protocol::{ClientCall, ClientId, Node};
@@ -11,8 +13,8 @@ pub type WorkloadParams = BTreeMap<String, String>;
 pub use WorkloadParams as Words;
 
 /// Takes the size of the cluster out of a drawn load, if the algorithm chose one.
-pub(crate) fn take_size(words: &mut WorkloadParams) -> Option<u32> {
-    words.remove("cluster.nodes")?.parse().ok()
+pub(crate) fn take_size(params: &mut WorkloadParams) -> Option<u32> {
+    params.remove("cluster.nodes")?.parse().ok()
 }
 
 /// Says whether the algorithm chooses the sizes of its clusters, so that shrinking must not try others.
@@ -20,13 +22,15 @@ pub(crate) fn chooses_size(drawn_load: fn(u32, &mut Draws) -> WorkloadParams, no
     take_size(&mut drawn_load(nodes, &mut Draws::new(0, simulator::Site::Swarm, 0, 0))).is_some()
 }
 
+/// Generates a client's `nth` request.
 pub(crate) type Ask<N> = dyn Fn(ClientId, u64, &mut Draws) -> <N as Node>::Request + Send + Sync + 'static;
 
 /// A workload, which generates the clients' requests.
 pub struct Load<N: Node> {
     ask: Arc<Ask<N>>,
     repeat: Option<Repeat<N>>,
-    /// If this is set, clients follow redirects at the end of an untimed run, and it replaces `Simulated::SERVES_WITHIN` there.
+    /// Overrides the time within which calls must succeed in the final, fault-free phase of an untimed run. If it is set, clients also
+    /// follow redirects in that phase.
     #[doc(hidden)]
     pub serves_within: Option<Duration>,
 }
@@ -37,7 +41,7 @@ impl<N: Node> Load<N> {
         Load { ask: Arc::new(ask), repeat: None, serves_within: None }
     }
 
-    /// Adds calls that repeat earlier answers, as [`Simulated::repeats`](crate::Simulated::repeats) says.
+    /// Lets requests reuse earlier responses, such as a fencing token; see [`Simulated::repeats`](crate::Simulated::repeats).
     #[must_use]
     pub fn repeating(self, repeat: Option<Repeat<N>>) -> Self {
         Load { repeat, ..self }

@@ -77,6 +77,7 @@ pub fn table(
     let mut rows = Vec::new();
     let mut sum = Sum::default();
     let mut error = None;
+    // `hunt` makes the runs on several threads, and hands their results to the closure in order.
     hunt(0..count * values.len() as u64, jobs_of(plan), interrupted, &run, &mut |number, sample| {
         let (value, seed) = run_of(number);
         match sample {
@@ -110,8 +111,10 @@ fn jobs_of(plan: &Plan) -> usize {
 #[derive(Default)]
 struct Sum {
     readings: Readings,
+    /// The latencies of all answered calls, in nanoseconds.
     waits: Vec<u64>,
     violated: Vec<(u64, Violation)>,
+    /// The seeds whose checks reached no verdict.
     undecided: Vec<u64>,
 }
 

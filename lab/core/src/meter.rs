@@ -12,6 +12,7 @@ pub trait Meter<N: Node>: Observer<N> {
 /// Named averages. Each name is a column of `synod measure`, in the order of first use.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Readings {
+    /// The name, the numerator and the denominator of each column.
     columns: Vec<(&'static str, f64, f64)>,
 }
 

@@ -1,4 +1,7 @@
 //! Checks linearizability during a run. The run ends at the first response that no order of the calls explains.
+//!
+//! A `Promise` is the algorithm's consistency guarantee, and its `Interpreter` maps a call to an operation on an object such as a
+//! register.
 use synod_linearizability::{Monitor, Operation};
 use synod_protocol::{Answer, Caller, ClientId, Node, Nodes, Observer, Step, StepKind, Time, Violation};
 use synod_simulator::{ClientCall, Config};
@@ -31,7 +34,7 @@ impl<N: Node> Clients<N> {
         }
         // A promise may leave the data type open. Then only all operations together show the type, and they are checked at the end.
         let Kind::Objects { data_type: Some(data_type), operation } = promise.0 else { return None };
-        // A run goes on after an expected anomaly.
+        // `promise.1` lists the anomalies that the algorithm expects. A run must go on after those, so it gets no monitor.
         promise.1.is_empty().then(|| Clients {
             operation,
             monitor: Monitor::new(data_type).steps(STEPS),
@@ -54,13 +57,13 @@ impl<N: Node> Clients<N> {
             reached: true,
         };
         let Some(Operation { client, key, op, .. }) = self.operation.operation(&call) else { return Ok(()) };
-        self.closed(caller.client);
+        self.take_open(caller.client);
         self.open.push(call);
         self.monitor.call(client, key, op).map_err(refused)
     }
 
     /// Removes and returns this client's pending call.
-    fn closed(&mut self, client: ClientId) -> Option<ClientCall<N>> {
+    fn take_open(&mut self, client: ClientId) -> Option<ClientCall<N>> {
         let index = self.open.iter().position(|call| call.client == client)?;
         Some(self.open.swap_remove(index))
     }
@@ -73,7 +76,7 @@ impl<N: Node> Clients<N> {
     }
 
     fn returned(&mut self, at: Time, caller: Caller, response: &N::Response) -> Result<(), Violation> {
-        let Some(mut call) = self.closed(caller.client) else { return Ok(()) };
+        let Some(mut call) = self.take_open(caller.client) else { return Ok(()) };
         call.returned = Some((at, response.clone()));
         let Some(operation) = self.operation.operation(&call) else { return Ok(()) };
         let Some(end) = operation.returned else {
@@ -106,7 +109,7 @@ impl<N: Node> Observer<N> for Clients<N> {
                 Answer::Elsewhere(_) => Ok(()),
             },
             StepKind::GaveUp { caller } => {
-                if let Some(call) = self.closed(caller.client) {
+                if let Some(call) = self.take_open(caller.client) {
                     self.gave_up(&call);
                 }
                 Ok(())

@@ -2,6 +2,11 @@
 //!
 //! Single faults rarely lead to two leaders, or to a reply that comes a term or a disk too late; these schedules do within thousands
 //! of seeds. Each run ends without faults, and then every call must be answered.
+//!
+//! An untimed run is a list of actions on a `World`, in which any message may be delayed without bound. A large move is a batch of
+//! related actions, such as a long partition. The second schedule holds replies back, and delivers them much later. A `Judge` builds the
+//! world and checks the result. Liars are Byzantine nodes, `spared` nodes never fail, and the favourite is the leader. `PATIENCE` is the
+//! shrinker's budget of actions.
 use std::{cell::RefCell, collections::BTreeSet};
 
 use synod_protocol::{ConfigOf, NodeId, Nodes, Violation};
@@ -23,19 +28,19 @@ use crate::{
 /// Returns the violation of this seed's untimed runs, if any.
 #[inline(never)]
 pub(crate) fn violation<A: Simulated>(config: &Config) -> Option<Violation> {
-    failing::<A>(config).map(|(found, _)| found.violation)
+    first_failure::<A>(config).map(|(found, _)| found.violation)
 }
 
 /// Makes the untimed runs of this seed, and shrinks the violation that one ends in.
 pub(crate) fn found<A: Simulated>(config: &Config) -> Option<Found> {
-    let (found, node) = failing::<A>(config)?;
+    let (found, node) = first_failure::<A>(config)?;
     shrink::<A>(found, Some(config.seed), node, &config.liars.plan, PATIENCE)
 }
 
 /// A run that ends in a violation, and the settings of its nodes.
 type Failing<A> = (untimed::Counterexample<<A as synod_protocol::Algorithm>::Node>, ConfigOf<A>);
 
-fn failing<A: Simulated>(config: &Config) -> Option<Failing<A>> {
+fn first_failure<A: Simulated>(config: &Config) -> Option<Failing<A>> {
     // These runs have unbounded delays and cut nodes off, which an algorithm for a synchronous network need not survive.
     if A::TRUSTS_TIMERS || !A::FAULTS.contains(&Fault::Partition) {
         return None;
@@ -47,7 +52,7 @@ fn in_large_moves<A: Simulated>(config: &Config) -> Option<Failing<A>> {
     let liars = config.liars.plan.untimed();
     let judge = Judge::<A> { nodes: config.nodes, config: drawn::<A>(config), goes_on: false, liars };
     let moves = moves::<A>(&config.tolerance.spared, &A::request);
-    judged(&judge, config.seed, &|world| in_repeating_moves(world, config.seed, &moves, A::repeats()))
+    run_and_check(&judge, config.seed, &|world| in_repeating_moves(world, config.seed, &moves, A::repeats()))
 }
 
 /// The key of the draws for the cluster of a run with late replies. `draw.rs` has the other keys.
@@ -62,10 +67,10 @@ fn with_late<A: Simulated>(run: &Config) -> Option<Failing<A>> {
     let loses_disks = A::FAULTS.contains(&Fault::Wipe) && draws.chance(0.5) && liars.is_empty();
     let nodes = if draws.chance(if loses_disks { 0.8 } else { 0.3 }) { 5 } else { 3 }.max(A::LEAST_NODES);
     let nodes = if liars.is_empty() { nodes } else { run.nodes };
-    let mut words = Config { load: A::drawn_load(nodes, draws), ..Config::new(seed) }.workload();
-    let nodes = take_size(&mut words).unwrap_or(nodes);
-    let tolerance = A::tolerance_under(&words, nodes);
-    let load = A::load(&words).unwrap_or_else(|_| Load::new(A::request));
+    let mut params = Config { load: A::drawn_load(nodes, draws), ..Config::new(seed) }.workload();
+    let nodes = take_size(&mut params).unwrap_or(nodes);
+    let tolerance = A::tolerance_under(&params, nodes);
+    let load = A::load(&params).unwrap_or_else(|_| Load::new(A::request));
     let config = A::drawn_config(nodes, draws);
     let config = A::on_clocks(if loses_disks { A::losing_disks(config) } else { config }, Some(0));
     let judge = Judge::<A> { nodes, config, goes_on: false, liars };
@@ -73,7 +78,9 @@ fn with_late<A: Simulated>(run: &Config) -> Option<Failing<A>> {
         |all: Nodes<'_, A::Node>, id| can_spare_disk(&tolerance, nodes, id) && judge.may_wipe(all, nodes, id);
     let lost_disks = loses_disks.then_some(LostDisks { may_wipe: &may_wipe, has_joined: A::has_rejoined });
     let moves = moves::<A>(&tolerance.spared, load.asks());
-    judged(&judge, !seed, &|world| with_late_replies(world, seed, &moves, A::repeats(), lost_disks.as_ref()))
+    run_and_check(&judge, !seed, &|world| {
+        with_late_replies(world, seed, &moves, A::repeats(), lost_disks.as_ref())
+    })
 }
 
 fn moves<'a, A: Simulated>(
@@ -86,7 +93,11 @@ fn moves<'a, A: Simulated>(
 type Schedule<'a, N> = dyn Fn(&mut World<N, DynObserver<'_, N>>) -> Vec<Action<N>> + 'a;
 
 /// Makes a run, lets the cluster go on without faults, and checks both parts.
-fn judged<A: Simulated>(judge: &Judge<A>, seed: u64, schedule: &Schedule<'_, A::Node>) -> Option<Failing<A>> {
+fn run_and_check<A: Simulated>(
+    judge: &Judge<A>,
+    seed: u64,
+    schedule: &Schedule<'_, A::Node>,
+) -> Option<Failing<A>> {
     let watch = RefCell::new(judge.watch());
     let observer: DynObserver<'_, A::Node> = &watch;
     let mut world = judge.world(judge.nodes, observer, Chance::seeded(seed));
@@ -94,6 +105,7 @@ fn judged<A: Simulated>(judge: &Judge<A>, seed: u64, schedule: &Schedule<'_, A::
     world.tick_and_flush = A::TICK_AND_FLUSH.filter(|_| seed % 4 != 2);
     let mut actions = schedule(&mut world);
     let violation = judge.end(&mut world).or_else(|| {
+        // With more Byzantine nodes than the algorithm tolerates, it owes no progress.
         if judge.liars.identities().len() as u32 > A::byzantine(judge.nodes).tolerated {
             return None;
         }

@@ -1,4 +1,7 @@
 //! The settings of nodes on the command line: `--set node.window=8` sets `window` in the configuration of each node.
+//!
+//! An `Override` is a setting's name and value; a knob is a setting. `node` is the nodes' configuration as JSON, and `Subject` has the
+//! type-erased functions that parse and validate it. The load is the clients' workload, and a scenario is a fault-injection script.
 use std::{ops::Range, time::Duration};
 
 use bytesize::ByteSize;
@@ -56,7 +59,7 @@ pub fn turned_from(subject: &Subject, mut node: Json, nodes: u32, set: &[Overrid
     for (name, value) in set {
         let Some(path) = name.strip_prefix(PREFIX) else { continue };
         let what = format!("{name}={value}");
-        turn(subject, &mut node, path, value.trim()).map_err(|why| format!("--set {what}: {why}"))?;
+        set_field(subject, &mut node, path, value.trim()).map_err(|why| format!("--set {what}: {why}"))?;
         turned.push(what);
     }
     (subject.validate)(&node, nodes).map_err(|why| match turned.is_empty() {
@@ -66,36 +69,36 @@ pub fn turned_from(subject: &Subject, mut node: Json, nodes: u32, set: &[Overrid
     Ok(node)
 }
 
-fn turn(subject: &Subject, node: &mut Json, path: &str, value: &str) -> Result<(), String> {
-    let place = field(node, path)?;
+fn set_field(subject: &Subject, node: &mut Json, path: &str, value: &str) -> Result<(), String> {
+    let slot = field(node, path)?;
     let value = serde_json::from_str(value).unwrap_or_else(|_| Json::String(value.to_owned()));
-    let before = std::mem::replace(place, value.clone());
+    let before = std::mem::replace(slot, value.clone());
     // One setting may need another, so only its type is checked here.
     let Err(why) = (subject.read_node)(node) else { return Ok(()) };
-    // Only the node's own type knows where a text stands for a time: a setting that is null now may have times in it.
+    // The literal value has the wrong type, so retry it as a size or a duration. The old value cannot decide that: it may be null.
     *field(node, path)? = if path.contains("bytes") { with_size(value) } else { with_times(value) };
-    let due = match time(&before) {
-        Some(Time::At(_)) => format!("write a time, such as {}", written(&before)),
-        Some(Time::Between(_)) => format!("write a range of times, such as {}", written(&before)),
+    let hint = match time(&before) {
+        Some(Time::At(_)) => format!("write a time, such as {}", format_value(&before)),
+        Some(Time::Between(_)) => format!("write a range of times, such as {}", format_value(&before)),
         None if before.is_boolean() => "write true or false".to_owned(),
         None if path.contains("bytes") => "write a size, such as 4096 or 1MiB".to_owned(),
         None if before.is_number() => format!("write a number, such as {before}; {why}"),
         None => why,
     };
-    (subject.read_node)(node).map_err(|_| format!("invalid value: {due}"))
+    (subject.read_node)(node).map_err(|_| format!("invalid value: {hint}"))
 }
 
 /// Returns the field of the configuration that has this name, such as `quorums.phase_2`.
 fn field<'a>(node: &'a mut Json, path: &str) -> Result<&'a mut Json, String> {
-    let mut place = node;
+    let mut slot = node;
     for name in path.split('.') {
         let known: Vec<String> =
-            place.as_object().map(|fields| fields.keys().cloned().collect()).unwrap_or_default();
-        place = place
+            slot.as_object().map(|fields| fields.keys().cloned().collect()).unwrap_or_default();
+        slot = slot
             .get_mut(name)
             .ok_or_else(|| format!("a node has no setting {name:?} there; there are {}", known.join(", ")))?;
     }
-    Ok(place)
+    Ok(slot)
 }
 
 /// Converts a size such as `1MiB` to a number.
@@ -136,20 +139,20 @@ fn time(value: &Json) -> Option<Time> {
 }
 
 /// Converts the durations in a value to strings: `"50ms"`, `"150ms..300ms"`.
-fn in_words(value: &Json) -> Json {
+fn with_duration_strings(value: &Json) -> Json {
     match (time(value), value) {
         (Some(Time::At(time)), _) => span(time).into(),
         (Some(Time::Between(Range { start, end })), _) => format!("{}..{}", span(start), span(end)).into(),
-        (None, Json::Object(fields)) => {
-            Json::Object(fields.iter().map(|(name, value)| (name.clone(), in_words(value))).collect())
-        }
+        (None, Json::Object(fields)) => Json::Object(
+            fields.iter().map(|(name, value)| (name.clone(), with_duration_strings(value))).collect(),
+        ),
         (None, other) => other.clone(),
     }
 }
 
 /// Returns a value as `--set` takes it: a text without quotation marks, and everything else as JSON.
-fn written(value: &Json) -> String {
-    match in_words(value) {
+fn format_value(value: &Json) -> String {
+    match with_duration_strings(value) {
         Json::String(text) => text,
         other => other.to_string(),
     }
@@ -158,5 +161,5 @@ fn written(value: &Json) -> String {
 /// Lists the settings of a node, one per line, as `--set` takes them: `node.window = 8`.
 pub fn listed(node: &Json) -> String {
     let fields = node.as_object().into_iter().flatten();
-    fields.map(|(name, value)| format!("{PREFIX}{name} = {}\n", written(value))).collect()
+    fields.map(|(name, value)| format!("{PREFIX}{name} = {}\n", format_value(value))).collect()
 }

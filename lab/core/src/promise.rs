@@ -35,6 +35,7 @@ pub(crate) const CHECKER_STEPS: u64 = 20_000_000;
 /// ```
 pub struct Promise<N: Node>(pub(crate) Kind<N>, pub(crate) &'static [&'static str]);
 
+/// The checker of a promise. The second field of `Promise` lists the anomalies that are counted instead of failing the run.
 pub(crate) enum Kind<N: Node> {
     Nothing,
     Objects { data_type: Option<DataType>, operation: Interpreter<N> },
@@ -205,11 +206,12 @@ impl<N: Node> Promise<N> {
     /// Returns the history without regard to expected anomalies.
     pub(crate) fn plain_history(&self, calls: &[ClientCall<N>]) -> Result<History, String> {
         let happened = happened(calls);
-        let went_on =
-            went_on(&mut calls.iter().map(|call| (call.client, call.number, call.returned.is_some())));
+        let abandoned_calls = abandoned_calls(
+            &mut calls.iter().map(|call| (call.client, call.number, call.returned.is_some())),
+        );
         let client = |call: &ClientCall<N>, default| {
             let own = own_client(call.client, call.number);
-            if went_on.contains(&own) { own } else { default }
+            if abandoned_calls.contains(&own) { own } else { default }
         };
         Ok(match &self.0 {
             Kind::Nothing => History::Nothing(happened.count()),
@@ -222,7 +224,7 @@ impl<N: Node> Promise<N> {
                             .map(|it| Operation { client: client(call, it.client), ..it }),
                     );
                 }
-                History::Objects(of_objects(*data_type, &operations).map_err(out_of_order)?)
+                History::Objects(of_objects(*data_type, &operations).map_err(invalid_history)?)
             }
             Kind::Transactions { model, transaction } => {
                 let mut transactions = Vec::new();
@@ -230,7 +232,7 @@ impl<N: Node> Promise<N> {
                     let it = transaction(call);
                     transactions.push(Transaction { client: client(call, it.client), ..it });
                 }
-                History::Transactions(*model, TransactionHistory::new(transactions).map_err(out_of_order)?)
+                History::Transactions(*model, TransactionHistory::new(transactions).map_err(invalid_history)?)
             }
             Kind::Own { judge, line, .. } => {
                 let happened: Vec<_> = happened.collect();
@@ -240,20 +242,20 @@ impl<N: Node> Promise<N> {
     }
 }
 
-/// Names the client that a call gets in a history if it stays open while its real client goes on.
+/// Returns a unique client id for a call that stays open while its real client calls again. A history allows one open call per client.
 fn own_client(client: ClientId, number: u64) -> u64 {
     number << 32 | u64::from(client.0)
 }
 
 /// Finds the unanswered calls whose clients have called again. The input says of each call whether it was answered.
-fn went_on(calls: &mut dyn Iterator<Item = (ClientId, u64, bool)>) -> BTreeSet<u64> {
+fn abandoned_calls(calls: &mut dyn Iterator<Item = (ClientId, u64, bool)>) -> BTreeSet<u64> {
     let mut open = BTreeMap::new();
-    let mut went_on = BTreeSet::new();
+    let mut abandoned_calls = BTreeSet::new();
     for (client, number, is_answered) in calls {
         let earlier = if is_answered { open.remove(&client) } else { open.insert(client, number) };
-        went_on.extend(earlier.map(|number| own_client(client, number)));
+        abandoned_calls.extend(earlier.map(|number| own_client(client, number)));
     }
-    went_on
+    abandoned_calls
 }
 
 /// Returns the calls that a node may have carried out.
@@ -279,7 +281,7 @@ fn of_objects(data_type: Option<DataType>, operations: &[Operation]) -> Result<l
     }
 }
 
-fn out_of_order(error: impl std::fmt::Display) -> String {
+fn invalid_history(error: impl std::fmt::Display) -> String {
     format!("`promise()` maps the calls to an invalid history: {error}")
 }
 
@@ -323,7 +325,7 @@ impl History {
                 }
                 other => Judged::Undecided(format!("{other:?}")),
             },
-            History::Transactions(model, history) => isolated(*model, history),
+            History::Transactions(model, history) => check_isolation(*model, history),
             History::Own(result, _) => result.clone(),
         }
     }
@@ -342,7 +344,7 @@ impl History {
     }
 }
 
-fn isolated(model: Model, history: &TransactionHistory) -> Judged {
+fn check_isolation(model: Model, history: &TransactionHistory) -> Judged {
     let report = transactions::check(history);
     let transactions = report.transactions;
     match report.verdict(model) {
@@ -354,12 +356,12 @@ fn isolated(model: Model, history: &TransactionHistory) -> Judged {
         }
         transactions::Verdict::Violated(kinds) => {
             let anomaly = report.anomalies.iter().find(|anomaly| kinds.contains(&anomaly.kind));
-            Judged::Broken(format!("not {model}: {}", anomaly.map(explained).unwrap_or_default()))
+            Judged::Broken(format!("not {model}: {}", anomaly.map(explain).unwrap_or_default()))
         }
     }
 }
 
-fn explained(anomaly: &Anomaly) -> String {
+fn explain(anomaly: &Anomaly) -> String {
     format!("{}: {}", anomaly.kind.name(), anomaly.explanation.join("; "))
 }
 

@@ -1,4 +1,7 @@
 //! An algorithm for real nodes: the functions that `synod node` and `synod torture` need of it. Requests and responses are JSON here.
+//!
+//! Real nodes are operating-system processes, as opposed to simulated ones. Spans are OpenTelemetry's, and the algorithm's narrator names
+//! and groups them. `#[inline(never)]` lets a function be compiled once, in the algorithm's optimised crate.
 use std::env;
 
 use serde_json::Value as Json;
@@ -31,7 +34,7 @@ pub struct Real {
     pub typed: fn(&str) -> Result<String, String>,
     /// Says whether a client that gets this response can make no further call.
     pub ends_session: fn(&str) -> bool,
-    /// The name of the promise to clients.
+    /// Returns the name of the consistency guarantee.
     pub promise: fn() -> &'static str,
     /// Converts the calls of real clients into a history for the consistency checker.
     pub history: fn(&[Call]) -> Result<History, String>,
@@ -72,8 +75,8 @@ impl Real {
 #[inline(never)]
 pub(crate) fn unbooted<A: Simulated>(node: &Json, spans: Option<spans::Settings>) -> Box<dyn Unbooted> {
     let rules = Rules::from_environment(&|name| env::var(name).ok());
-    let teller = spans.map(|spans| NodeSpans::new(spans, A::narrator()).with(rules));
-    let tracer = teller.map(|teller| Box::new(Spans(teller)) as _);
+    let span_builder = spans.map(|spans| NodeSpans::new(spans, A::narrator()).with(rules));
+    let tracer = span_builder.map(|span_builder| Box::new(Spans(span_builder)) as _);
     Setup::<A::Node> { config: typed::<A>(node), leads: A::is_favourite, tracer }.deployed(A::deployment())
 }
 

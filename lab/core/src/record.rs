@@ -1,4 +1,7 @@
 //! Records the steps of a run as a trace and as spans.
+//!
+//! The trace is a file with one JSON line for each step. A `Teller` converts steps to OpenTelemetry spans, which the algorithm's
+//! `Narrator` names and groups. An `Excerpt` selects the steps to keep of a run that is too long.
 use std::{
     cell::RefCell,
     io::{self, Write},
@@ -89,7 +92,7 @@ pub fn record<A: Simulated>(
     let write = |out: &mut dyn Write, excerpt: Option<Excerpt>| -> Result<Recorded, RecordError> {
         let recorder = Recorder {
             writer: Writer::new(out, header)?,
-            teller: spans.then(|| Teller::new(header, A::narrator())),
+            span_builder: spans.then(|| Teller::new(header, A::narrator())),
             excerpt,
             left_out: 0,
             faults: Vec::new(),
@@ -97,20 +100,20 @@ pub fn record<A: Simulated>(
             error: None,
         };
         // The first run may have ended because one of these observers found a violation. Then they have to end this run, too.
-        let judges = is_violated.then(|| (watch::<A>(), Clients::of(A::promise(), config)));
-        let observers = RefCell::new((recorder, judges));
+        let checkers = is_violated.then(|| (watch::<A>(), Clients::of(A::promise(), config)));
+        let observers = RefCell::new((recorder, checkers));
         let outcome = simulation::<A>(config, typed::<A>(node), &observers)?.run();
-        let Recorder { writer, teller, error, steps, .. } = observers.into_inner().0;
+        let Recorder { writer, span_builder, error, steps, .. } = observers.into_inner().0;
         if let Some(error) = error {
             return Err(error);
         }
         writer.finish()?;
-        let spans = teller.map(Teller::finish);
+        let spans = span_builder.map(Teller::finish);
         Ok(Recorded { trace_hash: outcome.trace_hash, spans, steps, of: outcome.counts.steps })
     };
     let Some(limit) = limit else { return write(out, None) };
     // The trace is first written to memory. If it exceeds the limit, the run stops there, and is made again for an excerpt.
-    let mut text = Bounded { text: Vec::new(), most: limit.bytes };
+    let mut text = Bounded { text: Vec::new(), max_bytes: limit.bytes };
     match write(&mut text, None) {
         Err(RecordError::Trace(TraceFileError::Write(_))) => {
             write(out, Some(Excerpt::new(limit.steps, limit.moments)))
@@ -122,15 +125,15 @@ pub fn record<A: Simulated>(
     }
 }
 
-/// A buffer in memory that refuses to hold more than `most` bytes.
+/// A buffer in memory that refuses to hold more than `max_bytes` bytes.
 struct Bounded {
     text: Vec<u8>,
-    most: usize,
+    max_bytes: usize,
 }
 
 impl Write for Bounded {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.text.len() + bytes.len() > self.most {
+        if self.text.len() + bytes.len() > self.max_bytes {
             return Err(io::ErrorKind::StorageFull.into());
         }
         self.text.write(bytes)
@@ -143,7 +146,7 @@ impl Write for Bounded {
 
 struct Recorder<'a, N: Node> {
     writer: Writer<&'a mut dyn Write>,
-    teller: Option<Teller<N, Box<dyn Narrator<N>>>>,
+    span_builder: Option<Teller<N, Box<dyn Narrator<N>>>>,
     /// `None`: every step is kept.
     excerpt: Option<Excerpt>,
     /// How many steps were left out since the last one that was kept.
@@ -167,8 +170,8 @@ impl<N: Node> Recorder<'_, N> {
                 let left_out = std::mem::take(&mut self.left_out);
                 self.writer.leave_out_with_faults(left_out, nodes, &std::mem::take(&mut self.faults))?;
             }
-            if let Some(teller) = &mut self.teller {
-                teller.leave_out(step);
+            if let Some(span_builder) = &mut self.span_builder {
+                span_builder.leave_out(step);
             }
             return Ok(());
         }
@@ -178,8 +181,8 @@ impl<N: Node> Recorder<'_, N> {
         if let Some(excerpt) = &mut self.excerpt {
             excerpt.wrote(self.writer.written() - before);
         }
-        if let Some(teller) = &mut self.teller {
-            teller.step_with_fault(step, fault_event.as_deref())?;
+        if let Some(span_builder) = &mut self.span_builder {
+            span_builder.step_with_fault(step, fault_event.as_deref())?;
         }
         Ok(())
     }

@@ -1,4 +1,8 @@
 //! Registers an algorithm with the program, as a table of functions that are compiled for its node.
+//!
+//! A scope is a named configuration for the model checker, and a spec is a TLA+ specification. A new field in the public `Entry` would
+//! break its users, so the full `ModelChecker` is stored as `dyn Any` in the private field `subject.liars.model_checker`. It has nothing
+//! to do with Byzantine nodes, and `&()` there means that there is none.
 use std::{cell::RefCell, io::BufRead};
 
 use serde_json::Value as Json;

@@ -1,4 +1,7 @@
 //! Simulates, summarizes and checks one run.
+//!
+//! A run has a `safety` phase with faults, after which the cluster is healed and must make progress. `node` is the nodes' configuration
+//! as JSON, and a `Subject` is a type-erased algorithm.
 use std::{cell::RefCell, time::Duration};
 
 use serde::Serialize;
@@ -97,6 +100,7 @@ pub enum RunError {
 /// Sets the time between a client's calls so that, if nothing goes wrong, the calls take four fifths of the run.
 pub fn spread_calls(config: &mut Config) {
     let per_call = config.safety.mul_f64(0.8 * f64::from(config.clients) / config.operations.max(1) as f64);
+    // The call itself is allowed 20 ms. A client's pause (`think`) ranges up to twice its mean.
     let think = per_call.saturating_sub(Duration::from_millis(20)) * 2;
     // After the heal, some calls have to take effect within a given time, which must not pass while clients think.
     let LivenessGoal { operations, within } = config.liveness;
@@ -109,7 +113,7 @@ pub fn spread_calls(config: &mut Config) {
 /// # Errors
 /// Fails if a setting is invalid, or the algorithm needs more nodes.
 pub fn configure(subject: &Subject, config: &mut Config, set: &[Override]) -> Result<Value, String> {
-    for (name, value) in set.iter().filter(|turned| !node_knobs::is_of_nodes(turned)) {
+    for (name, value) in set.iter().filter(|setting| !node_knobs::is_of_nodes(setting)) {
         config.set_knob(name, value).map_err(|error| format!("--set {name}={value}: {error}"))?;
     }
     check_size(subject, config)?;
@@ -144,6 +148,8 @@ pub fn run<A: Simulated>(
     everything: bool,
     progress: &mut dyn FnMut(Time),
 ) -> Result<Run, RunError> {
+    // In order, the observers collect the notable events, the coverage goals and the counts per second, and check the invariants and
+    // linearizability. A pair of observers is an observer, hence the nesting.
     let observers = RefCell::new((
         (WithFirsts(Storyteller::new(A::summary(), everything), A::describe), Counting::new(A::sometimes())),
         (Counter::new(config, A::count, A::takes_effect), (watch::<A>(), Clients::of(A::promise(), config))),
@@ -160,18 +166,20 @@ pub fn run<A: Simulated>(
     }
     let outcome = simulation.outcome();
     let ((WithFirsts(storyteller, _), mut counting), (counter, (watch, _))) = observers.into_inner();
-    let (mut message, algorithm) = storyteller.finish(outcome.end, counter.counted.finish(outcome.end));
+    let (mut events_summary, algorithm) =
+        storyteller.finish(outcome.end, counter.counted.finish(outcome.end));
     let answered = outcome.calls.iter().filter_map(|call| Some(call.returned.as_ref()?.0.0 - call.called.0));
     let waits = Waits::of(answered.collect());
     let promise = A::promise();
     let history = promise.plain_history(&outcome.calls).map_err(RunError::History)?;
+    // `promise.1` lists the anomalies that the algorithm expects.
     let (result, anomalies) = anomalies::judge(&history, promise.property(), promise.1, CHECKER_STEPS);
     anomalies.tally(&mut counting.tally);
-    message.is_stopped = config.has_stopped(&outcome.counts, outcome.end);
-    message.verdicts =
+    events_summary.is_stopped = config.has_stopped(&outcome.counts, outcome.end);
+    events_summary.verdicts =
         properties.verdicts(&End::of(config, &outcome), Some(&result), &|name| watch.not_checked(name));
     Ok(Run {
-        story: message,
+        story: events_summary,
         summary: algorithm.summary(),
         summary_line: algorithm.in_a_line(),
         violation: outcome.violation,

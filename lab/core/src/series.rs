@@ -214,6 +214,7 @@ impl Counted {
     }
 
     fn on_fault(&mut self, at: Time, event: &FaultEvent) {
+        // The start of another phase ends the main one.
         if let FaultEvent::Phase(_) = event {
             self.end = at.0;
         }

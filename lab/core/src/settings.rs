@@ -1,5 +1,8 @@
 //! The one path from a user's settings to the configuration of a run: merge all of them, validate the result, and then derive
 //! what was not given. So a setting makes the same run as a flag, with `--set` or `--over`, and in a scenario.
+//!
+//! A scenario is a fault-injection script, whose `knobs` are settings. A run has a `safety` phase with faults, and then a liveness phase.
+//! Clients `think` between calls, unless an open loop starts calls at a fixed rate. A lecture is a small run for teaching.
 use serde_json::Value as Json;
 use synod_simulator::{Config, Fault, Override, Scenario};
 
@@ -45,27 +48,28 @@ impl Settings {
         let mut config = self.merge(subject, seed)?;
         check_size(subject, &config)?;
         self.derive_pace(&mut config);
-        let node = configure(subject, &mut config, &node_knobs::given(self.followed(), &self.set))?;
+        let node = configure(subject, &mut config, &node_knobs::given(self.active_scenario(), &self.set))?;
         if self.is_lecture {
             // At the end, a run heals only the nodes that are needed, and cuts off the others. A lecture is about one fault.
             config.tolerance.needed = Some(config.nodes);
         }
+        // Add Byzantine nodes only if the settings ask for them.
         subject.liars.plan(&mut config, false);
         config.check().map_err(|error| error.to_string())?;
         Ok((config, node))
     }
 
-    fn followed(&self) -> Option<&Scenario> {
+    fn active_scenario(&self) -> Option<&Scenario> {
         self.scenario.as_ref().or(self.usual.scenario.as_ref().filter(|_| self.faults.is_none()))
     }
 
     fn is_given(&self, name: &str) -> bool {
-        let of_scenario = self.followed().into_iter().flat_map(|scenario| &scenario.knobs);
+        let of_scenario = self.active_scenario().into_iter().flat_map(|scenario| &scenario.knobs);
         of_scenario.chain(&self.set).any(|(given, _)| given == name)
     }
 
     fn merge(&self, subject: &Subject, seed: u64) -> Result<Config, String> {
-        let faults = match (&self.faults, self.followed()) {
+        let faults = match (&self.faults, self.active_scenario()) {
             (Some(faults), _) => &faults[..],
             (None, Some(_)) => &[],
             (None, None) => subject.faults,
@@ -78,7 +82,7 @@ impl Settings {
         if self.is_lecture {
             config.liveness.operations = 2;
         }
-        if let Some(scenario) = self.followed() {
+        if let Some(scenario) = self.active_scenario() {
             config = config.with_scenario(scenario.clone());
         }
         for (name, value) in self.set.iter().filter(|it| !node_knobs::is_of_nodes(it)) {

@@ -1,4 +1,7 @@
 //! Describes an algorithm to the simulator: its workload, its fault model and its properties.
+//!
+//! A sweep simulates many seeds, each with a random cluster and random faults. `Draws` is a seeded random stream. An untimed run delivers
+//! messages and fires timers in any order. A liar is a Byzantine node, and the timeline is the HTML view of a run.
 use std::time::Duration;
 
 use serde::Serialize;

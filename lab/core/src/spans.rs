@@ -1,4 +1,7 @@
 //! Parts for a [`Narrator`], which groups the steps of a run into traces.
+//!
+//! The traces are OpenTelemetry's. A `Story` identifies one trace, such as that of an election. A `Milestone` marks an event in a story,
+//! and may end it with an outcome. A `Note` is an algorithm's description of an event.
 use std::{collections::BTreeMap, fmt::Display};
 
 use synod_protocol::{Node, NodeId, Note};

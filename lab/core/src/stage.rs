@@ -2,6 +2,9 @@
 //!
 //! A session is a list of actions, which is a [`Counterexample`] without a violation. It can be saved and replayed like anything that a
 //! sweep finds.
+//!
+//! The actions drive a `World`, an untimed cluster that a `Judge` builds and checks. The resulting `Scene` has the violation, if any, and
+//! the actions that the user can choose next. `GoOn` asks for up to `most` further actions, which are chosen automatically.
 use std::{cell::RefCell, io::Write, mem};
 
 use synod_protocol::{Input, Node, Nodes, Observer, Place, Step, Violation};
@@ -38,11 +41,12 @@ pub(crate) fn scene<A: Simulated>(
 ) -> (Scene, Vec<Line>) {
     let node = typed::<A>(&played.node);
     let judge = Judge::<A>::of(played.nodes, node, &played.node, false);
+    // For a timed run, `most` instead asks to convert that many of its first steps to actions.
     if let (Course::Timed(config), 1..) = (&played.course, go_on.most) {
         return untimed::actions::<A>(config, judge.config(played.nodes), go_on.most as u64);
     }
-    let tape = TraceSink(Writer::new(trace, &header(A::NAME, played)).ok());
-    let observers = RefCell::new((tape, watch::<A>()));
+    let sink = TraceSink(Writer::new(trace, &header(A::NAME, played)).ok());
+    let observers = RefCell::new((sink, watch::<A>()));
     if let Course::Timed(config) = &played.course {
         // The debugger cannot steer a timed run, so it is simulated as it was found.
         if let Ok(run) = simulation::<A>(config, judge.config(played.nodes), &observers) {
@@ -85,7 +89,7 @@ impl<N: Node> Observer<N> for TraceSink<'_> {
 
 fn choices<A: Simulated, O: Observer<A::Node>>(world: &World<A::Node, O>) -> Vec<Choice> {
     let mut possible = world.possible();
-    possible.extend(tries(world));
+    possible.extend(retries(world));
     possible.extend(requests::<A, O>(world));
     let lines = actions::written(&possible);
     let choices = possible.iter().zip(lines).map(|(action, Line { json, text })| {
@@ -115,14 +119,14 @@ fn choices<A: Simulated, O: Observer<A::Node>>(world: &World<A::Node, O>) -> Vec
 }
 
 /// Lists the possible retries. After a redirect or a timeout, a client may retry its pending call at any running node.
-fn tries<N: Node, O: Observer<N>>(world: &World<N, O>) -> Vec<Action<N>> {
+fn retries<N: Node, O: Observer<N>>(world: &World<N, O>) -> Vec<Action<N>> {
     let up: Vec<_> = world.nodes().iter().map(|(id, _)| id).collect();
     let open = world.calls().iter().filter(|call| call.returned.is_none());
-    let tries = open.flat_map(|call| {
+    let retries = open.flat_map(|call| {
         let client = call.client;
         up.iter().map(move |via| Action::Retry { client, via: *via, arrives: true })
     });
-    tries.collect()
+    retries.collect()
 }
 
 /// Lists a request of each kind for each running node, from a client without a pending call.
@@ -136,6 +140,7 @@ fn requests<A: Simulated, O: Observer<A::Node>>(world: &World<A::Node, O>) -> Ve
     let mut draws = Draws::new(0, Site::Workload, client.0.into(), nth);
     let mut kinds = Vec::new();
     let mut requests = Vec::new();
+    // The kinds of request cannot be enumerated, so sample the workload.
     for _ in 0..32 {
         let mut request = A::request(client, nth, &mut draws);
         if let Some(repeat) = A::repeats() {

@@ -14,12 +14,12 @@ pub struct Field {
 }
 
 /// The width at which a value is wrapped.
-const ROOM: usize = 72;
+const MAX_WIDTH: usize = 72;
 
 /// Parses a state that was printed with `{:#?}` into fields. Unparsable text becomes one field without a name.
 pub fn fields(state: &str) -> Vec<Field> {
-    let mut reading = Reading(state);
-    let Some(value) = reading.value().filter(|_| reading.0.trim().is_empty()) else {
+    let mut parser = Parser(state);
+    let Some(value) = parser.value().filter(|_| parser.0.trim().is_empty()) else {
         return vec![Field { name: String::new(), value: state.lines().map(str::to_owned).collect() }];
     };
     let mut fields = Vec::new();
@@ -65,9 +65,9 @@ struct Item {
     value: Value,
 }
 
-struct Reading<'a>(&'a str);
+struct Parser<'a>(&'a str);
 
-impl Reading<'_> {
+impl Parser<'_> {
     /// Reads up to the end of a value: a comma, a closing bracket, or the colon after a key. `None`: a bracket is missing.
     fn value(&mut self) -> Option<Value> {
         let mut parts = Vec::new();
@@ -119,7 +119,7 @@ impl Reading<'_> {
         let mut end = text.len();
         let mut is_quoted = false;
         let mut letters = text.char_indices().peekable();
-        while let Some((place, letter)) = letters.next() {
+        while let Some((index, letter)) = letters.next() {
             let next = letters.peek().map(|(_, next)| *next);
             match letter {
                 '\\' if is_quoted => {
@@ -129,7 +129,7 @@ impl Reading<'_> {
                 _ if is_quoted => {}
                 ':' if !next.is_some_and(char::is_whitespace) => {}
                 '{' | '}' | '(' | ')' | '[' | ']' | ',' | ':' => {
-                    end = place;
+                    end = index;
                     break;
                 }
                 _ => {}
@@ -193,13 +193,13 @@ impl Item {
         let is_plain = names.iter().any(|name| is_type_of(name, &key));
         let variant =
             names.first().filter(|name| !is_plain && !name.is_empty()).map(|name| (*name).to_owned());
-        let line = self.said();
+        let line = self.short_value();
         match value.group() {
             Some(group) if group.has_names() => {
                 fields.extend(variant.map(|variant| Field { name: name.clone(), value: vec![variant] }));
                 group.items.iter().for_each(|item| item.field(&name, fields));
             }
-            Some(group) if line.chars().count() > ROOM => {
+            Some(group) if line.chars().count() > MAX_WIDTH => {
                 let items = group.items.iter().flat_map(|item| wrapped(&item.to_string()));
                 fields.push(Field { name, value: variant.into_iter().chain(items).collect() });
             }
@@ -208,7 +208,7 @@ impl Item {
     }
 
     /// Returns the value without the name of its type, if the key says the same: `current_term: Term(2)` is 2.
-    fn said(&self) -> String {
+    fn short_value(&self) -> String {
         let key = self.key.as_ref().map(Value::to_string).unwrap_or_default();
         match (&self.value.0[..], self.value.group()) {
             ([Part::Text(name), _], Some(Group { open: '(', items, .. }))
@@ -233,7 +233,7 @@ fn wrapped(line: &str) -> Vec<String> {
     let mut lines = vec![String::new()];
     for part in line.split_inclusive(", ") {
         let last = lines.last().map_or(0, |last| last.chars().count());
-        if last > 0 && last + part.trim_end().chars().count() > ROOM {
+        if last > 0 && last + part.trim_end().chars().count() > MAX_WIDTH {
             lines.push("  ".to_owned());
         }
         if let Some(last) = lines.last_mut() {
@@ -280,7 +280,7 @@ impl fmt::Display for Group {
 impl fmt::Display for Item {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.key {
-            Some(key) => write!(f, "{key}: {}", self.said()),
+            Some(key) => write!(f, "{key}: {}", self.short_value()),
             None => self.value.fmt(f),
         }
     }

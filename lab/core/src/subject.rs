@@ -3,6 +3,10 @@
 //! Sweeps, shrinking, replays and the program are written over a [`Subject`], and so they are compiled once for all
 //! algorithms. What needs the node's own type is behind the functions here, and each of them makes a whole run or more, so
 //! that a call through a pointer costs nothing.
+//!
+//! `Config` configures the simulator, and each `Json` is the nodes' configuration. A sweep runs many seeds, and "drawn" means chosen at
+//! random from a seed. An untimed run is a list of actions, such as deliveries and timeouts. The deviations of a timed run are its calls,
+//! faults and unusual delays. Liars are Byzantine nodes.
 use std::{cell::RefCell, io::Write, time::Duration};
 
 use serde_json::Value as Json;
@@ -95,6 +99,7 @@ pub struct Subject {
 /// The key of the draws for the nodes' settings.
 const NODES: u64 = 1_001;
 
+/// Returns the seed's random node configuration, adapted to the run's faults.
 pub(crate) fn drawn<A: Simulated>(config: &Config) -> ConfigOf<A> {
     let node = A::drawn_config(config.nodes, &mut Draws::new(config.seed, Site::Swarm, NODES, 0));
     facing::<A>(config, node)
@@ -142,6 +147,7 @@ pub(crate) fn seed<A: Simulated>(
     Ok((ended, counting.tally))
 }
 
+/// Simulates the run, and returns a configuration that lists its deviations explicitly, so that the shrinker can remove some.
 pub(crate) fn deviations<A: Simulated>(config: &Config, node: &Json) -> Option<Config> {
     let watch = RefCell::new(watch::<A>());
     let observer: DynObserver<'_, A::Node> = &watch;

@@ -1,4 +1,7 @@
 //! Summarizes a run as a list of its main events.
+//!
+//! `synod run` prints this list. A `Story` holds its lines, and the `Storyteller` is the observer that collects them. A `Note` is an
+//! algorithm's description of an event, with its importance. A moment is a step around which the trace of a long run keeps an excerpt.
 mod firsts;
 mod leaders;
 mod waits;
@@ -179,9 +182,9 @@ impl<N: Node> Observer<N> for Storyteller<N> {
         if line.as_ref().is_some_and(|line| !line.is_detail) {
             self.lines.firsts.begin_again();
         }
-        let beside = self.algorithm.watch(step, nodes);
-        self.lines.firsts.major += beside.iter().filter(|line| !line.is_detail).count();
-        line.into_iter().chain(beside).for_each(|line| self.lines.tell(step.number, step.at, line));
+        let step_line = self.algorithm.watch(step, nodes);
+        self.lines.firsts.major += step_line.iter().filter(|line| !line.is_detail).count();
+        line.into_iter().chain(step_line).for_each(|line| self.lines.tell(step.number, step.at, line));
         if let Place::Node(node) = step.place {
             for effect in step.what.effects() {
                 if let Effect::Event(event) = effect
@@ -209,6 +212,7 @@ pub struct Story {
     /// The number of lines other than details, including those that were dropped.
     plain: usize,
     series: Series,
+    /// The first minor events after each fault, which fill up the summary of a short run for teaching.
     firsts: firsts::Firsts,
     /// The verdicts on the run. They are kept here because [`Run`](crate::run::Run) cannot gain a field.
     pub(crate) verdicts: Verdicts,

@@ -1,4 +1,8 @@
 //! Runs a small simulation for each of many seeds, and shrinks the first violation to a counterexample.
+//!
+//! Each seed draws a cluster and faults, and makes a timed run. It may add untimed runs (`moves`), which order messages and timers
+//! freely. A `Subject` is a type-erased algorithm. `sometimes` counts the coverage goals, the situations that some seed should reach. A
+//! failure's place is the source line of a panic, if any. Liars are Byzantine nodes.
 use std::{
     collections::BTreeSet,
     ops::ControlFlow,
@@ -104,11 +108,14 @@ pub fn sweep_with_coverage(
     let subscriber = step_log::subscriber();
     let mut refused = None;
     let context = context::current();
+    // `hunt` runs the seeds in parallel, and hands their results to the last closure in seed order.
     hunt(
         options.seeds.of(options.shard),
         jobs.max(1),
         interrupted,
-        &|seed| with_default(&subscriber, || context::with(context.clone(), || one(subject, seed, options))),
+        &|seed| {
+            with_default(&subscriber, || context::with(context.clone(), || run_seed(subject, seed, options)))
+        },
         &mut |seed, run| {
             let mut run = match run {
                 Ok(run) => run,
@@ -140,13 +147,13 @@ pub fn sweep_with_coverage(
 }
 
 /// Runs one seed to its verdict.
-fn one(subject: &Subject, seed: u64, options: &Options) -> Result<Run, ConfigError> {
+fn run_seed(subject: &Subject, seed: u64, options: &Options) -> Result<Run, ConfigError> {
     let config = draw(subject, seed, &options.faults, &options.overrides);
     let node = options.overrides.node(subject, &config)?;
     let (ended, mut sometimes) = logged(Some(seed), "timed", || (subject.seed)(&config, node.as_ref()))?;
     ended.anomalies.tally(&mut sometimes);
     if let Some((_, scenario)) = &options.overrides.scenario {
-        sometimes += &rules_that_struck(scenario.rules.len(), &ended.idle_rules);
+        sometimes += &rules_that_fired(scenario.rules.len(), &ended.idle_rules);
     }
     let counts = match serde_json::to_value(ended.counts) {
         Ok(Value::Object(counts)) => counts,
@@ -161,7 +168,7 @@ fn one(subject: &Subject, seed: u64, options: &Options) -> Result<Run, ConfigErr
     {
         violation = Some(repeated::violation(subject));
     }
-    if violation.is_none() && options.has_moves(subject) {
+    if violation.is_none() && options.has_untimed_runs(subject) {
         violation = logged(Some(seed), "untimed", || (subject.moves)(&config));
     }
     violation.iter().for_each(|violation| sometimes.verdicts_mut().violate(violation));
@@ -169,7 +176,7 @@ fn one(subject: &Subject, seed: u64, options: &Options) -> Result<Run, ConfigErr
 }
 
 /// Counts each scenario rule that fired as a coverage goal, because a rule that fires in no seed tests nothing.
-fn rules_that_struck(rules: usize, idle: &[usize]) -> Sometimes {
+fn rules_that_fired(rules: usize, idle: &[usize]) -> Sometimes {
     let name = |rule| format!("rule_{rule}_of_the_scenario_struck");
     let names: Vec<String> = (1..=rules).map(name).collect();
     let mut tally = Sometimes::of(&names.iter().map(String::as_str).collect::<Vec<_>>());
@@ -204,7 +211,7 @@ pub fn reports(
     folder: &Path,
     violated: &[Violated],
     interrupted: &AtomicBool,
-    tell: &mut dyn FnMut(Shrinking),
+    on_progress: &mut dyn FnMut(Shrinking),
 ) {
     let mut done = BTreeSet::new();
     for violated in violated {
@@ -214,13 +221,13 @@ pub fn reports(
             continue;
         }
         if interrupted.load(Ordering::Relaxed) {
-            tell(Shrinking::Unshrunk { seed });
+            on_progress(Shrinking::Unshrunk { seed });
             done.insert(kind);
             continue;
         }
-        tell(Shrinking::Begins { seed });
+        on_progress(Shrinking::Begins { seed });
         if let Some(report) = Report::of(subject, options, folder, seed) {
-            tell(Shrinking::Done(Box::new(report)));
+            on_progress(Shrinking::Done(Box::new(report)));
             done.insert(kind);
         }
     }
@@ -252,7 +259,7 @@ impl Report {
             repeated::found(subject, &config, &node).or_else(|| search::investigate(subject, &config, &node));
         let is_timed = timed.is_some();
         let found = timed.or_else(|| {
-            options.has_moves(subject).then(|| search::investigate_moves(subject, &config)).flatten()
+            options.has_untimed_runs(subject).then(|| search::investigate_moves(subject, &config)).flatten()
         })?;
         let search::Found { counterexample, before, effort } = &found;
         let name = format!("{}-seed-{seed}", subject.name);
@@ -306,7 +313,7 @@ impl Report {
 impl Options {
     /// Returns whether each seed also makes its untimed runs. It does not if the user chose faults, a scenario or settings, which these
     /// runs would ignore. They do honour liars, and the size of a cluster with liars.
-    fn has_moves(&self, subject: &Subject) -> bool {
+    fn has_untimed_runs(&self, subject: &Subject) -> bool {
         let names = || self.overrides.set.iter().map(|(name, _)| name);
         let has_liars = names().any(|name| name.starts_with(liars::PREFIX));
         let are_followed =

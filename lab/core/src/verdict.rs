@@ -1,4 +1,7 @@
 //! The checks of a run: its invariants, its consistency guarantee, and liveness after the faults end.
+//!
+//! The promise is that guarantee. A history is explained if it satisfies the promise. A node is unsettled while it owes unfinished work.
+//! An untimed run is a list of actions on a `World`, without a clock. Liars are Byzantine nodes, and `spared` nodes never fail.
 use std::time::Duration;
 
 use synod_film::text::truncated;
@@ -66,12 +69,13 @@ impl Ended {
         config: &Config,
         properties: &Properties,
         outcome: &Outcome<A::Node>,
-        ask: Ask<'_>,
+        why_not_checked: Ask<'_>,
     ) -> (Ended, Verdicts) {
         let mut anomalies = Anomalies::default();
-        let history = outcome.violation.is_none().then(|| counting::<A>(&outcome.calls, &mut anomalies));
+        let history = outcome.violation.is_none().then(|| check_history::<A>(&outcome.calls, &mut anomalies));
         let end = End::of(config, outcome);
-        let mut verdicts = properties.verdicts(&end, history.as_ref().map(Clients::judged).as_ref(), ask);
+        let mut verdicts =
+            properties.verdicts(&end, history.as_ref().map(Clients::judged).as_ref(), why_not_checked);
         let (violation, is_undecided) = match history {
             None => (outcome.violation.clone(), false),
             Some(Clients::Unexplained(violation)) => (Some(violation), false),
@@ -151,12 +155,12 @@ impl Clients {
 /// Checks the clients' history against the algorithm's promise.
 #[inline(never)]
 pub(crate) fn clients<A: Simulated>(calls: &[ClientCall<A::Node>]) -> Clients {
-    counting::<A>(calls, &mut Anomalies::default())
+    check_history::<A>(calls, &mut Anomalies::default())
 }
 
 /// Checks as [`clients`] does, and keeps the counts of the expected anomalies.
 #[inline(never)]
-fn counting<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut Anomalies) -> Clients {
+fn check_history<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut Anomalies) -> Clients {
     let promise = A::promise();
     let result = promise.judge(calls, CHECKER_STEPS).map(|(result, found)| {
         *anomalies = found;
@@ -292,10 +296,10 @@ impl<A: Simulated> untimed::Judge<A::Node> for Judge<A> {
 
     /// The rule is that of the timed simulator: one disk at a time, while all other nodes are up and have joined.
     fn may_wipe(&self, nodes: Nodes<'_, A::Node>, size: u32, node: NodeId) -> bool {
-        let whole = nodes.iter().filter(|(id, other)| *id != node && A::has_rejoined(other));
+        let rejoined = nodes.iter().filter(|(id, other)| *id != node && A::has_rejoined(other));
         A::FAULTS.contains(&Fault::Wipe)
             && self.liars.is_empty()
-            && whole.count() + 1 == size as usize
+            && rejoined.count() + 1 == size as usize
             && can_spare_disk(&A::tolerance_under(&WorkloadParams::new(), size), size, node)
             && A::groups(&self.config(size)).iter().all(|group| group.can_spare(node, &[]))
     }

@@ -65,7 +65,7 @@ pub fn walk(
                     Ok(id) if (1..=found.nodes).contains(&id.0) => {
                         let fields = state::fields(&play(step, Some(id))?.state.unwrap_or_default());
                         let before = shown.insert(id, (step, fields.clone()));
-                        tell(id, &fields, before.filter(|(at, _)| *at != step), out)?;
+                        print_state(id, &fields, before.filter(|(at, _)| *at != step), out)?;
                     }
                     Ok(id) => writeln!(out, "there is no {id}: the nodes are n1 to n{}", found.nodes)?,
                     Err(_) => writeln!(out, "{HELP}")?,
@@ -86,7 +86,7 @@ pub fn walk(
 }
 
 /// Prints the state of a node. If the node was last shown at another step, prints only the fields that differ.
-fn tell(
+fn print_state(
     id: NodeId,
     fields: &[Field],
     before: Option<(usize, Vec<Field>)>,

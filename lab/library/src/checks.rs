@@ -1,4 +1,7 @@
 //! The checks that watch all nodes of a run together.
+//!
+//! `Hosted` is the simulated node that wraps a third-party library, and `Kind` says what sort of library it is. Records are writes to its
+//! disk. The heal is the moment at which the simulator ends its faults.
 use std::{collections::BTreeMap, sync::atomic::Ordering::Relaxed, time::Duration};
 
 use synod_lab_core::{
@@ -45,6 +48,7 @@ pub(crate) struct Agreement {
     written: BTreeMap<NodeId, u64>,
 }
 
+/// The first node that reported an index or a term. `state` is a digest of the calls that it had executed.
 #[derive(Clone, Copy)]
 struct Witness {
     node: NodeId,
@@ -120,8 +124,8 @@ impl LiveMembers {
         LiveMembers { tick, healed: BTreeMap::new(), has_checked: false }
     }
 
-    /// Keeps the run going until the check is due. The idle time covers the nodes that boot at the heal, and the flag covers the
-    /// others, because all clients may be calling nodes that are cut off.
+    /// Returns a reason to keep the run going until the membership check is due. A node that boots at the heal waits by its `idle` time,
+    /// which counts from its boot or last call. The others wait by `awaits_check`, because they may have been idle since before the heal.
     pub(crate) fn waits(node: &Hosted) -> Option<String> {
         let is_early = matches!(node.observed.view, View::Membership { .. })
             && (node.observed.idle < FINDS_MEMBERS_WITHIN || node.awaits_check.load(Relaxed));

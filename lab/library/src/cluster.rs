@@ -1,4 +1,7 @@
 //! A library under test: its adapter, its settings, and how it is swept.
+//!
+//! The adapter is the user's code that connects the library to the simulator. A sweep simulates many seeds, each with random settings and
+//! faults. A life is one incarnation of a node, from boot to crash. A chore is a periodic operator's action, such as a compaction.
 use std::{
     any::{Any, TypeId, type_name},
     fmt,
@@ -277,6 +280,7 @@ impl Cluster {
             .with_subject(Box::leak(Box::new(self.subject())))
             .keep_going(self.keeps_going)
             .shrinking_for(self.shrinks_for)
+            // Sixty polls without progress count as a hang.
             .looking_every(self.hangs_after / 60)
             .with_optional(&[(CONFIRMED_READS, "`leads`, `read`"), (ELECTION_SAFETY, "`leads`, `term`")])
             .showing_settings();
@@ -312,7 +316,7 @@ impl Cluster {
         let about = self.name;
         let subject = self.subject();
         assert!(
-            OF_THE_PROGRAM.set(Arc::new(self)).is_ok(),
+            PROGRAM_CLUSTER.set(Arc::new(self)).is_ok(),
             "a program holds one library: give {about} its own"
         );
         Entry { about, subject, ..const { Entry::of::<AnyLibrary>("").unexplored() } }
@@ -323,17 +327,19 @@ impl Cluster {
         AnyLibrary::SERVES_WITHIN * if self.voters.is_some() { 3 } else { 1 }
     }
 
+    /// Returns the lab's function table for this cluster. If the test excludes a fault of `UNTIMED`, the table makes no untimed runs
+    /// (`moves`), and never shrinks a failure to a list of actions.
     fn subject(&self) -> Subject {
-        const USUAL: Subject = Subject::of::<AnyLibrary>();
-        let least_nodes = self.sizes.iter().copied().min().unwrap_or(USUAL.least_nodes);
+        const DEFAULT: Subject = Subject::of::<AnyLibrary>();
+        let least_nodes = self.sizes.iter().copied().min().unwrap_or(DEFAULT.least_nodes);
         let faults = self.faults;
         let serves_within = self.serves_within();
-        let subject = Subject { faults, least_nodes, serves_within, ..USUAL };
+        let subject = Subject { faults, least_nodes, serves_within, ..DEFAULT };
         if UNTIMED.iter().all(|fault| self.faults.contains(fault)) {
             return subject;
         }
         let shrink_run = |config: &_, node: &_| {
-            let violation = (USUAL.run)(config, node).ok().and_then(|ended| ended.violation);
+            let violation = (DEFAULT.run)(config, node).ok().and_then(|ended| ended.violation);
             violation.map_or(Shrunk::Holds, Shrunk::NeedsTimes)
         };
         Subject { moves: |_| None, shrink_moves: |_| None, shrink_run, ..subject }
@@ -341,12 +347,12 @@ impl Cluster {
 }
 
 /// An [`Entry`] is a table of plain functions, which can find their cluster only here.
-static OF_THE_PROGRAM: OnceLock<Arc<Cluster>> = OnceLock::new();
+static PROGRAM_CLUSTER: OnceLock<Arc<Cluster>> = OnceLock::new();
 
 /// Returns the cluster that this thread is testing.
 pub(crate) fn current() -> Arc<Cluster> {
     let of_the_test = context::current().and_then(|context| context.downcast().ok());
-    of_the_test.or_else(|| OF_THE_PROGRAM.get().cloned()).expect("only a `Cluster` starts a hosted node")
+    of_the_test.or_else(|| PROGRAM_CLUSTER.get().cloned()).expect("only a `Cluster` starts a hosted node")
 }
 
 impl fmt::Debug for Cluster {

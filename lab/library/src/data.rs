@@ -1,4 +1,7 @@
 //! The plain data of a hosted node: what traces, replay files and disks hold.
+//!
+//! A hosted node is the simulated node that wraps a third-party library. `current()` returns the test's `Cluster`, which has the labels
+//! of messages and the names of chores (periodic operator's actions).
 use std::{
     collections::BTreeSet,
     fmt,
@@ -58,7 +61,8 @@ pub(crate) enum Message {
         kind: Name,
         bytes: Bytes,
     },
-    /// A node sends itself this behind its records, and so learns that they are durable.
+    /// A node sends this to itself. Messages wait for earlier writes, so its arrival proves that the `nth` sync of the incarnation
+    /// `life` is complete.
     Synced {
         life: u64,
         nth: u64,
@@ -101,7 +105,7 @@ pub(crate) fn digest(value: &impl std::hash::Hash) -> u64 {
 pub(crate) enum Timer {
     Tick,
     Flush,
-    /// The chore at this place among those of the cluster.
+    /// The chore at this index among those of the cluster.
     Chore(usize),
 }
 
@@ -120,6 +124,7 @@ impl fmt::Debug for Timer {
 pub(crate) enum Request {
     Store(Command),
     Members,
+    /// Edits a replicated data type. The random number chooses the edit.
     Edit(u64),
     /// The JSON of a request to a [`Service`](crate::Service).
     Own(String),

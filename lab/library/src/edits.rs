@@ -1,4 +1,7 @@
 //! Checks that the replicas of a data type keep the edits that they have acknowledged.
+//!
+//! A replica's version is a map of counters, such as a version vector. An edit raises some counters, and a replica includes that edit if
+//! its own counts are at least as high. `Hosted` is the simulated node around a replica, and `observed.nodes` is the cluster's size.
 use std::{collections::BTreeMap, sync::Arc};
 
 use synod_lab_core::protocol::{Answer, Nodes, Observer, Step, StepKind, Violation};
@@ -13,11 +16,11 @@ pub(crate) fn raised(before: &BTreeMap<u64, u64>, after: BTreeMap<u64, u64>) -> 
     after.into_iter().filter(|(counter, count)| *count > before.get(counter).copied().unwrap_or(0)).collect()
 }
 
-/// Collects the acknowledged edits, and leaves them with the nodes, because the check of convergence sees nothing else.
+/// Collects the acknowledged edits, and copies them into each node, because `lost` receives only the nodes.
 #[derive(Clone, Default)]
 pub(crate) struct Edits {
     acknowledged: Acknowledged,
-    /// This reports what a node found by itself.
+    /// This observer is used only to forward the violations that a node detects itself.
     agreement: Agreement,
     is_a_node_gone: bool,
 }

@@ -1,4 +1,8 @@
 //! All that a library can do to the world outside its node.
+//!
+//! The simulator holds a message back until the sender's earlier records are durable. A node therefore learns that a sync is complete by
+//! sending itself `Message::Synced`. A clone is a copy of the library's whole storage that `Disk::save` made. `life` numbers the node's
+//! incarnations.
 use std::{
     collections::{BTreeMap, VecDeque},
     fmt,
@@ -25,6 +29,7 @@ pub struct Io {
     pub(crate) ticks: u32,
     /// The effects of the current step. The node lends its list for the time of the step.
     pub(crate) out: Effects<Hosted>,
+    /// The key–value store that runs on the library's log.
     pub(crate) store: Store,
     /// The call of each client that waits for an answer of this node.
     pub(crate) waiting: BTreeMap<ClientId, Caller>,

@@ -1,4 +1,8 @@
 //! The one [`Node`] that hosts every library. The harnesses are compiled for it, and never for an adapter.
+//!
+//! `Guest` is the user's adapter around a third-party library, and `Io` collects its effects. To flush is to have it hand over its queued
+//! writes and messages. `current()` returns the test's `Cluster` with its options. A chore is a periodic operator's action, `life` counts
+//! a node's earlier boots, and the heal is the end of the injected faults.
 use std::{
     collections::BTreeMap,
     fmt,

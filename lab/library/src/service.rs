@@ -1,4 +1,6 @@
 //! Libraries with requests and a model of their own, and the answers that a node can give to a call.
+//!
+//! `Request::Own` and `Response::Shows` carry a service's requests and replies as JSON. `Judged` is the verdict on a history.
 use std::{any::Any, sync::Arc};
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -84,7 +86,7 @@ where
 
     fn judge(&self, calls: &[&ClientCall<Hosted>]) -> Result<Judged, String> {
         let mut history = Vec::new();
-        for (call, place) in calls.iter().zip(1..) {
+        for (call, ordinal) in calls.iter().zip(1..) {
             let Request::Own(request) = &call.request else {
                 return Err("a call has no request of the service".into());
             };
@@ -95,8 +97,9 @@ where
                     let wrong = |why| format!("the reply {text} is not an `Output` of the model: {why}");
                     (call.client.0.into(), Some((at.0, serde_json::from_str(text).map_err(wrong)?)))
                 }
-                // The client may go on, and a history allows it only one open call.
-                _ => (place << 32, None),
+                // A history allows a client only one open call, and this client may call again. So an unanswered call gets a unique
+                // client id.
+                _ => (ordinal << 32, None),
             };
             history.push(lin::Call { client, call: call.called.0, op, returned });
         }
@@ -115,7 +118,7 @@ fn unexplained(ClientCall { client, request, returned, .. }: &ClientCall<Hosted>
 }
 
 impl Cluster {
-    /// Tests a service against a model. `boot` starts one life of one node, and `request` makes a request of a random number.
+    /// Tests a service against a model. `boot` starts a node, also after a crash, and `request` turns a random number into a request.
     pub fn service<S, M>(
         name: &'static str,
         boot: impl Fn(&Boot) -> S + Send + Sync + 'static,

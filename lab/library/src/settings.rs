@@ -25,7 +25,7 @@ pub struct Boot {
     pub nodes: u64,
     /// How often this node has booted before, as far as its disk knows. It serves as an incarnation number.
     pub life: u64,
-    /// A seed for the library's random numbers. It differs between runs, nodes and lives.
+    /// A seed for the library's random numbers. It differs between runs, nodes and restarts.
     pub seed: u64,
     /// The node's disk.
     pub disk: Disk,
@@ -64,8 +64,8 @@ impl Boot {
 
 /// The configuration that all nodes of a run share.
 ///
-/// A harness boots every life of every node from one such value, so it is also the place for the clones that outlive a crash. They
-/// are no part of its identity, and a copy of the settings is for another run, which starts without any.
+/// This one value outlives all crashes, so it also holds `clones`, the copies of their storage that nodes made with `Disk::save`.
+/// Equality and hashing ignore them. `clone` drops them, because cloned settings are for another run.
 #[derive(Serialize, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct Settings {

@@ -1,6 +1,9 @@
 //! Describes the hosted node to the lab: its workloads, its checks and its labels.
 //!
 //! The members of [`Simulated`] take no `self`, so they ask for the cluster that the thread is [testing](current).
+//!
+//! The hosted node wraps a third-party library, whose `Kind` selects the workload and the checks. The `drawn_` members choose random
+//! settings for one seed.
 use std::sync::LazyLock;
 
 use synod_kv::{Skew, Values, Workload, operation};
@@ -75,15 +78,15 @@ impl Simulated for AnyLibrary {
 
     fn drawn_load(_: u32, draws: &mut Draws) -> WorkloadParams {
         let cluster = current();
-        let mut words =
+        let mut params =
             if cluster.kind == Kind::Log { key_value::drawn(draws) } else { WorkloadParams::new() };
-        words.extend(draws.pick(&cluster.sizes).map(|size| ("cluster.nodes".to_owned(), size.to_string())));
-        words
+        params.extend(draws.pick(&cluster.sizes).map(|size| ("cluster.nodes".to_owned(), size.to_string())));
+        params
     }
 
-    fn load(words: &WorkloadParams) -> Result<Load<Hosted>, KnobError> {
-        let mut load = match (current().kind, words.keys().next()) {
-            (Kind::Log, _) => key_value::load(key_value::read(words)?),
+    fn load(params: &WorkloadParams) -> Result<Load<Hosted>, KnobError> {
+        let mut load = match (current().kind, params.keys().next()) {
+            (Kind::Log, _) => key_value::load(key_value::read(params)?),
             (_, None) => Load::new(Self::request),
             (_, Some(name)) => return Err(KnobError::Load { name: name.clone(), known: "none" }),
         };
@@ -91,6 +94,7 @@ impl Simulated for AnyLibrary {
         Ok(load)
     }
 
+    /// If the voters can change, any node may become one, so no node may fail permanently.
     fn comes_back(_: NodeId) -> bool {
         current().voters.is_some()
     }
@@ -109,6 +113,7 @@ impl Simulated for AnyLibrary {
         *response != Response::Unchanged
     }
 
+    /// Logs and services must be linearizable. The other kinds have no check of the clients' history.
     fn promise() -> Promise<Hosted> {
         match current().kind {
             Kind::Log => {}
@@ -156,6 +161,7 @@ impl Simulated for AnyLibrary {
         (cluster.kind == Kind::Log && cluster.confirms_reads).then(|| ConfirmedReads::new(is_read, majority))
     }
 
+    /// Returns the check of convergence after the faults.
     fn disagreement() -> Option<Disagreement<Hosted>> {
         match current().kind {
             Kind::Log | Kind::Service => None,
@@ -164,10 +170,12 @@ impl Simulated for AnyLibrary {
         }
     }
 
+    /// Keeps a run going until its membership has been checked.
     fn unsettled(node: &Hosted) -> Option<String> {
         LiveMembers::waits(node)
     }
 
+    /// Faults prefer the leader.
     fn is_favourite(node: &Hosted) -> bool {
         node.observed.leads()
     }

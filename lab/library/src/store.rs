@@ -1,4 +1,7 @@
 //! The key–value store that runs on a library's log, with its sessions and the calls that wait for it.
+//!
+//! Sessions make a retried call take effect only once. A ticket identifies a read that bypasses the log: the adapter gets it in
+//! `Log::read`, and returns it in `may_read`. Confirmed Reads is the check that a majority confirmed each read that a leader answers.
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -37,6 +40,7 @@ struct Read {
     index: Option<u64>,
 }
 
+/// A log entry: the client, the number of its call, and the command.
 type Entry = (ClientId, u64, Command);
 
 /// The methods for the adapter of a [`Log`].
@@ -126,7 +130,7 @@ impl Io {
     pub(crate) fn ask(&mut self, log: &mut dyn Log, caller: Caller, command: &Command) {
         let Caller { client, number, .. } = caller;
         if synod_kv::Store::is_read_only(command) {
-            // The ticket names the call, so that an answer to an earlier life can never clear another read.
+            // The ticket names the call, so that a confirmation from before a restart cannot release another read.
             self.store.tickets += 1;
             let ticket = format!("{client}.{number}/n{}.{}", self.id, self.store.tickets);
             let command = command.clone();

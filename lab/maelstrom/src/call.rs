@@ -45,6 +45,7 @@ impl Outcome {
         let head = crate::message::Head::of(reply);
         match head.code.as_u64() {
             _ if head.kind != "error" => Outcome::Ok,
+            // These are the codes that Maelstrom's protocol defines as definite errors.
             Some(code @ (1 | 10 | 11 | 12 | 14 | 20 | 21 | 22 | 30)) => Outcome::Failed(code),
             _ => Outcome::Unknown,
         }
@@ -62,7 +63,7 @@ impl Call {
         self.outcome == Outcome::Ok && self.kind() == kind
     }
 
-    /// Says whether the node served the call. In a key–value store, a missing key and a failed comparison are answers, too.
+    /// Says whether the node served the call. In a key–value store, a missing key (code 20) and a failed comparison (22) count too.
     pub fn is_served(&self) -> bool {
         match (self.outcome, self.kind()) {
             (Outcome::Failed(20), "read") => self.request.get("key").is_some(),

@@ -3,7 +3,8 @@ use std::{collections::BTreeSet, io, time::Duration};
 
 use crate::{Action, CheckedRun, Outcome, Test};
 
-/// The frame has the legend, and a plot from (60, 330) that is 900 wide. Its latency begins at 0.1 ms, and grows tenfold every 50 up.
+/// The SVG template, with the legend. Its plot has the origin (60, 330), and is 900 pixels wide and 300 high. The latency axis is
+/// logarithmic: it begins at 0.1 ms, and 50 pixels are a factor of ten.
 const FRAME: &str = include_str!("chart.svg");
 
 pub(crate) fn write(test: &Test, result: &CheckedRun, out: &mut dyn io::Write) -> io::Result<()> {
@@ -13,6 +14,7 @@ pub(crate) fn write(test: &Test, result: &CheckedRun, out: &mut dyn io::Write) -
     // The timeline marks its current step in this rectangle.
     let plot = r#"class="plot" x="60" y="30" width="900" height="300" fill="none""#;
     writeln!(out, r#"<rect {plot} data-seconds="{}"/>"#, run.length.as_secs_f64())?;
+    // Label the time axis at the smallest round interval that gives at most ten labels.
     let mut steps = (0..).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
     let length = run.length.as_millis() as u64;
     for millis in (0..=length).step_by(steps.find(|step| length / step < 10).unwrap_or(1) as usize) {
@@ -20,6 +22,7 @@ pub(crate) fn write(test: &Test, result: &CheckedRun, out: &mut dyn io::Write) -
         let seconds = millis as f64 / 1000.0;
         writeln!(out, r#"<text class="second" x="{x}" y="350">{seconds} s</text>"#)?;
     }
+    // Shade each fault. Its times are microseconds since `run.origin`, when all nodes were ready.
     for item in &run.played {
         let Action::Fault(fault, until) = &item.action else { continue };
         let [from, to] = [item.at, *until].map(|at| x(run.origin + Duration::from_micros(at.min(plan.end))));

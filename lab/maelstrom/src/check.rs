@@ -2,6 +2,10 @@
 //!
 //! The program returns its state with each step and accepts any earlier state back, so `synod-model-check` can explore it like a node
 //! in Rust. The search is breadth first, so a counterexample is a shortest one. `docs/stepped-mode.md` is the guide.
+//!
+//! A stepped program is an external process that handles one input at a time and reports when it is done. `Steps` caches these steps, and
+//! the search reaches it through the thread-local `CHECK`. The last reads ask each node for its state after a fault-free recovery. Doubts
+//! are errors that Maelstrom would let pass.
 mod steps;
 mod clients;
 mod model;

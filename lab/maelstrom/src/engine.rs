@@ -1,6 +1,10 @@
 //! The event loop, which is the same in real time and in virtual time.
 //!
 //! A run starts the nodes, waits for their replies to `init`, plays the plan, heals all faults, and makes the final reads.
+//!
+//! The nodes are external programs that speak Maelstrom's protocol, and a `Host` runs them. The plan is the list of timed requests and
+//! faults. Services are the built-in stores, such as `lin-kv`. A life is one incarnation of a node, and `lives` counts them. A program
+//! prints a hello to ask for the stepped mode, in which it reports the end of each step itself.
 mod clients;
 mod faults;
 mod routing;
@@ -42,7 +46,7 @@ pub struct Run {
     pub length: Duration,
     /// The items of the plan that were carried out, with the clients that made the requests.
     pub played: Vec<Planned>,
-    /// For each played request, its place in `played` and the index of its first call.
+    /// For each played request, its index in `played` and the index of its first call.
     pub(crate) first_calls: Vec<(usize, usize)>,
     /// The faults and their ends, as text.
     pub faults: Vec<(Duration, String)>,
@@ -138,6 +142,7 @@ pub(crate) struct Engine<'a> {
     plan: &'a Plan,
     logs: Option<PathBuf>,
     host: Box<dyn Host + 'a>,
+    /// Whether a hello ends the run, so that the caller can start again in the stepped mode.
     stops_at_hello: bool,
     now: Duration,
     queue: BTreeMap<(Duration, u64), Event<'a>>,
@@ -156,7 +161,7 @@ pub(crate) struct Engine<'a> {
     will_retry: bool,
     /// In real time, the machine provides the offsets and the jitter.
     timing: Timing,
-    /// When the latest message of each node, service and client left it.
+    /// The departure time of the latest message of each node, service and client.
     left: Vec<Duration>,
     /// The time of the latest request or reply.
     latest_stamp: Duration,

@@ -1,4 +1,8 @@
 //! The files of a run.
+//!
+//! The film is the HTML timeline, and `Teller` converts steps to OpenTelemetry spans. The plan lists the requests and faults for a
+//! replay, and `lin.jsonl` is the history for `synod lin`. `trace.excerpt(max, step, lead)` selects the first `max` steps, or, if these
+//! do not reach `step`, a window that starts `lead` steps before it.
 use std::{
     fs::{self, File},
     io::{self, BufWriter, Read, Seek, SeekFrom, Write},
@@ -126,15 +130,15 @@ pub(crate) fn write(
     let max = if *verdict == Verdict::Valid { STEPS_IF_VALID } else { STEPS };
     let violation = result.violated_at().and_then(|at| trace.step_at(at));
     let first_fault = trace.steps.iter().position(|step| matches!(step.what, StepKind::Fault { .. }));
-    let shown = match violation.or_else(|| run.broken.as_ref().and_then(|_| trace.step_at(run.length))) {
+    let window = match violation.or_else(|| run.broken.as_ref().and_then(|_| trace.step_at(run.length))) {
         Some(step) => trace.excerpt(max, step, max - MARGIN),
         None => trace.excerpt(max, first_fault.unwrap_or(0), MARGIN),
     };
-    let whole = lines(&header, trace, shown.clone(), trace.length).map_err(io::Error::other)?;
+    let whole = lines(&header, trace, window.clone(), trace.length).map_err(io::Error::other)?;
     create(folder, trace_file, &|out| out.write_all(&whole))?;
 
     // The timeline treats its last step as the violation, and opens there.
-    let cut = violation.map(|step| lines(&header, trace, shown.start..step + 1, 0));
+    let cut = violation.map(|step| lines(&header, trace, window.start..step + 1, 0));
     let lines = cut.transpose().map_err(io::Error::other)?.unwrap_or(whole);
     let film = Film::interpreted(&lines[..], |_| Some(Box::new(InBrief)));
     let mut film = film.map_err(io::Error::other)?.with_verdicts(&result.verdicts(test));
@@ -159,15 +163,15 @@ pub(crate) fn write(
 fn lines(
     header: &Header,
     trace: &Trace,
-    shown: Range<usize>,
+    window: Range<usize>,
     length: u64,
 ) -> Result<Vec<u8>, TraceFileError> {
     let mut writer = Writer::new(Vec::new(), header)?;
     let mut next = 0;
-    for (index, step) in trace.steps[..shown.end].iter().enumerate() {
+    for (index, step) in trace.steps[..window.end].iter().enumerate() {
         let lasts =
             matches!(step.what, StepKind::Booted { .. } | StepKind::Crashed { .. } | StepKind::Fault { .. });
-        if lasts || index >= shown.start {
+        if lasts || index >= window.start {
             if step.number > next {
                 writer.leave_out(step.number - next)?;
             }

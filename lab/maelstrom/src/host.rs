@@ -43,6 +43,7 @@ pub(crate) trait Host {
     fn start(&mut self, node: usize, launch: &Launch) -> Result<(), Stopped>;
     fn kill(&mut self, node: usize);
     fn pause(&mut self, node: usize, is_paused: bool);
+    /// Gives the node a line of input, or with `None` only the time. In real time, the output comes later, from `wait`.
     fn step(&mut self, node: usize, clock: Duration, line: Option<&str>) -> Result<Output, Stopped>;
     /// Waits until this time. Returns earlier, with the time and the node, if a program prints a line or ends by itself.
     fn wait(&mut self, until: Duration) -> (Duration, Option<Line>);
@@ -55,7 +56,7 @@ pub(crate) fn host<'a>(nodes: usize, start: Option<Start<'a>>) -> Box<dyn Host +
     // The bound holds back a program that floods.
     let (sender, printed) = mpsc::sync_channel(64);
     let processes = (0..nodes).map(|_| None).collect();
-    Box::new(Real { printed, sender, processes, lives: vec![0; nodes], began: Instant::now() })
+    Box::new(Real { printed, sender, processes, incarnations: vec![0; nodes], began: Instant::now() })
 }
 
 struct Virtual<'a> {
@@ -85,25 +86,26 @@ impl Host for Virtual<'_> {
 }
 
 struct Real {
-    /// Lines come with the node and its life. This field is dropped first, which frees the threads that wait to send.
+    /// Lines come with the node and its incarnation, so that those of a killed process are ignored.
+    /// This field is dropped first, which frees the threads that wait to send.
     printed: Receiver<(usize, u32, Printed)>,
     sender: SyncSender<(usize, u32, Printed)>,
     processes: Vec<Option<Process>>,
-    lives: Vec<u32>,
+    incarnations: Vec<u32>,
     began: Instant,
 }
 
 impl Host for Real {
     fn start(&mut self, node: usize, launch: &Launch) -> Result<(), Stopped> {
         let sender = self.sender.clone();
-        let incarnation = self.lives[node];
+        let incarnation = self.incarnations[node];
         let printed = Box::new(move |printed| sender.send((node, incarnation, printed)).is_ok());
         self.processes[node] = Some(Process::start(launch, printed)?);
         Ok(())
     }
 
     fn kill(&mut self, node: usize) {
-        self.lives[node] += 1;
+        self.incarnations[node] += 1;
         self.processes[node] = None;
     }
 
@@ -122,7 +124,8 @@ impl Host for Real {
         // Events that are due come before output, so that a flood cannot keep the test from ending.
         while let Some(left) = until.checked_sub(self.began.elapsed()) {
             let Ok((node, incarnation, printed)) = self.printed.recv_timeout(left) else { continue };
-            let Some(process) = self.processes[node].as_mut().filter(|_| incarnation == self.lives[node])
+            let Some(process) =
+                self.processes[node].as_mut().filter(|_| incarnation == self.incarnations[node])
             else {
                 continue;
             };

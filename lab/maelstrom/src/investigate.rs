@@ -1,4 +1,8 @@
 //! A whole test: chooses the mode, runs and checks, and repeats and shrinks a failure.
+//!
+//! A plan is the list of timed requests and faults. Programs run in virtual time under a tracer, in virtual time by their own cooperation
+//! (stepped, which they request with a hello line), or in real time. `start` launches a program in virtual time, and is `None` for real
+//! time. A node breaks a run if it cannot be tested further, as when it exits.
 use std::{
     fs, io,
     path::{Path, PathBuf},

@@ -1,4 +1,7 @@
 //! Gives each property of a test a verdict of its own.
+//!
+//! The checkers report findings, each with a `kind` such as "lost value"; this module maps kinds to properties. `unknown` lists reasons
+//! why a run proves too little. `Verdict::unless(reason)` is "holds" for `None`, and otherwise "not checked".
 use synod_protocol::verdicts::{Verdict, Verdicts};
 
 use crate::{CheckedRun, Findings, Test};
@@ -7,7 +10,7 @@ const WELL_FORMED: &str = "Well-Formed Replies";
 const EVERY_REPLY: &str = "Every Request Is Answered";
 const AVAILABILITY: &str = "Availability";
 
-/// Only a strict test calls these findings violations, and they violate more than the workload's property says.
+/// These findings are warnings unless the test has `--strict`. They go beyond the workload's property, so each is a property of its own.
 const STRICT: [&str; 7] = [
     "invented value",
     "duplicate value",
@@ -37,7 +40,7 @@ impl Test {
             ("unavailable", ..) => AVAILABILITY,
             (_, Some(property), _) => property,
             _ if STRICT.contains(&kind) => kind,
-            // The models of transactions are named by their findings, and other findings say nothing about them.
+            // A workload's only property takes all other findings, except that an isolation level is violated only by "not LEVEL".
             (_, None, [only]) if !self.workload.name().starts_with("txn-") => only,
             _ => kind,
         }

@@ -1,4 +1,8 @@
 //! The stores and the timestamp oracle that nodes can use.
+//!
+//! These are Maelstrom's services: `lin-kv` is linearizable, `seq-kv` is sequentially consistent, `lww-kv` has two last-write-wins
+//! replicas, and `lin-tso` hands out increasing timestamps. The error codes are Maelstrom's too: 10 is "not supported", 12 "malformed
+//! request", 20 "key does not exist" and 22 "precondition failed".
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
@@ -100,16 +104,16 @@ impl Services {
     }
 }
 
-/// Returns the reply of a register that holds `held`, and its new value if that differs.
-fn apply<'a>(request: &'a Value, held: Option<&Value>) -> (Value, Option<&'a Value>) {
-    let changed = |value: &'a Value| Some(value).filter(|value| held != Some(value));
-    match (request["type"].as_str(), held) {
+/// Returns the reply of a register that holds `current`, and its new value if that differs.
+fn apply<'a>(request: &'a Value, current: Option<&Value>) -> (Value, Option<&'a Value>) {
+    let changed = |value: &'a Value| Some(value).filter(|value| current != Some(value));
+    match (request["type"].as_str(), current) {
         (Some("read"), Some(value)) => (json!({"type": "read_ok", "value": value}), None),
         (Some("write"), _) => (json!({"type": "write_ok"}), changed(&request["value"])),
         (Some("cas"), Some(value)) if *value != request["from"] => {
             (error(22, &format!("expected {}, but the key holds {value}", request["from"])), None)
         }
-        (Some("cas"), _) if held.is_some() || request["create_if_not_exists"] == true => {
+        (Some("cas"), _) if current.is_some() || request["create_if_not_exists"] == true => {
             (json!({"type": "cas_ok"}), changed(&request["to"]))
         }
         _ => (error(20, "key does not exist"), None),

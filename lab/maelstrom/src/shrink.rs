@@ -1,7 +1,7 @@
 //! Removes requests and faults from a plan for as long as it still fails (delta debugging).
 use crate::{Action, Plan};
 
-/// A plan keeps this many microseconds before its first item, so that the nodes can elect a leader, and after its last one.
+/// The idle times to try before the first item and after the last, in microseconds. The long one lets the nodes elect a leader.
 const MARGINS: [u64; 2] = [1_000, 2_000_000];
 
 /// Returns the smallest failing plan that was found. `fails` returns `None` when the time for shrinking is over.
@@ -30,12 +30,12 @@ fn search(best: &mut Plan, fails: &mut dyn FnMut(&Plan) -> Option<bool>) -> Opti
         let before = best.items.len();
         while end > 0 {
             let start = end.saturating_sub(size);
-            let mut place = 0;
+            let mut position = 0;
             let mut plan = best.clone();
             // Faults are few and mostly needed, so they are only tried one by one.
             plan.items.retain(|item| {
-                place += 1;
-                !(start + 1..=end).contains(&place) || size > 1 && is_fault(&item.action)
+                position += 1;
+                !(start + 1..=end).contains(&position) || size > 1 && is_fault(&item.action)
             });
             attempt(best, plan)?;
             end = start;
@@ -45,7 +45,7 @@ fn search(best: &mut Plan, fails: &mut dyn FnMut(&Plan) -> Option<bool>) -> Opti
         }
         size = size.min(best.items.len()).div_ceil(2).max(1);
     }
-    for change in [cut_short, moved_up] {
+    for change in [cut_short, shifted_earlier] {
         for margin in MARGINS {
             if attempt(best, change(best, margin))? {
                 break;
@@ -61,7 +61,8 @@ fn cut_short(plan: &Plan, margin: u64) -> Plan {
     Plan { items: plan.items.clone(), end: plan.end.min(last + margin) }
 }
 
-fn moved_up(plan: &Plan, margin: u64) -> Plan {
+/// Shifts the whole plan so that its first item begins after at most `margin`.
+fn shifted_earlier(plan: &Plan, margin: u64) -> Plan {
     let by = plan.items.iter().map(|item| item.at).min().unwrap_or(0).saturating_sub(margin);
     let mut plan = Plan { items: plan.items.clone(), end: plan.end - by };
     for item in &mut plan.items {

@@ -1,6 +1,6 @@
 //! The small times that no option sets: when nodes start, how their clocks differ, and when a message leaves its sender.
 //!
-//! Each draw depends only on the seed and on its place, so the shrinker can remove one request and leave the others' times as they are.
+//! Each draw depends only on the seed and on its node and moment, so the shrinker can remove one request and leave the others' times as they are.
 use std::time::Duration;
 
 use clap::ValueEnum;
@@ -20,14 +20,15 @@ pub enum Timing {
 /// Every message takes some time, so that nodes which answer each other for ever cannot stop the virtual clock.
 const FIXED_HOP: Duration = Duration::from_micros(200);
 const MIN_HOP: Duration = Duration::from_micros(120);
-/// These are means. Two clocks differ by less than a message takes, because under Maelstrom all nodes read one machine's clock.
+/// These are the means of a node's start-up time, its clock offset, the gap between its messages, and an occasional long gap.
+/// Two clocks differ by less than a message takes, because under Maelstrom all nodes read one machine's clock.
 const START: Duration = Duration::from_millis(50);
 const OFFSET: Duration = Duration::from_micros(50);
 const GAP: Duration = Duration::from_micros(50);
 const STALL: Duration = Duration::from_millis(1);
 
 impl Timing {
-    /// Returns how long a node takes to start this life.
+    /// Returns how long a node takes to start, or `None` if it starts at once.
     pub(crate) fn start(self, seed: u64, node: usize, incarnation: u64) -> Option<Duration> {
         (self == Timing::Seeded)
             .then(|| Random::new(seed, &[purpose::STARTS, node as u64, incarnation]).around(START))
@@ -41,14 +42,20 @@ impl Timing {
         }
     }
 
-    /// Returns when a message arrives if there is no latency. `left` is when the sender's latest message left, and moves on.
+    /// Returns when a message arrives if there is no latency. `last_departure` is when the sender's latest message left, and is updated.
     ///
     /// All jitter is at the sender, so its messages keep their order, and none is overtaken by its own consequences.
-    pub(crate) fn arrival(self, seed: u64, sender: usize, now: Duration, left: &mut Duration) -> Duration {
+    pub(crate) fn arrival(
+        self,
+        seed: u64,
+        sender: usize,
+        now: Duration,
+        last_departure: &mut Duration,
+    ) -> Duration {
         if self == Timing::Fixed {
             return now + FIXED_HOP;
         }
-        let ready = now.max(*left);
+        let ready = now.max(*last_departure);
         let mut random = Random::new(seed, &[purpose::GAPS, sender as u64, ready.as_nanos() as u64]);
         let mean = match random.below(32) {
             // A sender that has fallen behind hurries, so that the gaps put no limit on its rate.
@@ -56,7 +63,7 @@ impl Timing {
             0 => STALL,
             _ => GAP,
         };
-        *left = ready + Duration::from_nanos(1) + random.around(mean);
-        *left + MIN_HOP
+        *last_departure = ready + Duration::from_nanos(1) + random.around(mean);
+        *last_departure + MIN_HOP
     }
 }

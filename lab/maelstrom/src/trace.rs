@@ -66,7 +66,8 @@ pub(crate) struct Body(pub(crate) Arc<str>);
 
 impl Serialize for Body {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        // Readers of a trace parse each body inside a step, and `serde_json` refuses deep nesting, huge numbers and half surrogates.
+        // `serde_json` refuses deep nesting, huge numbers and half surrogates. The brackets stand for the step in which readers will find
+        // the body.
         if serde_json::from_str::<Value>(&format!("[[[[[[[[[[{}]]]]]]]]]]", self.0)).is_err() {
             return json!({"type": "unreadable", "text": brief(&self.0)}).serialize(serializer);
         }

@@ -62,7 +62,7 @@ impl Findings {
         add(&mut self.violations, kind, calls, text);
     }
 
-    /// Adds a doubt.
+    /// Adds a doubt: an error that Maelstrom lets pass, and that is a warning by default.
     pub fn doubt(&mut self, kind: &str, calls: &[usize], text: &dyn Fn() -> String) {
         add(&mut self.doubts, kind, calls, text);
     }
@@ -107,6 +107,7 @@ impl Test {
                 "only {clients} of the {nodes} nodes had a client, and the others were not checked; raise --concurrency"
             ));
         }
+        // Far more timers than messages suggest that the program polls.
         if run.traffic.wakes > 10_000 + 10 * (run.traffic.servers + run.traffic.clients) {
             let wakes = run.traffic.wakes;
             findings
@@ -177,7 +178,8 @@ impl Test {
     }
 }
 
-/// Names what no schema of Maelstrom allows in a reply with these fields, after the kind of that doubt.
+/// Checks a reply against Maelstrom's schema, which allows only `fields` and the standard ones. Returns the kind of the finding and the
+/// offending part.
 pub(crate) fn refusal(body: &Value, fields: &[&str]) -> Option<(&'static str, String)> {
     let is_known = |name: &str| ["type", "msg_id", "in_reply_to"].contains(&name) || fields.contains(&name);
     if let Some(extra) = body.as_object()?.keys().find(|name| !is_known(name)) {

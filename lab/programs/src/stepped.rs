@@ -18,7 +18,7 @@ pub use session::{Session, Step, Timer, is_hello, is_snapshot, live_records};
 /// A shorter timer would let a program that sets it again and again stop the clock.
 const SHORTEST_TIMER: Duration = Duration::from_millis(1);
 
-/// Starts one life of a stepped program. The program gets [`Launch::records`] with its `init`.
+/// Starts a stepped program. The program gets [`Launch::records`] with its `init`.
 ///
 /// # Errors
 /// Fails if the program cannot be started.
@@ -36,7 +36,7 @@ pub fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
 
 struct Stepped {
     session: Session,
-    /// The records of earlier lives as a JSON array, until `init` has taken them.
+    /// The records from before this start, as a JSON array, until `init` has taken them.
     records: Option<String>,
     /// The node's name, from `init`.
     node: Value,

@@ -8,6 +8,10 @@
 //!
 //! The hard cases are values that were written more than once, above all the null of each delete. Their reads stay separate operations, and
 //! so do failed swaps, unless the key certainly held a different value.
+//!
+//! A *swap* is a compare-and-set, and a *miss* is one that failed. A *core* is a set of operations that has no linearization. A block has
+//! a *zone* if its first return precedes its last call: it must then span that whole interval. `local` is an operation's index within its
+//! object.
 mod chains;
 mod model;
 mod order;
@@ -46,7 +50,7 @@ impl Impossible {
 }
 
 /// Begins the search over single operations, which decides what the blocks leave open.
-type Plain<'a> = Box<dyn FnOnce() -> Box<dyn AnySearch + 'a> + Send + 'a>;
+type StartPlainSearch<'a> = Box<dyn FnOnce() -> Box<dyn AnySearch + 'a> + Send + 'a>;
 
 /// The result of building the blocks of a register or key.
 pub(crate) enum Begun<'a> {
@@ -56,7 +60,11 @@ pub(crate) enum Begun<'a> {
 }
 
 /// Begins to check an object; `None` if blocks do not help with it.
-pub(crate) fn begin<'a>(history: &'a History, object: &'a Object, plain: Plain<'a>) -> Option<Begun<'a>> {
+pub(crate) fn begin<'a>(
+    history: &'a History,
+    object: &'a Object,
+    plain: StartPlainSearch<'a>,
+) -> Option<Begun<'a>> {
     let operations = Operations::of(history, object);
     if has_few_values(operations) || operations.has_get_and_set() {
         return None;
@@ -86,7 +94,7 @@ fn has_few_values(operations: Operations<'_>) -> bool {
             _ => continue,
         };
         writes += 1;
-        // Values from many clients may differ only in their leading digits.
+        // A 64-bit set of hashes estimates how many values differ. Values from many clients may differ only in their leading digits.
         values |= 1 << (value.0.wrapping_mul(0x9E37_79B9) >> 26);
         if writes == 32 {
             break;
@@ -176,7 +184,7 @@ struct BlockSearch<'a> {
     search: Box<dyn AnySearch + 'a>,
     blocks: Blocks<'a>,
     /// The search over operations; `None` once it has begun.
-    plain: Option<Plain<'a>>,
+    plain: Option<StartPlainSearch<'a>>,
     /// The steps of the searches before the current one.
     steps: u64,
     order: Vec<u32>,

@@ -6,6 +6,10 @@
 //!    checked by itself.
 //! 4. [`blocks`]: a search over writes together with their reads, where most values of a register were written once.
 //! 5. [`search`](crate::search): the general search, which hands over to a [`specialized`] one if it stalls.
+//!
+//! An *object* is an independent part of the history, such as one key. `local` is an operation's index within its object. A *core* is a
+//! set of operations that has no linearization. `stuck` is the operation whose return a search could not get past. `turns::decide` runs
+//! the searches of all objects in turns.
 use crate::{
     History, Options, Verdict, Violation, Why,
     blocks::{self, Begun},
@@ -132,6 +136,7 @@ impl<'a> Cases<'a> for Objects<'a> {
         self.objects[object].operations.len()
     }
 
+    /// Returns whether the history is large enough to be worth several threads.
     fn are_many(&self) -> bool {
         self.history.len() > 20_000
     }
@@ -140,7 +145,7 @@ impl<'a> Cases<'a> for Objects<'a> {
     fn begin(&'a self, number: usize) -> Progress<'a, Refutation> {
         let history = self.history;
         let object = &self.objects[number];
-        match fast::judge(history, object) {
+        match fast::try_decide(history, object) {
             Shortcut::Order(order) => return Progress::Found(order),
             Shortcut::Core(core) => return Progress::Refuted(Refutation::of(core)),
             Shortcut::DoesNotApply => {}
@@ -160,6 +165,7 @@ impl<'a> Cases<'a> for Objects<'a> {
         Progress::Searching(searches)
     }
 
+    /// Returns a second search, which tries the operations in another order.
     fn rival(&'a self, object: usize) -> Box<dyn AnySearch + 'a> {
         self.problem(object).search(Sequence::EarliestCall)
     }

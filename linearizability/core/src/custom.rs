@@ -2,6 +2,10 @@
 //!
 //! It uses the same search and bounds as the built-in types, but not their polynomial algorithms. [`Model::object`] partitions the
 //! operations, and [`Model::is_read_only`] marks those that the search can linearize eagerly.
+//!
+//! A *tie* is a call at the very time of the same client's last response. The `in_turn` functions keep each client's program order across
+//! ties. A *class* is a distinct pair of request and response. A *core* is a set of operations that has no linearization. `stuck` is the
+//! operation whose return the search could not get past.
 use std::{borrow::Cow, collections::BTreeMap};
 
 use crate::{
@@ -376,6 +380,7 @@ impl<'a, M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Cas
         self.objects[object].len()
     }
 
+    /// Returns whether the history is large enough to be worth several threads.
     fn are_many(&self) -> bool {
         self.calls.len() > 20_000
     }
@@ -384,6 +389,7 @@ impl<'a, M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Cas
         Progress::Searching(searches(move || self.problem(&self.objects[object])))
     }
 
+    /// Returns a second search, which tries the operations in another order.
     fn rival(&'a self, object: usize) -> Box<dyn AnySearch + 'a> {
         self.problem(&self.objects[object]).search(Sequence::EarliestCall)
     }

@@ -2,6 +2,10 @@
 //!
 //! [`first`] finds the first wrong response. [`shrink`](mod@shrink) removes the operations that the contradiction does not need, unless
 //! [`narrow`] knows from the data type where to look. [`found`] says what is wrong with the response.
+//!
+//! A *core* is a set of operations that has no linearization. A *cut* is what remains of it after some removals, and `stuck` is the
+//! operation whose return the search could not get past. `local` is an operation's index within its object, and `number` its index in the
+//! history.
 pub(crate) mod first;
 pub(crate) mod found;
 mod narrow;
@@ -85,7 +89,8 @@ fn no_order(history: &History, stuck: usize, count: usize) -> String {
     }
 }
 
-/// Returns a reason names the state before the operation. Only a read returns that state, so the reason says "before it" for the others.
+/// Returns the suffix for a reason, which names the state before the operation. Only a read returns that state, so the reason says "before
+/// it" for the others.
 pub(crate) fn before_it(op: &Op) -> &'static str {
     if matches!(op, Op::Read | Op::Get | Op::GetVersioned) { "" } else { " before it" }
 }

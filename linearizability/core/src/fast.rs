@@ -35,7 +35,7 @@ pub(crate) enum Shortcut {
     Order(Vec<u32>),
     /// Operations that have no linearization, whatever else happened.
     Core(Vec<u32>),
-    /// An ambiguous value, too many takes without a response, or an operation that is not understood here.
+    /// An ambiguous value, too many removals (dequeues or pops) without a response, or an operation that is not understood here.
     DoesNotApply,
 }
 
@@ -81,14 +81,15 @@ impl<'a> Operations<'a> {
     }
 }
 
-pub(crate) fn judge(history: &History, object: &Object) -> Shortcut {
+/// Runs the fast path of the history's data type on one object, such as one key.
+pub(crate) fn try_decide(history: &History, object: &Object) -> Shortcut {
     let operations = Operations::of(history, object);
     match history.data_type() {
         data_type if data_type.is_register() && operations.has_get_and_set() => Shortcut::DoesNotApply,
         DataType::Register | DataType::CasRegister | DataType::KeyValue => {
-            let finding = match register::judge(operations) {
+            let finding = match register::try_decide(operations) {
                 Shortcut::DoesNotApply if history.data_type() == DataType::KeyValue => {
-                    text_log::judge(operations)
+                    text_log::try_decide(operations)
                 }
                 finding => finding,
             };
@@ -98,12 +99,12 @@ pub(crate) fn judge(history: &History, object: &Object) -> Shortcut {
                 finding => finding,
             }
         }
-        DataType::Queue => queue::judge(operations),
-        DataType::Stack => stack::judge(operations),
-        DataType::PriorityQueue => priority_queue::judge(operations),
-        DataType::AppendLog => log::judge(operations),
-        DataType::Set if !history.is_split_by_element() => set::judge(operations),
-        DataType::Bank => bank::judge(operations),
+        DataType::Queue => queue::try_decide(operations),
+        DataType::Stack => stack::try_decide(operations),
+        DataType::PriorityQueue => priority_queue::try_decide(operations),
+        DataType::AppendLog => log::try_decide(operations),
+        DataType::Set if !history.is_split_by_element() => set::try_decide(operations),
+        DataType::Bank => bank::try_decide(operations),
         // The other types need a search, and have one of their own in `specialized`.
         _ => Shortcut::DoesNotApply,
     }

@@ -65,7 +65,8 @@ fn readable(span: u64, per_second: u64) -> (u64, &'static str) {
     *units.iter().find(is_long).or(units.last()).expect("every clock can tell seconds")
 }
 
-/// Lane, key, call, return, text, line, moment, place in the order.
+/// An operation as `page.js` reads it: lane, key index, call time, return time, label, line in the file, linearization point, and
+/// position in the linearization.
 type Row = (usize, usize, u64, Option<u64>, String, usize, Option<u64>, Option<usize>);
 
 /// Writes the page. Equal histories and verdicts give equal bytes.
@@ -152,8 +153,8 @@ fn page<'a>(title: &'a str, history: &History, verdict: &Verdict, text_of: Label
     };
     let mut operations: Vec<usize> = (0..history.len()).collect();
     sort::by_key(&mut operations, |&number| (history.operation(number).call, number));
-    let places = operations.iter().copied().zip(0..).collect::<FastMap<usize, usize>>();
-    let shown = |number: &usize| places.get(number).copied();
+    let row_indices = operations.iter().copied().zip(0..).collect::<FastMap<usize, usize>>();
+    let shown = |number: &usize| row_indices.get(number).copied();
     let (stuck, counterexample) = match verdict {
         Verdict::NotLinearizable(violation) => {
             (shown(&violation.stuck), violation.counterexample.iter().filter_map(shown).collect())

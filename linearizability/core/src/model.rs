@@ -111,7 +111,7 @@ pub(crate) trait Object {
 
     /// Returns operations that lead from the initial state to this one. Only containers with a fast path, which beats the search, implement
     /// this.
-    fn refilled(&self, state: &Self::State) -> Option<Vec<Op>> {
+    fn ops_to_rebuild(&self, state: &Self::State) -> Option<Vec<Op>> {
         let _ = state;
         None
     }

@@ -39,7 +39,8 @@ pub struct Monitor {
     events: u64,
     /// The object and the call number of each client's open operation.
     open: FastMap<u64, (usize, u64)>,
-    places: FastMap<(Option<Value>, Option<Value>), usize>,
+    /// The index into `objects` for each key and, in a set, each element.
+    object_indices: FastMap<(Option<Value>, Option<Value>), usize>,
     objects: Vec<Watched>,
     undecided: u64,
 }
@@ -48,6 +49,7 @@ pub struct Monitor {
 #[derive(Debug)]
 struct Watched {
     key: Option<Value>,
+    /// The object's checker; `None` after an alarm or an undecided response.
     watch: Option<Watch>,
 }
 
@@ -107,7 +109,7 @@ impl Monitor {
             steps: 200_000,
             events: 0,
             open: FastMap::default(),
-            places: FastMap::default(),
+            object_indices: FastMap::default(),
             objects: Vec::new(),
             undecided: 0,
         }
@@ -152,13 +154,13 @@ impl Monitor {
             _ => None,
         };
         let name = (key, element);
-        let index = match self.places.get(&name) {
+        let index = match self.object_indices.get(&name) {
             Some(&index) => index,
             None => {
                 let object = AnyObject::new(self.data_type, self.initial.as_ref(), self.accounts);
                 let watch = Some(Watch::new(self.data_type, object));
                 self.objects.push(Watched { key: name.0.clone(), watch });
-                self.places.insert(name, self.objects.len() - 1);
+                self.object_indices.insert(name, self.objects.len() - 1);
                 self.objects.len() - 1
             }
         };

@@ -1,5 +1,8 @@
 //! Splits a history by object. A history is linearizable if and only if its restriction to each object is (locality, Herlihy & Wing 1990
 //! §3.1).
+//!
+//! An object is one key, or one element of a set. `local` is an operation's index within its object. An *open* operation never got a
+//! response. A *class* is a distinct pair of request and response; operations of one class differ only in their times and clients.
 use crate::{
     History, Op, Output, Value,
     hash::FastMap,
@@ -19,7 +22,7 @@ pub(crate) struct Object {
 
 /// Returns the objects of a history, in the order of their first operations.
 pub(crate) fn split(history: &History) -> Vec<Object> {
-    let mut places = FastMap::<(Symbol, Symbol), usize>::default();
+    let mut indices = FastMap::<(Symbol, Symbol), usize>::default();
     let mut objects = Vec::new();
     // Cache the previous operation's object, which is often the next one's too.
     let mut last = None;
@@ -30,7 +33,7 @@ pub(crate) fn split(history: &History) -> Vec<Object> {
         let name = history.object(number);
         let index = match last {
             Some((known, index)) if known == name => index,
-            _ => *places.entry(name).or_insert_with(|| {
+            _ => *indices.entry(name).or_insert_with(|| {
                 let room = if objects.is_empty() { history.len() } else { 0 };
                 objects.push(Object { key: operation.key, operations: Vec::with_capacity(room) });
                 objects.len() - 1

@@ -113,7 +113,7 @@ impl<O, R> Recorder<O, R> {
             let name = format!("operation {}", it.stuck);
             it.reason = it.reason.replacen(&name, &format!("{name} ({})", label(it.stuck).0), 1);
         }
-        judge(&times.map_err(unchecked)?, &verdict, &label)
+        verdict_to_result(&times.map_err(unchecked)?, &verdict, &label)
     }
 
     fn begin(&self, key: Option<Value>, op: O) -> PendingCall<O, R> {
@@ -157,7 +157,7 @@ impl Recorder {
             }
             error => unchecked(without_lines(&error)),
         })?;
-        judge(&history, &crate::check(&history, options), &|number| html::label(&history, number))
+        verdict_to_result(&history, &crate::check(&history, options), &|number| html::label(&history, number))
     }
 }
 
@@ -190,7 +190,7 @@ fn without_lines(text: &impl ToString) -> String {
     })
 }
 
-fn judge(history: &History, verdict: &Verdict, label: html::Label<'_>) -> Result<(), Rejection> {
+fn verdict_to_result(history: &History, verdict: &Verdict, label: html::Label<'_>) -> Result<(), Rejection> {
     let row = |&number: &usize| {
         let (text, name) = label(number);
         let Operation { call, returned, .. } = history.operation(number);

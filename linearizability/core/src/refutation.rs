@@ -1,4 +1,7 @@
 //! The raw result of a fast path or search that found no linearization.
+//!
+//! An *object* is an independent part of a history, such as one key. An operation's `class` holds its function, its interned arguments
+//! and its answer. An *open* operation never got a response.
 use crate::{
     DataType,
     fast::Operations,
@@ -11,8 +14,9 @@ use crate::{
 pub(crate) struct Refutation {
     /// Operations that have no linearization, numbered within the object, in call order.
     pub(crate) core: Vec<u32>,
-    /// The one of them that a search could not get past, and the states in which it was tried.
+    /// The operation whose return a search could not get past.
     pub(crate) stuck: u32,
+    /// The states in which `stuck` was tried.
     pub(crate) states: Vec<String>,
 }
 

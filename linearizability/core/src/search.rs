@@ -20,6 +20,11 @@
 //! configuration, and lets few of them follow one another. An order that is found this way is valid. If there is none, the search lets each
 //! of them take effect any number of times: a history that has no linearization even then has none at all. Only a history that neither of
 //! the two decides is searched with nothing left out. If few operations have no response, nothing is left out from the start.
+//!
+//! # Terms
+//!
+//! Operations of one *class* have the same request and response. A *kind* is a class of operations without a response. A *slot* is the
+//! bit that an answered operation occupies in the mask `K` while it is open.
 pub(crate) mod window;
 pub(crate) mod bytes;
 pub(crate) mod mask;
@@ -61,7 +66,7 @@ pub(crate) enum Outcome {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Eager {
     Reads,
-    /// Trap M1: whatever changes nothing here. Unsound; the tests must notice.
+    /// A deliberate bug that the tests must catch: any operation that leaves the current state unchanged goes first.
     #[cfg(test)]
     UnchangedHere,
 }
@@ -70,7 +75,7 @@ pub(crate) enum Eager {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Representative {
     EarliestReturn,
-    /// Trap M2. Unsound; the tests must notice.
+    /// A deliberate bug that the tests must catch.
     #[cfg(test)]
     EarliestCall,
 }

@@ -1,6 +1,8 @@
 //! Finds orders that respect each client's session order, regardless of the timestamps.
 //!
 //! With real time as well, such an order is a linearization of a history with ties. Without it, it shows sequential consistency.
+//!
+//! A *tie* is a call with the same timestamp as that client's previous response.
 pub mod bounds;
 pub mod clocks;
 pub mod contradiction;
@@ -24,8 +26,8 @@ pub enum Judgement {
     /// The history satisfies the model.
     Holds {
         /// Linearizable: see [`Verdict::Linearizable`](crate::Verdict::Linearizable). Sequential: an order that explains all responses,
-        /// which `verify_sequential` checks. Otherwise the order `co` of the module `consistency`. Operations without a response may be
-        /// missing.
+        /// which `verify_sequential` checks. For weaker models, a total commit order that satisfies the model. Operations without a
+        /// response may be missing.
         order: Vec<usize>,
     },
     /// The history violates the model.

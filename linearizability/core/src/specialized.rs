@@ -52,11 +52,11 @@ pub(crate) fn backed<'a>(
     if !matches!(operations.history.data_type(), Set | Counter | Bank | Lock | ReentrantLock | FencedLock) {
         return general;
     }
-    Box::new(Relay { operations, general, headway: (0, 0), backup: Backup::Waiting, steps: 0 })
+    Box::new(Relay { operations, general, progress: (0, 0), backup: Backup::Waiting, steps: 0 })
 }
 
 /// The general search has stalled after this many steps without progress.
-const PATIENCE: u64 = 100_000;
+const STALL_STEPS: u64 = 100_000;
 /// It has also stalled if it takes more steps than this for each operation that it passes.
 const GENERAL_STEPS: u64 = 100;
 /// Each step on a whole set copies the set, so there the general search gets only this many in all.
@@ -69,7 +69,7 @@ struct Relay<'a> {
     operations: Operations<'a>,
     general: Box<dyn AnySearch + 'a>,
     /// The furthest operation of the general search, and its steps when it got there.
-    headway: (u32, u64),
+    progress: (u32, u64),
     backup: Backup<'a>,
     /// The steps of the specialist.
     steps: u64,
@@ -87,10 +87,10 @@ impl Relay<'_> {
     fn has_stalled(&mut self) -> bool {
         let furthest = self.general.stuck().unwrap_or(0);
         let steps = self.general.steps();
-        if furthest > self.headway.0 {
-            self.headway = (furthest, steps);
+        if furthest > self.progress.0 {
+            self.progress = (furthest, steps);
         }
-        let allowed = PATIENCE + self.headway.1.min(GENERAL_STEPS * u64::from(self.headway.0));
+        let allowed = STALL_STEPS + self.progress.1.min(GENERAL_STEPS * u64::from(self.progress.0));
         steps > if self.operations.history.is_read_whole() { WHOLE_SET_STEPS } else { allowed }
     }
 }

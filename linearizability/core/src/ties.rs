@@ -15,6 +15,8 @@
 //!    value was written once, or where there are not many operations.
 //! 4. Otherwise there is the order from step 2, in which some operations of a client are exchanged. The responses at shared moments get an
 //!    order near it. If that is refuted, the moments that the refutation is about are ignored again, and get another order next.
+//!
+//! A `Plan` says how the ties of one shared moment are ordered: `InStep` is step 1, and `Ignored` is step 2.
 use crate::{
     History, Options, Verdict, Violation,
     check::{Checked, check_as_timed},
@@ -50,7 +52,7 @@ pub(crate) fn check<H: Tied>(history: &H, options: &Options) -> Checked {
     if !attempt.moments.is_any_shared() {
         return in_step.check_how_far(options);
     }
-    if let found @ Verdict::Linearizable { .. } = attempt.quickly(&in_step) {
+    if let found @ Verdict::Linearizable { .. } = attempt.check_bounded(&in_step) {
         return found.into();
     }
     drop(in_step);
@@ -89,12 +91,12 @@ impl<H: Tied> Attempt<'_, H> {
     }
 
     fn within(&self, steps: u64, memory: usize) -> Options {
-        let Options { steps: most_steps, memory: most_memory, .. } = *self.options;
-        let steps = most_steps.unwrap_or(u64::MAX).min(steps);
-        self.options.clone().steps(steps).memory(most_memory.unwrap_or(usize::MAX).min(memory))
+        let Options { steps: max_steps, memory: max_memory, .. } = *self.options;
+        let steps = max_steps.unwrap_or(u64::MAX).min(steps);
+        self.options.clone().steps(steps).memory(max_memory.unwrap_or(usize::MAX).min(memory))
     }
 
-    fn quickly(&self, planned: &H) -> Verdict {
+    fn check_bounded(&self, planned: &H) -> Verdict {
         planned.check_as_timed(&self.within(STEPS, MEMORY).explain(false))
     }
 
@@ -119,7 +121,7 @@ impl<H: Tied> Attempt<'_, H> {
             order = loop {
                 left = left.checked_sub(1)?;
                 let history = self.planned(&plans)?;
-                let violation = match self.quickly(&history) {
+                let violation = match self.check_bounded(&history) {
                     Verdict::Linearizable { order } => break order,
                     Verdict::NotLinearizable(violation) => violation,
                     _ => return None,

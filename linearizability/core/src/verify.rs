@@ -55,6 +55,7 @@ pub(crate) fn verify_as_timed(history: &History, order: &[usize]) -> Result<(), 
     gives_the_answers(history, order)
 }
 
+/// Checks that the order has every answered operation, and no operation twice.
 pub(crate) fn is_complete(history: &History, order: &[usize]) -> Result<(), OrderError> {
     let mut exists = vec![false; history.len()];
     for &number in order {
@@ -89,6 +90,8 @@ fn keeps_real_time(history: &History, order: &[usize]) -> Result<(), OrderError>
     Ok(())
 }
 
+/// Replays the order on the model, and checks each response. A *constant* history has only reads and an unknown initial value, so its
+/// reads need only agree.
 pub(crate) fn gives_the_answers(history: &History, order: &[usize]) -> Result<(), OrderError> {
     if history.is_constant() {
         return constant::contradiction(history)

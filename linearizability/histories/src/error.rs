@@ -279,7 +279,12 @@ impl HistoryError {
     }
 
     /// Reports an unsupported field that may change the verdict.
-    pub(crate) fn unjudged(line: usize, field: &str, found: impl std::fmt::Display, function: &str) -> Self {
+    pub(crate) fn unsupported_field(
+        line: usize,
+        field: &str,
+        found: impl std::fmt::Display,
+        function: &str,
+    ) -> Self {
         let remedy = crate::format::fields::remedy(field);
         let field = brief(field);
         let found = brief(found);

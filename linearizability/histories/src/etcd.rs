@@ -1,4 +1,8 @@
 //! Requests to etcd and its responses, with the members that its robustness tests write. A member that is left out is zero.
+//!
+//! `Response::output` flattens a response into an array, which `shown` reads back: `"revision"` and its number; `"failed"` if a
+//! transaction took its failure branch; for each entry `"key = value"`, its revision and perhaps its version; non-zero counts; and `";"`
+//! after each step of a transaction.
 use serde::Deserialize;
 
 use crate::{Output, Value};

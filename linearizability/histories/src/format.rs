@@ -1,4 +1,7 @@
 //! Reads histories from text: Synod's own JSON lines, tables, and the formats of Jepsen and Porcupine.
+//!
+//! *Key columns* are those that the user declares to be part of an operation's key. *Unread* columns have names that the reader does not
+//! know.
 pub(crate) mod accounts;
 pub(crate) mod answers;
 mod columns;
@@ -143,6 +146,7 @@ pub struct ReadOptions {
     pub data_type: Option<DataType>,
     /// The initial value of each object; see [`HistoryBuilder::initial`].
     pub initial: Option<Value>,
+    /// The user's meanings for status words, such as `ACK=ok`.
     glossary: Glossary,
 }
 

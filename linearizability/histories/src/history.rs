@@ -1,7 +1,10 @@
 //! A history: the clients' calls and responses, with their times.
 //!
-//! Operations keep the order in which they were given; that place is their number everywhere in this crate.
+//! Operations keep the order in which they were given; that index is their number everywhere in this crate.
 //! They are packed into 56 bytes each, values as symbols, so that a million of them are no burden.
+//!
+//! A `Symbol` is an interned value, and `Symbol::NONE` is null. An *object* is a part that can be checked by itself: one key, or one
+//! element of a set.
 use std::sync::Arc;
 
 use crate::{
@@ -220,8 +223,8 @@ impl History {
         }
     }
 
-    /// Returns a copy in which operations of different parts are on different objects, with numbers for keys. Returns `None` if the
-    /// parts split no object.
+    /// Returns a copy in which operations with different labels in `parts` are on different objects, with numbers for keys. `parts` has
+    /// one label for each operation. Returns `None` if that splits no object.
     #[doc(hidden)]
     pub fn split(&self, parts: &[u64]) -> Option<History> {
         let mut history = self.clone();

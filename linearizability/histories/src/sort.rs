@@ -1,7 +1,7 @@
 //! Stable sorts that are compiled once.
 //!
 //! Each call of a slice's `sort_by_key` compiles a new copy of the whole sort, which takes about half a second of a release build.
-//! These functions sort places with shared code, and then move the items. They allocate, so inner loops use the slice's own methods.
+//! These functions sort indices with shared code, and then move the items. They allocate, so inner loops use the slice's own methods.
 use std::cmp::Ordering;
 
 /// Sorts by a number, about as fast as [`slice::sort_by_key`] does.
@@ -27,22 +27,22 @@ pub fn by<T>(items: &mut [T], compare: impl Fn(&T, &T) -> Ordering) {
 #[inline(never)]
 fn order_of_numbers(mut numbered: Vec<(u64, usize)>) -> Vec<usize> {
     numbered.sort_by_key(|&(number, _)| number);
-    numbered.into_iter().map(|(_, place)| place).collect()
+    numbered.into_iter().map(|(_, position)| position).collect()
 }
 
 #[inline(never)]
 fn order(length: usize, compare: &dyn Fn(usize, usize) -> Ordering) -> Vec<usize> {
-    let mut places: Vec<usize> = (0..length).collect();
-    places.sort_by(|&one, &other| compare(one, other));
-    places
+    let mut indices: Vec<usize> = (0..length).collect();
+    indices.sort_by(|&one, &other| compare(one, other));
+    indices
 }
 
-/// Moves the item at `order[place]` to `index`, one cycle of the permutation after the other.
+/// Moves the item at `order[index]` to `index`, one cycle of the permutation after the other.
 fn arrange<T>(items: &mut [T], mut order: Vec<usize>) {
     for start in 0..order.len() {
         let mut index = start;
         loop {
-            // A place that names itself has its item.
+            // Setting `order[index]` to `index` marks this position as done.
             let from = std::mem::replace(&mut order[index], index);
             if from == start {
                 break;
@@ -60,7 +60,8 @@ mod tests {
     fn each_sort_agrees_with_the_stable_sort_of_slices() {
         for length in 0..=5 {
             for keys in 0..4_u64.pow(length) {
-                let items: Vec<_> = (0..length).map(|place| ((keys >> (2 * place)) & 3, place)).collect();
+                let items: Vec<_> =
+                    (0..length).map(|position| ((keys >> (2 * position)) & 3, position)).collect();
                 let [mut expected, mut by_number, mut by_key, mut by] = [(); 4].map(|()| items.clone());
                 expected.sort_by_key(|item| item.0);
                 super::by_number(&mut by_number, |item| item.0);

@@ -38,10 +38,10 @@ impl Interner {
         if let Some(known) = self.known(value) {
             return known;
         }
-        let place = u32::try_from(self.table.len()).expect("fewer than 2^31 distinct values");
+        let position = u32::try_from(self.table.len()).expect("fewer than 2^31 distinct values");
         self.table.push(value.clone());
-        self.index.insert(value.clone(), place);
-        Symbol(Symbol::TABLE + place)
+        self.index.insert(value.clone(), position);
+        Symbol(Symbol::TABLE + position)
     }
 
     /// Returns the symbol of a value that may never have been seen.
@@ -49,7 +49,7 @@ impl Interner {
         if let Value::Number(number @ 0..0x8000_0000) = value {
             return Some(Symbol(*number as u32));
         }
-        self.index.get(value).map(|place| Symbol(Symbol::TABLE + place))
+        self.index.get(value).map(|position| Symbol(Symbol::TABLE + position))
     }
 
     #[inline]
@@ -57,7 +57,7 @@ impl Interner {
         match symbol {
             Symbol::NONE => None,
             Symbol(small) if small < Symbol::TABLE => Some(Value::Number(small.into())),
-            Symbol(place) => Some(self.table[(place - Symbol::TABLE) as usize].clone()),
+            Symbol(position) => Some(self.table[(position - Symbol::TABLE) as usize].clone()),
         }
     }
 
@@ -67,7 +67,7 @@ impl Interner {
         match symbol {
             Symbol::NONE | Symbol::UNSEEN => None,
             symbol if symbol.is_small() => None,
-            Symbol(place) => match &self.table[(place - Symbol::TABLE) as usize] {
+            Symbol(position) => match &self.table[(position - Symbol::TABLE) as usize] {
                 Value::Text(text) => Some(text),
                 Value::Number(_) => None,
             },

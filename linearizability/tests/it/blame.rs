@@ -1,4 +1,8 @@
 //! Tests which response a violation blames, and how it explains it.
+//!
+//! In a violation, `stuck` is the index of the blamed operation, and `counterexample` has the indices of those that contradict each
+//! other. `mistake` says what is wrong with the response by itself. `table` adds the header `client,op,key,value,start,end`. An operation
+//! is built as `Operation::called(client, time, op).returned(time, output)`.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -16,10 +20,10 @@ fn violation(text: &str) -> Violation {
 fn the_first_wrong_answer_is_named() {
     let stale = violation(&table("1,put,x,1,10,20\n1,put,x,2,30,40\n2,get,x,1,50,60\n3,get,x,1,70,80"));
     assert_eq!((stale.stuck, stale.counterexample), (2, vec![0, 1, 2]));
-    // It ends first, though it stands last.
+    // The last row is blamed, because its read returns first.
     let stale = violation(&table("1,put,x,1,10,20\n1,put,x,2,30,40\n2,get,x,1,50,90\n3,get,x,1,70,80"));
     assert_eq!(stale.stuck, 3);
-    // Another key was right for longer.
+    // Both keys have a stale read, and that of `y` returns first.
     let rows = "1,put,x,1,10,20\n4,put,y,1,10,20\n4,put,y,2,30,40\n3,get,y,1,45,55\n2,put,x,3,50,60\n2,get,x,1,70,80";
     let stale = violation(&table(rows));
     assert_eq!((stale.stuck, stale.key), (3, Some("y".into())));
@@ -64,7 +68,7 @@ fn a_read_is_blamed_for_what_it_lacks() {
     assert_snapshot!(violation.reason, @"line 10: client 20 [200, 300]: read returned [3, 1, 2, 8, 5, 4, 6, 7], but it lacks 10, which line 1 had appended");
 }
 
-/// Events of process 0, each with its end.
+/// Returns Jepsen events of process 0, two lines for each (function, argument, completion type, result).
 fn events(operations: &[(&str, &str, &str, &str)]) -> String {
     let pair = |&(function, asked, end, found)| event_pair(function, asked, end, &format!(":value {found}"));
     operations.iter().map(pair).collect()

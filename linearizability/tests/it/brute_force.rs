@@ -7,10 +7,10 @@ pub(crate) fn is_linearizable(history: &History) -> bool {
     let operations = history.operations().collect::<Vec<_>>();
     let returns = |number: usize| operations[number].returned.as_ref().map_or(u64::MAX, |end| end.at);
     // A client has one operation at a time, even if two of them have the same times.
-    let turn = |number: usize| (operations[number].call, returns(number), number);
+    let session_key = |number: usize| (operations[number].call, returns(number), number);
     let is_before = |one: usize, other: usize| {
         returns(one) < operations[other].call
-            || operations[one].client == operations[other].client && turn(one) < turn(other)
+            || operations[one].client == operations[other].client && session_key(one) < session_key(other)
     };
     explains(
         &operations,
@@ -75,103 +75,104 @@ impl Objects {
             self.objects.push((operation.key.clone(), initial));
             self.objects.len() - 1
         });
-        let held = &mut self.objects[index].1;
+        let contents = &mut self.objects[index].1;
         let reported = operation.returned.as_ref().map(|end| &end.output);
         match &operation.op {
             // An increment may return a bare acknowledgement.
             op @ (Op::Inc(_) | Op::FetchAdd(_)) => {
-                let sum = apply(held, false, op);
+                let sum = apply(contents, false, op);
                 if reported == Some(&Output::Null) { Output::Null } else { sum }
             }
             Op::Acquire { owner } | Op::Release { owner } => {
-                lock(held, self.data_type, matches!(operation.op, Op::Acquire { .. }), owner, reported)
+                lock(contents, self.data_type, matches!(operation.op, Op::Acquire { .. }), owner, reported)
             }
-            op => apply(held, self.data_type == DataType::AppendLog, op),
+            op => apply(contents, self.data_type == DataType::AppendLog, op),
         }
     }
 }
 
-/// Stores an owner once for each time that it holds the lock. Any greater fence is valid, so the recorded one is returned.
+/// Applies an acquire (`takes`) or a release. `contents` has the last fencing token, if the lock has tokens, and then the owner once for
+/// each hold. Any greater token is valid, so the recorded one is returned.
 fn lock(
-    held: &mut Vec<Value>,
+    contents: &mut Vec<Value>,
     kind: DataType,
     takes: bool,
     owner: &Value,
     reported: Option<&Output>,
 ) -> Output {
     let first = usize::from(kind == DataType::FencedLock);
-    let is_mine = kind == DataType::Lock || held.get(first) == Some(owner);
-    let is_free = held.len() == first;
+    let is_mine = kind == DataType::Lock || contents.get(first) == Some(owner);
+    let is_free = contents.len() == first;
     if !takes {
         if !is_free && is_mine {
-            held.pop();
+            contents.pop();
         }
         return Output::Bool(!is_free && is_mine);
     }
     if !(is_free || kind == DataType::ReentrantLock && is_mine) {
         return Output::Bool(false);
     }
-    held.push(owner.clone());
+    contents.push(owner.clone());
     if kind != DataType::FencedLock {
         return Output::Bool(true);
     }
-    let next = number(&held[0]) + 1;
+    let next = number(&contents[0]) + 1;
     let fence = match reported {
         Some(Output::Value(fence)) if number(fence) >= next => number(fence),
         _ => next,
     };
-    held[0] = fence.into();
+    contents[0] = fence.into();
     if reported == Some(&Output::Bool(true)) { Output::Bool(true) } else { Output::Value(fence.into()) }
 }
 
-fn apply(held: &mut Vec<Value>, is_log: bool, op: &Op) -> Output {
+fn apply(contents: &mut Vec<Value>, is_log: bool, op: &Op) -> Output {
     let taken = |value: Option<Value>| value.map_or(Output::Null, Output::Value);
     match op {
-        Op::Write(value) | Op::Put(value) => *held = vec![value.clone()],
-        Op::Delete => held.clear(),
-        Op::Append(value) if is_log => held.push(value.clone()),
+        Op::Write(value) | Op::Put(value) => *contents = vec![value.clone()],
+        Op::Delete => contents.clear(),
+        Op::Append(value) if is_log => contents.push(value.clone()),
         Op::Append(value) => {
-            let before = held.pop().map(|value| text(&value)).unwrap_or_default();
-            held.push((before + &text(value)).into());
+            let before = contents.pop().map(|value| text(&value)).unwrap_or_default();
+            contents.push((before + &text(value)).into());
         }
-        Op::Enq(value) | Op::Push(value) | Op::Insert(value) => held.push(value.clone()),
+        Op::Enq(value) | Op::Push(value) | Op::Insert(value) => contents.push(value.clone()),
         Op::Inc(amount) | Op::FetchAdd(amount) => {
-            let before = held.first().map_or(0, number);
-            *held = vec![(before + amount).into()];
+            let before = contents.first().map_or(0, number);
+            *contents = vec![(before + amount).into()];
             return Output::Value(if matches!(op, Op::Inc(_)) { before + amount } else { before }.into());
         }
-        Op::Read if is_log || held.len() > 1 => return Output::Array(held.clone()),
-        Op::Read | Op::Get => return taken(held.first().cloned()),
+        Op::Read if is_log || contents.len() > 1 => return Output::Array(contents.clone()),
+        Op::Read | Op::Get => return taken(contents.first().cloned()),
         Op::Cas { from, to } => {
-            let matches = held.first() == Some(from);
+            let matches = contents.first() == Some(from);
             if matches {
-                *held = vec![to.clone()];
+                *contents = vec![to.clone()];
             }
             return Output::Bool(matches);
         }
-        Op::Deq if held.is_empty() => return Output::Null,
-        Op::Deq => return Output::Value(held.remove(0)),
-        Op::Pop => return taken(held.pop()),
+        Op::Deq if contents.is_empty() => return Output::Null,
+        Op::Deq => return Output::Value(contents.remove(0)),
+        Op::Pop => return taken(contents.pop()),
         Op::DeleteMin => {
-            let min = (0..held.len()).min_by_key(|&index| held[index].clone());
-            return taken(min.map(|index| held.remove(index)));
+            let min = (0..contents.len()).min_by_key(|&index| contents[index].clone());
+            return taken(min.map(|index| contents.remove(index)));
         }
-        Op::Contains(value) => return Output::Bool(held.contains(value)),
+        Op::Contains(value) => return Output::Bool(contents.contains(value)),
         Op::Add(value) | Op::Remove(value) => {
-            let had = held.contains(value);
-            held.retain(|other| other != value);
+            let had = contents.contains(value);
+            contents.retain(|other| other != value);
             if matches!(op, Op::Add(_)) {
-                held.push(value.clone());
+                contents.push(value.clone());
             }
             return Output::Bool(had == matches!(op, Op::Remove(_)));
         }
         Op::Transfer { from, to, amount } => {
             let (from, to, amount) = (*from as usize, *to as usize, i64::from(*amount));
-            if number(&held[from]) < amount {
+            if number(&contents[from]) < amount {
                 return Output::Bool(false);
             }
-            held[from] = (number(&held[from]) - amount).into();
-            held[to] = (number(&held[to]) + amount).into();
+            contents[from] = (number(&contents[from]) - amount).into();
+            contents[to] = (number(&contents[to]) + amount).into();
             return Output::Bool(true);
         }
         other => panic!("{other} is unknown here"),

@@ -1,4 +1,8 @@
 //! The columns of a table as load tests write them: HTTP codes for outcomes, and times of any kind.
+//!
+//! `read` parses a history in any format, and `refused` returns the parse error. `check_refusal` asserts how that error begins. `table`
+//! adds the header `client,op,key,value,start,end`. `refuted` returns the violation of a history that must have one. A *swap* is a
+//! compare-and-set.
 use synod_linearizability::{Consistency, Options, check_consistency, consistency::Judgement};
 
 use crate::{check_refusal, html, read, refused, refuted, table};
@@ -47,7 +51,7 @@ fn a_code_says_whether_a_swap_matched() {
     assert!(swap("400", "1") && !swap("400", "2"));
 }
 
-/// Of two columns, the one that knows less counts.
+/// If one column reports success and another a failure, the outcome is unknown.
 #[test]
 fn other_columns_keep_their_meaning_beside_a_code() {
     // A successful read misses a write with this status.
@@ -93,7 +97,7 @@ fn a_result_may_be_a_status() {
     assert!(is_linearizable(rows("ok", "", "1")) && !is_linearizable(rows("ok", "", "2")));
 }
 
-/// A client that got a lock says no more than that it went well.
+/// `ok = true` alone means that the acquire or release succeeded.
 #[test]
 fn the_same_lock_held_twice_is_shown_by_two_operations() {
     let row = |client: &str, op: &str, start: usize| format!("{client},{op},l,{start},{},true\n", start + 1);
@@ -149,14 +153,14 @@ fn a_fraction_of_an_epoch_time_is_read_exactly() {
     let read = times("a,write,1,1714564800000.314,1714564800000.315\nb,write,2,1714564800001,1714564800002");
     let unit = read[0].1 - read[0].0;
     assert_eq!((read[1].0 - read[0].0, read[1].1 - read[1].0), (686 * unit, 1_000 * unit));
-    // Like `f64`s, these are all equal.
+    // As `f64`s, these two times would be equal.
     let history = crate::read(&in_json("1714564800.123456701", "1714564800.123456702"));
     let operation = history.operation(0);
     assert_eq!(operation.call, 1_714_564_800_123_456_701);
     assert_eq!(operation.returned.expect("an answer").at, 1_714_564_800_123_456_702);
 }
 
-/// These are values, and equal.
+/// `1.50` and `1.5` are the same value.
 #[test]
 fn a_value_with_a_fraction_is_a_number() {
     let history = read(

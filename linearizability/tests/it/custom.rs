@@ -1,4 +1,8 @@
 //! Compares custom models with the built-in ones, and nondeterministic models with brute force.
+//!
+//! `Model::step` pushes every state that can follow an operation with the given output. `Recipe` generates short random histories, some
+//! of them not linearizable; `unanswered: 5` leaves some calls without a response. The bounds on `linearizable` ensure that
+//! both verdicts occur.
 use synod_linearizability::{
     Call, DataType, History, HistoryError, Model, Op, Operation, Options, OrderError, Output, Value, Verdict,
     check, check_model,
@@ -20,12 +24,20 @@ impl Model for CasRegister {
         None
     }
 
-    fn step(&self, held: &Option<Value>, op: &Op, output: Option<&Output>, next: &mut Vec<Option<Value>>) {
+    fn step(
+        &self,
+        value_now: &Option<Value>,
+        op: &Op,
+        output: Option<&Output>,
+        next: &mut Vec<Option<Value>>,
+    ) {
         let (after, answer) = match op {
             Op::Write(value) => (Some(value.clone()), Output::Null),
-            Op::Cas { from, to } if held.as_ref() == Some(from) => (Some(to.clone()), Output::Bool(true)),
-            Op::Cas { .. } => (held.clone(), Output::Bool(false)),
-            _ => (held.clone(), Output::from(held.clone())),
+            Op::Cas { from, to } if value_now.as_ref() == Some(from) => {
+                (Some(to.clone()), Output::Bool(true))
+            }
+            Op::Cas { .. } => (value_now.clone(), Output::Bool(false)),
+            _ => (value_now.clone(), Output::from(value_now.clone())),
         };
         if output.is_none_or(|output| *output == answer) {
             next.push(after);
@@ -47,8 +59,8 @@ pub(crate) fn calls(history: &History) -> Vec<Call<Op, Output>> {
     history.operations().map(call).collect()
 }
 
-/// Checks the calls, and verifies the result.
-pub(crate) fn judged<M>(model: &M, calls: &[Call<M::Op, M::Output>]) -> bool
+/// Returns whether the calls are linearizable, after verifying the order or rechecking the counterexample.
+pub(crate) fn verified_verdict<M>(model: &M, calls: &[Call<M::Op, M::Output>]) -> bool
 where
     M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync,
 {
@@ -77,16 +89,16 @@ fn a_model_of_ones_own_is_judged_as_the_built_in_one() {
         let recipe = Recipe { data_type: DataType::CasRegister, unique: false, unanswered: 5 };
         let history = recipe.history(&mut random);
         let expected = matches!(check(&history, &Options::default()), Verdict::Linearizable { .. });
-        assert_eq!(judged(&CasRegister, &calls(&history)), expected, "{}", history.to_jsonl());
+        assert_eq!(verified_verdict(&CasRegister, &calls(&history)), expected, "{}", history.to_jsonl());
         linearizable += u64::from(expected);
     }
     assert!((200..800).contains(&linearizable), "{linearizable}");
 }
 
 /// A counter that may silently lose an increment, so its steps have two outcomes.
-struct Careless;
+struct LossyCounter;
 
-impl Model for Careless {
+impl Model for LossyCounter {
     type Op = bool;
     type Output = u64;
     type State = u64;
@@ -118,7 +130,7 @@ fn has_an_order(calls: &[Call<bool, u64>], count: u64, left: &[usize]) -> bool {
     left.iter().filter(|&&number| calls[number].call <= earliest).any(|&number| {
         let mut next = Vec::new();
         let output = calls[number].returned.map(|(_, output)| output);
-        Careless.step(&count, &calls[number].op, output.as_ref(), &mut next);
+        LossyCounter.step(&count, &calls[number].op, output.as_ref(), &mut next);
         let rest = left.iter().copied().filter(|other| *other != number).collect::<Vec<_>>();
         next.into_iter().any(|count| has_an_order(calls, count, &rest))
     })
@@ -137,13 +149,13 @@ fn steps_with_several_outcomes_agree_with_brute_force() {
         });
         let calls = calls.collect::<Vec<_>>();
         let expected = has_an_order(&calls, 0, &(0..calls.len()).collect::<Vec<_>>());
-        assert_eq!(judged(&Careless, &calls), expected, "{calls:?}");
+        assert_eq!(verified_verdict(&LossyCounter, &calls), expected, "{calls:?}");
         linearizable += u64::from(expected);
     }
     assert!((500..1_500).contains(&linearizable), "{linearizable}");
 }
 
-/// Each number is an object by itself.
+/// Two independent counters: even operations go to one, and odd operations to the other.
 struct ByParity;
 
 impl Model for ByParity {
@@ -170,15 +182,19 @@ impl Model for ByParity {
 #[test]
 fn objects_of_ones_own_are_judged_each_by_itself() {
     let call = |client, at, op, seen| Call { client, call: at, op, returned: Some((at + 1, seen)) };
-    assert!(judged(&ByParity, &[call(1, 0, 0, 0), call(1, 5, 1, 0), call(1, 10, 2, 1), call(1, 15, 3, 1)]));
-    assert!(!judged(&ByParity, &[call(1, 0, 0, 0), call(1, 5, 1, 1)]));
+    assert!(verified_verdict(
+        &ByParity,
+        &[call(1, 0, 0, 0), call(1, 5, 1, 0), call(1, 10, 2, 1), call(1, 15, 3, 1)]
+    ));
+    assert!(!verified_verdict(&ByParity, &[call(1, 0, 0, 0), call(1, 5, 1, 1)]));
 }
 
 #[test]
 fn what_is_malformed_is_refused() {
     let call =
         |client, call, end: Option<u64>| Call { client, call, op: true, returned: end.map(|at| (at, 0)) };
-    let refused = |calls: &[Call<bool, u64>]| check_model(&Careless, calls, &Options::default()).unwrap_err();
+    let refused =
+        |calls: &[Call<bool, u64>]| check_model(&LossyCounter, calls, &Options::default()).unwrap_err();
     let early = refused(&[call(1, 0, Some(1)), call(1, 5, Some(3))]);
     assert!(matches!(early, HistoryError::ReturnBeforeCall { line: 2, .. }), "{early}");
     let twice = refused(&[call(1, 4, Some(9)), call(1, 0, Some(5))]);
@@ -186,11 +202,14 @@ fn what_is_malformed_is_refused() {
     let went_on = refused(&[call(1, 0, None), call(1, 5, Some(6))]);
     assert!(matches!(went_on, HistoryError::CallAfterGivingUp { line: 2, other: 1, .. }), "{went_on}");
     let calls = [call(1, 0, Some(1)), call(2, 2, Some(3))];
-    assert_eq!(verify_model(&Careless, &calls, &[1, 0]), Err(OrderError::TooEarly { later: 1, earlier: 0 }));
-    assert_eq!(verify_model(&Careless, &calls, &[0]), Err(OrderError::Missing(1)));
+    assert_eq!(
+        verify_model(&LossyCounter, &calls, &[1, 0]),
+        Err(OrderError::TooEarly { later: 1, earlier: 0 })
+    );
+    assert_eq!(verify_model(&LossyCounter, &calls, &[0]), Err(OrderError::Missing(1)));
 }
 
-/// Objects that need many turns get a second search, on another core: that must not show.
+/// A hard history gets a second search on another thread. The verdict must still be deterministic.
 #[test]
 fn hard_histories_have_one_answer() {
     for seed in 0..3 {

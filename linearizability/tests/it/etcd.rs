@@ -1,19 +1,23 @@
 //! The `operations.json` of etcd's robustness tests.
+//!
+//! The expected result is `✓` (linearizable), `✗` (not linearizable), or a part of the message with which the file is refused. The last
+//! argument of `txn`, `put` and `list` is the store's revision in the response. `list(0, ..)` reads the current state.
 use serde_json::{Value, json};
 
 use crate::expect;
 
+/// A request and its response, as JSON.
 type Exchange = (Value, Value);
 
 /// Checks these requests and responses, which follow two puts: `a` is 1 since revision 2, and `b` is 2 since revision 3.
 #[track_caller]
 fn check(exchanges: &[Exchange], expected: &str) {
     let start = [put("a", "1", 2), put("b", "2", 3)];
-    let line = |(place, (input, output)): (i64, &Exchange)| {
-        let end = if output.get("Error").is_some() { -1 } else { 2 * place + 1 };
+    let line = |(index, (input, output)): (i64, &Exchange)| {
+        let end = if output.get("Error").is_some() { -1 } else { 2 * index + 1 };
         format!(
             "{}\n",
-            json!({"ClientId": 1, "Input": input, "Call": 2 * place, "Output": output, "Return": end})
+            json!({"ClientId": 1, "Input": input, "Call": 2 * index, "Output": output, "Return": end})
         )
     };
     expect(&(0..).zip(start.iter().chain(exchanges)).map(line).collect::<String>(), expected);

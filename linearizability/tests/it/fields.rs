@@ -1,4 +1,7 @@
 //! A field that may change the verdict is checked, or the file is refused with its name.
+//!
+//! The expected result is `✓` (linearizable), `✗` (not linearizable), or a part of the message with which the file is refused. `refused`
+//! returns that message. A *member* is a field of a JSON object or an EDN map.
 use insta::assert_snapshot;
 use synod_linearizability::{History, ReadOptions, transactions::TransactionHistory};
 
@@ -96,7 +99,8 @@ fn a_column_that_may_matter_is_refused() {
     table("value,version,ttl,timeout,bucket,host", "put,1,1.2.3,0,5000,a,b; get,2,1.2.3,0,5000,a,c", "✗");
 }
 
-/// Porcupine's operations of one client on the key `x`, one after the other.
+/// Returns sequential operations of one client on the key `x`, in the JSON of Porcupine, a checker in Go. Each pair has the members of
+/// the input and of the output, with `'` for `"`.
 pub(crate) fn porcupine(operations: &[(&str, &str)]) -> String {
     let line = |(index, (input, output)): (usize, &(&str, &str))| {
         let call = 2 * index;
@@ -120,7 +124,7 @@ fn each_member_of_porcupine_is_judged_or_refused() {
     check(&[(a, "'Err':'OK'"), (get, "'Value':'','Err':'ErrNoKey'")], "✗");
     check(&[(a, "'Value':''"), (b, "'Value':'a'"), found_b], "✓");
     check(&[(a, "'Value':''"), (b, "'Value':'a'"), (a, "'Value':'a'")], "✗");
-    // A flag that is never true is one of another operation.
+    // Go writes every struct field, so a flag that is never true is taken to belong to other operations.
     check(&[(a, "'Value':'','Ok':false"), (get, "'Value':'a','Ok':false")], "✓");
     check(&[(a, "'Ok':true"), (b, "'Ok':false")], "line 2: `Ok` of this `put` is false");
     check(&[(get, "'Value':0,'Exists':false"), (a, ""), (get, "'Value':'a','Exists':true")], "✓");

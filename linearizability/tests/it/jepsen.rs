@@ -20,7 +20,7 @@ const ACCOUNTS: usize = 3;
 
 /// A request with its response.
 #[derive(Clone, Debug, PartialEq)]
-enum What {
+enum Action {
     Read(Vec<i64>),
     Write(i64),
     Cas(i64, i64),
@@ -32,6 +32,7 @@ enum What {
     Release,
 }
 
+/// Jepsen's completion types: `:ok` took effect, `:fail` did not, and `:info` may have. `Never` has no completion event.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum End {
     Ok,
@@ -44,7 +45,7 @@ enum End {
 struct Operation {
     process: u64,
     key: usize,
-    what: What,
+    action: Action,
     call: usize,
     returned: usize,
     end: End,
@@ -56,81 +57,81 @@ struct Operation {
 struct Object {
     kind: Kind,
     is_known: bool,
-    held: Vec<i64>,
+    contents: Vec<i64>,
 }
 
 impl Object {
     fn new(kind: Kind) -> Self {
-        let held = match kind {
+        let contents = match kind {
             Kind::Bank => vec![0; ACCOUNTS],
             Kind::Counter => vec![0],
             _ => Vec::new(),
         };
-        Object { kind, is_known: kind != Kind::Bank, held }
+        Object { kind, is_known: kind != Kind::Bank, contents }
     }
 
     /// Applies an operation if it can return the recorded response. An unanswered operation may return any.
-    fn accepts(&mut self, what: &What, is_answered: bool) -> bool {
-        match what {
-            What::Read(_) if !is_answered => true,
-            What::Read(found) if !self.is_known => {
+    fn accepts(&mut self, action: &Action, is_answered: bool) -> bool {
+        match action {
+            Action::Read(_) if !is_answered => true,
+            Action::Read(found) if !self.is_known => {
                 self.is_known = true;
-                self.held = found.clone();
+                self.contents = found.clone();
                 true
             }
-            What::Read(found) => *found == self.held,
-            What::Write(value) => {
-                self.held = vec![*value];
+            Action::Read(found) => *found == self.contents,
+            Action::Write(value) => {
+                self.contents = vec![*value];
                 true
             }
-            What::Cas(from, to) => {
-                let fits = self.held == [*from];
+            Action::Cas(from, to) => {
+                let fits = self.contents == [*from];
                 if fits {
-                    self.held = vec![*to];
+                    self.contents = vec![*to];
                 }
                 fits || !is_answered
             }
-            What::Enqueue(value) => {
-                self.held.push(*value);
+            Action::Enqueue(value) => {
+                self.contents.push(*value);
                 true
             }
-            What::Dequeue(found) => {
-                let first = (!self.held.is_empty()).then(|| self.held.remove(0));
+            Action::Dequeue(found) => {
+                let first = (!self.contents.is_empty()).then(|| self.contents.remove(0));
                 first == *found || !is_answered
             }
-            What::Add(value) if self.kind == Kind::Counter => {
-                self.held[0] += value;
+            Action::Add(value) if self.kind == Kind::Counter => {
+                self.contents[0] += value;
                 true
             }
-            What::Add(value) => {
-                self.held.push(*value);
-                self.held.sort_unstable();
-                self.held.dedup();
+            Action::Add(value) => {
+                self.contents.push(*value);
+                self.contents.sort_unstable();
+                self.contents.dedup();
                 true
             }
-            What::Transfer(from, to, amount) => {
-                self.held[*from] -= amount;
-                self.held[*to] += amount;
+            Action::Transfer(from, to, amount) => {
+                self.contents[*from] -= amount;
+                self.contents[*to] += amount;
                 true
             }
-            What::Acquire => {
-                let was_free = self.held.is_empty();
-                self.held = vec![1];
+            Action::Acquire => {
+                let was_free = self.contents.is_empty();
+                self.contents = vec![1];
                 was_free || !is_answered
             }
-            What::Release => {
-                let was_held = !self.held.is_empty();
-                self.held.clear();
+            Action::Release => {
+                let was_held = !self.contents.is_empty();
+                self.contents.clear();
                 was_held || !is_answered
             }
         }
     }
 
     /// Stores the current response in the operation.
-    fn answer(&mut self, what: &mut What) {
-        match what {
-            What::Read(found) => *found = self.held.clone(),
-            What::Dequeue(found) => *found = self.held.first().copied(),
+    fn answer(&mut self, action: &mut Action) {
+        match action {
+            Action::Read(found) => *found = self.contents.clone(),
+            Action::Dequeue(found) => *found = self.contents.first().copied(),
             _ => {}
         }
     }
@@ -149,7 +150,7 @@ fn explains(operations: &[Operation], done: &mut [bool], objects: &[Object]) -> 
             continue;
         }
         let mut after = objects.to_vec();
-        if !after[operation.key].accepts(&operation.what, operation.end == End::Ok) {
+        if !after[operation.key].accepts(&operation.action, operation.end == End::Ok) {
             continue;
         }
         done[next] = true;
@@ -168,7 +169,7 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
     if kind == Kind::Bank {
         for object in &mut objects {
             object.is_known = true;
-            object.held = (0..ACCOUNTS).map(|_| random.below(20) as i64).collect();
+            object.contents = (0..ACCOUNTS).map(|_| random.below(20) as i64).collect();
         }
     }
     let mut operations: Vec<Operation> = Vec::new();
@@ -186,7 +187,7 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
                 operations.push(Operation {
                     process: processes[client],
                     key,
-                    what: asked(kind, operations.len() as i64, random),
+                    action: asked(kind, operations.len() as i64, random),
                     call: now,
                     returned: 0,
                     end: End::Never,
@@ -199,9 +200,9 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
         let operation = &mut operations[number];
         if !operation.has_happened && random.below(4) > 0 {
             let object = &mut objects[operation.key];
-            object.answer(&mut operation.what);
+            object.answer(&mut operation.action);
             let mut after = object.clone();
-            if after.accepts(&operation.what, true) {
+            if after.accepts(&operation.action, true) {
                 *object = after;
                 operation.has_happened = true;
             }
@@ -226,47 +227,48 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
         }
     }
     for _ in 0..random.below(4) {
-        spoil(kind, &mut operations, random);
+        corrupt(kind, &mut operations, random);
     }
     operations
 }
 
-fn asked(kind: Kind, number: i64, random: &mut Random) -> What {
+/// Returns a random request. `number` is the operation's index, which makes a set element unique.
+fn asked(kind: Kind, number: i64, random: &mut Random) -> Action {
     let value = 1 + random.below(3) as i64;
     match (kind, random.below(4)) {
-        (Kind::Queue, 0 | 1) => What::Enqueue(value),
-        (Kind::Queue, _) => What::Dequeue(None),
-        (Kind::Lock, 0 | 1) => What::Acquire,
-        (Kind::Lock, _) => What::Release,
-        (_, 0 | 1) => What::Read(Vec::new()),
-        (Kind::Register, 2) => What::Cas(value, 1 + random.below(3) as i64),
-        (Kind::Register, _) => What::Write(value),
+        (Kind::Queue, 0 | 1) => Action::Enqueue(value),
+        (Kind::Queue, _) => Action::Dequeue(None),
+        (Kind::Lock, 0 | 1) => Action::Acquire,
+        (Kind::Lock, _) => Action::Release,
+        (_, 0 | 1) => Action::Read(Vec::new()),
+        (Kind::Register, 2) => Action::Cas(value, 1 + random.below(3) as i64),
+        (Kind::Register, _) => Action::Write(value),
         // Some elements are added twice.
-        (Kind::Set, 2) => What::Add(value),
-        (Kind::Set, _) => What::Add(10 + number),
-        (Kind::Counter, _) => What::Add(value),
-        (Kind::Bank, _) => What::Transfer(random.below(3) as usize, random.below(3) as usize, value),
+        (Kind::Set, 2) => Action::Add(value),
+        (Kind::Set, _) => Action::Add(10 + number),
+        (Kind::Counter, _) => Action::Add(value),
+        (Kind::Bank, _) => Action::Transfer(random.below(3) as usize, random.below(3) as usize, value),
     }
 }
 
-/// Replaces one response with another operation's.
-fn spoil(kind: Kind, operations: &mut [Operation], random: &mut Random) {
+/// Changes one successful operation at random, which may make the history non-linearizable.
+fn corrupt(kind: Kind, operations: &mut [Operation], random: &mut Random) {
     let index = random.below(operations.len() as u64) as usize;
     let other = random.below(operations.len() as u64) as usize;
     if operations[index].end != End::Ok || operations[other].end != End::Ok {
         return;
     }
-    let other = operations[other].what.clone();
+    let other = operations[other].action.clone();
     let number = random.below(4) as i64;
-    match (&mut operations[index].what, other) {
-        (What::Read(found), _) if kind == Kind::Bank => found[0] += number,
-        (What::Read(found), _) if found.len() == 1 => *found = vec![number],
-        (What::Dequeue(found), _) if number > 0 => *found = Some(number),
-        (What::Read(found), What::Read(other)) => *found = other,
-        (What::Dequeue(found), What::Dequeue(other)) => *found = other,
-        (What::Write(value), _) => *value = 1 + *value % 3,
-        (what @ (What::Acquire | What::Release), _) => {
-            *what = if *what == What::Acquire { What::Release } else { What::Acquire };
+    match (&mut operations[index].action, other) {
+        (Action::Read(found), _) if kind == Kind::Bank => found[0] += number,
+        (Action::Read(found), _) if found.len() == 1 => *found = vec![number],
+        (Action::Dequeue(found), _) if number > 0 => *found = Some(number),
+        (Action::Read(found), Action::Read(other)) => *found = other,
+        (Action::Dequeue(found), Action::Dequeue(other)) => *found = other,
+        (Action::Write(value), _) => *value = 1 + *value % 3,
+        (action @ (Action::Acquire | Action::Release), _) => {
+            *action = if *action == Action::Acquire { Action::Release } else { Action::Acquire };
         }
         _ => {}
     }
@@ -275,12 +277,12 @@ fn spoil(kind: Kind, operations: &mut [Operation], random: &mut Random) {
 /// How a history is written down.
 #[derive(Clone, Copy, Debug)]
 struct Style {
-    /// Numbers, keywords or strings.
+    /// How processes are named: 0 by numbers, 1 by keywords, 2 by strings.
     processes: u64,
     is_keyed: bool,
     /// The value comes with the response.
     is_late: bool,
-    /// Lines of EDN, a vector of it, lines of JSON, a table, or two files that were put together.
+    /// The syntax: 0 is lines of EDN, 1 an EDN vector, 2 lines of JSON, 3 a table, and 4 lines of EDN with their halves exchanged.
     form: u64,
 }
 
@@ -295,7 +297,7 @@ impl Style {
     }
 
     /// Returns the function, what it is called with, and what comes back.
-    fn values(self, kind: Kind, what: &What) -> (&'static str, String, String) {
+    fn values(self, kind: Kind, action: &Action) -> (&'static str, String, String) {
         let nil = if self.form == 2 { "null" } else { "nil" };
         let map = |from: &usize, to: &usize, amount: &i64| {
             if self.form == 2 {
@@ -310,8 +312,8 @@ impl Style {
         };
         let nothing = || nil.to_owned();
         let same = |function, value: String| (function, value.clone(), value);
-        match what {
-            What::Read(found) => {
+        match action {
+            Action::Read(found) => {
                 let found = match kind {
                     Kind::Set if self.form == 2 => list(found, "[", "]"),
                     Kind::Set => list(found, "#{", "}"),
@@ -329,24 +331,24 @@ impl Style {
                 };
                 ("read", nothing(), found)
             }
-            What::Write(value) if self.is_late => ("write", nothing(), value.to_string()),
-            What::Write(value) => same("write", value.to_string()),
-            What::Cas(from, to) => same("cas", list(&[*from, *to], "[", "]")),
-            What::Enqueue(value) => same("enqueue", value.to_string()),
-            What::Dequeue(found) => {
+            Action::Write(value) if self.is_late => ("write", nothing(), value.to_string()),
+            Action::Write(value) => same("write", value.to_string()),
+            Action::Cas(from, to) => same("cas", list(&[*from, *to], "[", "]")),
+            Action::Enqueue(value) => same("enqueue", value.to_string()),
+            Action::Dequeue(found) => {
                 ("dequeue", nothing(), found.map_or_else(nothing, |value| value.to_string()))
             }
-            What::Add(value) => same("add", value.to_string()),
-            What::Transfer(from, to, amount) => same("transfer", map(from, to, amount)),
-            What::Acquire => ("acquire", nothing(), nothing()),
-            What::Release => ("release", nothing(), nothing()),
+            Action::Add(value) => same("add", value.to_string()),
+            Action::Transfer(from, to, amount) => same("transfer", map(from, to, amount)),
+            Action::Acquire => ("acquire", nothing(), nothing()),
+            Action::Release => ("release", nothing(), nothing()),
         }
     }
 
     fn text(self, kind: Kind, operations: &[Operation]) -> String {
         let mut events = Vec::new();
         for operation in operations {
-            let (function, asked, found) = self.values(kind, &operation.what);
+            let (function, asked, found) = self.values(kind, &operation.action);
             // An unanswered operation can only have its value in the call.
             let asked = if operation.end == End::Ok || function != "write" { asked } else { found.clone() };
             let keyed = |value: String| match (self.is_keyed, self.form) {
@@ -404,14 +406,14 @@ fn histories_in_jepsens_forms_agree_with_a_search() {
     let count = asked.unwrap_or(6_000).div_ceil(KINDS.len() as u64);
     for kind in KINDS {
         let mut random = Random::new(22);
-        let mut judged = 0;
+        let mut checked = 0;
         let mut linearizable = 0;
-        while judged < count {
+        while checked < count {
             let is_keyed = random.below(3) == 0;
             let operations = record(kind, if is_keyed { 2 } else { 1 }, &mut random);
             // Reads alone do not determine the data type.
-            let tells = |operation: &Operation| !matches!(operation.what, What::Read(_));
-            if !operations.iter().any(tells) {
+            let is_update = |operation: &Operation| !matches!(operation.action, Action::Read(_));
+            if !operations.iter().any(is_update) {
                 continue;
             }
             let style = Style {
@@ -424,7 +426,7 @@ fn histories_in_jepsens_forms_agree_with_a_search() {
             let objects = vec![Object::new(kind); 2];
             let expected = explains(&operations, &mut vec![false; operations.len()], &objects);
             assert_eq!(is_linearizable(&text), expected, "{kind:?}, {style:?}:\n{text}\n{operations:#?}");
-            judged += 1;
+            checked += 1;
             linearizable += u64::from(expected);
         }
         assert!((count / 8..count * 39 / 40).contains(&linearizable), "{kind:?}: {linearizable} of {count}");

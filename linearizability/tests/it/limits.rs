@@ -1,4 +1,7 @@
 //! Bounds on time and memory hold in every part of a check. Work is counted, and not timed.
+//!
+//! An operation is built as `Operation::called(client, time, op).returned(time, output)`. `weaker_models` returns a verdict for each
+//! model below linearizability: sequential consistency at index 0, and causal consistency at index 1.
 use std::{
     sync::atomic::{AtomicUsize, Ordering},
     time::Duration,
@@ -57,6 +60,7 @@ fn a_search_with_large_states_stops_close_to_its_memory() {
     let calls = calls((1..2_000).map(|sum| (1, sum)));
     let verdict = check_model(&model, &calls, &Options::default().memory(memory)).unwrap();
     assert!(matches!(verdict, Verdict::Unknown { why: Why::Memory(_), .. }));
+    // The limit has room for 200 states, and each step adds one.
     assert!((190..220).contains(&model.steps.into_inner()));
 }
 

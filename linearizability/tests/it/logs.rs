@@ -1,4 +1,6 @@
 //! Logs of stores as people have them: their names for operations, latencies in place of ends, and lines of other kinds.
+//!
+//! `read` parses a history in any format, and `refused` returns the parse error. `check_refusal` asserts how that error begins.
 use std::time::{Duration, Instant};
 
 use insta::assert_snapshot;
@@ -7,7 +9,7 @@ use synod_linearizability::{DataType, Options, Verdict, Why, check};
 
 use crate::{check_refusal, html, read, refused};
 
-/// The same two operations as lines of this project's format, as a table, and as Jepsen's events.
+/// The same two operations as JSON lines and as a table must give this data type and these descriptions.
 #[track_caller]
 fn check_names(names: [&str; 2], data_type: DataType, described: [&str; 2]) {
     let [first, second] = names;
@@ -68,7 +70,8 @@ fn all_missing_columns_are_named_at_once() {
     assert_snapshot!(refused(r#"{"op":"read","value":1}"#), @r#"line 1: `{"op":"read","value":1}` has none of the columns `client` (or `process`), `start` (or `call`), `end` (or `return`, or `latency_ms`); a table of operations has the columns client,op,key,value,start,end, and `output` if answers have a column of their own; in JSON these are the members of each operation; correct it, or name the format that it is in"#);
 }
 
-/// Returns a put that takes ten milliseconds, and a get that misses it and begins this many later.
+/// Returns a table with a put, and a get that finds nothing. It is linearizable only if the get may precede the put. `header` names the
+/// time columns, and `put` and `get` are their cells.
 fn miss(header: &str, put: &str, get: &str) -> String {
     format!("client,op,key,value,{header}\na,put,x,1,{put}\nb,get,x,,{get}\n")
 }
@@ -213,7 +216,7 @@ fn lines_that_may_be_operations_are_refused() {
     assert_snapshot!(refused(&format!("the test begins\n{whole}")), @"line 1: `the test begins` is not JSON; leave out lines that are not operations, for example with `grep '^{'`");
 }
 
-/// Returns the times on the page of a history, and the number of its first call.
+/// Returns the time scale of a history's HTML page (origin, ticks per unit, unit), and the return time of its last row.
 fn page_times(text: &str) -> (Value, Value) {
     let data = html::data(&html::page(&read(text)));
     let last = data["operations"].as_array().and_then(|rows| rows.last()).expect("an operation")[3].clone();
@@ -245,7 +248,7 @@ fn a_page_counts_its_times_from_the_start() {
     assert_eq!(page_times(&rows(["0", "1", "2", "3"])), (Value::Null, 3.into()));
 }
 
-/// Generates rounds in which each client writes every second, and then reads.
+/// Returns a table of four rounds, in each of which every client writes once. `time(round, position)` formats a timestamp.
 fn rounds(clients: u32, time: impl Fn(u32, u32) -> String) -> String {
     let row = |number: u32| {
         let round = number / clients;

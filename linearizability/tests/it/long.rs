@@ -1,4 +1,8 @@
 //! Sets, counters, banks and locks of 20 clients, with 1 % of the calls unanswered: each is decided within a count of steps.
+//!
+//! `Objects` is the tests' sequential reference implementation, which supplies the responses. In a violation, `stuck` is the index of the
+//! blamed operation, and `counterexample` has the indices of those that contradict each other. A *fence* is a fencing token, which must
+//! increase with each acquisition.
 use std::collections::BTreeSet;
 
 use synod_linearizability::{
@@ -42,27 +46,27 @@ fn operations(data_type: DataType, length: usize, op: impl Fn(&mut Random) -> Op
     planned.into_iter().map(answered).collect()
 }
 
-fn judge(data_type: DataType, operations: &[Operation]) -> (History, Verdict) {
+fn check_bounded(data_type: DataType, operations: &[Operation]) -> (History, Verdict) {
     let history = of_type(data_type, operations.to_vec());
     let verdict = check(&history, &Options::default().steps(600_000).memory(100_000_000));
     (history, verdict)
 }
 
-/// The history must be linearizable. Then `spoil` changes the first late response that it can, and that one must be blamed.
+/// The history must be linearizable. Then `corrupt` changes the first late response that it can, and that one must be blamed.
 fn check_both(
     data_type: DataType,
     length: usize,
     op: impl Fn(&mut Random) -> Op,
-    spoil: impl Fn(&Output) -> Option<Output>,
+    corrupt: impl Fn(&Output) -> Option<Output>,
 ) -> Violation {
     let mut operations = operations(data_type, length, op);
-    let (history, verdict) = judge(data_type, &operations);
+    let (history, verdict) = check_bounded(data_type, &operations);
     let Verdict::Linearizable { order } = verdict else { panic!("{verdict:?}") };
     assert_eq!(verify(&history, &order), Ok(()));
-    let spoilt = |number: usize| Some((number, spoil(&operations[number].returned.as_ref()?.output)?));
-    let (wrong, output) = (length * 7 / 10..length).find_map(spoilt).unwrap();
+    let corrupted = |number: usize| Some((number, corrupt(&operations[number].returned.as_ref()?.output)?));
+    let (wrong, output) = (length * 7 / 10..length).find_map(corrupted).unwrap();
     operations[wrong].returned.as_mut().unwrap().output = output;
-    let (_, verdict) = judge(data_type, &operations);
+    let (_, verdict) = check_bounded(data_type, &operations);
     let Verdict::NotLinearizable(violation) = verdict else { panic!("{verdict:?}") };
     assert_eq!(violation.stuck, wrong, "{violation}");
     *violation
@@ -151,7 +155,7 @@ fn a_lock_with_owners_and_without_fences_is_refuted() {
         Operation::called(at, at, Op::Acquire { owner: owner.into() }).returned(at + 1, Output::Bool(true))
     };
     operations.extend([take(end + 1, "one"), take(end + 3, "other")]);
-    let (_, verdict) = judge(DataType::FencedLock, &operations);
+    let (_, verdict) = check_bounded(DataType::FencedLock, &operations);
     let Verdict::NotLinearizable(violation) = verdict else { panic!("it is not refuted") };
     assert!(violation.stuck >= 6_000, "{violation}");
 }

@@ -53,9 +53,9 @@ fn check_refusal(text: &str, message: &str) {
 }
 
 /// Returns Jepsen's events for one operation of process 0. `rest` has the other members of its end.
-fn event_pair(function: &str, asked: &str, end: &str, rest: &str) -> String {
+fn event_pair(function: &str, argument: &str, end: &str, rest: &str) -> String {
     let event = |kind: &str, rest: &str| format!("{{:process 0, :type :{kind}, :f :{function}, {rest}}}\n");
-    event("invoke", &format!(":value {asked}")) + &event(end, rest)
+    event("invoke", &format!(":value {argument}")) + &event(end, rest)
 }
 
 fn table(rows: &str) -> String {
@@ -89,17 +89,23 @@ fn violation(history: &History) -> Option<Violation> {
             None
         }
         Verdict::NotLinearizable(violation) => {
-            let shown = history.restricted_to(&violation.counterexample);
+            let counterexample_history = history.restricted_to(&violation.counterexample);
             let text = || format!("{violation:?}\n{}", history.to_jsonl());
             assert!(violation.counterexample.contains(&violation.stuck), "{}", text());
             // Brute force knows the general types, from their usual start. The others have oracles in their own tests.
-            let is_general = DataType::ALL.contains(&shown.data_type())
-                && shown.initial().is_none()
-                && !shown.operations().any(|operation| matches!(operation.op, Op::GetAndSet(_)));
-            if shown.len() <= 8 && is_general {
-                assert!(!brute_force::is_linearizable(&shown), "brute force finds an order: {}", text());
+            let is_general = DataType::ALL.contains(&counterexample_history.data_type())
+                && counterexample_history.initial().is_none()
+                && !counterexample_history
+                    .operations()
+                    .any(|operation| matches!(operation.op, Op::GetAndSet(_)));
+            if counterexample_history.len() <= 8 && is_general {
+                assert!(
+                    !brute_force::is_linearizable(&counterexample_history),
+                    "brute force finds an order: {}",
+                    text()
+                );
             }
-            let again = check(&shown, &Options::default());
+            let again = check(&counterexample_history, &Options::default());
             assert!(matches!(again, Verdict::NotLinearizable(_)), "{}", text());
             Some(*violation)
         }

@@ -1,4 +1,7 @@
 //! Histories checked while they happen: the alarm comes with the first answer whose prefix has no order.
+//!
+//! `Recipe` generates short random histories, some of them not linearizable. `monitor.held()` is the number of operations that it still
+//! stores, and `monitor.call` takes (client, key, operation). The bounds on the counts ensure that both outcomes occur.
 use synod_linearizability::{
     Alarm, DataType, History, HistoryBuilder, HistoryError, Monitor, Op, Operation, Options, Output, Verdict,
     check,
@@ -32,7 +35,7 @@ fn alarm(data_type: DataType, operations: &[Operation]) -> (Option<(usize, Alarm
     for (index, (_, event)) in events(operations).into_iter().enumerate() {
         match event {
             Event::Call(number) => {
-                // An operation of its own for each, so that a client may wait at one and the same time.
+                // Each operation gets a client of its own, because a client's next call may sort before its last return.
                 let Operation { key, op, returned, .. } = operations[number].clone();
                 monitor.call(number as u64, key, op).unwrap();
                 if returned.is_none() {
@@ -55,6 +58,7 @@ fn alarm(data_type: DataType, operations: &[Operation]) -> (Option<(usize, Alarm
 fn prefix(data_type: DataType, operations: &[Operation], events: &[(u64, Event)]) -> History {
     let mut builder = HistoryBuilder::default().data_type(data_type);
     if data_type == DataType::Bank {
+        // This empty transfer makes the history have all accounts.
         let all = Op::Transfer { from: 0, to: ACCOUNTS as u32 - 1, amount: 0 };
         builder.push(Operation::called(99, 0, all)).unwrap();
     }
@@ -73,8 +77,8 @@ fn is_linearizable(history: &History) -> bool {
     matches!(check(history, &Options::default().explain(false)), Verdict::Linearizable { .. })
 }
 
-/// Compares the alarm with a check of the prefixes that end before and after it.
-fn judged(history: &History) -> bool {
+/// Compares the alarm with a check of the prefixes that end before and after it. Returns `true` if there was no alarm.
+fn check_alarm(history: &History) -> bool {
     let data_type = history.data_type();
     let operations = history.operations().collect::<Vec<_>>();
     let events = events(&operations);
@@ -86,10 +90,10 @@ fn judged(history: &History) -> bool {
     let text = || format!("{alarm:?}\n{}", history.to_jsonl());
     match &alarm {
         None => assert!(is_linearizable(&prefix(data_type, &operations, &events)), "{}", text()),
-        Some((place, _)) => {
-            let before = prefix(data_type, &operations, &events[..*place]);
+        Some((alarm_index, _)) => {
+            let before = prefix(data_type, &operations, &events[..*alarm_index]);
             assert!(is_linearizable(&before), "it comes too late: {}", text());
-            let after = prefix(data_type, &operations, &events[..=*place]);
+            let after = prefix(data_type, &operations, &events[..=*alarm_index]);
             assert!(!is_linearizable(&after), "it comes too early: {}", text());
         }
     }
@@ -104,14 +108,14 @@ fn short_histories_of_all_types_alarm_at_once() {
         let mut quiet = 0;
         for _ in 0..150 {
             let recipe = Recipe { data_type, unique: random.below(2) == 0, unanswered: 6 };
-            quiet += u64::from(judged(&recipe.history(&mut random)));
+            quiet += u64::from(check_alarm(&recipe.history(&mut random)));
         }
         assert!((15..140).contains(&quiet), "{data_type}: {quiet}");
     }
 }
 
-/// Returns a wrong response somewhere in a long history: what was forgotten by then must not have mattered.
-fn spoilt(history: &History, random: &mut Random) -> History {
+/// Copies one response over another, if both are of the same function. The monitor must notice even after it has dropped old operations.
+fn corrupted(history: &History, random: &mut Random) -> History {
     let mut operations = history.operations().collect::<Vec<_>>();
     let one = random.below(operations.len() as u64);
     let other = random.below(operations.len() as u64);
@@ -151,7 +155,7 @@ fn long_histories_alarm_at_once() {
                 0 => load.linearizable(data_type, unique_operations(data_type)),
                 _ => load.linearizable(data_type, operations(data_type, 4)),
             };
-            alarms += u64::from(!judged(&spoilt(&history, &mut random)));
+            alarms += u64::from(!check_alarm(&corrupted(&history, &mut random)));
         }
         assert!((1..16).contains(&alarms), "{data_type}: {alarms}");
     }

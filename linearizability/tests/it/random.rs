@@ -1,4 +1,7 @@
 //! Random histories against the definition, and long ones that are linearizable by construction.
+//!
+//! `violation` runs the checker and verifies its result; `stuck` is the operation that it blames. A *tie* is a call at the very time of
+//! the same client's last response.
 use synod_linearizability::{
     DataType, History, HistoryBuilder, Op, Operation, Options, Output, Value, Verdict, check,
     generate::{Random, Workload, operations, unique_operations},
@@ -18,7 +21,7 @@ pub(crate) struct Recipe {
 
 impl Recipe {
     /// Returns a few operations with random intervals, many of which touch, and answers that are random or, half the time, those of a
-    /// random order with one of them spoilt now and then.
+    /// random order with one of them corrupted now and then.
     pub(crate) fn history(self, random: &mut Random) -> History {
         if random.below(2) == 0 {
             return self.random_answers(random);
@@ -36,10 +39,10 @@ impl Recipe {
         } else {
             load.linearizable(self.data_type, operations(self.data_type, 3))
         };
-        if random.below(3) == 0 { history } else { self.spoilt(&history, random) }
+        if random.below(3) == 0 { history } else { self.corrupted(&history, random) }
     }
 
-    fn spoilt(self, history: &History, random: &mut Random) -> History {
+    fn corrupted(self, history: &History, random: &mut Random) -> History {
         let mut operations = history.operations().collect::<Vec<_>>();
         let victim = random.below(operations.len() as u64) as usize;
         let outputs = operations
@@ -218,8 +221,7 @@ fn what_is_linearizable_by_construction_is_found_so() {
     }
 }
 
-/// More operations open at once than a word has bits. A search that forgets at first which of the lost transfers took effect does not get
-/// that far.
+/// A search that at first ignores which unanswered transfers took effect would not reach the wrong read within these steps.
 #[test]
 fn a_wrong_answer_is_found_in_spite_of_a_few_lost_calls() {
     let load =
@@ -239,6 +241,7 @@ fn a_wrong_answer_is_found_in_spite_of_a_few_lost_calls() {
     assert!(matches!(check(&good, &options), Verdict::Linearizable { .. }));
 }
 
+/// More operations are open at once than a 64-bit mask can hold.
 #[test]
 fn any_number_of_operations_may_be_open() {
     for clients in [64, 65, 128, 129, 200] {

@@ -1,15 +1,19 @@
 //! Tests the different spellings of null, a number, a swap, an increment, a client, an account.
+//!
+//! `read` parses a history in any format, and `refused` returns the parse error. `table` adds the header `client,op,key,value,start,end`.
+//! A *swap* is a compare-and-set.
 use insta::assert_snapshot;
 use synod_linearizability::{DataType, History, Options, Output, ReadOptions, Verdict, check};
 
 use crate::{event_pair, read, refused, table};
 
+/// Asserts that the history is linearizable exactly if `expected` is true.
 #[track_caller]
-fn holds(text: &str, expected: bool) {
+fn assert_verdict(text: &str, expected: bool) {
     assert_eq!(crate::is_linearizable(&read(text)), expected, "{text}");
 }
 
-/// Events of process 0, each with its response.
+/// Returns Jepsen events of process 0 for successful operations, each given as (function, argument, result).
 fn events(operations: &[(&str, &str, &str)]) -> String {
     let pair = |&(function, asked, found)| event_pair(function, asked, "ok", &format!(":value {found}"));
     operations.iter().map(pair).collect()
@@ -18,17 +22,17 @@ fn events(operations: &[(&str, &str, &str)]) -> String {
 #[test]
 fn an_absent_value_has_many_words() {
     for nothing in ["(nil)", "<nil>", "NotFound", "none", "undefined", "key not found", "\"\"", "-", "NaN"] {
-        holds(&table(&format!("1,get,x,{nothing},1,2\n1,put,x,5,3,4\n1,get,x,5,5,6")), true);
-        holds(&table(&format!("1,put,x,5,1,2\n1,get,x,{nothing},3,4")), false);
+        assert_verdict(&table(&format!("1,get,x,{nothing},1,2\n1,put,x,5,3,4\n1,get,x,5,5,6")), true);
+        assert_verdict(&table(&format!("1,put,x,5,1,2\n1,get,x,{nothing},3,4")), false);
     }
-    holds(&table("1,enq,,5,1,2\n1,deq,,5,3,4\n1,deq,,empty,5,6"), true);
-    holds(&events(&[("read", "nil", ":not-found"), ("write", "1", "1")]), true);
+    assert_verdict(&table("1,enq,,5,1,2\n1,deq,,5,3,4\n1,deq,,empty,5,6"), true);
+    assert_verdict(&events(&[("read", "nil", ":not-found"), ("write", "1", "1")]), true);
     assert_eq!(
         read(&events(&[("add", "1", "1"), ("read", "nil", "[1 :none]")])).remarks_on_answers(),
         [""; 0]
     );
     let line = r#"{"client":1,"call":1,"return":2,"op":{"f":"get","key":"x"},"output":"(nil)"}"#;
-    holds(line, true);
+    assert_verdict(line, true);
     assert_eq!(
         read(line).remarks_on_answers(),
         ["line 1: \"(nil)\" counts as no value, because no operation wrote that text"]
@@ -47,7 +51,7 @@ fn a_word_for_nothing_may_stand_beside_the_empty_text() {
         )
     };
     let put = "{:process 1, :type :invoke, :f :put, :key \"x\", :value \"a\"}\n";
-    holds(&(read("\"y\"", "\"\"") + put + &read("\"x\"", "\"(nil)\"")), true);
+    assert_verdict(&(read("\"y\"", "\"\"") + put + &read("\"x\"", "\"(nil)\"")), true);
 }
 
 /// No operation wrote this text as a whole, and the same number is another value.
@@ -59,48 +63,54 @@ fn digits_that_were_appended_are_a_text() {
     };
     let append = |at, digit| operation(at, &format!(r#""f":"append","value":"{digit}""#), "null");
     let put = operation(1, r#""f":"put","value":12"#, "null") + &operation(3, r#""f":"delete""#, "null");
-    holds(&(put + &append(5, 1) + &append(7, 2) + &operation(9, r#""f":"get""#, r#""12""#)), true);
+    assert_verdict(&(put + &append(5, 1) + &append(7, 2) + &operation(9, r#""f":"get""#, r#""12""#)), true);
 }
 
 #[test]
 fn a_word_for_nothing_that_was_written_is_a_value() {
-    holds(&table("1,put,x,empty,1,2\n1,get,x,empty,3,4"), true);
-    holds(&table("1,put,x,empty,1,2\n1,delete,x,,3,4\n1,get,x,empty,5,6"), false);
-    // It is one in its own object only.
-    holds(&table("1,put,x,empty,1,2\n1,get,y,empty,3,4"), true);
+    assert_verdict(&table("1,put,x,empty,1,2\n1,get,x,empty,3,4"), true);
+    assert_verdict(&table("1,put,x,empty,1,2\n1,delete,x,,3,4\n1,get,x,empty,5,6"), false);
+    // The word counts as a value only for the key to which it was written.
+    assert_verdict(&table("1,put,x,empty,1,2\n1,get,y,empty,3,4"), true);
     let empty = r#"{"client":1,"op":"put","key":"x","value":"","start":1,"end":2}
 {"client":1,"op":"get","key":"x","value":null,"start":3,"end":4}"#;
-    holds(empty, false);
+    assert_verdict(empty, false);
 }
 
 #[test]
 fn a_number_may_be_read_as_a_text() {
-    holds(&events(&[("write", "5", "5"), ("read", "nil", "\"5\"")]), true);
-    holds(&events(&[("write", "\"5\"", "\"5\""), ("read", "nil", "5")]), true);
-    holds(&events(&[("write", "5", "5"), ("write", "6", "6"), ("read", "nil", "\"5\"")]), false);
+    assert_verdict(&events(&[("write", "5", "5"), ("read", "nil", "\"5\"")]), true);
+    assert_verdict(&events(&[("write", "\"5\"", "\"5\""), ("read", "nil", "5")]), true);
+    assert_verdict(&events(&[("write", "5", "5"), ("write", "6", "6"), ("read", "nil", "\"5\"")]), false);
     // If both were written, they are two values.
     let both = [("write", "5", "5"), ("write", "\"5\"", "\"5\""), ("read", "nil", "5")];
-    holds(&events(&both), false);
-    holds(&events(&[("add", "1", "1"), ("add", "2", "2"), ("read", "nil", "#{\"1\" \"2\"}")]), true);
+    assert_verdict(&events(&both), false);
+    assert_verdict(&events(&[("add", "1", "1"), ("add", "2", "2"), ("read", "nil", "#{\"1\" \"2\"}")]), true);
     // Sums and balances are numbers, however they are written.
     let counter = read(&events(&[("add", "1", "1"), ("add", "2", "2"), ("read", "nil", "\"3\"")]));
     assert_eq!(counter.data_type(), DataType::Counter);
     assert!(crate::is_linearizable(&counter));
     // A library wrote these, since other cells of the column are empty.
-    holds("client,op,value,output,start,end\n1,write,5,,1,2\n1,read,,5.0,3,4\n", true);
+    assert_verdict("client,op,value,output,start,end\n1,write,5,,1,2\n1,read,,5.0,3,4\n", true);
 }
 
 #[test]
 fn a_keyword_is_another_value_than_a_string() {
-    holds(&events(&[("write", ":a", ":a"), ("read", "nil", ":a")]), true);
-    holds(&events(&[("write", ":a", ":a"), ("write", "\"a\"", "\"a\""), ("read", "nil", ":a")]), false);
+    assert_verdict(&events(&[("write", ":a", ":a"), ("read", "nil", ":a")]), true);
+    assert_verdict(
+        &events(&[("write", ":a", ":a"), ("write", "\"a\"", "\"a\""), ("read", "nil", ":a")]),
+        false,
+    );
 }
 
 #[test]
 fn a_swap_is_written_in_many_ways() {
     for swap in ["[1 2]", "{:from 1, :to 2}", "{:old 1, :new 2}", "{:expected 1, :value 2}"] {
         for (found, expected) in [("2", true), ("1", false)] {
-            holds(&events(&[("write", "1", "1"), ("cas", swap, swap), ("read", "nil", found)]), expected);
+            assert_verdict(
+                &events(&[("write", "1", "1"), ("cas", swap, swap), ("read", "nil", found)]),
+                expected,
+            );
         }
     }
     // Beside a key.
@@ -109,16 +119,16 @@ fn a_swap_is_written_in_many_ways() {
             let first = ("write", "[\"k\" 1]", "[\"k\" 1]");
             let history = events(&[first, ("cas", swap, swap), ("read", "[\"k\" nil]", found)]);
             assert_eq!(read(&history).operation(1).to_string(), "client 0: cas(1, 2) of \"k\" → true [3, 4]");
-            holds(&history, expected);
+            assert_verdict(&history, expected);
         }
     }
     for swap in ["\"[1,2]\"", "1 -> 2", "1=>2", "\"1, 2\"", "[1 2]"] {
         let rows = format!("1,put,x,1,1,2,\n1,cas,x,{swap},3,4,true\n1,get,x,2,5,6,");
-        holds(&format!("client,op,key,value,start,end,ok\n{rows}"), true);
+        assert_verdict(&format!("client,op,key,value,start,end,ok\n{rows}"), true);
     }
     for (word, expected) in [("yes", true), ("1", true), ("0", false), ("no", false)] {
         let rows = format!("1,write,1,,,,1,2\n1,cas,,1,2,{word},3,4\n1,read,,,,2,5,6");
-        holds(&format!("client,op,value,from,to,output,start,end\n{rows}"), expected);
+        assert_verdict(&format!("client,op,value,from,to,output,start,end\n{rows}"), expected);
     }
 }
 
@@ -137,33 +147,33 @@ fn an_increment_is_checked_by_its_answer() {
         format!("client,op,key,output,start,end\na,{name},hits,{one},1,2\nb,{name},hits,{two},3,4")
     };
     for name in ["inc", "INCR", "increment", "incrementAndGet", "add-and-get"] {
-        holds(&counted(name, ["1", "2"]), true);
-        holds(&counted(name, ["1", "1"]), false);
-        holds(&counted(name, ["", ""]), true);
+        assert_verdict(&counted(name, ["1", "2"]), true);
+        assert_verdict(&counted(name, ["1", "1"]), false);
+        assert_verdict(&counted(name, ["", ""]), true);
     }
     for name in ["fetch-add", "getAndIncrement", "fetch_and_add"] {
-        holds(&counted(name, ["0", "1"]), true);
-        holds(&counted(name, ["1", "2"]), false);
+        assert_verdict(&counted(name, ["0", "1"]), true);
+        assert_verdict(&counted(name, ["1", "2"]), false);
     }
     for name in ["dec", "DECR", "decrement"] {
-        holds(&counted(name, ["-1", "-2"]), true);
+        assert_verdict(&counted(name, ["-1", "-2"]), true);
     }
     // Jepsen's clients are answered with the sum, or repeat what they asked for.
-    holds(&events(&[("incr", "nil", "1"), ("incr", "nil", "2")]), true);
-    holds(&events(&[("incr", "nil", "1"), ("incr", "nil", "1")]), false);
-    holds(&events(&[("incr", "1", "1"), ("incr", "1", "1"), ("read", "nil", "2")]), true);
-    holds(&events(&[("incr", "1", "1"), ("incr", "1", "2"), ("incr", "1", "2")]), false);
-    holds(&events(&[("add", "5", "5"), ("add", "3", "8"), ("read", "nil", "8")]), true);
+    assert_verdict(&events(&[("incr", "nil", "1"), ("incr", "nil", "2")]), true);
+    assert_verdict(&events(&[("incr", "nil", "1"), ("incr", "nil", "1")]), false);
+    assert_verdict(&events(&[("incr", "1", "1"), ("incr", "1", "1"), ("read", "nil", "2")]), true);
+    assert_verdict(&events(&[("incr", "1", "1"), ("incr", "1", "2"), ("incr", "1", "2")]), false);
+    assert_verdict(&events(&[("add", "5", "5"), ("add", "3", "8"), ("read", "nil", "8")]), true);
 }
 
 #[test]
 fn a_counter_may_start_with_another_number() {
     let text = "client,op,key,output,start,end\na,incr,hits,8,1,2\nb,incr,hits,9,3,4\na,read,hits,9,5,6";
-    let judged = |initial: i64| {
+    let is_linearizable_from = |initial: i64| {
         let history = History::read(text, &ReadOptions::default().initial(initial)).expect("a history");
         matches!(check(&history, &Options::default()), Verdict::Linearizable { .. })
     };
-    assert_eq!([0, 7, 8].map(judged), [false, true, false]);
+    assert_eq!([0, 7, 8].map(is_linearizable_from), [false, true, false]);
     let error = History::read(text, &ReadOptions::default().initial("many")).expect_err("no number");
     assert_eq!(error.to_string(), "a counter cannot start with \"many\"; give a whole number");
 }
@@ -178,44 +188,47 @@ fn counters_and_queues_are_read_in_any_form() {
             r#"{{"ClientId":0,"Input":{input},"Call":{call},"Output":{{"Value":{found}}},"Return":{end}}}"#
         ) + "\n"
     };
-    holds(&(porcupine("incr", 1, "1") + &porcupine("incr", 3, "2") + &porcupine("read", 5, "2")), true);
-    holds(&(porcupine("incr", 1, "1") + &porcupine("incr", 3, "1")), false);
-    holds(
+    assert_verdict(
+        &(porcupine("incr", 1, "1") + &porcupine("incr", 3, "2") + &porcupine("read", 5, "2")),
+        true,
+    );
+    assert_verdict(&(porcupine("incr", 1, "1") + &porcupine("incr", 3, "1")), false);
+    assert_verdict(
         &(porcupine("enq", 1, "null") + &porcupine("deq", 3, "\"a\"") + &porcupine("deq", 5, "null")),
         true,
     );
-    holds(&(porcupine("enq", 1, "null") + &porcupine("deq", 3, "null")), false);
+    assert_verdict(&(porcupine("enq", 1, "null") + &porcupine("deq", 3, "null")), false);
     let event = |kind: &str, found: &str| {
         format!("{{:process 0, :type :{kind}, :f :incr, :key \"hits\", :value {found}}}\n")
     };
     let twice = |found: &str| {
         event("invoke", "nil") + &event("ok", "1") + &event("invoke", "nil") + &event("ok", found)
     };
-    holds(&twice("2"), true);
-    holds(&twice("1"), false);
+    assert_verdict(&twice("2"), true);
+    assert_verdict(&twice("1"), false);
 }
 
 /// Redis answers an addition to a set with how many elements are new.
 #[test]
 fn an_addition_may_be_told_how_many_are_new() {
     let read = ("read", "nil", "#{5}");
-    holds(&events(&[("add", "5", "1"), ("add", "5", "0"), read]), true);
-    holds(&events(&[("add", "5", "1"), ("add", "5", "1"), read]), false);
+    assert_verdict(&events(&[("add", "5", "1"), ("add", "5", "0"), read]), true);
+    assert_verdict(&events(&[("add", "5", "1"), ("add", "5", "1"), read]), false);
     let rows = |again: u32| {
         format!("client,op,value,output,start,end\n1,add,5,1,1,2\n1,add,5,{again},3,4\n1,contains,5,true,5,6")
     };
-    holds(&rows(0), true);
-    holds(&rows(1), false);
+    assert_verdict(&rows(0), true);
+    assert_verdict(&rows(1), false);
 }
 
 /// The value that comes with the response may be the store's reply, and not what was written.
 #[test]
 fn a_reply_is_no_value() {
     for reply in ["\"OK\"", ":ok", "true", "nil", "5"] {
-        holds(&events(&[("write", "5", reply), ("read", "nil", "5")]), true);
+        assert_verdict(&events(&[("write", "5", reply), ("read", "nil", "5")]), true);
     }
-    holds(&events(&[("write", "1", "1"), ("cas", "[1 2]", "2"), ("read", "nil", "2")]), true);
-    holds(&events(&[("write", "nil", "\"OK\""), ("read", "nil", "\"OK\"")]), true);
+    assert_verdict(&events(&[("write", "1", "1"), ("cas", "[1 2]", "2"), ("read", "nil", "2")]), true);
+    assert_verdict(&events(&[("write", "nil", "\"OK\""), ("read", "nil", "\"OK\"")]), true);
 }
 
 /// A store has counters beside other keys.
@@ -224,8 +237,8 @@ fn a_store_counts() {
     let rows = "1,get,hits,,(nil),1,2\n1,incr,hits,,1,3,4\n1,set,hits,5,,5,6\n1,incr,hits,,6,7,8\n1,get,hits,,6,9,10\n";
     let text = format!("client,op,key,value,output,start,end\n{rows}");
     assert_eq!(read(&text).data_type(), DataType::KeyValue);
-    holds(&text, true);
-    holds(&text.replace("incr,hits,,6", "incr,hits,,7"), false);
+    assert_verdict(&text, true);
+    assert_verdict(&text.replace("incr,hits,,6", "incr,hits,,7"), false);
 }
 
 #[test]
@@ -235,7 +248,7 @@ fn an_amount_that_may_be_an_answer_is_refused() {
         "line 2: it is unclear whether 8 is the amount that `incr` adds or the sum that it returned; name the column \
          `amount`, or `output`"
     );
-    holds(&table("1,incr,hits,8,1,2\n2,incr,hits,8,3,4\n2,read,hits,16,5,6"), true);
+    assert_verdict(&table("1,incr,hits,8,1,2\n2,incr,hits,8,3,4\n2,read,hits,16,5,6"), true);
 }
 
 /// What was written is found as it was written, whatever it looks like.
@@ -243,32 +256,32 @@ fn an_amount_that_may_be_an_answer_is_refused() {
 fn a_table_may_have_flags_and_lists_for_values() {
     for value in ["true", "False", "yes", "\"[1,2]\"", "\"[]\"", "ok", "1.5", "007"] {
         for [write, read] in [["put", "get"], ["write", "read"]] {
-            holds(&table(&format!("1,{write},x,{value},1,2\n1,{read},x,{value},3,4")), true);
-            holds(
+            assert_verdict(&table(&format!("1,{write},x,{value},1,2\n1,{read},x,{value},3,4")), true);
+            assert_verdict(
                 &table(&format!("1,{write},x,{value},1,2\n1,{write},x,b,3,4\n1,{read},x,{value},5,6")),
                 false,
             );
         }
     }
-    holds(&table("1,add,,1,1,2\n1,add,,2,3,4\n1,read,,\"[1,2]\",5,6"), true);
+    assert_verdict(&table("1,add,,1,1,2\n1,add,,2,3,4\n1,read,,\"[1,2]\",5,6"), true);
     let swap = "client,op,key,value,expected,ok,start,end\n1,put,x,a b,,true,1,2\n1,cas,x,c d,a b,true,3,4\n";
-    holds(&format!("{swap}1,get,x,c d,,true,5,6"), true);
-    holds(&format!("{swap}1,get,x,d,,true,5,6"), false);
+    assert_verdict(&format!("{swap}1,get,x,c d,,true,5,6"), true);
+    assert_verdict(&format!("{swap}1,get,x,d,,true,5,6"), false);
 }
 
 /// Digits that are appended to digits are a text.
 #[test]
 fn a_table_may_append_digits() {
-    holds(&table("1,append,x,1,1,2\n1,append,x,2,3,4\n1,get,x,12,5,6"), true);
-    holds(&table("1,put,x,3,1,2\n1,append,x,2,3,4\n1,get,x,23,5,6"), false);
-    holds(&table("1,append,x,1,1,2\n1,append,x,2,3,4\n1,read,x,\"[1,2]\",5,6"), true);
+    assert_verdict(&table("1,append,x,1,1,2\n1,append,x,2,3,4\n1,get,x,12,5,6"), true);
+    assert_verdict(&table("1,put,x,3,1,2\n1,append,x,2,3,4\n1,get,x,23,5,6"), false);
+    assert_verdict(&table("1,append,x,1,1,2\n1,append,x,2,3,4\n1,read,x,\"[1,2]\",5,6"), true);
 }
 
 #[test]
 fn a_text_keeps_the_blanks_in_its_quotes() {
-    holds(&table("1,put,x,\" a\",1,2\n1,get,x,\" a\",3,4"), true);
-    holds(&table("1,put,x,\" a\",1,2\n1,get,x,a,3,4"), false);
-    holds(&table("1,put,x, a ,1,2\n1,get,x,a,3,4"), true);
+    assert_verdict(&table("1,put,x,\" a\",1,2\n1,get,x,\" a\",3,4"), true);
+    assert_verdict(&table("1,put,x,\" a\",1,2\n1,get,x,a,3,4"), false);
+    assert_verdict(&table("1,put,x, a ,1,2\n1,get,x,a,3,4"), true);
 }
 
 #[test]
@@ -307,7 +320,7 @@ fn events_may_name_clients() {
     let rows = "time,client,type,op,key,value\n1,a,invoke,put,x,5\n2,a,ok,put,x,5\n3,b,invoke,get,x,\n4,b,ok,get,x,5\n";
     let history = read(rows);
     assert_eq!((history.line(1), history.describe(1).as_str()), (4, "client b: get of \"x\" → 5 [3, 4]"));
-    holds(&rows.replace("get,x,5", "get,x,"), false);
+    assert_verdict(&rows.replace("get,x,5", "get,x,"), false);
 }
 
 #[test]
@@ -324,13 +337,13 @@ fn an_account_may_be_opened_later() {
         let transfer = "{:from 0, :to 7, :amount 3}";
         events(&[("read", "nil", "{0 10}"), ("transfer", transfer, transfer), ("read", "nil", found)])
     };
-    holds(&history("{0 7, 7 3}"), true);
-    holds(&history("{0 7, 7 4}"), false);
-    holds(&history("{0 7}"), false);
+    assert_verdict(&history("{0 7, 7 3}"), true);
+    assert_verdict(&history("{0 7, 7 4}"), false);
+    assert_verdict(&history("{0 7}"), false);
     // Each of the accounts that were there initially has 10.
     let options = ReadOptions::default().initial(10);
     let ten = History::read(&history("{0 7, 7 3}"), &options).expect("a history");
     assert!(crate::is_linearizable(&ten));
     let lists = [("read", "nil", "[10]"), ("transfer", "[0 1 3]", "[0 1 3]"), ("read", "nil", "[7 3]")];
-    holds(&events(&lists), true);
+    assert_verdict(&events(&lists), true);
 }

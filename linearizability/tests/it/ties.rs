@@ -1,4 +1,7 @@
 //! Coarse clocks: a client's next call may have the time of its last response, and still comes after it.
+//!
+//! Such a call is a *tie*. `times` is (call, return). An operation is built as `Operation::called(client, time, op).returned(time,
+//! output)`.
 use insta::assert_snapshot;
 use synod_linearizability::{
     DataType, History, Op, Operation, Options, OrderError, Output, Verdict, check,
@@ -8,7 +11,7 @@ use synod_linearizability::{
 
 use crate::{
     brute_force,
-    custom::{CasRegister, calls, judged},
+    custom::{CasRegister, calls, verified_verdict},
     is_linearizable, of_type,
 };
 
@@ -22,41 +25,49 @@ fn read(client: u64, times: (u64, u64), found: impl Into<Output>) -> Operation {
 
 const NOTHING: Option<synod_linearizability::Value> = None;
 
-fn seen(value: i64) -> Output {
+fn found_value(value: i64) -> Output {
     Output::Value(value.into())
 }
 
-fn judge(operations: impl IntoIterator<Item = Operation>) -> bool {
+fn are_linearizable(operations: impl IntoIterator<Item = Operation>) -> bool {
     is_linearizable(&History::new(operations).expect("well formed"))
 }
 
 #[test]
 fn a_client_sees_its_own_write_within_one_millisecond() {
-    assert!(!judge([write(1, (0, 5), 1), read(1, (5, 6), NOTHING)]));
-    assert!(judge([write(1, (0, 5), 1), read(1, (5, 6), seen(1))]));
+    assert!(!are_linearizable([write(1, (0, 5), 1), read(1, (5, 6), NOTHING)]));
+    assert!(are_linearizable([write(1, (0, 5), 1), read(1, (5, 6), found_value(1))]));
     // All within one moment, in the order of the file.
-    assert!(!judge([write(1, (5, 5), 1), read(1, (5, 5), NOTHING)]));
-    assert!(judge([read(1, (5, 5), NOTHING), write(1, (5, 5), 1)]));
+    assert!(!are_linearizable([write(1, (5, 5), 1), read(1, (5, 5), NOTHING)]));
+    assert!(are_linearizable([read(1, (5, 5), NOTHING), write(1, (5, 5), 1)]));
 }
 
 #[test]
 fn different_clients_are_concurrent_at_one_moment() {
-    assert!(judge([write(1, (0, 5), 1), read(2, (5, 6), NOTHING)]));
-    assert!(judge([write(1, (0, 5), 1), read(2, (5, 6), seen(1))]));
+    assert!(are_linearizable([write(1, (0, 5), 1), read(2, (5, 6), NOTHING)]));
+    assert!(are_linearizable([write(1, (0, 5), 1), read(2, (5, 6), found_value(1))]));
     // Also with one that is answered and calls again.
-    assert!(judge([write(1, (0, 5), 1), write(1, (5, 9), 2), read(2, (5, 5), NOTHING)]));
-    assert!(judge([write(1, (0, 5), 1), write(1, (5, 9), 2), read(2, (5, 5), seen(2))]));
+    assert!(are_linearizable([write(1, (0, 5), 1), write(1, (5, 9), 2), read(2, (5, 5), NOTHING)]));
+    assert!(are_linearizable([write(1, (0, 5), 1), write(1, (5, 9), 2), read(2, (5, 5), found_value(2))]));
 }
 
 #[test]
 fn two_clients_that_both_call_again_may_do_so_in_either_order() {
     let both = |one: Output, other: Output| {
-        judge([write(1, (0, 5), 1), read(1, (5, 9), one), write(2, (0, 5), 2), read(2, (5, 9), other)])
+        are_linearizable([
+            write(1, (0, 5), 1),
+            read(1, (5, 9), one),
+            write(2, (0, 5), 2),
+            read(2, (5, 9), other),
+        ])
     };
-    assert!(both(seen(1), seen(2)), "one client did both before the other began");
-    assert!(both(seen(2), seen(2)) && both(seen(1), seen(1)));
-    assert!(!both(seen(2), seen(1)), "each would have overwritten the other's value before its own read");
-    assert!(!both(Output::Null, seen(2)));
+    assert!(both(found_value(1), found_value(2)), "one client did both before the other began");
+    assert!(both(found_value(2), found_value(2)) && both(found_value(1), found_value(1)));
+    assert!(
+        !both(found_value(2), found_value(1)),
+        "each would have overwritten the other's value before its own read"
+    );
+    assert!(!both(Output::Null, found_value(2)));
 }
 
 /// No object alone shows what is wrong: whichever client calls last sees the other one's write.
@@ -64,15 +75,20 @@ fn two_clients_that_both_call_again_may_do_so_in_either_order() {
 fn ties_connect_objects() {
     let put = |client, key| Operation::called(client, 0, Op::Put(1.into())).on(key).returned(5, Output::Null);
     let get = |client, key, found| Operation::called(client, 5, Op::Get).on(key).returned(9, found);
-    let both =
-        |one: Output, other: Output| judge([put(1, "x"), get(1, "y", one), put(2, "y"), get(2, "x", other)]);
+    let both = |one: Output, other: Output| {
+        are_linearizable([put(1, "x"), get(1, "y", one), put(2, "y"), get(2, "x", other)])
+    };
     assert!(!both(Output::Null, Output::Null));
-    assert!(both(Output::Null, seen(1)) && both(seen(1), Output::Null) && both(seen(1), seen(1)));
+    assert!(
+        both(Output::Null, found_value(1))
+            && both(found_value(1), Output::Null)
+            && both(found_value(1), found_value(1))
+    );
 }
 
 #[test]
 fn what_a_violation_says_has_the_times_of_the_file() {
-    let history = [write(2, (3, 4), 7), write(1, (1000, 1005), 1), read(1, (1005, 1006), seen(7))];
+    let history = [write(2, (3, 4), 7), write(1, (1000, 1005), 1), read(1, (1005, 1006), found_value(7))];
     let history = History::new(history).expect("well formed");
     let Verdict::NotLinearizable(violation) = check(&history, &Options::default()) else { panic!() };
     assert_snapshot!(violation.reason, @"line 3: client 1 [1005, 1006]: read returned 7, but every valid order of these 3 operations gives 1");
@@ -143,7 +159,7 @@ fn histories_with_many_ties_agree_with_brute_force() {
             let text = || format!("{data_type}; brute force says {expected}:\n{}", history.to_jsonl());
             assert_eq!(is_linearizable(&history), expected, "{}", text());
             if data_type == DataType::CasRegister && history.operations().all(|one| one.key.is_none()) {
-                assert_eq!(judged(&CasRegister, &calls(&history)), expected, "a model: {}", text());
+                assert_eq!(verified_verdict(&CasRegister, &calls(&history)), expected, "a model: {}", text());
             }
         }
         assert!((count / 4..count).contains(&linearizable), "{data_type}: {linearizable} of {count}");
@@ -153,6 +169,7 @@ fn histories_with_many_ties_agree_with_brute_force() {
 /// Linearizable by construction, on a clock so coarse that many operations begin and end at one moment.
 #[test]
 fn long_histories_with_ties_are_judged() {
+    // Each case is (data type, operations, clocks), and each clock is (its resolution, unanswered calls).
     let few = (DataType::KeyValue, 300, vec![(100, 0), (400, 0)]);
     let many = |data_type| (data_type, 1000, vec![(100, 0), (1000, 20), (5000, 0)]);
     for (data_type, operations, clocks) in [few, many(DataType::Register), many(DataType::CasRegister)] {

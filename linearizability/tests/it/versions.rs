@@ -1,4 +1,9 @@
 //! Keys with versions, and writes that answer the old value.
+//!
+//! The expected result is `✓` (linearizable), `✗` (not linearizable), or a part of the message with which the file is refused.
+//! `porcupine` takes (input, output) members of sequential operations. In the labs of MIT 6.5840, `Op` 0 is a get and 1 a put. `events`
+//! takes Jepsen's (function, argument, members of the completion), here with values of the form `[key [version value]]`. A *swap* is a
+//! compare-and-set.
 use insta::assert_snapshot;
 use proptest::prelude::*;
 use synod_linearizability::{
@@ -76,16 +81,20 @@ fn versions_are_judged_in_other_formats() {
 }
 
 /// A call, its length, whether it is answered, the kind of operation, and two small numbers.
-type Drawn = (u64, u64, bool, u8, i64, i64);
+type RandomOp = (u64, u64, bool, u8, i64, i64);
 
-fn drawn() -> impl Strategy<Value = Vec<Drawn>> {
+fn random_ops() -> impl Strategy<Value = Vec<RandomOp>> {
     prop::collection::vec((0..8_u64, 0..6_u64, prop::bool::weighted(0.8), 0..4_u8, 0..3_i64, 0..3_i64), 1..7)
 }
 
 /// Returns a history of registers that start with 0, in which `make` says what each operation asks and is answered.
-fn history(drawn: &[Drawn], data_type: DataType, make: impl Fn(&Drawn) -> (Op, Output)) -> History {
+fn history(
+    random_ops: &[RandomOp],
+    data_type: DataType,
+    make: impl Fn(&RandomOp) -> (Op, Output),
+) -> History {
     let mut builder = HistoryBuilder::default().data_type(data_type).initial(0.into());
-    for (client, it @ &(call, length, is_answered, ..)) in (0..).zip(drawn) {
+    for (client, it @ &(call, length, is_answered, ..)) in (0..).zip(random_ops) {
         let (op, output) = make(it);
         let operation = Operation::called(client, call, op);
         builder
@@ -101,8 +110,8 @@ proptest! {
     /// With its response it is a swap that succeeded, and without one a write.
     #[test]
     #[ignore = "slow"]
-    fn a_get_and_set_agrees_with_a_swap(drawn in drawn()) {
-        let [own, swaps] = [true, false].map(|is_own| history(&drawn, DataType::CasRegister, |&(_, _, is_answered, kind, old, new)| {
+    fn a_get_and_set_agrees_with_a_swap(random_ops in random_ops()) {
+        let [own, swaps] = [true, false].map(|is_own| history(&random_ops, DataType::CasRegister, |&(_, _, is_answered, kind, old, new)| {
             match kind {
                 0 => (Op::Read, Output::Value(old.into())),
                 1 => (Op::Write(new.into()), Output::Null),
@@ -120,12 +129,12 @@ proptest! {
 
     /// If each value is the version that it makes, a put with a version is a swap to the next number.
     #[test]
-    fn a_put_with_a_version_agrees_with_a_swap(drawn in drawn()) {
-        let own = history(&drawn, DataType::VersionedKeyValue, |&(.., kind, version, _)| match kind {
+    fn a_put_with_a_version_agrees_with_a_swap(random_ops in random_ops()) {
+        let own = history(&random_ops, DataType::VersionedKeyValue, |&(.., kind, version, _)| match kind {
             0 => (Op::GetVersioned, Output::Array(vec![Value::from(version); 2])),
             _ => (Op::PutIfVersion { value: (version + 1).into(), version }, Output::Bool(kind > 1)),
         });
-        let swaps = history(&drawn, DataType::CasRegister, |&(.., kind, version, _)| match kind {
+        let swaps = history(&random_ops, DataType::CasRegister, |&(.., kind, version, _)| match kind {
             0 => (Op::Read, Output::Value(version.into())),
             _ => (Op::cas(version, version + 1), Output::Bool(kind > 1)),
         });

@@ -1,4 +1,7 @@
 //! The weaker models: against their definitions, and on the examples of the literature.
+//!
+//! `definitions` is a brute-force oracle, so it is used only for histories of up to 7 operations. `is_arbitration` checks that a total
+//! order justifies every read under the model. A history is *unambiguous* if each read's write is known.
 mod definitions;
 mod laws;
 mod literature;
@@ -10,7 +13,7 @@ use synod_linearizability::{
 };
 
 /// Checks a history without bounds; an order or a contradiction is verified before it is believed. `None` where the model does not apply.
-fn keeps(history: &History, model: Consistency) -> Option<bool> {
+fn satisfies(history: &History, model: Consistency) -> Option<bool> {
     let text = |judgement: &Judgement| format!("{model}: {judgement:?}\n{}", history.to_jsonl());
     let judgement = check_consistency(history, model, &Options::default());
     match &judgement {
@@ -27,15 +30,15 @@ fn keeps(history: &History, model: Consistency) -> Option<bool> {
             Some(true)
         }
         Judgement::Violated(contradiction) => {
-            let shown = history.restricted_to(&contradiction.operations);
-            if shown.len() <= 7 {
+            let counterexample = history.restricted_to(&contradiction.operations);
+            if counterexample.len() <= 7 {
                 assert!(
-                    !definitions::keeps(&shown, model),
+                    !definitions::satisfies(&counterexample, model),
                     "it holds of what is shown: {}",
                     text(&judgement)
                 );
             }
-            let again = check_consistency(&shown, model, &Options::default());
+            let again = check_consistency(&counterexample, model, &Options::default());
             assert!(
                 matches!(again, Judgement::Violated(_)),
                 "{again:?} of what is shown: {}",
@@ -43,7 +46,7 @@ fn keeps(history: &History, model: Consistency) -> Option<bool> {
             );
             let is_weak = !matches!(model, Consistency::Linearizable | Consistency::Sequential);
             if is_weak && definitions::is_unambiguous(history) {
-                assert_nothing_can_be_spared(&shown, model);
+                assert_minimal(&counterexample, model);
             }
             Some(false)
         }
@@ -52,16 +55,16 @@ fn keeps(history: &History, model: Consistency) -> Option<bool> {
     }
 }
 
-/// Without any one of its operations, and what read its value, the contradiction is none.
-fn assert_nothing_can_be_spared(shown: &History, model: Consistency) {
-    for spared in 0..shown.len() {
-        let mut gone = vec![spared];
+/// Asserts that removing any one operation, with the reads of its value, removes the violation.
+fn assert_minimal(counterexample: &History, model: Consistency) {
+    for removed in 0..counterexample.len() {
+        let mut gone = vec![removed];
         let mut done = 0;
         while let Some(&write) = gone.get(done) {
             done += 1;
-            let write = shown.operation(write);
-            for number in 0..shown.len() {
-                let read = shown.operation(number);
+            let write = counterexample.operation(write);
+            for number in 0..counterexample.len() {
+                let read = counterexample.operation(number);
                 let sees = definitions::written(&write).is_some_and(|value| {
                     read.key == write.key && definitions::may_see(&read, &value) == Some(true)
                 });
@@ -70,9 +73,10 @@ fn assert_nothing_can_be_spared(shown: &History, model: Consistency) {
                 }
             }
         }
-        let rest = (0..shown.len()).filter(|number| !gone.contains(number)).collect::<Vec<_>>();
-        let judgement = check_consistency(&shown.restricted_to(&rest), model, &Options::default());
-        let text = || format!("{model}: {spared} can be spared: {judgement:?}\n{}", shown.to_jsonl());
+        let rest = (0..counterexample.len()).filter(|number| !gone.contains(number)).collect::<Vec<_>>();
+        let judgement = check_consistency(&counterexample.restricted_to(&rest), model, &Options::default());
+        let text =
+            || format!("{model}: {removed} can be spared: {judgement:?}\n{}", counterexample.to_jsonl());
         assert!(!matches!(judgement, Judgement::Violated(_)), "{}", text());
     }
 }

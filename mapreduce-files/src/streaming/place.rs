@@ -74,19 +74,19 @@ fn make_executable(_: &Path) -> io::Result<()> {
 }
 
 /// The working directory of one program. Dropping this value deletes it with its contents.
-pub(crate) struct Place {
+pub(crate) struct WorkDir {
     pub(crate) folder: Option<PathBuf>,
 }
 
-impl Place {
-    pub(crate) fn new(streaming: &Streaming, plan: &Plan, name: &str) -> Result<Place, Error> {
+impl WorkDir {
+    pub(crate) fn new(streaming: &Streaming, plan: &Plan, name: &str) -> Result<WorkDir, Error> {
         if streaming.files.is_empty() {
-            return Ok(Place { folder: None });
+            return Ok(WorkDir { folder: None });
         }
         // Programs get the path of their folder, and do not run where the job was started.
         let folder = absolute(plan.scratch.join(format!("at-{name}"))).map_err(Error::file(&plan.scratch))?;
         fs::create_dir(&folder).map_err(Error::file(&folder))?;
-        let place = Place { folder: Some(folder.clone()) };
+        let place = WorkDir { folder: Some(folder.clone()) };
         for (name, path) in &streaming.files {
             link(path, &folder.join(name)).map_err(Error::file(path))?;
         }
@@ -94,7 +94,7 @@ impl Place {
     }
 }
 
-impl Drop for Place {
+impl Drop for WorkDir {
     fn drop(&mut self) {
         if let Some(folder) = &self.folder {
             // What cannot be deleted now goes with the job's scratch folder.

@@ -1,10 +1,14 @@
 //! Runs the tasks of streaming jobs.
+//!
+//! Mappers and reducers are external programs, which `pipe` runs. An `Order` is the coordinator's assignment, and `is_wanted` turns false
+//! when it is cancelled. A run is a map task's sorted output file, with one section for each partition (reduce task). A command's `place`
+//! describes its input for error messages.
 use synod_mapreduce::{Attempt, Counters, Order, Phase};
 
 use super::{
     Streaming,
     output::{Lines, Output},
-    place::{Place, variables},
+    place::{WorkDir, variables},
 };
 use crate::{
     buffer::Buffer,
@@ -57,6 +61,7 @@ struct Pairs<'a> {
     streaming: &'a Streaming,
     buffer: Buffer<'a>,
     lines: Lines,
+    /// Buffers for a custom key order, under which a pair is stored as its sort key (`rank`) and its `whole` line.
     rank: Vec<u8>,
     whole: Vec<u8>,
 }
@@ -76,7 +81,7 @@ impl Task<'_> {
         phase: Phase,
         place: String,
         reads: Option<&Piece>,
-        at: &Place,
+        at: &WorkDir,
     ) -> Command<'b> {
         let task = (phase, self.order.task.number);
         Command {
@@ -110,7 +115,7 @@ impl Task<'_> {
                 String::new()
             };
             let place = format!("{}{files}, lines from byte {}", first.input.path.display(), first.from);
-            let at = Place::new(self.streaming, self.plan, &format!("{}-{number}", self.attempt.0))?;
+            let at = WorkDir::new(self.streaming, self.plan, &format!("{}-{number}", self.attempt.0))?;
             let command = self.command(&self.streaming.mapper, Phase::Map, place, Some(&first), &at);
             let feed = move |stdin: &mut Stdin| {
                 let mut lines = 0;
@@ -142,7 +147,7 @@ impl Task<'_> {
             let printed = run.path.clone();
             let merge = Merge::open([printed.clone()].into_iter(), 0)?;
             let place = format!("map task {}, combined pairs from 0", self.order.task.number);
-            let at = Place::new(self.streaming, self.plan, &format!("{}-combiner", self.attempt.0))?;
+            let at = WorkDir::new(self.streaming, self.plan, &format!("{}-combiner", self.attempt.0))?;
             let command = self.command(combiner, Phase::Map, place, None, &at);
             let mut pairs = Pairs::new(self, self.plan.partitions, self.plan.run(self.order.attempt.0));
             // Without a pair there is nothing to combine, and the usual program would print something all the same.
@@ -223,7 +228,7 @@ impl Task<'_> {
             merge.advance()?;
             pairs += 1;
             if pairs.is_multiple_of(4096) && !(self.is_wanted)() {
-                return Err(Ended::Dropped);
+                return Err(Ended::Cancelled);
             }
         }
         Ok((Some(out.finish()?), Counters::new()))
@@ -240,7 +245,7 @@ impl Task<'_> {
         // A reducer runs even if there is nothing to reduce, because it may do more than print. But what it prints then is discarded, as
         // Hadoop does it: the usual program prints its last key in the end, and here it has none.
         let is_empty = merge.pair().is_none();
-        let at = Place::new(self.streaming, self.plan, &self.attempt.0.to_string())?;
+        let at = WorkDir::new(self.streaming, self.plan, &self.attempt.0.to_string())?;
         let command =
             self.command(reducer, Phase::Reduce, format!("reduce task {number}, pairs from 0"), None, &at);
         let mut counts = Counters::new();

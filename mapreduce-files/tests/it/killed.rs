@@ -1,4 +1,7 @@
 //! Worker processes are killed at many points, and the output is the same, byte for byte.
+//!
+//! `folder.options(input)` describes a job that writes to `out`. `parts` reads the output files, one for each reduce task. `text(n)`
+//! generates about n bytes of words. For each n in `kill_at`, the worker that sends the job's n-th message is killed.
 use synod_mapreduce_files::{Options, jobs::WordCount};
 
 use crate::support::{Folder, options, parts, run_job, text};
@@ -9,11 +12,11 @@ fn workers_may_be_killed_at_any_point() {
     let folder = Folder::new();
     let input = folder.write("text", text(5 << 19));
     let options = |out| Options { memory: 1 << 20, reducers: Some(3), ..options(&input, out) };
-    let quiet = folder.path("quiet");
-    let of_quiet = run_job(&WordCount, &options(quiet.clone())).expect("it is counted");
-    let expected = parts(&quiet);
+    let baseline = folder.path("quiet");
+    let baseline_report = run_job(&WordCount, &options(baseline.clone())).expect("it is counted");
+    let expected = parts(&baseline);
     let mut killed = 0;
-    let mut again = 0;
+    let mut wasted_attempts = 0;
     for first in 1..=8 {
         let out = folder.path(&format!("out-{first}"));
         // Each run has its own points. A worker sends a message when it starts, when it has done a task, and from time to time.
@@ -21,11 +24,15 @@ fn workers_may_be_killed_at_any_point() {
         let report =
             run_job(&WordCount, &Options { kill_at, ..options(out.clone()) }).expect("it is counted");
         assert!(parts(&out) == expected, "killed at word {first}");
-        assert_eq!(report.finished.counters, of_quiet.finished.counters);
+        assert_eq!(report.finished.counters, baseline_report.finished.counters);
         killed += report.lost_workers;
-        again += report.attempts - of_quiet.attempts;
+        wasted_attempts += report.attempts - baseline_report.attempts;
     }
-    // A fast machine sees two first heartbeats, six results, and one more first heartbeat for each death. Then run `first` has at least 8 -
-    // `first` deaths, two of which may be noticed too late to be counted.
-    assert!(killed >= 15 && again >= 8, "{killed} processes were killed, and {again} attempts were in vain");
+    // These bounds allow for the fastest machine, on which a job has few messages: two first heartbeats, six results, and a first
+    // heartbeat after each kill. The run that starts killing at message `first` then has at least `8 - first` kills, of which two may be
+    // noticed too late to be counted.
+    assert!(
+        killed >= 15 && wasted_attempts >= 8,
+        "{killed} processes were killed, and {wasted_attempts} attempts were in vain"
+    );
 }

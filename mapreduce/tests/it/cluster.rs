@@ -33,12 +33,12 @@ impl Drop for Cluster {
     }
 }
 
-/// Workers 2 to `workers` + 1.
+/// Returns the settings for this many workers, numbered from node 2.
 pub(crate) fn config(workers: u32) -> Config {
     Config::new(NodeId(1), (2..=workers + 1).map(NodeId))
 }
 
-/// Splits have a bar between them, and lines a slash.
+/// Returns a word count job. In `text`, `|` separates splits and `/` lines.
 pub(crate) fn count(partitions: u32, text: &str) -> TextJob {
     let lines = |split: &str| split.split('/').map(|line| line.trim().to_owned()).collect();
     TextJob { program: Program::WordCount, splits: text.split('|').map(lines).collect(), partitions }
@@ -54,6 +54,7 @@ impl Cluster {
         let nodes = config.workers.len() as u32 + 1;
         let mut cluster = Cluster(by_hand::Cluster::with(config, nodes, invariants::check));
         cluster.deliver();
+        // Leave the setup out of the transcript.
         cluster.told.clear();
         cluster
     }
@@ -89,6 +90,7 @@ impl Cluster {
         self.deliver();
     }
 
+    /// Lets this worker's lease expire at the coordinator.
     pub(crate) fn expire(&mut self, worker: u32) {
         self.fire(1, Timer::Lease(NodeId(worker)));
     }
@@ -153,7 +155,7 @@ impl Cluster {
         self.events().iter().filter(|(_, event)| is_of_phase(event)).count()
     }
 
-    /// Returns how often this happened.
+    /// Counts the events with this name.
     pub(crate) fn times(&self, name: &str) -> usize {
         self.events().iter().filter(|(_, event)| event.name() == name).count()
     }

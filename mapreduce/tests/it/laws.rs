@@ -1,4 +1,8 @@
 //! Property tests: nodes never panic, and every job gives the result of a sequential run.
+//!
+//! Node 1 is the coordinator, and the others are workers. `count(r, text)` is a word count with r reduce tasks, in which `|` separates
+//! map tasks and `/` lines. `call(via, client, number, job)` submits a job at node `via`. `survives` feeds one node arbitrary inputs and
+//! restarts (`Whatever`).
 use proptest::prelude::*;
 use synod_mapreduce::{
     Attempt, BadRecord, Config, Counters, Doing, JobId, Message, Order, Phase, Source, TaskId, Timer,
@@ -45,8 +49,8 @@ fn carry_out(cluster: &mut Cluster, step: Move, calls: &mut Vec<(Caller, TextJob
     let up: Vec<u32> = cluster.ids().filter(|id| cluster.is_up(*id)).collect();
     match step {
         Move::Deliver(which) | Move::Lose(which) if !cluster.network.is_empty() => {
-            let place = usize::from(which) % cluster.network.len();
-            let envelope = cluster.network.remove(place);
+            let index = usize::from(which) % cluster.network.len();
+            let envelope = cluster.network.remove(index);
             if matches!(step, Move::Deliver(_)) && cluster.is_up(envelope.to.0) {
                 cluster.hand(envelope.from.0, envelope.to.0, envelope.message);
             }
@@ -121,13 +125,13 @@ proptest! {
     #[test]
     fn nobody_panics(
         id in 1u32..4,
-        inputs in prop::collection::vec(whatever(), 0..40),
+        inputs in prop::collection::vec(any_input(), 0..40),
     ) {
         survives::<Server>(&config(2), NodeId(id), &inputs, |_, _| Ok(())).map_err(TestCaseError::fail)?;
     }
 }
 
-fn whatever() -> impl Strategy<Value = Whatever<Wire, TextJob>> {
+fn any_input() -> impl Strategy<Value = Whatever<Wire, TextJob>> {
     prop_oneof![
         6 => (0u32..5, message()).prop_map(|(from, message)| Whatever::Message(NodeId(from), message)),
         1 => (0u32..3, 0u64..3).prop_map(|(client, number)| {

@@ -1,4 +1,8 @@
 //! MapReduce in dialogues: its commands, and the descriptions of its steps.
+//!
+//! A dialogue is a golden file of commands, each followed by its expected transcript. `Stage` runs the commands: `work` completes a
+//! worker's task, `beat` delivers its heartbeat, and `expire` ends its lease. `Words` formats the transcript: `ask` a request, `say` a
+//! response, `tell` a message, and `fields` an event.
 use synod_mapreduce::{Config, MapReduceEvent, Message, Phase, Record, Response, Timer, text::TextJob};
 use synod_protocol::{
     Input,
@@ -25,9 +29,9 @@ impl dialogue::Stage for Stage {
             ["expire", id] => cluster.expire(node(id)),
             ["finish"] => drop(cluster.finish()),
             ["tasks"] => return tasks(cluster),
-            _ => assert!(dialogue::act::<Play, _>(cluster, words), "no such command: {words:?}"),
+            _ => assert!(dialogue::act::<Vocabulary, _>(cluster, words), "no such command: {words:?}"),
         }
-        dialogue::tell::<Play, _>(cluster)
+        dialogue::tell::<Vocabulary, _>(cluster)
     }
 }
 
@@ -46,9 +50,9 @@ fn tasks(cluster: &Cluster) -> String {
     if jobs.is_empty() { "no job is open\n".to_owned() } else { jobs }
 }
 
-struct Play;
+struct Vocabulary;
 
-impl Words for Play {
+impl Words for Vocabulary {
     type Node = Server;
 
     /// `count 2 to be / or not | to be`: into this many partitions, with a bar between splits and a slash between lines.

@@ -1,11 +1,16 @@
 //! Clients ask for more than the workers can do, and give up. Clients that still wait come first.
+//!
+//! Node 1 is the coordinator, and `Cluster::new(n)` adds n workers from node 2 on. `count(r, "a / b | c")` is a word count with r reduce
+//! tasks, in which `|` separates map tasks and `/` lines. `call(via, client, number, job)` submits a job at node `via`. `work` completes
+//! a worker's task, and `beat` delivers heartbeats. `MOST_LATER` is how many later jobs make the coordinator abandon one that has not
+//! started.
 use synod_mapreduce::MOST_LATER;
 use synod_protocol::{Answer, Caller};
 
 use crate::cluster::{Cluster, count};
 
 /// A round is the time of one task. Clients ask again in each round, and give up after this many.
-const PATIENCE: u32 = 20;
+const TIMEOUT_ROUNDS: u32 = 20;
 
 /// One worker ends a job in two rounds, and in each round a new client asks for one: half of them can be answered, and are.
 #[test]
@@ -24,7 +29,7 @@ fn as_many_are_answered_as_the_workers_can_serve() {
         let before = waiting.len();
         waiting.retain(|(_, caller)| cluster.answers_to(*caller).is_empty());
         answered += before - waiting.len();
-        waiting.retain(|(since, _)| round - since < PATIENCE);
+        waiting.retain(|(since, _)| round - since < TIMEOUT_ROUNDS);
     }
     assert_eq!(answered, 50);
     // No client asks any more, and what was begun or accepted is done nevertheless.

@@ -13,13 +13,14 @@ use synod_protocol::{
 
 use crate::cluster::{Server, config};
 
-/// The coordinator does this.
-fn does(watch: &mut Watch<TextJob>, what: StepKind<'_, Server>) -> Result<(), Violation> {
+/// Passes one step of the coordinator, node 1, to the monitor.
+fn observe_step(watch: &mut Watch<TextJob>, what: StepKind<'_, Server>) -> Result<(), Violation> {
     let coordinator = Effects::default().boot(Time::ZERO, NodeId(1), &config(1), Default::default());
     let step = Step { number: 0, at: Time::ZERO, place: Place::Node(NodeId(1)), what };
     watch.observe(&step, Nodes::new(&[Some(coordinator)]))
 }
 
+/// Returns a step that writes this record. Its input does not matter.
 fn writes(record: Record<TextJob>) -> StepKind<'static, Server> {
     StepKind::Handled {
         clock: Time::ZERO,
@@ -30,6 +31,7 @@ fn writes(record: Record<TextJob>) -> StepKind<'static, Server> {
     }
 }
 
+/// The monitor rejects the commit of an attempt that is not in progress as soon as the record is written.
 /// Otherwise a counterexample would have to wait for the fsync, and could not be written as a list of actions.
 #[test]
 fn a_rule_is_broken_by_the_record_and_not_by_its_sync() {
@@ -42,11 +44,11 @@ fn a_rule_is_broken_by_the_record_and_not_by_its_sync() {
     let committed =
         || writes(Record::Committed { attempt: Attempt(1), output: None, counters: Counters::new() });
     let mut watch = Watch::default();
-    assert_eq!(does(&mut watch, writes(Record::Accepted { caller, job: Shared::new(job) })), Ok(()));
-    assert_eq!(does(&mut watch, assigned()), Ok(()));
+    assert_eq!(observe_step(&mut watch, writes(Record::Accepted { caller, job: Shared::new(job) })), Ok(()));
+    assert_eq!(observe_step(&mut watch, assigned()), Ok(()));
     // The crash takes the second record back, and its number may be used again.
-    assert_eq!(does(&mut watch, StepKind::Crashed { records: 1 }), Ok(()));
-    let broken = does(&mut watch.clone(), committed()).expect_err("nobody has the task");
+    assert_eq!(observe_step(&mut watch, StepKind::Crashed { records: 1 }), Ok(()));
+    let broken = observe_step(&mut watch.clone(), committed()).expect_err("nobody has the task");
     assert_eq!(broken.property, name::FENCED);
-    assert_eq!(does(&mut watch, assigned()), Ok(()));
+    assert_eq!(observe_step(&mut watch, assigned()), Ok(()));
 }

@@ -1,4 +1,14 @@
 //! Tests the model checker on small nodes: what it finds, counts and refuses.
+//!
+//! * `Voter<PERSIST, EARLY>` runs a Raft-like election, and `Leaders` checks for one leader per term. It is correct only if votes are
+//!   persisted, and not sent before their fsync (`EARLY`).
+//! * `Hasty` sends an item to n2 and then records it as sent, and `Handover` checks that it arrived. Only `Cursors::Both` lets a crash
+//!   keep that record and lose the earlier message.
+//! * `Counter` counts requests on disk, with a response (`Ask::Aloud`) or without. `Highest` notices when a restart loses two of them.
+//!
+//! `Scope::new` takes a name, a description, the number of nodes, their configuration and the fault budget. `check` takes the engine, the
+//! number of threads, the limits, and a progress callback that returns whether to continue. `check_ways` also passes each path to a
+//! callback.
 #[cfg(feature = "stateright")]
 mod symmetry;
 mod toys;

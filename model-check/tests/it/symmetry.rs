@@ -1,4 +1,10 @@
 //! Symmetric nodes, and a node that wrongly claims to be symmetric.
+//!
+//! `voters::<PERSIST>(budget)` is a Raft-like election among three nodes, which can elect two leaders unless votes are persisted.
+//! `property` names the violated invariant. With `Cursors::Both`, a crash depends on the order of sends, and so on node ids.
+//!
+//! `Scope::new` takes a name, a description, the number of nodes, their configuration and the fault budget. `check` takes the engine, the
+//! number of threads, the limits, and a progress callback that returns whether to continue.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -14,7 +20,7 @@ use crate::{
 const SYMMETRIC: Engine = Engine::Dfs { symmetry: true };
 const PLAIN: Engine = Engine::Dfs { symmetry: false };
 
-fn alike<const PERSIST: bool>(text: &str) -> Cluster<Voter<PERSIST>, Leaders> {
+fn symmetric_voters<const PERSIST: bool>(text: &str) -> Cluster<Voter<PERSIST>, Leaders> {
     voters::<PERSIST>(text).with_symmetry(Some(Symmetry::new()))
 }
 
@@ -22,7 +28,7 @@ fn alike<const PERSIST: bool>(text: &str) -> Cluster<Voter<PERSIST>, Leaders> {
 fn of_states_that_renaming_makes_of_each_other_one_is_left() {
     let counts = ["crashes=1,timers=1", "crashes=1,timers=2"].map(|text| {
         let full = explored(voters::<true>(text), PLAIN);
-        let reduced = explored(alike::<true>(text), SYMMETRIC);
+        let reduced = explored(symmetric_voters::<true>(text), SYMMETRIC);
         assert!(full.is_exhausted && reduced.is_exhausted);
         assert_eq!((property(&full), property(&reduced)), ("none", "none"));
         (full.counts.unique, reduced.counts.unique)
@@ -33,7 +39,7 @@ fn of_states_that_renaming_makes_of_each_other_one_is_left() {
 
 #[test]
 fn what_is_wrong_is_found_among_them_and_its_path_is_a_real_one() {
-    let found = explored(alike::<false>("crashes=1,timers=2"), SYMMETRIC);
+    let found = explored(symmetric_voters::<false>("crashes=1,timers=2"), SYMMETRIC);
     assert_eq!(property(&found), ONE_LEADER);
     assert!(!found.counterexample.expect("it is violated").actions.is_empty());
 }
@@ -48,9 +54,9 @@ fn who_tells_nodes_apart_is_refused_and_told_why() {
     let ordered = Cluster::new(scope, None).with_symmetry(Some(Symmetry::new()));
     assert_eq!(refused(ordered), CheckError::OutputsInOrder);
 
-    let liar = Cluster::<Elder, ()>::new(Scope::new("elders", "", 2, (), budget("timers=1")), None);
-    let liar = liar.with_symmetry(Some(Symmetry::new()));
-    let error = liar.check(SYMMETRIC, 1, &Limits::default(), &|_| true).expect_err("it is found out");
+    let asymmetric = Cluster::<Elder, ()>::new(Scope::new("elders", "", 2, (), budget("timers=1")), None);
+    let asymmetric = asymmetric.with_symmetry(Some(Symmetry::new()));
+    let error = asymmetric.check(SYMMETRIC, 1, &Limits::default(), &|_| true).expect_err("it is found out");
     assert!(matches!(error, CheckError::TellsNodesApart(_)), "{error}");
     assert!(error.to_string().contains("Hello"), "{error}");
 }

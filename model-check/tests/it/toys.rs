@@ -1,4 +1,7 @@
 //! Nodes that are small enough to know all their states, and wrong in one way each.
+//!
+//! Each has a `Watch`, a monitor that sees every step. `ALWAYS` names its invariants and `SOMETIMES` its coverage goals, and `settled`
+//! checks the states in which all messages have arrived.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -181,7 +184,7 @@ pub(crate) struct Done(bool);
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 pub(crate) struct Item;
 
-/// Each begins an action of its own, so that rule 8 is kept.
+/// Each event begins a spec action. `Hasty` needs two, because a single action may not write a record after an output.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Event)]
 pub(crate) enum Part {
     #[event(action = "Part")]
@@ -327,7 +330,7 @@ impl Node for Counter {
     }
 }
 
-/// How far a counter fell back when it booted.
+/// Remembers the highest count, to notice a restart that has lost two increments.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Highest(u64);
 

@@ -20,6 +20,7 @@ fn reader() -> Box<dyn Salvage> {
     salvage::<MultiPaxosNode>(MultiPaxos::config(1), read)
 }
 
+/// Rebuilds the store from an acceptor's disk, by booting a lone server on it and letting that execute the log.
 fn read(mut acceptor: Acceptor<Store>) -> Result<Salvaged, String> {
     acceptor.chosen = last_usable(&acceptor);
     let id = NodeId(1);
@@ -36,6 +37,8 @@ fn read(mut acceptor: Acceptor<Store>) -> Result<Salvaged, String> {
     Ok(puts::salvaged(&store, position, seed))
 }
 
+/// Returns the last slot that the backup includes.
+///
 /// `chosen` lags on the disk, so the votes after it may have been acknowledged, and count too. They count up to a hole, or up to a vote of
 /// a later ballot than the one before it: that ballot may have chosen other values for the earlier slots. Going on would keep a write and
 /// lose one that was acknowledged before it.
@@ -49,7 +52,8 @@ fn last_usable(acceptor: &Acceptor<Store>) -> Slot {
     last
 }
 
-/// All acceptors get the same votes, and know that these are chosen.
+/// Writes the first records of a restored node from batches of numbered puts. All acceptors get the same votes, and know that these are
+/// chosen.
 fn seed(_: &Json, _: NodeId, batches: &mut dyn Iterator<Item = Batch>, records: &mut FirstRecords<'_>) {
     let ballot = Ballot { round: 1, proposer: NodeId(1) };
     let value = |(number, put)| Value::Command {

@@ -1,4 +1,9 @@
 //! The acceptor in phase 2. It votes, and learns from the same messages which slots are chosen.
+//!
+//! `chosen` is the end of the chosen prefix of the log, and `cut` the last slot that a snapshot has replaced. `reach` returns how far
+//! this server knows the chosen values. `is_bound_to_another` holds while a lease binds it to another leader.
+//!
+//! Citations refer to Lamport, *Paxos Made Simple* (2001).
 use synod_protocol::{Effects, NodeId, StateMachine};
 
 use super::{Accept, Accepted, MultiPaxos, MultiPaxosEvent, MultiPaxosMessage, Record, Slot};

@@ -3,6 +3,9 @@
 //! A follower that lacks a chosen value names the missing slot in each reply. The leader sends it the values from there on *as proposals of
 //! its own ballot*. That is safe, because a chosen value is the only one that it could propose there. So an acceptor gets all values
 //! through one message, and needs one rule to trust them. The snapshot covers the slots that the log no longer has.
+//!
+//! A run is a range of consecutive slots that one message proposes. `cut` is the last slot whose vote was compacted away, and
+//! `weights.due` the log size, in bytes, at which the next snapshot is taken.
 use alloc::{sync::Arc, vec::Vec};
 
 use synod_protocol::{Effects, NodeId, StateMachine};
@@ -22,7 +25,7 @@ pub(crate) struct Progress {
     pub(crate) round: u64,
     /// The missing slots up to here were sent, and are not yet acknowledged.
     helped_through: Option<Slot>,
-    /// A heartbeat was sent since.
+    /// A heartbeat was sent while `helped_through` was set. At the next one after `grace`, the catch-up message counts as lost.
     is_stalled: bool,
     /// The snapshot of a large state gets this many more heartbeats to arrive.
     grace: usize,

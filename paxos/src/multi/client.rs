@@ -1,4 +1,7 @@
 //! Clients: each call takes effect exactly once, however often it is tried.
+//!
+//! A call is identified by its client and its number. The results of executed commands are kept in the sessions of `replicated`, and
+//! those of reconfigurations in `schedule`. `waiting` has each client's latest proposed call number, with the ballot of that proposal.
 use synod_protocol::{Caller, ClientId, Effects, Replicated, Seen, Shared, StateMachine};
 
 use super::{MultiPaxos, MultiPaxosEvent, Request, Response, Schedule, Value, node::Role, schedule::Outcome};

@@ -2,6 +2,9 @@
 //!
 //! The image shares its data with the state machine, and the disk need not write it, because it follows from the previous snapshot
 //! and the votes. The disk writes a [`Record::ShortSnapshot`], and executes those votes again when it reads the record at boot.
+//!
+//! The image is the snapshot's copy of the state machine and the client sessions. The schedule says which acceptors decide which slots,
+//! and remembers each client's latest reconfiguration request (`wish`).
 use alloc::sync::Arc;
 
 use synod_protocol::{Effects, Replicated, StateMachine};
@@ -30,7 +33,8 @@ pub(crate) fn large_size<S: StateMachine>(
     Some(size.saturating_add(state.sessions().len().saturating_mul(SESSION_BYTES)))
 }
 
-/// The short record keeps the schedule, which depends on settings that may differ at the next boot.
+/// Returns the form of a `LargeSnapshot` without its image, or `None` for another record. It keeps the schedule, which depends on
+/// settings that may differ at the next boot.
 pub(crate) fn shortened<S: StateMachine>(record: &Record<S>) -> Option<Record<S>> {
     let Record::LargeSnapshot { snapshot, cut } = record else { return None };
     let schedule = Arc::new(snapshot.schedule.clone());

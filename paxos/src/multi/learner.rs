@@ -1,4 +1,9 @@
 //! The learner finds the chosen slots, executes them in order (§3), and takes snapshots.
+//!
+//! A weight is an approximate size in bytes. `schedule` says which acceptors decide which slots, and a `wish` is a client's request to
+//! change them. `cut` is the last slot whose vote is compacted away.
+//!
+//! Citations refer to Lamport, *Paxos Made Simple* (2001).
 use alloc::sync::Arc;
 use core::{mem, time::Duration};
 

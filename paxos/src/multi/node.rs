@@ -30,7 +30,9 @@ pub struct MultiPaxos<S: StateMachine> {
     pub(crate) chosen: Slot,
     /// All slots up to here were executed, in their order. Only at a follower can this lag behind `chosen`.
     pub(crate) executed: Slot,
+    /// The byte counts that decide when the next snapshot is due.
     pub(crate) weights: Weights,
+    /// The factor by which failed elections have lengthened the election timeout.
     pub(crate) backoff: Backoff,
     /// The state machine and the sessions, after the slots up to `executed`.
     pub(crate) replicated: Replicated<S>,
@@ -87,6 +89,7 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
     type Durable = Acceptor<S>;
     type View = View;
 
+    /// Small values for the size limits, which some simulated runs use to reach the code for large states.
     const THRESHOLDS: &'static [(&'static str, usize)] = &[("large_bytes", 1), ("bytes_per_heartbeat", 400)];
 
     /// Restores the snapshot, and begins to execute once more what was known to be chosen after it.

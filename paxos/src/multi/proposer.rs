@@ -1,4 +1,9 @@
 //! Phase 2, once per slot (§3): the leader proposes, in runs of slots, several runs at a time.
+//!
+//! A run is a range of consecutive slots that one message proposes. α is `Config::window`: the leader proposes at most α slots beyond the
+//! chosen prefix, and a reconfiguration takes effect α slots after its own. `schedule` says which acceptors decide which slots.
+//!
+//! Citations refer to Lamport, *Paxos Made Simple* (2001).
 use alloc::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     sync::Arc,
@@ -237,7 +242,7 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// A run is chosen when a phase-2 quorum of its acceptors has voted for it. Runs may be chosen out of order, but are executed in order.
     ///
     /// The leader counts its own vote, though its disk may lag behind: the Accept that the others answered
-    /// waited for that record (rule 1 of the contract), and so does a reply to a client.
+    /// waited for that record (outputs wait for fsync), and so does a reply to a client.
     ///
     /// Spec: MultiPaxos!Choose · §2.3, §3
     fn choose(&mut self, out: &mut Effects<Self>) -> bool {

@@ -1,4 +1,6 @@
 //! Clients' requests and their responses: commands of the state machine, and reconfigurations.
+//!
+//! α is `Config::window`, the number of slots that a leader may propose beyond the chosen prefix of the log.
 use alloc::vec::Vec;
 use core::fmt;
 

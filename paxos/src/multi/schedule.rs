@@ -75,6 +75,7 @@ pub struct Schedule {
     calls: BTreeMap<ClientId, (u64, Outcome)>,
 }
 
+/// The result of a reconfiguration: the new epoch and its first slot, or the reason for the refusal.
 pub(crate) type Outcome = Result<(u64, Slot), Refusal>;
 
 impl Schedule {

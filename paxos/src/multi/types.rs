@@ -1,4 +1,6 @@
 //! Slots, values and votes.
+//!
+//! Citations refer to Lamport, *Paxos Made Simple* (2001).
 use core::{fmt, ops::RangeInclusive};
 
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,7 @@
 //! Checks the invariants over a whole run, including what the current states cannot show.
+//!
+//! A server acts before its records are durable, so a crash can undo a vote that no other server has seen. `written` counts each server's
+//! records. A `Fact` with an `owner` stands only if that many of the owner's records survive.
 use alloc::{collections::BTreeMap, format};
 
 use synod_protocol::{
@@ -124,6 +127,7 @@ impl<S: StateMachine> Watch<S> {
         }
     }
 
+    /// Registers the step's promises, and checks that the server votes in no ballot below one that it has promised.
     fn did(&mut self, step: u64, id: NodeId, effects: &[Effect<MultiPaxos<S>>]) -> Checked {
         for (index, effect) in effects.iter().enumerate() {
             match effect {

@@ -1,4 +1,6 @@
 //! The four messages of the paper, and a refusal.
+//!
+//! Citations refer to Lamport, *Paxos Made Simple* (2001).
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Data, macros::Message};
 

@@ -1,4 +1,6 @@
 //! The durable state.
+//!
+//! Citations refer to Lamport, *Paxos Made Simple* (2001).
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Data, Durable};
 

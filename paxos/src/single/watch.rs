@@ -1,4 +1,8 @@
 //! Checks the invariants over a whole run, including what the current states cannot show.
+//!
+//! A server acts before its records are durable, so a crash can undo a vote that no other server has seen. `written` counts each server's
+//! records. A `Fact` with an `owner` stands only if that many of the owner's records survive. The `Tally` is shared with Multi-Paxos, so
+//! its keys have a slot, which is `None` here.
 use alloc::{collections::BTreeMap, format, vec::Vec};
 
 use synod_protocol::{
@@ -92,6 +96,7 @@ impl<V: Data> Watch<V> {
         }
     }
 
+    /// Checks the messages that a step sends: proposals are valid, and no vote breaks a promise.
     fn did(&mut self, step: u64, id: NodeId, written: u64, effects: &[Effect<Paxos<V>>]) -> Checked {
         for (index, effect) in effects.iter().enumerate() {
             match effect {

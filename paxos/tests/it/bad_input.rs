@@ -1,5 +1,16 @@
 //! Bad input is refused, or ignored with an event, and does no harm. Cases that `paper_single`, `paper_multi` and `paper_reconfiguration`
 //! test are not repeated here.
+//!
+//! * `synod(n)` is a scripted cluster of single-decree Paxos.
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * `call(node, client, number, request)` submits a client's call at a node.
+//! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
+//! * `holds(value)` is the response to a read.
+//! * `b(round, proposer)` is a ballot.
+//! * `hand(from, to, message)` injects a message.
+//! * `accept(ballot, first_slot, count, chosen)` builds a proposal of no-ops.
+//! * `campaign` makes a server begin a ballot, and delivers nothing.
+//! * `settle` runs a few heartbeat rounds of a leader.
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use insta::assert_snapshot;
@@ -13,7 +24,8 @@ use synod_paxos::{
 use synod_protocol::{Answer, ClientId, Effects, Node, NodeId, Shared, Time};
 
 use crate::servers::{
-    DONE, Wire, Word, accept, ask, b, campaign, get, holds, n, put, settle, synod, with_leader,
+    DONE, MultiMessage, SingleMessage, accept, ask, b, campaign, get, holds, n, put, settle, synod,
+    with_leader,
 };
 
 /// A call that is retried with another value still proposes its first one.
@@ -83,7 +95,7 @@ fn an_altered_command_is_seen() {
         chosen: Slot(0),
         round: 1,
     };
-    replicas.hand(2, 3, Wire::Accept(accept));
+    replicas.hand(2, 3, MultiMessage::Accept(accept));
 }
 
 /// A server ignores all messages from unknown nodes, and those in its own name.
@@ -95,25 +107,25 @@ fn strangers_are_ignored() {
         let schedule = replicas.node(1).schedule().clone();
         let image = replicas.node(1).replicated().image();
         let snapshot = multi::Snapshot { through: Slot(9), schedule, image };
-        Wire::Install { ballot, snapshot: snapshot.into() }
+        MultiMessage::Install { ballot, snapshot: snapshot.into() }
     };
-    let words = |from: u32, replicas: &crate::servers::Replicas| {
+    let messages_from = |from: u32, replicas: &crate::servers::Replicas| {
         let theirs = b(9, from);
         let accepted = multi::Accepted { ballot: mine, first: Slot(1), count: 1, round: 0, missing: None };
         [
-            Wire::Prepare { ballot: theirs, chosen: Slot(0) },
-            Wire::Promise(Promise { ballot: mine, votes: [].into(), snapshot: None }),
+            MultiMessage::Prepare { ballot: theirs, chosen: Slot(0) },
+            MultiMessage::Promise(Promise { ballot: mine, votes: [].into(), snapshot: None }),
             accept(theirs, 1, 0, 0),
-            Wire::Accepted(accepted),
-            Wire::Nack { ballot: mine, promised: b(9, 2) },
+            MultiMessage::Accepted(accepted),
+            MultiMessage::Nack { ballot: mine, promised: b(9, 2) },
             install(theirs, replicas),
         ]
     };
     for from in [0, 1, 4, u32::MAX] {
-        for word in words(from, &replicas) {
+        for forged in messages_from(from, &replicas) {
             let before = replicas.node(1).clone();
-            replicas.hand(from, 1, word.clone());
-            assert_eq!(replicas.node(1), &before, "n{from}: {word:?}");
+            replicas.hand(from, 1, forged.clone());
+            assert_eq!(replicas.node(1), &before, "n{from}: {forged:?}");
             assert_eq!(
                 replicas.events().pop(),
                 Some((1, MultiPaxosEvent::IgnoredNonsense { from: n(from) }))
@@ -133,14 +145,14 @@ fn votes_outside_of_the_log_are_nonsense() {
     for slot in [Slot(u64::MAX), Slot::LAST.next(), Slot(0)] {
         let vote = Vote { ballot: b(1, 1), value: multi::Value::NoOp };
         let promise = Promise { ballot, votes: [(slot, vote)].into(), snapshot: None };
-        replicas.hand(3, 2, Wire::Promise(promise));
+        replicas.hand(3, 2, MultiMessage::Promise(promise));
         assert_eq!(replicas.events().pop(), Some((2, MultiPaxosEvent::IgnoredNonsense { from: n(3) })));
         assert!(!replicas.node(2).is_leader(), "{slot}");
     }
 }
 
 /// Neither kind of server starts with quorums that do not intersect, with members that are listed twice, or with none; nor does one whose
-/// window has no slot (α of 0). "… with non-intersecting quorums two values could be chosen" (P05).
+/// window has no slot (α of 0). With quorums that do not intersect, two values could be chosen.
 #[test]
 fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
     let quorums = |phase_1, phase_2| QuorumSizes { phase_1, phase_2 };
@@ -153,7 +165,7 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
         single::Config { members: vec![n(1), n(1)], ..one.clone() },
         single::Config { members: vec![n(2), n(3)], quorums: quorums(2, 2), ..one.clone() },
     ] {
-        messages.push(why_not::<Paxos<u32>>(&config).to_owned());
+        messages.push(boot_panic::<Paxos<u32>>(&config).to_owned());
     }
     assert_snapshot!(messages.join("\n"), @"
     a phase-1 and a phase-2 quorum intersect: a phase-1 quorum of 2 and a phase-2 quorum of 2 among 4 need not share a member, and then two values could be chosen: their sizes must add up to more than 4
@@ -185,14 +197,14 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
         (multi::Config { snapshot_every: 0, ..many.clone() }, "snapshot_every"),
     ] {
         let error = config.validate().expect_err(why).to_string();
-        let message = why_not::<MultiPaxos<Store>>(&config);
+        let message = boot_panic::<MultiPaxos<Store>>(&config);
         assert!(error.contains(why) && message.contains(why), "{error}; {message}");
         assert!(message.starts_with("a phase-1 and a phase-2 quorum intersect"), "{message}");
     }
 }
 
 /// Boots server 1, and returns its panic message.
-fn why_not<N: Node>(config: &N::Config) -> String {
+fn boot_panic<N: Node>(config: &N::Config) -> String {
     let boot = || {
         let _: N = Effects::default().boot(Time::ZERO, NodeId(1), config, N::Durable::default());
     };
@@ -224,13 +236,13 @@ fn the_last_ballot_decides() {
     let last = Ballot { round: u64::MAX, proposer: n(2) };
     let mut synod = synod(3);
     synod.call(1, 1, 1, 7);
-    synod.hand(2, 1, Word::Accept { ballot: last, value: 7 });
-    synod.hand(2, 3, Word::Accept { ballot: last, value: 7 });
-    synod.hand(3, 1, Word::Accepted { ballot: last, value: 7 });
+    synod.hand(2, 1, SingleMessage::Accept { ballot: last, value: 7 });
+    synod.hand(2, 3, SingleMessage::Accept { ballot: last, value: 7 });
+    synod.hand(3, 1, SingleMessage::Accepted { ballot: last, value: 7 });
     assert_eq!(synod.node(1).chosen().map(|vote| vote.value), Some(7));
     // Another value in the same ballot is nonsense, and so is a promise of the ballot after the last.
-    synod.hand(2, 1, Word::Accept { ballot: last, value: 8 });
+    synod.hand(2, 1, SingleMessage::Accept { ballot: last, value: 8 });
     assert_eq!(synod.events().pop(), Some((1, PaxosEvent::IgnoredNonsense { from: n(2) })));
-    synod.hand(3, 1, Word::Prepare { ballot: Ballot { round: u64::MAX, proposer: n(3) } });
+    synod.hand(3, 1, SingleMessage::Prepare { ballot: Ballot { round: u64::MAX, proposer: n(3) } });
     assert_eq!(synod.node(1).promised(), Ballot { round: u64::MAX, proposer: n(3) }, "the later name");
 }

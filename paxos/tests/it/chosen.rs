@@ -1,7 +1,16 @@
 //! Agreement is about votes: it fails when a second value is chosen, whether or not a server learns it (§2.1).
 //!
-//! Correct servers do not choose twice, so these tests forge a message. Each run is shown to the watch of a sweep, and to the
+//! Correct servers do not choose twice, so these tests forge a message. Each run is shown to the simulator's `Watch`, and to the
 //! check that the model checker makes.
+//!
+//! * `synod(n)` is a scripted cluster of single-decree Paxos.
+//! * `call(node, client, number, request)` submits a client's call at a node.
+//! * `b(round, proposer)` is a ballot.
+//! * `hand(from, to, message)` injects a message.
+//! * `on(from, to, kinds)` selects messages.
+//! * After `slow_disk(node)`, the node's records become durable only on `sync`.
+//!
+//! Citations refer to Lamport, *Paxos Made Simple* (2001).
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use synod_kv::{Command, Store};
@@ -14,7 +23,7 @@ use synod_protocol::{
     Answer, Message as _, Node, Nodes, Observer, Place, Step, StepKind, Violation, by_hand::Cluster,
 };
 
-use crate::servers::{Replicas, Watches, Wire, Word, b, n, on, put, synod};
+use crate::servers::{MultiMessage, Replicas, SingleMessage, Watches, b, n, on, put, synod};
 
 /// Sees steps and boots only, as the model checker does.
 #[derive(Default)]
@@ -96,7 +105,7 @@ fn second_value<W: Observer<Paxos<u32>> + Default>(keeps_its_vote: bool) -> impl
     let mut cluster = propose::<W>();
     votes_and_restarts(&mut cluster, keeps_its_vote);
     cluster.call(3, 2, 1, 30);
-    cluster.hand(2, 3, Word::Promise { ballot: b(1, 3), vote: None });
+    cluster.hand(2, 3, SingleMessage::Promise { ballot: b(1, 3), vote: None });
     move || assert_eq!(cluster.deliver_if(on(3, 2, &["Accept"])), 1)
 }
 
@@ -104,7 +113,11 @@ fn second_value_for_a_slot<W: Watches>(keeps_its_vote: bool) -> impl FnOnce() {
     let mut replicas = propose_for_a_slot::<W>();
     votes_and_restarts(&mut replicas, keeps_its_vote);
     replicas.fire(3, multi::Timer::Election);
-    replicas.hand(2, 3, Wire::Promise(multi::Promise { ballot: b(1, 3), votes: [].into(), snapshot: None }));
+    replicas.hand(
+        2,
+        3,
+        MultiMessage::Promise(multi::Promise { ballot: b(1, 3), votes: [].into(), snapshot: None }),
+    );
     replicas.drop_if(|_| true);
     replicas.call(3, 2, 1, put(7, 3));
     move || assert_eq!(replicas.deliver_if(on(3, 2, &["Accept"])), 1)
@@ -133,14 +146,14 @@ fn a_vote_that_a_crash_took_back_has_chosen_nothing() {
 fn to_learn_what_no_quorum_voted_for_violates_agreement() {
     fn one_value<W: Observer<Paxos<u32>> + Default>() {
         let mut cluster = propose::<W>();
-        let forged = Word::Accepted { ballot: b(1, 1), value: 10 };
+        let forged = SingleMessage::Accepted { ballot: b(1, 1), value: 10 };
         check_violates_agreement("n1 learned 10, for which no quorum", || cluster.hand(2, 1, forged));
     }
     fn a_slot<W: Watches>() {
         let mut cluster = propose_for_a_slot::<W>();
         let vote =
             multi::Accepted { ballot: b(1, 1), first: multi::Slot(1), count: 1, round: 1, missing: None };
-        let forged = Wire::Accepted(vote);
+        let forged = MultiMessage::Accepted(vote);
         check_violates_agreement("for slot 1, n1 learned", || cluster.hand(2, 1, forged));
     }
     one_value::<single::Watch<u32>>();

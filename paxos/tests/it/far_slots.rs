@@ -1,11 +1,23 @@
 //! Votes, proposals and schedules with slots that no correct server can have reached. No server works through all the slots in between, and
 //! the correct ones make progress. The README says what harm a lying member can still do.
+//!
+//! `WINDOW` is α: a leader proposes at most that many slots beyond the chosen prefix of the log.
+//!
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * `call(node, client, number, request)` submits a client's call at a node.
+//! * `b(round, proposer)` is a ballot.
+//! * `hand(from, to, message)` injects a message.
+//! * `accept(ballot, first_slot, count, chosen)` builds a proposal of no-ops.
+//! * `campaign` makes a server begin a ballot, and delivers nothing.
+//! * `settle` runs a few heartbeat rounds of a leader.
 use proptest::{collection::vec, prelude::*, sample::select};
 use serde_json::json;
 use synod_paxos::multi::{self, MultiPaxosEvent, Promise, Schedule, Slot, Snapshot, Value, Vote};
 use synod_protocol::Answer;
 
-use crate::servers::{DONE, Replicas, Watches, Wire, accept, b, campaign, elect, led_with, n, put, settle};
+use crate::servers::{
+    DONE, MultiMessage, Replicas, Watches, accept, b, campaign, elect, led_with, n, put, settle,
+};
 
 const WINDOW: u64 = 4;
 
@@ -21,9 +33,13 @@ fn candidate() -> Replicas {
     replicas
 }
 
-fn promise(slots: &[u64]) -> Wire {
+fn promise(slots: &[u64]) -> MultiMessage {
     let vote = |slot: &u64| (Slot(*slot), Vote { ballot: b(1, 1), value: Value::NoOp });
-    Wire::Promise(Promise { ballot: b(2, 2), votes: slots.iter().map(vote).collect(), snapshot: None })
+    MultiMessage::Promise(Promise {
+        ballot: b(2, 2),
+        votes: slots.iter().map(vote).collect(),
+        snapshot: None,
+    })
 }
 
 /// Delivers all messages, and checks that their number is bounded.
@@ -72,7 +88,7 @@ fn votes_farther_than_the_window_are_left_out() {
 /// A proposal states the last chosen slot, which determines whether its slots are in the window.
 #[test]
 fn proposals_out_of_the_window_are_ignored() {
-    for (first, values, chosen, is_taken) in [
+    for (first, values, chosen, is_accepted) in [
         (1, 4, 0, true),
         (1, 5, 0, false),
         (5, 1, 0, false),
@@ -83,8 +99,8 @@ fn proposals_out_of_the_window_are_ignored() {
         let before = replicas.node(2).clone();
         replicas.hand(1, 2, accept(b(1, 1), first, values, chosen));
         let last = replicas.events().pop().expect("it is noted");
-        assert_eq!(last == (2, MultiPaxosEvent::IgnoredNonsense { from: n(1) }), !is_taken, "{first}");
-        assert_eq!(*replicas.node(2) == before, !is_taken, "{first}");
+        assert_eq!(last == (2, MultiPaxosEvent::IgnoredNonsense { from: n(1) }), !is_accepted, "{first}");
+        assert_eq!(*replicas.node(2) == before, !is_accepted, "{first}");
     }
 }
 
@@ -109,7 +125,7 @@ fn a_vote_in_the_last_slot_hinders_nobody() {
 /// A snapshot's schedule may reach only α slots ahead. Otherwise a leader would fill all slots up to the next configuration.
 #[test]
 fn a_schedule_does_not_reach_beyond_the_window() {
-    for (from, is_taken) in [(Slot::LAST.0, false), (9 + WINDOW + 1, false), (9 + WINDOW, true)] {
+    for (from, is_accepted) in [(Slot::LAST.0, false), (9 + WINDOW + 1, false), (9 + WINDOW, true)] {
         let mut replicas = led_with(config());
         let schedule = replicas.node(1).schedule();
         let image = replicas.node(1).replicated().image();
@@ -120,10 +136,10 @@ fn a_schedule_does_not_reach_beyond_the_window() {
         schedule["later"] = json!([next]);
         let schedule: Schedule = serde_json::from_value(schedule).expect("it has the form of one");
         let snapshot = Snapshot { through: Slot(9), schedule, image };
-        replicas.hand(1, 2, Wire::Install { ballot: b(1, 1), snapshot: snapshot.into() });
-        assert_eq!(replicas.node(2).chosen() == Slot(9), is_taken, "{from}");
+        replicas.hand(1, 2, MultiMessage::Install { ballot: b(1, 1), snapshot: snapshot.into() });
+        assert_eq!(replicas.node(2).chosen() == Slot(9), is_accepted, "{from}");
         let noted = replicas.events().pop() == Some((2, MultiPaxosEvent::IgnoredNonsense { from: n(1) }));
-        assert_eq!(noted, !is_taken, "{from}");
+        assert_eq!(noted, !is_accepted, "{from}");
         replicas.isolate(1);
         campaign(&mut replicas, 2);
         assert!(is_quiet_within(&mut replicas, 200), "{from}");
@@ -136,7 +152,7 @@ fn slot() -> impl Strategy<Value = u64> {
 }
 
 /// The others have few holes to fill, and serve their clients.
-fn they_go_on(replicas: &mut Replicas<impl Watches>) -> Result<(), TestCaseError> {
+fn check_progress(replicas: &mut Replicas<impl Watches>) -> Result<(), TestCaseError> {
     prop_assert!(is_quiet_within(replicas, 300));
     let no_ops = |event| match event {
         (2, MultiPaxosEvent::Proposed { no_ops, .. }) => no_ops,
@@ -167,7 +183,7 @@ proptest! {
         replicas.isolate(1);
         prop_assert!(is_quiet_within(&mut replicas, 200));
         campaign(&mut replicas, 2);
-        they_go_on(&mut replicas)?;
+        check_progress(&mut replicas)?;
     }
 
     /// An acceptor may claim votes for arbitrary slots.
@@ -176,6 +192,6 @@ proptest! {
         let mut replicas = candidate();
         replicas.hand(1, 2, promise(&slots));
         replicas.isolate(1);
-        they_go_on(&mut replicas)?;
+        check_progress(&mut replicas)?;
     }
 }

@@ -1,4 +1,13 @@
 //! A disk writes a short record for the snapshot of a large state, and computes the snapshot again at boot.
+//!
+//! `Server::shortened` gives the record that is written, and `Server::expanded` rebuilds the original from the acceptor's earlier state.
+//! `cut` is the last slot whose vote is compacted away.
+//!
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
+//! * `b(round, proposer)` is a ballot.
+//! * `settle` runs a few heartbeat rounds of a leader.
+//! * `executed` returns each server's last executed slot, or 0 if it is down.
 use std::sync::Arc;
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
@@ -6,7 +15,7 @@ use synod_kv::{Command, Store, Value as Stored};
 use synod_paxos::multi::{Accept, Acceptor, Config, MultiPaxos, Record, Slot, Timer, Value};
 use synod_protocol::{ClientId, Durable, Effect, Effects, Input, Node, Shared, StateMachine, Time};
 
-use crate::servers::{Replicas, Request, Wire, ask, b, executed, led_with, members, n, settle};
+use crate::servers::{MultiMessage, Replicas, Request, ask, b, executed, led_with, members, n, settle};
 
 type Server = MultiPaxos<Store>;
 
@@ -17,9 +26,9 @@ fn large_put(key: u64) -> Request {
     Command::Put { key, value: Stored::Text("x".repeat(VALUE_BYTES)) }.into()
 }
 
-struct Dice(Xoshiro256PlusPlus);
+struct Generator(Xoshiro256PlusPlus);
 
-impl Dice {
+impl Generator {
     fn below(&mut self, end: usize) -> usize {
         self.0.random_range(0..end)
     }
@@ -84,13 +93,13 @@ impl Follower {
         self.finish_step();
     }
 
-    fn hand(&mut self, message: Wire) {
+    fn hand(&mut self, message: MultiMessage) {
         self.out.step(Time::ZERO, &mut self.server, &Input::Message(n(1), message));
         self.finish_step();
     }
 
     fn accept(&mut self, round: u64, first: Slot, values: &[Value<Command>], chosen: Slot) {
-        self.hand(Wire::Accept(Accept {
+        self.hand(MultiMessage::Accept(Accept {
             ballot: b(round, 1),
             first,
             values: values.into(),
@@ -99,6 +108,7 @@ impl Follower {
         }));
     }
 
+    /// Sends the follower the rest of `log` as chosen proposals, in n1's ballot of this round.
     fn follow(&mut self, round: u64, log: &[Value<Command>]) {
         let done = self.server.chosen();
         for (values, first) in log[done.0 as usize..].chunks(4).zip((done.0 + 1..).step_by(4)) {
@@ -133,6 +143,7 @@ impl Follower {
         }
     }
 
+    /// Rebuilds the disk from a checkpoint, if that is split into a base state and records.
     fn checkpoint(&mut self) {
         let Some((first, records)) = self.disk.split() else { return };
         self.disk = first;
@@ -149,34 +160,34 @@ fn short_records_expand_to_the_snapshots_that_were_taken() {
     let puts: Vec<_> = (0..12).map(|key| Shared::new(large_put(key))).collect();
     let mut counts = Counts::default();
     for seed in 0..13 {
-        let mut dice = Dice(Xoshiro256PlusPlus::seed_from_u64(seed));
+        let mut generator = Generator(Xoshiro256PlusPlus::seed_from_u64(seed));
         let mut log = Vec::new();
         let mut round = 1;
         // A checkpoint is split only beyond 256 votes. One follower takes no snapshot, so that it gets there whatever is drawn.
         let keeps_votes = seed == 12;
         let snapshot_every = if keeps_votes { 10_000 } else { 60 };
-        let mut follower = Follower::new(&Config { snapshot_every, ..dice.config() }, counts);
+        let mut follower = Follower::new(&Config { snapshot_every, ..generator.config() }, counts);
         for _ in 0..150 {
-            for _ in 0..=dice.below(5) {
-                log.push(dice.value(log.len(), &puts));
+            for _ in 0..=generator.below(5) {
+                log.push(generator.value(log.len(), &puts));
             }
-            match dice.below(30) {
-                0 | 1 if !keeps_votes => follower.restart(&dice.config()),
+            match generator.below(30) {
+                0 | 1 if !keeps_votes => follower.restart(&generator.config()),
                 2..=5 => follower.checkpoint(),
                 6 | 7 => {
                     // A leader proposes a value that is never chosen.
                     let chosen = follower.server.chosen();
-                    follower.accept(round + 1, chosen.next(), &[dice.value(log.len(), &puts)], chosen);
+                    follower.accept(round + 1, chosen.next(), &[generator.value(log.len(), &puts)], chosen);
                     round += 2;
                 }
                 8 if !keeps_votes => {
                     let mut peer =
-                        Follower::new(&Config { snapshot_every: 1, ..dice.config() }, Counts::default());
-                    log.extend((0..20).map(|_| dice.value(0, &puts)).collect::<Vec<_>>());
+                        Follower::new(&Config { snapshot_every: 1, ..generator.config() }, Counts::default());
+                    log.extend((0..20).map(|_| generator.value(0, &puts)).collect::<Vec<_>>());
                     peer.follow(round, &log);
                     let before = follower.server.chosen();
                     let snapshot = peer.disk.snapshot.expect("one was due");
-                    follower.hand(Wire::Install { ballot: b(round, 1), snapshot });
+                    follower.hand(MultiMessage::Install { ballot: b(round, 1), snapshot });
                     follower.counts.installed += usize::from(follower.server.chosen() > before);
                 }
                 _ => {}
@@ -197,13 +208,13 @@ fn write(replicas: &mut Replicas, numbers: impl IntoIterator<Item = u64>) {
     }
 }
 
-fn cutting(nodes: u32) -> Replicas {
+fn compacting(nodes: u32) -> Replicas {
     led_with(Config { snapshot_every: 1, kept_behind_snapshot: 0, ..Config::new((1..=nodes).map(n)) })
 }
 
 #[test]
 fn the_log_of_a_large_state_stays_near_a_quarter_of_it() {
-    let mut replicas = cutting(1);
+    let mut replicas = compacting(1);
     write(&mut replicas, 1..=40);
     let votes = (41..=70).map(|number| {
         write(&mut replicas, [number]);
@@ -215,7 +226,7 @@ fn the_log_of_a_large_state_stays_near_a_quarter_of_it() {
 
 #[test]
 fn a_short_record_that_is_not_expanded_loses_nothing() {
-    let mut replicas = cutting(1);
+    let mut replicas = compacting(1);
     write(&mut replicas, 1..=40);
     let mut disk = Acceptor::<Store>::default();
     replicas.records(1).into_iter().for_each(|it| disk.apply(&Server::shortened(&it).unwrap_or(it)));
@@ -233,7 +244,7 @@ fn a_short_record_that_is_not_expanded_loses_nothing() {
 
 #[test]
 fn a_leader_gives_a_large_snapshot_time_to_arrive_and_keeps_the_slots_after_it() {
-    let mut replicas = cutting(3);
+    let mut replicas = compacting(3);
     replicas.isolate(3);
     write(&mut replicas, 1..=40);
     replicas.heal();
@@ -241,7 +252,7 @@ fn a_leader_gives_a_large_snapshot_time_to_arrive_and_keeps_the_slots_after_it()
     let mut sent_at = Vec::new();
     for heartbeat in 0..9 {
         replicas.fire(1, Timer::Heartbeat);
-        while replicas.deliver_if(|it| !matches!(it.message, Wire::Install { .. })) > 0 {}
+        while replicas.deliver_if(|it| !matches!(it.message, MultiMessage::Install { .. })) > 0 {}
         sent_at.extend(replicas.kinds_on_the_way().iter().map(|_| heartbeat));
         replicas.drop_if(|_| true);
     }

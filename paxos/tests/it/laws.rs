@@ -1,4 +1,6 @@
 //! Laws over random inputs: whatever messages, timers and requests come, a server answers, ignores or refuses.
+//!
+//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one server, and calls a check after each step.
 use std::sync::Arc;
 
 use proptest::prelude::*;
@@ -16,7 +18,7 @@ use synod_protocol::{
     by_hand::alone::{Whatever, survives},
 };
 
-use crate::servers::{Request, Wire, Word, get, members, n, put};
+use crate::servers::{MultiMessage, Request, SingleMessage, get, members, n, put};
 
 /// Small numbers, so that messages interact, and numbers near the maximum.
 fn number() -> impl Strategy<Value = u64> {
@@ -35,20 +37,20 @@ fn slot() -> impl Strategy<Value = Slot> {
     number().prop_map(Slot)
 }
 
-fn word() -> impl Strategy<Value = Word> {
+fn single_message() -> impl Strategy<Value = SingleMessage> {
     let vote =
         prop::option::of((ballot(), 0..3u32).prop_map(|(ballot, value)| single::Vote { ballot, value }));
     prop_oneof![
-        ballot().prop_map(|ballot| Word::Prepare { ballot }),
-        (ballot(), vote).prop_map(|(ballot, vote)| Word::Promise { ballot, vote }),
-        (ballot(), 0..3u32).prop_map(|(ballot, value)| Word::Accept { ballot, value }),
-        (ballot(), 0..3u32).prop_map(|(ballot, value)| Word::Accepted { ballot, value }),
-        (ballot(), ballot()).prop_map(|(ballot, promised)| Word::Nack { ballot, promised }),
+        ballot().prop_map(|ballot| SingleMessage::Prepare { ballot }),
+        (ballot(), vote).prop_map(|(ballot, vote)| SingleMessage::Promise { ballot, vote }),
+        (ballot(), 0..3u32).prop_map(|(ballot, value)| SingleMessage::Accept { ballot, value }),
+        (ballot(), 0..3u32).prop_map(|(ballot, value)| SingleMessage::Accepted { ballot, value }),
+        (ballot(), ballot()).prop_map(|(ballot, promised)| SingleMessage::Nack { ballot, promised }),
     ]
 }
 
 /// Members among servers 1 to 4 and unknown nodes, with valid and invalid quorums.
-fn wish() -> impl Strategy<Value = Request> {
+fn reconfiguration() -> impl Strategy<Value = Request> {
     let members = prop::collection::vec(node(), 0..4);
     (prop::option::of(number()), members, 0..4usize, 0..4usize).prop_map(
         |(after, members, phase_1, phase_2)| {
@@ -65,7 +67,7 @@ fn request() -> impl Strategy<Value = Request> {
     prop_oneof![
         2 => (0..3u64).prop_map(get),
         3 => (0..3u64).prop_map(|key| put(key, 1)),
-        2 => wish(),
+        2 => reconfiguration(),
         2 => prop::sample::select(vec![members(&[1]), members(&[1, 2, 3]), members(&[1, 2, 4]), members(&[2, 3, 4])]),
     ]
 }
@@ -105,26 +107,26 @@ fn schedule() -> impl Strategy<Value = Schedule> {
     prop_oneof![1 => any, 2 => Just(Schedule::new(&multi::Config::new((1..=3).map(n))).expect("it makes sense"))]
 }
 
-fn wire() -> impl Strategy<Value = Wire> {
+fn multi_message() -> impl Strategy<Value = MultiMessage> {
     let votes = prop::collection::vec((slot(), ballot(), value()), 0..4).prop_map(|votes| {
         votes.into_iter().map(|(slot, ballot, value)| (slot, Vote { ballot, value })).collect::<Arc<[_]>>()
     });
     let accept = (ballot(), slot(), prop::collection::vec(value(), 0..4), slot(), number());
     let accepted = (ballot(), slot(), number(), number(), prop::option::of(slot()));
     prop_oneof![
-        2 => (ballot(), slot()).prop_map(|(ballot, chosen)| Wire::Prepare { ballot, chosen }),
+        2 => (ballot(), slot()).prop_map(|(ballot, chosen)| MultiMessage::Prepare { ballot, chosen }),
         2 => (ballot(), votes, prop::option::weighted(0.2, snapshot()))
-            .prop_map(|(ballot, votes, snapshot)| Wire::Promise(Promise { ballot, votes, snapshot })),
+            .prop_map(|(ballot, votes, snapshot)| MultiMessage::Promise(Promise { ballot, votes, snapshot })),
         4 => accept.prop_map(|(ballot, first, values, chosen, round)| {
-            Wire::Accept(Accept { ballot, first, values: values.into(), chosen, round })
+            MultiMessage::Accept(Accept { ballot, first, values: values.into(), chosen, round })
         }),
         3 => accepted.prop_map(|(ballot, first, count, round, missing)| {
-            Wire::Accepted(Accepted { ballot, first, count, round, missing })
+            MultiMessage::Accepted(Accepted { ballot, first, count, round, missing })
         }),
-        1 => (ballot(), ballot()).prop_map(|(ballot, promised)| Wire::Nack { ballot, promised }),
-        1 => ballot().prop_map(|ballot| Wire::Ping { ballot }),
-        1 => ballot().prop_map(|ballot| Wire::Pong { ballot }),
-        1 => (ballot(), snapshot()).prop_map(|(ballot, snapshot)| Wire::Install { ballot, snapshot }),
+        1 => (ballot(), ballot()).prop_map(|(ballot, promised)| MultiMessage::Nack { ballot, promised }),
+        1 => ballot().prop_map(|ballot| MultiMessage::Ping { ballot }),
+        1 => ballot().prop_map(|ballot| MultiMessage::Pong { ballot }),
+        1 => (ballot(), snapshot()).prop_map(|(ballot, snapshot)| MultiMessage::Install { ballot, snapshot }),
     ]
 }
 
@@ -145,25 +147,25 @@ fn any_of<M: Clone + std::fmt::Debug + 'static, R: Clone + std::fmt::Debug + 'st
     prop::collection::vec(any, 0..60)
 }
 
-/// It survives all of it, and never takes a promise back.
+/// Checks that n1 survives these inputs, and that its durable promise never decreases.
 fn keeps_its_promises<N: Node>(
     config: &N::Config,
     inputs: &[Whatever<N::Message, N::Request>],
     promised: fn(&N::Durable) -> Ballot,
 ) -> Result<(), TestCaseError> {
     let mut before = Ballot::ZERO;
-    let looked = survives::<N>(config, n(1), inputs, |_, disk| {
+    let checked = survives::<N>(config, n(1), inputs, |_, disk| {
         let is_kept = promised(disk) >= before;
         before = promised(disk);
         is_kept.then_some(()).ok_or_else(|| format!("took a promise back, down to {before}"))
     });
-    looked.map_err(TestCaseError::fail)
+    checked.map_err(TestCaseError::fail)
 }
 
 proptest! {
     #[test]
     #[ignore = "slow"]
-    fn one_decree_survives_whatever_comes(inputs in any_of(word(), 0..3u32), phase_2 in 1..4usize) {
+    fn one_decree_survives_whatever_comes(inputs in any_of(single_message(), 0..3u32), phase_2 in 1..4usize) {
         let quorums = QuorumSizes { phase_1: 4 - phase_2, phase_2 };
         let config = single::Config { quorums, ..single::Config::new((1..=3).map(n)) };
         keeps_its_promises::<Paxos<u32>>(&config, &inputs, |disk| disk.promised)?;
@@ -172,7 +174,7 @@ proptest! {
     #[test]
     #[ignore = "slow"]
     fn a_replica_survives_whatever_comes(
-        inputs in any_of(wire(), request()),
+        inputs in any_of(multi_message(), request()),
         phase_2 in 1..4usize,
         (snapshot_every, kept, window) in (1..4usize, 0..3usize, 1..4usize),
     ) {
@@ -210,8 +212,8 @@ proptest! {
 
     /// What is durable survives a round trip through serde.
     #[test]
-    fn messages_are_read_as_they_were_written(wire in wire()) {
-        let written = serde_json::to_string(&wire).expect("it is plain data");
-        prop_assert_eq!(serde_json::from_str::<Wire>(&written).expect("it was written"), wire);
+    fn messages_are_read_as_they_were_written(multi_message in multi_message()) {
+        let written = serde_json::to_string(&multi_message).expect("it is plain data");
+        prop_assert_eq!(serde_json::from_str::<MultiMessage>(&written).expect("it was written"), multi_message);
     }
 }

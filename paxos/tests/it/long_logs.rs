@@ -1,11 +1,19 @@
 //! Long logs: when they are cut, who lacks what was cut, and how much of them one step executes.
+//!
+//! To cut a log is to replace its prefix by a snapshot. A weight is an approximate size in bytes.
+//!
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * `call(node, client, number, request)` submits a client's call at a node.
+//! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
+//! * `settle` runs a few heartbeat rounds of a leader.
+//! * `executed` returns each server's last executed slot, or 0 if it is down.
 use synod_kv::{Command, Value};
 use synod_paxos::multi::{Config, MultiPaxosEvent, Record, RoleName, Slot, Timer};
 use synod_protocol::weight;
 
 use crate::servers::{Replicas, ask, elect, executed, led_with, n, put, settle};
 
-fn cutting(nodes: u32) -> Config {
+fn compacting(nodes: u32) -> Config {
     Config { snapshot_every: 4, kept_behind_snapshot: 0, ..Config::new((1..=nodes).map(n)) }
 }
 
@@ -30,7 +38,7 @@ fn snapshot_weights(replicas: &Replicas) -> Vec<usize> {
 
 #[test]
 fn snapshots_cost_a_few_times_the_state_however_it_grows() {
-    let mut replicas = led_with(cutting(1));
+    let mut replicas = led_with(compacting(1));
     write(&mut replicas, 1..=1_000);
     let weights = snapshot_weights(&replicas);
     let state = weight(&replicas.node(1).replicated().image());
@@ -40,7 +48,7 @@ fn snapshots_cost_a_few_times_the_state_however_it_grows() {
 #[test]
 fn large_commands_bring_the_next_snapshot_sooner_and_a_restart_does_not() {
     let large = |bytes| Command::Put { key: 0, value: Value::Text("x".repeat(bytes)) }.into();
-    let mut replicas = led_with(cutting(1));
+    let mut replicas = led_with(compacting(1));
     replicas.call(1, 2, 1, large(10_000));
     write(&mut replicas, 1..=20);
     replicas.crash(1);
@@ -75,7 +83,7 @@ fn a_server_executes_a_long_log_in_pieces_and_votes_meanwhile() {
 /// haraldng/omnipaxos PR 58: the new leader lacks what all others have compacted.
 #[test]
 fn a_candidate_that_lacks_what_was_cut_leads_with_all_of_it() {
-    let mut replicas = led_with(cutting(3));
+    let mut replicas = led_with(compacting(3));
     replicas.isolate(3);
     write(&mut replicas, 1..=21);
     settle(&mut replicas, 1);
@@ -90,7 +98,8 @@ fn a_candidate_that_lacks_what_was_cut_leads_with_all_of_it() {
 #[test]
 fn a_server_that_was_helped_can_help_another() {
     for kept_behind_snapshot in [0, 3, 100] {
-        let mut replicas = led_with(Config { kept_behind_snapshot, max_slots_per_message: 3, ..cutting(5) });
+        let mut replicas =
+            led_with(Config { kept_behind_snapshot, max_slots_per_message: 3, ..compacting(5) });
         replicas.isolate(4);
         replicas.isolate(5);
         write(&mut replicas, 1..=14);

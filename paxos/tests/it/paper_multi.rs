@@ -1,4 +1,16 @@
 //! *Paxos Made Simple*, §3: a test per claim about the log, its leader and its holes.
+//!
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * `call(node, client, number, request)` submits a client's call at a node.
+//! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
+//! * `b(round, proposer)` is a ballot.
+//! * `hand(from, to, message)` injects a message.
+//! * `on(from, to, kinds)` selects messages.
+//! * `accept(ballot, first_slot, count, chosen)` builds a proposal of no-ops.
+//! * `campaign` makes a server begin a ballot, and delivers nothing.
+//! * `settle` runs a few heartbeat rounds of a leader.
+//! * `executed` returns each server's last executed slot, or 0 if it is down.
+//! * `vote(cluster, node, slot)` returns the client whose call has the node's vote, or `Some(None)` for a no-op.
 use synod_paxos::{
     QuorumSizes,
     multi::{Accepted, Config, MultiPaxosEvent, Promise, Record, RoleName, Slot, Timer, Value},
@@ -6,8 +18,8 @@ use synod_paxos::{
 use synod_protocol::{Answer, Message, Shared};
 
 use crate::servers::{
-    DONE, Wire, accept, ask, b, campaign, elect, executed, led_with, n, on, put, replicas, replicas_with,
-    settle, vote, with_leader,
+    DONE, MultiMessage, accept, ask, b, campaign, elect, executed, led_with, n, on, put, replicas,
+    replicas_with, settle, vote, with_leader,
 };
 
 /// "The leader … executes phase 1 of infinitely many instances by sending a single message": after that, a
@@ -83,7 +95,7 @@ fn the_vote_of_the_highest_ballot_counts() {
         let vote = |&(round, proposer, client): &(u64, u32, u32)| {
             (Slot(1), synod_paxos::multi::Vote { ballot: b(round, proposer), value: value(client) })
         };
-        Wire::Promise(Promise { ballot, votes: votes.iter().map(vote).collect(), snapshot: None })
+        MultiMessage::Promise(Promise { ballot, votes: votes.iter().map(vote).collect(), snapshot: None })
     };
     assert!(ballot.round > 2);
     replicas.hand(2, 1, promise(&[(2, 3, 3)]));
@@ -160,20 +172,20 @@ fn a_promise_holds_for_all_slots() {
     assert_eq!(replicas.kinds_on_the_way().iter().filter(|it| **it == (3, 1, "Nack")).count(), 1);
 }
 
-/// A vote raises the promise, for all slots (P01 of the catalogue: Brooker's counterexample).
+/// A vote raises the promise, for all slots (Brooker's counterexample of 2021).
 #[test]
 fn a_vote_raises_the_promise() {
     let mut replicas = replicas(3);
     replicas.hand(3, 1, accept(b(5, 3), 1, 1, 0));
     assert_eq!(replicas.node(1).promised(), b(5, 3));
     replicas.fire(1, Timer::LeaderContact);
-    replicas.hand(2, 1, Wire::Prepare { ballot: b(4, 2), chosen: Slot(0) });
+    replicas.hand(2, 1, MultiMessage::Prepare { ballot: b(4, 2), chosen: Slot(0) });
     replicas.hand(2, 1, accept(b(4, 2), 1, 1, 0));
     assert_eq!(replicas.node(1).acceptor().votes[&Slot(1)].ballot, b(5, 3));
     assert!(replicas.network.iter().all(|it| !matches!(it.message.kind(), "Promise") || it.to != n(2)));
 }
 
-/// A restart forgets who leads, and no promise or vote; no ballot is used again (P02).
+/// A restart forgets who leads, and no promise or vote; no ballot is used again.
 #[test]
 fn a_restart_remembers_promises_votes_and_ballots() {
     let mut replicas = with_leader(3);
@@ -199,7 +211,7 @@ fn an_old_vote_does_not_tell_what_was_chosen() {
     replicas.isolate(1);
     replicas.isolate(3);
     replicas.crash(1);
-    // 2 and 1, which lost nothing, choose what 1 voted for … so let 2 lead with 1's disk out of reach.
+    // 2 is elected by 1, and they choose slot 1 in the new ballot. 3 still has its vote of the old one.
     replicas.heal();
     replicas.restart(1);
     campaign(&mut replicas, 2);
@@ -212,7 +224,7 @@ fn an_old_vote_does_not_tell_what_was_chosen() {
     };
     let lacked = replicas.told.iter().any(|done| {
         done.effects.iter().any(|effect| match effect {
-            synod_protocol::Effect::Send(_, Wire::Accepted(Accepted { missing, .. })) => {
+            synod_protocol::Effect::Send(_, MultiMessage::Accepted(Accepted { missing, .. })) => {
                 done.node == n(3) && *missing == Some(Slot(1))
             }
             _ => false,
@@ -249,10 +261,10 @@ fn a_leader_outbids_a_server_that_comes_back() {
 #[test]
 fn nobody_is_helped_against_a_leader_who_is_heard() {
     let mut replicas = with_leader(3);
-    replicas.hand(3, 2, Wire::Prepare { ballot: b(99, 3), chosen: Slot(0) });
+    replicas.hand(3, 2, MultiMessage::Prepare { ballot: b(99, 3), chosen: Slot(0) });
     assert_eq!(replicas.node(2).leader(), Some(n(1)));
     replicas.fire(2, Timer::LeaderContact);
-    replicas.hand(3, 2, Wire::Prepare { ballot: b(99, 3), chosen: Slot(0) });
+    replicas.hand(3, 2, MultiMessage::Prepare { ballot: b(99, 3), chosen: Slot(0) });
     assert_eq!(replicas.node(2).promised(), b(99, 3));
 }
 
@@ -286,9 +298,9 @@ fn nonsense_is_ignored() {
     let mine = replicas.node(1).promised();
     let answer = Accepted { ballot: mine, first: Slot(1), count: 1, round: 0, missing: None };
     let nonsense = [
-        (9, 2, Wire::Prepare { ballot: b(9, 9), chosen: Slot(0) }),
-        (3, 2, Wire::Prepare { ballot: b(9, 1), chosen: Slot(0) }),
-        (3, 2, Wire::Prepare { ballot: b(9, 3), chosen: Slot(u64::MAX) }),
+        (9, 2, MultiMessage::Prepare { ballot: b(9, 9), chosen: Slot(0) }),
+        (3, 2, MultiMessage::Prepare { ballot: b(9, 1), chosen: Slot(0) }),
+        (3, 2, MultiMessage::Prepare { ballot: b(9, 3), chosen: Slot(u64::MAX) }),
         (3, 2, accept(b(0, 3), 1, 2, 0)),
         (3, 2, accept(b(9, 3), 0, 2, 0)),
         (3, 2, accept(b(9, 3), u64::MAX, 2, 0)),
@@ -297,21 +309,21 @@ fn nonsense_is_ignored() {
         // A different value for an executed slot, or within one ballot.
         (3, 2, accept(b(9, 3), 1, 2, 0)),
         (1, 2, accept(mine, 1, 2, 0)),
-        (3, 1, Wire::Accepted(Accepted { round: u64::MAX, ..answer })),
-        (3, 1, Wire::Accepted(Accepted { missing: Some(Slot(0)), ..answer })),
-        (3, 1, Wire::Accepted(Accepted { missing: Some(Slot(u64::MAX)), ..answer })),
-        (3, 1, Wire::Accepted(Accepted { first: Slot(2), count: u64::MAX, ..answer })),
-        (3, 1, Wire::Nack { ballot: mine, promised: mine }),
+        (3, 1, MultiMessage::Accepted(Accepted { round: u64::MAX, ..answer })),
+        (3, 1, MultiMessage::Accepted(Accepted { missing: Some(Slot(0)), ..answer })),
+        (3, 1, MultiMessage::Accepted(Accepted { missing: Some(Slot(u64::MAX)), ..answer })),
+        (3, 1, MultiMessage::Accepted(Accepted { first: Slot(2), count: u64::MAX, ..answer })),
+        (3, 1, MultiMessage::Nack { ballot: mine, promised: mine }),
     ];
-    for (from, to, word) in nonsense {
+    for (from, to, forged) in nonsense {
         let before = replicas.node(to).acceptor().clone();
-        replicas.hand(from, to, word.clone());
-        assert_eq!(replicas.node(to).acceptor(), &before, "{word:?}");
+        replicas.hand(from, to, forged.clone());
+        assert_eq!(replicas.node(to).acceptor(), &before, "{forged:?}");
         let last = replicas.events().pop();
-        assert!(matches!(last, Some((_, MultiPaxosEvent::IgnoredNonsense { .. }))), "{word:?}: {last:?}");
+        assert!(matches!(last, Some((_, MultiPaxosEvent::IgnoredNonsense { .. }))), "{forged:?}: {last:?}");
     }
     replicas.fire(2, Timer::LeaderContact);
-    replicas.hand(3, 2, Wire::Prepare { ballot: b(u64::MAX, 3), chosen: Slot(0) });
+    replicas.hand(3, 2, MultiMessage::Prepare { ballot: b(u64::MAX, 3), chosen: Slot(0) });
     replicas.fire(2, Timer::Election);
     assert!(matches!(replicas.events().pop(), Some((2, MultiPaxosEvent::OutOfBallots))));
     assert_eq!(replicas.node(2).promised(), b(u64::MAX, 3));

@@ -1,5 +1,18 @@
 //! Reconfiguration through the log, as described in *Paxos Made Simple* (end of §3) and in *Reconfiguring a State Machine* (Lamport, Malkhi
 //! & Zhou 2010), a test per claim.
+//!
+//! `members(ids)` requests new acceptors. That takes effect α slots after the slot in which it is chosen.
+//!
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * `call(node, client, number, request)` submits a client's call at a node.
+//! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
+//! * `holds(value)` is the response to a read.
+//! * `b(round, proposer)` is a ballot.
+//! * `hand(from, to, message)` injects a message.
+//! * `on(from, to, kinds)` selects messages.
+//! * `campaign` makes a server begin a ballot, and delivers nothing.
+//! * `settle` runs a few heartbeat rounds of a leader.
+//! * `executed` returns each server's last executed slot, or 0 if it is down.
 use synod_paxos::{
     QuorumError, QuorumSizes,
     multi::{Config, ConfigError, MultiPaxosEvent, Reconfiguration, Refusal, RoleName, Slot, Timer},
@@ -7,7 +20,7 @@ use synod_paxos::{
 use synod_protocol::Answer;
 
 use crate::servers::{
-    DONE, Replicas, Request, Response, Wire, ask, b, campaign, elect, executed, get, holds, led_with,
+    DONE, MultiMessage, Replicas, Request, Response, ask, b, campaign, elect, executed, get, holds, led_with,
     members, n, on, put, replicas_with, settle,
 };
 
@@ -40,11 +53,11 @@ fn it_takes_effect_alpha_slots_later() {
     replicas.crash(2);
     replicas.call(1, 1, 1, put(1, 1));
     replicas.deliver_if(|it| it.to != n(4));
-    let wish = replicas.call(1, 2, 1, members(&[1, 2, 4]));
+    let change = replicas.call(1, 2, 1, members(&[1, 2, 4]));
     let calls: Vec<_> =
         (3..=5).map(|client| replicas.call(1, client, 1, put(u64::from(client), 1))).collect();
     replicas.deliver_if(|it| it.to != n(4));
-    assert_eq!(replicas.answers_to(wish), [&reconfigured(2, 2 + ALPHA)]);
+    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 2 + ALPHA)]);
     assert_eq!(executed(&replicas)[0], 1 + ALPHA, "what the former ones decide, they decide without 4");
     assert_eq!(replicas.answers_to(calls[1]), [&Answer::Done(DONE)]);
     assert_eq!(replicas.answers_to(calls[2]), [] as [&Answer<_>; 0], "3's vote does not count for slot 5");
@@ -69,10 +82,10 @@ fn no_ops_take_the_slots_up_to_it() {
 fn a_server_that_is_down_is_replaced() {
     let mut replicas = led_with(config());
     replicas.crash(2);
-    let wish = replicas.call(1, 1, 1, members(&[1, 3, 4]));
+    let change = replicas.call(1, 1, 1, members(&[1, 3, 4]));
     replicas.deliver();
     settle(&mut replicas, 1);
-    assert_eq!(replicas.answers_to(wish), [&reconfigured(2, 1 + ALPHA)]);
+    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 1 + ALPHA)]);
     replicas.crash(3);
     let call = replicas.call(1, 2, 1, put(1, 1));
     replicas.deliver();
@@ -173,7 +186,7 @@ fn a_leader_that_cannot_win_over_the_next_acceptors_steps_down() {
     // 2 knows nothing of that. It has a quorum of the former acceptors, and heard of the last ballot of all.
     campaign(&mut replicas, 2);
     let ballot = replicas.node(2).promised();
-    replicas.hand(3, 2, Wire::Nack { ballot, promised: b(u64::MAX, 3) });
+    replicas.hand(3, 2, MultiMessage::Nack { ballot, promised: b(u64::MAX, 3) });
     replicas.deliver_if(on(2, 3, &["Prepare"]));
     replicas.deliver_if(on(3, 2, &["Promise"]));
     assert!(replicas.node(2).is_leader());
@@ -219,15 +232,15 @@ fn a_snapshot_brings_the_configuration() {
 #[test]
 fn a_wish_takes_effect_once() {
     let mut replicas = led_with(config());
-    let wish = replicas.call(1, 1, 1, members(&[1, 2, 4]));
+    let change = replicas.call(1, 1, 1, members(&[1, 2, 4]));
     replicas.deliver();
     assert_eq!(ask(&mut replicas, 1, 2, 1, members(&[1, 2, 5])), [reconfigured(3, 4 + ALPHA)]);
     ask(&mut replicas, 1, 1, 1, members(&[1, 2, 4]));
-    assert_eq!(replicas.answers_to(wish), [&reconfigured(2, 1 + ALPHA); 2]);
+    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 1 + ALPHA); 2]);
     assert_eq!(acceptors(&replicas, 1), [1, 2, 5]);
     // With another command under its number it is the same call.
     replicas.call(1, 1, 1, put(1, 1));
-    assert_eq!(replicas.answers_to(wish), [&reconfigured(2, 1 + ALPHA); 3]);
+    assert_eq!(replicas.answers_to(change), [&reconfigured(2, 1 + ALPHA); 3]);
     settle(&mut replicas, 1);
     // Every server that executed it knows its outcome.
     let elsewhere = replicas.call(3, 2, 1, members(&[1, 2, 5]));
@@ -274,8 +287,8 @@ fn what_makes_no_sense_is_refused() {
 fn quorum_sizes_are_a_part_of_it() {
     let mut replicas = led_with(config());
     let quorums = QuorumSizes { phase_1: 3, phase_2: 2 };
-    let wish = Reconfiguration { after: Some(1), members: (1..=4).map(n).collect(), quorums };
-    ask(&mut replicas, 1, 1, 1, Request::Reconfigure(wish));
+    let change = Reconfiguration { after: Some(1), members: (1..=4).map(n).collect(), quorums };
+    ask(&mut replicas, 1, 1, 1, Request::Reconfigure(change));
     settle(&mut replicas, 1);
     assert_eq!(replicas.node(1).schedule().current().quorums(), quorums);
     let call = replicas.call(1, 2, 1, put(1, 1));

@@ -1,10 +1,19 @@
 //! What a replicated state machine promises beside the order of its log: exactly-once calls, reads, snapshots.
+//!
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * `call(node, client, number, request)` submits a client's call at a node.
+//! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
+//! * `holds(value)` is the response to a read.
+//! * `on(from, to, kinds)` selects messages.
+//! * `campaign` makes a server begin a ballot, and delivers nothing.
+//! * `settle` runs a few heartbeat rounds of a leader.
+//! * `executed` returns each server's last executed slot, or 0 if it is down.
 use synod_paxos::multi::{Config, MultiPaxosEvent, Slot, Timer};
 use synod_protocol::{Answer, Caller, Time, by_hand::Envelope};
 
 use crate::servers::{
-    DONE, NOTHING, Replicas, Wire, ask, campaign, elect, executed, get, holds, led_with, members, n, on, put,
-    settle, with_leader,
+    DONE, MultiMessage, NOTHING, Replicas, ask, campaign, elect, executed, get, holds, led_with, members, n,
+    on, put, settle, with_leader,
 };
 
 /// A follower redirects clients to the leader.
@@ -121,14 +130,14 @@ fn a_new_leader_reads_after_it_has_caught_up_with_the_past() {
     assert_eq!(replicas.answers_to(read), [&Answer::Done(holds(42))]);
 }
 
-fn often_cut() -> Config {
+fn frequent_snapshots() -> Config {
     Config { snapshot_every: 4, kept_behind_snapshot: 1, ..Config::new((1..=3).map(n)) }
 }
 
 /// A snapshot removes its slots from the log, except for the last few.
 #[test]
 fn a_snapshot_takes_the_place_of_the_log() {
-    let mut replicas = led_with(often_cut());
+    let mut replicas = led_with(frequent_snapshots());
     for number in 1..=6 {
         ask(&mut replicas, 1, 1, number, put(number, 1));
     }
@@ -162,7 +171,7 @@ fn with_n3_behind(config: Config) -> Replicas {
 /// A follower that lacks what the log no longer has gets the snapshot, and the rest after it.
 #[test]
 fn a_laggard_gets_the_snapshot() {
-    let mut replicas = with_n3_behind(often_cut());
+    let mut replicas = with_n3_behind(frequent_snapshots());
     settle(&mut replicas, 1);
     assert_eq!(executed(&replicas), [10, 10, 10]);
     let installed = |it: &(u32, MultiPaxosEvent)| matches!(it, (3, MultiPaxosEvent::Installed { .. }));
@@ -172,7 +181,7 @@ fn a_laggard_gets_the_snapshot() {
 /// A candidate that lacks compacted slots gets the snapshot in a promise. Otherwise it would treat those slots as free.
 #[test]
 fn a_promise_brings_the_snapshot_that_stands_for_votes() {
-    let mut replicas = with_n3_behind(often_cut());
+    let mut replicas = with_n3_behind(frequent_snapshots());
     replicas.crash(1);
     elect(&mut replicas, 3);
     assert!(replicas.node(3).is_leader());
@@ -208,7 +217,7 @@ fn leased() -> Config {
     Config { lease, ..Config::new((1..=3).map(n)) }
 }
 
-fn at(replicas: &mut Replicas, millis: u64) {
+fn set_clock_ms(replicas: &mut Replicas, millis: u64) {
     replicas.now = Time(millis * 1_000_000);
 }
 
@@ -216,16 +225,16 @@ fn at(replicas: &mut Replicas, millis: u64) {
 #[test]
 fn a_lease_answers_reads_at_once_and_ends() {
     let mut replicas = crate::servers::replicas_with(leased());
-    at(&mut replicas, 100);
+    set_clock_ms(&mut replicas, 100);
     elect(&mut replicas, 1);
-    at(&mut replicas, 120);
+    set_clock_ms(&mut replicas, 120);
     replicas.fire(1, Timer::Heartbeat);
-    at(&mut replicas, 150);
+    set_clock_ms(&mut replicas, 150);
     replicas.deliver();
-    at(&mut replicas, 209);
+    set_clock_ms(&mut replicas, 209);
     let early = replicas.call(1, 1, 1, get(1));
     assert_eq!(replicas.answers_to(early), [&Answer::Done(NOTHING)], "120 + 100 - 10");
-    at(&mut replicas, 210);
+    set_clock_ms(&mut replicas, 210);
     let late = replicas.call(1, 2, 1, get(1));
     assert!(replicas.answers_to(late).is_empty(), "it asks a quorum again");
     replicas.deliver();
@@ -236,11 +245,11 @@ fn a_lease_answers_reads_at_once_and_ends() {
 #[test]
 fn who_is_not_asked_to_read_remembers_one_lease() {
     let mut replicas = crate::servers::replicas_with(leased());
-    at(&mut replicas, 100);
+    set_clock_ms(&mut replicas, 100);
     elect(&mut replicas, 1);
     let mut sizes = Vec::new();
     for beat in 1..=100 {
-        at(&mut replicas, 100 + 10 * beat);
+        set_clock_ms(&mut replicas, 100 + 10 * beat);
         replicas.fire(1, Timer::Heartbeat);
         replicas.deliver();
         sizes.push(format!("{:?}", replicas.node(1)).len());
@@ -255,19 +264,19 @@ fn who_is_not_asked_to_read_remembers_one_lease() {
 #[test]
 fn a_lease_is_kept_through_a_restart() {
     let mut replicas = crate::servers::replicas_with(leased());
-    at(&mut replicas, 100);
+    set_clock_ms(&mut replicas, 100);
     elect(&mut replicas, 1);
     replicas.isolate(1);
     replicas.crash(2);
     replicas.restart(2);
-    at(&mut replicas, 199);
+    set_clock_ms(&mut replicas, 199);
     replicas.fire(3, Timer::LeaderContact);
     replicas.fire(3, Timer::Election);
     replicas.deliver();
     assert_eq!(replicas.node(3).promised(), replicas.node(1).promised(), "it is bound itself");
     replicas.fire(2, Timer::Election);
     assert_eq!(replicas.node(2).promised(), replicas.node(1).promised(), "so is who has forgotten");
-    at(&mut replicas, 200);
+    set_clock_ms(&mut replicas, 200);
     replicas.fire(3, Timer::Election);
     replicas.deliver();
     assert!(replicas.node(3).is_leader());
@@ -281,7 +290,7 @@ fn a_lease_is_kept_when_the_former_acceptors_elect_another() {
     let lease = Some(synod_paxos::multi::LeaseConfig { length: ms(1000), drift: ms(10) });
     let spares = vec![n(4), n(5)];
     let mut replicas = crate::servers::replicas_with(Config { lease, spares, window: 3, ..leased() });
-    at(&mut replicas, 1000);
+    set_clock_ms(&mut replicas, 1000);
     elect(&mut replicas, 1);
     replicas.isolate(2);
     ask(&mut replicas, 1, 1, 1, members(&[1, 4, 5]));
@@ -289,12 +298,12 @@ fn a_lease_is_kept_when_the_former_acceptors_elect_another() {
     assert_eq!(executed(&replicas), [3, 0, 3, 3, 3], "1, 4 and 5 decide from now on");
     // Now only they hear 1, and 2 hears all others.
     replicas.heal();
-    at(&mut replicas, 1900);
+    set_clock_ms(&mut replicas, 1900);
     replicas.fire(1, Timer::Heartbeat);
     replicas.drop_if(|it| it.to == n(2) || it.to == n(3));
     replicas.deliver();
-    at(&mut replicas, 2100);
-    let is_of_1 = |it: &Envelope<Wire>| it.from == n(1) || it.to == n(1);
+    set_clock_ms(&mut replicas, 2100);
+    let is_of_1 = |it: &Envelope<MultiMessage>| it.from == n(1) || it.to == n(1);
     campaign(&mut replicas, 2);
     replicas.deliver_if(|it| !is_of_1(it));
     let write = replicas.call(2, 2, 1, put(7, 42));
@@ -303,7 +312,7 @@ fn a_lease_is_kept_when_the_former_acceptors_elect_another() {
     assert_eq!(replicas.answers_to(read), [&Answer::Done(NOTHING)], "1900 + 1000 - 10");
     assert!(!replicas.answers_to(write).contains(&&Answer::Done(DONE)), "4 and 5 are bound to 1");
     // When the lease is over, they are free.
-    at(&mut replicas, 2900);
+    set_clock_ms(&mut replicas, 2900);
     replicas.drop_if(is_of_1);
     replicas.fire(2, Timer::Election);
     replicas.deliver_if(|it| !is_of_1(it));

@@ -1,8 +1,14 @@
 //! *Paxos Made Simple*, §2: a test per claim about one decree.
+//!
+//! * `synod(n)` is a scripted cluster of single-decree Paxos.
+//! * `call(node, client, number, request)` submits a client's call at a node.
+//! * `b(round, proposer)` is a ballot.
+//! * `hand(from, to, message)` injects a message.
+//! * After `slow_disk(node)`, the node's records become durable only on `sync`.
 use synod_paxos::single::{PaxosEvent, Phase, Record, Timer, Vote};
 use synod_protocol::{Answer, Message};
 
-use crate::servers::{Synod, Word, b, n, synod, synod_of};
+use crate::servers::{SingleMessage, Synod, b, n, synod, synod_of};
 
 fn learned(synod: &Synod) -> Vec<Option<u32>> {
     synod.ids().map(|id| synod.node(id).chosen().map(|vote| vote.value)).collect()
@@ -95,11 +101,11 @@ fn a_proposer_that_hears_of_no_vote_is_free() {
 #[test]
 fn a_promise_is_kept() {
     let mut synod = synod(3);
-    synod.hand(3, 1, Word::Prepare { ballot: b(5, 3) });
-    synod.hand(2, 1, Word::Accept { ballot: b(4, 2), value: 8 });
+    synod.hand(3, 1, SingleMessage::Prepare { ballot: b(5, 3) });
+    synod.hand(2, 1, SingleMessage::Accept { ballot: b(4, 2), value: 8 });
     assert_eq!(synod.node(1).vote(), None);
     let sent: Vec<_> = synod.network.iter().map(|it| it.message.clone()).collect();
-    assert!(sent.contains(&Word::Nack { ballot: b(4, 2), promised: b(5, 3) }), "{sent:?}");
+    assert!(sent.contains(&SingleMessage::Nack { ballot: b(4, 2), promised: b(5, 3) }), "{sent:?}");
 }
 
 /// A vote is a promise too: an acceptor that voted in 5 promises nothing earlier, nor votes there
@@ -108,9 +114,9 @@ fn a_promise_is_kept() {
 fn a_vote_raises_the_promise() {
     let mut synod = synod(3);
     synod.call(3, 1, 1, 9);
-    synod.hand(3, 1, Word::Accept { ballot: b(5, 3), value: 9 });
+    synod.hand(3, 1, SingleMessage::Accept { ballot: b(5, 3), value: 9 });
     assert_eq!(synod.node(1).promised(), b(5, 3));
-    synod.hand(2, 1, Word::Prepare { ballot: b(4, 2) });
+    synod.hand(2, 1, SingleMessage::Prepare { ballot: b(4, 2) });
     assert_eq!(synod.node(1).promised(), b(5, 3));
     assert!(!synod.kinds_on_the_way().contains(&(1, 2, "Promise")));
 }
@@ -162,15 +168,15 @@ fn nobody_hears_of_a_ballot_that_a_crash_can_take_back() {
 fn votes_of_different_ballots_do_not_add_up() {
     let mut synod = synod(5);
     synod.call(2, 1, 1, 7);
-    synod.hand(2, 1, Word::Accepted { ballot: b(1, 2), value: 7 });
-    synod.hand(3, 1, Word::Accepted { ballot: b(2, 3), value: 7 });
+    synod.hand(2, 1, SingleMessage::Accepted { ballot: b(1, 2), value: 7 });
+    synod.hand(3, 1, SingleMessage::Accepted { ballot: b(2, 3), value: 7 });
     for acceptor in [2, 3, 5] {
-        synod.hand(4, acceptor, Word::Accept { ballot: b(3, 4), value: 7 });
+        synod.hand(4, acceptor, SingleMessage::Accept { ballot: b(3, 4), value: 7 });
     }
-    synod.hand(5, 1, Word::Accepted { ballot: b(3, 4), value: 7 });
+    synod.hand(5, 1, SingleMessage::Accepted { ballot: b(3, 4), value: 7 });
     assert_eq!(synod.node(1).chosen(), None);
-    synod.hand(2, 1, Word::Accepted { ballot: b(3, 4), value: 7 });
-    synod.hand(3, 1, Word::Accepted { ballot: b(3, 4), value: 7 });
+    synod.hand(2, 1, SingleMessage::Accepted { ballot: b(3, 4), value: 7 });
+    synod.hand(3, 1, SingleMessage::Accepted { ballot: b(3, 4), value: 7 });
     assert_eq!(synod.node(1).chosen(), Some(&Vote { ballot: b(3, 4), value: 7 }));
 }
 
@@ -237,23 +243,23 @@ fn a_small_phase_2_quorum_is_enough_if_phase_1_has_more() {
 fn nonsense_is_ignored() {
     let mut synod = synod(3);
     let nonsense = [
-        (9, Word::Prepare { ballot: b(1, 9) }),
-        (2, Word::Prepare { ballot: b(1, 3) }),
-        (2, Word::Accept { ballot: b(0, 2), value: 7 }),
-        (2, Word::Promise { ballot: b(1, 2), vote: None }),
-        (2, Word::Promise { ballot: b(1, 1), vote: Some(Vote { ballot: b(2, 3), value: 7 }) }),
-        (2, Word::Nack { ballot: b(3, 1), promised: b(2, 2) }),
+        (9, SingleMessage::Prepare { ballot: b(1, 9) }),
+        (2, SingleMessage::Prepare { ballot: b(1, 3) }),
+        (2, SingleMessage::Accept { ballot: b(0, 2), value: 7 }),
+        (2, SingleMessage::Promise { ballot: b(1, 2), vote: None }),
+        (2, SingleMessage::Promise { ballot: b(1, 1), vote: Some(Vote { ballot: b(2, 3), value: 7 }) }),
+        (2, SingleMessage::Nack { ballot: b(3, 1), promised: b(2, 2) }),
     ];
-    for (from, word) in nonsense {
+    for (from, forged) in nonsense {
         let before = synod.node(1).clone();
-        synod.hand(from, 1, word.clone());
-        assert_eq!(synod.node(1), &before, "{word:?}");
+        synod.hand(from, 1, forged.clone());
+        assert_eq!(synod.node(1), &before, "{forged:?}");
         assert!(
             matches!(synod.events().last(), Some((1, PaxosEvent::IgnoredNonsense { .. }))),
-            "{word:?} is noted"
+            "{forged:?} is noted"
         );
     }
-    synod.hand(2, 1, Word::Prepare { ballot: b(u64::MAX, 2) });
+    synod.hand(2, 1, SingleMessage::Prepare { ballot: b(u64::MAX, 2) });
     assert_eq!(synod.node(1).promised(), b(u64::MAX, 2), "a ballot like any other");
     synod.call(1, 1, 1, 7);
     assert!(matches!(synod.events().last(), Some((1, PaxosEvent::OutOfBallots))));

@@ -12,11 +12,11 @@ use synod_protocol::{
 
 /// Servers that choose one number.
 pub(crate) type Synod = Cluster<Paxos<u32>, single::Watch<u32>>;
-pub(crate) type Word = PaxosMessage<u32>;
+pub(crate) type SingleMessage = PaxosMessage<u32>;
 
 /// Servers that replicate a store.
 pub(crate) type Replicas<W = multi::Watch<Store>> = Cluster<MultiPaxos<Store>, W>;
-pub(crate) type Wire = MultiPaxosMessage<Store>;
+pub(crate) type MultiMessage = MultiPaxosMessage<Store>;
 pub(crate) type Request = multi::Request<Command>;
 pub(crate) type Response = multi::Response<Output>;
 pub(crate) type ClientAnswer = Answer<Response>;
@@ -47,9 +47,9 @@ pub(crate) fn members(ids: &[u32]) -> Request {
 }
 
 /// Returns an `Accept` of round 1 with this many no-ops, for the slots from `first` on.
-pub(crate) fn accept(ballot: Ballot, first: u64, no_ops: usize, chosen: u64) -> Wire {
+pub(crate) fn accept(ballot: Ballot, first: u64, no_ops: usize, chosen: u64) -> MultiMessage {
     let values = vec![multi::Value::NoOp; no_ops].into();
-    Wire::Accept(multi::Accept { ballot, first: Slot(first), values, chosen: Slot(chosen), round: 1 })
+    MultiMessage::Accept(multi::Accept { ballot, first: Slot(first), values, chosen: Slot(chosen), round: 1 })
 }
 
 /// The response to a get of a number.

@@ -1,4 +1,16 @@
 //! Elections that back off, and what pings do and do not stand for.
+//!
+//! Heartbeats and their replies wait for the disks, so a leader also sends a `Ping` to a follower that is late. Pings and pongs wait for
+//! no disk, and keep a leader in office for at most eight quorum checks.
+//!
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * `call(node, client, number, request)` submits a client's call at a node.
+//! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
+//! * `b(round, proposer)` is a ballot.
+//! * `campaign` makes a server begin a ballot, and delivers nothing.
+//! * `settle` runs a few heartbeat rounds of a leader.
+//! * `executed` returns each server's last executed slot, or 0 if it is down.
+//! * After `slow_disk(node)`, the node's records become durable only on `sync`.
 use synod_paxos::multi::{MultiPaxosEvent, Timer};
 use synod_protocol::{Answer, Effect};
 
@@ -7,7 +19,7 @@ use crate::servers::{
 };
 
 /// n1 begins a ballot that no other server hears of. Returns how many milliseconds it waits at least.
-fn fails(replicas: &mut Replicas) -> Option<u128> {
+fn fail_election(replicas: &mut Replicas) -> Option<u128> {
     campaign(replicas, 1);
     replicas.drop_if(|_| true);
     replicas.told.last()?.effects.iter().find_map(|effect| match effect {
@@ -19,10 +31,10 @@ fn fails(replicas: &mut Replicas) -> Option<u128> {
 #[test]
 fn the_election_timeout_doubles_up_to_a_limit_until_a_leader_is_heard() {
     let mut replicas = replicas(3);
-    assert_eq!([(); 5].map(|()| fails(&mut replicas)), [150, 300, 600, 1_200, 1_200].map(Some));
+    assert_eq!([(); 5].map(|()| fail_election(&mut replicas)), [150, 300, 600, 1_200, 1_200].map(Some));
     elect(&mut replicas, 2);
     settle(&mut replicas, 2);
-    assert_eq!(fails(&mut replicas), Some(150));
+    assert_eq!(fail_election(&mut replicas), Some(150));
 }
 
 #[test]

@@ -16,11 +16,11 @@ pub enum Whatever<M, R> {
     Restart,
 }
 
-/// Feeds all inputs to a node. After each step, `look` checks the node and its durable state. Each action must write at most one record,
+/// Feeds all inputs to a node. After each step, `check` checks the node and its durable state. Each action must write at most one record,
 /// before its outputs (rule 8).
 ///
 /// # Errors
-/// Returns the error of `look`, or describes an action that breaks rule 8.
+/// Returns the error of `check`, or describes an action that breaks rule 8.
 ///
 /// # Panics
 /// Panics if the node does.
@@ -28,23 +28,23 @@ pub fn survives<N: Node>(
     config: &N::Config,
     id: NodeId,
     inputs: &[Whatever<N::Message, N::Request>],
-    mut look: impl FnMut(&N, &N::Durable) -> Result<(), String>,
+    mut check: impl FnMut(&N, &N::Durable) -> Result<(), String>,
 ) -> Result<(), String> {
     let mut out = Effects::default();
     let mut disk = N::Durable::default();
     let mut node: N = out.boot(Time::ZERO, id, config, disk.clone());
     let mut armed = Vec::new();
-    take(&mut out, &mut disk, &mut armed);
+    apply_effects(&mut out, &mut disk, &mut armed);
     for input in inputs {
         let input = match input {
             Whatever::Message(from, message) => Input::Message(*from, message.clone()),
             Whatever::Request(caller, request) => Input::Request(*caller, request.clone()),
-            Whatever::Timer(place) if *place < armed.len() => Input::Timer(armed.remove(*place)),
+            Whatever::Timer(index) if *index < armed.len() => Input::Timer(armed.remove(*index)),
             Whatever::Timer(_) => continue,
             Whatever::Restart => {
                 armed.clear();
                 node = out.boot(Time::ZERO, id, config, disk.clone());
-                take(&mut out, &mut disk, &mut armed);
+                apply_effects(&mut out, &mut disk, &mut armed);
                 continue;
             }
         };
@@ -55,15 +55,15 @@ pub fn survives<N: Node>(
                 out.as_slice()
             ));
         }
-        take(&mut out, &mut disk, &mut armed);
+        apply_effects(&mut out, &mut disk, &mut armed);
         let _ = node.view();
-        look(&node, &disk).map_err(|why| format!("{input:?}: {why}"))?;
+        check(&node, &disk).map_err(|why| format!("{input:?}: {why}"))?;
     }
     Ok(())
 }
 
 /// Executes effects: records are durable at once, and messages and answers are lost.
-fn take<N: Node>(out: &mut Effects<N>, disk: &mut N::Durable, armed: &mut Vec<N::Timer>) {
+fn apply_effects<N: Node>(out: &mut Effects<N>, disk: &mut N::Durable, armed: &mut Vec<N::Timer>) {
     for effect in out.drain() {
         match effect {
             Effect::Persist(record) => disk.apply(&record),

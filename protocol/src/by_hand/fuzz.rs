@@ -1,4 +1,6 @@
 //! The shared driver of tests in which a node must survive any input. Unlike [`alone`](super::alone), it also fires unarmed timers.
+//!
+//! Rule 8 of the `Node` contract, which `is_cut_clean` tests, says that an action writes at most one record to disk, before its outputs.
 use crate::{Durable, Effect, Effects, Input, Node, NodeId, Time};
 
 /// Feeds the inputs to a new node, and returns the node and its durable state. `seed` decides the node's random choices.

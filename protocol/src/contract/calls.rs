@@ -1,4 +1,7 @@
 //! Checks rule 6: the requests that clients may send, and the responses that they may get.
+//!
+//! That rule of the `Node` contract lets a client retry a call at any node, with the same call number. A redirect (`Answer::Elsewhere`)
+//! leaves the call open. `breach` returns the violation of a rule.
 use alloc::{collections::BTreeMap, format};
 
 use super::{Checked, breach, rule};

@@ -1,4 +1,7 @@
 //! Rule 5 for links like TCP: between two notices, a node handles a prefix of what its peer sent between two of its own.
+//!
+//! A notice is the message by which the harness tells a node that its connection to a peer was replaced. Within one connection, messages
+//! must arrive in order, once and without gaps. After a notice or a restart, the next message must be the first of a later connection.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,
@@ -21,18 +24,19 @@ pub(super) struct Connections {
     packets: BTreeMap<PacketId, Number>,
 }
 
+/// One node's end of its connection to one peer.
 #[derive(Debug, Default)]
 struct End {
     sends_next: Number,
     expects: Number,
     /// The node has had a notice, or has booted again, since it handled the last message.
-    is_told: bool,
+    has_reconnected: bool,
 }
 
 impl End {
-    fn tell(&mut self) {
+    fn reconnect(&mut self) {
         self.sends_next = (self.sends_next.0 + 1, 0);
-        self.is_told = true;
+        self.has_reconnected = true;
     }
 }
 
@@ -70,7 +74,7 @@ impl Connections {
 
     fn boot(&mut self, id: NodeId) {
         if !self.booted.insert(id) {
-            self.booted.iter().for_each(|peer| self.ends.entry((id, *peer)).or_default().tell());
+            self.booted.iter().for_each(|peer| self.ends.entry((id, *peer)).or_default().reconnect());
         }
     }
 
@@ -78,25 +82,25 @@ impl Connections {
     fn handle(&mut self, id: NodeId, from: NodeId, packet: Option<PacketId>) -> Checked {
         let end = self.ends.entry((id, from)).or_default();
         let Some(packet) = packet else {
-            end.tell();
+            end.reconnect();
             return Ok(());
         };
         let Some((connection, message)) = self.packets.remove(&packet) else { return Ok(()) };
         let (current, next) = end.expects;
-        let due = match end.is_told {
+        let expected = match end.has_reconnected {
             true if connection > current && message == 0 => None,
             true => Some(format!("message 0 of a connection after {current}")),
             false if (connection, message) == end.expects => None,
             false => Some(format!("message {next} of connection {current}, or a notice")),
         };
-        if let Some(due) = due {
+        if let Some(expected) = expected {
             let explanation = format!(
-                "{id} received message {message} of connection {connection} of {from}, expected {due}"
+                "{id} received message {message} of connection {connection} of {from}, expected {expected}"
             );
             return breach(rule::CONNECTIONS, explanation);
         }
         end.expects = (connection, message + 1);
-        end.is_told = false;
+        end.has_reconnected = false;
         Ok(())
     }
 }

@@ -1,4 +1,7 @@
 //! Checks rule 5: which packets are in flight, and where they may arrive.
+//!
+//! That rule of the `Node` contract lets links lose, duplicate, delay and reorder packets, but not invent, alter or misroute them. A
+//! `Place` is the destination node or client, and `breach` returns the violation of a rule.
 use alloc::{collections::BTreeMap, format};
 
 use super::{Checked, breach, rule};
@@ -7,7 +10,7 @@ use crate::{Answer, Caller, Input, Node, NodeId, PacketId, Place};
 /// The packets in flight.
 #[derive(Debug)]
 pub(super) struct Packets<N: Node> {
-    on_their_way: BTreeMap<PacketId, (Place, Content<N>)>,
+    in_flight: BTreeMap<PacketId, (Place, Content<N>)>,
     newest: Option<PacketId>,
 }
 
@@ -20,7 +23,7 @@ pub(super) enum Content<N: Node> {
 
 impl<N: Node> Default for Packets<N> {
     fn default() -> Self {
-        Packets { on_their_way: BTreeMap::new(), newest: None }
+        Packets { in_flight: BTreeMap::new(), newest: None }
     }
 }
 
@@ -30,7 +33,7 @@ impl<N: Node> Packets<N> {
             return breach(rule::STREAM, format!("packet id {} was used twice", id.0));
         }
         self.newest = Some(id);
-        self.on_their_way.insert(id, (to, content));
+        self.in_flight.insert(id, (to, content));
         Ok(())
     }
 
@@ -39,15 +42,15 @@ impl<N: Node> Packets<N> {
     }
 
     pub(super) fn drop(&mut self, id: PacketId) -> Checked {
-        match self.on_their_way.remove(&id) {
+        match self.in_flight.remove(&id) {
             Some(_) => Ok(()),
             None => breach(rule::LINKS, format!("packet {} was dropped but is not in flight", id.0)),
         }
     }
 
-    pub(super) fn duplicate(&mut self, id: PacketId, twin: PacketId) -> Checked {
-        match self.on_their_way.get(&id).cloned() {
-            Some((to, content)) => self.add(twin, to, content),
+    pub(super) fn duplicate(&mut self, id: PacketId, copy: PacketId) -> Checked {
+        match self.in_flight.get(&id).cloned() {
+            Some((to, content)) => self.add(copy, to, content),
             None => breach(rule::LINKS, format!("packet {} was duplicated but is not in flight", id.0)),
         }
     }
@@ -88,7 +91,7 @@ impl<N: Node> Packets<N> {
 
     /// Checks that a packet arrives at most once, and only where it was sent.
     fn take(&mut self, id: PacketId, at: Place) -> Checked<Content<N>> {
-        match self.on_their_way.remove(&id) {
+        match self.in_flight.remove(&id) {
             Some((to, content)) if to == at => Ok(content),
             Some((to, _)) => {
                 breach(rule::LINKS, format!("packet {} to {} arrived at {}", id.0, to.name(), at.name()))

@@ -1,4 +1,13 @@
 //! Rules 1 to 4, 7 and 8: the shadow of one node, of its disk and of its timers.
+//!
+//! The checker repeats each reported step on this copy. Records are disk writes, and outputs are messages and replies. The rules are
+//! those of the `Node` contract:
+//!
+//! * Rule 1: outputs leave in order, after the records before them are durable. Only an early send is exempt.
+//! * Rules 2 and 3: a crash keeps a prefix of the records with all synced ones, and the node boots from exactly those.
+//! * Rule 4: a timer fires only while it is armed, and not early.
+//! * Rule 7: steps are deterministic, given their random choices.
+//! * Rule 8: a spec action writes at most one record, before its outputs.
 use alloc::{
     collections::{BTreeMap, VecDeque},
     format,
@@ -34,6 +43,7 @@ pub(super) struct Server<N: Node> {
 
 #[derive(Debug)]
 struct Output<N: Node> {
+    /// The step that produced the output. `effect` is its index among that step's effects.
     cause: u64,
     effect: u32,
     /// All records up to this one must be durable first.
@@ -85,17 +95,17 @@ impl<N: Node> Server<N> {
             return breach(rule::STREAM, format!("{id} booted while it was up"));
         }
         if self.ended {
-            return breach(rule::NEVER_LESS, format!("{id} booted although its disk had failed"));
+            return breach(rule::RECOVERY, format!("{id} booted although its disk had failed"));
         }
         if records != kept {
             return breach(
-                rule::NEVER_LESS,
+                rule::RECOVERY,
                 format!("{id} booted from {records} records, but {kept} had survived"),
             );
         }
         match durable {
             Some(durable) if *durable != self.disk => breach(
-                rule::NEVER_LESS,
+                rule::RECOVERY,
                 format!("{id} booted from {durable:?}; its {kept} records make {:?}", self.disk),
             ),
             _ => Ok(()),
@@ -216,7 +226,7 @@ impl<N: Node> Server<N> {
     }
 
     /// Checks rule 1: a harness may send any early send, or the oldest other output once the records before it are durable.
-    pub(super) fn let_out(&mut self, cause: u64, effect: u32, to: Place) -> Checked<Content<N>> {
+    pub(super) fn release_output(&mut self, cause: u64, effect: u32, to: Place) -> Checked<Content<N>> {
         let id = self.id;
         let synced = self.synced;
         let what = format!("effect {effect} of step {cause}");
@@ -259,7 +269,7 @@ impl<N: Node> Server<N> {
                 format!("{id} synced to {records}, but {synced} were synced and {written} written"),
             );
         }
-        self.fold(records);
+        self.make_durable(records);
         Ok(())
     }
 
@@ -274,11 +284,11 @@ impl<N: Node> Server<N> {
         }
         if records < synced || records > written {
             return breach(
-                rule::TWO_CURSORS,
+                rule::CRASH_KEEPS_PREFIX,
                 format!("{id} kept {records} records; {synced} were durable and {written} written"),
             );
         }
-        self.fold(records);
+        self.make_durable(records);
         self.go_down();
         Ok(())
     }
@@ -319,7 +329,7 @@ impl<N: Node> Server<N> {
         self.synced + self.unsynced.len() as u64
     }
 
-    fn fold(&mut self, records: u64) {
+    fn make_durable(&mut self, records: u64) {
         while self.synced < records {
             let Some(record) = self.unsynced.pop_front() else { return };
             self.disk.apply(&record);

@@ -1,4 +1,8 @@
 //! The part of [`Effects`] that signs statements and executes the plan of the [`Liars`].
+//!
+//! A liar is a Byzantine node. It runs the correct code, and the plan's rules then change or withhold its messages. It may also have a
+//! twin: a second copy with the same identity. The harness addresses each copy by an id of its own, called its place, and `identity` maps
+//! that to the id which nodes see. `early` has the indices of the sends that need not wait for an fsync.
 use alloc::{boxed::Box, sync::Arc, vec::Vec};
 use core::{
     hash::{Hash, Hasher},

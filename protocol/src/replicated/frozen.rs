@@ -11,7 +11,8 @@ use crate::StateMachine;
 /// A state above this [`size`](StateMachine::size) is cloned, because its snapshot would take too long for one step.
 const LARGE: usize = 1 << 20;
 
-/// The state alone decides the variant, so equal states are equal here. Both variants are written as the snapshot.
+/// A snapshot of a small state, or a clone of a large one. The size decides, so equal states have the same variant. Both variants are
+/// serialised as a snapshot.
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Frozen<S: StateMachine> {
     Snapshot(S::Snapshot),
@@ -66,6 +67,7 @@ impl<S: StateMachine> Serialize for Frozen<S> {
 impl<'de, S: StateMachine> Deserialize<'de> for Frozen<S> {
     fn deserialize<D: Deserializer<'de>>(reader: D) -> Result<Self, D::Error> {
         let snapshot = S::Snapshot::deserialize(reader)?;
+        // A state machine that reports no size is never large, so it need not be restored to find out.
         let large = S::default().size().map(|_| S::restore(&snapshot)).filter(is_large);
         Ok(large.map_or(Frozen::Snapshot(snapshot), Frozen::Clone))
     }

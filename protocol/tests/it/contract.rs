@@ -1,4 +1,8 @@
 //! The eight rules of [`Node`](synod_protocol::Node): a correct harness passes, and each faulty one is caught.
+//!
+//! The rules say what a harness, which drives nodes, must guarantee about disks, timers, links and clients. `Harness` takes random turns
+//! with `Toy` nodes, which use every kind of effect. Each `Wrong` is one bug planted in it, and `breaks` names the rule that the contract
+//! checker should report. `Harness::new` takes the seed, the bug, the configuration and an observer.
 use std::collections::BTreeSet;
 
 use synod_protocol::*;
@@ -14,7 +18,7 @@ const TURNS: u32 = 6_000;
 #[test]
 fn an_honest_harness_keeps_the_contract() {
     for seed in 0..100 {
-        if let Err(violation) = Harness::judged(seed, None, TURNS) {
+        if let Err(violation) = Harness::run_checked(seed, None, TURNS) {
             panic!("seed {seed}: {violation}");
         }
     }
@@ -24,7 +28,7 @@ fn an_honest_harness_keeps_the_contract() {
 fn each_wrong_harness_is_caught_by_the_rule_that_it_breaks() {
     for &wrong in Wrong::ALL {
         for seed in 0..20 {
-            let Err(violation) = Harness::judged(seed, Some(wrong), TURNS) else {
+            let Err(violation) = Harness::run_checked(seed, Some(wrong), TURNS) else {
                 panic!("{wrong:?} got away with seed {seed}");
             };
             assert!(
@@ -35,7 +39,7 @@ fn each_wrong_harness_is_caught_by_the_rule_that_it_breaks() {
     }
 }
 
-/// Otherwise the tests above would say nothing about what never happened.
+/// The tests above prove something only for the kinds of steps and effects that a run contains.
 #[test]
 fn a_run_shows_everything_that_can_happen() {
     let config = Config { nodes: 3, defect: None };

@@ -1,4 +1,8 @@
-//! The ordered list: what nests in it, how it may be cut, and whether the clock was read.
+//! Tests `Effects`: nested nodes, the order of records and outputs, and clock reads.
+//!
+//! `Effects` lists what a node asks for in one step. `Toy` is a test node with a `Metronome` node nested inside, whose disk record is
+//! `Beaten`. The event `Put` begins a spec action, and `Heard` does not. `is_cut_clean` holds if each action writes at most one record,
+//! and does so before its outputs (messages and replies).
 use std::time::Duration;
 
 use synod_protocol::*;
@@ -25,7 +29,7 @@ fn send(out: &mut Out) {
 fn action(out: &mut Out) {
     out.note(ToyEvent::Put);
 }
-fn remark(out: &mut Out) {
+fn plain_event(out: &mut Out) {
     out.note(ToyEvent::Heard);
 }
 
@@ -41,7 +45,7 @@ fn nested_effects_stand_where_the_inner_node_ran() {
             },
             |effect, out| match effect {
                 Effect::Persist(beaten) => {
-                    remark(out);
+                    plain_event(out);
                     out.persist(Record::Metronome(beaten));
                 }
                 Effect::Send(to, tick) => out.send(to, ToyMessage::Metronome(tick)),
@@ -87,12 +91,12 @@ fn an_action_writes_one_record_before_its_outputs() {
     assert!(!clean(&[record, record]), "two records");
     assert!(!clean(&[action, record, action, record, record]), "two records in the second action");
     assert!(!clean(&[action, send, record]), "the output stands before the record");
-    assert!(!clean(&[action, record, remark, record]), "an event without an action opens none");
-    assert!(!clean(&[send, remark, record]), "nor does it here");
+    assert!(!clean(&[action, record, plain_event, record]), "an event without an action opens none");
+    assert!(!clean(&[send, plain_event, record]), "nor does it here");
     let local = effects(|out| {
         out.set_timer(Timer::Nudge, Duration::ZERO..Duration::from_millis(1));
         out.cancel_timer(Timer::Beat);
-        remark(out);
+        plain_event(out);
         record(out);
     });
     assert!(local.is_cut_clean(), "timers and events are no outputs");

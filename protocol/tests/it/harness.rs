@@ -1,5 +1,7 @@
 //! A small harness for the [`Toy`]: virtual time, disks with explicit syncs, an output gate, links and clients. It is correct, unless it is
 //! given one [`Wrong`] behaviour.
+//!
+//! It exists to test the contract checker, which must accept the correct harness and report each planted bug.
 use std::{
     collections::{BTreeMap, VecDeque},
     time::Duration,
@@ -33,7 +35,7 @@ pub(crate) struct Harness<O> {
     newest_packet: u64,
     nodes: Vec<Option<Toy>>,
     servers: Vec<Server>,
-    on_their_way: Vec<(PacketId, Place, Cargo)>,
+    in_flight: Vec<(PacketId, Place, Payload)>,
     clients: Vec<Client>,
 }
 
@@ -46,21 +48,22 @@ struct Server {
     /// On the node's clock: when the range begins, and when it fires.
     timers: BTreeMap<Timer, (Time, Time)>,
     /// Stale timers that must not fire any more; only wrong harnesses keep them.
-    ghosts: Vec<(Timer, Time)>,
+    stale_timers: Vec<(Timer, Time)>,
     clock: Time,
     ended: bool,
 }
 
+/// A message or reply that waits until `after_records` records are durable. It is effect number `effect` of the step `cause`.
 struct Output {
     cause: u64,
     effect: u32,
     after_records: usize,
     to: Place,
-    cargo: Cargo,
+    payload: Payload,
 }
 
 #[derive(Clone)]
-enum Cargo {
+enum Payload {
     Input(Input<Toy>),
     Answer(Caller, Answer<u64>),
 }
@@ -68,13 +71,14 @@ enum Cargo {
 #[derive(Default)]
 struct Client {
     number: u64,
+    /// The value that the current call writes, or 0 for a read.
     put: u64,
     open: bool,
 }
 
 impl Harness<Checker<Toy>> {
     /// Runs this many turns under the contract checker.
-    pub(crate) fn judged(seed: u64, wrong: Option<Wrong>, turns: u32) -> Done {
+    pub(crate) fn run_checked(seed: u64, wrong: Option<Wrong>, turns: u32) -> Done {
         let defect = match wrong {
             Some(Wrong::NodeReadsAGlobal) => Some(Defect::ReadsAGlobal),
             Some(Wrong::NodeWritesTwoRecords) => Some(Defect::TwoRecordsInAnAction),
@@ -99,18 +103,19 @@ impl<O: Observer<Toy>> Harness<O> {
             newest_packet: 0,
             nodes: (0..NODES).map(|_| None).collect(),
             servers: (0..NODES).map(|_| Server::default()).collect(),
-            on_their_way: Vec::new(),
+            in_flight: Vec::new(),
             clients: (0..CLIENTS).map(|_| Client::default()).collect(),
         }
     }
 
+    /// Takes this many random actions, with fixed weights. Stops at the first violation that the observer reports.
     pub(crate) fn run(&mut self, turns: u32) -> Done {
         for _ in 0..turns {
-            self.at = self.at.after(Duration::from_micros(self.draw(400)));
-            let server = self.draw(NODES) as usize;
-            match self.draw(40) {
+            self.at = self.at.after(Duration::from_micros(self.random_below(400)));
+            let server = self.random_below(NODES) as usize;
+            match self.random_below(40) {
                 0..13 => self.deliver()?,
-                13..20 => self.let_out(server)?,
+                13..20 => self.release_outputs(server)?,
                 20..24 => self.sync(server)?,
                 24..30 => self.fire(server)?,
                 30..34 => self.ask()?,
@@ -125,29 +130,30 @@ impl<O: Observer<Toy>> Harness<O> {
 
     fn emit(&mut self, place: Place, what: StepKind<'_, Toy>) -> Done {
         let mut step = Step { number: self.number, at: self.at, place, what };
-        if self.once_in(9, Wrong::SkipsStepNumber) {
+        if self.has_bug_once_in(9, Wrong::SkipsStepNumber) {
             step.number += 1;
         }
-        if self.once_in(9, Wrong::TimeGoesBack) {
+        if self.has_bug_once_in(9, Wrong::TimeGoesBack) {
             step.at = Time::ZERO;
         }
-        if self.is(Wrong::NamesClientForNode) && matches!(step.what, StepKind::Synced { .. }) {
+        if self.has_bug(Wrong::NamesClientForNode) && matches!(step.what, StepKind::Synced { .. }) {
             step.place = Place::Client(ClientId(1));
         }
         self.number += 1;
-        let seen = if self.is(Wrong::HidesNodes) { &[] } else { &self.nodes[..] };
+        let seen = if self.has_bug(Wrong::HidesNodes) { &[] } else { &self.nodes[..] };
         self.observer.observe(&step, Nodes::new(seen))
     }
 
-    fn is(&self, wrong: Wrong) -> bool {
+    fn has_bug(&self, wrong: Wrong) -> bool {
         self.wrong == Some(wrong)
     }
 
-    fn once_in(&mut self, times: u64, wrong: Wrong) -> bool {
-        self.is(wrong) && self.draw(times) == 0
+    /// Returns true with probability `1 / times` if this bug is planted, and otherwise never.
+    fn has_bug_once_in(&mut self, times: u64, wrong: Wrong) -> bool {
+        self.has_bug(wrong) && self.random_below(times) == 0
     }
 
-    fn draw(&mut self, below: u64) -> u64 {
+    fn random_below(&mut self, below: u64) -> u64 {
         self.rng.random_range(0..below)
     }
 }

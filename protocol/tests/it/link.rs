@@ -1,4 +1,8 @@
 //! The ordered link keeps its promises, whatever the network and the disks do.
+//!
+//! `Link` provides reliable FIFO channels by retransmission. A receiver acknowledges a message only when it takes (durably consumes) it.
+//! The test drives each step of the `Cluster`: `call(node, client, call number, request)` makes a request, `hand(from, to, message)`
+//! injects a message, and after `slow_disk` a node's writes become durable only at `sync`.
 use proptest::{prelude::*, test_runner::RngSeed};
 use serde::{Deserialize, Serialize};
 use synod_protocol::{
@@ -117,16 +121,16 @@ fn settings_with_which_nothing_gets_through_are_refused() {
     assert!(at_once.validate().is_err_and(|why| why.contains("resend_after")));
 }
 
-/// Lets one thing happen, which two numbers choose.
-fn happen(pair: &mut Pair, what: u8, which: usize) {
+/// Sends, delivers, duplicates, drops, retransmits, crashes, syncs or takes, as `what` selects. `which` selects the node or packet.
+fn apply_action(pair: &mut Pair, what: u8, which: usize) {
     let node = 1 + which as u32 % 2;
-    let place = which % pair.network.len().max(1);
-    match (what, pair.network.get(place).cloned()) {
+    let index = which % pair.network.len().max(1);
+    match (what, pair.network.get(index).cloned()) {
         // A letter whose record a crash took back was never sent, and its number is given again.
         (0 | 1, _) => send(pair, pair.node(1).sent(NodeId(2)) + 1),
         (2..=4, Some(envelope)) => pair.deliver_one(|it| *it == envelope),
         (5, Some(envelope)) => pair.network.push(envelope),
-        (6, Some(_)) => drop(pair.network.remove(place)),
+        (6, Some(_)) => drop(pair.network.remove(index)),
         (7, _) if pair.is_armed(1, RESEND) => pair.fire(1, RESEND),
         (8, _) => {
             pair.crash(node);
@@ -137,7 +141,7 @@ fn happen(pair: &mut Pair, what: u8, which: usize) {
     }
 }
 
-fn whatever() -> impl Strategy<Value = Whatever<Packet<Letter>, Request<Letter>>> {
+fn any_input() -> impl Strategy<Value = Whatever<Packet<Letter>, Request<Letter>>> {
     let number = prop_oneof![0..6_u64, Just(u64::MAX)];
     (0..6, (1..3_u32).prop_map(NodeId), number).prop_map(|(what, node, number)| {
         let caller = Caller { client: ClientId(1), number: 1, via: NodeId(1) };
@@ -162,7 +166,7 @@ proptest! {
         pair.slow_disk(1);
         pair.slow_disk(2);
         for (what, which) in run {
-            happen(&mut pair, what, which);
+            apply_action(&mut pair, what, which);
         }
         let sent = pair.node(1).sent(NodeId(2));
         for _ in 0..2 * sent + 2 {
@@ -179,7 +183,7 @@ proptest! {
     }
 
     #[test]
-    fn no_input_makes_a_link_panic_or_hold_more_than_a_window(inputs in prop::collection::vec(whatever(), 0..60)) {
+    fn no_input_makes_a_link_panic_or_hold_more_than_a_window(inputs in prop::collection::vec(any_input(), 0..60)) {
         let survived = survives::<Link<Letter>>(&config(), NodeId(1), &inputs, |link, _| {
             let held = link.arrived(NodeId(2)).count();
             if held <= WINDOW as usize { Ok(()) } else { Err(format!("it holds {held}")) }

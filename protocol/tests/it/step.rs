@@ -1,5 +1,8 @@
 //! One line of a trace file for each thing that can happen, read back as it was written; and what
 //! observers see.
+//!
+//! `Toy` is a test node that uses every kind of effect. `Harness::new(seed, planted bug, config, observer).run(turns)` drives three of
+//! them at random.
 use std::{borrow::Cow, time::Duration};
 
 use synod_protocol::*;
@@ -123,9 +126,9 @@ fn a_whole_run_survives_the_file() {
 }
 
 /// Reports a violation at the step with this number.
-struct Critic(u64);
+struct FailsAtStep(u64);
 
-impl Observer<Toy> for Critic {
+impl Observer<Toy> for FailsAtStep {
     fn observe(&mut self, step: &Step<'_, Toy>, _: Nodes<'_, Toy>) -> Result<(), Violation> {
         if step.number == self.0 { Err(Violation::new("Taste", "no")) } else { Ok(()) }
     }
@@ -134,17 +137,17 @@ impl Observer<Toy> for Critic {
 #[test]
 fn the_first_of_a_pair_sees_the_step_that_the_second_condemns() {
     let mut recorder = Recording::<Toy>::default();
-    let verdict = Harness::new(5, None, CONFIG, (&mut recorder, Critic(9))).run(2_000);
+    let verdict = Harness::new(5, None, CONFIG, (&mut recorder, FailsAtStep(9))).run(2_000);
     assert_eq!(verdict, Err(Violation::new("Taste", "no")));
     assert_eq!(recorder.steps().len(), 10);
 
     let mut spared = Recording::<Toy>::default();
-    let verdict = Harness::new(5, None, CONFIG, (Critic(9), &mut spared)).run(2_000);
+    let verdict = Harness::new(5, None, CONFIG, (FailsAtStep(9), &mut spared)).run(2_000);
     assert!(verdict.is_err());
     assert_eq!(spared.steps().len(), 9, "the second does not see what the first condemned");
 
-    assert_eq!(Harness::new(5, None, CONFIG, None::<Critic>).run(2_000), Ok(()));
-    assert!(Harness::new(5, None, CONFIG, Some(Critic(9))).run(2_000).is_err());
+    assert_eq!(Harness::new(5, None, CONFIG, None::<FailsAtStep>).run(2_000), Ok(()));
+    assert!(Harness::new(5, None, CONFIG, Some(FailsAtStep(9))).run(2_000).is_err());
     assert_eq!(Harness::new(5, None, CONFIG, ()).run(2_000), Ok(()));
 }
 

@@ -29,7 +29,7 @@ pub(crate) struct Config {
     pub(crate) defect: Option<Defect>,
 }
 
-/// A node's violations of rules 7 and 8.
+/// Planted violations of the `Node` contract: steps must be deterministic, and an action writes at most one record, before its outputs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Defect {
     ReadsAGlobal,
@@ -38,7 +38,7 @@ pub(crate) enum Defect {
     TwoRecordsAtBoot,
 }
 
-/// The order of the records matters, so that a hole among them shows.
+/// The durable state. `lives` counts boots. `digest` depends on the order of the values, so that a missing record changes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Tally {
     pub(crate) lives: u32,
@@ -77,6 +77,7 @@ pub(crate) enum ToyMessage {
     Metronome(#[message(nested)] Tick),
 }
 
+/// `Nudge` probes the peers periodically, and `Patience` replaces it after a `Copy` arrives. `Beat` is the nested node's timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub(crate) enum Timer {
     Nudge,
@@ -123,7 +124,8 @@ impl Node for Toy {
     type View = View;
 
     fn boot(id: NodeId, config: &Config, tally: Tally, out: &mut Effects<Self>) -> Self {
-        let metronome = out.nest(|out| Metronome::boot(id, config, tally.beats.clone(), out), outward);
+        let metronome =
+            out.nest(|out| Metronome::boot(id, config, tally.beats.clone(), out), translate_effect);
         let mut toy = Toy { id, config: *config, tally, metronome, heard: out.now() };
         out.note(ToyEvent::Restart);
         toy.write(Record::Life, out);
@@ -154,7 +156,7 @@ impl Node for Toy {
             }
             ToyMessage::Probe => out.send(from, ToyMessage::Copied),
             ToyMessage::Metronome(tick) => {
-                out.nest(|out| self.metronome.on_message(from, tick, out), outward);
+                out.nest(|out| self.metronome.on_message(from, tick, out), translate_effect);
             }
         }
     }
@@ -172,7 +174,7 @@ impl Node for Toy {
                         if let Effect::Persist(beaten) = &effect {
                             self.tally.apply(&Record::Metronome(beaten.clone()));
                         }
-                        outward(effect, out);
+                        translate_effect(effect, out);
                     },
                 );
             }
@@ -188,7 +190,7 @@ impl Node for Toy {
                     self.write(Record::Value(*value), out);
                 }
                 self.to_peers(&ToyMessage::Copy(*value), out);
-                out.reply(from, self.tally.count + self.stray());
+                out.reply(from, self.tally.count + self.nondeterministic_offset());
                 out.set_timer(Timer::Nudge, millis(2..4));
             }
             Request::Read if out.now() - self.heard < LEASE => out.reply(from, self.tally.count),
@@ -202,7 +204,7 @@ impl Node for Toy {
 }
 
 impl Toy {
-    /// Memory first, then the disk, as `Stable::write` does: a composite holds more than one part.
+    /// Applies a record in memory, and then persists it, as `Stable::write` does.
     fn write(&mut self, record: Record, out: &mut Effects<Self>) {
         self.tally.apply(&record);
         out.persist(record);
@@ -215,7 +217,7 @@ impl Toy {
     }
 
     /// Returns 0, or with the defect `ReadsAGlobal` another number each time.
-    fn stray(&self) -> u64 {
+    fn nondeterministic_offset(&self) -> u64 {
         static READS: AtomicU64 = AtomicU64::new(1);
         match self.config.defect {
             Some(Defect::ReadsAGlobal) => READS.fetch_add(1, Ordering::Relaxed),
@@ -224,7 +226,7 @@ impl Toy {
     }
 }
 
-fn outward(effect: Effect<Metronome>, out: &mut Effects<Toy>) {
+fn translate_effect(effect: Effect<Metronome>, out: &mut Effects<Toy>) {
     match effect {
         Effect::Send(to, tick) => out.send(to, ToyMessage::Metronome(tick)),
         Effect::Reply(_, Answer::Done(never)) => match never {},

@@ -4,6 +4,9 @@
 //! slots are W copies, both before and after the hinted handoff.
 //!
 //! Deviation: a server does not remember which servers were silent. Each call tries the homes first.
+//!
+//! Sections refer to DeCandia et al. (2007). The homes of a key are its N replicas on the hash ring. A stand-in is another server that
+//! substitutes for an unresponsive home, and keeps its writes as a hint to hand off later. `Timer::Patience` is a call's timeout.
 use alloc::{collections::BTreeMap, vec::Vec};
 
 use synod_protocol::{Caller, Data, Effects, NodeId};
@@ -96,7 +99,7 @@ impl<V: Data> Dynamo<V> {
         let caller = call.caller;
         let key = call.key;
         let timeouts = call.timeouts;
-        // An answered put has one more try, so that the third copy exists, too.
+        // An answered put has one more try, to reach all N copies.
         let tries =
             if call.is_answered { usize::from(call.work == Work::Put) } else { self.config.members.len() };
         match &call.work {

@@ -1,4 +1,4 @@
-//! Collects tombstones, without a clock. The paper leaves open how.
+//! Collects tombstones, without a clock. The Dynamo paper leaves open how.
 //!
 //! A tombstone is all that keeps a deleted value from coming back: from a home that was away, from a hint, or from a message
 //! that is late. So it may go only when the value is in none of these places.
@@ -15,6 +15,9 @@
 //!
 //! While one server is silent, tombstones stay. A server on a replaced disk never answers, and begins no census: it has forgotten which
 //! values it has had and which eras it has used.
+//!
+//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for an unresponsive home, and
+//! keeps its writes as a hint to hand off later. A key's context is the version vector of its writes.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,

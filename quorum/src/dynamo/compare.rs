@@ -2,6 +2,9 @@
 //!
 //! At the leaves one of them lists its keys, and the other sends those whose versions differ. So versions flow in one direction, and in the
 //! other when the other server begins.
+//!
+//! Sections refer to DeCandia et al. (2007). A branch is a numbered node of a tree. Two servers compare only the keys of which both are
+//! homes, that is, replicas.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec,

@@ -1,4 +1,7 @@
 //! The ring, the three numbers N, R and W, and how often the work in the background is done.
+//!
+//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for an unresponsive home, and
+//! keeps its writes as a hint to hand off later.
 use alloc::{format, string::String, vec::Vec};
 use core::{ops::Range, time::Duration};
 
@@ -93,7 +96,7 @@ impl Config {
     /// Returns the ring on which keys find their homes.
     ///
     /// # Errors
-    /// Fails if there is not a member, one is named twice, or there are no points or too many.
+    /// Fails if there is no member, one is named twice, or there are no points or too many.
     pub fn ring(&self) -> Result<Ring<NodeId>, String> {
         let servers =
             Servers::equal(self.members.iter().copied()).map_err(|error| format!("members: {error}"))?;

@@ -1,4 +1,8 @@
-//! The properties of a cluster: at each step, and after the heal.
+//! Dynamo's safety invariants, and its convergence after faults end.
+//!
+//! Sections refer to DeCandia et al. (2007). The homes of a key are its N replicas, and a hint is data that another server keeps for a
+//! home. A dot identifies one version by its writer's name and a counter, and a context (`seen`) is a version vector. A census is the
+//! poll of all servers that permits collecting a tombstone.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     format,
@@ -184,7 +188,7 @@ impl Ledger {
 
 /// Checks [`DELETED_STAYS_DELETED`] for a write whose client had `read` the key, and which replaces what is in `replaced`.
 ///
-/// A server may leave a retired name out of the client's context. All versions of that name are buried, so no disk has a value of it.
+/// A server may drop a writer from the client's context once that writer's versions are collected, so this compares stored values only.
 pub(super) fn check_write<V: Data>(
     call: CallId,
     key: Key,

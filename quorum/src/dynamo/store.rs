@@ -1,4 +1,7 @@
 //! A server's storage of versions. All changes of a key pass through here, so that the indexes follow the disk.
+//!
+//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for an unresponsive home, and
+//! keeps its writes as a hint to hand off later.
 use alloc::{collections::BTreeSet, vec::Vec};
 
 use synod_protocol::{Data, Effects, NodeId};
@@ -75,6 +78,7 @@ impl<V: Data> Dynamo<V> {
     pub(super) fn index(&mut self, key: Key, out: &mut Effects<Self>) {
         let homes = self.homes(key);
         let entry = self.disk.entries.get(&key);
+        // A home indexes the key if it has only tombstones. Any other server indexes it as a hint.
         let (list, belongs, timer, every) = if homes.contains(&self.id) {
             self.trees.set(key, entry.map(|entry| hash(&entry.versions)), &homes);
             let is_dead = self.config.collects && entry.is_some_and(|entry| !has_value(&entry.versions));

@@ -1,4 +1,8 @@
 //! Checks the invariants over a whole run.
+//!
+//! The `Ledger` tracks acknowledged writes, and has the checks: no write is lost, each has W copies, deleted values stay deleted, and
+//! reads are fresh. This monitor feeds it events and the contents of all disks. The homes of a key are its N replicas on the hash ring. A
+//! stand-in is another server that substitutes for an unresponsive home, and keeps its writes as a hint to hand off later.
 use alloc::{collections::BTreeMap, string::String, vec::Vec};
 
 use synod_protocol::{
@@ -17,7 +21,7 @@ use crate::{CallId, Key};
 pub struct Watch<V> {
     ledger: Ledger,
     /// The versions of each key at each server. A server that is down counts with all that it wrote, until its boot shows what is left.
-    held: BTreeMap<Key, BTreeMap<NodeId, Versions<V>>>,
+    stored: BTreeMap<Key, BTreeMap<NodeId, Versions<V>>>,
     /// The open call of each client: its number, its key, and the puts and the deletes that it should see if it is a get.
     open: BTreeMap<ClientId, (u64, Key, [Vec<CallId>; 2])>,
     /// What the client had read, for each put for which a server looks for a home. That server may make the version in a later step.
@@ -33,7 +37,7 @@ impl<V> Default for Watch<V> {
     fn default() -> Self {
         Watch {
             ledger: Ledger::default(),
-            held: BTreeMap::new(),
+            stored: BTreeMap::new(),
             open: BTreeMap::new(),
             postponed: BTreeMap::new(),
             write_quorum: 0,
@@ -48,16 +52,16 @@ impl<V: Data> Observer<Dynamo<V>> for Watch<V> {
     fn observe(&mut self, step: &Step<'_, Dynamo<V>>, nodes: Nodes<'_, Dynamo<V>>) -> Result<(), Violation> {
         match (&step.what, step.place) {
             (StepKind::Booted { .. }, Place::Node(id)) => {
-                nodes.get(id).map_or(Ok(()), |server| self.booted(server))
+                nodes.get(id).map_or(Ok(()), |server| self.on_boot(server))
             }
             (StepKind::Handled { input, effects, .. }, Place::Node(id)) => {
                 self.check_writes(id, input, effects)?;
-                effects.iter().try_for_each(|it| self.did(id, it))
+                effects.iter().try_for_each(|it| self.on_effect(id, it))
             }
             (StepKind::Wiped | StepKind::Ended { .. }, Place::Node(id)) => {
                 self.disks_lost += 1;
                 self.ledger.lose_disk();
-                self.held.values_mut().for_each(|servers| drop(servers.remove(&id)));
+                self.stored.values_mut().for_each(|servers| drop(servers.remove(&id)));
                 self.check_all()
             }
             (StepKind::Called { caller, request, .. }, _) => {
@@ -97,13 +101,13 @@ impl<V: Data> Watch<V> {
         self.stale_gets
     }
 
-    fn booted(&mut self, server: &Dynamo<V>) -> Result<(), Violation> {
+    fn on_boot(&mut self, server: &Dynamo<V>) -> Result<(), Violation> {
         self.write_quorum = server.config.write_quorum;
         self.reads_are_fresh = server.config.reads_are_fresh();
-        self.held.values_mut().for_each(|servers| drop(servers.remove(&server.id)));
+        self.stored.values_mut().for_each(|servers| drop(servers.remove(&server.id)));
         self.postponed.retain(|(id, _), _| *id != server.id);
         for (key, entry) in &server.disk.entries {
-            self.held.entry(*key).or_default().insert(server.id, entry.versions.clone());
+            self.stored.entry(*key).or_default().insert(server.id, entry.versions.clone());
         }
         self.check_all()
     }
@@ -128,7 +132,7 @@ impl<V: Data> Watch<V> {
                 Effect::Event(DynamoEvent::Closed { call, .. }) => read = self.postponed.remove(&(id, *call)),
                 Effect::Event(DynamoEvent::Wrote { call, key, seen, .. }) => {
                     if let Some(read) = &read {
-                        check_write(*call, *key, read, seen, &self.held(*key))?;
+                        check_write(*call, *key, read, seen, &self.stored(*key))?;
                     }
                 }
                 _ => {}
@@ -137,11 +141,11 @@ impl<V: Data> Watch<V> {
         Ok(())
     }
 
-    fn did(&mut self, id: NodeId, effect: &Effect<Dynamo<V>>) -> Result<(), Violation> {
+    fn on_effect(&mut self, id: NodeId, effect: &Effect<Dynamo<V>>) -> Result<(), Violation> {
         match effect {
             Effect::Event(event) => self.ledger.note(event),
             Effect::Reply(caller, Answer::Done(Response::Found { siblings, context })) => {
-                return self.found((*caller).into(), siblings, context);
+                return self.check_get_response((*caller).into(), siblings, context);
             }
             Effect::Send(_, message) => {
                 self.ledger.note_sent(&message.body);
@@ -150,11 +154,11 @@ impl<V: Data> Watch<V> {
                 }
             }
             Effect::Persist(Record::Kept { key, entry, .. }) => {
-                self.held.entry(*key).or_default().insert(id, entry.versions.clone());
+                self.stored.entry(*key).or_default().insert(id, entry.versions.clone());
                 return self.check(*key);
             }
             Effect::Persist(Record::Dropped { key }) => {
-                self.held.entry(*key).or_default().remove(&id);
+                self.stored.entry(*key).or_default().remove(&id);
                 return self.check(*key);
             }
             _ => {}
@@ -163,7 +167,12 @@ impl<V: Data> Watch<V> {
     }
 
     /// Checks a get when its response is made, so that a response that the network loses is checked too.
-    fn found(&mut self, get: CallId, siblings: &[Sibling<V>], context: &Context) -> Result<(), Violation> {
+    fn check_get_response(
+        &mut self,
+        get: CallId,
+        siblings: &[Sibling<V>],
+        context: &Context,
+    ) -> Result<(), Violation> {
         let Some((.., [puts, deletes])) =
             self.open.get(&get.client).filter(|(number, ..)| *number == get.number)
         else {
@@ -179,14 +188,14 @@ impl<V: Data> Watch<V> {
     }
 
     fn check_all(&self) -> Result<(), Violation> {
-        self.held.keys().try_for_each(|key| self.check(*key))
+        self.stored.keys().try_for_each(|key| self.check(*key))
     }
 
     fn check(&self, key: Key) -> Result<(), Violation> {
-        self.ledger.check_key(key, &self.held(key), self.write_quorum)
+        self.ledger.check_key(key, &self.stored(key), self.write_quorum)
     }
 
-    fn held(&self, key: Key) -> Vec<(NodeId, &Versions<V>)> {
-        self.held.get(&key).into_iter().flatten().map(|(id, versions)| (*id, versions)).collect()
+    fn stored(&self, key: Key) -> Vec<(NodeId, &Versions<V>)> {
+        self.stored.get(&key).into_iter().flatten().map(|(id, versions)| (*id, versions)).collect()
     }
 }

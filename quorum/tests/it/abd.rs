@@ -1,4 +1,9 @@
-//! The atomic register.
+//! Tests of the ABD atomic register (Attiya, Bar-Noy and Dolev 1995).
+//!
+//! A call has two phases: `Query`, answered by `Value`, and `Store`, answered by `Stored`. A tag is the logical timestamp of a write: a
+//! number, with the client as a tie-breaker. Each client writes through one server: with three servers, clients 1 and 4 use n1. `call`
+//! takes the receiving node, the client, the number of its call, and the request. `hand(from, to, message)` delivers a message that the
+//! test has made up.
 use insta::assert_snapshot;
 use synod_protocol::{
     Answer, Caller, ClientId, Message as _, NodeId,
@@ -26,7 +31,7 @@ fn cluster(servers: u32) -> Cluster {
 }
 
 /// Delivers what these servers send each other.
-fn among(cluster: &mut Cluster, servers: &[u32]) {
+fn deliver_among(cluster: &mut Cluster, servers: &[u32]) {
     cluster.deliver_if(|it| servers.contains(&it.from.0) && servers.contains(&it.to.0));
 }
 
@@ -37,10 +42,11 @@ fn is_of_query(envelope: &Envelope<AbdMessage<char>>) -> bool {
 /// The first of these servers runs a read of a new client, and hears only the others of them.
 fn read(cluster: &mut Cluster, servers: &[u32]) -> Option<char> {
     let caller = cluster.call(servers[0], 100 + cluster.answers.len() as u32, 1, READ);
-    among(cluster, servers);
+    deliver_among(cluster, servers);
     answer(cluster, caller).expect("a quorum has answered")
 }
 
+/// Returns `None` if the call has no result yet, and `Some(None)` if it read an empty register.
 fn answer(cluster: &Cluster, caller: Caller) -> Option<Option<char>> {
     cluster.answers_to(caller).into_iter().find_map(|answer| match answer {
         Answer::Done(value) => Some(*value),
@@ -66,8 +72,12 @@ fn calls_return_while_fewer_than_half_of_the_servers_are_down() {
         cluster.deliver();
         let read = cluster.call(1, 2, 1, READ);
         cluster.deliver();
-        let due = (2 * down < servers).then_some(Some('a'));
-        assert_eq!([answer(&cluster, written), answer(&cluster, read)], [due; 2], "{down} of {servers}");
+        let expected_answer = (2 * down < servers).then_some(Some('a'));
+        assert_eq!(
+            [answer(&cluster, written), answer(&cluster, read)],
+            [expected_answer; 2],
+            "{down} of {servers}"
+        );
     }
 }
 
@@ -101,8 +111,8 @@ fn the_server_of_a_read_keeps_a_write_that_overtook_it() {
     cluster.drop_if(|it| it.to == NodeId(1));
     cluster.deliver_link(2, 3);
     cluster.call(1, 1, 1, write('a'));
-    among(&mut cluster, &[1, 2]);
-    among(&mut cluster, &[2, 3]);
+    deliver_among(&mut cluster, &[1, 2]);
+    deliver_among(&mut cluster, &[2, 3]);
     assert_eq!(answer(&cluster, slow), Some(None));
     assert_eq!(read(&mut cluster, &[3, 2]), Some('a'));
 }
@@ -150,7 +160,7 @@ fn a_read_quorum_of_one_is_enough_if_all_must_store() {
     let mut cluster = Cluster::with(Config { read_quorum: 1, write_quorum: 3, ..config(3) }, 3, |_| Ok(()));
     let written = cluster.call(1, 1, 1, write('a'));
     assert_eq!(cluster.kinds_on_the_way().iter().filter(|(.., kind)| *kind == "Store").count(), 2);
-    among(&mut cluster, &[1, 2]);
+    deliver_among(&mut cluster, &[1, 2]);
     assert_eq!(answer(&cluster, written), None);
     cluster.deliver();
     assert_eq!(read(&mut cluster, &[3, 1, 2]), Some('a'));

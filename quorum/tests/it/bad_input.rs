@@ -13,11 +13,11 @@ use synod_quorum::{
 };
 use synod_vector_clock::VersionVector;
 
-/// The kind of an input, and the numbers that it is made of.
-type Drawn = (u8, [u64; 6]);
+/// A selector for the kind of input, and six numbers for its fields. The last two, `a` and `b`, fill whichever fields that kind has.
+type RawInput = (u8, [u64; 6]);
 
 /// There are few numbers, so that inputs collide, and they include the greatest.
-fn inputs() -> impl Strategy<Value = Vec<Drawn>> {
+fn inputs() -> impl Strategy<Value = Vec<RawInput>> {
     let number = select(vec![0, 1, 1, 1, 2, 2, 3, 4, u64::MAX - 1, u64::MAX]);
     vec((any::<u8>(), proptest::array::uniform6(number)), 0..150)
 }
@@ -32,7 +32,7 @@ fn caller(client: u64, number: u64) -> Caller {
     Caller { client: ClientId(client as u32), number, via: NodeId(1) }
 }
 
-fn of_abd((kind, [from, client, number, key, a, b]): Drawn) -> Input<Abd<u64>> {
+fn abd_input((kind, [from, client, number, key, a, b]): RawInput) -> Input<Abd<u64>> {
     let caller = caller(client, number);
     let key = key % 2;
     let call = CallId::from(caller);
@@ -50,7 +50,7 @@ fn of_abd((kind, [from, client, number, key, a, b]): Drawn) -> Input<Abd<u64>> {
     Input::Message(NodeId(from as u32), message)
 }
 
-fn of_dynamo((kind, [from, era, number, key, a, b]): Drawn) -> Input<Dynamo<u64>> {
+fn dynamo_input((kind, [from, era, number, key, a, b]): RawInput) -> Input<Dynamo<u64>> {
     use dynamo::{Request, Timer};
     let caller = caller(1, number);
     let home = NodeId(a as u32);
@@ -88,7 +88,7 @@ fn of_dynamo((kind, [from, era, number, key, a, b]): Drawn) -> Input<Dynamo<u64>
         18 => Body::Forget { key, seen },
         _ => Body::Outdated,
     };
-    // The last era ends all others, so it is rare.
+    // A server rejects data from an era (a round of tombstone collection) below the highest that it has seen, so high eras are rare.
     let era = if kind > 250 { era } else { era % 2 };
     Input::Message(NodeId(from as u32), DynamoMessage { era, body })
 }
@@ -98,14 +98,14 @@ proptest! {
 
     #[test]
     fn abd_takes_any_inputs(inputs in inputs(), servers in 1..5u32) {
-        let [server, booted] = feed_and_reboot(&abd::Config::new((1..=servers).map(NodeId)), inputs.into_iter().map(of_abd));
+        let [server, booted] = feed_and_reboot(&abd::Config::new((1..=servers).map(NodeId)), inputs.into_iter().map(abd_input));
         prop_assert_eq!(server.disk(), booted.disk());
     }
 
     #[test]
     fn dynamo_takes_any_inputs(inputs in inputs(), servers in 1..7u32, sloppy: bool, tree_levels in select(vec![1, 10])) {
         let config = dynamo::Config { sloppy, tree_levels, ..dynamo::Config::new((1..=servers).map(NodeId)) };
-        let [server, booted] = feed_and_reboot(&config, inputs.into_iter().map(of_dynamo));
+        let [server, booted] = feed_and_reboot(&config, inputs.into_iter().map(dynamo_input));
         prop_assert_eq!(server.disk(), booted.disk());
         prop_assert_eq!((server.hints(), server.tombstones()), (booted.hints(), booted.tombstones()));
     }

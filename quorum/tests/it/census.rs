@@ -1,5 +1,9 @@
-//! Delayed requests and responses of Dynamo's census. Three servers are all homes, and the watch fails a test if a deleted value comes
-//! back.
+//! Tests of Dynamo's tombstone collection with delayed messages. All three servers replicate the key, and the invariant monitor (`Watch`)
+//! fails a test if a deleted value comes back.
+//!
+//! `Timer::Collect` starts a census in a new numbered era. The server sends `Census` to all, and each answers `Dead` with the keys that
+//! have had no value there in this era. If all agree, it sends `Forget`, which drops the tombstones. `Timer::Compare` starts
+//! anti-entropy.
 use synod_protocol::{
     Answer, Message as _, NodeId,
     by_hand::{Cluster, Envelope},
@@ -18,16 +22,17 @@ fn get(cluster: &mut Servers, via: u32) -> (String, Context) {
     (siblings.iter().map(|sibling| sibling.value).collect(), context.clone())
 }
 
+/// Starts a put of key 0 at server `via`, or a delete if `value` is `None`. It replaces the versions in `context`.
 fn put(cluster: &mut Servers, via: u32, value: Option<char>, context: Option<Context>) {
     cluster.call(via, cluster.answers.len() as u32 + 1, 1, Request::Put { key: 0, value, context });
 }
 
-fn hold(cluster: &mut Servers, kind: &str) -> Late {
+fn take_from_network(cluster: &mut Servers, kind: &str) -> Late {
     cluster.network.extract_if(.., |it| it.message.kind() == kind).collect()
 }
 
 /// All servers have a tombstone, and n1 has begun a census in era 1.
-fn counting() -> Servers {
+fn with_census_begun() -> Servers {
     let mut cluster = Servers::with(Config::new((1..=3).map(NodeId)), 3, |_| Ok(()));
     put(&mut cluster, 1, None, None);
     cluster.deliver();
@@ -59,7 +64,7 @@ fn check_deleted_stays_deleted(mut cluster: Servers, late: Late) {
 #[test]
 fn the_answer_to_a_late_census_does_not_count_for_a_later_one() {
     // The census ends, but its Forgets are lost, and copies of its questions are slow.
-    let mut cluster = counting();
+    let mut cluster = with_census_begun();
     let questions = cluster.network.clone();
     cluster.deliver_if(|it| it.message.kind() != "Forget");
     cluster.network.clear();
@@ -68,16 +73,16 @@ fn the_answer_to_a_late_census_does_not_count_for_a_later_one() {
     cluster.deliver_if(|it| it.to != NodeId(1));
     cluster.network = questions;
     cluster.deliver_if(|it| it.to != NodeId(1));
-    let answers = hold(&mut cluster, "Dead");
+    let answers = take_from_network(&mut cluster, "Dead");
     check_deleted_stays_deleted(cluster, answers);
 }
 
 #[test]
 fn an_answer_does_not_count_after_the_server_that_asked_has_crashed_or_lost_its_disk() {
     for loses_disk in [false, true] {
-        let mut cluster = counting();
+        let mut cluster = with_census_begun();
         cluster.deliver_if(|it| it.message.kind() == "Census");
-        let answers = hold(&mut cluster, "Dead");
+        let answers = take_from_network(&mut cluster, "Dead");
         assert_eq!(answers.len(), 3);
         cluster.crash(1);
         if loses_disk {
@@ -91,7 +96,7 @@ fn an_answer_does_not_count_after_the_server_that_asked_has_crashed_or_lost_its_
 /// It may have sent the value in this era, and cannot know.
 #[test]
 fn a_server_on_a_new_disk_answers_no_census() {
-    let mut cluster = counting();
+    let mut cluster = with_census_begun();
     cluster.crash(3);
     cluster.wipe(3);
     cluster.restart(3);
@@ -101,10 +106,10 @@ fn a_server_on_a_new_disk_answers_no_census() {
 
 #[test]
 fn two_servers_that_begin_the_same_era_both_end_their_census() {
-    let mut cluster = counting();
+    let mut cluster = with_census_begun();
     cluster.fire(2, Timer::Collect);
     cluster.deliver_if(|it| it.message.kind() != "Forget");
-    assert_eq!(hold(&mut cluster, "Forget").len(), 2 * 3);
+    assert_eq!(take_from_network(&mut cluster, "Forget").len(), 2 * 3);
     assert!(cluster.ids().all(|id| cluster.disk(id).era == 1));
 }
 

@@ -1,4 +1,9 @@
 //! Dynamo. The sections are those of DeCandia et al. 2007.
+//!
+//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for an unresponsive home, and
+//! keeps its writes as a hint to hand off later. By default N = 3 and R = W = 2. Tests address servers by their index in key 0's
+//! preference list, so 0 to 2 are its homes. A string such as `"ab"` lists concurrent values (siblings). `Timer::Patience` is a call's
+//! timeout, `Compare` starts anti-entropy, and `Collect` collects tombstones. A name is a server's ID in version vectors.
 use insta::assert_snapshot;
 use synod_protocol::{
     Answer, Caller, ClientId, Effect, Message as _, NodeId, Nodes, Observer, StepKind, by_hand,
@@ -34,7 +39,7 @@ impl Store {
         store
     }
 
-    /// A new client asks the server at this place of the ring. The server waits for the others as long as it is willing to.
+    /// Sends a new client's request to the server with this index, and fires its timeouts until the call is closed.
     fn call(&mut self, index: usize, request: Request<char>) -> Option<Answer<Response<char>>> {
         self.clients += 1;
         let caller = self.cluster.call(self.ring[index], self.clients, 1, request);
@@ -50,6 +55,7 @@ impl Store {
         self.cluster.answers_to(caller).last().copied().cloned()
     }
 
+    /// Puts key 0, or deletes it if `value` is `None`, replacing the versions in `context`. Returns whether that was acknowledged.
     fn put(&mut self, index: usize, value: Option<char>, context: Option<Context>) -> bool {
         self.call(index, Request::Put { key: 0, value, context }) == Some(Answer::Done(Response::Written))
     }
@@ -64,9 +70,9 @@ impl Store {
     }
 
     /// Only the servers at these places are up.
-    fn up(&mut self, places: &[usize]) {
+    fn up(&mut self, positions: &[usize]) {
         for (index, id) in self.ring.clone().into_iter().enumerate() {
-            match (self.cluster.is_up(id), places.contains(&index)) {
+            match (self.cluster.is_up(id), positions.contains(&index)) {
                 (true, false) => self.cluster.crash(id),
                 (false, true) => self.cluster.restart(id),
                 _ => {}
@@ -75,7 +81,7 @@ impl Store {
     }
 
     /// The timer fires wherever it is armed, and all that follows arrives.
-    fn everywhere(&mut self, timer: Timer) {
+    fn fire_everywhere(&mut self, timer: Timer) {
         for id in self.ring.clone() {
             if self.cluster.is_up(id) && self.cluster.is_armed(id, timer) {
                 self.cluster.fire(id, timer);
@@ -85,7 +91,7 @@ impl Store {
     }
 
     /// Returns the values of key 0 at each place, with `-` for a tombstone.
-    fn held(&self) -> Vec<String> {
+    fn stored(&self) -> Vec<String> {
         let of = |id: &u32| {
             self.cluster.node(*id).versions(0).values().map(|it| it.value.unwrap_or('-')).collect()
         };
@@ -112,10 +118,10 @@ const ALL: &[usize] = &[0, 1, 2, 3, 4];
 #[test]
 fn a_put_succeeds_while_any_w_servers_are_up_and_a_strict_one_needs_w_homes() {
     for sloppy in [true, false] {
-        for up in (1..32).map(|bits| Vec::from_iter((0..5).filter(|place| bits >> place & 1 == 1))) {
+        for up in (1..32).map(|bits| Vec::from_iter((0..5).filter(|position| bits >> position & 1 == 1))) {
             let mut store = Store::new(Config { sloppy, ..config(5) });
             store.up(&up);
-            let useful = up.iter().filter(|place| sloppy || **place < 3).count();
+            let useful = up.iter().filter(|position| sloppy || **position < 3).count();
             assert_eq!(store.put(up[0], Some('a'), None), useful >= 2, "{up:?}");
         }
     }
@@ -130,10 +136,10 @@ fn hints_go_home_and_until_then_a_get_may_be_stale() {
     store.up(&[1, 2]);
     assert_eq!(store.get(1).0, "");
     store.up(ALL);
-    assert_eq!(store.held(), ["a", "", "", "a", "a"]);
+    assert_eq!(store.stored(), ["a", "", "", "a", "a"]);
     assert!(store.disagreement().is_some());
-    store.everywhere(Timer::HandOff);
-    assert_eq!(store.held(), ["a", "a", "a", "", ""]);
+    store.fire_everywhere(Timer::HandOff);
+    assert_eq!(store.stored(), ["a", "a", "a", "", ""]);
     assert_eq!(store.disagreement(), None);
 }
 
@@ -151,7 +157,7 @@ fn a_hint_stays_if_it_has_grown_since_the_home_took_it() {
     store.up(ALL);
     store.cluster.network = taken;
     assert_eq!(store.cluster.deliver(), 1);
-    assert_eq!(store.held(), ["ab", "ab", "a", "ab"]);
+    assert_eq!(store.stored(), ["ab", "ab", "a", "ab"]);
 }
 
 #[test]
@@ -180,7 +186,7 @@ fn a_delete_spares_a_put_that_it_has_not_seen() {
     let mut store = Store::with_a(config(3));
     let (_, context) = store.get(0);
     assert!(store.put(1, Some('b'), None) && store.put(2, None, Some(context)));
-    store.everywhere(Timer::Collect);
+    store.fire_everywhere(Timer::Collect);
     assert_eq!(store.get(0).0, "b");
 }
 
@@ -193,7 +199,7 @@ fn a_put_that_is_tried_again_is_one_sibling() {
         store.up(ALL);
         let caller = store.cluster.call(store.ring[index], 99, 1, put.clone());
         assert_eq!(store.finish(caller), Some(Answer::Done(Response::Written)));
-        assert_eq!(store.held(), [versions; 3]);
+        assert_eq!(store.stored(), [versions; 3]);
         assert_eq!(store.get(2).0, "a");
     }
 }
@@ -205,9 +211,9 @@ fn a_get_repairs_the_home_that_lagged() {
     store.up(&[0, 1]);
     assert!(store.put(0, Some('a'), None));
     store.up(ALL);
-    assert_eq!(store.held(), ["a", "a", ""]);
+    assert_eq!(store.stored(), ["a", "a", ""]);
     assert_eq!(store.get(0).0, "a");
-    assert_eq!(store.held(), ["a"; 3]);
+    assert_eq!(store.stored(), ["a"; 3]);
 }
 
 /// §4.7
@@ -238,8 +244,8 @@ fn a_server_on_a_new_disk_loses_no_put_and_gets_its_keys_back() {
     store.cluster.wipe(store.ring[0]);
     store.up(ALL);
     assert!(store.put(0, Some('b'), None));
-    (0..2).for_each(|_| store.everywhere(Timer::Compare));
-    assert_eq!(store.held(), ["ab"; 3]);
+    (0..2).for_each(|_| store.fire_everywhere(Timer::Compare));
+    assert_eq!(store.stored(), ["ab"; 3]);
 }
 
 /// The homes have deleted a value of which the stand-in at place 3 still has a hint.
@@ -256,12 +262,12 @@ fn deleted_behind_a_hint() -> Store {
 #[test]
 fn a_tombstone_stays_until_the_hints_are_home() {
     let mut store = deleted_behind_a_hint();
-    store.everywhere(Timer::Collect);
+    store.fire_everywhere(Timer::Collect);
     store.up(ALL);
-    store.everywhere(Timer::Collect);
-    assert_eq!(store.held(), ["-", "-", "-", "a"]);
-    store.everywhere(Timer::HandOff);
-    store.everywhere(Timer::Collect);
+    store.fire_everywhere(Timer::Collect);
+    assert_eq!(store.stored(), ["-", "-", "-", "a"]);
+    store.fire_everywhere(Timer::HandOff);
+    store.fire_everywhere(Timer::Collect);
     assert!(store.cluster.ids().all(|id| store.cluster.disk(id).entries.is_empty()));
 }
 
@@ -272,12 +278,12 @@ fn a_late_message_does_not_bring_a_collected_value_back() {
     store.cluster.fire(store.ring[3], Timer::HandOff);
     let late = store.cluster.network.clone();
     store.cluster.deliver();
-    store.everywhere(Timer::Collect);
+    store.fire_everywhere(Timer::Collect);
     store.up(&[]);
     store.up(ALL);
     store.cluster.network = late;
     assert!(store.cluster.deliver() > 0);
-    assert_eq!(store.held(), [""; 4]);
+    assert_eq!(store.stored(), [""; 4]);
 }
 
 #[test]
@@ -285,8 +291,8 @@ fn a_collected_key_can_be_put_again_with_an_old_context() {
     let mut store = Store::with_a(config(3));
     let (_, old) = store.get(0);
     assert!(store.put(0, None, Some(old.clone())));
-    store.everywhere(Timer::Collect);
-    assert_eq!(store.held(), [""; 3]);
+    store.fire_everywhere(Timer::Collect);
+    assert_eq!(store.stored(), [""; 3]);
     assert!(store.put(0, Some('b'), None) && store.put(0, Some('c'), Some(old)));
     assert_eq!(store.get(1).0, "bc");
 }
@@ -297,7 +303,7 @@ fn a_context_does_not_grow_with_the_number_of_collections() {
     let mut store = Store::new(config(3));
     let mut old = None;
     for _ in 0..10 {
-        assert!((0..3).all(|place| store.put(place, Some('a'), old.clone())));
+        assert!((0..3).all(|position| store.put(position, Some('a'), old.clone())));
         let (values, context) = store.get(0);
         assert_eq!(values, "aaa");
         assert!(
@@ -305,8 +311,8 @@ fn a_context_does_not_grow_with_the_number_of_collections() {
             "each home has its name and the one before: {context:?}"
         );
         assert!(store.put(0, None, Some(context.clone())));
-        store.everywhere(Timer::Collect);
-        assert_eq!(store.held(), [""; 3]);
+        store.fire_everywhere(Timer::Collect);
+        assert_eq!(store.stored(), [""; 3]);
         old = Some(context);
     }
 }
@@ -319,15 +325,15 @@ fn a_put_replaces_what_a_stand_in_wrote_under_an_earlier_name() {
         store.up(&[3, 4]);
         assert!(store.put(3, Some(value), None));
         store.up(ALL);
-        store.everywhere(Timer::HandOff);
+        store.fire_everywhere(Timer::HandOff);
     }
-    assert_eq!(store.held(), ["ab", "ab", "ab", "", ""], "after a handoff, it writes under a new name");
+    assert_eq!(store.stored(), ["ab", "ab", "ab", "", ""], "after a handoff, it writes under a new name");
     let (_, both) = store.get(0);
     store.up(&[3, 4]);
     assert!(store.put(3, Some('c'), Some(both)));
     store.up(ALL);
-    store.everywhere(Timer::HandOff);
-    assert_eq!(store.held(), ["c", "c", "c", "", ""]);
+    store.fire_everywhere(Timer::HandOff);
+    assert_eq!(store.stored(), ["c", "c", "c", "", ""]);
 }
 
 #[test]
@@ -343,7 +349,7 @@ fn a_context_that_no_get_of_the_key_gave_is_refused() {
         assert_eq!(answer, Some(Answer::Done(Response::Refused(why))));
     }
     assert!(store.cluster.ids().all(|id| store.cluster.disk(id).entries.len() == 1));
-    assert_eq!(store.held(), ["a"; 3]);
+    assert_eq!(store.stored(), ["a"; 3]);
 }
 
 #[test]
@@ -386,11 +392,11 @@ fn the_ledger_sees_a_put_with_fewer_than_w_copies_before_any_disk_is_lost() {
     let store = Store::with_a(config(3));
     let mut ledger = store.ledger();
     let versions = store.cluster.node(1).versions(0);
-    let held = [(NodeId(1), &versions), (NodeId(2), &versions)];
-    assert_eq!(ledger.check_key(0, &held, 2), Ok(()));
-    assert!(ledger.check_key(0, &held[..1], 2).is_err_and(|it| it.property == WRITES_HAVE_W_COPIES));
+    let stored = [(NodeId(1), &versions), (NodeId(2), &versions)];
+    assert_eq!(ledger.check_key(0, &stored, 2), Ok(()));
+    assert!(ledger.check_key(0, &stored[..1], 2).is_err_and(|it| it.property == WRITES_HAVE_W_COPIES));
     ledger.lose_disk();
-    assert_eq!(ledger.check_key(0, &held[..1], 2), Ok(()));
+    assert_eq!(ledger.check_key(0, &stored[..1], 2), Ok(()));
 }
 
 #[test]

@@ -1,4 +1,11 @@
 //! Translates each step into actions of `tla/raft/Raft.tla`, for trace validation.
+//!
+//! An action's `m` is the message that it handles.
+//!
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `post` gives the part of a node's state that the spec compares after a step.
+//! * `on_disk` derives such fields from the durable state, as a cross-check.
+//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
 use serde_json::{Value as Json, json};
 use synod::{
     conform::{Conforms, Done},

@@ -1,4 +1,9 @@
 //! Checks the five properties of Figure 3, and that committed entries stay on a majority. Sweeps and the model checker share this code.
+//!
+//! `Observer` is the simulator's hook, and `Watch` the model checker's. `ALWAYS` names the invariants, and `SOMETIMES` the coverage
+//! goals. Throughout, `unchanged` is the length of the log prefix that a step has left untouched.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod::{
     Sometimes, Tally,
     explore::{Moment, Seen, Watch},

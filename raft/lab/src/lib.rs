@@ -1,4 +1,6 @@
 //! Raft in the lab: what the harnesses need to simulate, model-check, validate and draw it.
+//!
+//! In a registry entry, `held_to_spec` enables trace validation against the TLA+ spec, and `explored` enables model checking.
 // The modules below name the generic lab as `crate::…`.
 use synod_lab_core::*;
 

@@ -19,6 +19,8 @@ fn reader() -> Box<dyn Salvage> {
     salvage::<FullNode>(FullRaft::config(1), read)
 }
 
+/// Rebuilds the store from a server's disk.
+///
 /// A log does not say how far it is committed, and its last entry may have been acknowledged. So a follower boots from the log, and
 /// hears that all of it is committed. Sessions then keep a repeated call from taking effect twice, as in the old cluster.
 fn read(durable: Persistent<Command>) -> Result<Salvaged, String> {
@@ -46,6 +48,7 @@ fn read(durable: Persistent<Command>) -> Result<Salvaged, String> {
     Ok(puts::salvaged(&store, position, seed))
 }
 
+/// Writes the first records of a restored server, from batches of puts that are numbered by their log index.
 fn seed(_: &Json, _: NodeId, batches: &mut dyn Iterator<Item = Batch>, records: &mut FirstRecords<'_>) {
     first_log(batches, &mut |record| records.write(&record));
 }

@@ -1,4 +1,10 @@
 //! The parts of a log beyond Figure 2: the snapshot that replaces its prefix (§7), and its configurations (§6).
+//!
+//! A small snapshot arrives in *chunks* of JSON text, and a large one in *pieces* that hold commands. `Garbage` is replaced data that is
+//! returned, so that the caller can free it outside of the step. `Renamed` permutes server ids, for the model checker's symmetry
+//! reduction.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use alloc::{sync::Arc, vec::Vec};
 use core::mem;
 
@@ -18,7 +24,7 @@ pub(super) struct Compacted {
     chunks: Vec<Chunk>,
     /// The members of the snapshot, and those of the entries after it, in the order of the log.
     changes: Vec<(Index, Arc<Members>)>,
-    /// See `rejoin.rs`.
+    /// The entry as of which this server was readmitted after it lost its disk. It votes for no log that ends before it.
     floor: Option<LastLog>,
 }
 

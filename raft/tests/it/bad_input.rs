@@ -1,4 +1,15 @@
 //! Bad input is refused, ignored with an event, or survived. The only panics are assertions that name their invariant.
+//!
+//! `Whatever` is an arbitrary input or a restart. `survives` feeds such inputs to one server, and calls a check after each step.
+//!
+//! * `Cluster::with_leader(n)` is a scripted cluster in which n1 leads term 1, and has committed its no-op at index 1.
+//! * `call(node, client, number, request)` makes a client's call at a node.
+//! * `submit` does the same, and delivers all messages.
+//! * `hand(from, to, term, body)` injects a message.
+//! * `last(term, index)` names the end of a log.
+//! * `holds(value)` is the result of a read.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
@@ -32,6 +43,7 @@ fn nonsense_is_ignored() {
     let mut cluster = Cluster::with_leader(3);
     cluster.fire(2, Timer::LeaderContact);
     let matched = |index| Outcome::Matched { index: Index(index) };
+    // Each case has the sender, the receiver, the term, the body, and what is wrong with it.
     let nonsense = [
         (9, 2, 1, append(1, 1, &[1]), "of a stranger"),
         (0, 2, 1, append(1, 1, &[1]), "of nobody"),
@@ -189,8 +201,8 @@ pub(crate) fn says_why(act: impl FnOnce()) -> Option<String> {
 }
 
 /// Generates small numbers, so that messages collide, or mostly numbers near `u64::MAX`.
-pub(crate) fn number(at_end: bool) -> impl Strategy<Value = u64> + Clone {
-    let (few, many) = if at_end { (1, 4) } else { (9, 1) };
+pub(crate) fn number(near_max: bool) -> impl Strategy<Value = u64> + Clone {
+    let (few, many) = if near_max { (1, 4) } else { (9, 1) };
     prop_oneof![few => 0..4u64, many => select(vec![u64::MAX, u64::MAX - 1, u64::MAX / 2])]
 }
 
@@ -199,21 +211,21 @@ pub(crate) fn command() -> impl Strategy<Value = Command> {
         .prop_map(|(key, reads, value)| if reads { get(key) } else { put(key, value) })
 }
 
-fn entries(at_end: bool) -> impl Strategy<Value = Arc<[Entry<Command>]>> {
-    let command = (1..3u32, number(at_end), command()).prop_map(|(client, number, command)| {
+fn entries(near_max: bool) -> impl Strategy<Value = Arc<[Entry<Command>]>> {
+    let command = (1..3u32, number(near_max), command()).prop_map(|(client, number, command)| {
         Payload::Command { client: ClientId(client), number, command: Shared::new(command) }
     });
     let payload = prop_oneof![Just(Payload::NoOp), command];
-    let entry = (number(at_end), payload).prop_map(|(term, payload)| Entry { term: Term(term), payload });
+    let entry = (number(near_max), payload).prop_map(|(term, payload)| Entry { term: Term(term), payload });
     vec(entry, 0..4).prop_map(Arc::from)
 }
 
-pub(crate) fn body(at_end: bool) -> impl Strategy<Value = Body<Command>> {
-    let last_log = move || (number(at_end), number(at_end)).prop_map(|(term, index)| last(term, index));
-    let append = (number(at_end), number(at_end), entries(at_end), number(at_end), number(at_end));
-    let conflict = (number(at_end), prop::option::of(number(at_end)), number(at_end));
+pub(crate) fn body(near_max: bool) -> impl Strategy<Value = Body<Command>> {
+    let last_log = move || (number(near_max), number(near_max)).prop_map(|(term, index)| last(term, index));
+    let append = (number(near_max), number(near_max), entries(near_max), number(near_max), number(near_max));
+    let conflict = (number(near_max), prop::option::of(number(near_max)), number(near_max));
     let outcome = prop_oneof![
-        3 => number(at_end).prop_map(|index| Outcome::Matched { index: Index(index) }),
+        3 => number(near_max).prop_map(|index| Outcome::Matched { index: Index(index) }),
         2 => conflict.prop_map(|(prev, term, first)| Outcome::Conflict {
             prev_log_index: Index(prev),
             term: term.map(Term),
@@ -224,9 +236,9 @@ pub(crate) fn body(at_end: bool) -> impl Strategy<Value = Body<Command>> {
     prop_oneof![
         1 => last_log().prop_map(Body::PreVote),
         2 => any::<bool>().prop_map(|granted| Body::PreVoteReply { granted }),
-        1 => (number(at_end), last_log())
+        1 => (number(near_max), last_log())
             .prop_map(|(campaign, last_log)| Body::PreVoteAgain { campaign, last_log }),
-        2 => (number(at_end), any::<bool>())
+        2 => (number(near_max), any::<bool>())
             .prop_map(|(campaign, granted)| Body::PreVoteAgainReply { campaign, granted }),
         1 => last_log().prop_map(Body::RequestVote),
         2 => any::<bool>().prop_map(|granted| Body::RequestVoteReply { granted }),
@@ -237,16 +249,16 @@ pub(crate) fn body(at_end: bool) -> impl Strategy<Value = Body<Command>> {
             leader_commit: Index(commit),
             round,
         })),
-        3 => (number(at_end), outcome).prop_map(|(round, outcome)| reply(round, outcome)),
+        3 => (number(near_max), outcome).prop_map(|(round, outcome)| reply(round, outcome)),
     ]
 }
 
 type Whatever = alone::Whatever<Wire, Command>;
 
-fn whatever(at_end: bool) -> impl Strategy<Value = Whatever> {
+fn any_input(near_max: bool) -> impl Strategy<Value = Whatever> {
     let message =
-        (number(at_end), body(at_end)).prop_map(|(term, body)| RaftMessage { term: Term(term), body });
-    let caller = (1..3u32, number(at_end), 1..4u32).prop_map(|(client, number, via)| Caller {
+        (number(near_max), body(near_max)).prop_map(|(term, body)| RaftMessage { term: Term(term), body });
+    let caller = (1..3u32, number(near_max), 1..4u32).prop_map(|(client, number, via)| Caller {
         client: ClientId(client),
         number,
         via: n(via),
@@ -267,12 +279,12 @@ proptest! {
     /// and its disk agrees with its memory.
     #[test]
     #[ignore = "slow"]
-    fn a_server_survives_whatever_comes(members in 1..4u32, inputs in prop_oneof![vec(whatever(false), 0..60), vec(whatever(true), 0..60)]) {
+    fn a_server_survives_whatever_comes(members in 1..4u32, inputs in prop_oneof![vec(any_input(false), 0..60), vec(any_input(true), 0..60)]) {
         let config = Config { max_entries_per_append: 2, ..Config::new((1..=members).map(n)) };
         let mut terms = Term(0);
-        let mut looked = Ok(());
-        let found_out = says_why(|| {
-            looked = survives::<Server>(&config, n(1), &inputs, |node, disk| {
+        let mut checked = Ok(());
+        let panic_message = says_why(|| {
+            checked = survives::<Server>(&config, n(1), &inputs, |node, disk| {
                 let grew = node.current_term() >= terms;
                 terms = node.current_term();
                 let same = (node.current_term(), node.voted_for()) == (disk.current_term, disk.voted_for)
@@ -281,9 +293,9 @@ proptest! {
                 (grew && same).then_some(()).ok_or_else(|| format!("{node:?}, disk {disk:?}"))
             });
         });
-        looked.map_err(TestCaseError::fail)?;
-        if let Some(said) = found_out {
-            prop_assert!(FOUND_OUT.iter().any(|name| said.starts_with(name)), "{said}");
+        checked.map_err(TestCaseError::fail)?;
+        if let Some(text) = panic_message {
+            prop_assert!(FOUND_OUT.iter().any(|name| text.starts_with(name)), "{text}");
         }
     }
 }

@@ -1,4 +1,6 @@
 //! One binary: the paper's claims, dialogues that one would show in a lecture, laws, and the scenarios of two courses.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 mod cluster;
 mod script;
 mod dialogues;

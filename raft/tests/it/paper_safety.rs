@@ -1,4 +1,17 @@
 //! One test per claim: safety (§5.4), and the five checks of Figure 3 seen to fail.
+//!
+//! The "watch" is the observer that checks the invariants after each step of a cluster, and panics on a violation.
+//!
+//! * `Cluster::with_leader(n)` is a scripted cluster in which n1 leads term 1, and has committed its no-op at index 1.
+//! * `call(node, client, number, request)` makes a client's call at a node.
+//! * `submit` does the same, and delivers all messages.
+//! * `hand(from, to, term, body)` injects a message.
+//! * `last(term, index)` names the end of a log.
+//! * `settle(leader)` runs three heartbeat rounds.
+//! * `terms(node)` lists the terms of a log's entries.
+//! * After `slow_disk(node)`, the node's records become durable only on `sync`.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod_kv::{Command, Store};
 use synod_protocol::{Durable, Effects, Input, Node, NodeId, Time};
 use synod_raft::{Body, Config, Index, Persistent, Raft, RaftMessage, Record, Term, Timer, invariants};
@@ -50,7 +63,7 @@ fn figure_8_c() -> Cluster {
     // (a) S1 is leader and partially replicates the log entry at index 2.
     let mut cluster = Cluster::with_leader(5);
     cluster.reboot(1);
-    cluster.stand(1);
+    cluster.elect_without_replicating(1);
     cluster.fire(1, Timer::Heartbeat);
     cluster.deliver_link(1, 2);
     cluster.drop_if(|_| true);
@@ -59,13 +72,13 @@ fn figure_8_c() -> Cluster {
     // different entry at log index 2.
     cluster.crash(1);
     cluster.isolate(2);
-    cluster.stand(5);
+    cluster.elect_without_replicating(5);
     assert_eq!(cluster.terms(5), [1, 3]);
     // (c) S5 crashes; S1 restarts, is elected leader, and continues replication.
     cluster.crash(5);
     cluster.heal();
     cluster.restart(1);
-    cluster.stand(1);
+    cluster.elect_without_replicating(1);
     assert_eq!((cluster.node(1).current_term(), cluster.terms(1)), (Term(4), vec![1, 2, 4]));
     for follower in [2, 3] {
         cluster.hand(1, follower, 4, append_entries(1, 1, no_ops(&[2]), 0));
@@ -90,7 +103,7 @@ fn figure_8_d_the_later_term_overwrites_the_majority() {
     let mut cluster = figure_8_c();
     cluster.crash(1);
     cluster.restart(5);
-    cluster.stand(5);
+    cluster.elect_without_replicating(5);
     cluster.settle(5);
     for id in 2..=5 {
         assert_eq!(cluster.terms(id), [1, 3, 5]);
@@ -116,7 +129,7 @@ fn figure_8_e_an_entry_of_the_current_term_commits_all_before_it() {
 
 impl Cluster {
     /// The node is elected; what it then sends as leader is lost.
-    fn stand(&mut self, id: u32) {
+    fn elect_without_replicating(&mut self, id: u32) {
         while !self.node(id).is_leader() {
             self.campaign(id);
             self.deliver_if(|it| !matches!(it.message.body, Body::AppendEntries(_)));
@@ -125,7 +138,7 @@ impl Cluster {
     }
 }
 
-/// A server of these terms, one no-op an entry.
+/// Boots a server whose log has a no-op of each of these terms.
 fn server(id: u32, current_term: u64, voted_for: Option<u32>, terms: &[u64]) -> Server {
     let mut durable = Persistent::default();
     durable.apply(&Record::Append { after: Index::ZERO, entries: no_ops(terms) });

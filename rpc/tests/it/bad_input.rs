@@ -1,4 +1,7 @@
 //! Bad settings are refused, and no message makes a node panic.
+//!
+//! `pair()` has the settings for one caller and one server. `Whatever` is an arbitrary input or a restart. `survives` feeds a list of
+//! them to one node, and runs the given check on the node and its disk after each.
 use std::time::Duration;
 
 use proptest::{prelude::*, test_runner::RngSeed};
@@ -82,11 +85,12 @@ proptest! {
 
     #[test]
     fn no_input_makes_a_node_panic_or_leak(config in config(), id in 1..=3u32, inputs in prop::collection::vec(input(), 0..80)) {
-        let look = |node: &Rpc, _: &_| {
+        let check_bounds = |node: &Rpc, _: &_| {
             let view = node.view();
+            // These are the configured limits: a queue of two, one worker, and three attempts for a call, each with a bulkhead permit.
             let is_sound = view.queued <= 2 && view.running <= 1 && u64::from(node.permits()) <= 3 * view.calls;
             if is_sound { Ok(()) } else { Err(format!("{view:?}, with {} permits", node.permits())) }
         };
-        prop_assert_eq!(survives::<Rpc>(&config, NodeId(id), &inputs, look), Ok(()));
+        prop_assert_eq!(survives::<Rpc>(&config, NodeId(id), &inputs, check_bounds), Ok(()));
     }
 }

@@ -1,4 +1,13 @@
 //! Retries, budgets, hedges, breakers, bulkheads and deadlines.
+//!
+//! `pair()` configures the caller n1 and the server n2, with two attempts for a call and a timeout of 1 s. `call` takes the receiving
+//! node, the client, the number of its call, and the request. Each attempt in flight holds one permit of the bulkhead, the concurrency
+//! limit for its callee. The other helpers are:
+//!
+//! * `called(config)` starts a cluster in which client 1 has made its first call.
+//! * `timeout(serial, nth)` is the timer of attempt `nth` of a node's call number `serial`.
+//! * `serve(cluster, server, job)` finishes the server's job with that number, and delivers the answer.
+//! * `attempts(cluster, node)` lists the callees of the node's attempts so far.
 use std::time::Duration;
 
 use synod_protocol::{Caller, ClientId, Effect, Effects, Input, Node, NodeId, Time};
@@ -140,7 +149,7 @@ fn left(message: Option<Message>) -> Option<Duration> {
 
 const CLIENT: Caller = Caller { client: ClientId(1), number: 1, via: NodeId(1) };
 
-/// The clock of n2 is an hour ahead.
+/// The clock of n2 is an hour ahead. Each caller passes on nine tenths of the time that it will wait.
 #[test]
 fn a_deadline_travels_as_the_time_left_and_only_shrinks() {
     let config = Config { nodes: 3, layers: 2, attempts: 9, deadline: Some(MS(1_500)), ..pair() };

@@ -1,4 +1,6 @@
-//! The claims about remote calls, played by hand.
+//! Shared helpers for the tests of remote calls, in which each test fires the timers and delivers the messages itself.
+//!
+//! `call` takes the receiving node, the client, the number of its call, and the request.
 use synod_protocol::{Answer, Caller, by_hand};
 use synod_rpc::{Config, Outcome, Rpc, RpcEvent, Service, Timer, Watch, Work};
 
@@ -44,6 +46,7 @@ fn attempts(cluster: &Cluster, node: u32) -> Vec<u32> {
     cluster.events().into_iter().filter_map(callee).collect()
 }
 
+/// Returns the timer of attempt `nth` of a caller's call number `serial`. Both count from 1.
 fn timeout(serial: u64, nth: u32) -> Timer {
     Timer::Timeout(synod_rpc::AttemptId { serial, nth })
 }

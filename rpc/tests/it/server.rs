@@ -1,4 +1,8 @@
 //! The three semantics, and what a server refuses.
+//!
+//! `pair()` configures the caller n1 and the server n2, and `called` starts a cluster in which client 1 has called. `timeout(1, 1)` is
+//! the timer of the first call's first attempt. `Timer::Served(1)` ends the server's first job; `serve(cluster, 2, 1)` fires it at n2,
+//! and delivers the answer. `call` takes the receiving node, the client, the number of its call, and the request.
 use std::time::Duration;
 
 use synod_protocol::{ClientId, Effect, Effects, Input, Node, NodeId, Time};
@@ -89,6 +93,7 @@ fn a_server_does_not_begin_what_is_past_its_deadline() {
 
 #[test]
 fn a_rate_limit_refuses_what_is_above_its_burst() {
+    // The burst is a tenth of the rate, so the third attempt is refused.
     assert_eq!(
         refusals(&Config { rate_limit: Some(20), ..pair() }, &[900; 3]),
         (vec![Failure::Overloaded], 1)

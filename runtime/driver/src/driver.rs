@@ -1,4 +1,7 @@
 //! The driver of one node: its packets, and its outputs that wait for the disk. It does not depend on the algorithm's types.
+//!
+//! An output leaves only when the records written before it are durable, unless the node has marked it as *early*. A `Parcel` is an
+//! encoded output, and `Wire` is the transport. To *emit* a step is to pass it to the recorder and the tracer.
 use std::{collections::VecDeque, io, ops::Range, time::Duration};
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
@@ -8,7 +11,7 @@ use synod_runtime_log::frame;
 use crate::{
     Boot, Context, Encode, EncodeParts, Machine, Parcel, Status, Wire,
     fragments::{self, Fragments},
-    hosted::{AnyAnswer, AnyMessage, Booting, Effects, Hosted, Input, Plain, Steps},
+    hosted::{AnyAnswer, AnyMessage, Booting, DriverStep, Effects, Hosted, Input, Steps},
     packet,
 };
 
@@ -16,6 +19,7 @@ use crate::{
 const STEPS_PER_TICK: usize = 64;
 
 pub(crate) struct Driver {
+    /// The incarnation number, which differs between any two boots.
     life: u64,
     /// The reading of the node's clock at its boot.
     origin: Time,
@@ -23,21 +27,22 @@ pub(crate) struct Driver {
     /// Whether the node was leader after its last step.
     has_led: bool,
     elections_won: u64,
-    asked: Asked,
+    asked: CollectedEffects,
     fragments: Fragments,
+    /// How many records are durable.
     synced: u64,
     /// Outputs that wait, oldest first.
     waiting: VecDeque<Output>,
     to_itself: VecDeque<(PacketId, Option<Context>, Box<dyn AnyMessage>)>,
     /// Seeds the random choices of each step.
-    chance: Xoshiro256PlusPlus,
+    choice_rng: Xoshiro256PlusPlus,
     /// The number of packets created since the boot.
     sequence: u64,
     steps: Steps,
 }
 
 /// Collects the effects of the node's steps: outputs, encoded records and counts of events.
-struct Asked {
+struct CollectedEffects {
     /// The number of the last step.
     cause: u64,
     /// The outputs of that step.
@@ -53,7 +58,7 @@ struct Asked {
 /// A message or response, with the step that produced it and its index among that step's effects.
 struct Output {
     cause: u64,
-    place: u32,
+    index: u32,
     /// The output is sent once this number of records is durable.
     after_records: u64,
     content: Content,
@@ -64,16 +69,16 @@ enum Content {
     Answer(Caller, AnyAnswer),
 }
 
-impl Effects for Asked {
-    fn send(&mut self, place: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool) {
+impl Effects for CollectedEffects {
+    fn send(&mut self, index: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool) {
         let after_records = if is_early { 0 } else { self.written };
         let content = Content::Message(to, message);
-        self.outputs.push_back(Output { cause: self.cause, place, after_records, content });
+        self.outputs.push_back(Output { cause: self.cause, index, after_records, content });
     }
 
-    fn reply(&mut self, place: u32, caller: Caller, answer: AnyAnswer) {
+    fn reply(&mut self, index: u32, caller: Caller, answer: AnyAnswer) {
         let content = Content::Answer(caller, answer);
-        self.outputs.push_back(Output { cause: self.cause, place, after_records: self.written, content });
+        self.outputs.push_back(Output { cause: self.cause, index, after_records: self.written, content });
     }
 
     fn persist(&mut self, encode: &dyn Fn(&mut Vec<u8>)) -> usize {
@@ -103,10 +108,10 @@ impl Driver {
         wire: &mut dyn Wire,
         host: &mut dyn FnMut(Booting, &mut Steps) -> Box<dyn Hosted>,
     ) -> Box<dyn Machine> {
-        let mut chance = Xoshiro256PlusPlus::seed_from_u64(!seed);
+        let mut choice_rng = Xoshiro256PlusPlus::seed_from_u64(!seed);
         let mut steps = Steps { id, next: 0, now: Time::ZERO, recorder };
-        let node = host(Booting { disk, records, choices: chance.random() }, &mut steps);
-        let asked = Asked {
+        let node = host(Booting { disk, records, choices: choice_rng.random() }, &mut steps);
+        let asked = CollectedEffects {
             cause: 0,
             outputs: VecDeque::new(),
             frames: Vec::new(),
@@ -125,7 +130,7 @@ impl Driver {
             synced: records,
             waiting: VecDeque::new(),
             to_itself: VecDeque::new(),
-            chance,
+            choice_rng,
             sequence: 0,
             steps,
         };
@@ -135,7 +140,7 @@ impl Driver {
 
     fn handle(&mut self, input: Input, parent: Option<Context>, wire: &mut dyn Wire) {
         let clock = self.origin.after(self.steps.now - Time::ZERO);
-        self.node.step(&mut self.steps, clock, self.chance.random(), input, parent);
+        self.node.step(&mut self.steps, clock, self.choice_rng.random(), input, parent);
         self.execute_effects(wire);
     }
 
@@ -150,7 +155,7 @@ impl Driver {
             if self.synced < output.after_records {
                 self.waiting.push_back(output);
             } else {
-                self.let_out(output, wire);
+                self.send_output(output, wire);
             }
         }
     }
@@ -161,16 +166,16 @@ impl Driver {
     }
 
     fn dropped(&mut self, packet: PacketId, why: Loss) {
-        self.node.emit(&mut self.steps, Plain::Dropped { packet, why });
+        self.node.emit(&mut self.steps, DriverStep::Dropped { packet, why });
     }
 
-    fn let_out(&mut self, Output { cause, place, content, .. }: Output, wire: &mut dyn Wire) {
+    fn send_output(&mut self, Output { cause, index, content, .. }: Output, wire: &mut dyn Wire) {
         let to = match &content {
             Content::Message(to, _) => Place::Node(*to),
             Content::Answer(caller, _) => Place::Client(caller.client),
         };
         let packet = self.next_packet();
-        let context = self.node.emit(&mut self.steps, Plain::Sent { packet, to, cause, effect: place });
+        let context = self.node.emit(&mut self.steps, DriverStep::Sent { packet, to, cause, effect: index });
         let life = self.life;
         let sequence = self.sequence;
         let parcel =
@@ -198,7 +203,7 @@ impl Driver {
 
     fn answer(&mut self, packet: PacketId, caller: Caller, answer: &AnyAnswer, wire: &mut dyn Wire) {
         if wire.answer(caller, self.node.answer_in_json(answer)) {
-            self.node.emit(&mut self.steps, Plain::Returned { packet, caller, answer });
+            self.node.emit(&mut self.steps, DriverStep::Returned { packet, caller, answer });
         } else {
             self.dropped(packet, Loss::Down);
         }
@@ -261,7 +266,7 @@ impl Machine for Driver {
         let request = self.node.decode_request(request).map_err(|error| error.to_string())?;
         let packet = self.next_packet();
         let call =
-            self.node.emit(&mut self.steps, Plain::Called { packet, caller, request: &request, parent });
+            self.node.emit(&mut self.steps, DriverStep::Called { packet, caller, request: &request, parent });
         self.handle(Input::Request(packet, caller, request), call, wire);
         Ok(())
     }
@@ -273,9 +278,9 @@ impl Machine for Driver {
     fn synced(&mut self, now: Time, records: u64, wire: &mut dyn Wire) {
         self.steps.now = now;
         self.synced = records;
-        self.node.emit(&mut self.steps, Plain::Synced { records });
+        self.node.emit(&mut self.steps, DriverStep::Synced { records });
         while let Some(output) = self.waiting.pop_front_if(|output| output.after_records <= records) {
-            self.let_out(output, wire);
+            self.send_output(output, wire);
         }
     }
 
@@ -298,7 +303,7 @@ impl Machine for Driver {
         }
         self.send_fragments(wire);
         let own = (!self.to_itself.is_empty()).then_some(now);
-        let times = [self.node.next_timer(), own, self.fragments.next_look(now)];
+        let times = [self.node.next_timer(), own, self.fragments.next_poll(now)];
         times.into_iter().flatten().min().map(|due| due.max(now))
     }
 

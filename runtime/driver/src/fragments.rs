@@ -1,8 +1,11 @@
 //! A message that is too long for one parcel travels in fragments, whatever its algorithm.
 //!
 //! Another thread encodes the message. Each fragment waits for the receipt of the one before, so that other messages pass in between. One
-//! long message at a time is in flight to a peer, and further ones are lost meanwhile, which the contract allows: they are mostly the same
+//! long message at a time is in flight to a peer, and further ones are lost meanwhile, which algorithms tolerate: they are mostly the same
 //! state, sent again.
+//!
+//! A `Parcel` is the unit of transport. Its sender's incarnation (`life`) and its `sequence` identify a message, and a receipt is those
+//! two with the number of bytes received.
 use std::{collections::BTreeMap, sync::mpsc, thread, time::Duration};
 
 use synod_protocol::{Loss, NodeId, Time};
@@ -28,6 +31,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// A fragment begins with a frame of this: the message's sequence, kind, `traceparent` and length, and the fragment's offset.
 type Label = (u64, String, String, u64, usize);
 
+/// The transfers by peer, each with the time of its last progress.
 #[derive(Default)]
 pub(crate) struct Fragments {
     outgoing: BTreeMap<NodeId, (Time, Outgoing)>,
@@ -68,25 +72,25 @@ impl Fragments {
 
     /// Returns the receiver, the kind and the payload of each parcel that is to leave now.
     pub(crate) fn due(&mut self, now: Time) -> Vec<(NodeId, &'static str, Vec<u8>)> {
-        self.incoming.retain(|_, (heard, _)| now < heard.after(TIMEOUT));
-        self.outgoing.retain(|to, (heard, outgoing)| match outgoing {
+        self.incoming.retain(|_, (last_progress, _)| now < last_progress.after(TIMEOUT));
+        self.outgoing.retain(|to, (last_progress, outgoing)| match outgoing {
             Outgoing::Encoding(encoded) => match encoded.try_recv() {
                 Ok(parcel) => {
                     let (fragment, sent) = fragment(&parcel, 0);
                     self.due.push((*to, FRAGMENT, fragment));
-                    *heard = now;
+                    *last_progress = now;
                     *outgoing = Outgoing::Sending { parcel, sent };
                     true
                 }
                 Err(error) => error == mpsc::TryRecvError::Empty,
             },
-            Outgoing::Sending { .. } => now < heard.after(TIMEOUT),
+            Outgoing::Sending { .. } => now < last_progress.after(TIMEOUT),
         });
         std::mem::take(&mut self.due)
     }
 
     /// Says when [`due`](Fragments::due) should be called again at the latest.
-    pub(crate) fn next_look(&self, now: Time) -> Option<Time> {
+    pub(crate) fn next_poll(&self, now: Time) -> Option<Time> {
         (!self.outgoing.is_empty()).then(|| now.after(POLL_INTERVAL))
     }
 
@@ -139,7 +143,9 @@ impl Fragments {
     }
 
     fn on_receipt(&mut self, now: Time, from: NodeId, (incarnation, sequence, received): (u64, u64, usize)) {
-        let Some((heard, Outgoing::Sending { parcel, sent })) = self.outgoing.get_mut(&from) else { return };
+        let Some((last_progress, Outgoing::Sending { parcel, sent })) = self.outgoing.get_mut(&from) else {
+            return;
+        };
         if (incarnation, sequence) != (parcel.life, parcel.sequence) {
             return;
         }
@@ -147,7 +153,7 @@ impl Fragments {
             return self.give_up(from);
         }
         let (next, end) = fragment(parcel, received);
-        *heard = now;
+        *last_progress = now;
         *sent = end;
         self.due.push((from, FRAGMENT, next));
     }

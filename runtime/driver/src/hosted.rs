@@ -1,4 +1,7 @@
 //! The part of a real node that has the types of its algorithm: it decodes, calls the handlers, and encodes.
+//!
+//! The driver is compiled once for all algorithms, so it sees a `Typed` node only through the type-erased trait `Hosted`. To *emit* a
+//! step is to number it, and to pass it to the recorder and the tracer. `Context` is a W3C trace context.
 use std::{any::Any, borrow::Cow, ops::Range, time::Duration};
 
 use synod_protocol::{
@@ -21,7 +24,7 @@ pub(crate) trait Hosted {
     /// Passes the effects of the last step to `to`, in order.
     fn take_effects(&mut self, now: Time, to: &mut dyn Effects);
     /// Emits a step that the node has not taken itself. The result goes with a packet that the step sends.
-    fn emit(&mut self, steps: &mut Steps, what: Plain<'_>) -> Option<Context>;
+    fn emit(&mut self, steps: &mut Steps, what: DriverStep<'_>) -> Option<Context>;
     fn flush_spans(&mut self, now: Time);
     fn set_method(&mut self, method: crate::Method);
 
@@ -45,7 +48,7 @@ pub(crate) trait Hosted {
     fn snapshot_in_parts(&self) -> EncodeParts;
 }
 
-/// Takes the effects of a step. `place` is the index of an effect.
+/// Takes the effects of a step. `index` is an effect's position in the step. An early send does not wait for the disk.
 pub(crate) trait Effects {
     fn send(&mut self, index: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool);
     fn reply(&mut self, index: u32, caller: Caller, answer: AnyAnswer);
@@ -91,8 +94,8 @@ pub(crate) enum Input {
     Timer,
 }
 
-/// The steps that the driver emits.
-pub(crate) enum Plain<'a> {
+/// The steps that the driver emits. `cause` is the number of the step that produced a packet, and `effect` its index there.
+pub(crate) enum DriverStep<'a> {
     Sent { packet: PacketId, to: Place, cause: u64, effect: u32 },
     Dropped { packet: PacketId, why: Loss },
     Synced { records: u64 },
@@ -257,23 +260,23 @@ impl<N: Node> Hosted for Typed<N> {
         self.snapshot_worker.free(self.effects.take_garbage());
     }
 
-    fn emit(&mut self, steps: &mut Steps, what: Plain<'_>) -> Option<Context> {
+    fn emit(&mut self, steps: &mut Steps, what: DriverStep<'_>) -> Option<Context> {
         let (place, parent) = match what {
-            Plain::Sent { .. } | Plain::Synced { .. } => (Place::Node(steps.id), None),
-            Plain::Dropped { .. } => (Place::Network, None),
-            Plain::Called { caller, parent, .. } => (Place::Client(caller.client), parent),
-            Plain::Returned { caller, .. } => (Place::Client(caller.client), None),
+            DriverStep::Sent { .. } | DriverStep::Synced { .. } => (Place::Node(steps.id), None),
+            DriverStep::Dropped { .. } => (Place::Network, None),
+            DriverStep::Called { caller, parent, .. } => (Place::Client(caller.client), parent),
+            DriverStep::Returned { caller, .. } => (Place::Client(caller.client), None),
         };
         self.spans.emit(steps, place, parent, &mut || match what {
-            Plain::Sent { packet, to, cause, effect } => StepKind::Sent { packet, to, cause, effect },
-            Plain::Dropped { packet, why } => StepKind::Dropped { packet, why },
-            Plain::Synced { records } => StepKind::Synced { records },
-            Plain::Called { packet, caller, request, .. } => StepKind::Called {
+            DriverStep::Sent { packet, to, cause, effect } => StepKind::Sent { packet, to, cause, effect },
+            DriverStep::Dropped { packet, why } => StepKind::Dropped { packet, why },
+            DriverStep::Synced { records } => StepKind::Synced { records },
+            DriverStep::Called { packet, caller, request, .. } => StepKind::Called {
                 packet,
                 caller,
                 request: Cow::Borrowed(request.0.downcast_ref().expect(OWN_TYPE)),
             },
-            Plain::Returned { packet, caller, answer } => {
+            DriverStep::Returned { packet, caller, answer } => {
                 StepKind::Returned { packet, caller, answer: Cow::Borrowed(Self::typed(answer)) }
             }
         })

@@ -2,6 +2,9 @@
 //!
 //! Steps are ordered by their machines' clocks, except that no packet arrives before it was sent. The order is thus causal even with clock
 //! skew. The merge adds what no node can know: that it crashed, and that a packet never arrived.
+//!
+//! A recording covers one incarnation (`life`) of a node: a header line, and then a JSON line for each step, with the time since the boot
+//! in `at` and `{kind: fields}` in `what`.
 use std::{
     collections::{BTreeMap, HashMap, HashSet, VecDeque},
     fmt,
@@ -108,7 +111,7 @@ impl Lines {
 }
 
 /// One recording, as a first pass found it.
-struct Life {
+struct Recording {
     path: PathBuf,
     head: Json,
     /// The records at the boot, and those that were durable at the end.
@@ -117,7 +120,7 @@ struct Life {
     ends: u64,
 }
 
-impl Life {
+impl Recording {
     fn number(&self, name: &str) -> u64 {
         self.head[name].as_u64().unwrap_or(0)
     }
@@ -130,13 +133,17 @@ fn what(step: &Json) -> (&str, &Json) {
 }
 
 /// Returns the packet that this step delivers or drops.
-fn ended(step: &Json) -> Option<u64> {
+fn consumed_packet(step: &Json) -> Option<u64> {
     let (name, fields) = what(step);
     fields["packet"].as_u64().filter(|_| ["handled", "returned", "dropped"].contains(&name))
 }
 
 /// Reads a recording once, and notes the packets that end in it. `None`: the node was killed before its first step.
-fn survey(path: &Path, ending: &mut HashSet<u64>, calls: &mut Calls) -> Result<Option<Life>, MergeError> {
+fn survey(
+    path: &Path,
+    ending: &mut HashSet<u64>,
+    calls: &mut Calls,
+) -> Result<Option<Recording>, MergeError> {
     let mut lines = Lines::open(path)?;
     let Some(head) = lines.next()? else { return Ok(None) };
     if head["schema"] != SCHEMA {
@@ -144,14 +151,14 @@ fn survey(path: &Path, ending: &mut HashSet<u64>, calls: &mut Calls) -> Result<O
             lines.refused(&format!("a recording begins with a line that has \"schema\":\"{SCHEMA}\""))
         );
     }
-    let mut incarnation = Life { path: path.to_owned(), head, booted_with: 0, synced: 0, ends: 0 };
+    let mut incarnation = Recording { path: path.to_owned(), head, booted_with: 0, synced: 0, ends: 0 };
     while let Some(step) = lines.step()? {
         let (name, fields) = what(&step);
         let records = fields["records"].as_u64().unwrap_or(incarnation.synced);
         incarnation.booted_with = if name == "booted" { records } else { incarnation.booted_with };
         incarnation.synced = records;
         incarnation.ends = incarnation.number("booted").saturating_add(step["at"].as_u64().unwrap_or(0));
-        ending.extend(ended(&step));
+        ending.extend(consumed_packet(&step));
         calls.survey(&step);
     }
     Ok((incarnation.ends > 0).then_some(incarnation))
@@ -160,14 +167,15 @@ fn survey(path: &Path, ending: &mut HashSet<u64>, calls: &mut Calls) -> Result<O
 /// The steps of one node through all its incarnations, with times since 1970.
 #[derive(Default)]
 struct Lane {
-    lives: VecDeque<Life>,
-    reading: Option<(Life, Lines)>,
+    lives: VecDeque<Recording>,
+    reading: Option<(Recording, Lines)>,
     ready: VecDeque<(u64, Json)>,
     /// The number in the trace of each step that has outputs, and how many of them have not left.
     causes: HashMap<u64, (u64, usize)>,
 }
 
 impl Lane {
+    /// Reads on until a step is ready or the lane is exhausted. Adds the crash at the end of an incarnation.
     fn fill(&mut self, run_ends: u64) -> Result<(), MergeError> {
         while self.ready.is_empty() {
             let Some((incarnation, lines)) = &mut self.reading else {
@@ -235,6 +243,7 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     let ends = incarnations.iter().map(|incarnation| incarnation.ends).max().unwrap_or(0);
     let mut merged =
         Merged { algorithm: head["algorithm"].as_str().unwrap_or("").to_owned(), ..Merged::default() };
+    // No node has the id 0, so that lane holds the injected faults.
     let mut lanes = BTreeMap::<u64, Lane>::from([(0, faults(&folder.join(FAULTS))?)]);
     for incarnation in incarnations {
         let lane = lanes.entry(incarnation.number("node")).or_default();
@@ -250,10 +259,11 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     let mut out = io::BufWriter::new(File::create(trace).map_err(files(trace))?);
     writeln!(out, "{{\"schema\":{},{}", header["schema"], without(header.clone(), "schema"))
         .map_err(files(trace))?;
-    let mut writer = Writer { out, steps: 0, now: 0, packets: 0, on_their_way: HashMap::new() };
+    let mut writer = Writer { out, steps: 0, now: 0, packets: 0, in_flight: HashMap::new() };
     loop {
         lanes.values_mut().try_for_each(|lane| lane.fill(ends))?;
-        let may_go = |step: &Json| ended(step).is_none_or(|packet| writer.on_their_way.contains_key(&packet));
+        let may_go =
+            |step: &Json| consumed_packet(step).is_none_or(|packet| writer.in_flight.contains_key(&packet));
         let next = lanes.values_mut().filter(|lane| lane.ready.front().is_some_and(|(_, step)| may_go(step)));
         let Some(lane) = next.min_by_key(|lane| lane.ready[0].0) else { break };
         let (at, step) = lane.ready.pop_front().expect("it was looked at");
@@ -269,8 +279,9 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
             writer.step(0, lost, &mut lane.causes).map_err(files(trace))?;
         }
     }
-    if let Some(packet) = lanes.values().filter_map(|lane| ended(&lane.ready.front()?.1)).next() {
+    if let Some(packet) = lanes.values().filter_map(|lane| consumed_packet(&lane.ready.front()?.1)).next() {
         let _ = fs::remove_file(trace);
+        // A packet's id has 8 bits of its sender, 24 of the incarnation, and 32 of a sequence number.
         let node = packet >> 56;
         let incarnation = packet >> 32 & 0xff_ffff;
         let why = format!("a node got a message that n{node}-life-{incarnation}{ENDING} does not have");
@@ -307,19 +318,20 @@ struct Writer {
     steps: u64,
     now: u64,
     packets: u64,
-    on_their_way: HashMap<u64, u64>,
+    /// Maps the recorded id of each packet in flight to its number in the trace.
+    in_flight: HashMap<u64, u64>,
 }
 
 impl Writer {
     fn step(&mut self, at: u64, mut step: Json, causes: &mut HashMap<u64, (u64, usize)>) -> io::Result<()> {
         let own_number = step["number"].as_u64();
-        let ends = ended(&step);
+        let ends = consumed_packet(&step);
         if let Some(fields) = step["what"].as_object_mut().and_then(|what| what.values_mut().next()) {
             if let Some(packet) = ends {
-                fields["packet"] = json!(self.on_their_way.remove(&packet));
+                fields["packet"] = json!(self.in_flight.remove(&packet));
             } else if let Some(packet) = fields["packet"].as_u64() {
                 fields["packet"] = json!(self.packets);
-                self.on_their_way.insert(packet, self.packets);
+                self.in_flight.insert(packet, self.packets);
                 self.packets += 1;
             }
             let is_output = |effect: &&Json| effect.get("Send").or(effect.get("Reply")).is_some();

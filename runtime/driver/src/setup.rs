@@ -33,6 +33,7 @@ impl<N: Node> Setup<N> {
     }
 }
 
+/// A node whose durable state is being rebuilt from its snapshot and its records.
 pub(crate) struct Replaying<N: Node> {
     pub(crate) setup: Setup<N>,
     pub(crate) deployment: Deployment<N>,
@@ -49,6 +50,7 @@ impl<N: Node> Replay for Replaying<N> {
 
     fn record(&mut self, content: &[u8]) -> Result<(), String> {
         codec::read(content).map(|record| {
+            // The log may hold a shortened form of the record, which the state so far completes.
             let record = N::expanded(&self.durable, record);
             self.durable.apply(&record);
         })
@@ -61,6 +63,7 @@ impl<N: Node> Unbooted for Replaying<N> {
     }
 
     fn set_wall_clock(&mut self, at_boot: Time) {
+        // Only an algorithm that assumes bounded clock error needs the wall clock. Other clocks start at zero.
         self.origin = N::clock_bound(&self.setup.config).map_or(Time::ZERO, |_| at_boot);
     }
 

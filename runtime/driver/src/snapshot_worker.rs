@@ -1,6 +1,8 @@
 //! The thread that folds the records for snapshots, and frees what the node discards.
 //!
 //! The node holds the same folded state, but does not expose it. Copying or freeing a large state would stall the node for too long.
+//!
+//! To *fold* records is to apply them, in order, to a copy of the durable state.
 use std::{any::Any, iter, sync::mpsc, thread};
 
 use synod_protocol::{Data, Durable, Garbage};
@@ -18,15 +20,15 @@ pub type EncodeParts = Box<dyn FnOnce() -> Parts + Send>;
 const BATCH_BYTES: usize = 256 << 10;
 
 /// The thread knows the durable state only as `Any`, so that it and its channels are compiled once for all algorithms.
-type Fold = Box<dyn Any + Send>;
-type Job = Box<dyn FnOnce(&mut Fold) + Send>;
+type AnyState = Box<dyn Any + Send>;
+type Job = Box<dyn FnOnce(&mut AnyState) + Send>;
 
 struct Thread(mpsc::Sender<Job>);
 
 impl Thread {
-    fn start(mut fold: Fold) -> Thread {
+    fn start(mut state: AnyState) -> Thread {
         let (jobs, queue) = mpsc::channel::<Job>();
-        thread::spawn(move || queue.into_iter().for_each(|job| job(&mut fold)));
+        thread::spawn(move || queue.into_iter().for_each(|job| job(&mut state)));
         Thread(jobs)
     }
 
@@ -36,15 +38,15 @@ impl Thread {
     }
 
     /// Returns a closure that waits for a copy of the state after all jobs so far.
-    fn copy(&self, clone: fn(&mut Fold) -> Fold) -> Box<dyn FnOnce() -> Option<Fold> + Send> {
+    fn copy(&self, clone: fn(&mut AnyState) -> AnyState) -> Box<dyn FnOnce() -> Option<AnyState> + Send> {
         let (answer, copy) = mpsc::channel();
-        self.run(Box::new(move |fold| drop(answer.send(clone(fold)))));
+        self.run(Box::new(move |state| drop(answer.send(clone(state)))));
         Box::new(move || copy.recv().ok())
     }
 }
 
-fn typed<D: Durable>(fold: &mut Fold) -> &mut D {
-    fold.downcast_mut().expect("the thread has the state that it was started with")
+fn typed<D: Durable>(state: &mut AnyState) -> &mut D {
+    state.downcast_mut().expect("the thread has the state that it was started with")
 }
 
 /// The thread ends when this is dropped.
@@ -65,13 +67,13 @@ impl<D: Durable> SnapshotWorker<D> {
         self.bytes += bytes;
     }
 
-    /// Ends a step.
+    /// Ends a step. If the batch of records is full or the node has discarded values (`garbage`), hands both to the thread.
     pub(crate) fn free(&mut self, garbage: Vec<Garbage>) {
         if self.bytes >= BATCH_BYTES || !garbage.is_empty() {
             self.bytes = 0;
             let batch = std::mem::take(&mut self.batch);
-            self.thread.run(Box::new(move |fold| {
-                batch.iter().for_each(|record| typed::<D>(fold).apply(record));
+            self.thread.run(Box::new(move |state| {
+                batch.iter().for_each(|record| typed::<D>(state).apply(record));
                 drop(garbage);
             }));
         }
@@ -79,7 +81,7 @@ impl<D: Durable> SnapshotWorker<D> {
 
     /// Returns a closure that waits for the state after all records so far.
     fn copy(&self) -> impl FnOnce() -> Result<D, String> + Send + use<D> {
-        let copy = self.thread.copy(|fold| Box::new(typed::<D>(fold).clone()));
+        let copy = self.thread.copy(|state| Box::new(typed::<D>(state).clone()));
         let batch = self.batch.clone();
         move || {
             let mut copy = copy().ok_or("a record could not be applied")?;

@@ -2,6 +2,10 @@
 //!
 //! Every file except the last segment is written under a temporary name, fsynced and renamed, so it is complete or absent. Nothing is
 //! removed before the file that replaces it is durable.
+//!
+//! The segment `log-N` holds the records from number N on, and `snapshot-N` replaces those before N. A segment begins with two copies of
+//! a *mark*, which counts the records that were *promised*, that is, reported as durable. From the offset `FRAMES` on, each record
+//! follows in a checksummed *frame*.
 use std::{io, path::PathBuf, sync::Arc};
 
 use crate::{
@@ -14,7 +18,7 @@ use crate::{
 const IDENTITY: &str = "identity";
 const SEGMENT: &str = "log-";
 const SNAPSHOT: &str = "snapshot-";
-const ASIDE: &str = ".new";
+const TEMP_SUFFIX: &str = ".new";
 
 /// A segment with this mark has a successor. Without it, a deleted last segment would go unnoticed.
 const SEALED: u64 = u64::MAX;
@@ -76,9 +80,9 @@ impl Log {
     ) -> Result<Opened, LogError> {
         let at = &*folder;
         // A process that was killed may have renamed a file without an fsync.
-        at.sync().map_err(disk(at, ""))?;
+        at.sync().map_err(disk_error(at, ""))?;
         let mut identity = identify(at, owner)?;
-        let names = at.names().map_err(disk(at, ""))?;
+        let names = at.names().map_err(disk_error(at, ""))?;
         let snapshot = numbers(&names, SNAPSHOT).pop();
         let snapshot_bytes = snapshot.map_or(Ok(0), |records| read_snapshot(at, records, replay))?;
         let mut first = snapshot.unwrap_or(0);
@@ -101,7 +105,7 @@ impl Log {
         let (offset, frames) = unpromised.map_err(failed(at, &last, &file))?;
         // After a failed fsync, Linux may keep showing bytes that it will never write. Only a new write makes the next fsync include them.
         if !frames.is_empty() {
-            file.write(offset, &frames).map_err(disk(at, &last))?;
+            file.write(offset, &frames).map_err(disk_error(at, &last))?;
         }
         let scanned = segment::recover(&mut file, Position::first(first), true, &mut take);
         let scanned = scanned.map_err(failed(at, &last, &file))?;
@@ -134,7 +138,7 @@ impl Log {
             self.begin_segment()?;
         }
         self.write(frames, records)
-            .map_err(|error| disk(&*self.folder, &name(SEGMENT, self.first))(error))?;
+            .map_err(|error| disk_error(&*self.folder, &name(SEGMENT, self.first))(error))?;
         self.end = Position { records, offset: self.end.offset + frames.len() };
         self.bytes_since_snapshot += frames.len() as u64;
         Ok(())
@@ -171,9 +175,9 @@ impl Log {
             return Ok(());
         }
         make_segment(at, first)?;
-        seal(&mut *self.file).map_err(disk(at, &name(SEGMENT, self.first)))?;
+        seal(&mut *self.file).map_err(disk_error(at, &name(SEGMENT, self.first)))?;
         let next = name(SEGMENT, first);
-        self.file = at.open(&next).map_err(disk(at, &next))?;
+        self.file = at.open(&next).map_err(disk_error(at, &next))?;
         self.first = first;
         self.end = Position::first(first);
         self.allocated = FRAMES;
@@ -185,7 +189,7 @@ impl Log {
     /// # Errors
     /// The disk has failed.
     pub fn close(mut self) -> Result<(), LogError> {
-        self.file.sync().map_err(disk(&*self.folder, &name(SEGMENT, self.first)))
+        self.file.sync().map_err(disk_error(&*self.folder, &name(SEGMENT, self.first)))
     }
 }
 
@@ -214,7 +218,7 @@ impl Snapshot {
     ) -> Result<u64, LogError> {
         let at = &*self.folder;
         let mut bytes = 0;
-        write_aside(at, &name(SNAPSHOT, self.records), &mut |file| {
+        write_atomically(at, &name(SNAPSHOT, self.records), &mut |file| {
             snapshot_file::write(file, self.records, parts).map(|written| bytes = written)
         })?;
         remove_replaced(at, self.records).map(|()| bytes)
@@ -223,7 +227,7 @@ impl Snapshot {
 
 /// Reads the identity. A folder without one is new, unless it has records.
 fn identify(at: &dyn Folder, owner: &Owner) -> Result<Identity, LogError> {
-    let names = at.names().map_err(disk(at, ""))?;
+    let names = at.names().map_err(disk_error(at, ""))?;
     if names.iter().any(|name| name == IDENTITY) {
         let foreign = |why| LogError::Foreign { path: path(at, IDENTITY), why };
         return Identity::read(&read(at, IDENTITY)?, owner).map_err(foreign);
@@ -246,11 +250,11 @@ fn identify(at: &dyn Folder, owner: &Owner) -> Result<Identity, LogError> {
 
 fn write_identity(at: &dyn Folder, identity: &Identity) -> Result<(), LogError> {
     let text = serde_json::to_string(identity).expect("it has numbers and texts") + "\n";
-    write_aside(at, IDENTITY, &mut |file| file.write(0, text.as_bytes()))
+    write_atomically(at, IDENTITY, &mut |file| file.write(0, text.as_bytes()))
 }
 
 fn make_segment(at: &dyn Folder, first: u64) -> Result<(), LogError> {
-    write_aside(at, &name(SEGMENT, first), &mut |file| {
+    write_atomically(at, &name(SEGMENT, first), &mut |file| {
         file.write(0, &[0; FRAMES])?;
         segment::mark(file, first)
     })
@@ -273,7 +277,7 @@ fn read_sealed(at: &dyn Folder, first: u64, next: u64, take: segment::Take<'_>) 
     }
     // A crash may have come between making the successor and sealing this one.
     if segment::promised(&file) != Ok(SEALED) {
-        seal(&mut file).map_err(disk(at, &name))?;
+        seal(&mut file).map_err(disk_error(at, &name))?;
     }
     Ok(end.offset - FRAMES)
 }
@@ -292,26 +296,26 @@ fn check_last(file: &dyn File) -> Result<(), Damage> {
 
 fn read_snapshot(at: &dyn Folder, records: u64, replay: &mut dyn Replay) -> Result<u64, LogError> {
     let name = name(SNAPSHOT, records);
-    let file = at.open(&name).map_err(disk(at, &name))?;
-    snapshot_file::read(&*file, records, replay).map_err(disk(at, &name))?.map_err(damaged(at, &name))
+    let file = at.open(&name).map_err(disk_error(at, &name))?;
+    snapshot_file::read(&*file, records, replay).map_err(disk_error(at, &name))?.map_err(damaged(at, &name))
 }
 
 /// Removes the segments and snapshots before this record, and snapshots that a crash left unfinished.
 fn remove_replaced(at: &dyn Folder, records: u64) -> Result<(), LogError> {
     let is_replaced = |name: &&String| match number(name, SEGMENT).or(number(name, SNAPSHOT)) {
         Some(number) => number < records,
-        None => name.starts_with(SNAPSHOT) && name.ends_with(ASIDE),
+        None => name.starts_with(SNAPSHOT) && name.ends_with(TEMP_SUFFIX),
     };
-    let names = at.names().map_err(disk(at, ""))?;
-    names.iter().filter(is_replaced).try_for_each(|name| at.remove(name).map_err(disk(at, name)))
+    let names = at.names().map_err(disk_error(at, ""))?;
+    names.iter().filter(is_replaced).try_for_each(|name| at.remove(name).map_err(disk_error(at, name)))
 }
 
-fn write_aside(
+fn write_atomically(
     at: &dyn Folder,
     name: &str,
     fill: &mut dyn FnMut(&mut dyn File) -> io::Result<()>,
 ) -> Result<(), LogError> {
-    let aside = format!("{name}{ASIDE}");
+    let aside = format!("{name}{TEMP_SUFFIX}");
     let mut write = || {
         let mut file = at.open(&aside)?;
         file.cut(0)?;
@@ -321,11 +325,11 @@ fn write_aside(
         at.sync()
     };
     // Remove a partial file, so that it does not keep the disk full.
-    write().inspect_err(|_| drop(at.remove(&aside))).map_err(disk(at, name))
+    write().inspect_err(|_| drop(at.remove(&aside))).map_err(disk_error(at, name))
 }
 
 fn read(at: &dyn Folder, name: &str) -> Result<Vec<u8>, LogError> {
-    at.open(name).and_then(|file| Ok(file.read(0..usize::MAX)?.into_owned())).map_err(disk(at, name))
+    at.open(name).and_then(|file| Ok(file.read(0..usize::MAX)?.into_owned())).map_err(disk_error(at, name))
 }
 
 fn name(prefix: &str, records: u64) -> String {
@@ -346,18 +350,18 @@ fn path(at: &dyn Folder, name: &str) -> PathBuf {
     at.path().join(name)
 }
 
-fn disk(at: &dyn Folder, name: &str) -> impl FnOnce(io::Error) -> LogError + use<> {
+fn disk_error(at: &dyn Folder, name: &str) -> impl FnOnce(io::Error) -> LogError + use<> {
     let path = path(at, name);
     |source| LogError::Disk { path, source }
 }
 
 fn watch(at: &dyn Folder, name: &str) -> Result<Watched, LogError> {
-    Ok(Watched { file: at.open(name).map_err(disk(at, name))?, error: None.into() })
+    Ok(Watched { file: at.open(name).map_err(disk_error(at, name))?, error: None.into() })
 }
 
 /// Reports an I/O error if the file had one, and otherwise reports corruption.
 fn failed(at: &dyn Folder, name: &str, file: &Watched) -> impl FnOnce(Damage) -> LogError {
-    move |damage| file.error.take().map_or_else(|| damaged(at, name)(damage), disk(at, name))
+    move |damage| file.error.take().map_or_else(|| damaged(at, name)(damage), disk_error(at, name))
 }
 
 fn damaged(at: &dyn Folder, name: &str) -> impl FnOnce(Damage) -> LogError + use<> {

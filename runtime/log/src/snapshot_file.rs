@@ -6,6 +6,9 @@
 //! ```
 //!
 //! The first frame counts the parts, so that a file that was cut between two frames is noticed.
+//!
+//! N is the number of log records that the snapshot replaces. A frame is a payload with a length, a checksum and a number.
+//! `frame::read(bytes, offset, number, true)` accepts one only if its checksum and its number match.
 use std::io;
 
 use crate::{File, Replay, frame, segment::Damage};

@@ -85,7 +85,8 @@ impl Pieces {
     }
 }
 
-/// The marks of a segment are read before its length and its frames, so they promise no record that the copy lacks.
+/// Opens one file for copying. The first `FRAMES` bytes of a segment are its marks, which count its durable records. They are read before
+/// the length and the records, so they count no record that the copy lacks.
 fn open(data: &Path, name: &str) -> io::Result<(Listed, Box<dyn Read + Send>)> {
     let file = File::open(data.join(name))?;
     let mut marks = Vec::new();

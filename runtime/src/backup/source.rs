@@ -35,7 +35,7 @@ impl Source {
             io::ErrorKind::InvalidData | io::ErrorKind::NotFound => refused(&error.to_string()),
             _ => Error::file(path)(error),
         };
-        let part = |path: PathBuf, place| Part { path: Some(path), place };
+        let part = |path: PathBuf, extent| Part { path: Some(path), extent };
         let mut parts = BTreeMap::new();
         let mut taken = None;
         let mut lock = None;
@@ -52,7 +52,7 @@ impl Source {
         } else {
             let checked = archive::check(path).map_err(failed)?;
             taken = Some(UNIX_EPOCH + Duration::from_secs(checked.taken.min(u32::MAX.into())));
-            parts.extend(checked.files.into_iter().map(|(name, place)| (name, part(path.into(), place))));
+            parts.extend(checked.files.into_iter().map(|(name, extent)| (name, part(path.into(), extent))));
         }
         let missing = || refused("it has no file `identity`; name the data folder of one node, such as n3");
         let identity = parts.get("identity").ok_or_else(missing)?.read(0..1 << 20).map_err(failed)?;
@@ -91,7 +91,7 @@ struct ReadOnly {
 #[derive(Clone, Default)]
 struct Part {
     path: Option<PathBuf>,
-    place: Range<u64>,
+    extent: Range<u64>,
 }
 
 impl Folder for ReadOnly {
@@ -122,7 +122,7 @@ impl Folder for ReadOnly {
 
 impl File for Part {
     fn read(&self, range: Range<usize>) -> io::Result<Cow<'_, [u8]>> {
-        let at = |offset: usize| self.place.start.saturating_add(offset as u64).min(self.place.end);
+        let at = |offset: usize| self.extent.start.saturating_add(offset as u64).min(self.extent.end);
         let mut bytes = Vec::new();
         if let Some(path) = &self.path {
             let mut file = fs::File::open(path)?;

@@ -84,9 +84,9 @@ impl Client {
 
     /// Asks one node for its role and details. Returns `None` if it does not answer, or runs an earlier release.
     pub fn describe(&self, id: NodeId) -> Option<proto::Description> {
-        let place =
+        let index =
             Some((id.0 as usize).wrapping_sub(1)).filter(|it| *it < self.connections.channels.len())?;
-        let mut admin = AdminClient::new(self.connections.channel(place, None));
+        let mut admin = AdminClient::new(self.connections.channel(index, None));
         let answer = self
             .runtime
             .block_on(async { timeout(ATTEMPT_TIMEOUT, admin.describe(proto::StatusRequest {})).await });
@@ -109,8 +109,8 @@ impl Client {
     /// # Errors
     /// The node is unreachable, or cannot write a snapshot.
     pub fn snapshot(&self, id: NodeId) -> Result<proto::SnapshotResponse, String> {
-        let place = Some((id.0 as usize).wrapping_sub(1)).filter(|it| *it < self.connections.channels.len());
-        let channel = self.connections.channel(place.ok_or("the config has no such node")?, None);
+        let index = Some((id.0 as usize).wrapping_sub(1)).filter(|it| *it < self.connections.channels.len());
+        let channel = self.connections.channel(index.ok_or("the config has no such node")?, None);
         let written = self
             .runtime
             .block_on(async { AdminClient::new(channel).snapshot(proto::SnapshotRequest {}).await });

@@ -47,7 +47,7 @@ impl Service {
             ));
         }
         // A server of a chain passes a read on unless it is the tail, and its role changes only with its epoch.
-        let before = self.place_in_chain().await?;
+        let before = self.role_and_epoch().await?;
         if before.as_ref().is_some_and(|(role, _)| role != "tail" && role != "alone") {
             return Err(elsewhere());
         }
@@ -65,13 +65,14 @@ impl Service {
             .await
             .map_err(|_| gone())?;
         let is_answered = matches!(answer.await.map_err(|_| gone())??, (_, Some(Answer::Done(_))));
-        if is_answered && self.place_in_chain().await? == before { Ok(()) } else { Err(elsewhere()) }
+        if is_answered && self.role_and_epoch().await? == before { Ok(()) } else { Err(elsewhere()) }
     }
 
     /// Returns the node's role and epoch, if it belongs to a chain.
-    async fn place_in_chain(&self) -> Result<Option<(Json, Json)>, Status> {
+    async fn role_and_epoch(&self) -> Result<Option<(Json, Json)>, Status> {
         let status = ask(&self.node.control, Control::Status).await.ok_or_else(gone)?;
         let view: Json = serde_json::from_str(&status.view).unwrap_or_default();
+        // An algorithm with several kinds of nodes wraps the view of a chain server in the variant `Link`.
         let view = view.get("Link").unwrap_or(&view);
         Ok(view.get("epoch").map(|epoch| (view["role"].clone(), epoch.clone())))
     }

@@ -1,4 +1,7 @@
 //! The calls of clients that wait for the node's answer, and the sessions that the node gives out.
+//!
+//! A session is a client id and a call number, by which the algorithm recognizes a retry. `Backlog` estimates how long a new call would
+//! wait, so that the node can refuse one that would miss its deadline.
 use std::{
     collections::HashMap,
     hash::{BuildHasher, RandomState},
@@ -111,6 +114,7 @@ impl Calls {
     /// Each disk has a set of its own, so a replaced disk need not know the numbers of the lost one. The first release gave out clients
     /// without bit 29.
     pub(super) fn open(&mut self) -> Session {
+        // From the top: 3 marker bits, 12 bits for the count of disk replacements, 7 for the node, and 10 for the slot.
         let client = 0b111 << 29 | (self.disk as u32 & 0xfff) << 17 | self.id.0 << 10 | self.slot;
         let session = Session { client, number: self.numbers.start };
         self.slot = (self.slot + 1) % MAX_CALLS as u32;
@@ -191,6 +195,7 @@ impl Calls {
         Some(overloaded(self.id, &why, expected_wait))
     }
 
+    /// Passes the algorithm's answer on, and returns whether the client was still waiting.
     pub(super) fn answer(&mut self, caller: Caller, answer: Answer<String>, now: Instant) -> bool {
         let is_awaited = self.waiting.get(&caller).is_some_and(|(_, reply)| !reply.is_closed());
         if !is_awaited && matches!(answer, Answer::Done(_)) && self.backlog.contains(caller) {

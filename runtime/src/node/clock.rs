@@ -35,7 +35,8 @@ impl Clock {
         Clock { bound, booted, at_boot }
     }
 
-    /// An algorithm with a bound never sees a step of the wall clock, so the comparison must not see one either.
+    /// Returns the time to compare with peers, in nanoseconds since 1970. An algorithm with a bound never sees a jump of the wall clock,
+    /// so the comparison must not see one either.
     pub(super) fn read(&self) -> u64 {
         self.bound.map_or_else(wall, |_| self.at_boot.after(self.booted.elapsed())).0
     }

@@ -43,7 +43,7 @@ const MAX_WAITING: (usize, u64) = (1 << 16, 64 << 20);
 /// The time that open calls get to finish during a shutdown.
 const DRAIN: Duration = Duration::from_secs(1);
 /// A disk hangs when a write has waited for this many pulses. The node counts pulses, because it may have been frozen itself.
-const HUNG: u32 = 50;
+const HUNG_AFTER_PULSES: u32 = 50;
 /// For a shorter request, the store's size at the last pulse is exact enough.
 const LONG_REQUEST: usize = 1 << 10;
 
@@ -70,6 +70,7 @@ pub(super) struct Inputs {
 pub(super) struct Outputs {
     pub(super) peers: Peers,
     pub(super) calls: Calls,
+    /// Bounds the bytes of long answers that are not yet sent.
     pub(super) burst: Burst,
 }
 
@@ -109,6 +110,7 @@ pub(super) struct EventLoop {
     /// Why the node takes no step: its disk hangs, or its clock is wrong. To its peers it looks like a node that has crashed.
     pub(super) paused: Option<String>,
     pub(super) readiness: Readiness,
+    /// The leadership transfer during a shutdown.
     pub(super) hand_over: Option<HandOver>,
 }
 
@@ -145,7 +147,7 @@ impl EventLoop {
         let mut has_led = false;
         pulse.set_missed_tick_behavior(time::MissedTickBehavior::Delay);
         let mut timer = std::pin::pin!(sleep(Duration::ZERO));
-        self.judge_readiness();
+        self.update_readiness();
         while self.is_handing_over()
             || self.stops_at.is_none_or(|at| Instant::now() < at && !self.outputs.calls.is_empty())
         {
@@ -167,7 +169,7 @@ impl EventLoop {
                     self.control(control)?;
                     if self.stops_at.is_some() && !was_stopping {
                         self.readiness.is_stopping = true;
-                        self.judge_readiness();
+                        self.update_readiness();
                         self.begin_hand_over();
                         self.flush()?;
                     }
@@ -180,12 +182,12 @@ impl EventLoop {
                     self.outputs.calls.expire(Instant::now());
                     let waits = [self.disk.unsynced_bytes > 0, self.known.is_writing()];
                     self.stalled = [0, 1].map(|at| if waits[at] { self.stalled[at].saturating_add(1) } else { 0 });
-                    self.facts.is_disk_slow.store(self.stalled[0] >= HUNG / 10, Relaxed);
+                    self.facts.is_disk_slow.store(self.stalled[0] >= HUNG_AFTER_PULSES / 10, Relaxed);
                     let leads = self.machine.status().leads;
                     if std::mem::replace(&mut has_led, leads) != leads {
                         tracing::info!("{} {}", self.facts.id, if leads { "leads" } else { "no longer leads" });
                     }
-                    self.judge_readiness();
+                    self.update_readiness();
                 }
             }
             if *serving.is_ready.borrow() != self.readiness.why_not.is_none() {
@@ -215,13 +217,14 @@ impl EventLoop {
     }
 
     fn is_disk_hung(&self) -> bool {
-        self.stalled.iter().any(|pulses| *pulses >= HUNG)
+        self.stalled.iter().any(|pulses| *pulses >= HUNG_AFTER_PULSES)
     }
 
-    fn judge_readiness(&mut self) {
+    /// Decides whether the node is paused and whether it is ready for clients, and publishes the result for its peers.
+    fn update_readiness(&mut self) {
         let hung = self
             .is_disk_hung()
-            .then(|| format!("its disk hangs: an fsync has taken more than {:?}", PULSE * HUNG));
+            .then(|| format!("its disk hangs: an fsync has taken more than {:?}", PULSE * HUNG_AFTER_PULSES));
         self.paused = hung.or(self.facts.clock.fault(&self.outputs.peers.offsets()));
         // Each node with a bound on clocks is paused for a moment after its boot, which needs no warning.
         if let Some(why) = self.paused.as_ref().filter(|_| self.facts.clock.booted.elapsed() > 10 * PULSE) {
@@ -275,7 +278,7 @@ impl EventLoop {
                 }
             }
             Control::Status(answer) => {
-                self.judge_readiness();
+                self.update_readiness();
                 drop(answer.send(self.status()));
             }
             Control::Report(answer) => {
@@ -293,6 +296,7 @@ impl EventLoop {
         Ok(())
     }
 
+    /// Delivers a peer's message, unless it is a duplicate or the node is paused.
     fn arrive(&mut self, Arrival { stream, parcel, room: _room }: Arrival) {
         let from = NodeId(stream.hello.from);
         if self.paused.is_some() {
@@ -349,6 +353,7 @@ impl EventLoop {
         }
     }
 
+    /// Delivers a client's call, or refuses it.
     fn ask(&mut self, Ask { session, method, request, parent, deadline, reply }: Ask) {
         if self.stops_at.is_some() {
             return drop(reply.send(Err(Status::unavailable("this node is shutting down; ask another one"))));

@@ -1,4 +1,8 @@
 //! Applies the limits of `places.rs` to the calls of clients. A call that exceeds a limit fails with `RESOURCE_EXHAUSTED`.
+//!
+//! A `Place` is a connection's slot. `seat_client` claims one of the limited slots for clients, and a connection that has none is a
+//! *guest*, which may be evicted. `Gate` wraps a gRPC service. It refuses guests unless `serves_guests` is set, and charges each long
+//! answer to a budget of unread bytes (`hold`).
 use std::{collections::HashMap, convert::Infallible, sync::Arc};
 
 use http_body_util::{BodyExt, BodyStream, StreamBody};
@@ -67,7 +71,7 @@ where
     }
 }
 
-/// HTTP/2 drops the bytes of an answer when it has written them to the socket.
+/// The bytes of an answer, with their charge. HTTP/2 drops both when it has written the bytes to the socket.
 struct Counted {
     bytes: Bytes,
     _unread: Unread,
@@ -104,7 +108,8 @@ impl Burst {
         Burst(Arc::new(Semaphore::new(Burst::MAX_BYTES)))
     }
 
-    /// Counts an answer until the tasks that are due now have run. The task of its call is one of the next.
+    /// Reserves room for a long answer, or refuses it. A spawned task frees the room once the tasks that are ready now have run, which is
+    /// about when the answer reaches the gate.
     pub(super) fn admit(&self, bytes: usize) -> Result<(), Status> {
         if bytes > Burst::LONG {
             let room = self.0.clone().try_acquire_many_owned(bytes.min(Burst::MAX_BYTES) as u32);

@@ -35,6 +35,7 @@ impl EventLoop {
         let status = self.status();
         let voters =
             self.outputs.peers.reached().into_iter().filter(|(peer, _)| status.voters.contains(&peer.0));
+        // Prefer a ready voter, and then the highest commit index. A peer that sends no reports counts as ready.
         let best =
             voters.max_by_key(|(_, report)| report.map_or((true, 0), |it| (it.is_ready, it.commit_index)));
         let Some((to, _)) = best.filter(|_| status.leader_id == Some(id.0) && self.paused.is_none()) else {

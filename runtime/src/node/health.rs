@@ -45,10 +45,10 @@ impl Health for Service {
         request: Request<HealthCheckRequest>,
     ) -> Result<Response<Self::WatchStream>, Status> {
         let service = request.into_inner().service;
-        let mut logged = None;
+        let mut last_sent = None;
         let changes = WatchStream::new(self.0.clone()).filter_map(move |is_ready| {
             let status = serving(&service, is_ready);
-            (logged.replace(status) != Some(status))
+            (last_sent.replace(status) != Some(status))
                 .then_some(Ok(HealthCheckResponse { status: status.into() }))
         });
         Ok(Response::new(Box::pin(changes)))

@@ -1,4 +1,8 @@
 //! The streams from the other nodes: who may open one, and which envelopes count.
+//!
+//! A peer identifies itself in metadata: `Hello` has its id, cluster and incarnation, and `Origin` the members that its cluster began
+//! with. A *probe* is a stream that only asks whether it would be accepted. Each envelope carries one message. Apart from the stream, a
+//! peer reports its count of durable records and its `Standing` (readiness and commit index).
 use std::sync::{Arc, atomic::Ordering::Relaxed};
 
 use prost::Message;
@@ -64,6 +68,7 @@ fn split<T>(request: Request<T>) -> (Request<()>, T) {
 }
 
 impl Service {
+    /// Checks a peer's certificate, cluster, settings and data folder, and returns its `Hello`.
     async fn admit(&self, request: &Request<()>) -> Result<Hello, Status> {
         let Facts { config, id, algorithm, members, .. } = &*self.facts;
         let hello: Hello = metadata(request, HELLO)
@@ -136,6 +141,7 @@ impl Peer for Service {
             link.wake();
         }
         if let Some(remote) = request.extensions().get::<Remote>() {
+            // The connection now counts as that of a peer, and not of a client.
             remote.place.seat_peer();
         }
         let span = debug_span!("inbound", peer = %NodeId(hello.from), address = remote);

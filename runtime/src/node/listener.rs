@@ -1,4 +1,7 @@
 //! The node's ports: connections with their limit and their handshakes, the gRPC services on them, and the pages.
+//!
+//! A `Place` is a connection's slot. `seat_client` claims one of the limited slots for clients, and a connection that has none is a
+//! *guest*, which may be evicted. The pages are `/metrics`, `/readyz` and `/livez`.
 use std::{
     io,
     net::IpAddr,
@@ -89,7 +92,7 @@ pub(super) fn serve(
     let unreflected = |error| Error::Machine(format!("reflection cannot be served: {error}"));
     let facts = clients.facts.clone();
     let measured = clients.facts.calls.clone();
-    let is_meant = move |request: Request<()>| match request.metadata().get(CLUSTER) {
+    let check_cluster_name = move |request: Request<()>| match request.metadata().get(CLUSTER) {
         Some(meant) if meant.as_bytes() != facts.config.name.as_bytes() => Err(Status::permission_denied(
             other_cluster(&facts.config.name, meant.to_str().unwrap_or_default()),
         )),
@@ -108,9 +111,18 @@ pub(super) fn serve(
         .layer(super::services::Codes((), measured))
         .add_service(ProgressServer::new(peers.clone()))
         .add_service(PeerServer::new(peers).max_decoding_message_size(inbound::MAX_ENVELOPE_BYTES))
-        .add_service(InterceptedService::new(Gate { service: kv, serves_guests: false }, is_meant.clone()))
-        .add_service(InterceptedService::new(Gate { service: admin, serves_guests: true }, is_meant.clone()))
-        .add_service(InterceptedService::new(Gate { service: calls, serves_guests: false }, is_meant))
+        .add_service(InterceptedService::new(
+            Gate { service: kv, serves_guests: false },
+            check_cluster_name.clone(),
+        ))
+        .add_service(InterceptedService::new(
+            Gate { service: admin, serves_guests: true },
+            check_cluster_name.clone(),
+        ))
+        .add_service(InterceptedService::new(
+            Gate { service: calls, serves_guests: false },
+            check_cluster_name,
+        ))
         .add_service(Gate { service: backups, serves_guests: false })
         .add_service(health_service)
         .add_service(reflection().build_v1().map_err(unreflected)?)

@@ -1,6 +1,8 @@
 //! The file `meta` of a data folder: the facts by which a node and its peers notice an operator's mistake.
 //!
 //! A folder of an earlier release has no such file, and gets one at its next boot.
+//!
+//! The *first members* are the nodes that the cluster began with. Session numbers identify clients' calls, and must never repeat.
 use std::{
     collections::BTreeMap,
     fs,
@@ -27,7 +29,7 @@ const NUMBERS: u64 = 1 << 12;
 pub(super) struct Meta {
     #[serde(skip)]
     data: PathBuf,
-    /// The identity's `folder`. The file is ignored if the two differ.
+    /// The random id of the data folder, as the file `identity` has it. This file is ignored if the two differ.
     folder: u64,
     /// `None`: the node has not yet compared its first members with those of its peers.
     pub(super) first_members: Option<String>,
@@ -94,8 +96,9 @@ impl Meta {
     }
 }
 
-/// The numbers ascend by the folder if the clock is set back, and by the clock if the folder is lost or is an old copy. A node uses far
-/// less than one number in a microsecond. If both go back, the jitter makes it unlikely that a number repeats.
+/// Returns the next range of session numbers, above both the stored limit and the clock. The limit protects against a clock that is set
+/// back, and the clock against a folder that is lost or is an old copy: a node uses far less than one number in a microsecond. If both go
+/// back, the jitter makes a repeat unlikely.
 fn numbers(sessions_below: u64, clock_micros: u64, jitter: u16) -> Range<u64> {
     let first = sessions_below.max(clock_micros).saturating_add(1 + u64::from(jitter));
     first..first.saturating_add(NUMBERS)

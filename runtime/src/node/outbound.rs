@@ -1,6 +1,8 @@
 //! The streams to the other nodes. Each has a bounded queue, and is opened again with back-off when it breaks.
 //!
-//! A message that cannot leave now is dropped, as the contract allows: the algorithm sends again what matters.
+//! A message that cannot leave now is dropped. Algorithms tolerate loss, and send again what matters.
+//!
+//! A node's `Standing` is the state that it reports to its peers: whether it is ready, whether it leads, and how far it has committed.
 use std::{
     pin::Pin,
     sync::{
@@ -48,6 +50,7 @@ use crate::{
 
 /// The capacity of the queue to one peer, in envelopes and in bytes.
 const QUEUE: (usize, usize) = (4_096, 32 << 20);
+/// The shortest and the longest pause between attempts to connect.
 const BACK_OFF: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(500));
 
 /// A node reports its log length and its standing to its peers at this interval, if either has changed.
@@ -107,13 +110,13 @@ pub(super) async fn probe(
     tls: Option<&Tls>,
     greeting: &Greeting,
     peers: &[NodeId],
-    patience: Duration,
+    time_limit: Duration,
 ) -> Result<Vec<super::start::Answer>, Error> {
     let mut calls = JoinSet::new();
     for peer in peers.iter().filter_map(|peer| greeting.to(*peer, config, tls)) {
         let (mut greeting, endpoint) = peer?;
         greeting.origin.is_probe = true;
-        calls.spawn(timeout(patience, async move {
+        calls.spawn(timeout(time_limit, async move {
             let mut client = PeerClient::new(endpoint.connect().await.ok()?);
             let answer = client.deliver(greeting.request(tokio_stream::empty::<Envelope>())).await;
             Some((NodeId(greeting.hello.to), answer.map(drop)))
@@ -162,6 +165,7 @@ impl Link {
         self.standings.lock().expect("one thread has the lock")
     }
 
+    /// Stores what the peer has reported about itself.
     pub(super) fn hear(&self, standing: Option<Standing>, metadata: &MetadataMap) {
         let standings = &mut *self.standings();
         standings.peer = standing;
@@ -329,7 +333,7 @@ async fn keep_open(
         let span = debug_span!("outbound", %peer, address, attempt);
         let status = tokio::select! {
             status = deliver(&link, &endpoint, &greeting).instrument(span) => Some(status),
-            () = moved(latest.clone(), &endpoint, &greeting) => None,
+            () = wait_for_new_address(latest.clone(), &endpoint, &greeting) => None,
         };
         link.go_down();
         let Some(status) = status else { continue };
@@ -358,7 +362,7 @@ fn address(endpoint: &Endpoint) -> String {
 }
 
 /// Returns when the config has another address for the peer, and the peer answers there. A typo must not end a stream that works.
-async fn moved(mut latest: Latest, old: &Endpoint, greeting: &Greeting) {
+async fn wait_for_new_address(mut latest: Latest, old: &Endpoint, greeting: &Greeting) {
     let mut probe = greeting.clone();
     probe.origin.is_probe = true;
     loop {
@@ -404,12 +408,12 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
 /// fails the first one.
 async fn report(link: &Link, channel: Channel, greeting: &Greeting) {
     let mut client = ProgressClient::new(channel);
-    let mut logged = None;
+    let mut last_sent = None;
     let mut compared = Instant::now();
     loop {
         let Standings { own, is_paused, store_bytes, .. } = *link.standings();
         let news = Synced { records: link.synced.load(Relaxed), standing: Some(own) };
-        if logged.replace((news, is_paused, store_bytes)) != Some((news, is_paused, store_bytes))
+        if last_sent.replace((news, is_paused, store_bytes)) != Some((news, is_paused, store_bytes))
             || compared.elapsed() > link.clock.interval()
         {
             let mut request = greeting.request(news);

@@ -3,6 +3,10 @@
 //! A node that has lost its folder has forgotten its votes and promises, and cannot distinguish that from its first boot. Its peers can.
 //! They keep the numbers of its folder in their file `peers`, and refuse another folder unless the operator says that the disk was
 //! replaced. They also keep its latest boot and the length of its log, and refuse a copy of the folder that lacks either.
+//!
+//! A peer presents these facts in its `Hello` and `Origin`: `disk` counts its disk replacements, `folder` is the random id of its folder,
+//! and a *stamp* is a random number for each boot, in which two copies of a folder differ. A probe is checked like a connection, but is
+//! not recorded.
 use std::{
     collections::{BTreeMap, HashMap},
     fs,
@@ -36,7 +40,7 @@ pub(super) struct PeerTable {
 
 struct Peers {
     data: PathBuf,
-    /// This is `began_with` of this node's own [`Origin`].
+    /// The digest of the backup that this node was restored from, or "" if it began empty. `None` fits any peer.
     began_with: Option<String>,
     folders: BTreeMap<u32, Folder>,
     /// The incarnation and the sequence number of each peer's newest envelope that had a message in it.
@@ -59,7 +63,7 @@ struct Folder {
 
 impl Folder {
     /// Says whether `new` is this folder, at the same boot or a later one.
-    fn leads_to(&self, new: &Folder, origin: Option<&Origin>) -> bool {
+    fn is_continued_by(&self, new: &Folder, origin: Option<&Origin>) -> bool {
         let has_all = |origin: &Origin| {
             origin.records >= self.records
                 && origin.stamps.get(&self.boots).is_none_or(|stamp| Some(*stamp) == self.stamp)
@@ -156,7 +160,7 @@ impl PeerTable {
         let takes_replaced_disks = takes_replaced_disks || !is_mixed;
         let is_refused = match disk > known_disk {
             true => !takes_replaced_disks,
-            false => known.is_some_and(|known| !known.leads_to(&new, origin)),
+            false => known.is_some_and(|known| !known.is_continued_by(&new, origin)),
         };
         if is_refused {
             let otherwise = match takes_replaced_disks {

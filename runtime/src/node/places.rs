@@ -56,7 +56,7 @@ const MAX_UNREAD: (usize, usize) = (16 << 20, 128 << 20);
 const STALLED: Duration = Duration::from_secs(2);
 
 pub(super) struct Places {
-    most_clients: usize,
+    max_clients: usize,
     /// How many peers the node has.
     peer_count: usize,
     clients: Arc<Semaphore>,
@@ -90,11 +90,11 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl Places {
-    pub(super) fn new(most_clients: usize, peers: usize) -> Arc<Places> {
+    pub(super) fn new(max_clients: usize, peers: usize) -> Arc<Places> {
         let peer_count = peers;
         let [clients, peers] =
-            [most_clients, peers * PLACES_PER_PEER].map(|count| Arc::new(Semaphore::new(count)));
-        Arc::new(Places { most_clients, peer_count, clients, peers, all: Mutex::default(), unread: 0.into() })
+            [max_clients, peers * PLACES_PER_PEER].map(|count| Arc::new(Semaphore::new(count)));
+        Arc::new(Places { max_clients, peer_count, clients, peers, all: Mutex::default(), unread: 0.into() })
     }
 
     /// Admits a new connection, which must be closed when the receiver is ready.
@@ -103,7 +103,7 @@ impl Places {
         let state = State { permit: None, open: Some(open), unread: 0, read_at: Instant::now() };
         let place = Arc::new(Place { places: self.clone(), state: Mutex::new(state) });
         if !place.seat_client() {
-            let guests = self.those(|state| state.permit.is_none());
+            let guests = self.connections_where(|state| state.permit.is_none());
             guests.iter().rev().skip(MAX_GUESTS - 1).for_each(|guest| guest.close());
             let guest = Arc::downgrade(&place);
             tokio::spawn(async move {
@@ -118,7 +118,7 @@ impl Places {
     }
 
     /// Returns the open connections that meet a condition.
-    fn those(&self, holds: impl Fn(&State) -> bool) -> Vec<Arc<Place>> {
+    fn connections_where(&self, holds: impl Fn(&State) -> bool) -> Vec<Arc<Place>> {
         let is_meant = |place: &Arc<Place>| {
             let state = lock(&place.state);
             state.open.is_some() && holds(&state)
@@ -127,13 +127,13 @@ impl Places {
     }
 
     pub(super) fn clients(&self) -> usize {
-        self.most_clients - self.clients.available_permits()
+        self.max_clients - self.clients.available_permits()
     }
 
     /// Returns how many clients the node takes now.
     pub(super) fn allowed(&self) -> usize {
         let (limit, own) = descriptors(self.peer_count);
-        limit.saturating_sub(own).max(MIN_CLIENTS).min(self.most_clients)
+        limit.saturating_sub(own).max(MIN_CLIENTS).min(self.max_clients)
     }
 
     pub(super) fn unread_bytes(&self) -> usize {
@@ -169,7 +169,9 @@ impl Place {
     /// Counts the bytes of an answer. Returns `None` if too many are unread already.
     pub(super) fn hold(self: &Arc<Self>, bytes: usize) -> Option<Unread> {
         if self.places.unread_bytes() >= MAX_UNREAD.1 {
-            for stalled in self.places.those(|state| state.unread > 0 && state.read_at.elapsed() > STALLED) {
+            for stalled in
+                self.places.connections_where(|state| state.unread > 0 && state.read_at.elapsed() > STALLED)
+            {
                 warn("a connection is closed: its client does not read its answers");
                 stalled.close();
             }

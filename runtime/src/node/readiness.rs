@@ -20,7 +20,7 @@ const LAG: Duration = Duration::from_secs(2);
 
 const INSTALLED: &str = "has installed a peer's snapshot";
 /// The events of the algorithms that get a line in the log.
-const NEWS: [(&str, &str); 7] = [
+const LOGGED_EVENTS: [(&str, &str); 7] = [
     ("took_snapshot", "has taken a snapshot"),
     ("snapshot_failed", "has failed to take a snapshot"),
     ("offered_snapshot", "sends its snapshot to a peer"),
@@ -51,7 +51,7 @@ pub(super) struct Readiness {
     /// up when a round is short.
     round: Option<(u64, Instant)>,
     /// The node's index at its boot, or when it was last level with the others.
-    level: Option<u64>,
+    caught_up_index: Option<u64>,
     catches_up_since: Option<Instant>,
     events: HashMap<&'static str, u64>,
     lines: Vec<String>,
@@ -69,7 +69,7 @@ impl Readiness {
             is_caught_up: false,
             was_away: true,
             round: None,
-            level: None,
+            caught_up_index: None,
             catches_up_since: None,
             events: HashMap::new(),
             lines: Vec::new(),
@@ -87,7 +87,7 @@ impl Readiness {
     ) -> Vec<String> {
         self.note_snapshots(events, report, now);
         self.note_members(report);
-        let verdict = report.needs.iter().try_for_each(|need| self.judge_need(need, report, peers, now));
+        let verdict = report.needs.iter().try_for_each(|need| self.check_need(need, report, peers, now));
         let why_not = if self.is_stopping { Some("it is shutting down") } else { paused };
         let why_not = why_not.map(str::to_owned).or(verdict.err());
         if why_not.is_some() != self.why_not.is_some() {
@@ -99,7 +99,7 @@ impl Readiness {
         mem::take(&mut self.lines)
     }
 
-    fn judge_need(
+    fn check_need(
         &mut self,
         need: &Need,
         report: &Report,
@@ -107,7 +107,7 @@ impl Readiness {
         now: Instant,
     ) -> Result<(), String> {
         match need {
-            Need::Leader { last_index } => self.judge_replica(report, *last_index, peers, now),
+            Need::Leader { last_index } => self.check_replica(report, *last_index, peers, now),
             Need::Peers { count, among, called } => {
                 let is_reached =
                     |node: &&NodeId| **node == self.id || peers.iter().any(|(peer, _)| peer == *node);
@@ -123,14 +123,16 @@ impl Readiness {
                 let is_in_chain = *is_in_chain;
                 self.standing =
                     Standing { leads: masters.contains(&self.id), epoch, is_in_chain, ..self.standing };
-                self.judge_chain((masters, servers, *least), *last, peers, now)
+                self.check_chain((masters, servers, *least), *last, peers, now)
             }
             Need::Unmet(why) => Err((*why).into()),
             _ => Ok(()),
         }
     }
 
-    fn judge_replica(
+    /// Checks that a node of a replicated log has caught up with a leader that it reaches, or says why not. `last` is the last index of
+    /// its log.
+    fn check_replica(
         &mut self,
         report: &Report,
         last: u64,
@@ -138,7 +140,7 @@ impl Readiness {
         now: Instant,
     ) -> Result<(), String> {
         let commit = report.commit_index.unwrap_or(0);
-        let level = *self.level.get_or_insert(commit);
+        let caught_up_index = *self.caught_up_index.get_or_insert(commit);
         self.standing.leads = false;
         self.standing.commit_index = commit;
         let Some(leader) = report.leader else {
@@ -176,7 +178,7 @@ impl Readiness {
         } else if is_long {
             self.is_caught_up = false;
         }
-        if !leads && (self.was_away && goal > level || !self.is_caught_up && now > began) {
+        if !leads && (self.was_away && goal > caught_up_index || !self.is_caught_up && now > began) {
             self.begin_catch_up(now);
         }
         if !self.is_caught_up {
@@ -188,14 +190,15 @@ impl Readiness {
         Ok(())
     }
 
-    fn judge_chain(
+    /// Checks that a node of chain replication reaches a master and has the latest epoch, and that the chain has at least `min` servers.
+    fn check_chain(
         &mut self,
         (masters, servers, min): (&[NodeId], &[NodeId], usize),
         last: u64,
         peers: &[Reached],
         now: Instant,
     ) -> Result<(), String> {
-        self.level.get_or_insert(last);
+        self.caught_up_index.get_or_insert(last);
         let Standing { leads, epoch, is_in_chain, .. } = self.standing;
         if !is_in_chain && servers.contains(&self.id) {
             // In epoch 0 the server waits for its welcome, which may be to the first chain.
@@ -242,7 +245,7 @@ impl Readiness {
 
     fn note_snapshots(&mut self, events: &[(&'static str, u64)], report: &Report, now: Instant) {
         for &(event, count) in events {
-            let Some(&(_, words)) = NEWS.iter().find(|(name, _)| *name == event) else { continue };
+            let Some(&(_, words)) = LOGGED_EVENTS.iter().find(|(name, _)| *name == event) else { continue };
             let new = count - self.events.insert(event, count).unwrap_or(0);
             if new == 0 {
                 continue;
@@ -260,12 +263,16 @@ impl Readiness {
     fn begin_catch_up(&mut self, now: Instant) {
         if self.catches_up_since.is_none() {
             self.catches_up_since = Some(now);
-            self.lines.push(format!("{} begins to catch up from index {}", self.id, self.level.unwrap_or(0)));
+            self.lines.push(format!(
+                "{} begins to catch up from index {}",
+                self.id,
+                self.caught_up_index.unwrap_or(0)
+            ));
         }
     }
 
     fn end_catch_up(&mut self, index: u64, now: Instant) {
-        self.level = Some(index);
+        self.caught_up_index = Some(index);
         if let Some(since) = self.catches_up_since.take() {
             let seconds = (now - since).as_secs_f64();
             self.lines.push(format!("{} has caught up to index {index} in {seconds:.1} s", self.id));
@@ -277,7 +284,7 @@ impl Readiness {
 mod tests {
     use super::*;
 
-    /// Node 2, with a clock of its own.
+    /// The readiness of node 2, its clock, and its counts of events.
     struct TestNode(Readiness, Instant, Vec<(&'static str, u64)>);
 
     impl TestNode {

@@ -140,8 +140,8 @@ fn new_tls(id: NodeId, old: &Current) -> Result<Option<Tls>, String> {
     Ok(new)
 }
 
-/// Warns in the last 30 days of a certificate. A short-lived one gets the last quarter of its life, so that a renewal at two thirds is
-/// in time.
+/// Warns in the last 30 days of a certificate. A short-lived one gets the last quarter of its life, so that a renewal at two thirds is in
+/// time. `reminders` has the recent warnings, each identified by the expiry, the kind of certificate, and whether it was still valid.
 fn remind(validity: &Validity, reminders: &mut Vec<((SystemTime, &'static str, bool), Instant)>) {
     let Validity { of, path, begins, ends } = validity;
     let notice = (ends.duration_since(*begins).unwrap_or_default() / 4).min(Duration::from_secs(30 * 86_400));

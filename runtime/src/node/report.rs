@@ -11,7 +11,8 @@ use crate::{
     proto::StatusResponse,
 };
 
-/// Reads the report of an algorithm that declares none from the usual names in its view.
+/// Builds a report for an algorithm that declares none. It looks for conventional field names in the view, which is the node's observable
+/// state as JSON.
 fn from_view(view: &Json, node_config: &Json) -> Report {
     // A ballot is a round and a proposer, and only the round is reported.
     let number = |names: &[&str]| {

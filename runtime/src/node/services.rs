@@ -1,4 +1,8 @@
 //! The services of `proto/synod.proto`.
+//!
+//! The algorithm takes requests as JSON. `Calls` passes such JSON on, and the *typed* services `Kv` and `Admin` translate their requests
+//! into it. A request has several *forms*: bare or wrapped in `{"Command":…}`, and with its key as a name or, as the first release needs
+//! it, as a number.
 use std::sync::{
     Arc,
     atomic::{AtomicBool, Ordering::Relaxed},
@@ -105,6 +109,8 @@ fn parent<T>(request: &Request<T>) -> Option<Context> {
 }
 
 impl Services {
+    /// Passes a request in JSON to the event loop, and waits for the answer. `of` supplies the session, the deadline and the trace
+    /// context.
     async fn json(
         &self,
         method: Method,
@@ -196,6 +202,7 @@ impl Services {
         Err(Reason::NotUpgraded.status(why, [("node_id", old.to_string())]))
     }
 
+    /// Returns this node's answer. After a redirect, it forwards the call to the leader, or else names the leader in an error.
     async fn or_forward<In: Call, Out: Message + Default + 'static>(
         &self,
         answer: Result<Out, Unanswered>,
@@ -356,6 +363,7 @@ impl Calls for Services {
 
     async fn call(&self, request: Request<proto::CallRequest>) -> Answered<proto::CallResponse> {
         let json = &request.get_ref().json;
+        // A write by number is rewritten as a write by name, to which the store's size limits always apply.
         let limited = match self.check_upgraded().await {
             Ok(()) => store::limited(json),
             Err(not_upgraded) if store::needs_names(json) => return Err(not_upgraded),

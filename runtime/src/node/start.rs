@@ -1,4 +1,8 @@
 //! Opens the data folder of a node, after the checks that keep an operator's mistake from losing writes.
+//!
+//! The *first members* are the nodes that the cluster began with. A folder is *bound* to them once its file `meta` stores them. Before it
+//! takes part, the node *greets* its peers with the folder's identity. A peer answers `Aborted` if their members, settings or initial
+//! data differ, and `DataLoss` if it knows a different or newer folder of this node.
 use std::{fs, io, ops::Range, path::Path, sync::Arc, time::Duration};
 
 use synod_protocol::NodeId;
@@ -51,7 +55,7 @@ pub(super) struct Started {
 
 impl Started {
     /// Aborts the startup if a peer refuses the node.
-    pub(super) fn heed(&mut self, answers: &[Answer]) -> Result<(), Error> {
+    pub(super) fn check_refusals(&mut self, answers: &[Answer]) -> Result<(), Error> {
         let is_new = self.meta.first_members.is_none();
         for refusal in answers.iter().filter_map(|(_, answer)| answer.as_ref().err()) {
             match refusal.code() {
@@ -89,8 +93,8 @@ impl Start<'_> {
                 self.data.display()
             )));
         }
-        let is_asked = replaced_disk > Some(identity.disk);
-        if is_asked && (meta.refused.is_some() || !self.is_sound()?) {
+        let wants_replacement = replaced_disk > Some(identity.disk);
+        if wants_replacement && (meta.refused.is_some() || !self.is_sound()?) {
             set_aside(self.data, identity.disk).map_err(Error::file(self.data))?;
             return self.join(replaced_disk, replay);
         }
@@ -101,11 +105,11 @@ impl Start<'_> {
                 self.data.join("meta").display()
             )));
         }
-        if is_asked {
+        if wants_replacement {
             warn(&format!("the data folder of {id} is sound, so --replaced-disk leaves it alone"));
         }
         self.join(None, replay).map_err(|error| match error {
-            Error::Log(LogError::Damaged { path, offset, what }) if is_asked => Error::Machine(format!(
+            Error::Log(LogError::Damaged { path, offset, what }) if wants_replacement => Error::Machine(format!(
                 "{}, offset {offset}: {what}. Its checksums are right, so another release may have written it. To replace it all the \
                  same, move the folder away",
                 path.display()
@@ -171,7 +175,7 @@ impl Start<'_> {
             return Ok(started);
         }
         let answers = (self.greet)(&started.greeting, if is_new { PING_TIMEOUT } else { BRIEFLY })?;
-        started.heed(&answers)?;
+        started.check_refusals(&answers)?;
         // A folder of an earlier release must not be bound to settings that a peer disputes.
         let is_disputed =
             answers.iter().any(|(_, it)| it.as_ref().is_err_and(|it| it.code() == Code::Aborted));
@@ -191,6 +195,8 @@ impl Start<'_> {
         let records = opened.log.records();
         span.record("records", records);
         let mut meta = Meta::read(self.data, &opened.identity)?;
+        // Record whether this node ever ran in a chain without the setting `rejoins`, because that restricts the admission of replaced
+        // disks.
         for name in ["rejoins", "chain.rejoins"] {
             // The release that wrote no stamps had `rejoins` only where the config said so.
             let had_default =

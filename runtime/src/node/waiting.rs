@@ -2,6 +2,8 @@
 //!
 //! The node knows that when all other nodes say in one round that they wait too, or when a node that has begun admits it. Until then it
 //! answers each call with UNAVAILABLE, and marks the answer for peers that have the same first members.
+//!
+//! The *first members* are the nodes that the cluster began with. A node has *begun* once it has stored them in its data folder.
 use std::{collections::BTreeSet, io, sync::Arc, time::Duration};
 
 use axum::http::HeaderMap;
@@ -75,7 +77,7 @@ impl Start<'_> {
         let mut logged = String::new();
         loop {
             let answers = outbound::greet(config, tls, &started.greeting, PING_TIMEOUT).await?;
-            started.heed(&answers)?;
+            started.check_refusals(&answers)?;
             // Spares count, because they may have become members. Earlier answers do not, because their nodes may have begun since.
             let mut missing: BTreeSet<NodeId> =
                 config.nodes.iter().map(|it| it.id).filter(|it| *it != id).collect();

@@ -1,4 +1,7 @@
 //! The clients of a torture test. Each has one call open at a time, and records when it began and ended.
+//!
+//! Beside the regular clients, *visitors* make one call each while the others hang. The *witness* puts each of its keys once, and they
+//! are read back at the end to find lost writes.
 use std::{
     sync::{
         Arc, OnceLock,
@@ -105,6 +108,7 @@ impl Clients {
     }
 }
 
+/// The seed, the function that makes a request from it for a client and a call number, and the test for a response that ends a session.
 type Workload = (u64, fn(u64, ClientId, u64) -> String, fn(&str) -> bool);
 
 fn paced(pace: Duration) -> tokio::time::Interval {

@@ -1,4 +1,7 @@
 //! Faults of one node's machine. A file in the data folder turns each fault of the disk or the clock on, for a node under torture.
+//!
+//! `Operator` acts on the node `id`, and adds each wrong reaction to `report.missing`, which fails the test. `must_end(FAILED, ..)`
+//! expects the exit code of a failed disk.
 use std::{
     fs,
     io::{self, Write},
@@ -26,7 +29,7 @@ impl Operator<'_> {
         let member = &self.config.nodes[self.id.0 as usize - 1];
         let switch = member.data.join(fault.name());
         let failed = Error::file(&member.data);
-        if !self.is_met().await {
+        if !self.wait_until_known().await {
             return Ok(None);
         }
         if fault != Fault::HungDisk {
@@ -49,24 +52,25 @@ impl Operator<'_> {
                 let stderr = pipe.try_clone().map_err(&failed)?;
                 thread::spawn(move || pipe.write_all(&vec![b'.'; 2 << 20]));
                 self.local.restart_in(id, None, None, Some(stderr.into()))?;
-                self.must_go_on("with a full stderr").await;
+                self.must_keep_answering("with a full stderr").await;
                 "was started with a full stderr"
             }
             Fault::FewFiles => {
                 let max_files = 200 + 4 * self.config.nodes.len();
                 self.local.restart_in(id, None, Some(max_files), None)?;
-                self.is_met().await;
+                self.wait_until_known().await;
                 let address = member.address.clone();
                 let leak = move || {
                     (0..max_files + 50).filter_map(|_| TcpStream::connect(&address).ok()).collect::<Vec<_>>()
                 };
                 let _leaked = tokio::task::spawn_blocking(leak).await;
-                self.must_go_on("with more connections than it may open files").await;
+                self.must_keep_answering("with more connections than it may open files").await;
                 "got more connections than it may open files"
             }
+            // This is `Fault::WrongClock`.
             _ => {
                 self.local.restart(id)?;
-                self.must_go_on("with a wrong clock").await;
+                self.must_keep_answering("with a wrong clock").await;
                 "was started with its clock a day ahead"
             }
         };
@@ -78,7 +82,7 @@ impl Operator<'_> {
         Ok(Some(format!("{id} {what}")))
     }
 
-    /// A node that writes nothing cannot notice. The others must be unready, and must end on SIGTERM while they hang.
+    /// Expects the node to report its hung disk, and then to exit on SIGTERM. A node that writes nothing cannot notice, and is excused.
     async fn hang(&mut self) -> &'static str {
         let began = Instant::now();
         while began.elapsed() < NOTICE {
@@ -97,7 +101,7 @@ impl Operator<'_> {
     }
 
     /// The node must answer, and must still do so two seconds later.
-    async fn must_go_on(&mut self, how: &str) {
+    async fn must_keep_answering(&mut self, how: &str) {
         let began = Instant::now();
         let mut answers = 0;
         while answers < 2 && began.elapsed() < TIMEOUT {

@@ -2,6 +2,8 @@
 //!
 //! To the algorithm a mistake is only a crash, because the right folder is back at its end. The exception is a lost disk, whose node
 //! rejoins before the next fault.
+//!
+//! `Operator` acts on the node `id`, and adds each wrong reaction to `report.missing`, which fails the test.
 use std::{
     fs, io,
     path::Path,
@@ -39,7 +41,7 @@ pub(super) struct Operator<'a> {
 
 impl Operator<'_> {
     /// Makes the mistake in a cluster without other faults, and says what it was. `None`: the cluster was not ready for it.
-    pub(super) async fn err(&mut self, fault: Fault) -> Result<Option<String>, Error> {
+    pub(super) async fn make_mistake(&mut self, fault: Fault) -> Result<Option<String>, Error> {
         let id = self.id;
         let config = self.config;
         let data = &*config.nodes[id.0 as usize - 1].data;
@@ -49,7 +51,7 @@ impl Operator<'_> {
         if fault == Fault::OtherCluster {
             return self.call_as_a_stranger().await;
         }
-        if config.nodes.len() == 1 || !self.is_met().await {
+        if config.nodes.len() == 1 || !self.wait_until_known().await {
             return Ok(None);
         }
         let what = match fault {
@@ -62,7 +64,7 @@ impl Operator<'_> {
                 self.kill();
                 copy_folder(data, &copy).map_err(&failed)?;
                 self.local.restart(id)?;
-                if !self.is_met().await {
+                if !self.wait_until_known().await {
                     return fs::remove_dir_all(&copy).map(|()| None).map_err(failed);
                 }
                 self.kill();
@@ -103,7 +105,7 @@ impl Operator<'_> {
         let disk = next_disk(self.config, self.id);
         let failed = Error::file(data);
         // The other nodes need all the data, so none of them may still be joining.
-        if !self.are_whole().await {
+        if !self.wait_until_caught_up().await {
             return Ok(None);
         }
         self.kill();
@@ -125,7 +127,7 @@ impl Operator<'_> {
         }
         fs::remove_dir_all(right).map_err(failed)?;
         // A node with a new disk gets nothing before it is admitted, so it has all that it needs when it has caught up a second time.
-        if !(self.are_whole().await && self.are_whole().await) {
+        if !(self.wait_until_caught_up().await && self.wait_until_caught_up().await) {
             let words = self.local.last_words(id);
             self.report.missing.push(format!("{id} does not rejoin with a replaced disk: {words}"));
         }
@@ -133,7 +135,7 @@ impl Operator<'_> {
     }
 
     /// Waits until all nodes are up, all servers of a chain are in it, and all members of a log have committed what any had at first.
-    async fn are_whole(&self) -> bool {
+    async fn wait_until_caught_up(&self) -> bool {
         let began = Instant::now();
         let mut due = None;
         while began.elapsed() < RECOVERY {
@@ -198,7 +200,7 @@ impl Operator<'_> {
     }
 
     /// Waits until all peers have noted the node's present boot. One that has not would take the wrong folder, and refuse the right one.
-    pub(super) async fn is_met(&self) -> bool {
+    pub(super) async fn wait_until_known(&self) -> bool {
         let began = Instant::now();
         while began.elapsed() < TIMEOUT {
             let are_up = self.connections.statuses().await.iter().all(Result::is_ok);

@@ -1,4 +1,7 @@
 //! Chooses, injects and heals faults.
+//!
+//! The nodes are child processes, and each link between two of them runs through a proxy whose `State` can cut, delay or reset it.
+//! `report.missing` collects the failures of the test.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -143,38 +146,38 @@ impl<'a> Nemesis<'a> {
     }
 
     /// Injects one or two faults at a time, and leaves the cluster healed and all nodes started.
-    pub(super) async fn strike_until(
+    pub(super) async fn inject_until(
         &mut self,
         ends: Instant,
         report: &mut Report,
-        tell: &mut dyn FnMut(&str),
+        log: &mut dyn FnMut(&str),
     ) -> Result<(), Error> {
         let plan = self.plan;
         let is_over = || Instant::now() >= ends || plan.interrupted.load(Relaxed);
         let wait = |time| wait_until(ends.min(Instant::now() + time), &plan.interrupted);
         loop {
             wait(Duration::from_millis(self.rng.random_range(700..2_000))).await;
-            let leader = self.look(report).await;
+            let leader = self.observe(report).await;
             if is_over() || !report.missing.is_empty() {
                 break;
             }
             let mut resets = Vec::new();
-            let mut has_struck = false;
+            let mut has_injected = false;
             for _ in 0..1 + u64::from(self.rng.random_ratio(1, 3)) {
                 let Some(fault) = self.draw() else { break };
                 if !Fault::ALL.contains(&fault) {
-                    match has_struck {
+                    match has_injected {
                         true => self.deck.push(fault),
-                        false => self.err(fault, leader, report, tell).await?,
+                        false => self.make_mistake(fault, leader, report, log).await?,
                     }
                     break;
                 }
                 let victims = self.victims(fault, leader);
                 *report.faults.entry(fault).or_default() += 1;
                 let (injected, text) = self.inject(fault, &victims, report);
-                self.announce(&FaultEvent::Began(injected), &text, tell);
+                self.announce(&FaultEvent::Began(injected), &text, log);
                 resets.extend(victims.into_iter().filter(|_| fault == Fault::Loss));
-                has_struck = true;
+                has_injected = true;
             }
             for _ in 0..self.rng.random_range(3..23_u32) {
                 self.switch(
@@ -183,25 +186,25 @@ impl<'a> Nemesis<'a> {
                 );
                 wait(Duration::from_millis(100)).await;
             }
-            if has_struck {
+            if has_injected {
                 self.repair(report)?;
-                self.announce(&FaultEvent::AllEnded, "healed", tell);
+                self.announce(&FaultEvent::AllEnded, "healed", log);
             }
         }
         if plan.faults.contains(&Fault::Crash) {
             let (_, text) = self.inject(Fault::Crash, &self.all(), report);
-            tell(&text);
+            log(&text);
         }
         self.repair(report)
     }
 
     /// Makes an operator's mistake, at the leader two times out of three, and starts the node again.
-    async fn err(
+    async fn make_mistake(
         &mut self,
         fault: Fault,
         leader: Option<NodeId>,
         report: &mut Report,
-        tell: &mut dyn FnMut(&str),
+        log: &mut dyn FnMut(&str),
     ) -> Result<(), Error> {
         let config = &self.plan.config;
         let connections = self.connections;
@@ -212,17 +215,17 @@ impl<'a> Nemesis<'a> {
         let what = match fault {
             Fault::AddedNodes => operator.add_nodes(self.spare_ports.clone()).await?,
             _ if Fault::MACHINE.contains(&fault) => operator.break_machine(fault).await?,
-            _ => operator.err(fault).await?,
+            _ => operator.make_mistake(fault).await?,
         };
         if let Some(what) = what {
             *report.faults.entry(fault).or_default() += 1;
-            tell(&what);
+            log(&what);
         }
         self.repair(report)
     }
 
     /// Records the state of the nodes, and returns one that believes that it leads.
-    pub(super) async fn look(&mut self, report: &mut Report) -> Option<NodeId> {
+    pub(super) async fn observe(&mut self, report: &mut Report) -> Option<NodeId> {
         self.note_ended(report);
         let statuses = self.connections.statuses().await;
         let up = || statuses.iter().flatten();
@@ -249,8 +252,8 @@ impl<'a> Nemesis<'a> {
             // Crashes test the most code, so they are injected twice as often.
             self.deck.extend(self.plan.faults.iter().filter(|fault| **fault == Fault::Crash));
         }
-        let place = (!self.deck.is_empty()).then(|| self.rng.random_range(0..self.deck.len()))?;
-        Some(self.deck.swap_remove(place))
+        let index = (!self.deck.is_empty()).then(|| self.rng.random_range(0..self.deck.len()))?;
+        Some(self.deck.swap_remove(index))
     }
 
     /// Usually picks a minority, and the leader with it two times out of three. Some crashes take any number of nodes.
@@ -338,8 +341,8 @@ impl<'a> Nemesis<'a> {
     }
 
     /// Reports a fault. A recording shows crashes by itself, but other faults must be added to it.
-    fn announce(&self, event: &FaultEvent, text: &str, tell: &mut dyn FnMut(&str)) {
-        tell(text);
+    fn announce(&self, event: &FaultEvent, text: &str, log: &mut dyn FnMut(&str)) {
+        log(text);
         if let Some(folder) = self.plan.record.as_ref().filter(|_| !event.is_crash()) {
             let _ = record_fault_event(folder, text, event);
         }

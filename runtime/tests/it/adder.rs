@@ -18,6 +18,7 @@ impl Durable for Sum {
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
 pub(crate) enum Note {
+    /// It is sent without waiting for the disk.
     Early,
     /// Its receiver answers the call too.
     Late(Caller),

@@ -1,4 +1,7 @@
 //! Calls that their node cannot answer. The tests act as n2, to which the node redirects a request for 0.
+//!
+//! The node under test is n1, in a thread of this process. It adds each request's number to a sum. `config(folder, has_certs)` describes
+//! a cluster of two, and `started` starts n1 and returns a client. A session is a pair of a client and a call number.
 use synod_runtime::proto::{
     CallRequest, CallResponse, OpenRequest, Session,
     calls_client::CallsClient,
@@ -15,7 +18,7 @@ use crate::{
     served::{channel, config, started},
 };
 
-/// A leader that echoes what it receives.
+/// A leader that echoes the session and the metadata of a call. It denies call number 2, and is overloaded for number 3.
 struct Echo;
 
 #[tonic::async_trait]
@@ -60,7 +63,7 @@ pub(crate) fn request(
     request
 }
 
-pub(crate) fn told(status: Status) -> (Code, String) {
+pub(crate) fn code_and_reason(status: Status) -> (Code, String) {
     (status.code(), status.get_details_error_info().map(|info| info.reason).unwrap_or_default())
 }
 
@@ -72,7 +75,11 @@ fn a_follower_forwards_a_call_once() {
     run(async {
         let mut calls = CallsClient::new(channel(&config, None));
         let mut call = async |session, metadata: &[_]| {
-            calls.call(request("0", session, metadata)).await.map(|it| it.into_inner().json).map_err(told)
+            calls
+                .call(request("0", session, metadata))
+                .await
+                .map(|it| it.into_inner().json)
+                .map_err(code_and_reason)
         };
         assert_eq!(call(None, &[]).await, Err((Code::Unavailable, "NOT_LEADER".into())));
 
@@ -80,6 +87,7 @@ fn a_follower_forwards_a_call_once() {
             TcpIncoming::bind(config.nodes[1].address.parse().expect("an address")).expect("it is free");
         tokio::spawn(Server::builder().add_service(CallsServer::new(Echo)).serve_with_incoming(port));
         let answer = call(Some((7, 1)), &[("tracestate", "a=b"), ("grpc-timeout", "1H")]).await;
+        // The follower caps the timeout at 10 s, and adds 100 ms.
         assert_eq!(answer.as_deref(), Ok("7 1 never a=b 10100000u"));
         assert_eq!(call(Some((7, 2)), &[]).await, Err((Code::Aborted, String::new())));
         let overloaded = call(Some((7, 3)), &[]).await;
@@ -101,6 +109,6 @@ fn an_outdated_session_is_refused_at_once() {
             calls.call(request("1", Some(session), &[])).await.expect("it is answered");
         }
         let outdated = calls.call(request("1", Some((7, 1)), &[])).await.expect_err("it is refused");
-        assert_eq!(told(outdated), (Code::FailedPrecondition, "SESSION_OUTDATED".into()));
+        assert_eq!(code_and_reason(outdated), (Code::FailedPrecondition, "SESSION_OUTDATED".into()));
     });
 }

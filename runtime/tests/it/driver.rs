@@ -1,4 +1,8 @@
-//! The driver keeps the contract between a node and whatever runs it.
+//! The driver holds outputs back until earlier records are durable, fires timers, recovers a node, and routes answers.
+//!
+//! `booting()` is a toy node. For each request it adds the number to a durable sum, sends `Late` and `Early` to n2 and a message to
+//! itself, replies with the sum, and sets a timer of 5 to 10 ms. Only `Early` does not wait for the disk. The receiver of `Late` answers
+//! the call with 99. The view is `[sum, messages received, timers fired]`.
 use proptest::prelude::*;
 use serde_json::json;
 use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Time};
@@ -11,18 +15,18 @@ pub(crate) const CALLER: Caller = Caller { client: ClientId(1), number: 1, via: 
 
 /// Everything that has left the node.
 #[derive(Default)]
-pub(crate) struct Left {
+pub(crate) struct Outbox {
     pub(crate) parcels: Vec<Parcel>,
     answers: Vec<Answer<String>>,
 }
 
-impl Left {
+impl Outbox {
     fn kinds(&self) -> Vec<&str> {
         self.parcels.iter().map(|parcel| &*parcel.kind).collect()
     }
 }
 
-impl Wire for Left {
+impl Wire for Outbox {
     fn send(&mut self, _: NodeId, parcel: Parcel) -> Result<(), Loss> {
         self.parcels.push(parcel);
         Ok(())
@@ -38,61 +42,62 @@ pub(crate) fn boot(id: u32, life: u64, recorder: Option<Recorder>) -> Boot {
     Boot { id: NodeId(id), life, disk: 0, records: 0, seed: life, recorder }
 }
 
-fn asked() -> (Box<dyn Machine>, Left) {
-    let mut left = Left::default();
-    let mut node = booting().boot(boot(1, 1, None), &mut left);
-    node.request(Time::ZERO, CALLER, "7", None, &mut left).expect("it is a request");
-    (node, left)
+fn node_after_request() -> (Box<dyn Machine>, Outbox) {
+    let mut outbox = Outbox::default();
+    let mut node = booting().boot(boot(1, 1, None), &mut outbox);
+    node.request(Time::ZERO, CALLER, "7", None, &mut outbox).expect("it is a request");
+    (node, outbox)
 }
 
 #[test]
 fn outputs_wait_for_the_records_before_them_and_early_sends_do_not() {
-    let (mut node, mut left) = asked();
-    node.request(Time::ZERO, Caller { number: 2, ..CALLER }, "1", None, &mut left).expect("it is a request");
-    node.tick(Time::ZERO, &mut left);
-    assert_eq!((left.kinds(), left.answers.len()), (vec!["Early", "Early"], 0));
+    let (mut node, mut outbox) = node_after_request();
+    node.request(Time::ZERO, Caller { number: 2, ..CALLER }, "1", None, &mut outbox)
+        .expect("it is a request");
+    node.tick(Time::ZERO, &mut outbox);
+    assert_eq!((outbox.kinds(), outbox.answers.len()), (vec!["Early", "Early"], 0));
     assert_eq!(node.status().view, json!([8, 0, 0]), "a message to itself waits too");
 
-    node.synced(Time::ZERO, 1, &mut left);
-    node.tick(Time::ZERO, &mut left);
-    assert_eq!(left.kinds(), ["Early", "Early", "Late"]);
-    assert_eq!(left.answers, [Answer::Done("7".to_owned())]);
+    node.synced(Time::ZERO, 1, &mut outbox);
+    node.tick(Time::ZERO, &mut outbox);
+    assert_eq!(outbox.kinds(), ["Early", "Early", "Late"]);
+    assert_eq!(outbox.answers, [Answer::Done("7".to_owned())]);
     assert_eq!((node.status().view, node.waiting()), (json!([8, 1, 0]), 3));
 }
 
 #[test]
 fn a_timer_fires_once_within_its_range() {
-    let (mut node, mut left) = asked();
-    let due = node.tick(Time(4_999_999), &mut left).expect("a timer is armed");
+    let (mut node, mut outbox) = node_after_request();
+    let due = node.tick(Time(4_999_999), &mut outbox).expect("a timer is armed");
     assert!((5_000_000..10_000_000).contains(&due.0), "{due:?}");
     assert_eq!(node.status().view[2], 0);
-    assert_eq!((node.tick(due, &mut left), node.tick(Time(u64::MAX), &mut left)), (None, None));
+    assert_eq!((node.tick(due, &mut outbox), node.tick(Time(u64::MAX), &mut outbox)), (None, None));
     assert_eq!(node.status().view[2], 1);
 }
 
 #[test]
 fn a_node_boots_from_its_frames_or_from_its_snapshot() {
-    let (mut node, mut left) = asked();
+    let (mut node, mut outbox) = node_after_request();
     let (frames, records) = node.flush(Time::ZERO).expect("nothing is recorded");
     let mut from_frames = booting();
     let mut from_snapshot = booting();
     from_frames.record(frame::read(&frames, 0, 0, true).expect("a frame").payload).expect("a record");
     from_snapshot.snapshot(&node.snapshot()().expect("it is encoded")).expect("a snapshot");
     for again in [from_frames, from_snapshot] {
-        assert_eq!(again.boot(Boot { records, ..boot(1, 2, None) }, &mut left).status().view[0], 7);
+        assert_eq!(again.boot(Boot { records, ..boot(1, 2, None) }, &mut outbox).status().view[0], 7);
     }
 }
 
 #[test]
 fn an_answer_goes_by_way_of_the_node_that_took_the_call() {
-    let (mut first, mut left) = asked();
-    first.synced(Time::ZERO, 1, &mut left);
-    let mut of_second = Left::default();
+    let (mut first, mut outbox) = node_after_request();
+    first.synced(Time::ZERO, 1, &mut outbox);
+    let mut of_second = Outbox::default();
     let mut second = booting().boot(boot(2, 1, None), &mut of_second);
-    second.deliver(Time::ZERO, NodeId(1), &left.parcels[1], &mut of_second).expect("it is a message");
+    second.deliver(Time::ZERO, NodeId(1), &outbox.parcels[1], &mut of_second).expect("it is a message");
     assert_eq!((of_second.kinds(), of_second.answers.len()), (vec![Parcel::ANSWER], 0));
-    first.deliver(Time::ZERO, NodeId(2), &of_second.parcels[0], &mut left).expect("it is an answer");
-    assert_eq!(left.answers[1], Answer::Done("99".to_owned()));
+    first.deliver(Time::ZERO, NodeId(2), &of_second.parcels[0], &mut outbox).expect("it is an answer");
+    assert_eq!(outbox.answers[1], Answer::Done("99".to_owned()));
 }
 
 proptest! {
@@ -102,9 +107,9 @@ proptest! {
     #[test]
     fn damaged_envelopes_do_no_harm(at: prop::sample::Index, noise in prop::collection::vec(any::<u8>(), 1..12), is_answer: bool) {
         use prost::Message;
-        let (mut node, mut left) = asked();
-        node.synced(Time::ZERO, 1, &mut left);
-        let Parcel { kind, payload, .. } = left.parcels.remove(1);
+        let (mut node, mut outbox) = node_after_request();
+        node.synced(Time::ZERO, 1, &mut outbox);
+        let Parcel { kind, payload, .. } = outbox.parcels.remove(1);
         let kind = if is_answer { Parcel::ANSWER.to_owned() } else { kind.into_owned() };
         let mut bytes = synod_runtime::proto::Envelope { kind, payload, ..Default::default() }.encode_to_vec();
         let at = at.index(bytes.len());
@@ -112,7 +117,7 @@ proptest! {
         if let Ok(envelope) = synod_runtime::proto::Envelope::decode(&*bytes) {
             let context = Context::parse(&envelope.traceparent);
             let parcel = Parcel { life: 1, sequence: 1, kind: envelope.kind.into(), context, payload: envelope.payload };
-            let is_taken = node.deliver(Time::ZERO, NodeId(2), &parcel, &mut left).is_ok();
+            let is_taken = node.deliver(Time::ZERO, NodeId(2), &parcel, &mut outbox).is_ok();
             prop_assert_eq!(&node.status().view[1], u64::from(is_taken));
         }
     }

@@ -1,4 +1,10 @@
 //! Peers and clients that misbehave get an error, and the node goes on.
+//!
+//! The node under test is n1, in a thread of this process. It adds each request's number to a sum. `config(folder, has_certs)` describes
+//! a cluster of two, and `started` starts n1 and returns a client. `goes_on` asserts that it still answers, with its sum intact.
+//!
+//! The tests act as n2. Its `Hello` has the count of its disk replacements, the id of its data folder, and the count of its boots. Each
+//! stream ends with garbage, so `InvalidArgument` shows that the stream itself was admitted.
 use std::{
     fs,
     io::{Read, Write},

@@ -8,8 +8,9 @@ use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, Effects, Never, Node, NodeId, Time, macros::Message};
 use synod_runtime::driver::{Machine, Parcel, Setup};
 
-use crate::driver::{CALLER, Left, boot};
+use crate::driver::{CALLER, Outbox, boot};
 
+/// This is just above the 48 MiB from which a message is sent in fragments.
 const LONG: usize = 49 << 20;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
@@ -50,13 +51,14 @@ impl Node for Talker {
     }
 }
 
-struct Side(Box<dyn Machine>, Left);
+/// A node, and the parcels that it has sent.
+struct Side(Box<dyn Machine>, Outbox);
 
 impl Side {
     fn new(id: u32, incarnation: u64) -> Side {
         let setup = Setup::<Talker> { config: (), leads: |_| false, tracer: None };
-        let mut left = Left::default();
-        Side(setup.unbooted().boot(boot(id, incarnation, None), &mut left), left)
+        let mut outbox = Outbox::default();
+        Side(setup.unbooted().boot(boot(id, incarnation, None), &mut outbox), outbox)
     }
 
     fn ask(&mut self, length: usize) {
@@ -95,6 +97,7 @@ fn a_long_message_arrives_once_and_short_ones_pass_it() {
     let mut second = Side::new(2, 1);
     first.ask(LONG);
     first.await_parcel(Time::ZERO);
+    // This one is dropped, because only one long message at a time is in flight to a peer.
     first.ask(LONG + 1);
     first.ask(9);
     while first.pass(1, &mut second) && second.pass(2, &mut first) {}

@@ -13,10 +13,12 @@ use synod_tests_child::redacted;
 
 use crate::{
     adder::{Adder, booting},
-    driver::{CALLER, Left, boot},
+    driver::{CALLER, Outbox, boot},
     folder,
 };
 
+/// Boots incarnation `life` of a toy node, `booted` seconds after 1970, with a recorder. For each request, the node sends n2 one message
+/// *early*, without waiting for its disk.
 fn recorded(folder: &Path, id: u32, life: u64, booted: u64) -> Box<dyn Machine> {
     let cluster = "test".into();
     let algorithm = "adder".into();
@@ -32,17 +34,17 @@ fn recorded(folder: &Path, id: u32, life: u64, booted: u64) -> Box<dyn Machine> 
         booted,
     };
     let recorder = Recorder::create(folder, &head).expect("the folder takes it");
-    booting().boot(boot(id, life, Some(recorder)), &mut Left::default())
+    booting().boot(boot(id, life, Some(recorder)), &mut Outbox::default())
 }
 
 /// n1 sends a message early and is killed before its sync. n2 gets it, and its clock is ten seconds behind.
 fn record(folder: &Path) {
     let mut first = recorded(folder, 1, 1, 100);
     let mut second = recorded(folder, 2, 1, 90);
-    let mut left = Left::default();
-    first.request(Time(5), CALLER, "7", None, &mut left).expect("it is a request");
-    first.request(Time(6), CALLER, "7", None, &mut left).expect("it is a request");
-    second.deliver(Time(9), NodeId(1), &left.parcels[0], &mut Left::default()).expect("it is a message");
+    let mut outbox = Outbox::default();
+    first.request(Time(5), CALLER, "7", None, &mut outbox).expect("it is a request");
+    first.request(Time(6), CALLER, "7", None, &mut outbox).expect("it is a request");
+    second.deliver(Time(9), NodeId(1), &outbox.parcels[0], &mut Outbox::default()).expect("it is a message");
     for mut node in [first, second, recorded(folder, 1, 2, 105)] {
         node.flush(Time(9)).expect("the folder takes it");
     }
@@ -66,6 +68,7 @@ fn no_packet_arrives_before_it_was_sent_whatever_the_clocks_say() {
             what.split(' ').next().unwrap_or_default()
         )
     });
+    // Each step is its node and its kind. The steps of clients and of the network have the node null.
     let expected = "2 Booted, 1 Booted, null Called, 1 Handled, 1 Sent, 2 Handled, 2 Crashed, null Called, 1 Handled, 1 Sent, \
                     null Dropped, 1 Crashed, 1 Booted";
     assert_eq!(lines.collect::<Vec<_>>().join(", "), expected);

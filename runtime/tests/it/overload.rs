@@ -1,4 +1,8 @@
 //! A node refuses calls that it has no room for, and the client knows whether its call may have taken effect.
+//!
+//! The first test runs a real node, which sums its requests, never answers `u64::MAX`, and takes 1,024 open calls. `goes_on` asserts that
+//! it still answers, with its sum intact. The others run the real client against two mock nodes. Their `script` maps the number of a try,
+//! from 1, to its error. A client *starts over* when it takes a new session.
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex},
@@ -23,7 +27,7 @@ use tonic::{
 use tonic_types::{ErrorDetails, StatusExt};
 
 use crate::{
-    calls::{request, run, told},
+    calls::{code_and_reason, request, run},
     served::{channel, config, goes_on, started},
 };
 
@@ -51,11 +55,15 @@ fn a_full_node_refuses_a_call_which_then_has_no_effect() {
         }
         let refused = (Code::ResourceExhausted, "OVERLOADED".to_owned());
         let first = open.join_next().await.expect("calls are open").expect("it does not panic");
-        assert_eq!(first.map(drop).map_err(told), Err(refused.clone()), "one of 1,025 calls has no place");
+        assert_eq!(
+            first.map(drop).map_err(code_and_reason),
+            Err(refused.clone()),
+            "one of 1,025 calls has no place"
+        );
         let added = CallsClient::new(channel(&config, None)).call(request("100", None, &[])).await;
         let pushback = |it: &Status| it.metadata().get("grpc-retry-pushback-ms")?.to_str().ok()?.parse().ok();
         assert!(added.as_ref().err().and_then(pushback).is_some_and(|ms: u64| (10..=1_000).contains(&ms)));
-        assert_eq!(added.map(drop).map_err(told), Err(refused));
+        assert_eq!(added.map(drop).map_err(code_and_reason), Err(refused));
     });
     goes_on(&mut client);
 }

@@ -15,10 +15,12 @@ use synod_runtime_log::Identity;
 
 use crate::folder;
 
+/// Stands in for the function that writes a node's first records.
 fn crash(_: &Json, _: NodeId, _: &mut FirstRecords<'_>) {
     panic!("the restore ends here");
 }
 
+/// Nodes without folders could form an empty cluster. So a restore must mark all folders as unfinished before it fills the first.
 #[test]
 fn a_restore_that_ends_at_the_first_node_leaves_no_majority_without_folders() {
     let node = |id: u32| format!("[[node]]\nid = {id}\naddress = \"127.0.0.1:700{id}\"\n");

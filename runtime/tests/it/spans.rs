@@ -1,4 +1,7 @@
 //! The `tracing` spans of a node.
+//!
+//! The test starts node 1 in this process, and provokes each span: by a write (in `started`), a snapshot, and a stream from a mock peer
+//! (`deliver`).
 use std::{collections::BTreeSet, sync::Mutex};
 
 use synod_protocol::NodeId;

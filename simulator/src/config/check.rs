@@ -1,4 +1,7 @@
 //! Validates a configuration.
+//!
+//! A knob is a setting, named as on the command line. `safety` is the length of the phase with faults, and `Strikes` is the schedule of
+//! one class of faults. Deviations are the faults, calls and random values that a shrunk run lists explicitly. Liars are Byzantine nodes.
 use std::ops::Range;
 use std::time::Duration;
 
@@ -12,6 +15,7 @@ impl Config {
     /// # Errors
     /// Returns the first invalid setting, with the values that it accepts.
     pub fn check(&self) -> Result<(), ConfigError> {
+        // Accepts values from 1 to the limit. Settings that may be 0 are passed through `max(1)`.
         let within = |knob, value, most| match value {
             0 => Err(ConfigError::Zero { knob }),
             value if value > most => Err(ConfigError::TooMany { knob, value, most }),

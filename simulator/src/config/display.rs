@@ -37,6 +37,8 @@ impl fmt::Display for Config {
         writeln!(f, "{MAX_STEPS} = {}", load.get(MAX_STEPS).map_or("default", String::as_str))?;
         writeln!(f, "liveness.operations = {}", liveness.operations)?;
         writeln!(f, "liveness.within = {:?}", liveness.within)?;
+        // `load` also stores some settings of the simulator, which `stored::find` recognises. Two have their own lines, and the
+        // workload's parameters follow at the end.
         for (name, value) in load {
             if stored::find(name).is_some() && name != MAX_STEPS && name != KEEPS_ID {
                 writeln!(f, "{name} = {value}")?;

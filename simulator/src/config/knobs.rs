@@ -1,4 +1,8 @@
 //! Settings by name, as scenarios and the command line set them.
+//!
+//! A knob is one such setting. `Strikes` is the schedule of one class of faults, set by `nemesis.CLASS`. A `Stored` setting has no field
+//! in `Config`, and is kept as text in the map `Config::load`, beside the workload's parameters. In errors, `due` describes the expected
+//! syntax.
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;

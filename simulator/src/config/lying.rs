@@ -1,4 +1,7 @@
 //! The Byzantine faults of a run: the settings that ask for liars, and the plan that the caller draws from them.
+//!
+//! A liar is a Byzantine node. It runs the correct code, but either its messages are mutated, or it has a twin: a second copy with the
+//! same identity and its own state, so that the pair can equivocate.
 use serde::{Deserialize, Serialize};
 use synod_protocol::liars::Liars;
 

@@ -1,4 +1,6 @@
 //! The settings of the simulator that are stored in [`Config::load`], because a new field of [`Config`] would break programs.
+//!
+//! `load` is a map from names to texts, which otherwise holds the workload's parameters.
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, NodeId, Time};
@@ -12,11 +14,13 @@ pub(crate) const KEEPS_ID: &str = "client.keeps_id";
 pub(crate) const CALL: &str = "client.call.";
 const THRESHOLD: &str = "threshold.";
 
+/// The name and syntax of one such setting.
 pub(super) struct Stored {
     /// A name that ends with a dot stands for all names that begin with it.
     name: &'static str,
     /// This value removes the setting.
     pub(super) unset: &'static str,
+    /// The expected syntax, for error messages.
     pub(super) due: &'static str,
     /// Returns the text to store, if the value is valid.
     pub(super) read: fn(&str) -> Option<String>,
@@ -131,6 +135,7 @@ impl Config {
                 }
                 _ => continue,
             };
+            // Despite its name, this variant also carries the errors of scripted calls.
             return Err(ConfigError::Liars(format!("the call \"{request}\" {why}")));
         }
         Ok(())

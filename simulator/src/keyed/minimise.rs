@@ -1,4 +1,8 @@
 //! Finds the fewest deviations with which a run still fails, in the smallest cluster, with the roundest values.
+//!
+//! A deviation is one difference from a fault-free run without calls: an injected fault (`Strike`), a client's call, or a random value
+//! (`Draw`), such as the delay of the k-th packet on a link. `pieces` removes chunks of a list, as in delta debugging, and `pairs`
+//! removes two elements at a time.
 use std::time::Duration;
 
 use synod_protocol::{ClientId, Time};
@@ -37,35 +41,35 @@ const PAIRS_UP_TO: usize = 24;
 /// result, to the byte.
 ///
 /// `smaller` removes a node from a cluster, if the cluster may be smaller.
-/// `patience` is how many steps may be made in all runs; some millions take a second.
+/// `step_budget` is how many steps may be made in all runs; some millions take a second.
 ///
 /// Returns `None` if the run that the deviations describe does not fail.
 pub fn minimise(
     config: Config,
-    patience: u64,
+    step_budget: u64,
     smaller: impl Fn(&Config) -> Option<Config>,
-    mut judge: impl FnMut(&Config) -> TrialResult,
+    mut run_trial: impl FnMut(&Config) -> TrialResult,
 ) -> Option<Minimised> {
-    shortest(config, patience, &smaller, &mut judge)
+    shortest(config, step_budget, &smaller, &mut run_trial)
 }
 
 type Smaller<'a> = &'a dyn Fn(&Config) -> Option<Config>;
 
 fn shortest(
     config: Config,
-    patience: u64,
+    step_budget: u64,
     smaller: Smaller<'_>,
-    judge: &mut dyn FnMut(&Config) -> TrialResult,
+    run_trial: &mut dyn FnMut(&Config) -> TrialResult,
 ) -> Option<Minimised> {
     let before = config.deviations.as_ref().map_or(0, Vec::len);
-    let mut search = Search { config, judge, patience, steps: 0, tries: 0 };
+    let mut search = Search { config, run_trial, step_budget, steps: 0, tries: 0 };
     if !search.fails(&search.config.clone()) {
         return None;
     }
     search.without(&|_| true);
     loop {
         let last = search.config.clone();
-        search.plainer(smaller);
+        search.shrink_config(smaller);
         search.remove_groups();
         search.remove(pieces);
         if search.deviations().len() <= PAIRS_UP_TO {
@@ -76,7 +80,7 @@ fn shortest(
             break;
         }
         search.round();
-        search.lower_names();
+        search.renumber_calls();
         if search.config == last || search.is_over() {
             break;
         }
@@ -88,29 +92,30 @@ fn shortest(
 struct Search<'a> {
     /// The simplest configuration so far whose run fails.
     config: Config,
-    judge: &'a mut dyn FnMut(&Config) -> TrialResult,
-    patience: u64,
+    run_trial: &'a mut dyn FnMut(&Config) -> TrialResult,
+    step_budget: u64,
     steps: u64,
     tries: u64,
 }
 
 impl Search<'_> {
     fn is_over(&self) -> bool {
-        self.steps >= self.patience
+        self.steps >= self.step_budget
     }
 
     fn fails(&mut self, config: &Config) -> bool {
         if self.is_over() {
             return false;
         }
-        let TrialResult { fails, steps } = (self.judge)(config);
+        let TrialResult { fails, steps } = (self.run_trial)(config);
         self.tries += 1;
         // Even a run without steps costs something.
         self.steps += steps + 1;
+        // The caller's progress monitor may stop the search, but only after the violation was reproduced.
         if (fails || self.tries > 1)
             && !goes_on(Progress { tries: self.tries, length: self.deviations().len() })
         {
-            self.patience = 0;
+            self.step_budget = 0;
         }
         fails
     }
@@ -151,16 +156,16 @@ impl Search<'_> {
     fn remove(&mut self, algorithm: fn(Vec<u32>, &mut dyn Trial) -> Vec<u32>) {
         let base = self.config.clone();
         let all = self.deviations().to_vec();
-        let places = (0..all.len() as u32).collect();
+        let indices = (0..all.len() as u32).collect();
         let mut removal = Removal { search: self, base, all };
-        let left = algorithm(places, &mut removal);
+        let left = algorithm(indices, &mut removal);
         let config = removal.with(&left);
         self.config = config;
     }
 
     /// Tries fewer nodes, clients and calls, and less time.
-    fn plainer(&mut self, smaller: Smaller<'_>) {
-        let turns: [fn(&mut Config); 8] = [
+    fn shrink_config(&mut self, smaller: Smaller<'_>) {
+        let reductions: [fn(&mut Config); 8] = [
             |config| config.liveness.operations = 0,
             |config| config.liveness.operations = config.liveness.operations.min(1),
             |config| config.operations = (config.operations / 2).max(1),
@@ -171,9 +176,9 @@ impl Search<'_> {
             |config| (config.disk.torn, config.disk.checksums) = (0.0, true),
         ];
         'again: loop {
-            for turn in turns {
+            for reduce in reductions {
                 let mut candidate = self.config.clone();
-                turn(&mut candidate);
+                reduce(&mut candidate);
                 if !candidate.safety.is_zero() && self.accept(candidate) {
                     continue 'again;
                 }
@@ -197,12 +202,12 @@ impl Search<'_> {
     /// Rounds each value as far as the run still fails.
     fn round(&mut self) {
         for at in 0..self.deviations().len() {
-            while self.plainer_values(at) {}
+            while self.simplify_value(at) {}
         }
     }
 
     /// Renumbers the remaining calls and clients from 1, unless the failure depends on their requests.
-    fn lower_names(&mut self) {
+    fn renumber_calls(&mut self) {
         let calls = self.deviations().iter().filter_map(|deviation| match deviation {
             Deviation::Call(Call { client, number, .. }) => Some((*client, *number)),
             _ => None,
@@ -228,7 +233,7 @@ impl Search<'_> {
         }
     }
 
-    fn plainer_values(&mut self, at: usize) -> bool {
+    fn simplify_value(&mut self, at: usize) -> bool {
         for plainer in simpler(&self.deviations()[at]) {
             let mut deviations = self.deviations().to_vec();
             deviations[at] = plainer;
@@ -248,16 +253,16 @@ struct Removal<'s, 'a> {
 }
 
 impl Removal<'_, '_> {
-    fn with(&self, places: &[u32]) -> Config {
-        let deviations = places.iter().map(|&index| self.all[index as usize].clone()).collect();
+    fn with(&self, indices: &[u32]) -> Config {
+        let deviations = indices.iter().map(|&index| self.all[index as usize].clone()).collect();
         Config { deviations: Some(deviations), ..self.base.clone() }
     }
 }
 
 impl Trial for Removal<'_, '_> {
-    fn fails(&mut self, places: &[u32]) -> Option<Vec<u32>> {
-        let config = self.with(places);
-        self.search.fails(&config).then(|| places.to_vec())
+    fn fails(&mut self, indices: &[u32]) -> Option<Vec<u32>> {
+        let config = self.with(indices);
+        self.search.fails(&config).then(|| indices.to_vec())
     }
     fn is_over(&self) -> bool {
         self.search.is_over()
@@ -289,6 +294,7 @@ fn simpler(deviation: &Deviation) -> Vec<Deviation> {
         Deviation::Draw(draw) => {
             let values = match draw.site {
                 Site::Crash => (0..draw.value).collect(),
+                // This draw is a clock's drift, in parts per million.
                 Site::Clock if draw.b == 0 => rounder(draw.value, &[100_000, 10_000, 1_000]),
                 Site::Loss => Vec::new(),
                 _ => rounder(draw.value, &UNITS),

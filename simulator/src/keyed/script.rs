@@ -1,4 +1,12 @@
 //! A script records the draws of a run as deviations, or replaces them by those of the configuration.
+//!
+//! This lets a failing run be shrunk. A draw is one random decision, and has a nominal value, such as no loss or the middle delay. A
+//! deviation is a draw with another value, a client's call, or an injected fault (`Strike`). A replay uses the nominal value wherever no
+//! deviation is listed.
+//!
+//! A draw is identified by its kind (`Site`) and by `at = [a, b, k]`: sender, receiver and packet number for a message, or node,
+//! incarnation and a counter for timers, fsyncs and crashes. Methods take the value that the seed gave as `drawn`, and return the value
+//! to use.
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
@@ -16,7 +24,7 @@ use crate::nemesis;
 use crate::network::{CLIENT, Delivery};
 
 /// Where a draw is made: the number of its site, and `a`, `b` and `k` of [`Draw`].
-type Place = (u64, u64, u64, u64);
+type DrawId = (u64, u64, u64, u64);
 
 #[derive(Clone, Debug)]
 pub(crate) struct Script {
@@ -37,7 +45,7 @@ enum Mode {
         waiting: Vec<(PacketId, [u64; 3], Time)>,
     },
     Replay {
-        draws: BTreeMap<Place, i64>,
+        draws: BTreeMap<DrawId, i64>,
         calls: BTreeMap<(ClientId, u64), Call>,
         strikes: Vec<Strike>,
     },
@@ -107,22 +115,22 @@ impl Script {
 
     /// Decides on packet `k` from `a` to `b`.
     pub(crate) fn packet(&mut self, at: [u64; 3], drawn: Delivery) -> Delivery {
-        let (is_lost, after, twin) = match drawn {
+        let (is_lost, after, duplicate) = match drawn {
             Delivery::Lost => (true, self.delay, None),
-            Delivery::Carried { after, twin_after } => (false, after, twin_after),
+            Delivery::Carried { after, duplicate_after } => (false, after, duplicate_after),
         };
         if self.decide(Site::Loss, at, is_lost.into(), 0) != 0 {
             return Delivery::Lost;
         }
         let after = self.time(Site::Delay, at, after, self.delay).max(1);
-        let twin_after = self.time(Site::Duplication, at, twin.unwrap_or(0), 0);
-        Delivery::Carried { after, twin_after: (twin_after > 0).then_some(twin_after) }
+        let duplicate_after = self.time(Site::Duplication, at, duplicate.unwrap_or(0), 0);
+        Delivery::Carried { after, duplicate_after: (duplicate_after > 0).then_some(duplicate_after) }
     }
 
     /// Records that the packet waits for its turn by priority. Its delay is known when it is delivered.
     pub(crate) fn pool(&mut self, packet: PacketId, at: [u64; 3], now: Time, delivery: Delivery) {
-        if let Delivery::Carried { twin_after: Some(twin), .. } = delivery {
-            self.time(Site::Duplication, at, twin, 0);
+        if let Delivery::Carried { duplicate_after: Some(duplicate), .. } = delivery {
+            self.time(Site::Duplication, at, duplicate, 0);
         }
         self.hold(packet, at, now);
     }
@@ -142,10 +150,10 @@ impl Script {
     /// Records that the clog has ended, and that the packet's delay begins.
     pub(crate) fn release(&mut self, packet: PacketId, now: Time, delivery: Delivery) {
         let Some((at, since)) = self.take_waiting(packet) else { return };
-        if let Delivery::Carried { after, twin_after } = delivery {
+        if let Delivery::Carried { after, duplicate_after } = delivery {
             let held = now.0 - since.0;
-            let twin_after = twin_after.map(|after| held + after);
-            self.packet(at, Delivery::Carried { after: held + after, twin_after });
+            let duplicate_after = duplicate_after.map(|after| held + after);
+            self.packet(at, Delivery::Carried { after: held + after, duplicate_after });
         }
     }
 
@@ -288,8 +296,8 @@ impl Engine<'_> {
     pub(crate) fn apply_scripted_clock(&mut self, id: NodeId) {
         let Some(script) = &mut self.script else { return };
         let server = &mut self.servers[node_index(id)];
-        let drawn = Clock::drawn(self.config.seed, &self.config.clock, id.0, server.life);
-        let (drift, offset) = script.clock(id, server.life, drawn);
+        let drawn = Clock::drawn(self.config.seed, &self.config.clock, id.0, server.incarnation);
+        let (drift, offset) = script.clock(id, server.incarnation, drawn);
         server.clock = Clock::of(drift, offset);
     }
 }

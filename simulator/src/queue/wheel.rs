@@ -3,6 +3,9 @@
 //! heap. These structures hold small keys, and a slab holds the events.
 //!
 //! The comparisons of a heap cause branch mispredictions. Here, most events are never compared.
+//!
+//! A tick is the time span of one slot, the hand is the current tick, and a turn is one revolution of `RING` ticks. Marks are bitmaps of
+//! the slots that may hold keys.
 use std::{cmp::Reverse, collections::BinaryHeap, mem, num::NonZeroU128};
 
 use synod_protocol::Time;
@@ -171,7 +174,7 @@ impl Keys {
             self.due.remove(at);
         } else if !self.unlink(index, tick) {
             self.links[index as usize].key = 0;
-            self.see_far();
+            self.refresh_far();
             return index;
         }
         self.set_free(index);
@@ -185,7 +188,7 @@ impl Keys {
     }
 
     /// Removes cancelled keys from the front of `far`, and notes the tick of the first one that is left.
-    fn see_far(&mut self) {
+    fn refresh_far(&mut self) {
         while let Some(Reverse(key)) = self.far.peek()
             && let index = (key & SLOT_MASK) as u32
             && self.links[index as usize].key == 0
@@ -239,12 +242,12 @@ impl Keys {
     fn turn(&mut self) -> Option<NonZeroU128> {
         let mut soon = next_mark(&self.marks, self.hand);
         while self.next_turn <= soon.min(self.far_tick) && self.next_turn != NEVER {
-            self.deal_out();
+            self.cascade_turn();
             soon = next_mark(&self.marks, self.hand);
         }
         // This also covers the end, when both are `NEVER`.
         if soon >= self.far_tick {
-            return self.turn_far(soon);
+            return self.advance_to_far(soon);
         }
         self.hand = soon;
         let slot = (soon % RING) as usize;
@@ -259,7 +262,7 @@ impl Keys {
 
     /// Begins the next turn, whose keys go into the ring.
     #[inline(never)]
-    fn deal_out(&mut self) {
+    fn cascade_turn(&mut self) {
         // There is no key between the hand and that turn, and now all ticks of the turn have their slots.
         self.hand = self.next_turn - 1;
         let slot = (self.next_turn / RING % RING) as usize;
@@ -276,14 +279,14 @@ impl Keys {
 
     /// Moves the hand to the next tick if it has a key in `far`. It may have others in the ring.
     #[inline(never)]
-    fn turn_far(&mut self, soon: u64) -> Option<NonZeroU128> {
+    fn advance_to_far(&mut self, soon: u64) -> Option<NonZeroU128> {
         if self.far_tick == NEVER {
             return None;
         }
         self.hand = self.far_tick;
         while self.far_tick == self.hand {
             self.due.extend(self.far.pop().map(|Reverse(key)| key));
-            self.see_far();
+            self.refresh_far();
         }
         if soon == self.hand {
             let slot = (soon % RING) as usize;

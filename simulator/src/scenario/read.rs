@@ -55,7 +55,7 @@ type Value<'a> = &'a Spanned<DeValue<'a>>;
 
 impl Reader<'_> {
     fn scenario(&self, table: &Table<'_>) -> Read<Scenario> {
-        self.only(table, &["name", "faults", "heal_at", "config", "rule", "call"])?;
+        self.reject_unknown_fields(table, &["name", "faults", "heal_at", "config", "rule", "call"])?;
         let name = self.optional(table, "name", Reader::string)?.unwrap_or_default();
         let faults = self.optional(table, "faults", |r, value| r.each(value, Reader::fault))?;
         let heal_at = self.optional(table, "heal_at", Reader::moment)?;
@@ -100,7 +100,7 @@ impl Reader<'_> {
 
     fn rule(&self, value: Value<'_>) -> Read<Rule> {
         let table = self.table_of(value)?;
-        self.only(&table, &["every", "at", "when", "pause", "pick"])?;
+        self.reject_unknown_fields(&table, &["every", "at", "when", "pause", "pick"])?;
         let every = self.optional(&table, "every", Reader::span)?;
         let at = self.optional(&table, "at", Reader::moment)?;
         let predicate = self.optional(&table, "when", Reader::predicate)?;
@@ -119,7 +119,7 @@ impl Reader<'_> {
                 return Err(self.error(table.at, what.into()));
             }
         };
-        let pick = self.needed(&table, "pick", |r, value| r.each(value, Reader::action))?;
+        let pick = self.required(&table, "pick", |r, value| r.each(value, Reader::action))?;
         if !matches!(when, When::Holds { .. }) && pick.iter().any(|action| action.who == Who::It) {
             let what = "\"it\" is the node for which a predicate holds; this rule has no \"when\"";
             return Err(self.error(table.at, what.into()));
@@ -136,10 +136,10 @@ impl Reader<'_> {
     /// Returns the value of the setting that makes this call.
     fn call(&self, value: Value<'_>) -> Read<String> {
         let table = self.table_of(value)?;
-        self.only(&table, &["at", "who", "request"])?;
-        let at = self.needed(&table, "at", |r, value| r.moment(value).and_then(|_| r.string(value)))?;
-        let request = self.needed(&table, "request", Reader::string)?;
-        let who = self.needed(&table, "who", Reader::string)?;
+        self.reject_unknown_fields(&table, &["at", "who", "request"])?;
+        let at = self.required(&table, "at", |r, value| r.moment(value).and_then(|_| r.string(value)))?;
+        let request = self.required(&table, "request", Reader::string)?;
+        let who = self.required(&table, "who", Reader::string)?;
         let call = format!("{} {who} {request}", at.replace(' ', ""));
         let what = "a call needs a request and one node, such as who = \"n5\"";
         let is_valid = !who.contains(' ') && Config::new(0).set_knob(CALL, &call).is_ok();
@@ -148,10 +148,10 @@ impl Reader<'_> {
 
     fn action(&self, value: Value<'_>) -> Read<Action> {
         let table = self.table_of(value)?;
-        self.only(&table, &["do", "who", "lasts", "shape", "kind"])?;
-        let does = self.needed(&table, "do", Reader::strike)?;
+        self.reject_unknown_fields(&table, &["do", "who", "lasts", "shape", "kind"])?;
+        let does = self.required(&table, "do", Reader::injectable_fault)?;
         let who = self.optional(&table, "who", Reader::who)?.unwrap_or(Who::Any);
-        let lasts = self.needed(&table, "lasts", Reader::span)?;
+        let lasts = self.required(&table, "lasts", Reader::span)?;
         let shape = self.optional(&table, "shape", Reader::shape)?;
         let kind = self.optional(&table, "kind", Reader::kind)?;
         for (exists, field, of) in [
@@ -179,7 +179,7 @@ impl Reader<'_> {
         self.one_of(value, "fault class", Fault::named().map(|fault| (fault.name(), fault)))
     }
 
-    fn strike(&self, value: Value<'_>) -> Read<Fault> {
+    fn injectable_fault(&self, value: Value<'_>) -> Read<Fault> {
         self.one_of(value, "injectable fault", Fault::striking().map(|fault| (fault.name(), fault)))
     }
 
@@ -213,6 +213,7 @@ impl Reader<'_> {
             ("minority", Who::Minority),
             ("majority", Who::Majority),
             ("all", Who::All),
+            // Node names were parsed above. This entry only adds them to the valid names in the error.
             ("n1, n2, …", Who::Any),
         ];
         self.one_of(value, "\"who\"", words)
@@ -271,7 +272,7 @@ impl Reader<'_> {
         found.map(|(_, value)| read(self, value)).transpose()
     }
 
-    fn needed<T>(
+    fn required<T>(
         &self,
         table: &Table<'_>,
         field: &str,
@@ -281,7 +282,7 @@ impl Reader<'_> {
             .ok_or_else(|| self.error(table.at.clone(), format!("\"{field}\" is missing")))
     }
 
-    fn only(&self, table: &Table<'_>, known: &[&str]) -> Read<()> {
+    fn reject_unknown_fields(&self, table: &Table<'_>, known: &[&str]) -> Read<()> {
         match table.fields.keys().find(|name| !known.contains(&name.get_ref().as_ref())) {
             Some(name) => {
                 let what = format!(

@@ -55,14 +55,20 @@ impl Device {
 
     pub(crate) fn write(&mut self, at: usize, bytes: &[u8]) {
         self.touch(at..at + bytes.len());
-        self.reach(at + bytes.len());
+        self.grow_to(at + bytes.len());
         self.bytes[at..at + bytes.len()].copy_from_slice(bytes);
     }
 
-    /// Writes as [`write`](Device::write) does, except for one sector: `strays` is written over `victim`, and keeps its old content.
-    pub(crate) fn write_misdirected(&mut self, at: usize, bytes: &[u8], strays: usize, victim: usize) {
-        self.reach(at + bytes.len());
-        let index = strays * SECTOR..(strays + 1) * SECTOR;
+    /// Writes as [`write`](Device::write) does, except for one sector: `intended_sector` is written over `victim`, and keeps its old content.
+    pub(crate) fn write_misdirected(
+        &mut self,
+        at: usize,
+        bytes: &[u8],
+        intended_sector: usize,
+        victim: usize,
+    ) {
+        self.grow_to(at + bytes.len());
+        let index = intended_sector * SECTOR..(intended_sector + 1) * SECTOR;
         let before = self.bytes[index.clone()].to_vec();
         self.write(at, bytes);
         let stray = self.bytes[index.clone()].to_vec();
@@ -83,7 +89,7 @@ impl Device {
         self.unreadable.insert(sector, ());
     }
 
-    fn reach(&mut self, end: usize) {
+    fn grow_to(&mut self, end: usize) {
         let end = end.next_multiple_of(SECTOR);
         if self.bytes.len() < end {
             self.bytes.resize(end, 0);

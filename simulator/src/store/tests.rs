@@ -1,4 +1,8 @@
 //! Tests of the store alone: under any disk fault, a durable record is either read back or reported as missing.
+//!
+//! `Store::new` takes a seed, the node, and the probability that a crash tears a write. `sync(n)` and `crash(n)` put the first n records
+//! on the disk. `recover(verify checksums, records known from the last boot)` reads it back, and `known` in its result counts the records
+//! that it could skip. A record is promised once the disk's two header marks count it as durable.
 use proptest::prelude::*;
 
 use super::*;
@@ -9,14 +13,15 @@ fn draws(k: u64) -> Draws {
 }
 
 /// Records of these lengths, numbered so that all differ.
-fn words(lengths: &[usize]) -> Vec<String> {
+fn texts(lengths: &[usize]) -> Vec<String> {
     lengths.iter().zip(0..).map(|(length, number)| format!("{number}:{}", "x".repeat(*length))).collect()
 }
 
-fn written(words: &[String], synced: usize, seed: u64) -> Store {
+/// Returns a store with these records, of which the first `synced` are durable.
+fn written(texts: &[String], synced: usize, seed: u64) -> Store {
     let mut store = Store::new(seed, NodeId(1), 1.0);
     assert_eq!(store.recover::<String>(true, 0).expect("a new disk").records.len(), 0);
-    for (word, count) in words.iter().zip(1..) {
+    for (word, count) in texts.iter().zip(1..) {
         store.write(word);
         if count == synced {
             store.sync(synced as u64);
@@ -32,14 +37,14 @@ proptest! {
     fn a_crash_tears_nothing_that_was_promised(
         lengths in prop::collection::vec(0usize..1500, 1..20), synced in 0usize..20, kept in 0usize..20, seed in 0u64..1000,
     ) {
-        let words = words(&lengths);
-        let synced = synced.min(words.len());
-        let kept = kept.clamp(synced, words.len());
-        let mut store = written(&words, synced, seed);
+        let texts = texts(&lengths);
+        let synced = synced.min(texts.len());
+        let kept = kept.clamp(synced, texts.len());
+        let mut store = written(&texts, synced, seed);
         store.crash(kept as u64);
         let back = store.recover::<String>(true, 0).expect("nothing was damaged");
-        prop_assert_eq!(&back.records, &words[..kept]);
-        prop_assert_eq!(back.was_torn, kept < words.len());
+        prop_assert_eq!(&back.records, &texts[..kept]);
+        prop_assert_eq!(back.was_torn, kept < texts.len());
         store.write(&"after".to_owned());
         store.sync(kept as u64 + 1);
         let again = store.recover::<String>(true, kept as u64).expect("nothing was damaged");
@@ -51,8 +56,8 @@ proptest! {
     fn damage_is_found_or_does_no_harm(
         lengths in prop::collection::vec(0usize..700, 1..12), faults in prop::collection::vec(0u64..3, 1..4), seed in 0u64..1000,
     ) {
-        let words = words(&lengths);
-        let mut store = written(&words, words.len() / 2, seed);
+        let texts = texts(&lengths);
+        let mut store = written(&texts, texts.len() / 2, seed);
         for (&fault, k) in faults.iter().zip(seed * 10..) {
             match fault {
                 0 => store.flip_bit(&mut draws(k)),
@@ -60,9 +65,9 @@ proptest! {
                 _ => store.misdirect_next_write(),
             }
         }
-        store.sync(words.len() as u64);
+        store.sync(texts.len() as u64);
         match store.recover::<String>(true, 0) {
-            Ok(back) => prop_assert_eq!(back.records, words),
+            Ok(back) => prop_assert_eq!(back.records, texts),
             Err(damage) => prop_assert!(damage.contains("damaged") || damage.contains("read"), "{}", damage),
         }
     }
@@ -83,12 +88,12 @@ fn each_damage_is_missed_without_checksums_and_found_with_them() {
         let mut found = 0;
         let mut believed = 0;
         for k in 0..200 {
-            let words = words(&[40, 300, 20, 700, 5]);
-            let mut store = written(&words, words.len(), k);
+            let texts = texts(&[40, 300, 20, 700, 5]);
+            let mut store = written(&texts, texts.len(), k);
             fault(&mut store, k);
             found += u32::from(store.clone().recover::<String>(true, 0).is_err());
             let back = store.recover::<String>(false, 0).expect("whatever looks like a record is believed");
-            believed += u32::from(!back.records.starts_with(&words));
+            believed += u32::from(!back.records.starts_with(&texts));
         }
         assert!(found > 100 && believed > 80, "{name}: found {found}, believed {believed} of 200");
     }
@@ -96,12 +101,12 @@ fn each_damage_is_missed_without_checksums_and_found_with_them() {
 
 #[test]
 fn a_sector_that_cannot_be_read_is_never_overlooked() {
-    let words = words(&[40, 300, 20, 700, 5]);
+    let texts = texts(&[40, 300, 20, 700, 5]);
     for k in 0..50 {
-        let mut store = written(&words, words.len(), k);
+        let mut store = written(&texts, texts.len(), k);
         store.lose_sector(&mut draws(k));
         if let Ok(back) = store.recover::<String>(true, 0) {
-            assert_eq!(back.records, words, "it was a mark, which has a twin");
+            assert_eq!(back.records, texts, "it was a mark, which has a twin");
         }
     }
 }
@@ -109,14 +114,14 @@ fn a_sector_that_cannot_be_read_is_never_overlooked() {
 /// Unsynced records that survived a crash are not damaged before the next boot, because the crash has reported their number.
 #[test]
 fn what_nobody_was_promised_does_not_rot_before_it_is_read() {
-    let words = words(&[900, 900, 900]);
+    let texts = texts(&[900, 900, 900]);
     for seed in 0..200 {
-        let mut store = written(&words, 1, seed);
+        let mut store = written(&texts, 1, seed);
         store.crash(3);
         store.flip_bit(&mut draws(seed));
         store.lose_sector(&mut draws(seed + 1_000));
         let back = store.recover::<String>(true, 0).expect("nothing was damaged");
-        assert_eq!(back.records, words);
+        assert_eq!(back.records, texts);
         store.flip_bit(&mut draws(seed));
         store.lose_sector(&mut draws(seed + 1_000));
         if store.recover::<String>(true, 0).is_err() {
@@ -163,7 +168,7 @@ proptest! {
             for store in [&mut lazy, &mut eager] {
                 let (synced, waiting) = (store.records, store.ends.len() as u64);
                 match action {
-                    FaultAction::Write(length) => store.write(&words(&[length + written]).remove(0)),
+                    FaultAction::Write(length) => store.write(&texts(&[length + written]).remove(0)),
                     FaultAction::Sync(count) => store.sync(synced + count.min(waiting)),
                     FaultAction::Crash(count) => store.crash(synced + count.min(waiting)),
                     FaultAction::Rot(k) => store.flip_bit(&mut draws(k)),
@@ -196,7 +201,7 @@ proptest! {
 #[test]
 fn a_boot_decodes_what_is_new_and_all_of_what_was_touched() {
     let known = |mishap: &dyn Fn(&mut Store)| {
-        let mut store = written(&words(&[40, 300, 20, 700, 5]), 5, 1);
+        let mut store = written(&texts(&[40, 300, 20, 700, 5]), 5, 1);
         store.recover::<String>(false, 0).expect("nothing was damaged");
         store.write(&"one more".to_owned());
         store.sync(6);

@@ -1,6 +1,10 @@
 //! The records of one node. The engine knows how many of them are durable.
 //!
 //! As on a real node, the disk holds the [short form](Node::shortened) of a record, and a boot expands it.
+//!
+//! Records are the entries of the write-ahead log, and folding applies them to the durable state. A short form is a compact stand-in for
+//! a record that can be recomputed from earlier ones, such as a snapshot. A `Store` holds the encoded bytes. Its recovery skips the first
+//! `known` records, which an earlier boot has decoded.
 use synod_protocol::{Durable, Node, NodeId, Violation};
 
 use crate::cluster::ReadBack;

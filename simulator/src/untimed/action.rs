@@ -1,4 +1,7 @@
 //! The actions of a world without time.
+//!
+//! A `World` executes a list of these, in which only the order matters, so that a failing run can be shrunk and replayed. A `Place` is a
+//! node or a client, and records are a node's disk writes.
 use std::{borrow::Cow, fmt};
 
 use serde::{Deserialize, Serialize};

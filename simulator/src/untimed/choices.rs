@@ -1,4 +1,7 @@
 //! The enabled actions of a world, for interactive use.
+//!
+//! A `World` is a cluster that is driven by explicit actions (deliver, fire a timer, crash) instead of a clock. An `Address` names a
+//! packet in flight by its link, its kind, and either its content's digest or its age: how many such packets are newer.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Answer, Caller, Input, Node, NodeId, Observer, Place};
@@ -11,7 +14,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     /// saved.
     pub fn possible(&self) -> Vec<Action<N>> {
         let mut arrivals = Vec::new();
-        for address in self.on_their_way(&|_| true) {
+        for address in self.in_flight_on(&|_| true) {
             let older = self.age(&address).unwrap_or_default();
             let address = Address { older, digest: None, ..address };
             // Equal messages are one choice.
@@ -24,6 +27,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             possible.extend(self.armed_at(node).into_iter().map(|timer| Action::Fire { node, timer }));
             possible.extend([Action::Crash { node, lose: 0 }, Action::Boot { node }]);
         }
+        // On links like TCP, only the oldest message of a connection is offered.
         possible.retain(|action| self.can(action) && self.delivered_before(action).is_none());
         possible
     }

@@ -1,4 +1,8 @@
 //! A world as the schedules of `moves.rs` and `late_replies.rs` see it. They know no type of an algorithm, so they are compiled only once.
+//!
+//! A `World` is a cluster that is driven by explicit actions (deliver, fire a timer, crash) instead of a clock. A schedule generates such
+//! actions at random. Packets get ascending tickets when they are sent. Some nodes count ticks: they have a periodic tick timer from
+//! which they derive their timeouts, and a flush timer that processes their inputs.
 use std::mem;
 
 use synod_protocol::{ClientId, Node, NodeId, Observer};
@@ -20,17 +24,19 @@ pub(super) struct Timer {
 /// An action that cannot happen is skipped.
 pub(super) trait Cluster {
     fn ids(&self) -> Vec<NodeId>;
-    fn favourites(&self) -> Vec<NodeId>;
+    /// Returns the nodes that the algorithm marks as important, such as leaders.
+    fn preferred_targets(&self) -> Vec<NodeId>;
     fn any_client(&self, draws: &mut Draws) -> ClientId;
     fn is_up(&self, node: NodeId) -> bool;
+    /// Returns whether the node must never crash.
     fn is_spared(&self, node: NodeId) -> bool;
     fn has_joined(&self, node: NodeId) -> bool;
     fn may_wipe(&self, node: NodeId) -> bool;
     fn has_failed(&self) -> bool;
     fn counts_ticks(&self) -> bool;
     fn timers(&self, node: NodeId) -> Vec<Timer>;
-    fn on_their_way(&self, goes: &dyn Fn(Link) -> bool) -> Vec<Address>;
-    fn any_on_its_way(&self, draw: u64) -> Option<Address>;
+    fn in_flight_on(&self, is_selected: &dyn Fn(Link) -> bool) -> Vec<Address>;
+    fn any_in_flight(&self, draw: u64) -> Option<Address>;
     /// Returns what was sent since the last call of this method, without the copies that deliveries left behind.
     fn newly_sent(&mut self) -> Vec<Address>;
 
@@ -105,7 +111,7 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
         self.world.ids()
     }
 
-    fn favourites(&self) -> Vec<NodeId> {
+    fn preferred_targets(&self) -> Vec<NodeId> {
         let nodes = self.world.nodes().iter();
         nodes.filter(|(_, node)| (self.moves.is_favourite)(node)).map(|(id, _)| id).collect()
     }
@@ -145,11 +151,11 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
         self.world.armed_at(node).iter().enumerate().map(|(index, timer)| described(index, timer)).collect()
     }
 
-    fn on_their_way(&self, goes: &dyn Fn(Link) -> bool) -> Vec<Address> {
-        self.world.on_their_way(goes)
+    fn in_flight_on(&self, is_selected: &dyn Fn(Link) -> bool) -> Vec<Address> {
+        self.world.in_flight_on(is_selected)
     }
 
-    fn any_on_its_way(&self, draw: u64) -> Option<Address> {
+    fn any_in_flight(&self, draw: u64) -> Option<Address> {
         self.world.flights().any(draw)
     }
 
@@ -160,7 +166,7 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
 
     fn deliver(&mut self, mut address: Address) {
         address.again &= self.world.connection(&address).is_none();
-        // The copy gets the first ticket of the step.
+        // With `again`, a duplicate stays in flight and gets the next ticket. It must not count as newly sent.
         let skips = address.again && self.unseen == self.world.flights().next_ticket;
         if self.act(Action::Deliver(address)) && skips {
             self.unseen += 1;

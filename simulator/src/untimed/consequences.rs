@@ -1,5 +1,8 @@
 //! Removes an action together with everything that follows from it: an election with its votes and with the messages of its winner.
 //! If only the election was removed, the votes would answer the election before, and the list would not fail any more.
+//!
+//! This is a pass of the shrinker for failing lists of actions. `search.adopt` runs a candidate on a cluster of `nodes` nodes, and keeps
+//! it if it ends in the same violation.
 use std::collections::BTreeSet;
 
 use super::search::Search;
@@ -11,7 +14,7 @@ pub(super) fn remove_with_consequences(
     nodes: u32,
     actions: &mut Vec<SymbolicAction>,
 ) {
-    if actions.len() > ONE_UP_TO || search.is_over() {
+    if actions.len() > MAX_LENGTH_FOR_SINGLES || search.is_over() {
         return;
     }
     let mut sets = consequences(search, nodes, actions);
@@ -23,7 +26,7 @@ pub(super) fn remove_with_consequences(
             first += 1;
         }
     }
-    if actions.len() > TWO_UP_TO {
+    if actions.len() > MAX_LENGTH_FOR_PAIRS {
         return;
     }
     let mut pair = (0, 1);
@@ -42,8 +45,8 @@ pub(super) fn remove_with_consequences(
 }
 
 /// In longer lists there are too many sets to try each.
-const ONE_UP_TO: usize = 1_000;
-const TWO_UP_TO: usize = 200;
+const MAX_LENGTH_FOR_SINGLES: usize = 1_000;
+const MAX_LENGTH_FOR_PAIRS: usize = 200;
 
 fn adopt_without(
     search: &mut Search<'_>,

@@ -1,4 +1,7 @@
 //! Converts a run to a list of actions.
+//!
+//! An untimed `World` can replay and shrink such a list. A delivery names its packet by link, kind and a digest of its content. A node's
+//! random choices are pinned by an `Action::Choose` before the action that makes them, so that the replay makes the same ones.
 use synod_protocol::{
     Answer, Caller, Choice, ClientId, Effect, Input, Message, Node, NodeId, Nodes, Observer, PacketId, Place,
     Step, StepKind, Violation,
@@ -22,6 +25,7 @@ pub struct Extract<N: Node> {
     original: SortedMap<PacketId, PacketId>,
     /// For each packet, the index in the list of its last delivery or that of a copy.
     delivered: SortedMap<PacketId, usize>,
+    /// The number of each client's latest call, by which a retry is recognised.
     open: SortedMap<ClientId, u64>,
     /// The choices of steps that are still to come. In the trace of real nodes, steps of others may come first.
     chosen: Vec<(NodeId, Vec<u32>)>,

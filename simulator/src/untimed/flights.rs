@@ -1,4 +1,8 @@
 //! The packets in flight in a world, by link.
+//!
+//! A flight is a message, request or answer that has not arrived. It gets its packet id only when it leaves its node, after the disk
+//! records before it are durable. An early send leaves at once. An `Address` names a packet in flight by its link, its kind, and either
+//! its content's digest or its age: how many such packets are newer.
 use std::cmp::Ordering;
 use std::hash::Hash;
 
@@ -202,9 +206,11 @@ impl List {
     }
 
     /// Returns the flights of the selected links from this ticket on, in the order of their sending.
-    pub(super) fn since(&self, ticket: u64, goes: &dyn Fn(Link) -> bool) -> Vec<Address> {
+    pub(super) fn since(&self, ticket: u64, is_selected: &dyn Fn(Link) -> bool) -> Vec<Address> {
         let mut all = Vec::new();
-        for (link, flights) in self.iter().filter(|(link, flights)| !flights.is_empty() && goes(**link)) {
+        for (link, flights) in
+            self.iter().filter(|(link, flights)| !flights.is_empty() && is_selected(**link))
+        {
             let newer = flights.iter().rev().take_while(|flight| flight.ticket >= ticket);
             all.extend(newer.map(|flight| (flight.ticket, *link, flight)));
         }

@@ -1,4 +1,8 @@
 //! Checks lists of actions, and compares violations.
+//!
+//! A `World` is a cluster that is driven by explicit actions (deliver, fire a timer, crash) instead of a clock. The shrinker runs each
+//! candidate list in a new world, and a `Judge` builds that world and decides whether the run fails. `Chance` supplies the nodes' random
+//! choices.
 use std::cell::RefCell;
 
 use synod_protocol::{ClientCall, Node, NodeId, NodePanic, Nodes, Observer, Violation, ViolationKind};
@@ -41,7 +45,7 @@ pub trait Judge<N: Node> {
     /// Returns the configuration of a cluster of this size. Smaller ones than the original are tried too.
     fn config(&self, nodes: u32) -> N::Config;
 
-    /// Makes a cluster of this size. An algorithm that is checked with liars overrides this.
+    /// Makes a cluster of this size. An algorithm that is checked with Byzantine nodes overrides this.
     fn world<'a>(
         &self,
         nodes: u32,

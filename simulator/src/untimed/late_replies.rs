@@ -13,6 +13,9 @@
 //!
 //! Nothing here knows what a message means. A reply is whatever reaches the asker because of a request. A copy of it is delivered
 //! whenever the asker sends a request of the same [kind](synod_protocol::Message::kind) again, in this episode or a later one.
+//!
+//! Preferred targets are the nodes that the algorithm marks as important, such as leaders. An `Address` names a packet in flight, and
+//! with `again` its delivery leaves a copy. The probabilities only shape the search: every run that they produce is a legal one.
 use std::{borrow::Cow, mem};
 
 use synod_protocol::{ClientId, Node, NodeId, Nodes, Observer, Place, majority};
@@ -82,7 +85,7 @@ struct Held {
     /// The kind of the request that caused the reply.
     answers: Cow<'static, str>,
     /// A reply is delivered once in each part of an episode, or it could cause requests and answer them for ever.
-    is_spent: bool,
+    is_delivered: bool,
 }
 
 /// What makes the asker send something.
@@ -110,13 +113,16 @@ impl Schedule<'_> {
     /// Returns whether the asker sent a request.
     fn episode(&mut self) -> bool {
         let all = self.all.clone();
-        self.time_passes(&all, 8);
+        self.fire_timers(&all, 8);
         if self.draws.chance(0.3) {
             self.calls(&all, &all, 4);
         }
         let stimuli = [Stimulus::Call, Stimulus::Timers, Stimulus::Timers, Stimulus::TimersEverywhere];
         let mut stimulus = self.one_of(&stimuli);
-        if stimulus == Stimulus::Timers && !self.cluster.favourites().is_empty() && self.draws.chance(0.6) {
+        if stimulus == Stimulus::Timers
+            && !self.cluster.preferred_targets().is_empty()
+            && self.draws.chance(0.6)
+        {
             stimulus = Stimulus::TimersEverywhere;
         }
         if self.draws.chance(0.12) {
@@ -142,11 +148,11 @@ impl Schedule<'_> {
         let others = without(&all, &[asker]);
         self.cluster.perhaps_disconnect(asker, &mut self.draws);
         if stimulus != Stimulus::Restart && self.draws.chance(0.9) {
-            self.renew();
+            self.allow_redelivery();
             self.forget(&episode, &repliers);
         }
         let (group, chance) = if is_cut_off { (&others, 0.85) } else { (&all, 0.25) };
-        self.renew();
+        self.allow_redelivery();
         if self.draws.chance(chance) {
             self.timeouts(group);
         }
@@ -168,7 +174,7 @@ impl Schedule<'_> {
     fn stimulate(&mut self, episode: &Episode, group: &[NodeId]) {
         let Episode { asker, stimulus, .. } = *episode;
         self.sent.clear();
-        self.renew();
+        self.allow_redelivery();
         self.cluster.ask(self.client, asker, &mut episode.call.clone());
         self.collect();
         if stimulus == Stimulus::Call {
@@ -176,18 +182,18 @@ impl Schedule<'_> {
         }
         self.exchange(group);
         if stimulus == Stimulus::Restart {
-            self.renew();
+            self.allow_redelivery();
             self.restart(asker, episode.wipes);
             // Some nodes ask only when they hear of a leader.
-            return self.cluster.favourites().into_iter().for_each(|node| self.fire_first(node));
+            return self.cluster.preferred_targets().into_iter().for_each(|node| self.fire_first(node));
         }
         if stimulus == Stimulus::TimersEverywhere {
-            for other in without(&without(&self.all, &[asker]), &self.cluster.favourites()) {
+            for other in without(&without(&self.all, &[asker]), &self.cluster.preferred_targets()) {
                 self.fire_first(other);
             }
         }
         self.sent.clear();
-        self.renew();
+        self.allow_redelivery();
         // The first timer may only arm the one that sends, as a follower's does when it gives its leader up.
         self.cluster.fire(asker, &|_| true);
         self.cluster.fire(asker, &|_| true);
@@ -274,7 +280,7 @@ impl Schedule<'_> {
     fn ask_again(&mut self, asker: NodeId, repliers: &[NodeId]) {
         let all = self.all.clone();
         for _ in 0..MAX_HOPS {
-            if self.held.iter().any(|held| held.is_spent && held.reply.to == Place::Node(asker)) {
+            if self.held.iter().any(|held| held.is_delivered && held.reply.to == Place::Node(asker)) {
                 break;
             }
             self.hop(&all);
@@ -298,7 +304,7 @@ impl Schedule<'_> {
 /// What a group of nodes does on its own.
 impl Schedule<'_> {
     /// Fires the next `timers` timers of the group, and delivers what they cause.
-    fn time_passes(&mut self, group: &[NodeId], timers: u32) {
+    fn fire_timers(&mut self, group: &[NodeId], timers: u32) {
         for _ in 0..timers {
             self.cluster.fire_next(group);
             self.collect();
@@ -308,7 +314,7 @@ impl Schedule<'_> {
 
     fn wait_until_joined(&mut self, node: NodeId, group: &[NodeId]) {
         for _ in 0..40 {
-            self.time_passes(group, 1);
+            self.fire_timers(group, 1);
             if self.cluster.has_joined(node) {
                 break;
             }
@@ -327,7 +333,7 @@ impl Schedule<'_> {
             self.collect();
         }
         self.sent.clear();
-        self.time_passes(group, 4);
+        self.fire_timers(group, 4);
     }
 
     /// Makes up to `max` calls, one after the other.
@@ -351,11 +357,12 @@ impl Schedule<'_> {
         self.calls(&group, &group, 6);
     }
 
-    fn node(&mut self, nodes: &[NodeId], chance_of_favourite: f64) -> NodeId {
-        let mut favourites = self.cluster.favourites();
-        favourites.retain(|id| nodes.contains(id));
-        let among = if self.draws.chance(chance_of_favourite) && !favourites.is_empty() {
-            &favourites
+    /// Picks one of the nodes: a preferred target with this probability, if there is one, and otherwise any.
+    fn node(&mut self, nodes: &[NodeId], chance_of_target: f64) -> NodeId {
+        let mut preferred_targets = self.cluster.preferred_targets();
+        preferred_targets.retain(|id| nodes.contains(id));
+        let among = if self.draws.chance(chance_of_target) && !preferred_targets.is_empty() {
+            &preferred_targets
         } else {
             nodes
         };
@@ -391,9 +398,9 @@ impl Schedule<'_> {
     fn collect(&mut self) {
         let new = self.cluster.newly_sent();
         let mut due = Vec::new();
-        for held in self.held.iter_mut().filter(|held| !held.is_spent) {
-            held.is_spent = new.iter().any(|it| it.from == held.reply.to && it.kind == held.answers);
-            due.extend(held.is_spent.then(|| Address { again: true, ..held.reply.clone() }));
+        for held in self.held.iter_mut().filter(|held| !held.is_delivered) {
+            held.is_delivered = new.iter().any(|it| it.from == held.reply.to && it.kind == held.answers);
+            due.extend(held.is_delivered.then(|| Address { again: true, ..held.reply.clone() }));
         }
         self.sent.extend(new);
         due.into_iter().for_each(|reply| self.deliver(reply));
@@ -404,11 +411,11 @@ impl Schedule<'_> {
         if self.held.len() == MAX_HELD {
             self.held.remove(0);
         }
-        self.held.push(Held { reply, answers, is_spent: false });
+        self.held.push(Held { reply, answers, is_delivered: false });
     }
 
-    fn renew(&mut self) {
-        self.held.iter_mut().for_each(|held| held.is_spent = false);
+    fn allow_redelivery(&mut self) {
+        self.held.iter_mut().for_each(|held| held.is_delivered = false);
     }
 }
 

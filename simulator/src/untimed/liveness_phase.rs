@@ -2,6 +2,9 @@
 //!
 //! An untimed run may end in a state that violates no invariant but is stuck, because a node waits for a reply that will never come. No
 //! step shows that, but unanswered calls do.
+//!
+//! A `World` is a cluster that is driven by explicit actions (deliver, fire a timer, crash) instead of a clock. In the verdict, `core`
+//! lists the healed nodes, which are all of them here, and `owes` is the unfinished work of the node `who`.
 use std::time::Duration;
 
 use synod_protocol::{Answer, ClientId, Node, NodeId, Observer, Place, Violation};
@@ -28,7 +31,7 @@ const TRIES_FOR: Duration = Duration::from_millis(400);
 const MAX_TRIES: u32 = 10;
 
 /// In a cluster with more nodes than this, a client tries sooner and more often, or it would never get past the nodes that ignore it.
-const SMALL: u32 = 9;
+const SMALL_CLUSTER: u32 = 9;
 
 /// Deliveries take almost no time, so that timers fire in the order of their deadlines.
 const PACE: Duration = Duration::from_nanos(100);
@@ -47,7 +50,7 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
     // A replay goes on like the original run only if the draws do not depend on how the earlier choices came about.
     world.chance = Chance::seeded(1);
     let clients = expected.clients as usize + 1;
-    let mut weather = LivenessPhase {
+    let mut phase = LivenessPhase {
         world,
         expected,
         called: vec![false; clients],
@@ -55,8 +58,8 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
         redirected_by: vec![Vec::new(); clients],
         done: Vec::new(),
     };
-    let liveness = weather.go_on();
-    (liveness, weather.done)
+    let liveness = phase.run();
+    (liveness, phase.done)
 }
 
 struct LivenessPhase<'a, N: Node, O> {
@@ -72,7 +75,7 @@ struct LivenessPhase<'a, N: Node, O> {
 }
 
 impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
-    fn go_on(&mut self) -> Liveness {
+    fn run(&mut self) -> Liveness {
         let healed = self.world.ids();
         let within = self.expected.within;
         for &node in &healed {
@@ -82,15 +85,16 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         let mut next_try = began;
         let end = began.after(within);
         loop {
-            self.all_arrives();
+            self.deliver_all();
             if self.world.violation().is_some() {
                 return Liveness::NotJudged;
             }
             let waiting = self.waiting();
             let nodes = self.world.nodes().correct();
-            let owing = nodes.iter().find_map(|(who, node)| Some((who, (self.expected.unsettled)(node)?)));
+            let unfinished =
+                nodes.iter().find_map(|(who, node)| Some((who, (self.expected.unsettled)(node)?)));
             let wrong = self.expected.disagreement.and_then(|disagreement| disagreement(nodes));
-            if waiting.is_empty() && owing.is_none() && wrong.is_none() {
+            if waiting.is_empty() && unfinished.is_none() && wrong.is_none() {
                 let after = self.world.now() - began;
                 return Liveness::Live { core: healed, first_commit_after: after, all_after: after };
             }
@@ -101,7 +105,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                     let succeeded = wanted - waiting.len() as u64;
                     return Liveness::Stuck { core: healed, succeeded, wanted, within };
                 }
-                if let Some((who, owes)) = owing {
+                if let Some((who, owes)) = unfinished {
                     return Liveness::Unsettled { core: healed, who, owes, within };
                 }
                 let message = format!("{within:?} after all were healed, {}", wrong.unwrap_or_default());
@@ -115,7 +119,8 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 }
                 None => {
                     self.world.wait_until(next_try);
-                    next_try = next_try.after(TRIES_FOR * SMALL / SMALL.max(healed.len() as u32));
+                    next_try =
+                        next_try.after(TRIES_FOR * SMALL_CLUSTER / SMALL_CLUSTER.max(healed.len() as u32));
                     waiting.into_iter().for_each(|client| self.ask(client));
                 }
             }
@@ -133,9 +138,9 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     }
 
     /// Delivers all packets in flight, including new ones. Drops responses that no client awaits.
-    fn all_arrives(&mut self) {
+    fn deliver_all(&mut self) {
         for _ in 0..MAX_ROUNDS {
-            let round = self.world.on_their_way(&|_| true);
+            let round = self.world.in_flight_on(&|_| true);
             if round.is_empty() {
                 break;
             }
@@ -171,7 +176,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         // The tries go round all nodes, because a redirect may lead to one that never answers.
         let first = self.redirected_by[client.0 as usize].drain(..).next();
         if let Some(via) = self.world.asked_last(client).map(|last| first.unwrap_or(last))
-            && *tries <= if nodes > SMALL { nodes + 3 } else { MAX_TRIES }
+            && *tries <= if nodes > SMALL_CLUSTER { nodes + 3 } else { MAX_TRIES }
         {
             self.act(Action::Retry { client, via: NodeId(via.0 % nodes + 1), arrives: true });
             return;

@@ -1,4 +1,8 @@
 //! The shortest list that ends in the same violation.
+//!
+//! The list has the actions of a failing run: deliveries, timers, calls and crashes. The `Judge` builds a cluster and checks each
+//! candidate. Timers and requests are replaced by numbers (`Symbols`), passes remove and simplify actions until nothing changes, and the
+//! result is translated back. `pinned` adds the actions that fix the nodes' random choices.
 use std::cell::{OnceCell, RefCell};
 
 use synod_protocol::Node;
@@ -7,7 +11,7 @@ use super::consequences::remove_with_consequences;
 use super::judge::with_last_action;
 use super::pins::pinned;
 use super::polish;
-use super::removal::{pairs, pieces, shortest_beginning, shortest_end};
+use super::removal::{pairs, pieces, shortest_prefix, shortest_suffix};
 use super::rounds::{Part, rounds};
 use super::runner::TypedRunner;
 use super::search::Search;
@@ -19,6 +23,7 @@ use crate::repeat::forms;
 /// The shortest list that was found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Minimised<N: Node> {
+    /// The shrunk counterexample.
     pub tale: Counterexample<N>,
     /// How many lists were tried.
     pub tries: u64,
@@ -34,14 +39,14 @@ pub(super) const PAIRS_UP_TO: usize = 64;
 /// Minimises a list that fails: it ends in the same violation, with fewer actions, in a smaller cluster, with lower ids. The same list
 /// gives the same result, to the byte.
 ///
-/// `patience` is how many actions may be executed in all; some millions take a second.
+/// `budget` is how many actions may be executed in all; some millions take a second.
 ///
 /// Returns `None` if the list does not fail: then the violation needs the times of the run that it came
 /// from.
 pub fn minimise<N: Node, J: Judge<N>>(
     judge: &J,
     failing: Counterexample<N>,
-    patience: u64,
+    budget: u64,
 ) -> Option<Minimised<N>> {
     let completed = with_last_action(judge, &failing);
     let actions = completed.unwrap_or(failing.actions);
@@ -49,7 +54,7 @@ pub fn minimise<N: Node, J: Judge<N>>(
     let repeated = repeated(judge, failing.nodes, actions);
     let (symbols, actions) = Symbols::numbered(actions, judge.repeats(), &repeated);
     let runner = TypedRunner { judge, symbols, sessions: OnceCell::new(), answered: OnceCell::new() };
-    let mut search = Search::new(&runner, failing.violation, patience);
+    let mut search = Search::new(&runner, failing.violation, budget);
     let (nodes, actions) = shortest(&mut search, failing.nodes, &actions)?;
     let is_cut_short = search.is_over();
     let violation = search.last(nodes, &actions)?;
@@ -101,6 +106,8 @@ fn with_own_timers<N: Node, J: Judge<N>>(judge: &J, nodes: u32, actions: Vec<Act
     named
 }
 
+/// Runs all passes, and returns the cluster size and the list. `pieces` is delta debugging, `rounds` removes a call with its round trips,
+/// and `pairs` removes two actions at a time. `in_history` says that only the final checks show the violation.
 fn shortest(
     search: &mut Search<'_>,
     mut nodes: u32,
@@ -108,8 +115,8 @@ fn shortest(
 ) -> Option<(u32, Vec<SymbolicAction>)> {
     let mut actions = search.first(nodes, actions)?;
     search.shorten(nodes, &mut actions, &|list, trial| match trial.in_history() {
-        true => shortest_beginning(list, trial),
-        false => shortest_end(list, trial),
+        true => shortest_prefix(list, trial),
+        false => shortest_suffix(list, trial),
     });
     polish::arrive_at_once(search, nodes, &mut actions);
     // Shrink the cluster first: a long run may contain the actions that a smaller cluster needs, and a shrunk list does not.
@@ -133,9 +140,9 @@ fn shortest(
         }
         shrink_as_timeouts(search, nodes, &mut actions);
         polish::without_crashes(search, nodes, &mut actions);
-        polish::plainer(search, nodes, &mut actions);
+        polish::simplify_actions(search, nodes, &mut actions);
         polish::deliver_early(search, nodes, &mut actions);
-        polish::lower_names(search, nodes, &mut actions);
+        polish::renumber(search, nodes, &mut actions);
         if before == (nodes, actions.len()) || search.is_over() {
             return Some((nodes, actions));
         }

@@ -3,6 +3,8 @@
 //!
 //! Independent random faults rarely produce two leaders that both have followers, or a reply from an earlier term: each needs dozens of
 //! deliveries in an unlikely order. A move performs many related actions at once, and about forty moves make a run.
+//!
+//! A `World` is a cluster that is driven by explicit actions (deliver, fire a timer, crash) instead of a clock.
 use std::collections::BTreeSet;
 
 use synod_protocol::{ClientId, Node, NodeId, Observer, Place};
@@ -18,7 +20,7 @@ pub struct Moves<'a, N: Node> {
     pub spared: &'a BTreeSet<NodeId>,
     /// Generates a client's n-th request.
     pub request: &'a dyn Fn(ClientId, u64, &mut Draws) -> N::Request,
-    /// Clients ask such a node more often than others.
+    /// Selects the preferred targets, such as leaders. Clients call them more often than other nodes.
     pub is_favourite: &'a dyn Fn(&N) -> bool,
 }
 
@@ -66,18 +68,19 @@ struct Director<'a> {
 
 impl Director<'_> {
     fn make_move(&mut self) {
-        let favourites = self.cluster.favourites();
-        // Without a leader, most moves would lead to nothing.
-        let draw = if favourites.is_empty() { self.draws.below(65) } else { self.draws.below(100) };
+        let preferred_targets = self.cluster.preferred_targets();
+        // The number selects a move below. Without a leader, calls (55..95) would mostly lead to nothing, so they are made rarer.
+        let draw = if preferred_targets.is_empty() { self.draws.below(65) } else { self.draws.below(100) };
         let all = self.cluster.ids();
-        let asked = if self.draws.chance(0.8) && !favourites.is_empty() { &favourites } else { &all };
+        let asked =
+            if self.draws.chance(0.8) && !preferred_targets.is_empty() { &preferred_targets } else { &all };
         let about = if draw < 40 { &all } else { asked };
         let Some(node) = self.draws.pick(about).copied() else { return };
         let group = self.group(node);
         self.cluster.perhaps_disconnect(node, &mut self.draws);
         match draw {
             0..30 => {
-                self.time_passes(&group);
+                self.fire_timers(&group);
                 self.deliver_among(&group);
             }
             30..35 => self.deliver_any(),
@@ -113,7 +116,7 @@ impl Director<'_> {
 
     /// Fires all timers of one node, perhaps twice. Half of the time, one kind of timer first fires on other nodes, so that they give up
     /// their leader, for example.
-    fn time_passes(&mut self, group: &[NodeId]) {
+    fn fire_timers(&mut self, group: &[NodeId]) {
         let Some((first, others)) = group.split_first() else { return };
         let timers: Vec<_> = others.iter().flat_map(|node| self.cluster.timers(*node)).collect();
         let missed =
@@ -136,7 +139,7 @@ impl Director<'_> {
     fn deliver_among(&mut self, group: &[NodeId]) {
         let is_in = |place| !matches!(place, Place::Node(id) if !group.contains(&id));
         for _ in 0..MAX_ROUNDS {
-            let round = self.cluster.on_their_way(&|(from, to)| is_in(from) && is_in(to));
+            let round = self.cluster.in_flight_on(&|(from, to)| is_in(from) && is_in(to));
             if round.is_empty() {
                 break;
             }
@@ -147,7 +150,7 @@ impl Director<'_> {
     /// Delivers a random packet of any age, and leaves a duplicate one time in four.
     fn deliver_any(&mut self) {
         let draw = self.draws.bits();
-        if let Some(mut address) = self.cluster.any_on_its_way(draw) {
+        if let Some(mut address) = self.cluster.any_in_flight(draw) {
             address.again = self.draws.chance(0.25);
             self.cluster.deliver(address);
         }

@@ -1,7 +1,10 @@
 //! The random choices of nodes in a world, and the actions that pin them.
 //!
-//! A choice that no action pins is drawn, by node and count. So every list has one run, and a list with its pins has the run that it was
-//! taken from.
+//! A choice that no action pins is drawn, by node and count. So replaying a list is deterministic, and a list with all its pins
+//! reproduces the run that it was recorded from.
+//!
+//! A `World` is a cluster that is driven by explicit actions (deliver, fire a timer, crash) instead of a clock. A pin is an
+//! `Action::Choose`, which fixes the results of the choices in the action after it.
 use std::cell::RefCell;
 
 use synod_protocol::{Choice, Node, NodeId, Observer};

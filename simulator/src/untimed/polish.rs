@@ -1,5 +1,9 @@
 //! Makes a short list easy to read: a smaller cluster, fewer clients, lower names, and messages that arrive soon after they were
 //! sent.
+//!
+//! These are passes of the shrinker for failing lists of actions. `search.adopt` runs a candidate on a cluster of `nodes` nodes, and
+//! keeps it if it ends in the same violation. `adopt_whole` also requires that no action is skipped. An `Address` names a packet in
+//! flight by its link, its kind, and either its content's digest or its age: how many such packets are newer.
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
@@ -114,6 +118,7 @@ pub(super) fn ask_once(search: &mut Search<'_>, nodes: u32, actions: &mut Vec<Sy
             *asked = via;
             *arrives = true;
         }
+        // The retry was at `at - 1`, and the removal has moved it forward by one.
         candidate[at - 2] = request;
         if search.adopt(nodes, actions, candidate) {
             at = 0;
@@ -144,7 +149,7 @@ impl<N: Node> World<N, DynObserver<'_, N>> {
 
 /// Finds the smallest part of the cluster in which the list still fails.
 pub(super) fn smaller_cluster(search: &mut Search<'_>, nodes: &mut u32, actions: &mut Vec<SymbolicAction>) {
-    // A big cluster has too many parts. There, one node at a time is left out.
+    // A part is a subset of the nodes, as a bit mask. A big cluster has too many, so there one node at a time is left out.
     let is_small = *nodes <= 9;
     let mut parts: Vec<u32> = (1..(1u32 << (*nodes).min(31)) - 1)
         .take_while(|_| is_small)
@@ -158,6 +163,7 @@ pub(super) fn smaller_cluster(search: &mut Search<'_>, nodes: &mut u32, actions:
     parts.sort_by_key(|part| part.count_ones());
     for part in parts {
         let is_in = |id: NodeId| part & (1 << (id.0 - 1)) != 0;
+        // A node's new id is its rank within the part.
         let name =
             |id: NodeId| NodeId((part & ((1u32 << (id.0 - 1)) | ((1u32 << (id.0 - 1)) - 1))).count_ones());
         let within = actions.iter().filter(|action| action.nodes().all(is_in));
@@ -200,9 +206,9 @@ fn one_moved(
 const MOVED_UP_TO: usize = 40;
 
 /// Tries simpler forms of each action.
-pub(super) fn plainer(search: &mut Search<'_>, nodes: u32, actions: &mut Vec<SymbolicAction>) {
+pub(super) fn simplify_actions(search: &mut Search<'_>, nodes: u32, actions: &mut Vec<SymbolicAction>) {
     for index in 0..actions.len() {
-        for plain in plainer_forms(actions, index) {
+        for plain in simpler_forms(actions, index) {
             let Some(action) = actions.get(index) else { return };
             if plain == *action {
                 continue;
@@ -214,7 +220,7 @@ pub(super) fn plainer(search: &mut Search<'_>, nodes: u32, actions: &mut Vec<Sym
     }
 }
 
-fn plainer_forms(actions: &[SymbolicAction], index: usize) -> Vec<SymbolicAction> {
+fn simpler_forms(actions: &[SymbolicAction], index: usize) -> Vec<SymbolicAction> {
     let first_client = actions.iter().find_map(Action::client).unwrap_or(ClientId(1));
     let mut forms = Vec::new();
     match &actions[index] {
@@ -267,7 +273,7 @@ pub(super) fn deliver_early(search: &mut Search<'_>, nodes: u32, actions: &mut V
 const DELIVERED_EARLY_UP_TO: usize = 64;
 
 /// Renames nodes and clients, so that those which come first are n1 and c1.
-pub(super) fn lower_names(search: &mut Search<'_>, nodes: u32, actions: &mut Vec<SymbolicAction>) {
+pub(super) fn renumber(search: &mut Search<'_>, nodes: u32, actions: &mut Vec<SymbolicAction>) {
     let mut node_names: BTreeMap<NodeId, NodeId> = BTreeMap::new();
     let mut client_names: BTreeMap<ClientId, ClientId> = BTreeMap::new();
     for action in actions.iter() {

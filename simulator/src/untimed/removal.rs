@@ -20,7 +20,7 @@ impl<F: FnMut(&[u32]) -> Option<Vec<u32>>> Trial for F {
 
 /// Returns the shortest suffix of the list that fails by itself, among those of 16, 32, 64, … actions. Trying them all costs as much as two
 /// whole runs, and often removes a long healthy beginning.
-pub(crate) fn shortest_end(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
+pub(crate) fn shortest_suffix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
     let mut length = 16;
     while length < list.len() {
         if let Some(used) = trial.fails(&list[list.len() - length..]) {
@@ -32,7 +32,7 @@ pub(crate) fn shortest_end(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
 }
 
 /// Returns the shortest prefix that fails, by bisection. This is for violations of the clients' history, which a longer list cannot repair.
-pub(crate) fn shortest_beginning(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
+pub(crate) fn shortest_prefix(list: Vec<u32>, trial: &mut dyn Trial) -> Vec<u32> {
     let mut holds = 0;
     let mut fails = list.len();
     let mut best = list.clone();
@@ -105,32 +105,32 @@ pub(super) mod tests {
     fn what_is_needed_stays_and_nothing_else() {
         let needed: &[u32] = &[3, 500, 501, 997];
         assert_eq!(pieces((0..1000).collect(), &mut needs(needed)), needed);
-        assert_eq!(shortest_end((0..1000).collect(), &mut needs(&[997])).len(), 16);
-        assert_eq!(shortest_end((0..1000).collect(), &mut needs(needed)).len(), 1000);
-        assert_eq!(shortest_beginning((0..1000).collect(), &mut needs(needed)).len(), 998);
+        assert_eq!(shortest_suffix((0..1000).collect(), &mut needs(&[997])).len(), 16);
+        assert_eq!(shortest_suffix((0..1000).collect(), &mut needs(needed)).len(), 1000);
+        assert_eq!(shortest_prefix((0..1000).collect(), &mut needs(needed)).len(), 998);
     }
 
     /// Allows this many tries, and counts those that come too late.
-    pub(in crate::untimed) struct Impatient {
-        pub(in crate::untimed) patience: usize,
+    pub(in crate::untimed) struct LimitedTrial {
+        pub(in crate::untimed) budget: usize,
         pub(in crate::untimed) late: usize,
     }
 
-    impl Trial for Impatient {
+    impl Trial for LimitedTrial {
         fn fails(&mut self, _: &[u32]) -> Option<Vec<u32>> {
             self.late += usize::from(self.is_over());
-            self.patience = self.patience.saturating_sub(1);
+            self.budget = self.budget.saturating_sub(1);
             None
         }
         fn is_over(&self) -> bool {
-            self.patience == 0
+            self.budget == 0
         }
     }
 
     #[test]
     fn nothing_is_tried_after_the_patience_is_over() {
         for removal in [pieces, pairs] {
-            let mut trial = Impatient { patience: 200, late: 0 };
+            let mut trial = LimitedTrial { budget: 200, late: 0 };
             assert_eq!(removal((0..100).collect(), &mut trial).len(), 100);
             assert!(trial.late < 100, "{} late tries", trial.late);
         }

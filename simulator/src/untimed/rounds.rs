@@ -1,5 +1,8 @@
 //! Removes calls together with their messages. A log goes to a follower entry by entry, in a burst of rounds: a message and its reply
 //! each. A call can only be removed together with one round of every burst that carried its entry.
+//!
+//! This is a pass of the shrinker. A list has indices of actions, and `Trial::fails` returns the executed ones if the run still fails. A
+//! burst is two or more consecutive rounds of the same message kinds between the same two ends.
 use std::collections::BTreeMap;
 
 use super::Address;
@@ -94,7 +97,7 @@ fn choices(bursts: usize) -> impl Iterator<Item = Vec<usize>> {
 mod tests {
     use synod_protocol::{NodeId, Place};
 
-    use super::super::removal::tests::Impatient;
+    use super::super::removal::tests::LimitedTrial;
     use super::super::removal::{pairs, pieces};
     use super::*;
 
@@ -144,8 +147,8 @@ mod tests {
             (1..=200).flat_map(|pair| [lane(2 * pair - 1, 2 * pair), lane(2 * pair, 2 * pair - 1)]).collect();
         // Two rounds make a burst.
         let part = |index: u32| Part::Delivery(&lanes[(index / 4 * 2 + index % 2) as usize]);
-        let mut trial = Impatient { patience: 50, late: 0 };
+        let mut trial = LimitedTrial { budget: 50, late: 0 };
         assert_eq!(rounds((0..800).collect(), &part, &mut trial).len(), 800);
-        assert_eq!((trial.patience, trial.late), (0, 0));
+        assert_eq!((trial.budget, trial.late), (0, 0));
     }
 }

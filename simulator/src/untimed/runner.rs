@@ -1,4 +1,9 @@
 //! Executes lists of actions for the search for a shorter one. Only this part of the search is compiled for each algorithm.
+//!
+//! A `World` is a cluster that is driven by explicit actions (deliver, fire a timer, crash) instead of a clock. The `Judge` builds it and
+//! checks its run. A `SymbolicAction` has numbers in place of timers and requests, and `Symbols` maps them back. A pin (`Action::Choose`)
+//! fixes the random choices of the next action. For nodes that count ticks, the pseudo-timer `TIMEOUT` fires ticks until the node sends a
+//! packet, which advances `next_ticket`.
 use std::cell::{OnceCell, RefCell};
 
 use synod_protocol::{ClientCall, Node, Nodes, Observer, PacketId, Step, StepKind, Violation};
@@ -19,7 +24,7 @@ pub(super) trait Runner {
         &self,
         nodes: u32,
         actions: &[SymbolicAction],
-        places: &mut dyn Iterator<Item = u32>,
+        indices: &mut dyn Iterator<Item = u32>,
         in_history: bool,
     ) -> Run;
 
@@ -96,8 +101,8 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
 
     /// Returns the actions as they are when the list is executed.
     pub(super) fn literal(&self, nodes: u32, actions: &[SymbolicAction]) -> Vec<Action<N>> {
-        let nobody = RefCell::new(());
-        let mut world = self.world(nodes, Chance::of(actions), &nobody);
+        let no_observer = RefCell::new(());
+        let mut world = self.world(nodes, Chance::of(actions), &no_observer);
         let has_answers = self.judge.repeats().is_some();
         let literal = actions.iter().map(|action| {
             let resolved = self.symbols.resolved(action, world.calls());
@@ -126,15 +131,15 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         &self,
         nodes: u32,
         actions: &[SymbolicAction],
-        places: &mut dyn Iterator<Item = u32>,
+        indices: &mut dyn Iterator<Item = u32>,
         in_history: bool,
     ) -> Run {
         let watch = RefCell::new(self.judge.watch());
-        let (mut used, places) = pins_at_start(actions, places);
+        let (mut used, indices) = pins_at_start(actions, indices);
         let mut world = self.world(nodes, chance_at(actions, &used), &watch);
         // The pin of the next action counts as used only if a node chooses in that action.
         let mut pin = None;
-        for index in places {
+        for index in indices {
             let happens = match (&actions[index as usize], self.judge.tick_and_flush()) {
                 (&Action::Fire { node, timer: TIMEOUT }, Some(timers)) => (0..MAX_TICKS).any(|_| {
                     let ticket = world.flights().next_ticket;
@@ -191,8 +196,8 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
     }
 
     fn possible(&self, nodes: u32, actions: &[SymbolicAction]) -> Vec<SymbolicAction> {
-        let nobody = RefCell::new(());
-        let mut world = self.world(nodes, Chance::of(actions), &nobody);
+        let no_observer = RefCell::new(());
+        let mut world = self.world(nodes, Chance::of(actions), &no_observer);
         self.literal(nodes, actions).iter().for_each(|action| {
             world.act(action);
         });
@@ -206,12 +211,12 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
 }
 
 /// Splits indices into those that pin the choices of first boots, and the others.
-fn pins_at_start(actions: &[SymbolicAction], places: &mut dyn Iterator<Item = u32>) -> (Vec<u32>, Vec<u32>) {
-    places.partition(|index| matches!(actions[*index as usize], Action::ChooseAtStart { .. }))
+fn pins_at_start(actions: &[SymbolicAction], indices: &mut dyn Iterator<Item = u32>) -> (Vec<u32>, Vec<u32>) {
+    indices.partition(|index| matches!(actions[*index as usize], Action::ChooseAtStart { .. }))
 }
 
-fn chance_at(actions: &[SymbolicAction], places: &[u32]) -> Chance {
-    Chance::of(places.iter().map(|index| &actions[*index as usize]))
+fn chance_at(actions: &[SymbolicAction], indices: &[u32]) -> Chance {
+    Chance::of(indices.iter().map(|index| &actions[*index as usize]))
 }
 
 /// In which step each packet was sent.

@@ -1,4 +1,7 @@
 //! The state of the search for a shorter list: its trials and its remaining budget.
+//!
+//! The list has the actions of a failing run, and a trial executes a candidate on a cluster of `nodes` nodes. The budget limits the
+//! actions executed in all trials, which `carried_out` counts. The caller's progress monitor (`goes_on`) can end the search sooner.
 use std::collections::BTreeSet;
 use std::mem::discriminant;
 
@@ -16,7 +19,7 @@ pub(super) struct Search<'a> {
     wanted: Violation,
     /// Whether the target violation is in the clients' history, which must then be checked in each trial.
     in_history: bool,
-    patience: u64,
+    budget: u64,
     /// The length of the last list that failed.
     length: Option<usize>,
     pub(super) tries: u64,
@@ -31,12 +34,12 @@ pub(super) struct Failed {
 }
 
 impl<'a> Search<'a> {
-    pub(super) fn new(runner: &'a dyn Runner, wanted: Violation, patience: u64) -> Self {
-        Search { runner, wanted, in_history: false, patience, length: None, tries: 0, carried_out: 0 }
+    pub(super) fn new(runner: &'a dyn Runner, wanted: Violation, budget: u64) -> Self {
+        Search { runner, wanted, in_history: false, budget, length: None, tries: 0, carried_out: 0 }
     }
 
     pub(super) fn is_over(&self) -> bool {
-        self.carried_out >= self.patience
+        self.carried_out >= self.budget
     }
 
     /// Makes the first run, which finds out whether the steps of nodes show the violation, or only the history of the clients.
@@ -53,7 +56,7 @@ impl<'a> Search<'a> {
 
     /// Makes the final run, even if the budget is spent.
     pub(super) fn last(&mut self, nodes: u32, actions: &[SymbolicAction]) -> Option<Violation> {
-        self.patience = u64::MAX;
+        self.budget = u64::MAX;
         self.run(nodes, actions).map(|failed| failed.violation)
     }
 
@@ -91,18 +94,18 @@ impl<'a> Search<'a> {
         &mut self,
         nodes: u32,
         actions: &[SymbolicAction],
-        places: &mut dyn Iterator<Item = u32>,
+        indices: &mut dyn Iterator<Item = u32>,
     ) -> Option<Failed> {
         if self.is_over() {
             return None;
         }
         self.tries += 1;
-        let Run { used, violation } = self.runner.run(nodes, actions, places, self.in_history);
+        let Run { used, violation } = self.runner.run(nodes, actions, indices, self.in_history);
         self.carried_out += used.len() as u64;
         let violation = violation.filter(|violation| is_same(violation, &self.wanted));
         self.length = violation.as_ref().map(|_| used.len()).or(self.length);
         if self.length.is_some_and(|length| !goes_on(Progress { tries: self.tries, length })) {
-            self.patience = 0;
+            self.budget = 0;
         }
         Some(Failed { used, violation: violation? })
     }
@@ -162,8 +165,8 @@ impl<'a> Search<'a> {
     }
 }
 
-fn picked(actions: &[SymbolicAction], places: &[u32]) -> Vec<SymbolicAction> {
-    places.iter().map(|&index| actions[index as usize].clone()).collect()
+fn picked(actions: &[SymbolicAction], indices: &[u32]) -> Vec<SymbolicAction> {
+    indices.iter().map(|&index| actions[index as usize].clone()).collect()
 }
 
 /// Tries some of these actions at a time.
@@ -181,8 +184,8 @@ impl Trial<'_, '_> {
 
 impl removal::Trial for Trial<'_, '_> {
     fn fails(&mut self, list: &[u32]) -> Option<Vec<u32>> {
-        let places = &mut list.iter().copied();
-        self.search.run_some(self.nodes, self.actions, places).map(|failed| failed.used)
+        let indices = &mut list.iter().copied();
+        self.search.run_some(self.nodes, self.actions, indices).map(|failed| failed.used)
     }
     fn is_over(&self) -> bool {
         self.search.is_over()

@@ -1,4 +1,7 @@
 //! Lists of actions without the types of an algorithm, so that the code that shrinks them is compiled only once.
+//!
+//! Some requests embed an earlier response, such as a lock's token. A `Repeat` function inserts one, and `forms` lists the request with
+//! each recent response, the latest first.
 use synod_protocol::{Caller, ClientCall, Effects, Never, Node, NodeId};
 
 use super::Action;
@@ -41,11 +44,11 @@ pub(super) struct Symbols<N: Node> {
     /// In ascending order, so that numbers compare as timers do.
     timers: Vec<N::Timer>,
     /// Equal requests are here once, so that numbers are equal where requests are.
-    requests: Vec<Asked<N>>,
+    requests: Vec<RequestSymbol<N>>,
     repeats: Option<Repeat<N>>,
 }
 
-struct Asked<N: Node> {
+struct RequestSymbol<N: Node> {
     request: N::Request,
     /// The index of the earlier response that the request reuses. The response itself changes when earlier calls are removed.
     repeated: Option<usize>,
@@ -59,7 +62,7 @@ impl<N: Node> Symbols<N> {
         repeated: &[Option<usize>],
     ) -> (Self, Vec<SymbolicAction>) {
         let mut timers = Vec::new();
-        let mut requests = Vec::<Asked<N>>::new();
+        let mut requests = Vec::<RequestSymbol<N>>::new();
         let mut digests = Vec::new();
         for action in actions {
             if let Action::Fire { timer, .. } = action
@@ -71,13 +74,13 @@ impl<N: Node> Symbols<N> {
         let number_of_timer = |timer: &N::Timer| timers.binary_search(timer).unwrap_or_default() as u32;
         let mut number_of_request = |request: &N::Request, repeated: Option<usize>| {
             let digest = digest(request);
-            let is_same = |(other, known): (&u64, &Asked<N>)| {
+            let is_same = |(other, known): (&u64, &RequestSymbol<N>)| {
                 *other == digest && known.repeated == repeated && known.request == *request
             };
             let index = digests.iter().zip(&requests).position(is_same).unwrap_or(requests.len());
             if index == requests.len() {
                 digests.push(digest);
-                requests.push(Asked { request: request.clone(), repeated });
+                requests.push(RequestSymbol { request: request.clone(), repeated });
             }
             index as u32
         };
@@ -93,7 +96,7 @@ impl<N: Node> Symbols<N> {
     /// Returns the action that the numbers stand for, after these calls. Returns `None` if it repeats a response, and there is none.
     pub(super) fn resolved(&self, action: &SymbolicAction, calls: &[ClientCall<N>]) -> Option<Action<N>> {
         if let Action::Request { request, .. } = action
-            && let Asked { request, repeated: Some(place) } = &self.requests[*request as usize]
+            && let RequestSymbol { request, repeated: Some(place) } = &self.requests[*request as usize]
         {
             let mut forms = forms(self.repeats?, request, calls);
             let request = forms.swap_remove((*place).min(forms.len().checked_sub(1)?));

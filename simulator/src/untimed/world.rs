@@ -1,4 +1,8 @@
 //! A cluster that executes a list of actions.
+//!
+//! Each action delivers a packet, fires a timer, crashes a node or makes a call, and is skipped if it is not enabled. An `Address` names
+//! a packet in flight by its link, its kind, and either its content's digest or its age: how many such packets are newer. A list calls
+//! each client by a fixed name, although the client gets a new id whenever it abandons a call.
 use std::{collections::VecDeque, time::Duration};
 
 use synod_protocol::{
@@ -15,14 +19,14 @@ mod nodes;
 mod clients;
 mod connections;
 
-/// A cluster without time. It keeps the whole contract, and emits the same steps as the simulator, so that the same observers can
+/// A cluster without time. It keeps the contract of `Node`, and emits the same steps as the simulator, so that the same observers can
 /// watch it.
 ///
 /// All nodes are up at first. After a violation nothing happens any more.
 #[derive(Clone)]
 pub struct World<N: Node, O> {
     config: N::Config,
-    /// Present if the nodes ask for links like TCP.
+    /// The message that tells a node of a new connection, if the nodes ask for links like TCP.
     notice: Option<N::Message>,
     observer: O,
     violation: Option<Violation>,
@@ -41,7 +45,7 @@ pub struct World<N: Node, O> {
     calls: Vec<ClientCall<N>>,
     effects: Effects<N>,
     pub(super) chance: Chance,
-    /// The places of the liars, as bits.
+    /// One bit for each Byzantine node.
     liars: u32,
     /// The timers of nodes that count ticks, and flush their inputs a little later. Only the drawn schedules read this.
     #[doc(hidden)]
@@ -75,6 +79,8 @@ struct Armed {
     drawn: Time,
 }
 
+/// An output that leaves when `after_records` records are durable. `ticket` identifies it in `flights`, and it is effect number `effect`
+/// of the step `cause`.
 #[derive(Clone, Copy)]
 struct Waiting {
     link: (Place, Place),
@@ -125,7 +131,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         World::with_liars(nodes, config, &Liars::default(), observer, chance)
     }
 
-    /// Makes a cluster of this many nodes, and adds the twins of the plan.
+    /// Creates a cluster of this many nodes, plus the second copies (twins) of Byzantine nodes that the plan asks for.
     #[inline(never)]
     pub fn with_liars(nodes: u32, config: N::Config, liars: &Liars, observer: O, chance: Chance) -> Self {
         let nodes = liars.places(nodes);
@@ -307,14 +313,14 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     /// Returns the timer that is due first among the nodes that count, and when. Without jitter, a timer is due at the start of its range.
     pub(super) fn due_first(
         &self,
-        counts: &dyn Fn(NodeId) -> bool,
+        is_included: &dyn Fn(NodeId) -> bool,
         with_jitter: bool,
     ) -> Option<(Time, NodeId, N::Timer)> {
         let mut first: Option<(Time, NodeId, N::Timer)> = None;
         for (id, host) in self.ids().into_iter().zip(&self.hosts) {
             for (timer, armed) in host.timers.as_slice() {
                 let due = if with_jitter { armed.drawn } else { armed.earliest };
-                if first.is_none_or(|(other, ..)| due < other) && counts(id) {
+                if first.is_none_or(|(other, ..)| due < other) && is_included(id) {
                     first = Some((due, id, *timer));
                 }
             }
@@ -339,8 +345,8 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     }
 
     /// Returns the packets in flight on the selected links, in sending order.
-    pub(super) fn on_their_way(&self, goes: &dyn Fn(Link) -> bool) -> Vec<Address> {
-        self.flights.list.since(0, goes)
+    pub(super) fn in_flight_on(&self, is_selected: &dyn Fn(Link) -> bool) -> Vec<Address> {
+        self.flights.list.since(0, is_selected)
     }
 
     pub(super) fn flights(&self) -> &List {

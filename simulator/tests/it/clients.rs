@@ -1,4 +1,8 @@
 //! Clients: tries, redirects, and calls that stay unknown.
+//!
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. Its last two nodes redirect clients, one with a hint and one
+//! without, and with `Bug::Silent` no call gets a result. `short(seed)` configures five nodes for 100 calls or 20 s, without faults. By
+//! default, a client retries after 400 ms, backs off for 20 to 80 ms, and gives up after 4 s.
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 

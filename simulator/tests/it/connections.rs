@@ -1,4 +1,8 @@
 //! Links like TCP: in the simulator, in a world, and in shrunk lists. The contract's checker checks the order of every message.
+//!
+//! A notice (`Said::Reconnected`) tells a node that its connection to a peer was replaced. A `World` is a cluster driven by a list of
+//! actions instead of a clock. `Extract` records such a list from a run, `in_moves` and `with_late_replies` generate one, and `minimise`
+//! shrinks one to its `tale`. `heard` lists the handled messages as `(time, sender, receiver, message)`.
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -55,7 +59,7 @@ impl Durable for Blank {
 }
 
 impl Counter {
-    /// Every third number is an early send, which could overtake the others.
+    /// Every third number is an early send, which does not wait for an fsync and so could overtake the others.
     fn count(&mut self, out: &mut Effects<Self>) {
         for (peer, (next, _)) in &mut self.peers {
             let send = if *next % 3 == 2 { Effects::send_early } else { Effects::send };
@@ -126,7 +130,7 @@ fn short(seed: u64) -> Config {
 }
 
 /// Draws classes of faults, and injects them often.
-fn stormy(seed: u64) -> Config {
+fn with_frequent_faults(seed: u64) -> Config {
     let mut config = short(seed).swarm(&Fault::WITH_DISCONNECT);
     config.network.priorities = Config::new(seed).swarm_of_all(&[]).network.priorities;
     for (_, strikes) in config.nemesis.strikes.iter_mut().filter(|(fault, _)| !Fault::DAMAGE.contains(fault))
@@ -142,7 +146,7 @@ fn run(config: Config, settings: Settings, observer: &mut dyn Observer<Counter>)
     Simulation::new(config, settings, ask, observer).expect("valid config").run()
 }
 
-fn dialogue(recording: &Recording<Counter>) -> Vec<(Place, NodeId, Said)> {
+fn received(recording: &Recording<Counter>) -> Vec<(Place, NodeId, Said)> {
     heard(recording.steps()).into_iter().map(|(_, from, to, text)| (Place::Node(to), from, text)).collect()
 }
 
@@ -152,7 +156,7 @@ fn connections_keep_their_order_under_all_faults_and_a_world_repeats_the_run() {
     let mut notices = 0;
     for seed in 0..100 {
         let mut watch = (Recording::default(), (Extract::default(), Checker::new(SOUND)));
-        let Outcome { violation, counts, .. } = run(stormy(seed), SOUND, &mut watch);
+        let Outcome { violation, counts, .. } = run(with_frequent_faults(seed), SOUND, &mut watch);
         assert_eq!(violation, None, "seed {seed}");
         let ended = counts.delivered + counts.lost + counts.partitioned + counts.down;
         assert_eq!(counts.sent + counts.duplicated, ended + counts.in_flight, "seed {seed}");
@@ -162,8 +166,8 @@ fn connections_keep_their_order_under_all_faults_and_a_world_repeats_the_run() {
             world.act(action);
         }
         assert_eq!(world.violation(), None, "seed {seed}");
-        let transcript = dialogue(&watch.0);
-        assert!(dialogue(&world.observer().0) == transcript, "seed {seed} is another run in a world");
+        let transcript = received(&watch.0);
+        assert!(received(&world.observer().0) == transcript, "seed {seed} is another run in a world");
         notices += transcript.iter().filter(|(.., transcript)| *transcript == Said::Reconnected).count();
         numbers += transcript.len();
     }
@@ -236,7 +240,7 @@ fn heavy_loss_breaks_a_connection_once_a_second_at_most() {
     let is_notice = |expected: &&(Place, NodeId, Said)| {
         **expected == (Place::Node(NodeId(1)), NodeId(2), Said::Reconnected)
     };
-    assert_eq!(dialogue(&recording).iter().filter(is_notice).count(), 2);
+    assert_eq!(received(&recording).iter().filter(is_notice).count(), 2);
 }
 
 #[test]
@@ -255,7 +259,7 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
         assert!(!run_fault_free(&mut world, &expected).0.is_stuck(), "seed {seed}");
         assert_eq!(world.violation(), None, "seed {seed}");
         notices +=
-            dialogue(&world.observer().0).iter().filter(|(.., text)| *text == Said::Reconnected).count();
+            received(&world.observer().0).iter().filter(|(.., text)| *text == Said::Reconnected).count();
 
         // A list that was shuffled and edited, as a replay file may be, keeps the guarantee too.
         let mut draws = Draws::new(seed, synod_simulator::Site::Workload, 0, 0);
@@ -307,7 +311,7 @@ fn fragile() -> impl Judge<Counter> {
 
 fn failing(seed: u64) -> Option<Counterexample<Counter>> {
     let mut extract = Extract::default();
-    let violation = run(stormy(seed), FRAGILE, &mut extract).violation?;
+    let violation = run(with_frequent_faults(seed), FRAGILE, &mut extract).violation?;
     Some(Counterexample { nodes: 3, actions: extract.into_actions(), violation })
 }
 
@@ -324,7 +328,7 @@ fn a_shrunk_list_names_each_message_of_a_connection_in_its_order() {
         );
         let (violation, recording) = play(&fragile(), shrunk.nodes, &shrunk.actions, Recording::default());
         assert_eq!(violation.as_ref(), Some(&shrunk.violation));
-        let text: Vec<_> = dialogue(&recording).into_iter().map(|(.., text)| text).collect();
+        let text: Vec<_> = received(&recording).into_iter().map(|(.., text)| text).collect();
         assert_eq!(text[..3], [0, 1, 2].map(Said::Number));
         // The last delivery panics, and leaves no step.
         let deliveries = shrunk.actions.iter().filter(|action| matches!(action, Action::Deliver(_))).count();

@@ -1,4 +1,9 @@
 //! Every run keeps the contract: the protocol crate's checker re-executes it from its steps.
+//!
+//! The contract is the set of rules for disks, timers, links and clients that `Node` documents. The nodes run `Ledger`, a toy set that
+//! stores each value on a majority. `Rules::sound` is its bug-free configuration, and `Survival` checks that a majority holds every
+//! acknowledged value. `short(seed)` configures five nodes for 100 calls or 20 s, without faults. `swarm` lets the seed choose the
+//! faults.
 use synod_protocol::contract::Checker;
 use synod_simulator::{Config, Counts, Fault, Liveness};
 
@@ -30,10 +35,11 @@ fn without_faults() {
 fn with_all_faults() {
     let runs: Vec<_> = (0..150).map(|seed| check(short(seed).with_faults(&Fault::DEFAULT))).collect();
     let sum = |count: fn(&Counts) -> u64| runs.iter().map(count).sum::<u64>();
-    let struck = [sum(|c| c.crashes), sum(|c| c.partitions), sum(|c| c.one_way_cuts), sum(|c| c.slow_disks)];
+    let injected =
+        [sum(|c| c.crashes), sum(|c| c.partitions), sum(|c| c.one_way_cuts), sum(|c| c.slow_disks)];
     let packets = [sum(|c| c.lost), sum(|c| c.partitioned), sum(|c| c.duplicated)];
     let suffered = [sum(|c| c.records_lost), sum(|c| c.unknown), sum(|c| c.redirects)];
-    let sums = [&struck[..], &packets, &suffered].concat();
+    let sums = [&injected[..], &packets, &suffered].concat();
     assert!(sums.iter().all(|count| *count > 20), "too tame: {sums:?}");
 }
 

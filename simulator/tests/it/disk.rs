@@ -1,4 +1,8 @@
 //! Disks: group commit, and what a crash keeps.
+//!
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short(seed)` configures five nodes for 100 calls or 20 s,
+//! without faults. `steps` runs a configuration and returns its trace. A record is one disk write, and an output is a message or reply. A
+//! `Sent` step names the step that produced its output (`cause`), and the index among that step's effects.
 use std::time::Duration;
 
 use synod_protocol::{Effect, NodeId, Place, StepKind};

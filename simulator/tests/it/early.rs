@@ -1,4 +1,8 @@
 //! Early sends, messages to oneself and the number of a disk: in the simulator, in a world, by hand, and before the contract's checker.
+//!
+//! An ordinary send waits until the node's earlier disk records are fsynced (rule 1 of the contract), and an early send does not. Neither
+//! may leave twice (rule 5). A disk's number counts how often it was replaced. A `World` is a cluster driven by a list of actions instead
+//! of a clock, and a `Cluster` is driven by the test's own calls.
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -24,7 +28,7 @@ struct Herald {
     heard: u64,
 }
 
-/// The places of a call's effects.
+/// The indices of a call's sends among its effects. Index 0 is the record.
 const ORDINARY: u32 = 1;
 const EARLY: u32 = 2;
 const TO_ITSELF: u32 = 3;
@@ -147,7 +151,8 @@ fn in_a_world_an_early_message_makes_nothing_durable_and_outlives_a_crash() {
     }
 }
 
-/// After a call, a harness sends some effects before the fsync, and others after it.
+/// Forges a trace in which these effects of a call are sent before and after the fsync, and returns the rule that the checker finds
+/// broken. Steps 0 to 3 are the two boots, the call and its handling.
 fn breach(before: &[u32], after: &[u32]) -> Option<String> {
     let mut world = World::new(2, (), Recording::default());
     let booted = [N1, N2].map(|id| world.nodes().get(id).cloned());
@@ -181,6 +186,7 @@ fn the_contract_lets_an_early_send_leave_at_any_time_and_no_other() {
 fn by_hand_only_early_sends_pass_a_slow_disk_and_an_isolated_node_hears_itself() {
     let mut cluster = Cluster::<Herald, ()>::with((), 2, |_| Ok(()));
     cluster.slow_disk(1);
+    // n1 gets call 1 of client 1.
     cluster.call(1, 1, 1, ());
     assert_eq!((cluster.kinds_on_the_way(), cluster.disk(1).0), (vec![(1, 2, "Count")], 0));
     cluster.isolate(1);

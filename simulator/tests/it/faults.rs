@@ -1,4 +1,8 @@
 //! Classes of faults are switched one by one, and leave each other's draws alone.
+//!
+//! A class is a kind of fault, a strike is one injection of it, and a knob is a named setting. The nodes run `Ledger`, a toy set that
+//! stores each value on a majority. `short(seed)` configures five nodes for 100 calls or 20 s, without faults. `steps` returns a run's
+//! trace, in which each injection is announced as text.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -82,6 +86,7 @@ fn a_swarm_draws_which_faults_and_how_hard() {
     let drawn: Vec<Config> = (0..100).map(|seed| Config::new(seed).swarm(&Fault::DEFAULT)).collect();
     for fault in Fault::DEFAULT {
         let on = drawn.iter().filter(|config| config.faults().contains(&fault)).count();
+        // A swarm enables the classes up to `Clock` with probability 0.75, and the others with 0.4.
         let often = if fault <= Fault::Clock { 55..95 } else { 22..60 };
         assert!(often.contains(&on), "{fault} is on in {on} of 100");
     }
@@ -90,10 +95,10 @@ fn a_swarm_draws_which_faults_and_how_hard() {
     assert!(losses.clone().all(|loss| (0.002..0.2).contains(&loss)));
     assert!((losses.count() / 4..75).contains(&mild), "{mild} are mild");
     // Leaving out one class does not change what is drawn for the others.
-    let seven = &Fault::DEFAULT[1..];
+    let without_loss = &Fault::DEFAULT[1..];
     assert!((0..20).all(|seed| {
         let without = Config::new(seed).swarm(&Fault::DEFAULT).without_faults(&[Fault::Loss]);
-        without == Config::new(seed).swarm(seven)
+        without == Config::new(seed).swarm(without_loss)
     }));
 }
 
@@ -108,9 +113,9 @@ fn a_configuration_is_printed_whole_and_read_back() {
 
 #[test]
 fn knobs_that_make_no_sense_are_refused_by_name() {
-    let refused = |turn: fn(&mut Config), expected: &str| {
+    let refused = |change: fn(&mut Config), expected: &str| {
         let mut config = Config::new(1);
-        turn(&mut config);
+        change(&mut config);
         let error = config.check().expect_err(expected).to_string();
         assert!(error.contains(expected), "{error}");
     };
@@ -127,17 +132,17 @@ fn knobs_that_make_no_sense_are_refused_by_name() {
 /// A run with such a configuration would need too much memory, or its times would overflow.
 #[test]
 fn knobs_that_ask_for_too_much_are_refused_by_name() {
-    let turned = |name: &str, value: &str| {
+    let with_setting = |name: &str, value: &str| {
         let mut config = short(1);
         config.set_knob(name, value).expect("a value of its kind");
         config
     };
-    let changes = turned("network.priorities", "4000000000 changes in 1000 every 50us..500us");
+    let changes = with_setting("network.priorities", "4000000000 changes in 1000 every 50us..500us");
     let error = changes.check().expect_err("32 GB").to_string();
     assert_snapshot!(error, @"network.priorities (changes) is 4000000000; it may be at most 1000000");
     // Change points may be drawn among any number of deliveries.
     let among = format!("3 changes in {} every 50us..500us", u64::MAX);
-    assert_eq!(run(turned("network.priorities", &among), ()).violation, None);
+    assert_eq!(run(with_setting("network.priorities", &among), ()).violation, None);
 
     let crash = || [Action::new(Fault::Crash, Duration::ZERO..Duration::ZERO)];
     let rule = |scenario: Scenario, _| scenario.at(Moment::After(Duration::ZERO), crash());

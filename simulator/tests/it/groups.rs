@@ -1,4 +1,7 @@
 //! Faults leave every group of nodes as many members as it needs.
+//!
+//! Two things are checked: which nodes lose their disks, by a wipe or a permanent failure (`Ended`), and which nodes the simulator heals
+//! after the faults (`core`). The algorithm, a toy `Ledger` with its configuration `Rules`, does not matter here.
 use std::collections::BTreeSet;
 
 use synod_protocol::{NodeId, Place, Recording, Step, StepKind};
@@ -12,6 +15,7 @@ fn groups(_: &Rules) -> Vec<Group> {
     vec![Group::majority_of(of(&[1, 2, 3])), Group::majority_of(of(&[4])), Group::any_of(of(&[5, 6]))]
 }
 
+/// Configures seven nodes, of which the whole cluster needs `needed`, in addition to what the groups need.
 fn config(seed: u64, needed: u32, faults: &[Fault]) -> Config {
     let tolerance = Tolerance { needed: Some(needed), ..Tolerance::default() };
     let mut config = Config { nodes: 7, operations: u64::MAX, tolerance, ..short(seed) }.with_faults(faults);

@@ -1,4 +1,7 @@
 //! A run that is not the same twice is caught, at the first event that differs.
+//!
+//! A `Journal` has a cumulative hash and a description for each event of a run. `short(seed)` configures five nodes for 100 calls or 20
+//! s, without faults. `Ledger` is a deterministic toy algorithm, and `QueueKind` selects the implementation of the event queue.
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use synod_protocol::{Caller, ClientId, Effects, Never, Node, NodeId};
@@ -69,9 +72,9 @@ fn a_leak_is_found_at_its_event() {
     let divergence = one.divergence(&other).expect("they differ");
     let first = one.entries().iter().zip(other.entries()).position(|(a, b)| a.hash != b.hash);
     assert_eq!(Some(divergence.event), first);
-    let one_told = divergence.one.expect("an event");
-    let other_told = divergence.other.expect("an event");
-    assert!(one_told.contains("Done(8)") && other_told.contains("Done(7)"), "{one_told}\n{other_told}");
+    let one_event = divergence.one.expect("an event");
+    let other_event = divergence.other.expect("an event");
+    assert!(one_event.contains("Done(8)") && other_event.contains("Done(7)"), "{one_event}\n{other_event}");
     // A journal that was printed by another process can be read back and compared.
     assert_eq!(Journal::read(&one.to_string()), one);
     let read = Journal::read(&other.to_string());

@@ -1,4 +1,7 @@
 //! Violations that need their times, shrunk to a few deviations.
+//!
+//! A deviation is one difference from a fault-free run without calls: a fault, a call, or a random value such as one packet's delay.
+//! `note` records a run as a configuration that lists its deviations, and `minimise` removes those that the failure does not need.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -159,12 +162,12 @@ fn run(config: &Config, bug: Option<Bug>) -> Outcome<Lease> {
 }
 
 /// Returns the deviations of a run, and its outcome.
-fn noted(config: &Config, bug: Option<Bug>) -> (Config, Outcome<Lease>) {
+fn record_deviations(config: &Config, bug: Option<Bug>) -> (Config, Outcome<Lease>) {
     note(config, bug, ask, OneHolder::default(), |simulation| simulation).expect("valid config")
 }
 
 fn shrunk(config: &Config, bug: Bug, fails: fn(&Outcome<Lease>) -> bool) -> Minimised {
-    let (scripted, outcome) = noted(config, Some(bug));
+    let (scripted, outcome) = record_deviations(config, Some(bug));
     assert!(fails(&outcome));
     let judge = |config: &Config| {
         let outcome = run(config, Some(bug));
@@ -175,7 +178,7 @@ fn shrunk(config: &Config, bug: Bug, fails: fn(&Outcome<Lease>) -> bool) -> Mini
     minimise(scripted, 4_000_000, smaller, judge).expect("it fails as it is told")
 }
 
-fn words(config: &Config) -> Vec<String> {
+fn descriptions(config: &Config) -> Vec<String> {
     config.deviations.iter().flatten().map(ToString::to_string).collect()
 }
 
@@ -187,7 +190,7 @@ fn deviations_describe_a_run() {
         config.nodes = config.nodes.max(3);
         config.operations = 60;
         config.safety = Duration::from_secs(4);
-        let (scripted, drawn) = noted(&config, None);
+        let (scripted, drawn) = record_deviations(&config, None);
         let again = run(&scripted, None);
         let calls = |outcome: &Outcome<Lease>| -> Vec<_> {
             outcome.calls.iter().map(|call| (call.client, call.called, call.returned)).collect()
@@ -213,7 +216,7 @@ fn deviations_describe_a_run_in_which_faults_overlap() {
         for strikes in config.nemesis.strikes.values_mut() {
             *strikes = Strikes { pause: ms(100)..ms(900), lasts: ms(50)..ms(900) };
         }
-        let (scripted, drawn) = noted(&config, None);
+        let (scripted, drawn) = record_deviations(&config, None);
         let again = run(&scripted, None);
         let counts = |outcome: &Outcome<Lease>| {
             let counts = outcome.counts;
@@ -231,7 +234,11 @@ fn deviations_describe_a_run_in_which_faults_overlap() {
 fn recording_deviations_does_not_change_a_run() {
     for seed in 0..20 {
         let config = config(seed, 5).with_faults(&Fault::DEFAULT);
-        assert_eq!(noted(&config, None).1.trace_hash, run(&config, None).trace_hash, "seed {seed}");
+        assert_eq!(
+            record_deviations(&config, None).1.trace_hash,
+            run(&config, None).trace_hash,
+            "seed {seed}"
+        );
     }
 }
 
@@ -261,16 +268,22 @@ fn a_lease_that_trusts_clocks_needs_a_wrong_one_and_little_else() {
             assert_eq!(serde_json::from_str::<Config>(&text).expect("it is read"), minimised.config);
         }
         let Minimised { config, before, is_cut_short, .. } = minimised;
-        let words = words(&config);
-        assert!(before > 100 && words.len() <= 8 && !is_cut_short, "seed {seed}: {before} to {words:#?}");
-        assert!(words.iter().any(|word| word.contains("clock of n")), "seed {seed}: {words:#?}");
+        let descriptions = descriptions(&config);
+        assert!(
+            before > 100 && descriptions.len() <= 8 && !is_cut_short,
+            "seed {seed}: {before} to {descriptions:#?}"
+        );
+        assert!(
+            descriptions.iter().any(|description| description.contains("clock of n")),
+            "seed {seed}: {descriptions:#?}"
+        );
         assert!(config.clients <= 2 && config.operations <= 8, "seed {seed}: {config}");
         // Each deviation is needed: nothing is violated without it, nor if the node allows for wrong clocks.
         assert!(fails(&run(&config, Some(bug))) && !fails(&run(&config, None)));
-        for (left_out, word) in words.iter().enumerate() {
+        for (left_out, description) in descriptions.iter().enumerate() {
             let mut fewer = config.clone();
             fewer.deviations.iter_mut().for_each(|all| drop(all.remove(left_out)));
-            assert!(!fails(&run(&fewer, Some(bug))), "seed {seed}: {word} is not needed");
+            assert!(!fails(&run(&fewer, Some(bug))), "seed {seed}: {description} is not needed");
         }
     }
 }
@@ -281,9 +294,9 @@ fn a_stuck_cluster_shrinks_to_the_message_that_it_lost() {
     let seed = (0..60).find(|&seed| fails(&run(&config(seed, 2), Some(Bug::AsksOnce))));
     let config = config(seed.expect("a seed that is stuck"), 2);
     let Minimised { config, before, .. } = shrunk(&config, Bug::AsksOnce, fails);
-    let words = words(&config);
-    assert!(before > 100 && words.len() == 1 && config.clients == 1, "{before} to {words:#?}");
-    assert_snapshot!(words[0], @"the 1st message n1 → n2 is lost");
+    let descriptions = descriptions(&config);
+    assert!(before > 100 && descriptions.len() == 1 && config.clients == 1, "{before} to {descriptions:#?}");
+    assert_snapshot!(descriptions[0], @"the 1st message n1 → n2 is lost");
 }
 
 #[test]
@@ -295,6 +308,8 @@ fn in_a_smaller_cluster_clients_ask_nodes_that_are_there() {
 
 #[test]
 fn deviations_are_described_in_words() {
+    // For a packet, `a` and `b` are sender and receiver, and `k` counts from 0. With bit 32, `a` is a client and `b` its call, and bit 33
+    // marks an answer. For timers and clocks, they are the node and its incarnation, where 0 stands for the drift.
     let draw = |site, a, b, k, value| Deviation::Draw(Draw { site, a, b, k, value }).to_string();
     assert_eq!(draw(Site::Delay, 1, 2, 2, 412_000_000), "the 3rd message n1 → n2 takes 412ms");
     assert_eq!(draw(Site::Loss, 1 << 32 | 7, 4, 0, 1), "the 1st request of call 4 of c7 is lost");

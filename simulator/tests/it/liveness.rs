@@ -1,4 +1,11 @@
 //! After the heal a quorum must serve.
+//!
+//! Faults are injected in the safety phase. The liveness phase then heals a majority, the `core`, cuts off the rest, and requires ten
+//! successful calls. After that, no healed node may have unfinished work (`unsettled`, reported as `owes`), and an optional convergence
+//! check (`disagreement`) must pass on all nodes.
+//!
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short(seed)` configures five nodes for 100 calls or 20 s,
+//! without faults. `heard` lists the handled messages as `(time, sender, receiver, message)`.
 use synod_protocol::{NodeId, Recording, StepKind};
 use synod_simulator::{CONVERGENCE, Config, Fault, Liveness, LivenessGoal};
 

@@ -1,4 +1,8 @@
 //! After an untimed run, the cluster continues without faults, and every client must get a response.
+//!
+//! A `World` is a cluster driven by a list of actions instead of a clock. `in_moves` drives it at random, and `run_fault_free` is the
+//! phase under test. In that phase, `unsettled` describes a node's unfinished work, and `disagreement` a failure to converge. `Ledger` is
+//! a toy set that stores each value on a majority, and with `Bug::Silent` it never answers.
 use std::{collections::BTreeSet, ops::Range, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -10,13 +14,13 @@ use synod_simulator::{
 
 use crate::toys::{Bug, Ledger, Rules, Survival, new_values};
 
-type Owes = fn(&Ledger) -> Option<String>;
+type UnfinishedWork = fn(&Ledger) -> Option<String>;
 
 /// Returns the liveness verdict and any violated property for three ledgers after a run in moves.
 fn after_moves(
     seed: u64,
     bug: Option<Bug>,
-    unsettled: Owes,
+    unsettled: UnfinishedWork,
     disagreement: Option<Disagreement<Ledger>>,
 ) -> (Liveness, Option<String>) {
     let rules = Rules { nodes: 3, redirects: false, bug };
@@ -34,7 +38,8 @@ fn after_moves(
 #[test]
 fn everybody_is_answered_in_the_end() {
     for seed in 0..50 {
-        let all_are_answered: Owes = |ledger| ledger.is_pending().then(|| "has not answered".into());
+        let all_are_answered: UnfinishedWork =
+            |ledger| ledger.is_pending().then(|| "has not answered".into());
         let (liveness, violation) = after_moves(seed, None, all_are_answered, None);
         assert!(matches!(liveness, Liveness::Live { .. }), "seed {seed}: {liveness:?}");
         assert_eq!(violation, None);

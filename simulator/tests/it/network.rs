@@ -1,4 +1,9 @@
 //! Links: cuts in one direction and in both, losses, copies, and packets that overtake others.
+//!
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `short(seed)` configures five nodes for 100 calls or 20 s,
+//! without faults. `steps` returns a run's trace, and makes n1 the favourite: the preferred target of faults. `heard` lists the handled
+//! messages as `(time, sender, receiver, message)`. `Strikes` is a fault's schedule: the pause between injections, and how long each
+//! lasts.
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -22,10 +27,11 @@ fn cuts(steps: &[Step<'static, Ledger>]) -> Vec<(Time, Time, String)> {
     cuts
 }
 
-fn group(names: &str) -> Vec<NodeId> {
+fn parse_nodes(names: &str) -> Vec<NodeId> {
     names.split_whitespace().filter_map(|name| name.strip_prefix('n')?.parse().ok()).map(NodeId).collect()
 }
 
+/// Configures a run that lasts its whole time, without the final phase that heals some nodes and cuts off the others.
 fn long(seed: u64) -> Config {
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
     Config { operations: u64::MAX, liveness, ..short(seed) }
@@ -44,8 +50,8 @@ fn a_partition_blocks_both_ways_and_heals() {
             else {
                 continue;
             };
-            let some = group(some);
-            let others = group(others.split(',').next().unwrap_or_default());
+            let some = parse_nodes(some);
+            let others = parse_nodes(others.split(',').next().unwrap_or_default());
             assert!(!some.is_empty() && !others.is_empty(), "{message}");
             let crosses = |a: NodeId, b: NodeId| {
                 some.contains(&a) && others.contains(&b) || some.contains(&b) && others.contains(&a)
@@ -71,7 +77,7 @@ fn a_ring_leaves_each_node_a_majority() {
         let steps = steps(long(seed).with_faults(&[Fault::Partition]));
         for (from, until, message) in cuts(&steps) {
             let Some(circle) = message.strip_prefix("ring of majorities ") else { continue };
-            let circle = group(&circle.replace(" - ", " "));
+            let circle = parse_nodes(&circle.replace(" - ", " "));
             let index = |id: &NodeId| circle.iter().position(|other| other == id).expect("a node");
             for (_, a, b, _) in heard(&steps).iter().filter(|(at, ..)| (from..until).contains(at)) {
                 let apart = index(a).abs_diff(index(b));
@@ -95,8 +101,8 @@ fn a_one_way_cut_is_one_way() {
                 .strip_prefix("one-way cut ")
                 .and_then(|groups| groups.split_once(" -> "))
                 .expect("two groups");
-            let senders = group(senders);
-            let receivers = group(receivers);
+            let senders = parse_nodes(senders);
+            let receivers = parse_nodes(receivers);
             for (_, a, b, _) in arrivals.iter().filter(|(at, ..)| (from..until).contains(at)) {
                 assert!(
                     !(senders.contains(a) && receivers.contains(b)),

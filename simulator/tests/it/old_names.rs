@@ -1,4 +1,7 @@
 //! Programs that use earlier names of public items still compile.
+//!
+//! The deprecated names and their replacements are `Machine` and `Steppable`, `Eyes` and `DynObserver`, `Turned` and `Override`, `turn`
+//! and `set_knob`, `does` and `uses_fault`, `Verdict` and `TrialResult`, and `Tale` and `Counterexample`. `Ledger` is just a toy node.
 #![allow(deprecated, reason = "deprecated items must keep working")]
 use std::{cell::RefCell, collections::BTreeSet};
 

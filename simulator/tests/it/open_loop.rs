@@ -1,4 +1,7 @@
 //! Open-loop load: calls arrive at their rate, independently of earlier calls.
+//!
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. With `Bug::Silent`, it never answers. The rate is in calls per
+//! second, and applies during the safety phase, in which faults are injected. Times are in nanoseconds.
 use std::ops::Range;
 use std::time::Duration;
 

@@ -1,4 +1,8 @@
 //! Overlapping faults. Each takes effect when it is announced, also on nodes that are down, and ends with the last one of its class.
+//!
+//! A strike is one injection of a fault. The nodes run `Ledger`, a toy set that stores each value on a majority. `busy(seed, think_ms)`
+//! keeps its clients calling, and `steps` returns a run's trace. `heard` lists the handled messages as `(time, sender, receiver,
+//! message)`. `ahead` lists the time of each step of a node, with its clock's error in nanoseconds. Ranges of time are in milliseconds.
 use std::ops::Range;
 
 use synod_protocol::{NodeId, Place, Step, StepKind, Time};
@@ -29,11 +33,11 @@ fn within(at: Time, window: &Range<u64>) -> bool {
 }
 
 /// Returns the times at which n1 handled something or booted.
-fn lives(steps: &[Step<'static, Ledger>], window: Range<u64>) -> Vec<Time> {
-    let is_life =
+fn active_times(steps: &[Step<'static, Ledger>], window: Range<u64>) -> Vec<Time> {
+    let is_active =
         |what: &StepKind<'_, Ledger>| matches!(what, StepKind::Handled { .. } | StepKind::Booted { .. });
     let here = |step: &&Step<'_, Ledger>| step.place == Place::Node(N1) && within(step.at, &window);
-    steps.iter().filter(here).filter(|step| is_life(&step.what)).map(|step| step.at).collect()
+    steps.iter().filter(here).filter(|step| is_active(&step.what)).map(|step| step.at).collect()
 }
 
 /// The state of n1.
@@ -53,15 +57,15 @@ use State::{Slowly, Still, Well};
 fn check(faults: &[(Fault, Range<u64>)], expected: &[(Range<u64>, State)]) {
     let faults: Vec<TimedFault> = faults.iter().map(|(fault, when)| (*fault, N1, when.clone())).collect();
     let steps = steps(with_faults(&faults));
-    for (window, fares) in expected {
-        let incarnations = lives(&steps, window.clone());
-        let shortest = incarnations.windows(2).map(|pair| pair[1] - pair[0]).min();
+    for (window, expected_state) in expected {
+        let times = active_times(&steps, window.clone());
+        let shortest = times.windows(2).map(|pair| pair[1] - pair[0]).min();
         let seen = match shortest {
             None => Still,
             Some(pause) if pause >= MS(2) => Slowly,
             Some(_) => Well,
         };
-        assert_eq!(seen, *fares, "{faults:?}: {} steps in {window:?}", incarnations.len());
+        assert_eq!(seen, *expected_state, "{faults:?}: {} steps in {window:?}", times.len());
     }
 }
 
@@ -113,10 +117,13 @@ fn a_slow_node_may_be_paused_and_a_paused_one_slow() {
 
 #[test]
 fn the_end_of_a_strike_does_not_end_a_longer_one_of_its_kind() {
-    for (fault, fares) in [(Fault::Pause, Still), (Fault::SlowNode, Slowly), (Fault::Crash, Still)] {
+    for (fault, expected_state) in [(Fault::Pause, Still), (Fault::SlowNode, Slowly), (Fault::Crash, Still)] {
         for inner in [2_000..3_000, 3_000..7_000] {
             let end = inner.end.max(5_000);
-            check(&[(fault, 1_000..5_000), (fault, inner)], &[(1_001..end, fares), (end + 100..9_000, Well)]);
+            check(
+                &[(fault, 1_000..5_000), (fault, inner)],
+                &[(1_001..end, expected_state), (end + 100..9_000, Well)],
+            );
         }
     }
 }
@@ -238,7 +245,7 @@ fn a_clock_is_strobed_until_its_last_strike_is_over_and_after_a_restart() {
 }
 
 /// Returns the first and the last step of each announced fault of this kind.
-fn told(steps: &[Step<'static, Ledger>], what: &str) -> Vec<Range<usize>> {
+fn fault_intervals(steps: &[Step<'static, Ledger>], what: &str) -> Vec<Range<usize>> {
     let mut begins = None;
     let mut intervals = Vec::new();
     let healed = format!("healed: {what}");
@@ -274,13 +281,13 @@ fn in_ordinary_runs_nodes_are_paused_and_slow_as_announced() {
                     .map(|step| step.at)
                     .collect()
             };
-            for during in told(&steps, &format!("paused {id}")) {
+            for during in fault_intervals(&steps, &format!("paused {id}")) {
                 let last = steps[..during.start].iter().rfind(here);
                 down += u32::from(last.is_some_and(|step| matches!(step.what, StepKind::Crashed { .. })));
                 pauses += 1;
                 assert_eq!(handled(during), [], "seed {seed}: {id} is paused");
             }
-            for during in told(&steps, &format!("slow node {id}")) {
+            for during in fault_intervals(&steps, &format!("slow node {id}")) {
                 let is_slow = handled(during).windows(2).all(|pair| pair[1] - pair[0] >= MS(2));
                 assert!(is_slow, "seed {seed}: {id} is slow");
                 slow += 1;

@@ -1,4 +1,8 @@
 //! Nodes that pause, are slow, and crash in loops; clocks that jump and are strobed.
+//!
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `busy(seed, think_ms)` keeps its clients calling, and `steps`
+//! returns a run's trace. `Strikes` is a fault's schedule: the pause between injections, and how long each lasts. `ahead` lists the time
+//! of each step of a node, with its clock's error in nanoseconds. A strobed clock alternates between 8 times and 1/8 of its normal rate.
 use std::time::Duration;
 
 use synod_protocol::{Caller, Effects, Never, Node, NodeId, Place, Step, StepKind, Time};
@@ -13,7 +17,7 @@ fn with(seed: u64, fault: Fault) -> Config {
     config
 }
 
-/// Returns the beginning and the end of each announced fault of this kind.
+/// Returns the beginning, the end and the victim of each fault whose announcement starts with this text.
 fn strikes(steps: &[Step<'static, Ledger>], what: &str) -> Vec<(Time, Time, Place)> {
     let spans = fault_spans(steps, what).into_iter();
     spans.map(|(from, until, text)| (from, until, Place::Node(last_node(&text)))).collect()

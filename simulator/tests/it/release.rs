@@ -1,4 +1,7 @@
 //! A crash between two outputs that waited for the same fsync (rule 2 of the contract).
+//!
+//! A node's messages wait until its earlier disk records are durable, and then leave one by one. The simulator must be able to crash the
+//! node when only some have left.
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -55,7 +58,8 @@ impl Node for Teller {
     }
 }
 
-/// No money is taken without being given.
+/// Checks that no money is taken without being given. It counts the messages that have left, by their node and the step that produced
+/// them.
 #[derive(Default)]
 struct NothingVanishes(BTreeMap<(Place, u64), u32>);
 

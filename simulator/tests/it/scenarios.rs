@@ -1,4 +1,8 @@
 //! Scenarios in Rust and TOML: faults, victims and times are as they say.
+//!
+//! A scenario is a list of rules that inject faults, and a rule strikes when it injects one. `Who::Favourite` is the preferred target, n1
+//! here, and `Who::It` is the node for which the rule's predicate holds. Five nodes run `Ledger`, a toy set that replicates values with
+//! `Store` and `Stored`. `announcements` lists the time and text of each fault's beginning and end. A knob is a named setting.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -12,7 +16,7 @@ fn config(seed: u64, scenario: Scenario) -> Config {
     Config { operations: u64::MAX, ..short(seed) }.with_scenario(scenario)
 }
 
-/// Returns the predicate that the leader of these tests, which is always n1, holds three values or more.
+/// Returns a predicate that selects the first node with three values or more.
 fn predicates() -> Predicates<Ledger> {
     Predicates::default().with("holds_three", |nodes: Nodes<'_, Ledger>| {
         nodes.iter().find(|(_, node)| node.values.0.len() >= 3).map(|(id, _)| id)
@@ -131,6 +135,7 @@ fn a_rule_strikes_as_soon_as_its_predicate_holds() {
 fn after_the_heal_nothing_strikes_and_all_are_up() {
     for seed in 0..5 {
         let s = Duration::from_secs;
+        // These are all classes of the list but the last, `Wipe`, which a ledger does not survive.
         let hard =
             Fault::STRIKES[..17].iter().map(|&fault| Action::new(fault, s(1)..s(4)).who(Who::Minority));
         let scenario = Scenario::new("")

@@ -1,4 +1,8 @@
 //! Disks that hold bytes: torn records are cut off, damage is found, and damaged nodes have failed permanently.
+//!
+//! Five nodes run `Ledger`, a toy set that stores each value on a majority. `Survival` checks that a majority holds every acknowledged
+//! value. `recorded` returns a run's steps and outcome. A node has ended when it has stopped for good because of its disk, and a strike
+//! is one injection of a fault.
 use std::{collections::BTreeSet, time::Duration};
 
 use synod_protocol::{Place, Step, StepKind, contract::Checker};
@@ -55,14 +59,14 @@ fn disks_that_hold_bytes_do_not_change_a_run_without_damage() {
 
 #[test]
 fn each_kind_of_damage_ends_nodes_for_good_and_no_more_than_a_minority() {
-    type Struck = fn(&Counts) -> u64;
-    let kinds: [(Fault, Struck, &[&str]); 4] = [
+    type InjectionCount = fn(&Counts) -> u64;
+    let kinds: [(Fault, InjectionCount, &[&str]); 4] = [
         (Fault::FailedSync, |c| c.failed_syncs, &["a sync failed"]),
         (Fault::BitRot, |c| c.flipped_bits, &["is damaged"]),
         (Fault::LatentError, |c| c.lost_sectors, &["cannot be read"]),
         (Fault::Misdirection, |c| c.misdirected_writes, &["is damaged", "cannot be read"]),
     ];
-    for (fault, struck, why) in kinds {
+    for (fault, injections, why) in kinds {
         let mut gone = 0;
         let mut strikes = 0;
         for seed in 0..12 {
@@ -81,7 +85,7 @@ fn each_kind_of_damage_ends_nodes_for_good_and_no_more_than_a_minority() {
                 assert!(after.iter().all(|step| step.place != *place), "{fault}, seed {seed}: it lives on");
             }
             gone += counts.ended;
-            strikes += struck(&counts);
+            strikes += injections(&counts);
         }
         assert!(gone > 5 && strikes >= gone, "{fault}: {gone} ended of {strikes} strikes");
     }
@@ -98,11 +102,11 @@ fn a_full_disk_stops_a_node_until_there_is_space() {
         back += counts.restarts;
         // Nothing that could not be written is there afterwards.
         for step in steps.iter().filter(|step| matches!(step.what, StepKind::Crashed { .. })) {
-            let told = |what: &str| format!("{what}full disk {}", step.place.name());
+            let announcement = |what: &str| format!("{what}full disk {}", step.place.name());
             let before = &steps[..step.number as usize];
-            let said = |text: String| before.iter().rposition(|step| announced(step) == Some(&text));
-            let full = said(told(""));
-            let healed = said(told("healed: "));
+            let last_index_of = |text: String| before.iter().rposition(|step| announced(step) == Some(&text));
+            let full = last_index_of(announcement(""));
+            let healed = last_index_of(announcement("healed: "));
             assert!(full.is_some() && full > healed, "seed {seed}: {step:?}");
         }
     }
@@ -117,15 +121,15 @@ fn without_checksums_a_sweep_finds_that_something_was_lost() {
         config.network.loss = 0.2;
         config
     };
-    let judge = |config| run(config, Survival::default()).violation;
+    let violation_of = |config| run(config, Survival::default()).violation;
     let found = (0..300).find_map(|seed| {
         let mut config = config(seed);
         config.disk.checksums = false;
-        Some((seed, judge(config)?))
+        Some((seed, violation_of(config)?))
     });
     let (seed, violation) = found.expect("a violation");
     assert_eq!(violation.property, "Survival", "seed {seed}: {violation}");
-    assert_eq!(judge(config(seed)), None, "with checksums, seed {seed} holds");
+    assert_eq!(violation_of(config(seed)), None, "with checksums, seed {seed} holds");
 }
 
 #[test]

@@ -1,4 +1,6 @@
 //! `Tail` keeps the last steps of a run.
+//!
+//! The run is one of a toy algorithm whose messages are `Store` and `Stored`. A `Recording` of all its steps is the reference.
 use synod_protocol::Recording;
 use synod_simulator::{Fault, Tail};
 
@@ -17,7 +19,7 @@ fn it_keeps_the_last_steps_in_order_and_describes_them() {
         assert_eq!((line.number, line.at, line.place), (step.number, step.at, step.place));
     }
     assert!(few.lines().eq(all.lines().skip(steps.len() - 100)));
-    let story: Vec<String> = all.lines().map(ToString::to_string).collect();
+    let texts: Vec<String> = all.lines().map(ToString::to_string).collect();
     for words in [
         "boots with 0 records",
         ": Stored of n",
@@ -29,7 +31,7 @@ fn it_keeps_the_last_steps_in_order_and_describes_them() {
         " crashes, ",
         " answered, ",
     ] {
-        assert!(story.iter().any(|line| line.contains(words)), "no line says \"{words}\"");
+        assert!(texts.iter().any(|line| line.contains(words)), "no line says \"{words}\"");
     }
-    assert_eq!(story[0], "#0 0.000s n1: boots with 0 records");
+    assert_eq!(texts[0], "#0 0.000s n1: boots with 0 records");
 }

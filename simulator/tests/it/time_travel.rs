@@ -1,4 +1,8 @@
 //! Stopping, looking, and stepping back.
+//!
+//! `TimeTravel` reaches an earlier step by replaying from a checkpoint. It takes one every 64 steps at first, and drops every other one
+//! when it has more than 64. It wraps a `Simulation`, or a `Replay` of the actions that `Extract` recorded. The nodes run `Ledger`, a toy
+//! set that stores each value on a majority.
 #![allow(deprecated, reason = "deprecated items must keep working")]
 use synod_protocol::NodeId;
 use synod_simulator::untimed::{Extract, World};
@@ -19,7 +23,8 @@ fn all_nodes<M: Steppable>(machine: &M) -> String {
     format!("{:?}", machine.nodes())
 }
 
-fn wanders<M: Steppable>(machine: M, positions: &[u64]) {
+/// Jumps to each position in turn, and checks that the nodes are as in a plain forward run.
+fn check_positions<M: Steppable>(machine: M, positions: &[u64]) {
     let states = states(machine.clone(), all_nodes);
     let last = states.len() as u64 - 1;
     let mut travel = TimeTravel::new(machine);
@@ -41,7 +46,7 @@ fn wanders<M: Steppable>(machine: M, positions: &[u64]) {
 #[test]
 fn going_back_through_a_run_shows_the_same_states() {
     let config = Config { operations: 200, ..short(4) }.with_faults(&Fault::DEFAULT);
-    wanders(simulation(config, ()), &[10, 9, 0, 64, 63, 65, 1_200, 1_199, 1, 2_000, 1_990, 2]);
+    check_positions(simulation(config, ()), &[10, 9, 0, 64, 63, 65, 1_200, 1_199, 1, 2_000, 1_990, 2]);
 }
 
 #[test]
@@ -52,7 +57,10 @@ fn going_back_through_a_list_shows_the_same_states() {
     let world = World::<Ledger, ()>::new(5, Rules::sound(&config), ());
     let actions: Vec<_> = extract.into_actions().into_iter().cycle().take(6_000).collect();
     // These positions lie around the moments at which every other copy is dropped.
-    wanders(Replay::new(world, actions), &[64, 4_200, 4_199, 1, 5_000, 4_990, 64 * 64, 64 * 64 + 1, 2]);
+    check_positions(
+        Replay::new(world, actions),
+        &[64, 4_200, 4_199, 1, 5_000, 4_990, 64 * 64, 64 * 64 + 1, 2],
+    );
 }
 
 #[test]

@@ -1,4 +1,8 @@
 //! Faults ask no more of a cluster than its algorithm promises.
+//!
+//! A `Tolerance` says how many nodes are `needed` to serve, and which are `spared` from all faults but those of links. A node that
+//! `comes_back` may crash, but never fails for good (`Ended`). After the faults, the simulator heals the needed nodes, the `core`.
+//! `short(seed)` configures five nodes of a toy algorithm, `Ledger`, and `recorded` returns a run's steps and outcome.
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -10,6 +14,7 @@ use synod_simulator::{
 
 use crate::toys::{Ledger, announced, announcements, erased, recorded, short, simulation, steps};
 
+/// The node that these tests protect. It has no special role in the toy algorithm.
 const MASTER: NodeId = NodeId(5);
 
 /// Returns whether the step is a fault announcement for this node, or its crash.

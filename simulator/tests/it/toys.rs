@@ -1,4 +1,4 @@
-//! Two algorithms to simulate, and an observer that checks one of them.
+//! A toy algorithm to simulate, an observer that checks it, and helpers that run it and read its steps.
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -245,7 +245,8 @@ impl Observer<Ledger> for Survival {
     }
 }
 
-/// A judge that leaves all checks to an observer.
+/// Describes an algorithm to the shrinker: its smallest cluster, its configuration for a number of nodes, and a function that creates the
+/// observer which does all checks.
 pub(crate) struct Watching<C, W> {
     pub(crate) least_nodes: u32,
     pub(crate) config: C,
@@ -301,6 +302,7 @@ pub(crate) fn erased<N: Node>(observer: &mut impl Observer<N>) -> &mut dyn Obser
     observer
 }
 
+/// Runs a ledger with these rules. Faults prefer n1 as their target.
 pub(crate) fn run_with<O: Observer<Ledger>>(
     config: Config,
     rules: Rules,

@@ -1,4 +1,9 @@
 //! Links with bandwidth, clogs, filters by kind, and flapping partitions.
+//!
+//! A clog holds a node's messages until it ends, and a filter drops one kind of them. The nodes run `Ledger`, a toy set that stores each
+//! value on a majority. `steps` returns a run's trace, and `fault_spans` the `(start, end, text)` of each fault whose announcement has
+//! the given prefix. `Strikes` is a fault's schedule: the pause between injections, and how long each lasts. For bandwidth, a message
+//! counts as its JSON plus 64 bytes.
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, Input, Loss, Message, NodeId, Place, Step, StepKind, Time};
@@ -77,11 +82,11 @@ fn a_clogged_link_holds_what_it_is_given_and_releases_it() {
     for seed in 0..4 {
         let steps = steps(with(seed, Fault::Clog));
         let carried = carried(&steps);
-        for (from, until, story) in fault_spans(&steps, "clogged ") {
-            let victim = last_node(&story);
+        for (from, until, announcement) in fault_spans(&steps, "clogged ") {
+            let victim = last_node(&announcement);
             let of_it = carried.iter().filter(|c| c.from == victim || c.to == victim);
             for c in of_it.filter(|c| from < c.sent && c.sent < until) {
-                assert!(c.arrived >= until, "seed {seed}: {c:?} in {story} from {from} to {until}");
+                assert!(c.arrived >= until, "seed {seed}: {c:?} in {announcement} from {from} to {until}");
                 released += 1;
             }
             clogs += 1;
@@ -97,14 +102,14 @@ fn a_filter_loses_one_kind_and_no_other() {
     for seed in 0..4 {
         let steps = steps(with(seed, Fault::Filter));
         let carried = carried(&steps);
-        for (from, until, story) in fault_spans(&steps, "no ") {
-            let kind = story.split(' ').nth(1).expect("a kind");
-            let victim = last_node(&story);
+        for (from, until, announcement) in fault_spans(&steps, "no ") {
+            let kind = announcement.split(' ').nth(1).expect("a kind");
+            let victim = last_node(&announcement);
             let during = carried
                 .iter()
                 .filter(|c| (c.from == victim || c.to == victim) && from < c.sent && c.sent < until);
             for c in during {
-                assert_ne!(c.message.kind(), kind, "seed {seed}: {c:?} in {story}");
+                assert_ne!(c.message.kind(), kind, "seed {seed}: {c:?} in {announcement}");
                 others += 1;
             }
             let asked = steps.iter().filter(|step| from < step.at && step.at < until);

@@ -1,4 +1,9 @@
 //! Lists of actions: extracted from runs, executed under the contract, and shrunk.
+//!
+//! A `World` is a cluster driven by a list of actions instead of a clock, and `act` returns whether an action was enabled. `minimise`
+//! shrinks a failing list to its `tale`. The nodes run `Ledger`, a toy set that stores each value on a majority. It replicates with
+//! `Store` and `Stored`. `Survival` checks that a majority holds every acknowledged value. `Bug::Superstitious` panics on the value 13.
+//! `Checker` verifies the contract: the rules of `Node` for disks, timers and links.
 use synod_protocol::contract::Checker;
 use synod_protocol::{ClientId, Input, NodeId, Nodes, Observer, Place, Recording, Step, StepKind, Violation};
 use synod_simulator::untimed::{
@@ -10,13 +15,14 @@ use crate::toys::{
     Bug, Ledger, LedgerMessage, LedgerTimer, Rules, Survival, Watching, counting, run_with, short,
 };
 
-const PATIENCE: u64 = 2_000_000;
+/// How many actions the shrinker may execute in all its trials.
+const SHRINK_BUDGET: u64 = 2_000_000;
 
 /// The classes that lists of actions can express: they have no clocks, and no disks that fail permanently.
 const UNTIMED: &[Fault] = Fault::DEFAULT.split_at(8).0;
 
 /// Checks a ledger that may have a bug.
-fn held(bug: Option<Bug>) -> impl Judge<Ledger> {
+fn ledger_judge(bug: Option<Bug>) -> impl Judge<Ledger> {
     Watching { least_nodes: 1, config: move |nodes| rules(nodes, bug), watch: Survival::default }
 }
 
@@ -25,7 +31,7 @@ fn rules(nodes: u32, bug: Option<Bug>) -> Rules {
 }
 
 /// Returns the actions of a run, and its violation.
-fn happened(config: Config, bug: Option<Bug>) -> (Vec<Action<Ledger>>, Option<Violation>) {
+fn extract_actions(config: Config, bug: Option<Bug>) -> (Vec<Action<Ledger>>, Option<Violation>) {
     let mut extract = Extract::default();
     let rules = rules(config.nodes, bug);
     let outcome = run_with(config, rules, (&mut extract, Survival::default()));
@@ -35,7 +41,7 @@ fn happened(config: Config, bug: Option<Bug>) -> (Vec<Action<Ledger>>, Option<Vi
 /// Returns a failing run among the seeds below this one.
 fn failing(bug: Bug, below: u64) -> Counterexample<Ledger> {
     let found = (0..below).find_map(|seed| {
-        let (actions, violation) = happened(short(seed).with_faults(UNTIMED), Some(bug));
+        let (actions, violation) = extract_actions(short(seed).with_faults(UNTIMED), Some(bug));
         violation.map(|violation| Counterexample { nodes: 5, actions, violation })
     });
     found.expect("a seed that fails")
@@ -47,7 +53,7 @@ fn a_world_keeps_the_contract_whatever_the_list_says() {
     let mut carried_out = 0;
     let mut lost = 0;
     for seed in 0..30 {
-        let (actions, violation) = happened(short(seed).with_faults(UNTIMED), None);
+        let (actions, violation) = extract_actions(short(seed).with_faults(UNTIMED), None);
         assert_eq!(violation, None);
         // As it was, and with every third action left out.
         let kept = actions.iter().enumerate().filter(|(at, _)| at % 3 != 1);
@@ -73,7 +79,7 @@ fn a_list_repeats_its_run() {
         let mut extract = Extract::default();
         let outcome = run_with(config.clone(), rules(config.nodes, None), (&mut timed, &mut extract));
         assert_eq!(outcome.violation, None);
-        let (violation, untimed) = play(&held(None), 5, extract.actions(), Recording::default());
+        let (violation, untimed) = play(&ledger_judge(None), 5, extract.actions(), Recording::default());
         assert_eq!(violation, None);
         let at_nodes = |recording: &Recording<Ledger>| -> Vec<_> {
             let steps = recording.steps().iter();
@@ -102,10 +108,14 @@ fn a_list_repeats_its_run() {
 fn an_acknowledgement_before_its_record_shrinks_to_a_few_actions() {
     let found = failing(Bug::AcknowledgesFirst, 200);
     assert!(found.actions.len() > 100, "{}", found.actions.len());
-    let judge = held(Some(Bug::AcknowledgesFirst));
+    let judge = ledger_judge(Some(Bug::AcknowledgesFirst));
     let violation = found.violation.clone();
-    assert_eq!(minimise(&held(None), found.clone(), PATIENCE), None, "it does not fail without the bug");
-    let minimised = minimise(&judge, found.clone(), PATIENCE).expect("it fails without its times");
+    assert_eq!(
+        minimise(&ledger_judge(None), found.clone(), SHRINK_BUDGET),
+        None,
+        "it does not fail without the bug"
+    );
+    let minimised = minimise(&judge, found.clone(), SHRINK_BUDGET).expect("it fails without its times");
     assert!(is_same(&minimised.tale.violation, &violation));
     assert!(!minimised.is_cut_short);
     // A call, an acknowledgement, the answer, a crash that loses the record, and a boot to see it.
@@ -119,7 +129,7 @@ fn an_acknowledgement_before_its_record_shrinks_to_a_few_actions() {
     let json = serde_json::to_string(&minimised.tale.actions).expect("json");
     assert_eq!(serde_json::from_str::<Vec<Action<Ledger>>>(&json).expect("a list"), minimised.tale.actions);
     // The same list shrinks to the same bytes.
-    assert_eq!(minimise(&judge, found, PATIENCE), Some(minimised));
+    assert_eq!(minimise(&judge, found, SHRINK_BUDGET), Some(minimised));
 }
 
 #[test]
@@ -131,7 +141,8 @@ fn an_assertion_shrinks_to_one_call() {
         Simulation::new(config, rules(5, Some(bug)), counting(), &mut extract).expect("valid config");
     let violation = simulation.run().violation.expect("the 13th call");
     let found = Counterexample { nodes: 5, actions: extract.into_actions(), violation };
-    let minimised = minimise(&held(Some(bug)), found, PATIENCE).expect("it fails without its times");
+    let minimised =
+        minimise(&ledger_judge(Some(bug)), found, SHRINK_BUDGET).expect("it fails without its times");
     let lines: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
     assert_eq!((minimised.tale.nodes, lines), (1, vec!["c1 asks n1: 13".to_owned()]));
 }
@@ -139,7 +150,7 @@ fn an_assertion_shrinks_to_one_call() {
 #[test]
 fn patience_ends_the_search_with_what_was_found() {
     let found = failing(Bug::AcknowledgesFirst, 200);
-    let judge = held(Some(Bug::AcknowledgesFirst));
+    let judge = ledger_judge(Some(Bug::AcknowledgesFirst));
     let length = found.actions.len();
     let minimised = minimise(&judge, found, length as u64).expect("it fails without its times");
     assert!(minimised.is_cut_short);
@@ -312,7 +323,7 @@ fn a_call_is_removed_with_everything_that_follows_from_it() {
         let evenness = Watching { least_nodes: 5, config: |nodes| rules(nodes, None), watch };
         let (violation, ()) = play(&evenness, 5, &actions, ());
         let found = Counterexample { nodes: 5, actions, violation: violation.expect("all is even") };
-        let minimised = minimise(&evenness, found, PATIENCE).expect("it fails");
+        let minimised = minimise(&evenness, found, SHRINK_BUDGET).expect("it fails");
         let lines: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
         assert_eq!(lines.len(), 6, "{lines:#?}");
     }

@@ -1,4 +1,8 @@
 //! A violation is found and described, and the run ends there.
+//!
+//! The nodes run `Ledger`, a toy set that stores each value on a majority. `Survival` checks that a majority holds every acknowledged
+//! value. `Bug::Superstitious` panics on the value 13, which is the 13th request of `counting`, and `Bug::Hurries` sets a timer of no
+//! length for ever. `short(seed)` configures five nodes for 100 calls or 20 s, without faults.
 use synod_protocol::{Nodes, Observer, Step, Violation};
 use synod_simulator::{Config, Fault, Liveness, Simulation};
 

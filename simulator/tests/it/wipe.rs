@@ -1,4 +1,8 @@
 //! Nodes that lose their disks, in an algorithm whose nodes join again by themselves.
+//!
+//! A wipe restarts a node with an empty disk. `Checker` verifies that the simulator keeps the rules of `Node` for disks, timers and
+//! links. A `World` is a cluster driven by a list of actions instead of a clock, which `with_late_replies` generates or `Extract`
+//! records.
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -200,6 +204,8 @@ fn config(seed: u64) -> Config {
     config
 }
 
+/// Runs mirrors that rejoin after a wipe only if `joins` is set. `whole` tells the simulator whether a node has rejoined, and it wipes no
+/// disk while another node has not.
 fn run<O: Observer<Mirror>>(
     config: Config,
     joins: bool,

@@ -2,6 +2,9 @@
 //!
 //! The checks trust no marker and no colour. They follow each message of the application from the record in which it is sent to the
 //! record in which it is received, and note on which side of each cut these two lie.
+//!
+//! A part is the state and the incoming channels that one process records. The collector, which is the first member, assembles the parts
+//! into a cut (a global snapshot).
 use alloc::{collections::BTreeMap, format, vec::Vec};
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, StepKind, Violation, link, readable};
@@ -53,7 +56,7 @@ impl<A: Application> Watch<A> {
         effects: &[Effect<Snapshot<A>>],
     ) -> Result<(), Violation> {
         if is_boot {
-            self.take_back(node);
+            self.roll_back(node);
         }
         let records = |effect: &&Effect<Snapshot<A>>| {
             matches!(effect, Effect::Persist(Record { change: Some(Change::Recorded { .. }), .. }))
@@ -64,11 +67,11 @@ impl<A: Application> Watch<A> {
             match effect {
                 Effect::Persist(record) => {
                     recorded += u64::from(records(&effect));
-                    self.written(node.id, recorded, record)?;
+                    self.on_record(node.id, recorded, record)?;
                 }
                 Effect::Event(SnapshotEvent::Reported { snapshot, part }) => {
-                    self.has_its_state(node.id, *snapshot, part)?;
-                    self.reported(node.id, *snapshot, part)?
+                    self.check_recorded_state(node.id, *snapshot, part)?;
+                    self.check_channel_states(node.id, *snapshot, part)?
                 }
                 Effect::Event(SnapshotEvent::Complete { cut }) => {
                     let checked = A::check(&node.config.application, &cut.states(), &cut.in_flight());
@@ -77,7 +80,7 @@ impl<A: Application> Watch<A> {
                     })?;
                     cut.parts
                         .iter()
-                        .try_for_each(|(id, part)| self.has_its_state(*id, cut.snapshot, part))?;
+                        .try_for_each(|(id, part)| self.check_recorded_state(*id, cut.snapshot, part))?;
                     self.at_cut.retain(|(snapshot, _), _| *snapshot != cut.snapshot);
                     // All parts up to this one are on disks, and so is what was received before them.
                     self.messages.retain(|_, it| it.received_after.is_none_or(|after| after >= cut.snapshot));
@@ -89,7 +92,7 @@ impl<A: Application> Watch<A> {
     }
 
     /// Forgets the steps that a crash has undone.
-    fn take_back(&mut self, node: &Snapshot<A>) {
+    fn roll_back(&mut self, node: &Snapshot<A>) {
         self.states.insert(node.id, node.state());
         self.at_cut.retain(|(snapshot, id), _| *id != node.id || *snapshot <= node.recorder.recorded);
         self.messages.retain(|&(to, from, number), passage| {
@@ -100,7 +103,7 @@ impl<A: Application> Watch<A> {
         });
     }
 
-    fn written(&mut self, id: NodeId, recorded: u64, record: &Record<A>) -> Result<(), Violation> {
+    fn on_record(&mut self, id: NodeId, recorded: u64, record: &Record<A>) -> Result<(), Violation> {
         match &record.change {
             Some(Change::Sent { state, .. } | Change::Received { state, .. }) => {
                 self.states.insert(id, state.clone());
@@ -146,7 +149,7 @@ impl<A: Application> Watch<A> {
     }
 
     /// Checks a part's state. Conservation alone would accept states that the processes never had, as long as their total is right.
-    fn has_its_state(&self, id: NodeId, snapshot: u64, part: &Part<A>) -> Result<(), Violation> {
+    fn check_recorded_state(&self, id: NodeId, snapshot: u64, part: &Part<A>) -> Result<(), Violation> {
         let Some(had) = self.at_cut.get(&(snapshot, id)).filter(|had| **had != part.state) else {
             return Ok(());
         };
@@ -158,7 +161,7 @@ impl<A: Application> Watch<A> {
         Err(Violation::new(CONSISTENT_CUT, message))
     }
 
-    fn reported(&self, id: NodeId, snapshot: u64, part: &Part<A>) -> Result<(), Violation> {
+    fn check_channel_states(&self, id: NodeId, snapshot: u64, part: &Part<A>) -> Result<(), Violation> {
         let mut unexplained = part.channels.clone();
         let incoming = self.messages.range((id, NodeId(0), 0)..=(id, NodeId(u32::MAX), u64::MAX));
         let wrong = |explanation| Err(Violation::new(CHANNEL_STATES, explanation));

@@ -1,4 +1,8 @@
 //! The properties of a stream, as checks of a run: its counts are those of one sequential run over the log.
+//!
+//! Log entries flow as items from the source through mappers to a join, which pairs left and right entries by key, and on to a sink,
+//! which counts the pairs. An epoch is the number of a checkpoint, and a copy is the state that one operator saves for it. An attempt is
+//! one run of the pipeline, from a checkpoint (its `base`) to the next crash.
 use alloc::{format, string::String, vec::Vec};
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Step, Violation};
@@ -11,7 +15,9 @@ const COUNTS: &str = "Counts Are Sequential";
 /// Checks the [`PROPERTIES`](Watch::PROPERTIES). It caches the sequential runs, to avoid recomputing them at each step.
 #[derive(Clone, Debug, Default)]
 pub struct Watch {
+    /// The sequential result up to the last complete checkpoint.
     to_checkpoint: State,
+    /// The sequential result of the whole log.
     to_end: State,
     has_checked_counts: bool,
 }

@@ -1,4 +1,8 @@
 //! Settings that make no sense are refused with the reason, and no sequence of inputs makes a node panic.
+//!
+//! The tests cover both the Chandy–Lamport process, which runs a bank of `config(n)` accounts, and the stream processor. `hand(from, to,
+//! message)` delivers a message that the test has made up. `Whatever` is an arbitrary input or a restart. `survives` feeds a list of them
+//! to one node, and runs the given check on the node and its disk after each.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -49,6 +53,7 @@ fn settings_that_make_no_sense_are_refused() {
 fn a_message_that_no_member_can_have_sent_is_refused_and_changes_nothing() {
     let marker = |snapshot, white| Body::<Bank>::Marker { snapshot, white };
     let part = Part { state: Bank { balance: 1 }, channels: [].into() };
+    // In the ring, n2 has a channel only from n1, and only n1 collects parts. A marker with a count belongs to the variant with colours.
     for (from, body, reason) in [
         (9, marker(1, None), "n9 is no member"),
         (3, marker(1, None), "no channel from n3"),
@@ -69,18 +74,18 @@ fn a_message_that_no_member_can_have_sent_is_refused_and_changes_nothing() {
 }
 
 /// A kind of input, a sender, and three numbers that are small or huge.
-type Drawn = (u8, NodeId, [u64; 3]);
+type RawInput = (u8, NodeId, [u64; 3]);
 
-fn drawn() -> impl Strategy<Value = Vec<Drawn>> {
+fn raw_inputs() -> impl Strategy<Value = Vec<RawInput>> {
     let number = prop_oneof![9 => 0..4_u64, 1 => Just(u64::MAX)];
     prop::collection::vec((0..12_u8, (0..7_u32).prop_map(NodeId), prop::array::uniform3(number)), 0..150)
 }
 
 const CALLER: Caller = Caller { client: ClientId(1), number: 1, via: NodeId(1) };
 
-fn for_a_process(
+fn process_input(
     marks: Marks,
-    (kind, from, [number, a, b]): Drawn,
+    (kind, from, [number, a, b]): RawInput,
 ) -> Whatever<Packet<Body<Bank>>, Request<Pay>> {
     let data = |body| Whatever::Message(from, Packet::Data { number, body });
     let colour = (marks == Marks::Colours).then_some(b);
@@ -97,7 +102,7 @@ fn for_a_process(
     }
 }
 
-fn for_a_stream((kind, from, [number, a, b]): Drawn) -> Whatever<StreamMessage, stream::Request> {
+fn stream_input((kind, from, [number, a, b]): RawInput) -> Whatever<StreamMessage, stream::Request> {
     let packet =
         |packet| Whatever::Message(from, StreamMessage::Link(Attempt { number: 1, base: 0 }, packet));
     let data = |body| packet(Packet::Data { number, body });
@@ -119,9 +124,9 @@ proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..ProptestConfig::default() })]
 
     #[test]
-    fn no_input_makes_a_process_panic(id in 1..4_u32, is_coloured: bool, ordered: bool, inputs in drawn()) {
+    fn no_input_makes_a_process_panic(id in 1..4_u32, is_coloured: bool, ordered: bool, inputs in raw_inputs()) {
         let marks = if is_coloured { Marks::Colours } else { Marks::Markers };
-        let inputs = Vec::from_iter(inputs.into_iter().map(|it| for_a_process(marks, it)));
+        let inputs = Vec::from_iter(inputs.into_iter().map(|it| process_input(marks, it)));
         let survived = survives::<Snapshot<Bank>>(&Config { marks, ordered, ..config(2) }, NodeId(id), &inputs, |node, disk| {
             if *node.recorder() == disk.recorder { Ok(()) } else { Err("its memory and its disk differ".into()) }
         });
@@ -129,10 +134,10 @@ proptest! {
     }
 
     #[test]
-    fn no_input_makes_a_stream_panic(id in 1..7_u32, is_aligned: bool, inputs in drawn()) {
+    fn no_input_makes_a_stream_panic(id in 1..7_u32, is_aligned: bool, inputs in raw_inputs()) {
         let barriers = if is_aligned { Barriers::Aligned } else { Barriers::Unaligned };
         let config = stream::Config { barriers, ..stream::Config::new((1..=5).map(NodeId)) };
-        let inputs = Vec::from_iter(inputs.into_iter().map(for_a_stream));
+        let inputs = Vec::from_iter(inputs.into_iter().map(stream_input));
         let survived = survives::<Stream>(&config, NodeId(id), &inputs, |_, disk| {
             if disk.copies.len() <= 2 { Ok(()) } else { Err("it keeps more than two copies".into()) }
         });

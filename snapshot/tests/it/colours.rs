@@ -1,10 +1,16 @@
 //! Channels without order: markers fail there, and the colours of Lai and Yang with the counts of Mattern do not.
+//!
+//! The colour of a process is the number of its latest snapshot. A message is white for a snapshot if its sender sent it before recording
+//! that snapshot, and red otherwise.
+//!
+//! Two accounts start with 100 each. `pay(bank, from, amount)` pays the other one, and `begin(bank, node)` starts a snapshot.
+//! `recorded_money` returns the last complete snapshot's balances, and its payments in flight.
 use synod_protocol::link::Packet;
 use synod_snapshot::{Bank, Config, Marks};
 
-use crate::markers::{Group, begin, config, found, group, pay};
+use crate::markers::{Group, begin, config, group, pay, recorded_money};
 
-/// n1 pays 3, records, and pays 10. These three messages arrive at n2 in the order of the numbers given.
+/// n1 pays 3, records, and pays 10. The payments are messages 1 and 3, and the marker is 2. n2 receives those in `numbers`, in that order.
 fn arriving(marks: Marks, ordered: bool, numbers: &[u64]) -> Group<Bank> {
     let mut bank = group(Config { marks, ordered, ..config(2) });
     pay(&mut bank, 1, 3);
@@ -28,7 +34,7 @@ fn a_payment_that_overtakes_a_marker_is_counted_twice() {
 fn an_ordered_link_holds_it_back() {
     let mut bank = arriving(Marks::Markers, true, &[3, 2, 1]);
     bank.deliver();
-    assert_eq!(found(&bank), (vec![97, 103], vec![]));
+    assert_eq!(recorded_money(&bank), (vec![97, 103], vec![]));
 }
 
 #[test]
@@ -36,7 +42,7 @@ fn a_red_message_makes_its_receiver_record_first() {
     let mut bank = arriving(Marks::Colours, false, &[1, 3]);
     assert_eq!((bank.node(2).recorder().recorded, bank.node(2).state().balance), (1, 113));
     bank.deliver();
-    assert_eq!(found(&bank), (vec![97, 103], vec![]));
+    assert_eq!(recorded_money(&bank), (vec![97, 103], vec![]));
 }
 
 #[test]
@@ -44,7 +50,7 @@ fn a_channel_stays_open_until_its_white_messages_are_counted() {
     let mut bank = arriving(Marks::Colours, false, &[2, 3]);
     assert_eq!(bank.node(2).recorder().open.len(), 1);
     bank.deliver();
-    assert_eq!(found(&bank), (vec![97, 100], vec![3]));
+    assert_eq!(recorded_money(&bank), (vec![97, 100], vec![3]));
 }
 
 /// A colour is the number of a snapshot, and not a bit.
@@ -60,5 +66,5 @@ fn a_slow_message_is_in_flight_in_two_snapshots() {
     assert_eq!(bank.node(2).recorder().open.len(), 2);
     bank.network.push(slow);
     bank.deliver();
-    assert_eq!((bank.node(1).recorder().complete(), found(&bank)), (2, (vec![97, 100], vec![3])));
+    assert_eq!((bank.node(1).recorder().complete(), recorded_money(&bank)), (2, (vec![97, 100], vec![3])));
 }

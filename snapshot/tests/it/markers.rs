@@ -1,4 +1,8 @@
 //! The claims of Chandy and Lamport, *Distributed Snapshots*, 1985.
+//!
+//! The processes run a bank with one account each, or pass a token around. A part is the state and the incoming channels that one process
+//! records. The collector, which is the first member, assembles the parts into a cut (a global snapshot). `call` takes the receiving
+//! node, the client, the number of its call, and the request.
 use synod_protocol::{
     Answer, Effect, NodeId,
     by_hand::Cluster,
@@ -38,7 +42,7 @@ pub(crate) fn last<A: Application>(group: &Group<A>) -> &Cut<A> {
 }
 
 /// Returns the balances and the payments in flight of the last snapshot.
-pub(crate) fn found(bank: &Group<Bank>) -> (Vec<u64>, Vec<u64>) {
+pub(crate) fn recorded_money(bank: &Group<Bank>) -> (Vec<u64>, Vec<u64>) {
     let cut = last(bank);
     (cut.states().iter().map(|it| it.balance).collect(), cut.in_flight().into_iter().copied().collect())
 }
@@ -53,7 +57,7 @@ fn there_are_as_many_markers_as_channels() {
         let sent = bank.told.iter().flat_map(|done| &done.effects).filter(|effect| {
             matches!(effect, Effect::Send(_, Packet::Data { body: Body::Marker { .. }, .. }))
         });
-        assert_eq!((sent.count(), found(&bank)), (markers, (vec![100; 4], vec![])));
+        assert_eq!((sent.count(), recorded_money(&bank)), (markers, (vec![100; 4], vec![])));
     }
 }
 
@@ -68,7 +72,7 @@ fn a_channel_has_what_comes_between_the_recording_and_its_marker() {
     bank.deliver_link(1, 2);
     pay(&mut bank, 2, 20);
     bank.deliver();
-    assert_eq!(found(&bank), (vec![101, 89], vec![10]));
+    assert_eq!(recorded_money(&bank), (vec![101, 89], vec![10]));
 }
 
 /// The recorded state may never have existed, and the application goes on as if there were no snapshot (§1, §4).
@@ -80,7 +84,7 @@ fn the_recorded_state_need_not_have_been() {
     pay(&mut bank, 1, 5);
     pay(&mut bank, 2, 10);
     bank.deliver();
-    assert_eq!(found(&bank), (vec![100, 90], vec![10]));
+    assert_eq!(recorded_money(&bank), (vec![100, 90], vec![10]));
     assert_eq!([1, 2].map(|node| bank.node(node).state().balance), [105, 95]);
 }
 
@@ -91,7 +95,7 @@ fn two_who_begin_take_one_snapshot() {
     pay(&mut bank, 2, 7);
     assert_eq!([2, 3].map(|node| begin(&mut bank, node)), [Response::Begun(1), Response::Begun(1)]);
     bank.deliver();
-    assert_eq!((last(&bank).snapshot, found(&bank)), (1, (vec![100, 93, 100], vec![7])));
+    assert_eq!((last(&bank).snapshot, recorded_money(&bank)), (1, (vec![100, 93, 100], vec![7])));
 }
 
 #[test]
@@ -116,7 +120,7 @@ fn a_snapshot_waits_for_a_process_that_is_down() {
         bank.fire(node, Resend(NodeId(3)));
     }
     bank.deliver();
-    assert_eq!(found(&bank), (vec![100, 93, 100], vec![7]));
+    assert_eq!(recorded_money(&bank), (vec![100, 93, 100], vec![7]));
 }
 
 #[test]
@@ -155,7 +159,7 @@ fn a_process_that_is_alone_records_its_state_and_cannot_pay() {
     assert!(matches!(bank.answers[0].1, Answer::Done(Response::Refused(_))));
     begin(&mut bank, 1);
     bank.deliver();
-    assert_eq!(found(&bank), (vec![100], vec![]));
+    assert_eq!(recorded_money(&bank), (vec![100], vec![]));
 }
 
 /// Two parts are changed on their way to the collector, and their total stays the same.

@@ -67,14 +67,15 @@ impl Content {
         }
     }
 
-    /// Gives the length and each sector any version.
+    /// Gives the length and each sector a random version.
     pub(crate) fn draw(&self, rng: &mut Rng) -> Versions {
         let newest = self.changes.len();
         let bias = rng.bias();
         self.versions(bias.pick(rng, newest), |_| bias.pick(rng, newest))
     }
 
-    /// A later change of the same sector carries the bytes of the lost change with it. A lost append leaves the file its new length.
+    /// Returns the versions in which only the change at `index` is lost. A later change of the same sector carries the bytes of the lost
+    /// change with it. A lost append leaves the file its new length.
     pub(crate) fn all_but(&self, index: usize) -> Versions {
         let newest = self.changes.len();
         let is_undone = self.changes[index].is_cut && self.length(index + 1) == self.bytes.len();
@@ -83,6 +84,7 @@ impl Content {
         self.versions(if is_undone { index } else { newest }, version)
     }
 
+    /// Returns the versions in which only the length and the sectors of the change at `index` survive.
     pub(crate) fn only(&self, index: usize) -> Versions {
         let sectors = self.changes[index].sectors();
         self.versions(index + 1, |sector| if sectors.contains(&sector) { index + 1 } else { 0 })

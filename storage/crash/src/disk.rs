@@ -31,7 +31,7 @@ pub(crate) struct NameChange {
 /// The unsynced changes that survive a power failure. A pair has the index of a file, and of its change or sector.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Kept {
-    Drawn,
+    Random,
     All,
     Nothing,
     AllButName(usize),
@@ -73,7 +73,8 @@ impl Disk {
         [extremes, rng.sample(changes, max), rng.sample(sectors, max)].concat()
     }
 
-    /// Returns a description of each loss.
+    /// Drops the unsynced changes that `kept` does not keep, and describes each loss. With `has_garbage`, a lost append leaves random
+    /// bytes instead of zeros. Version n of a sector or of a length includes the first n unsynced changes of its file.
     pub(crate) fn lose_power(&mut self, kept: Kept, has_garbage: bool, rng: &mut Rng) -> Vec<String> {
         let keeps_rest = !matches!(kept, Kept::Nothing | Kept::OnlyName(_) | Kept::OnlyWrite(..));
         let mut lost = Vec::new();
@@ -82,7 +83,7 @@ impl Disk {
         let mut taken: Vec<Arc<str>> = Vec::new();
         for (index, change) in self.unsynced_names.drain(..).enumerate() {
             let is_kept = match kept {
-                Kept::Drawn => bias.pick(rng, 1) == 1,
+                Kept::Random => bias.pick(rng, 1) == 1,
                 Kept::AllButName(it) | Kept::OnlyName(it) if it == index => !keeps_rest,
                 _ => keeps_rest,
             };
@@ -105,7 +106,7 @@ impl Disk {
             let content = Arc::make_mut(&mut self.files[file]);
             let rest = if keeps_rest { content.changes.len() } else { 0 };
             let versions = match kept {
-                Kept::Drawn => content.draw(rng),
+                Kept::Random => content.draw(rng),
                 Kept::AllButWrite(it, index) if it == file => content.all_but(index),
                 Kept::OnlyWrite(it, index) if it == file => content.only(index),
                 _ => content.versions(rest, |it| if kept == Kept::AllButSector(file, it) { 0 } else { rest }),

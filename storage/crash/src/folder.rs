@@ -63,7 +63,7 @@ impl SimFolder {
     /// Returns a copy of the folder as a power failure leaves it. The seed decides which unsynced changes survive.
     pub fn after_power_failure(&self, seed: u64) -> SimFolder {
         let mut disk = self.state().disk.clone();
-        disk.lose_power(Kept::Drawn, false, &mut Rng::new(seed));
+        disk.lose_power(Kept::Random, false, &mut Rng::new(seed));
         SimFolder::with(disk)
     }
 

@@ -44,6 +44,7 @@ pub(crate) enum Bias {
 }
 
 impl Bias {
+    /// Picks the version that survives a power failure, from 0 (the durable one) to `newest`.
     pub(crate) fn pick(self, rng: &mut Rng, newest: usize) -> usize {
         match self {
             Bias::Oldest => 0,

@@ -1,4 +1,7 @@
 //! Runs a workload from one crash to the next, and checks what each recovery finds.
+//!
+//! The `Subject` is the storage code under test, and its `Model` is the expected contents. A *process* is one lifetime of the store, from
+//! opening it to the next crash.
 use std::{
     panic::{self, AssertUnwindSafe},
     rc::Rc,
@@ -72,13 +75,13 @@ impl<'a, S: Subject> Run<'a, S> {
             None => {}
         }
         let mut recovery = 0;
-        let mut place = None;
+        let mut current_op = None;
         let mut store: Option<S::Store> = None;
         let ended = panic::catch_unwind(AssertUnwindSafe(|| {
             folder.begin_call();
             let store = store.insert(self.subject.open(folder.clone())?);
             recovery = folder.state().changes.len();
-            self.work(store, &folder, &mut place)
+            self.work(store, &folder, &mut current_op)
         }));
         // A crash runs no destructor, so the store's destructor must not reach the disk, and its panic does not count.
         folder.state().is_dead = true;
@@ -98,8 +101,8 @@ impl<'a, S: Subject> Run<'a, S> {
                 Fault::IoError if state.is_full => "the disk is too full for",
                 Fault::IoError => "an I/O error hits",
             };
-            let place = place.map_or("recovery".into(), |index| format!("operation {}", index + 1));
-            self.story.push(format!("in {place}, {what}: {hit}").into());
+            let current_op = current_op.map_or("recovery".into(), |index| format!("operation {}", index + 1));
+            self.story.push(format!("in {current_op}, {what}: {hit}").into());
         }
         let has_lost_power =
             fault == Some(Fault::PowerFailure) || (fault != Some(Fault::Kill) && ended.is_ok());
@@ -121,12 +124,12 @@ impl<'a, S: Subject> Run<'a, S> {
         }
     }
 
-    /// Checks the recovered store, and runs the rest of the workload. `place` follows the operations until the fault has hit one.
+    /// Checks the recovered store, and runs the rest of the workload. `current_op` follows the operations until the fault has hit one.
     fn work(
         &mut self,
         store: &mut S::Store,
         folder: &SimFolder,
-        place: &mut Option<usize>,
+        current_op: &mut Option<usize>,
     ) -> Result<(), Error> {
         let found = self.read(store, folder)?;
         let Some(index) = self.allowed.iter().rposition(|state| **state == found) else {
@@ -145,7 +148,7 @@ impl<'a, S: Subject> Run<'a, S> {
         let mut errors = 0;
         while let Some(op) = self.ops.get(self.next) {
             if folder.state().hit.is_none() {
-                *place = Some(self.next);
+                *current_op = Some(self.next);
             }
             self.next += 1;
             let mut after = model.clone();

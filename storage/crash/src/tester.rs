@@ -1,4 +1,8 @@
 //! Tries each fault at each file operation of a workload, and shrinks a workload that fails.
+//!
+//! A *place* is one file operation, and a *loss* is a choice of the unsynced changes that a power failure drops there. Systematic losses
+//! keep everything, nothing, only one change, or all but one change or sector. A *process* opens the store and continues the workload
+//! until the next crash.
 use std::{fmt, ops::Range};
 
 use crate::{
@@ -151,16 +155,17 @@ impl CrashTest {
         let crash = |run: &mut Run<'_, S>, event, tries_all: bool, rng: &mut Rng| {
             let trace: Trace = start(run, event, rng)?;
             if trace.has_lost_power {
-                let is_drawn = rng.below(3) > 0;
+                let is_random = rng.below(3) > 0;
                 let losses =
-                    if tries_all || !is_drawn { run.disk.losses(self.losses, rng) } else { Vec::new() };
+                    if tries_all || !is_random { run.disk.losses(self.losses, rng) } else { Vec::new() };
                 for &kept in losses.iter().filter(|_| tries_all) {
                     let mut other = run.fork();
                     other.end_workload();
                     other.lose_power(kept, self.garbage && rng.below(2) == 0, rng);
                     start(&mut other, None, rng)?;
                 }
-                let kept = losses.get(rng.below(losses.len())).filter(|_| !is_drawn).unwrap_or(&Kept::Drawn);
+                let kept =
+                    losses.get(rng.below(losses.len())).filter(|_| !is_random).unwrap_or(&Kept::Random);
                 run.lose_power(*kept, self.garbage && rng.below(2) == 0, rng);
             }
             Ok(trace)

@@ -5,7 +5,7 @@ use insta::assert_snapshot;
 use synod_storage::{Batch, Error, FORMAT, Filters, Folder, Options, Tree};
 use synod_storage_crash::SimFolder;
 
-use crate::support::{bytes_of, shown, simulated};
+use crate::support::{bytes_of, format_scan, simulated};
 
 const OPTIONS: Options = Options {
     memtable_bytes: 40,
@@ -37,7 +37,10 @@ fn sample() -> SimFolder {
 fn the_sample_of_format_1_opens() -> Result<(), Error> {
     let tree = Tree::open_in(sample(), Options::default())?;
     let long = "x".repeat(130);
-    assert_eq!(shown(tree.iter()), format!("apple=green cherry=red date=dried and sweet fig= grape={long}"));
+    assert_eq!(
+        format_scan(tree.iter()),
+        format!("apple=green cherry=red date=dried and sweet fig= grape={long}")
+    );
     for pair in tree.iter() {
         let (key, value) = pair?;
         assert_eq!(tree.get(key)?, Some(value), "the stored filters know the key");

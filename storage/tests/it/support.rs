@@ -22,7 +22,7 @@ pub(crate) fn scratch(name: &str) -> PathBuf {
 }
 
 /// Shows a scan as `a=1 b=2`.
-pub(crate) fn shown(scan: Scan<'_>) -> String {
+pub(crate) fn format_scan(scan: Scan<'_>) -> String {
     let pairs = scan.map(|pair| pair.expect("the scan works"));
     pairs
         .map(|(key, value)| format!("{}={}", key.escape_ascii(), value.escape_ascii()))

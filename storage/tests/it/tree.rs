@@ -1,11 +1,14 @@
 //! The tree's interface, the shapes of its levels, and its refusals.
+//!
+//! `simulated` opens a tree in a folder in memory, and returns both. `tiny()` has memtables and tables of 100 bytes, and a size ratio of
+//! 3. Monkey filters give small runs more Bloom filter bits per key.
 use std::{fs, ops::Bound};
 
 use insta::assert_snapshot;
 use synod_storage::{Batch, Compaction, Error, Filters, Folder, Options, Tree};
 use synod_storage_crash::{Fault, Rng};
 
-use crate::support::{scratch, shown, simulated, tiny};
+use crate::support::{format_scan, scratch, simulated, tiny};
 
 type Outcome = Result<(), Error>;
 
@@ -27,17 +30,17 @@ fn empty_keys_and_values_are_stored_and_the_last_change_of_a_batch_wins() -> Out
         Batch::new().put("", "empty").put("a", "1").put("a", "").put("b", "2").delete("b").put("c", "3"),
     )?;
     tree.write(&Batch::new())?;
-    assert_eq!(shown(tree.iter()), "=empty a= c=3");
+    assert_eq!(format_scan(tree.iter()), "=empty a= c=3");
     drop(tree);
     let tree = Tree::open_in(folder, tiny())?;
-    assert_eq!(shown(tree.iter()), "=empty a= c=3");
+    assert_eq!(format_scan(tree.iter()), "=empty a= c=3");
     assert_eq!(
         (tree.get("")?, tree.get("a")?, tree.get("b")?),
         (Some(b"empty".into()), Some(Vec::new()), None)
     );
-    assert_eq!(shown(tree.scan("a".."c")), "a=");
-    assert_eq!(shown(tree.scan::<&str>((Bound::Excluded(""), Bound::Unbounded))), "a= c=3");
-    assert_eq!(shown(tree.scan("c"..="a")), "");
+    assert_eq!(format_scan(tree.scan("a".."c")), "a=");
+    assert_eq!(format_scan(tree.scan::<&str>((Bound::Excluded(""), Bound::Unbounded))), "a= c=3");
+    assert_eq!(format_scan(tree.scan("c"..="a")), "");
     Ok(())
 }
 
@@ -165,7 +168,7 @@ fn after_a_failed_sync_the_tree_refuses_writes_and_still_reads() -> Outcome {
         (tree.sync(), tree.put("b", "2"), tree.work()),
         (Err(Error::Failed), Err(Error::Failed), Err(Error::Failed))
     ));
-    assert_eq!(shown(tree.iter()), "a=1");
+    assert_eq!(format_scan(tree.iter()), "a=1");
     Ok(())
 }
 

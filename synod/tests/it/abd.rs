@@ -2,6 +2,9 @@
 //!
 //! Every node holds a value and its tag. A write asks a majority for their tags and stores the value under a greater one;
 //! a read asks a majority for the greatest tag and stores what it found at a majority before it answers.
+//!
+//! Model-checking tests use it as their subject. In `Simulated`, `promise` maps calls to operations for the linearizability check,
+//! `comes_back` rules out permanent failures of a node, and `unsettled` names work that must finish after the faults.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,

@@ -1,4 +1,8 @@
 //! Tests convergence with a set whose nodes send each element either once, or until all have it.
+//!
+//! After the faults, the simulator heals all nodes, and `disagreement` must then find no difference. A `Subject` is a table of
+//! type-erased functions for one algorithm. `draw` builds a seed's configuration, `drawn_config` and `drawn_node` give its node settings,
+//! `investigate` shrinks its failure, and `holds` replays the text of a counterexample.
 use std::{collections::BTreeSet, sync::atomic::AtomicBool, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -57,7 +61,7 @@ impl Replica {
         }
     }
 
-    fn tell(&self, elements: &BTreeSet<u64>, out: &mut Effects<Self>) {
+    fn broadcast(&self, elements: &BTreeSet<u64>, out: &mut Effects<Self>) {
         for other in (1..=self.settings.nodes).map(NodeId).filter(|other| *other != self.id) {
             out.send(other, Merge(elements.clone()));
         }
@@ -90,7 +94,7 @@ impl Node for Replica {
     fn on_request(&mut self, from: Caller, element: &u64, out: &mut Effects<Self>) {
         let new = BTreeSet::from([*element]);
         self.add(&new, out);
-        self.tell(&new, out);
+        self.broadcast(&new, out);
         out.reply(from, ());
     }
 
@@ -99,7 +103,7 @@ impl Node for Replica {
     }
 
     fn on_timer(&mut self, Repair: Repair, out: &mut Effects<Self>) {
-        self.tell(&self.elements.0, out);
+        self.broadcast(&self.elements.0, out);
         self.repair_later(out);
     }
 
@@ -108,23 +112,23 @@ impl Node for Replica {
     }
 }
 
-struct Replicas<const HABIT: u8>;
+struct Replicas<const VARIANT: u8>;
 
 const REPAIR: u8 = 0;
 const FORGET: u8 = 1;
 /// The replicas usually repair themselves. Some seeds draw other settings.
 const SOME_FORGET: u8 = 2;
 
-impl<const HABIT: u8> Algorithm for Replicas<HABIT> {
+impl<const VARIANT: u8> Algorithm for Replicas<VARIANT> {
     type Node = Replica;
-    const NAME: &'static str = ["repaired-set", "forgetful-set", "set-with-settings"][HABIT as usize];
+    const NAME: &'static str = ["repaired-set", "forgetful-set", "set-with-settings"][VARIANT as usize];
 
     fn config(nodes: u32) -> Settings {
-        Settings { nodes, repairs: HABIT != FORGET }
+        Settings { nodes, repairs: VARIANT != FORGET }
     }
 }
 
-impl<const HABIT: u8> Simulated for Replicas<HABIT> {
+impl<const VARIANT: u8> Simulated for Replicas<VARIANT> {
     fn request(client: ClientId, nth: u64, _: &mut Draws) -> u64 {
         u64::from(client.0) * 1_000_000 + nth
     }
@@ -139,7 +143,7 @@ impl<const HABIT: u8> Simulated for Replicas<HABIT> {
     }
 
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
-        if HABIT == SOME_FORGET {
+        if VARIANT == SOME_FORGET {
             Settings { nodes, repairs: draws.chance(0.5) }
         } else {
             Self::config(nodes)

@@ -1,4 +1,9 @@
 //! Random choices, with a node whose defect needs one sequence of them: in its boot, twice in a request, and in a message.
+//!
+//! `out.choose(n)` returns a number below n. A counterexample pins each choice, so that its replay gets the same number. A sweep
+//! simulates one run for each seed, and returns the report of a shrunk failure as its error. A `Subject` is a table of type-erased
+//! functions for one algorithm. Its `moves` runs a seed's random schedules without a clock, and `shrink_moves` shrinks their failure.
+//! `explored` model-checks a fault budget with the given client requests.
 use std::{cell::RefCell, time::Duration};
 
 use insta::assert_snapshot;
@@ -96,7 +101,7 @@ impl<const DEFECT: u8> Simulated for Dice<DEFECT> {
     }
 
     fn meter(_: &u8) -> Option<Box<dyn Meter<Player>>> {
-        Some(Box::new(Seen::default()))
+        Some(Box::new(ChoiceLog::default()))
     }
 }
 
@@ -114,9 +119,9 @@ impl Observer<Player> for NobodyLoses {
 
 /// All choices of a run, with their nodes.
 #[derive(Default)]
-struct Seen(Vec<(Place, Choice)>);
+struct ChoiceLog(Vec<(Place, Choice)>);
 
-impl Observer<Player> for Seen {
+impl Observer<Player> for ChoiceLog {
     fn observe(&mut self, step: &Step<'_, Player>, _: Nodes<'_, Player>) -> Result<(), Violation> {
         if let StepKind::Chose { choices } = &step.what {
             self.0.extend(choices.iter().map(|choice| (step.place, *choice)));
@@ -125,7 +130,7 @@ impl Observer<Player> for Seen {
     }
 }
 
-impl Meter<Player> for Seen {
+impl Meter<Player> for ChoiceLog {
     fn report(&mut self, _: Time, readings: &mut Readings) {
         for (_, choice) in self.0.iter().filter(|(_, choice)| choice.among == 3) {
             readings.sample("throw", choice.value.into());
@@ -139,7 +144,7 @@ fn check_report(report: &str) {
     assert_eq!(report.matches("will choose").count(), 2, "{report}");
 }
 
-fn swept<const DEFECT: u8>(name: &str) {
+fn check_sweep<const DEFECT: u8>(name: &str) {
     let sweep = Sweep::of::<Dice<DEFECT>>(crate::test(name));
     check_report(&sweep.run(0..20).expect_err("some seed throws the bad sequence"));
     // The second sweep fails by the replay file that the first one has kept.
@@ -148,8 +153,8 @@ fn swept<const DEFECT: u8>(name: &str) {
 
 #[test]
 fn a_sweep_finds_the_sequence_and_its_shrunk_run_replays() {
-    swept::<SHOWS>("dice-shows");
-    swept::<ASSERTS>("dice-asserts");
+    check_sweep::<SHOWS>("dice-shows");
+    check_sweep::<ASSERTS>("dice-asserts");
 }
 
 #[test]
@@ -184,7 +189,7 @@ fn the_model_checker_tries_every_choice_and_refuses_endless_ones() {
 
 /// Returns the choices of a run, which the contract checker has repeated.
 fn choices_of(config: &Config) -> Vec<(Place, Choice)> {
-    let observers = RefCell::new((Seen::default(), Checker::new(RIGHT)));
+    let observers = RefCell::new((ChoiceLog::default(), Checker::new(RIGHT)));
     let outcome = synod::simulation::<Dice<RIGHT>>(config, RIGHT, &observers).expect("it is valid").run();
     assert_eq!(outcome.violation, None);
     observers.into_inner().0.0
@@ -214,6 +219,7 @@ fn a_test_names_the_next_choices() {
     cluster.choose_next(1, &BAD[..3]);
     cluster.choose_next(2, &BAD[3..]);
     cluster.restart(1);
+    // n1 gets call 1 of client 1.
     cluster.call(1, 1, 1, ());
     cluster.deliver();
 }

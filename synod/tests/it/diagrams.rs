@@ -1,4 +1,9 @@
 //! Tests that diagrams have a row for each action, and show the cause of a violation. Sweeps wrote the replay files.
+//!
+//! `Fenced` has counters behind a leased lock with fencing tokens, and `Toy` is a register. Their parameter selects a planted bug, or
+//! none (`FENCED`, `NONE`): `ASSERTS` panics on a `Copied` message, and `MUTE` never answers. A `Subject` is a table of type-erased
+//! functions for one algorithm. A counterexample's `Course` is either a list of actions or a timed configuration, and `rows.telling(n)`
+//! renders a diagram shortened to about n rows, after a header line.
 use synod::{
     Counterexample, Simulated, Subject,
     counterexample::{Course, MOST_ROWS, nothing, replay::Until},
@@ -16,7 +21,7 @@ fn read<A: Simulated>(text: &str) -> Counterexample {
 }
 
 /// The headline and the diagram, without colours.
-fn drawn<A: Simulated>(found: &Counterexample) -> String {
+fn render<A: Simulated>(found: &Counterexample) -> String {
     let (rows, _) = found.diagram(&Subject::of::<A>(), MOST_ROWS);
     let lines = found.headline(None).into_iter().chain(rows);
     lines.map(|line| anstream::adapter::strip_str(&line).to_string() + "\n").collect()
@@ -27,12 +32,12 @@ fn drawn<A: Simulated>(found: &Counterexample) -> String {
 fn every_action_has_a_row() {
     let mut found = read::<Fenced<NO_FENCE>>(include_str!("fenced/no_fence.replay.jsonl"));
     let Course::Actions(actions) = &mut found.course else { panic!("it has no times") };
-    // Later, the algorithm that wrote the file did something else.
+    // Only the first 27 actions replay, because the file was written by a version of the algorithm that differs after them.
     actions.truncate(27);
     let replayed =
         (Subject::of::<Fenced<NO_FENCE>>().replay)(&found, Until::default()).expect("it can be played");
     assert_eq!((replayed.skipped, replayed.rows.len()), (None, 27));
-    let text = drawn::<Fenced<NO_FENCE>>(&found);
+    let text = render::<Fenced<NO_FENCE>>(&found);
     crate::assert_says(&text, &["c4 calls n3: Increment(0)", "●       c4 asks: Increment(0)"]);
 }
 
@@ -46,7 +51,7 @@ fn the_step_in_which_an_assertion_fails_is_drawn() {
 #[test]
 fn who_is_cut_off_and_what_is_owed_is_drawn() {
     let found = read::<Fenced<NO_LEASE>>(include_str!("fenced/no_lease.replay.jsonl"));
-    let text = drawn::<Fenced<NO_LEASE>>(&found);
+    let text = render::<Fenced<NO_LEASE>>(&found);
     crate::assert_says(
         &text,
         &["Granted(token=1)", "n1 n2 healed, n3 cut off", "n1 has given the lock to n3", "c1 still waits: "],
@@ -59,9 +64,9 @@ fn who_is_cut_off_and_what_is_owed_is_drawn() {
 fn a_crash_that_something_else_can_replace_is_shrunk_away() {
     let subject = Subject::of::<Fenced<READS_DO_NOT_FENCE>>();
     let found = read::<Fenced<READS_DO_NOT_FENCE>>(include_str!("fenced/reads_do_not_fence.replay.jsonl"));
-    assert!(drawn::<Fenced<READS_DO_NOT_FENCE>>(&found).contains("CRASHES"));
+    assert!(render::<Fenced<READS_DO_NOT_FENCE>>(&found).contains("CRASHES"));
     let shrunk = (subject.shrink_actions)(&found).expect("it is violated").counterexample;
-    let text = drawn::<Fenced<READS_DO_NOT_FENCE>>(&shrunk);
+    let text = render::<Fenced<READS_DO_NOT_FENCE>>(&shrunk);
     assert!(shrunk.len() < found.len() && !text.contains("CRASHES"), "{text}");
 }
 
@@ -92,8 +97,8 @@ fn a_cluster_that_never_served_is_shown_from_its_beginning() {
 #[test]
 fn a_node_that_loses_an_unsynced_record_is_named() {
     let found = read::<Fenced<FENCED>>(include_str!("fenced/falling_fence.replay.jsonl"));
-    let text = drawn::<Fenced<FENCED>>(&found);
+    let text = render::<Fenced<FENCED>>(&found);
     assert!(text.contains("note: the crash of n2 loses a record that was not yet fsynced"), "{text}");
     let of_clients = read::<Fenced<NO_FENCE>>(include_str!("fenced/no_fence.replay.jsonl"));
-    assert!(!drawn::<Fenced<NO_FENCE>>(&of_clients).contains("note: "));
+    assert!(!render::<Fenced<NO_FENCE>>(&of_clients).contains("note: "));
 }

@@ -1,4 +1,8 @@
 //! Tests exhaustive model checks, and the report of an incomplete one.
+//!
+//! `explored` takes a fault budget, each client's requests, the test's name and the search limits. It returns `Ok(None)` after a complete
+//! check, `Ok` with a note on what was not covered, or `Err` with a report. `Abd` is the ABD register. `Toy` is a register whose first
+//! node sends a `Copy` of each write to the others, and which never answers if it is `MUTE`.
 use insta::assert_snapshot;
 use synod::{
     Algorithm, Draws, Invariants, Promise, Simulated,
@@ -11,6 +15,7 @@ use crate::{
     toy::{self, Ask, MUTE, Msg, NONE, Toy},
 };
 
+/// Small limits on the states of the first breadth-first search, of the random walks, and of the final search.
 const LITTLE: Effort = Effort { first: 500, walked: 400_000, most: 5_000 };
 
 fn read_and_write() -> Vec<Vec<abd::Ask>> {
@@ -91,6 +96,7 @@ fn put<const INVARIANT: u8>(name: &str, budget: &str) -> Result<Option<String>, 
     explored::<Watched<INVARIANT>>(budget, vec![vec![Ask::Put(7)]], &crate::test(name), Effort::default())
 }
 
+/// Checks that copies arrive in the order of node ids. A `last` of n9, which is no node of the cluster, turns the check off.
 #[derive(Clone, Debug)]
 struct Copies {
     last: NodeId,

@@ -1,5 +1,8 @@
 //! Counters behind a lock with tokens: the first node gives out leases, the second one stores the counters, and any node carries out what
 //! clients ask. A node whose lease has ended may go on with its work, so the store refuses a token that is older than one it knows.
+//!
+//! The tests of diagrams replay its planted bugs. In `Simulated`, `promise` maps calls to counter operations for the history check,
+//! `unsettled` names work that must finish after the faults, and `comes_back` rules out permanent failures of a node.
 use std::{collections::BTreeMap, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -118,7 +121,7 @@ impl Server {
     }
 
     /// Says whether the store takes this token.
-    fn takes(&mut self, token: u64, out: &mut Effects<Self>) -> bool {
+    fn accepts_token(&mut self, token: u64, out: &mut Effects<Self>) -> bool {
         if token > self.disk.fence {
             self.disk.write(Record::Fence(token), out);
         }
@@ -167,7 +170,7 @@ impl Node for Server {
                 }
             }
             Msg::Read { token, call, key } => {
-                if self.bug != Bug::ReadsDoNotFence && !self.takes(token, out) {
+                if self.bug != Bug::ReadsDoNotFence && !self.accepts_token(token, out) {
                     return;
                 }
                 let written = self.disk.writes.get(&call.0).filter(|(number, _)| *number >= call.1);
@@ -183,7 +186,7 @@ impl Node for Server {
             },
             Msg::Write { token, call, key, value } => {
                 let is_new = self.disk.writes.get(&call.0).is_none_or(|(number, _)| *number < call.1);
-                if self.takes(token, out) && is_new {
+                if self.accepts_token(token, out) && is_new {
                     self.disk.write(Record::Wrote { call, key, value }, out);
                     out.send(from, Msg::Written { call, value });
                 }

@@ -1,4 +1,8 @@
 //! Failures that were kept: they are tried before the seeds, and one that cannot be read does not let a test pass.
+//!
+//! A sweep simulates a range of seeds, and keeps each failure as a replay file in the folder of its `Test`. `Toy<STALE>` is a register
+//! whose backups answer reads with stale values, and `Toy<NONE>` is the correct one. Renaming the request `Get` in a file makes it
+//! unreadable.
 use std::{fs, path::PathBuf};
 
 use insta::assert_snapshot;
@@ -6,7 +10,7 @@ use synod::testing::{Sweep, Test};
 
 use crate::toy::{NONE, STALE, Toy};
 
-/// The folder of a test, in which the failure of a register is kept whose backups answer reads.
+/// Runs a failing sweep for a test named "it" in a fresh folder. Returns the folder and the replay file.
 fn folder(name: &str) -> (PathBuf, PathBuf) {
     let folder = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("kept").join(name);
     let _ = fs::remove_dir_all(&folder);
@@ -24,7 +28,7 @@ fn change(file: &PathBuf, from: &str, to: &str) {
     fs::write(file, text.replace(from, to)).expect("it can be written");
 }
 
-/// No seed is in the range that fails: only what was kept does.
+/// Seed 1,000,000 passes, so only the replay file can fail the sweep.
 #[test]
 fn a_kept_failure_fails_before_any_seed() {
     let (folder, _) = folder("again");
@@ -48,24 +52,24 @@ fn the_seed_of_an_unreadable_failure_is_run_again() {
 #[test]
 fn an_unreadable_failure_whose_seed_holds_fails_and_says_what_to_do() {
     let (folder, file) = folder("unreadable");
-    let mended = Sweep::of::<Toy<NONE>>(Test::new("it", folder));
+    let fixed = Sweep::of::<Toy<NONE>>(Test::new("it", folder));
     change(&file, "toy-stale", "toy");
     change(&file, "\"Stale\"", "\"None\"");
-    assert_eq!(mended.run(0..1), Ok(()), "the algorithm was renamed and mended, and the file can be read");
+    assert_eq!(fixed.run(0..1), Ok(()), "the algorithm was renamed and mended, and the file can be read");
 
     change(&file, "\"Get\"", "\"Fetch\"");
-    let report = mended.run(0..1).expect_err("nobody can try it");
+    let report = fixed.run(0..1).expect_err("nobody can try it");
     crate::assert_says(
         &report,
         &["unknown variant `Fetch`", "line ", "#[serde(alias", "delete the file", "it-seed-"],
     );
     change(&file, "\"Fetch\"", "\"Get\"");
-    assert_eq!(mended.run(0..1), Ok(()), "somebody wrote the new name into it");
+    assert_eq!(fixed.run(0..1), Ok(()), "somebody wrote the new name into it");
 
     // A file that lost its end was damaged, and not edited.
     let text = fs::read_to_string(&file).expect("it can be read");
     fs::write(&file, &text[..text.len() / 2]).expect("it can be written");
-    assert!(mended.run(0..1).is_err_and(|report| report.contains("cannot be read any more")));
+    assert!(fixed.run(0..1).is_err_and(|report| report.contains("cannot be read any more")));
 }
 
 #[test]

@@ -1,4 +1,7 @@
 //! A lock that its owner may take twice: clients whose calls make sense only in their order, and a timer that must not fire early.
+//!
+//! `ASKS_IN_ORDER` makes the shrinker keep a prefix of each client's calls. `TRUSTS_TIMERS` keeps a sweep from firing timers at arbitrary
+//! moments. `rows.telling(n)` renders a sequence diagram, shortened to about n rows.
 use std::{borrow::Cow, collections::BTreeMap, time::Duration};
 
 use insta::assert_snapshot;
@@ -24,7 +27,9 @@ struct Request(ClientId, u64, Ask);
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Lock {
+    /// The owner, and how often it has taken the lock.
     holder: Option<(ClientId, u32)>,
+    /// The number and result of each client's latest call.
     answers: BTreeMap<ClientId, (u64, bool)>,
     /// Any client can release the lock.
     is_loose: bool,
@@ -115,6 +120,7 @@ impl Node for Server {
     fn view(&self) {}
 }
 
+/// The lock. `LOOSE` plants the bug that any client can release it, and `TIMER` adds a timer that panics if it ever fires.
 struct Locks<const LOOSE: bool, const TIMER: bool>;
 
 impl<const LOOSE: bool, const TIMER: bool> Algorithm for Locks<LOOSE, TIMER> {

@@ -1,4 +1,8 @@
 //! Simulated steps as `tracing` events.
+//!
+//! For each seed, a sweep makes one timed run and two untimed ones, which follow random schedules without a clock. It keeps a failure as
+//! a replay file: `run` replays those first, `seeds` does not, and `holds` replays one text. `Register` and `Toy<NONE>` are correct, and
+//! `Toy<STALE>` has stale reads.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt,
@@ -92,12 +96,12 @@ fn shrinking_is_not_logged_and_a_replay_is() {
     assert_eq!(runs(&events(Level::DEBUG, Duration::ZERO, replay)), replayed);
 }
 
-/// A pager blocks the subscriber for longer than the sweep waits for a seed, which is sixty looks.
+/// The sweep's watchdog reports a hang after 60 polls. The subscriber blocks for 80, as it would behind a pager.
 #[test]
 fn a_subscriber_that_blocks_is_not_a_node_that_hangs() {
-    let look = Duration::from_millis(25);
-    let sweep = Sweep::of::<Toy<NONE>>(crate::test("paged")).looking_every(look);
-    events(Level::DEBUG, 80 * look, || assert_eq!(sweep.seeds(0..1), Ok(())));
+    let poll_interval = Duration::from_millis(25);
+    let sweep = Sweep::of::<Toy<NONE>>(crate::test("paged")).looking_every(poll_interval);
+    events(Level::DEBUG, 80 * poll_interval, || assert_eq!(sweep.seeds(0..1), Ok(())));
 }
 
 /// Runs one seed of the test that `synod new` writes, in a process of its own, and returns its stderr.

@@ -1,4 +1,8 @@
 //! A lock with tokens that clients name in their writes, such as clients of a lease do: their calls repeat earlier answers.
+//!
+//! The workload generates writes with the placeholder token 0, and `repeats` fills in the token of an earlier response. `Promise::own`
+//! installs a custom history check, whose result is `Kept` or `Broken`. `ASKS_IN_ORDER` makes the shrinker keep a prefix of each client's
+//! calls.
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -121,7 +125,7 @@ impl<const STRICT: bool> Simulated for Tokens<STRICT> {
     }
 
     fn promise() -> Promise<Server> {
-        Promise::own("tokens", PROMISE, judge, |call| serde_json::json!(format!("{call:?}")))
+        Promise::own("tokens", PROMISE, check_tokens, |call| serde_json::json!(format!("{call:?}")))
     }
 
     fn tolerance(nodes: u32) -> Tolerance {
@@ -134,7 +138,7 @@ impl<const STRICT: bool> Simulated for Tokens<STRICT> {
 }
 
 /// Checks that no client writes with a token after another client has received a newer one.
-fn judge(calls: &[&ClientCall<Server>]) -> Judged {
+fn check_tokens(calls: &[&ClientCall<Server>]) -> Judged {
     let newer = |token: u64, before: Time| {
         calls.iter().any(
             |call| matches!(call.returned, Some((at, Answer::Token(other))) if other > token && at < before),

@@ -1,4 +1,11 @@
 //! The parts of the lab `bracha`.
+//!
+//! Each public function checks one graded part of the student's code.
+//!
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and `deliver(from, to, kind)`.
+//! To *settle* is to deliver messages until none is in flight. `crash(node, 9)` loses up to 9 of the last records, except those that a
+//! delivered message waited for. `sweep(n)` simulates n seeds with faults. `RECORDED` compares results in generated states with the
+//! reference solution's: safety or progress depends on its *rules*, but not on its *details*.
 use synod_byzantine::bracha::{self, BrachaEvent, BrachaMessage, Config, Name, Values, Watch, watch};
 use synod_lab::{
     Byzantine, Disagreement, Draws, Invariants, Simulated, Tolerance,
@@ -171,6 +178,8 @@ impl Algorithm for Bracha {
     }
 }
 
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds` shows a node's state in the
+/// timeline.
 impl Simulated for Bracha {
     const KINDS: &'static [&'static str] = &["Send", "Echo", "Ready", "Has"];
 

@@ -1,4 +1,9 @@
 //! Generated states for the lab `chain-replication`. The server under test is n3, and the nth update of the history is that of client n.
+//!
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
+//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
+//! a `case.rule`, whereas a different `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output
+//! leaves. The feedback puts backticks around the names in `RECORDED`.
 use synod_chain_replication::{
     Body, ChainMessage, Config, Configuration, Entry, Epoch, Index, Persistent, Record, Timer,
 };

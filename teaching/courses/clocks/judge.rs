@@ -1,4 +1,9 @@
 //! The parts of the lab `clocks`. The judge keeps the past of each event as a set, and needs no clock for that.
+//!
+//! Each public function checks one graded part of the student's code.
+//!
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and `deliver(from, to, kind)`.
+//! `sweep(n)` simulates n seeds with faults.
 use std::{cmp::Ordering, collections::BTreeSet, fmt::Display};
 
 use synod_broadcast::{BroadcastEvent, BroadcastMessage, Config, Guarantee, View, Watch};
@@ -297,6 +302,8 @@ impl Algorithm for Broadcast {
     }
 }
 
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds` shows a node's state in the
+/// timeline.
 impl Simulated for Broadcast {
     fn request(client: ClientId, nth: u64, _: &mut Draws) -> u64 {
         u64::from(client.0) << 32 | nth

@@ -1,4 +1,8 @@
 //! The parts of the lab `linearizability`. Synod's own checker says which answers are right.
+//!
+//! Each public function checks one graded part of the student's code. The student writes `can_be_next`, `explains`, `linearize` and
+//! `broken_keys`. An order *explains* a history if it is a linearization of it. `holds` turns an error or a panic into feedback, and
+//! `trial.cases(n, ..)` does so for n random cases, which grow with `nth`.
 use std::collections::BTreeSet;
 
 use linearizability::{Call, INITIAL, Model, Op, Output, broken_keys, can_be_next, explains, linearize};

@@ -1,4 +1,12 @@
 //! The parts of the lab `mapreduce`. n1 is the coordinator. The scripts leave it to the solution which worker gets which task.
+//!
+//! Each public function checks one graded part of the student's code. A *region* is the output of one map task for one reduce task.
+//! Section numbers refer to Dean & Ghemawat (2004).
+//!
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `call(client, node, request)` and `deliver(from, to, kind)`.
+//! To *settle* is to deliver messages until none is in flight. `crash(node, 9)` loses up to 9 of the last records, except those that a
+//! delivered message waited for. `sweep(n)` simulates n seeds with faults. `RECORDED` compares results in generated states with the
+//! reference solution's: safety or progress depends on its *rules*, but not on its *details*.
 use std::collections::BTreeMap;
 
 use synod_mapreduce::{
@@ -321,6 +329,9 @@ impl Algorithm for MapReduce {
     }
 }
 
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `is_favourite` selects the nodes that
+/// faults prefer. `holds` shows a node's state in the timeline. `typed` parses a request in the debugger, with examples as its error.
+/// `promise` checks the clients' history.
 impl Simulated for MapReduce {
     forward! {
         promise: clients::promise(),

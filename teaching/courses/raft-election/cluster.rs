@@ -1,4 +1,6 @@
 //! Code that all Raft labs share: the simulation of a cluster, and the building blocks of their scripts.
+//!
+//! Figure 2 is the summary of basic Raft in Ongaro and Ousterhout (2014). A script drives a `Cluster` one message or timer at a time.
 use std::{marker::PhantomData, time::Duration};
 
 use synod_kv::{Command, Output, Store, Value};
@@ -63,6 +65,8 @@ impl<L: Lab> Algorithm for Raft<L> {
     }
 }
 
+/// Connects the labs to the simulator. The `drawn_` methods choose a seed's workload and settings, `promise` checks the clients' history,
+/// and `is_favourite` selects the nodes that faults prefer. `holds` shows a node's state, and `typed` parses a request in the debugger.
 impl<L: Lab> Simulated for Raft<L> {
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request<Command> {
         key_value::command(client, nth, draws).into()

@@ -25,6 +25,8 @@ pub fn old_entries_are_not_committed_by_counting(_: &Trial) -> Verdict {
     catches(raft_tests::old_entries_are_not_committed_by_counting, "old-term-committed")
 }
 
+/// Requires the student's test to pass on the correct Raft, and to panic once `plant` has turned this bug on. `holds` turns a panic into
+/// an error. A test that misses the bug runs once more, so that the feedback has what it prints.
 fn catches(test: fn(), bug: &'static str) -> Verdict {
     let passes = || {
         test();

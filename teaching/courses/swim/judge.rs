@@ -1,4 +1,10 @@
 //! The parts of the lab `swim`.
+//!
+//! Each public function checks one graded part of the student's code. Section numbers refer to Das, Gupta and Motivala (2002).
+//!
+//! `script(nodes, config, ..)` drives a cluster by single actions, such as `deliver(from, to, kind)`. To *settle* is to deliver messages
+//! until none is in flight. `sweep(n)` simulates n seeds with faults. `RECORDED` compares results in generated states with the reference
+//! solution's: safety or progress depends on its *rules*, but not on its *details*.
 use synod_gossip::swim::{
     Config, Request,
     State::{self, Alive, Failed, Suspect},
@@ -167,6 +173,7 @@ fn silent_period(cluster: &mut Cluster<'_>, node: u32) -> Done {
     Ok(())
 }
 
+/// Checks that `node` lists `member` with this state and incarnation.
 fn holds(cluster: &Cluster<'_>, node: u32, member: u32, state: State, incarnation: u64) -> Done {
     let (held, due) = (cluster.node(node).status(NodeId(member)), Status { incarnation, state });
     cluster.expect(held == due, &format!("n{node} lists n{member} as {held}, but should list it as {due}"))
@@ -188,6 +195,8 @@ impl Algorithm for Group {
     }
 }
 
+/// Connects the lab to the simulator. `counted` also fails a run at the given number of messages. `holds` shows a node's state in the
+/// timeline. `typed` parses a request in the debugger, with examples as its error.
 impl Simulated for Group {
     fn request(_: ClientId, _: u64, _: &mut Draws) -> Request {
         Request::Members

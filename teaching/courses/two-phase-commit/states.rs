@@ -1,4 +1,9 @@
 //! Generated states for the lab `two-phase-commit`. The node under test is n1.
+//!
+//! Each function in `RECORDED` builds a random state, describes it with `case.given`, runs the student's code, and notes named facts. A
+//! fact is not an assertion: it must equal what the reference solution gave, as stored in `recorded.json`. Safety or progress depends on
+//! a `case.rule`, whereas a different `case.detail` harms no client. `durable_at` returns what is on the disk when a chosen output
+//! leaves. The feedback puts backticks around the names in `RECORDED`.
 use std::{collections::BTreeSet, sync::Arc};
 
 use synod_atomic_commit::{
@@ -111,6 +116,7 @@ const ABORTED: &str = "has aborted";
 const REFUSED: &str = "has voted no";
 const FORGOTTEN: &str = "knows only `Past::Forgotten`";
 
+/// Describes how far n1 has come as a participant of this transaction, according to its disk.
 fn standing(disk: &Persistent, txn: TxnId) -> &'static str {
     match disk.branches.past(txn) {
         _ if disk.branches.branch(txn).is_some() => IN_DOUBT,

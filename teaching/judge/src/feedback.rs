@@ -1,4 +1,7 @@
 //! The feedback that explains to a student why a part fails.
+//!
+//! A *part* is one graded check of a course lab. A `Subject` is the algorithm with its types erased, and a `Counterexample` is a
+//! replayable run of it. `recording` captures what the student's code prints.
 use std::{
     panic::{self, AssertUnwindSafe},
     sync::{Mutex, Once, PoisonError},

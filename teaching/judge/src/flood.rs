@@ -19,12 +19,12 @@ pub fn counted<A: Simulated>(
     most_messages: u64,
     invariants: impl Observer<A::Node> + Clone + 'static,
 ) -> Box<dyn Invariants<A::Node>> {
-    let counter = Counter::<A> { most: most_messages, tally: Tally::default(), algorithm: PhantomData };
+    let counter = Counter::<A> { limit: most_messages, tally: Tally::default(), algorithm: PhantomData };
     Box::new((invariants, counter))
 }
 
 struct Counter<A> {
-    most: u64,
+    limit: u64,
     tally: Tally,
     algorithm: PhantomData<fn() -> A>,
 }
@@ -39,7 +39,7 @@ struct Tally {
 /// A derived `Clone` would require `A: Clone`.
 impl<A> Clone for Counter<A> {
     fn clone(&self) -> Self {
-        Counter { most: self.most, tally: self.tally.clone(), algorithm: PhantomData }
+        Counter { limit: self.limit, tally: self.tally.clone(), algorithm: PhantomData }
     }
 }
 
@@ -51,7 +51,7 @@ impl<A: Simulated> Observer<A::Node> for Counter<A> {
         };
         let Input::Message(from, message) = &**input else { return Ok(()) };
         self.tally.handled += 1;
-        let left = self.most.saturating_sub(self.tally.handled);
+        let left = self.limit.saturating_sub(self.tally.handled);
         if left < DESCRIBED {
             *self.tally.by_link.entry((*from, to, message.kind())).or_default() += 1;
         }

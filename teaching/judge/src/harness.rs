@@ -1,4 +1,7 @@
 //! The program that `cargo test` runs in a student's project, and that the grader runs for each part.
+//!
+//! A *part* is one graded check of a course lab. It *holds* if it passes, and otherwise returns a `Story`, which is the feedback for the
+//! student.
 use std::{
     collections::BTreeMap,
     env, fs, io,
@@ -70,10 +73,10 @@ fn test(parts: &[Part], word: &str) -> bool {
     }
     println!();
     for (part, done) in chosen.iter().zip(1..) {
-        let verdict = watched(part);
+        let verdict = check_with_timeout(part);
         println!("{}", row(part, Some(verdict.is_ok())));
         if let Err(feedback) = verdict {
-            tell(part, &feedback);
+            print_feedback(part, &feedback);
             if done < chosen.len() {
                 println!("  {DIM}{} more after this one{DIM:#}", chosen.len() - done);
             }
@@ -91,7 +94,7 @@ fn test(parts: &[Part], word: &str) -> bool {
     true
 }
 
-fn tell(part: &Part, feedback: &Story) {
+fn print_feedback(part: &Part, feedback: &Story) {
     println!("\n{}\n", feedback.text);
     let folder = Path::new(FAILURES);
     // `cargo lab hint` reads which part failed last.
@@ -122,18 +125,19 @@ const OPEN: &str = match (cfg!(target_os = "macos"), cfg!(windows)) {
 };
 
 fn status(parts: &[Part]) -> bool {
-    let mut held = Vec::new();
+    let mut passed = Vec::new();
     let mut points = 0;
     for part in parts {
-        let holds = part.needs.iter().all(|name| held.contains(name)).then(|| watched(part).is_ok());
+        let holds =
+            part.needs.iter().all(|name| passed.contains(name)).then(|| check_with_timeout(part).is_ok());
         println!("{}", row(part, holds));
         if holds == Some(true) {
-            held.push(part.name);
+            passed.push(part.name);
             points += part.points;
         }
     }
     println!("\n{points} of {} points", parts.iter().map(|part| part.points).sum::<u32>());
-    held.len() == parts.len()
+    passed.len() == parts.len()
 }
 
 /// `holds` is `None` for a part that was not checked.
@@ -150,19 +154,19 @@ fn grade(part: Option<&Part>) -> Option<()> {
     let line = io::stdin().lines().next()?.ok()?;
     let (first_seed, jobs) = line.split_once(' ')?;
     let trial = Trial::new(first_seed.parse().ok()?, jobs.parse().ok());
-    let feedback = judged(part?, &trial).err();
+    let feedback = check_part(part?, &trial).err();
     let feedback =
         feedback.map(|feedback| serde_json::json!({ "text": feedback.text, "steps": feedback.steps }));
     println!("{}", feedback.unwrap_or_default());
     Some(())
 }
 
-/// Prints `script PART` or `seeds PART` before each attempt, so that the last line names the loss even if the process is killed. A failure
-/// with feedback adds `why` and the first line of that feedback.
+/// Finds the first part that a mutated solution fails. Prints `script PART` or `seeds PART` before each attempt, so that the last line
+/// names that part even if the process is killed. A failure with feedback adds `why` and the first line of that feedback.
 fn first_loss(parts: &[Part], first_seeds: &[&str]) -> bool {
     let holds = |part: &Part, first_seed: Option<u64>| {
         println!("{} {}", if first_seed.is_some() { "seeds" } else { "script" }, part.name);
-        let verdict = judged(part, &Trial { first_seed, jobs: Some(1), shrinks: false });
+        let verdict = check_part(part, &Trial { first_seed, jobs: Some(1), shrinks: false });
         verdict
             .map_err(|feedback| println!("why {}", feedback.text.lines().next().unwrap_or_default()))
             .is_ok()
@@ -182,33 +186,33 @@ fn record(parts: &[Part]) -> Verdict {
     let recording = || RECORDING.lock().unwrap_or_else(PoisonError::into_inner);
     *recording() = Some(BTreeMap::new());
     let trial = Trial { first_seed: None, jobs: None, shrinks: false };
-    parts.iter().try_for_each(|part| judged(part, &trial))?;
+    parts.iter().try_for_each(|part| check_part(part, &trial))?;
     println!("{}", serde_json::to_string_pretty(&*recording()).map_err(|error| error.to_string())?);
     Ok(())
 }
 
-fn judged(part: &Part, trial: &Trial) -> Verdict {
+fn check_part(part: &Part, trial: &Trial) -> Verdict {
     // A bug stays planted after its part, because the timeline of a failure replays the run.
     plant(None);
     caught(|| (part.judge)(trial))?
 }
 
 /// A part takes seconds. A function that never returns cannot be counted or stopped, so the process ends after this time.
-const PATIENCE: Duration = Duration::from_secs(120);
+const PART_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Checks a part with the public seeds, and ends the process if that does not end.
-pub(crate) fn watched(part: &Part) -> Verdict {
+pub(crate) fn check_with_timeout(part: &Part) -> Verdict {
     let (is_judging, ended) = mpsc::channel::<()>();
     let name = part.name;
     thread::spawn(move || {
-        if ended.recv_timeout(PATIENCE) == Err(RecvTimeoutError::Timeout) {
+        if ended.recv_timeout(PART_TIMEOUT) == Err(RecvTimeoutError::Timeout) {
             println!(
-                "{BAD}✗ {name}{BAD:#} has not ended after {PATIENCE:?}: does one of your functions loop for ever?"
+                "{BAD}✗ {name}{BAD:#} has not ended after {PART_TIMEOUT:?}: does one of your functions loop for ever?"
             );
             process::exit(1);
         }
     });
-    let verdict = judged(part, &Trial::new(0, None));
+    let verdict = check_part(part, &Trial::new(0, None));
     drop(is_judging);
     verdict
 }

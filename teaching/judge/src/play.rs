@@ -1,9 +1,12 @@
 //! `cargo lab play`: opens the debugger on a cluster that runs the student's functions.
+//!
+//! A *part* is one graded check of a course lab. Its failure (`Story`) may include a run to replay. A *subject* is the algorithm that a
+//! part has run, and `session.told` is the debugger's status message.
 use anstream::{eprintln, println};
 use synod_cli_debugger::{Session, steps};
 use synod_cli_debugger_server::Server;
 
-use crate::{Part, Story, harness::watched, trial::last_subject};
+use crate::{Part, Story, harness::check_with_timeout, trial::last_subject};
 
 const USAGE: &str = "usage: cargo lab play [PART] [--step N] [--nodes N] [--port PORT]";
 
@@ -33,10 +36,11 @@ pub(crate) fn play(parts: &[Part], words: &[&str]) -> Result<(), String> {
         let names: Vec<&str> = parts.iter().map(|part| part.name).collect();
         return Err(format!("this lab has no such part; its parts are {}", names.join(", ")));
     }
-    let failed = chosen.iter().find_map(|part| Some((part.name, watched(part).err()?)));
+    let failed = chosen.iter().find_map(|part| Some((part.name, check_with_timeout(part).err()?)));
     let mut session = match failed {
         Some((name, Story { run: Some(run), text, .. })) if options.nodes.is_none() => {
             let (subject, run) = *run;
+            // A run that depends on timing opens just before its last step, unless `--step` names another.
             let last = run.needs_timing().then(|| steps::length(subject, &run)).transpose()?;
             let (run, warning) = match options.step.or(last.map(|length| length.saturating_sub(1))) {
                 Some(step) => steps::until(subject, &run, step).map_err(|why| format!("--step: {why}"))?,
@@ -52,7 +56,7 @@ pub(crate) fn play(parts: &[Part], words: &[&str]) -> Result<(), String> {
         _ if options.step.is_some() => return Err("--step: no part fails with a run to continue".into()),
         failed => {
             // A part that tests plain functions names no cluster, but another part may.
-            let of_others = || parts.iter().find_map(|part| (watched(part), last_subject()).1);
+            let of_others = || parts.iter().find_map(|part| (check_with_timeout(part), last_subject()).1);
             let subject = last_subject().or_else(of_others);
             let subject = subject.ok_or("this lab tests plain functions, so it has no cluster to debug")?;
             let nodes = options.nodes.unwrap_or(subject.least_nodes.max(3));

@@ -32,6 +32,7 @@ pub fn script<A: Simulated>(
     let world = World::new(nodes, config, &observers as DynObserver<'_, A::Node>);
     let mut script = Script { world, outputs: &outputs, lines: Vec::new() };
     let expected = direct(&mut script).err().map(|why| Violation::new(CLAIM, why));
+    // Replay the actions to check the consistency guarantee. `nothing` is a placeholder for the violation.
     let course = Course::Actions(script.lines);
     let played = Counterexample { seed: None, nodes, node, violation: nothing("a script"), course };
     let replayed = (subject::<A>().replay)(&played, Until::default()).map_err(|error| error.to_string())?;
@@ -113,8 +114,8 @@ impl<N: Node> Script<'_, N> {
     /// Delivers the newest message of this kind, ahead of the others.
     pub fn deliver_newest(&mut self, from: u32, to: u32, kind: &'static str) -> Done {
         let address = Address { older: 0, again: false, ..self.oldest(from, to, kind, true)? };
-        let is_such = |it: &(u32, u32, N::Message)| (it.0, it.1, it.2.kind()) == (from, to, kind);
-        let newest = self.outputs.borrow().messages.iter().rposition(is_such);
+        let is_match = |it: &(u32, u32, N::Message)| (it.0, it.1, it.2.kind()) == (from, to, kind);
+        let newest = self.outputs.borrow().messages.iter().rposition(is_match);
         if let Some(index) = newest {
             self.outputs.borrow_mut().messages.remove(index);
         }
@@ -170,13 +171,15 @@ impl<N: Node> Script<'_, N> {
         self.must(&Action::Boot { node: NodeId(node) }, format!("n{node} is up already"))
     }
 
+    /// Returns the address of the oldest message of this kind on a link. `older` counts back from the newest such message. With `again`,
+    /// the message also stays in flight.
     fn oldest(&mut self, from: u32, to: u32, kind: &'static str, again: bool) -> Done<Address> {
         let messages = &mut self.outputs.borrow_mut().messages;
-        let is_such = |it: &(u32, u32, N::Message)| (it.0, it.1, it.2.kind()) == (from, to, kind);
-        let place = messages.iter().position(is_such);
+        let is_match = |it: &(u32, u32, N::Message)| (it.0, it.1, it.2.kind()) == (from, to, kind);
+        let place = messages.iter().position(is_match);
         let place =
             place.ok_or_else(|| format!("n{from} should have sent n{to} a message of the kind {kind}"))?;
-        let older = messages.iter().filter(|it| is_such(it)).count() as u32 - 1;
+        let older = messages.iter().filter(|it| is_match(it)).count() as u32 - 1;
         if !again {
             messages.remove(place);
         }

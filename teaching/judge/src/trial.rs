@@ -1,4 +1,7 @@
 //! The checks that use seeds or a search: sweeps, random cases, timed runs and model checking.
+//!
+//! A *part* is one graded check of a course lab. A `Story` is the feedback on its failure, and a `Subject` is the algorithm with its
+//! types erased. `draw` and `drawn_node` derive the settings of a run and of its nodes from a seed.
 use std::{
     cell::Cell,
     ops::Range,
@@ -154,9 +157,15 @@ impl Sweep {
         while stories.len() < MAX_SHRUNK && stories.iter().all(|feedback| feedback.steps > SHORT) {
             let Some(violated) = self.first_violated(from..to)? else { break };
             let may_shrink = self.shrinks && violated.property != FLOOD;
-            match may_shrink.then(|| within(&mut budget, || self.shrunk(violated.seed))).flatten().flatten() {
+            match may_shrink
+                .then(|| within(&mut budget, || self.shrink_seed(violated.seed)))
+                .flatten()
+                .flatten()
+            {
                 Some(found) => stories.push(Story::of(self.subject, found)),
-                None if stories.is_empty() => return Err(self.unshrunk(&violated, may_shrink)),
+                None if stories.is_empty() => {
+                    return Err(self.feedback_without_shrinking(&violated, may_shrink));
+                }
                 None => break,
             }
             from = violated.seed + 1;
@@ -168,14 +177,18 @@ impl Sweep {
         draw(self.subject, seed, &self.options.faults, &self.options.overrides)
     }
 
-    fn shrunk(&self, seed: u64) -> Option<Counterexample> {
+    fn shrink_seed(&self, seed: u64) -> Option<Counterexample> {
         let config = self.config(seed);
         let timed = search::investigate(self.subject, &config, &(self.subject.drawn_node)(&config));
         Some(timed.or_else(|| (self.subject.shrink_moves)(&config))?.counterexample)
     }
 
     /// Describes the violation, and draws the end of its run if `may_draw` is set and the run is short.
-    fn unshrunk(&self, Violated { seed, property, story }: &Violated, may_draw: bool) -> Story {
+    fn feedback_without_shrinking(
+        &self,
+        Violated { seed, property, story }: &Violated,
+        may_draw: bool,
+    ) -> Story {
         let config = self.config(*seed);
         let node = (self.subject.drawn_node)(&config);
         let ended = may_draw.then(|| (self.subject.run)(&config, &node).ok()).flatten();

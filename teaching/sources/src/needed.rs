@@ -16,38 +16,42 @@ pub(crate) struct Needed {
     /// Each comes with the heading of its table. Those of tests are left out.
     dependencies: Vec<(String, Dependency)>,
     /// The enabled features and dependencies, spelled as in a `[features]` table: `name`, `dep:name`, `name/feature` or `name?/feature`.
-    asked: BTreeSet<String>,
+    enabled: BTreeSet<String>,
 }
 
 /// Returns the crates by their folders.
 pub(crate) fn needed(workspace: &Workspace, roots: &[Dependency]) -> Result<BTreeMap<String, Needed>> {
     let mut crates = BTreeMap::new();
-    let mut open: Vec<(String, String)> = roots.iter().flat_map(|root| asked_of(root, [])).collect();
-    while let Some((folder, word)) = open.pop() {
+    let mut pending: Vec<(String, String)> =
+        roots.iter().flat_map(|root| requested_features(root, [])).collect();
+    while let Some((folder, word)) = pending.pop() {
         let it = match crates.entry(folder.clone()) {
             Entry::Occupied(known) => known.into_mut(),
             Entry::Vacant(new) => new.insert(Needed::read(workspace, &folder)?),
         };
-        if !it.asked.insert(word.clone()) {
+        if !it.enabled.insert(word.clone()) {
             continue;
         }
         let implied = strings(&table(&it.manifest, "features"), &word);
-        open.extend(implied.into_iter().map(|word| (folder.clone(), word)));
+        pending.extend(implied.into_iter().map(|word| (folder.clone(), word)));
         // A weak feature may have been asked for before its dependency, so all dependencies are looked at again.
         for (_, dependency) in it.dependencies() {
-            let parts = it.asked.iter().filter_map(|word| word.split_once('/'));
+            let parts = it.enabled.iter().filter_map(|word| word.split_once('/'));
             let features = parts.filter(|(name, _)| name.trim_end_matches('?') == dependency.name);
-            open.extend(asked_of(dependency, features.map(|(_, feature)| feature)));
+            pending.extend(requested_features(dependency, features.map(|(_, feature)| feature)));
         }
     }
     Ok(crates)
 }
 
 /// Returns the folder of a crate of Synod with each feature that it is asked for. The empty name stands for the crate itself.
-fn asked_of<'a>(dependency: &Dependency, more: impl IntoIterator<Item = &'a str>) -> Vec<(String, String)> {
+fn requested_features<'a>(
+    dependency: &Dependency,
+    more: impl IntoIterator<Item = &'a str>,
+) -> Vec<(String, String)> {
     let Some(folder) = &dependency.folder else { return Vec::new() };
     let mut features = strings(&dependency.keys, "features");
-    features.push(if dependency.says("default-features", false) { "" } else { "default" }.into());
+    features.push(if dependency.has_flag("default-features", false) { "" } else { "default" }.into());
     features.extend(more.into_iter().map(String::from));
     features.into_iter().map(|feature| (folder.clone(), feature)).collect()
 }
@@ -67,11 +71,11 @@ impl Needed {
                 }
             }
         }
-        Ok(Needed { manifest, dependencies, asked: BTreeSet::new() })
+        Ok(Needed { manifest, dependencies, enabled: BTreeSet::new() })
     }
 
     pub(crate) fn has_feature(&self, name: &str) -> bool {
-        self.asked.contains(name)
+        self.enabled.contains(name)
     }
 
     /// Returns the dependencies that are turned on.
@@ -86,7 +90,7 @@ impl Needed {
                     word.split_once('/').map_or(*word == it.name && !is_shadowed, |(name, _)| name == it.name)
                 }
             };
-            !it.says("optional", true) || self.asked.iter().any(names_it)
+            !it.has_flag("optional", true) || self.enabled.iter().any(names_it)
         })
     }
 
@@ -96,7 +100,7 @@ impl Needed {
         let exists = |word: &String| {
             word.split_once("?/").is_none_or(|(name, _)| self.dependencies().any(|(_, it)| it.name == name))
         };
-        let names = all.keys().filter(|name| self.asked.contains(*name));
+        let names = all.keys().filter(|name| self.enabled.contains(*name));
         names.map(|name| (name.clone(), strings(&all, name).into_iter().filter(exists).collect())).collect()
     }
 }

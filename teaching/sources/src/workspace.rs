@@ -131,7 +131,7 @@ impl Dependency {
         line(&self.name, &keys.into())
     }
 
-    pub(crate) fn says(&self, key: &str, value: bool) -> bool {
+    pub(crate) fn has_flag(&self, key: &str, value: bool) -> bool {
         self.keys.get(key) == Some(&Value::Boolean(value))
     }
 }

@@ -1,4 +1,8 @@
 //! The subcommands that a student runs in a project.
+//!
+//! In an *open* lab the student writes a whole node, in Python, Go or Rust. In the other labs the student fills in functions, which the
+//! project's `cargo test` checks. A *part* is one graded check. `has_judge` says whether this program has the checker of the open labs
+//! built in.
 use std::{
     fs,
     io::{self, Write},
@@ -46,7 +50,7 @@ pub(super) fn status(
     if let Err(why) = hand_in::text(&folder, SOLUTION).and_then(|solution| admitted(&solution)) {
         return print(&format!("{why}\n\n0 of {} points\n", lab.points())).map(|()| false);
     }
-    let ended = judge(&folder).arg("--status").output().map_err(Error::starting(cargo()))?;
+    let ended = lab_test_command(&folder).arg("--status").output().map_err(Error::starting(cargo()))?;
     // If there is no verdict, the build failed, so the compiler's output is shown.
     print(&String::from_utf8_lossy(if ended.stdout.is_empty() { &ended.stderr } else { &ended.stdout }))?;
     for note in Submission::read(&folder, &Project::cut(checkout, &lab)?).notes {
@@ -96,11 +100,12 @@ pub(super) fn play(checkout: &Checkout, words: impl Iterator<Item = String>) -> 
                 .into(),
         ));
     }
-    let ended = judge(&folder).arg("--play").args(words).status().map_err(Error::starting(cargo()))?;
+    let ended =
+        lab_test_command(&folder).arg("--play").args(words).status().map_err(Error::starting(cargo()))?;
     if ended.success() { Ok(true) } else { Err(Error::Usage("the debugger did not start".into())) }
 }
 
-fn judge(project: &Path) -> Command {
+fn lab_test_command(project: &Path) -> Command {
     let mut test = Command::new(cargo());
     test.args(["test", "--quiet", "--test", "lab", "--"]).current_dir(project);
     test

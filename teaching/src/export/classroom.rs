@@ -1,4 +1,7 @@
 //! The files around the projects of an exported repository: the workflow for GitHub Classroom, and the dev container.
+//!
+//! In an *open* lab the student writes a whole node, in Python, Go or Rust. Testing it needs the program `synod`, which comes as a Python
+//! wheel. A *part* is one graded check of a lab.
 use serde_json::json;
 
 use crate::{Checkout, Lab, Result, checkout::Files, open_labs::Language};

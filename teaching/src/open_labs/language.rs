@@ -1,4 +1,6 @@
 //! The empty node, the library and the build of each language of an open lab.
+//!
+//! In an *open* lab the student writes a whole node, in Python, Go or Rust. The *empty node* is the starter code.
 use std::{
     ffi::OsString,
     path::{Path, PathBuf},
@@ -11,7 +13,7 @@ use serde_json::Value;
 use super::{FOLDER, Sources};
 use crate::{
     Checkout, Error, Lab, Result,
-    grader::{OF_A_BUILD, SECRET, cargo},
+    grader::{BUILD_LIMITS, SECRET, cargo},
     limits,
 };
 
@@ -91,7 +93,7 @@ impl Language {
     /// download anything.
     pub(super) fn build(self, folder: &Path, target: &Path, is_trusted: bool) -> Built<Vec<OsString>> {
         let command = |program: OsString| {
-            let mut command = if is_trusted { Command::new(program) } else { OF_A_BUILD.command(program) };
+            let mut command = if is_trusted { Command::new(program) } else { BUILD_LIMITS.command(program) };
             command.current_dir(folder).env_remove(SECRET);
             command
         };

@@ -1,6 +1,9 @@
 //! `cargo lab mutate` for an open lab. A mutant takes seconds to judge, so the mutants are the written list in the lab's `mutants.toml`.
 //!
 //! A mutant must lose a part with the public seed, so that its grade does not depend on the secret. An equivalent one must keep all points.
+//!
+//! In an *open* lab the student writes a whole node, in Python, Go or Rust. A *part* is one graded check, and a solution *loses* it by
+//! failing. The *secret* is an instructor's text from which hidden seeds are derived. The public seed is 0.
 use serde::Deserialize;
 
 use super::{FOLDER, Grader, is_a_crash};
@@ -44,8 +47,8 @@ impl Grader<'_> {
         Ok((mutants, parts))
     }
 
-    /// Returns whether each mutant is caught or listed as equivalent. `tell` gets the findings, and a line with the counts.
-    pub(crate) fn mutate(&self, how: Mutation, tell: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
+    /// Returns whether each mutant is caught or listed as equivalent. `print` gets the findings, and a line with the counts.
+    pub(crate) fn mutate(&self, how: Mutation, print: &mut dyn FnMut(&str) -> Result) -> Result<bool> {
         let lab = &self.lab.name;
         let (mutants, parts) = self.mutants()?;
         let seeds = if how.uses_seeds { self.options.first_seeds() } else { vec![0] };
@@ -59,36 +62,38 @@ impl Grader<'_> {
             Ok(None)
         };
         if let Some((part, why)) = first_loss("the solution", &[], &seeds)? {
-            return tell(&format!("✗ {lab}: the solution itself loses {part}: {why}\n")).map(|()| false);
+            return print(&format!("✗ {lab}: the solution itself loses {part}: {why}\n")).map(|()| false);
         }
         let mut caught = 0;
         let mut equivalent = 0;
-        let mut open = 0;
+        let mut unresolved = 0;
         for Mutant { name, edits, equivalent: reason } in &mutants {
             let loss = first_loss(name, edits, if reason.is_some() { &seeds } else { &[0] })?;
             let (count, verdict) = match (loss, reason) {
                 (Some((part, why)), Some(_)) => {
-                    (&mut open, format!("✗ is listed as equivalent, and loses {part}: {why}"))
+                    (&mut unresolved, format!("✗ is listed as equivalent, and loses {part}: {why}"))
                 }
                 (Some((part, why)), None) if is_a_crash(&why) => {
-                    (&mut open, format!("✗ only crashes in {part}: {why}"))
+                    (&mut unresolved, format!("✗ only crashes in {part}: {why}"))
                 }
                 (Some((part, why)), None) => {
                     (&mut caught, format!("✓ loses {part}: {}", why.lines().next().unwrap_or_default()))
                 }
-                (None, None) => (&mut open, "✗ keeps its points, and needs a check or a reason".to_owned()),
+                (None, None) => {
+                    (&mut unresolved, "✗ keeps its points, and needs a check or a reason".to_owned())
+                }
                 (None, Some(_)) => (&mut equivalent, "= is equivalent".to_owned()),
             };
             *count += 1;
             if how.shows_all || verdict.starts_with('✗') {
-                tell(&format!("{name:?} {verdict}\n"))?;
+                print(&format!("{name:?} {verdict}\n"))?;
             }
         }
         let counts = format!("{} mutants tried, {caught} caught, {equivalent} equivalent", mutants.len());
-        tell(&match open {
+        print(&match unresolved {
             0 => format!("✓ {lab}: {counts}\n"),
-            _ => format!("✗ {lab}: {counts}, {open} open. See {FOLDER}/{lab}/mutants.toml\n"),
+            _ => format!("✗ {lab}: {counts}, {unresolved} open. See {FOLDER}/{lab}/mutants.toml\n"),
         })?;
-        Ok(open == 0)
+        Ok(unresolved == 0)
     }
 }

@@ -1,4 +1,6 @@
 //! These tests check the files of an exported repository. `grading` builds one.
+//!
+//! `lab(dir, arguments)` runs `cargo lab`, and returns its exit code, stdout and stderr.
 use std::{collections::BTreeMap, fs, path::Path};
 
 use insta::assert_snapshot;
@@ -34,15 +36,15 @@ fn a_repository_has_no_solution_no_answer_no_path_and_hints_only_if_wanted() {
     let [plain, again, with_hints] = ["a", "b", "hints"].map(|name| files(&dir.join(name)));
     assert!(plain == again, "the files depend on the folder");
     let has = |files: &BTreeMap<String, String>, text: &str| files.values().any(|it| it.contains(text));
-    for (path, telling) in [
+    for (path, giveaway) in [
         ("paxos/src/single/proposer.rs", "flatten().max_by_key(|vote| vote.ballot);"),
         ("vector-clock/src/lamport.rs", "latest.time.max(time)"),
         ("teaching/open/open-raft/python/raft.py", "def on_ask_vote"),
         ("docs/course/answers.md", "## Week 9"),
     ] {
         let source = fs::read_to_string(checkout.root().join(path)).unwrap();
-        assert!(source.contains(telling), "{path} no longer says {telling:?}: name another line here");
-        assert!(!has(&with_hints, telling), "the repository says {telling:?}");
+        assert!(source.contains(giveaway), "{path} no longer says {giveaway:?}: name another line here");
+        assert!(!has(&with_hints, giveaway), "the repository says {giveaway:?}");
     }
     for path in [checkout.root(), &dir] {
         assert!(!has(&with_hints, &format!("{}/", path.display())), "a file names {}", path.display());

@@ -1,4 +1,8 @@
 //! Submissions are built and graded: good ones, bad ones, and one in several ways. Most are of `ping`.
+//!
+//! The lab `ping` has 100 points in several *parts* (graded checks). The first one gives 10 and does not depend on `on_pong`, into which
+//! these tests insert their code. The last one gives 25, and is a *sweep* of random simulations. `lab(dir, arguments)` runs `cargo lab`,
+//! and returns its exit code, stdout and stderr.
 use std::{
     env, fs,
     path::{Path, PathBuf},
@@ -8,7 +12,7 @@ use serde_json::Value;
 use synod_teaching::{Bodies, Checkout, DeskOptions, Lab, Mutation, Project, mutate};
 use synod_tests_child::Program;
 
-use crate::{command, ended, folder, lab};
+use crate::{command, folder, lab, run_to_end};
 
 mod exported;
 mod solutions;
@@ -42,7 +46,7 @@ fn hand_in(dir: &Path, name: &str, solution: &str) {
 fn grade(dir: &Path, line: &str) -> String {
     let mut grade = command(dir, &format!("grade --format json {line} --build-dir"));
     // An optimised release build would take longer than all these tests. The default build has level 1, so the two still differ.
-    let (code, grades, error) = ended(grade.arg(desk()).env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0"));
+    let (code, grades, error) = run_to_end(grade.arg(desk()).env("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0"));
     assert_eq!(code, Some(1), "some points are lost: {error}");
     grades
 }
@@ -128,7 +132,7 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
     let cargo = |project: &str, line: &str| {
         let mut cargo = Program::new(env!("CARGO"));
         cargo.args(line.split(' '));
-        ended(in_project(&mut cargo, &dir.join(project)))
+        run_to_end(in_project(&mut cargo, &dir.join(project)))
     };
     assert_eq!(lab(&dir, "start ping elsewhere").0, Some(0));
     fs::rename(dir.join("elsewhere"), dir.join("mine")).unwrap();
@@ -139,7 +143,7 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
     let (code, printed, error) = cargo("solved", "test --lib");
     assert!(code == Some(0) && printed.contains("tests::mine ... ok"), "{printed}{error}");
     let status =
-        || ended(command(&dir, "status solved").env("CARGO_BUILD_BUILD_DIR", desk().join("target"))).1;
+        || run_to_end(command(&dir, "status solved").env("CARGO_BUILD_BUILD_DIR", desk().join("target"))).1;
     assert!(status().ends_with("\n100 of 100 points\n"));
 
     // A word that the grader refuses costs the same points in `cargo test`.
@@ -176,7 +180,7 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
         "only the student's crate is compiled: {error}"
     );
     let (code, status, _) =
-        ended(command(&dir, "status mine").env("CARGO_BUILD_BUILD_DIR", desk().join("target")));
+        run_to_end(command(&dir, "status mine").env("CARGO_BUILD_BUILD_DIR", desk().join("target")));
     assert!(code == Some(1) && status.ends_with("\n10 of 100 points\n"), "{status}");
     let (own_code, own_status, error) = cargo("mine", "lab status");
     assert_eq!((own_code, own_status), (code, status), "{error}");

@@ -158,10 +158,10 @@ fn no_damage_to_a_zip_file_causes_a_panic_or_another_solution() {
     let dir = folder("damaged");
     let whole = zip(&[("solution.rs", SOLUTION)]);
     let mut refused = 0;
-    for place in 0..whole.len() {
+    for offset in 0..whole.len() {
         let mut changed = whole.clone();
-        changed[place] ^= 0xff;
-        for archive in [&changed, &whole[..place]] {
+        changed[offset] ^= 0xff;
+        for archive in [&changed, &whole[..offset]] {
             fs::write(dir.join("a.zip"), archive).unwrap();
             let submission = Submission::read(&dir.join("a.zip"), &ping);
             // The rules never get to see a damaged text.

@@ -1,4 +1,7 @@
 //! Every lab of `teaching/courses/` still fits the reference. Nothing is built here: `cargo lab check` does that.
+//!
+//! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes. A *part*
+//! is one graded check. The part `…in_detail` covers differences from the reference that harm no client.
 use synod_teaching::{Bodies, Checkout, Lab, Project, Result};
 
 fn checkout() -> Checkout {
@@ -56,12 +59,12 @@ fn a_project_has_neither_the_cut_bodies_nor_their_comments() {
     let all =
         project.sources().values().cloned().collect::<String>() + &project.solution(Bodies::Todo).unwrap();
     let reference = std::fs::read_to_string(checkout().root().join("raft/src/election.rs")).unwrap();
-    for telling in ["votes.insert(voter)", "If votedFor is null or candidateId", "voted_for: Some(from)"] {
+    for giveaway in ["votes.insert(voter)", "If votedFor is null or candidateId", "voted_for: Some(from)"] {
         assert!(
-            reference.contains(telling),
-            "the reference no longer says {telling:?}: name another line here"
+            reference.contains(giveaway),
+            "the reference no longer says {giveaway:?}: name another line here"
         );
-        assert!(!all.contains(telling), "the project says {telling:?}");
+        assert!(!all.contains(giveaway), "the project says {giveaway:?}");
     }
 }
 

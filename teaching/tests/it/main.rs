@@ -34,12 +34,12 @@ fn command(dir: &Path, line: &str) -> Program {
 }
 
 /// Returns the exit code, stdout and stderr of a command, which may compile a lab from cold.
-fn ended(command: &mut Program) -> (Option<i32>, String, String) {
+fn run_to_end(command: &mut Program) -> (Option<i32>, String, String) {
     let Output { status, stdout, stderr } = command.limit(Duration::from_secs(1_800)).output();
     let text = |bytes| String::from_utf8(bytes).expect("it prints text");
     (status.code(), text(stdout), text(stderr))
 }
 
 fn lab(dir: &Path, line: &str) -> (Option<i32>, String, String) {
-    ended(&mut command(dir, line))
+    run_to_end(&mut command(dir, line))
 }

@@ -1,10 +1,12 @@
 //! A project needs nothing of the machine on which it was started. `grading` builds one that was moved.
+//!
+//! `lab(dir, arguments)` runs `cargo lab`, and returns its exit code, stdout and stderr.
 use std::{fs, path::Path};
 
 use synod_teaching::Checkout;
 use synod_tests_child::Program;
 
-use crate::{ended, folder, lab};
+use crate::{folder, lab, run_to_end};
 
 fn has_text(path: &Path, text: &str) -> bool {
     match fs::read_dir(path) {
@@ -53,7 +55,7 @@ fn a_moved_project_gives_the_same_hints_by_itself() {
         cargo.arg("lab").args(line.split(' ')).current_dir(project.join("src"));
         // In a target folder that the user has set, the project's `cargo-lab` would replace ours.
         cargo.env("CARGO_TARGET_DIR", project.join("target"));
-        ended(cargo.env("CARGO_NET_OFFLINE", "true").env("CARGO_BUILD_BUILD_DIR", dir.join("build")))
+        run_to_end(cargo.env("CARGO_NET_OFFLINE", "true").env("CARGO_BUILD_BUILD_DIR", dir.join("build")))
     };
     for line in ["hint", "hint --level=3", "hint it_survives_faults --level 2"] {
         assert_eq!(own(line), lab(&project, line), "{line}");

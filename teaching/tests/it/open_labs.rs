@@ -1,4 +1,7 @@
 //! The open labs, as far as no compiler or interpreter is needed. `cargo lab check` grades them.
+//!
+//! In an *open* lab the student writes a whole node, in Python, Go or Rust. A *part* is one graded check, and a solution *loses* it by
+//! failing. `lab(dir, arguments)` runs `cargo lab`, and returns its exit code, stdout and stderr.
 use std::fs;
 
 use insta::assert_snapshot;
@@ -52,7 +55,7 @@ mod grading {
     use serde_json::Value;
     use synod_tests_child::Program;
 
-    use crate::{command, ended, folder, lab};
+    use crate::{command, folder, lab, run_to_end};
 
     const SCHEDULES: [&str; 3] = ["safe_elections", "safe_commits", "safe_requests"];
 
@@ -98,7 +101,7 @@ mod grading {
             assert_eq!(lab(&dir, "start open-raft student").0, Some(0));
             fs::write(dir.join("student/node.py"), node).unwrap();
             let (code, grades, error) =
-                ended(command(&dir, "grade student --format json --build-dir").arg(&desk));
+                run_to_end(command(&dir, "grade student --format json --build-dir").arg(&desk));
             assert_eq!(code, Some(1), "some points are lost: {error}");
             let student =
                 Student { project: dir.join("student"), judge: desk.join("open-judge/debug/open-judge") };
@@ -113,11 +116,12 @@ mod grading {
             });
             fs::write(self.project.join("node.py"), node).unwrap();
             // `python3` may be a version manager's script, which would double the time of each restart.
-            let python = ended(Program::new("python3").args(["-c", "import sys; print(sys.executable)"])).1;
+            let python =
+                run_to_end(Program::new("python3").args(["-c", "import sys; print(sys.executable)"])).1;
             for part in case.loses.as_deref().map_or(keeps.to_vec(), |part| vec![part]) {
                 let mut judge = Program::new(&self.judge);
                 judge.args(["open-raft", part, python.trim(), "node.py"]).current_dir(&self.project);
-                let feedback: Option<String> = serde_json::from_str(&ended(&mut judge).1).unwrap();
+                let feedback: Option<String> = serde_json::from_str(&run_to_end(&mut judge).1).unwrap();
                 let is_crash =
                     feedback.as_ref().is_some_and(|feedback| feedback.contains("exited with code"));
                 assert!(

@@ -275,7 +275,7 @@ mod tests {
         Add(u8),
     }
 
-    fn told(attributes: Vec<Attribute>) -> String {
+    fn formatted(attributes: Vec<Attribute>) -> String {
         let each = attributes.iter().map(|attribute| format!("{}={}", attribute.key, attribute.value));
         each.collect::<Vec<_>>().join(" ")
     }
@@ -290,7 +290,7 @@ mod tests {
             command: Command::Put { key: "k" },
         };
         assert_eq!(
-            told(Attribute::fields_of(&append)),
+            formatted(Attribute::fields_of(&append)),
             "synod.term=3 synod.entries.count=2 synod.field.packet=9 synod.command=Put synod.command.key=k"
         );
     }
@@ -300,22 +300,22 @@ mod tests {
         let vote = Message::Vote(Vote { granted: true, voter: (2, "ü".repeat(201)), proof: [0; 32] });
         let cut = "ü".repeat(200);
         assert_eq!(
-            told(Attribute::fields_of(&vote)),
+            formatted(Attribute::fields_of(&vote)),
             format!("synod.granted=true synod.voter.0=2 synod.voter.1={cut}… synod.proof.count=32")
         );
-        assert_eq!(told(Attribute::fields_of(&Message::Nothing)), "");
+        assert_eq!(formatted(Attribute::fields_of(&Message::Nothing)), "");
     }
 
     #[test]
     fn a_named_value_tells_its_variant() {
         assert_eq!(
-            told(Attribute::fields_under("request", &Command::Put { key: "k" })),
+            formatted(Attribute::fields_under("request", &Command::Put { key: "k" })),
             "synod.request=Put synod.request.key=k"
         );
         assert_eq!(
-            told(Attribute::fields_under("request", &Command::Add(4))),
+            formatted(Attribute::fields_under("request", &Command::Add(4))),
             "synod.request=Add synod.request.value=4"
         );
-        assert_eq!(told(Attribute::fields_of(&u64::MAX)), "synod.value=18446744073709551615");
+        assert_eq!(formatted(Attribute::fields_of(&u64::MAX)), "synod.value=18446744073709551615");
     }
 }

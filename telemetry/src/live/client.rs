@@ -1,4 +1,7 @@
 //! A blocking client that makes one attempt at a request, over gRPC or HTTP. Its callers decide whether to retry.
+//!
+//! A `Target` is an OTLP collector's endpoint with its settings. A `Refusal` is a failed attempt: `broken` marks a connection error that
+//! a retry may cure, and `unable` any other.
 use std::{io, time::Duration};
 
 use hyper_util::rt::TokioIo;

@@ -46,6 +46,8 @@ impl Target {
                 (None, false)
             }
         };
+        // An explicit endpoint wins. `parse(.., false)` lets the protocol variable override the port, and `below` appends `/v1/traces` for HTTP, as OpenTelemetry
+        // specifies for the general variable.
         let mut target = if let Some(endpoint) = endpoint {
             Target::spoken_to(endpoint, protocol)?
         } else if let Some((variable, endpoint)) = get("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT") {
@@ -72,6 +74,7 @@ impl Target {
             Some("none") => {}
             _ => ignore(&mut warnings, compression, "not a compression; use gzip or none"),
         }
+        // `patience.answer` limits one attempt, and `limit` a request with all its retries.
         let timeout = either("OTEL_EXPORTER_OTLP_TRACES_TIMEOUT", "OTEL_EXPORTER_OTLP_TIMEOUT");
         match timeout.as_ref().map(|(_, millis)| millis.trim().parse()) {
             // Zero means no timeout.
@@ -92,9 +95,11 @@ impl Target {
         target.identity = match (certificate, key) {
             (Some((_, certificate)), Some((_, key))) => Some((certificate, key)),
             (None, None) => None,
-            (Some((variable, _)), None) => return Err(alone(variable, "OTEL_EXPORTER_OTLP_CLIENT_KEY")),
+            (Some((variable, _)), None) => {
+                return Err(missing_partner(variable, "OTEL_EXPORTER_OTLP_CLIENT_KEY"));
+            }
             (None, Some((variable, _))) => {
-                return Err(alone(variable, "OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE"));
+                return Err(missing_partner(variable, "OTEL_EXPORTER_OTLP_CLIENT_CERTIFICATE"));
             }
         };
         target.warnings = warnings;
@@ -107,7 +112,7 @@ fn ignore(warnings: &mut Vec<String>, set: Option<Set>, is: &str) {
     warnings.extend(set.map(|(variable, value)| format!("{variable} is ignored: {value:?} is {is}")));
 }
 
-fn alone(variable: &'static str, other: &str) -> TargetError {
+fn missing_partner(variable: &'static str, other: &str) -> TargetError {
     TargetError::Variable { variable, why: format!("it needs {other} beside it") }
 }
 
@@ -118,15 +123,16 @@ fn in_variable(variable: &'static str, error: &ExportError) -> TargetError {
 /// Parses `name=value,name=value`. Values are percent-encoded.
 fn headers_of(list: &str) -> Result<HeaderMap, String> {
     let mut headers = HeaderMap::new();
-    for (pair, place) in list.split(',').zip(1..) {
+    for (pair, part_number) in list.split(',').zip(1..) {
         if pair.trim().is_empty() {
             continue;
         }
-        let (name, value) =
-            pair.split_once('=').ok_or_else(|| format!("part {place} is not of the form name=value"))?;
+        let (name, value) = pair
+            .split_once('=')
+            .ok_or_else(|| format!("part {part_number} is not of the form name=value"))?;
         let name = name.trim();
         let key = HeaderName::from_bytes(name.to_lowercase().as_bytes())
-            .map_err(|_| format!("part {place}: {name:?} is not a valid header name"))?;
+            .map_err(|_| format!("part {part_number}: {name:?} is not a valid header name"))?;
         let mut value = unescaped(value.trim())
             .and_then(|value| HeaderValue::from_bytes(&value).ok())
             .ok_or_else(|| format!("the value of {name} is not a valid header value"))?;

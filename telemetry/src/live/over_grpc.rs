@@ -2,6 +2,9 @@
 //!
 //! The gRPC exporter of `opentelemetry-otlp` wraps the same clients, but returns neither the count of rejected spans nor the collector's
 //! status. An export reports both.
+//!
+//! A `Refusal` is a failed attempt: `said` carries the collector's own status, `broken` is a lost connection, and `stranger` is a server
+//! that does not speak OTLP. `is_silence` means that no complete response came. An `Answer` is a buffered HTTP response.
 use std::future::ready;
 
 use http_body_util::{BodyExt, Full};

@@ -2,6 +2,9 @@
 //!
 //! The exporters encode and compress a request, and pass it to an `HttpClient`. They return neither the count of rejected spans nor the
 //! reason for a refusal, so the client here keeps the outcome for its caller.
+//!
+//! A `Refusal` is a failed attempt: `said(code, reason, is_retryable, retry_after)` builds one, and `stranger` marks a server that does
+//! not speak OTLP. An `Answer` is a buffered HTTP response.
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use http_body_util::Full;

@@ -14,10 +14,10 @@ use prost::Message;
 use tonic::Code;
 
 /// A collector's text is printed on a terminal, so it is cut to this many characters.
-const MAX_SAID: usize = 200;
+const MAX_TEXT_CHARS: usize = 200;
 
 /// An answer to an export has a few bytes, and an error page a few thousand.
-const MAX_ANSWERED: usize = 64 << 10;
+const MAX_BODY_BYTES: usize = 64 << 10;
 
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("{why}")]
@@ -121,7 +121,7 @@ impl Answer {
         B: Body<Data = Bytes, Error: Error + Send + Sync + 'static>,
     {
         let (head, body) = response.into_parts();
-        let (body, trailers) = match Limited::new(body, MAX_ANSWERED).collect().await {
+        let (body, trailers) = match Limited::new(body, MAX_BODY_BYTES).collect().await {
             Ok(read) => {
                 let trailers = read.trailers().cloned().unwrap_or_default();
                 (read.to_bytes(), trailers)
@@ -162,7 +162,7 @@ impl Answer {
 /// Turns a collector's text into one short line without control characters, which could change the terminal.
 pub(super) fn printable(text: &str) -> String {
     let words = text.split(|c: char| c.is_whitespace() || c.is_control()).filter(|word| !word.is_empty());
-    words.collect::<Vec<_>>().join(" ").chars().take(MAX_SAID).collect()
+    words.collect::<Vec<_>>().join(" ").chars().take(MAX_TEXT_CHARS).collect()
 }
 
 /// Formats an error with its causes, which have the useful part: "transport error: … Connection refused".

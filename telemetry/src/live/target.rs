@@ -31,6 +31,7 @@ pub struct Target {
     /// The timeout for a request including retries. `None` means one response timeout plus the total backoff.
     pub(super) limit: Option<Duration>,
     pub(super) warnings: Vec<String>,
+    /// The timeouts for connecting and for each attempt.
     pub patience: Patience,
     pub backoff: Backoff,
 }
@@ -59,7 +60,8 @@ impl Target {
         Target::spoken_to(endpoint, None)
     }
 
-    /// A protocol that the endpoint implies overrides the environment's.
+    /// Parses an endpoint that the user gave explicitly. `protocol` comes from the environment, and applies only if the endpoint implies
+    /// none.
     pub(super) fn spoken_to(endpoint: &str, protocol: Option<Protocol>) -> Result<Target, ExportError> {
         let target = Target::parse(endpoint, protocol, true)?;
         if target.has_path() { Ok(target) } else { target.below(endpoint) }
@@ -70,7 +72,7 @@ impl Target {
     pub(super) fn parse(
         endpoint: &str,
         named: Option<Protocol>,
-        is_typed: bool,
+        is_explicit: bool,
     ) -> Result<Target, ExportError> {
         let bad = |why: &str| ExportError::BadEndpoint { endpoint: endpoint.to_owned(), why: why.to_owned() };
         let endpoint = endpoint.trim();
@@ -87,7 +89,7 @@ impl Target {
             return Err(bad("it names no host"));
         }
         let authority = uri.authority().map_or("", |authority| authority.as_str());
-        if is_typed && authority.ends_with(':') {
+        if is_explicit && authority.ends_with(':') {
             return Err(bad("it names no port after the colon"));
         }
         if authority.contains('@') {
@@ -106,16 +108,16 @@ impl Target {
             patience: Patience::default(),
             backoff: Backoff::default(),
         };
-        let shown = match target.uri.port_u16() {
+        let implied = match target.uri.port_u16() {
             _ if target.has_path() => Some(Protocol::Http),
             Some(4318) => Some(Protocol::Http),
             Some(4317) => Some(Protocol::Grpc),
             _ => None,
         };
-        let protocol = if is_typed { shown.or(named) } else { named.or(shown) };
+        let protocol = if is_explicit { implied.or(named) } else { named.or(implied) };
         target.protocol = protocol.unwrap_or(Protocol::Grpc);
         if target.protocol == Protocol::Grpc {
-            if is_typed && target.uri.port().is_none() && !is_secured {
+            if is_explicit && target.uri.port().is_none() && !is_secured {
                 return Err(bad("it names no port"));
             }
             if target.has_path() || target.uri.query().is_some() {

@@ -1,6 +1,10 @@
 //! The open spans of a real node: the roots of stories, and the packets that wait for an fsync.
 //!
 //! Nothing here depends on the algorithm, so it is compiled once.
+//!
+//! A story is one activity with a trace of its own. Its `Sort` is a client's `Call`, an `Attempt` such as an election, periodic
+//! `Background` work, or `Plain`; only the first two end with an outcome here. Its home is the node that owns its root span. A milestone
+//! is an event on that root. An output is a message that a step has queued, and a `Note` is election data that travels in its headers.
 use std::{
     collections::{BTreeMap, HashMap},
     hash::BuildHasher,
@@ -210,6 +214,8 @@ impl Book {
         Root { scope, parent, sort, name, start, events, answered: None, method: None, status: None }
     }
 
+    /// Opens the root span of a call. Without a parent from the client, the trace id is a hash of the cluster and the call, so that
+    /// retries at other nodes join the same trace.
     pub(super) fn called(
         &mut self,
         caller: Caller,
@@ -364,6 +370,7 @@ impl Book {
         }
     }
 
+    /// Marks an output as sent, and returns the trace context and the headers for its packet.
     pub(super) fn sent(&mut self, cause: u64, effect: u32) -> Option<(Context, Option<Headers>)> {
         let output = self.outputs.remove(&(cause, effect))?;
         let mut headers = output.scope.headers.as_deref().cloned();

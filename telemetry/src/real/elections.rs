@@ -10,6 +10,9 @@
 //!
 //! No node sees the whole run, so each candidate writes the rows of its own campaigns. Nodes exchange the rest in a [`Note`] on a packet: a
 //! voter sends its reason, and the winner sends the losers the trace that their rows belong to.
+//!
+//! A row is a span of this trace. A question is a request for a vote or pre-vote, and a `Verdict` is the voter's yes or no with its
+//! reason. A `Turn` is a change of this node's role, such as starting a campaign or winning.
 use std::{fmt, mem};
 
 use synod_protocol::{Loss, NodeId, Time};
@@ -261,6 +264,7 @@ impl Elections {
         campaigns.flat_map(|campaign| &mut campaign.asked).rev()
     }
 
+    /// Records that the request `id` was sent in this packet, or was dropped at the sender.
     pub(super) fn has_left(&mut self, id: u64, packet: Context, at: u64, loss: Option<Loss>) {
         let Some(question) = self.asked().find(|it| it.id == id && !matches!(it.fate, Fate::Answered(..)))
         else {
@@ -374,11 +378,11 @@ fn write_campaigns(
     has_won: bool,
     out: &mut SpanWriter<'_>,
 ) {
-    let in_vain: Vec<_> = campaigns.iter().filter(|campaign| campaign.election.is_none()).collect();
-    if let Some((first, last)) = in_vain.first().zip(in_vain.last()) {
+    let failed_pre_votes: Vec<_> = campaigns.iter().filter(|campaign| campaign.election.is_none()).collect();
+    if let Some((first, last)) = failed_pre_votes.first().zip(failed_pre_votes.last()) {
         let end = last.end(until);
         let row = out.row(root, Service::Node, "no majority would vote for it", (first.began, end), |span| {
-            span.attributes(&[Attribute::new(key::TRIES, in_vain.len() as u64)]);
+            span.attributes(&[Attribute::new(key::TRIES, failed_pre_votes.len() as u64)]);
             span.link(last.step);
         });
         last.write_questions(row, end, out);

@@ -17,7 +17,7 @@ pub(super) enum Service {
     /// This service has the changes of leader.
     Algorithm,
     Clients,
-    /// A candidate writes the row of each vote in the service of the voter.
+    /// A candidate writes the span of each vote in the service of the voter.
     Peer(NodeId),
 }
 

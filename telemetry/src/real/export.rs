@@ -62,7 +62,7 @@ pub struct Export {
 pub type Meter = Box<dyn FnMut(Vec<Measurement>) + Send>;
 
 impl Export {
-    /// Starts exporting to this endpoint, or else to the one in OpenTelemetry's variables. `tell` logs the collector's failures and
+    /// Starts exporting to this endpoint, or else to the one in OpenTelemetry's variables. `log` logs the collector's failures and
     /// recoveries.
     ///
     /// # Errors
@@ -71,7 +71,7 @@ impl Export {
         endpoint: Option<&str>,
         resource: &Resource,
         variable: &dyn Fn(&str) -> Option<String>,
-        tell: impl Fn(&str) + Send + 'static,
+        log: impl Fn(&str) + Send + 'static,
     ) -> Result<Export, TargetError> {
         let mut traces = Target::from_environment(endpoint, variable)?;
         let mut metrics =
@@ -104,14 +104,14 @@ impl Export {
             interval: has_metrics.then_some(interval),
             warnings: variables.warnings,
         };
-        let tell: Log = Arc::new(Mutex::new(tell));
-        let mut link = Link::new(&metrics.for_metrics(), Signal::Metrics, tell.clone())?;
+        let log: Log = Arc::new(Mutex::new(log));
+        let mut link = Link::new(&metrics.for_metrics(), Signal::Metrics, log.clone())?;
         let worker = Worker {
             metrics: Metrics::new(resources.of(Service::Node), move |metrics| {
                 link.send(Payload::Metrics(metrics));
             }),
             resources,
-            traces: Link::new(&traces, Signal::Spans, tell)?,
+            traces: Link::new(&traces, Signal::Spans, log)?,
             dropped: export.dropped.clone(),
         };
         thread::Builder::new()
@@ -181,7 +181,7 @@ impl Worker {
         }
     }
 
-    /// Wraps the encoded spans of each service in a `ResourceSpans`.
+    /// Wraps the encoded spans of each service in a `ResourceSpans`, whose field 1 is the resource and field 2 the `ScopeSpans`.
     fn request(&self, batch: &Batch) -> EncodedSpans {
         let encode = |(service, spans): (&Service, &Vec<u8>)| {
             let mut bytes = Vec::with_capacity(spans.len() + 1_000);
@@ -220,18 +220,18 @@ struct Link {
     endpoint: String,
     timeout: Duration,
     signal: Signal,
-    tell: Log,
+    log: Log,
     failed_at: Option<Instant>,
     /// The collector does not support this signal. For example, Jaeger accepts no metrics.
     is_unwanted: bool,
 }
 
 impl Link {
-    fn new(target: &Target, signal: Signal, tell: Log) -> Result<Link, ExportError> {
+    fn new(target: &Target, signal: Signal, log: Log) -> Result<Link, ExportError> {
         let client = Client::new(target).map_err(ExportError::Runtime)?;
         let endpoint = target.endpoint();
         let timeout = target.patience.answer;
-        Ok(Link { client, endpoint, timeout, signal, tell, failed_at: None, is_unwanted: false })
+        Ok(Link { client, endpoint, timeout, signal, log, failed_at: None, is_unwanted: false })
     }
 
     /// Tries once, and returns how many spans the collector rejected. `None`: the collector has not taken the request.
@@ -239,26 +239,26 @@ impl Link {
         if self.is_unwanted || self.failed_at.is_some_and(|at| at.elapsed() < PAUSE) {
             return None;
         }
-        let tell = |line: String| self.tell.lock().unwrap_or_else(PoisonError::into_inner)(&line);
+        let log = |line: String| self.log.lock().unwrap_or_else(PoisonError::into_inner)(&line);
         let endpoint = &self.endpoint;
         let signal = if self.signal == Signal::Spans { "spans" } else { "metrics" };
         let why = match self.client.send(payload, self.timeout) {
             Some(Ok(partial)) => {
                 if self.failed_at.take().is_some() {
-                    tell(format!("{endpoint} accepts {signal} again"));
+                    log(format!("{endpoint} accepts {signal} again"));
                 }
                 return Some(partial.rejected_spans.max(0) as u64);
             }
             Some(Err(refusal)) if refusal.code == Code::Unimplemented && self.signal == Signal::Metrics => {
                 self.is_unwanted = true;
-                tell(format!("{endpoint} accepts no metrics, so none are sent to it"));
+                log(format!("{endpoint} accepts no metrics, so none are sent to it"));
                 return None;
             }
             Some(Err(refusal)) => refusal.why,
             None => "it does not answer".to_owned(),
         };
         if self.failed_at.replace(Instant::now()).is_none() {
-            tell(format!("{signal} are dropped until {endpoint} accepts them: {why}"));
+            log(format!("{signal} are dropped until {endpoint} accepts them: {why}"));
         }
         None
     }

@@ -1,4 +1,7 @@
 //! The resource attributes of a real node: its own, and those that OpenTelemetry's variables give.
+//!
+//! One node exports under several services: its own, the algorithm's (changes of leader), the clients', and a peer's, for the span that a
+//! candidate writes about that peer's vote.
 use std::collections::BTreeMap;
 
 use super::{encode::Service, variables::Variables};

@@ -3,6 +3,11 @@
 //! A packet's span belongs to its sender, and lasts from the sending step until the packet leaves, so it measures the wait for fsync. The
 //! receiving step, in another process, is its child. Every packet is a child of its trace's root and links to its cause, so a trace has
 //! three levels however many hops it has. A call is one span, which includes the step that receives the request.
+//!
+//! The algorithm's `Narrator` names the spans, and assigns them to stories: activities with a trace of their own, such as a call or an
+//! election. It also reports what a message requests (its question), the reply (a verdict), changes of role (turns), and events for a
+//! story's root (milestones). `Book` holds the open spans. A `Scope` is a span's context, and a `Note` is election data in a packet's
+//! headers.
 use serde::Serialize;
 use synod_protocol::{
     Answer, Caller, Effect, Event as _, Input, Message as _, Node, NodeId, Step, StepKind, Time,
@@ -209,7 +214,7 @@ impl<N: Node> NodeSpans<N> {
                 _ => {}
             }
         }
-        for (effect, place) in effects.iter().zip(0..) {
+        for (effect, index) in effects.iter().zip(0..) {
             match effect {
                 Effect::Send(to, message) => {
                     verdict = narrator.answer(message).or(verdict);
@@ -224,11 +229,11 @@ impl<N: Node> NodeSpans<N> {
                         Some(batch) if !stories.is_empty() => (batch, Vec::new()),
                         _ => (&scope, stories),
                     };
-                    let output = book.output((number, place), scope, stories, message.kind(), *to);
+                    let output = book.output((number, index), scope, stories, message.kind(), *to);
                     output.attributes = fields(&output.scope, message);
                     output.note = note;
                 }
-                Effect::Reply(caller, _) => book.reply((number, place), &scope, *caller),
+                Effect::Reply(caller, _) => book.reply((number, index), &scope, *caller),
                 _ => {}
             }
         }
@@ -270,6 +275,7 @@ fn fields(scope: &Scope, value: &impl Serialize) -> Vec<Attribute> {
     if scope.has_fields() { numbers(value) } else { Vec::new() }
 }
 
+/// Returns a value's fields without the strings, which may be secret.
 fn numbers(value: &impl Serialize) -> Vec<Attribute> {
     let mut fields = Attribute::fields_of(value);
     fields.retain(|field| !matches!(field.value, Value::Text(_)));

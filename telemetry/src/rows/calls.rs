@@ -1,4 +1,9 @@
 //! The summary trace of a client's call, from request to response: the servers that the client tried, and the nodes that they waited for.
+//!
+//! A `Row` is a span of the summary, with its children in `rows`. It is derived from `Recorded`, the detailed traces, in which a
+//! `Producer` span is a packet and `At` is a `(trace, span)` index. There, `below` lists a span's children, `taken` finds the step that
+//! received a packet, and `set_off` builds the rows of the requests that some packets caused. `changes` has the summaries of leader
+//! changes. A round is a wait for a quorum of broadcast votes, as in PBFT.
 use synod_protocol::Time;
 
 use super::{
@@ -50,14 +55,14 @@ fn story(recorded: &Recorded<'_>, nth: usize, changes: &[Row]) -> Row {
     row.rows =
         tries.iter().enumerate().map(|(nth, at)| attempt(recorded, *at, &root.events, next(nth))).collect();
     let (phases, rounds): (Vec<_>, Vec<_>) = recorded.rounds(call).unzip();
-    for below in meanwhile(recorded, at, call, end).into_iter().chain(rounds) {
+    for below in indirect_work(recorded, at, call, end).into_iter().chain(rounds) {
         match row.rows.iter_mut().rfind(|attempt| attempt.start <= below.start) {
             Some(attempt) => attempt.rows.push(below),
             None => row.rows.push(below),
         }
     }
     for (attempt, at) in row.rows.iter_mut().zip(&tries) {
-        without(&mut attempt.rows, &phases);
+        remove_phases(&mut attempt.rows, &phases);
         attempt.rows.sort_by_key(|row| row.start);
         // The node waited for no peer, but its response still waits until its records are durable.
         let step = recorded.taken(*at).map(|at| recorded.span(at)).filter(|step| step.end > step.start);
@@ -69,13 +74,13 @@ fn story(recorded: &Recorded<'_>, nth: usize, changes: &[Row]) -> Row {
 }
 
 /// Removes the requests that a round already shows. A round's own row has no `about`, and keeps its children.
-fn without(rows: &mut Vec<Row>, phases: &[&str]) {
+fn remove_phases(rows: &mut Vec<Row>, phases: &[&str]) {
     rows.retain(|row| row.about.as_deref().is_none_or(|about| !phases.contains(&about)));
-    rows.iter_mut().filter(|row| row.about.is_some()).for_each(|row| without(&mut row.rows, phases));
+    rows.iter_mut().filter(|row| row.about.is_some()).for_each(|row| remove_phases(&mut row.rows, phases));
 }
 
 /// Returns the rows of work that steps of other traces did for this call: in a batch, as a retransmission, or after a timeout.
-fn meanwhile(recorded: &Recorded<'_>, at: At, call: &str, until: Time) -> Vec<Row> {
+fn indirect_work(recorded: &Recorded<'_>, at: At, call: &str, until: Time) -> Vec<Row> {
     let mut rows = tasks::of_call(recorded, call);
     let is_timer = |at: &At| recorded.span(*at).kind == Kind::Internal && recorded.span(*at).start < until;
     let has_outcome = |at: &At| recorded.notes.verdicts.contains_key(&recorded.span(*at).id);

@@ -1,4 +1,8 @@
 //! One span for each request and its reply, under the receiver's service.
+//!
+//! These spans are the `Row`s of summary traces. They are derived from `Recorded`, the detailed traces with a span for each packet and
+//! step: `At` is a `(trace, span)` index, `below` lists a span's children, and `taken` finds the step that received a packet. A question
+//! is the kind of a request, such as `vote`, and a verdict is the receiver's reply. A round is a wait for a quorum of broadcast votes.
 use synod_protocol::Time;
 
 use super::{At, Recorded, Row, text};
@@ -19,7 +23,7 @@ pub(super) struct Exchange<'a> {
     /// The step in which the sender received the reply.
     back: Option<At>,
     /// The step that received the request.
-    there: Option<At>,
+    request_step: Option<At>,
 }
 
 impl<'a> Recorded<'a> {
@@ -54,14 +58,14 @@ impl<'a> Recorded<'a> {
         let by = self.service(message);
         let mut row = Row::new(to, "arrived", message.start, message.end).about(question);
         row.links.push(self.link(at));
-        let Some(there) = self.taken(at) else {
+        let Some(request_step) = self.taken(at) else {
             row.name = self.missing(message);
             if message.error.is_some() {
                 row.lost(row.name.clone());
             }
-            return Exchange { row, yes: None, answered: None, by, back: None, there: None };
+            return Exchange { row, yes: None, answered: None, by, back: None, request_step: None };
         };
-        let step = self.span(there);
+        let step = self.span(request_step);
         row.end = step.end;
         let verdict = self.notes.verdicts.get(&step.id);
         if let Some(verdict) = verdict {
@@ -73,14 +77,15 @@ impl<'a> Recorded<'a> {
         }
         let replies = || {
             let back = |at: &At| text(self.span(*at), key::TO) == Some(by);
-            self.below(there).filter(back).map(|at| (self.span(at), self.taken(at)))
+            self.below(request_step).filter(back).map(|at| (self.span(at), self.taken(at)))
         };
         if verdict.is_none() && replies().next().is_some() {
             row.name = "answered".to_owned();
         }
         // The copy of an answer that arrives first counts.
         let answer = replies().filter_map(|(reply, taken)| Some((reply.end, taken?))).min();
-        let mut exchange = Exchange { row, yes: None, answered: None, by, back: None, there: Some(there) };
+        let mut exchange =
+            Exchange { row, yes: None, answered: None, by, back: None, request_step: Some(request_step) };
         let row = &mut exchange.row;
         if let Some((arrived, taken)) = answer {
             row.end = arrived;
@@ -119,9 +124,9 @@ impl<'a> Recorded<'a> {
                 // The receivers' replies belong to the next round.
                 let elsewhere = self.shared.get(&self.span(*step).id).into_iter().flatten().copied();
                 let sent = self.exchanges(self.below(*step).chain(elsewhere), None).into_iter();
-                whole
-                    .rows
-                    .extend(sent.map(|it| it.row.until(it.there.map_or(self.end, |at| self.span(at).end))));
+                whole.rows.extend(
+                    sent.map(|it| it.row.until(it.request_step.map_or(self.end, |at| self.span(at).end))),
+                );
                 whole.rows.retain(|row| row.about.as_deref() == Some(round.what));
                 whole.end = whole.rows.iter().map(|row| row.end).fold(*end, Time::max);
             }
@@ -148,10 +153,11 @@ impl<'a> Recorded<'a> {
     ) -> Vec<Row> {
         let mut rows = Vec::new();
         let mut next = self.exchanges(messages, asker);
-        while let Some(Exchange { mut row, by, back, there, .. }) = next.pop() {
+        while let Some(Exchange { mut row, by, back, request_step, .. }) = next.pop() {
             if row.start < until {
-                row.rows =
-                    there.map_or_else(Vec::new, |there| self.set_off(self.below(there), Some(by), until));
+                row.rows = request_step.map_or_else(Vec::new, |request_step| {
+                    self.set_off(self.below(request_step), Some(by), until)
+                });
                 rows.push(row);
                 next.extend(back.into_iter().flat_map(|back| self.exchanges(self.below(back), None)));
             }
@@ -177,11 +183,11 @@ impl Exchange<'_> {
     /// The copy of a request that got furthest counts. A yes also beats any later reply, because the sender acted on it.
     fn is_better_than(&self, other: &Self) -> bool {
         let is_earlier_yes = self.yes == Some(true) && self.answered < other.answered;
-        self.got() > other.got() || is_earlier_yes
+        self.progress() > other.progress() || is_earlier_yes
     }
 
     /// Returns how far the request got.
-    fn got(&self) -> (bool, bool) {
-        (self.answered.is_some(), self.there.is_some())
+    fn progress(&self) -> (bool, bool) {
+        (self.answered.is_some(), self.request_step.is_some())
     }
 }

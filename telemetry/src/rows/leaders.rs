@@ -1,4 +1,8 @@
 //! The summary trace of a leader change, from the loss of one leader to the election of the next.
+//!
+//! Such a trace is a story, and its spans are `Row`s. The input is `Recorded`: the detailed traces of messages, and the list of `Turn`s,
+//! the changes of a node's role. A question is one phase of a campaign, such as `pre-vote` or `vote`, and an `Exchange` is one request
+//! with its reply. `rounds("")` has the elections that are decided by broadcast votes, as in PBFT.
 use std::collections::BTreeMap;
 
 use synod_protocol::{NodeId, Time};
@@ -166,7 +170,7 @@ impl Changes {
         row.events.extend(faults.cloned());
         row.events.extend(winner.map(|_| Event { at, name: LEADS.into(), attributes: Vec::new() }));
         row.links.extend(self.changes.len().checked_sub(1).map(|before| link(recorded.ids, before)));
-        rows.extend(self.in_vain(recorded, start, at));
+        rows.extend(self.failed_pre_votes(recorded, start, at));
         for campaign in self.campaigns.iter().filter(stood) {
             let is_won = winner == Some(campaign.node) && campaign.ended.is_none();
             rows.push(campaign.election(recorded, at, is_won));
@@ -180,7 +184,7 @@ impl Changes {
     }
 
     /// Returns a row for each server that held pre-votes but no election, with the last replies that it received.
-    fn in_vain(&self, recorded: &Recorded<'_>, start: Time, at: Time) -> Vec<Row> {
+    fn failed_pre_votes(&self, recorded: &Recorded<'_>, start: Time, at: Time) -> Vec<Row> {
         let mut by_node = BTreeMap::<NodeId, Vec<&Campaign>>::new();
         for campaign in self.campaigns.iter().filter(|it| it.election.is_none() && it.last(recorded) >= start)
         {
@@ -242,9 +246,9 @@ impl Campaign {
             0 => recorded.notes.nodes.len(),
             others => 1 + others,
         };
-        let is_told = self.questions.iter().all(|question| question.step.is_some());
+        let is_recorded = self.questions.iter().all(|question| question.step.is_some());
         let verdict =
-            if is_told { format!("{yes} of {asked} votes") } else { "votes were left out".to_owned() };
+            if is_recorded { format!("{yes} of {asked} votes") } else { "votes were left out".to_owned() };
         let end = match is_won {
             true => until,
             false => {

@@ -1,4 +1,7 @@
 //! The rows of work that outlasts one request and its reply: attempts at the parts of a job, and servers that join.
+//!
+//! A `Row` is a span of a summary trace, which is also called a story. `Recorded` holds the detailed traces, in which a `Producer` span
+//! is a packet; `exchanges` pairs requests with their replies. `class_of` drops the particulars of a title: `map 3` becomes `map`.
 use synod_protocol::{NodeId, Time};
 
 use super::{At, Recorded, Row};
@@ -8,6 +11,7 @@ use crate::{
     span::Kind,
 };
 
+/// A task that the algorithm has reported. `part_of` names the trace that has its messages.
 #[derive(Debug)]
 pub(crate) struct Noted {
     pub(super) title: String,
@@ -24,7 +28,7 @@ pub(super) fn stories(recorded: &Recorded<'_>, algorithm: &str) -> Vec<Row> {
     let story = |task: &Noted| {
         let mut row = task.row(recorded, algorithm);
         row.name = format!("{}: {}", task.title, row.name);
-        row.rows = task.asked(recorded, None);
+        row.rows = task.request_rows(recorded, None);
         row
     };
     recorded.notes.tasks.iter().filter(is_story).map(story).collect()
@@ -36,7 +40,7 @@ pub(super) fn of_call(recorded: &Recorded<'_>, call: &str) -> Vec<Row> {
         let service = recorded.notes.nodes.get(&task.node)?;
         let row = task.row(recorded, service).about(class_of(&task.title));
         let mut row = row.with(key::TASK, task.title.clone());
-        row.rows = task.asked(recorded, Some(service));
+        row.rows = task.request_rows(recorded, Some(service));
         Some(row)
     };
     recorded.notes.tasks.iter().filter(|task| task.part_of.key() == call).filter_map(row).collect()
@@ -54,7 +58,7 @@ impl Noted {
     }
 
     /// Returns the requests that one service, or any, sent during the task.
-    fn asked(&self, recorded: &Recorded<'_>, by: Option<&str>) -> Vec<Row> {
+    fn request_rows(&self, recorded: &Recorded<'_>, by: Option<&str>) -> Vec<Row> {
         let Some(&trace) = recorded.story_of.get(&*self.part_of.key()) else { return Vec::new() };
         let until = self.ended.map_or(recorded.end, |(at, ..)| at);
         let is_its = |at: &At| {
@@ -62,7 +66,7 @@ impl Noted {
             let is_in_time = self.began <= span.start && span.start < until;
             span.kind == Kind::Producer && is_in_time && by.is_none_or(|by| recorded.service(span) == by)
         };
-        let messages = (0..recorded.traces[trace].spans.len()).map(|place| (trace, place)).filter(is_its);
+        let messages = (0..recorded.traces[trace].spans.len()).map(|index| (trace, index)).filter(is_its);
         let rows = recorded.exchanges(messages, None).into_iter().map(|exchange| exchange.row.until(until));
         rows.collect()
     }

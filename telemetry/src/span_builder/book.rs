@@ -1,4 +1,8 @@
 //! The traces under construction, one for each story.
+//!
+//! A story is one activity, such as a call or an election, and is referred to by the index of its trace. Unless its `Sort` is `Plain`, it
+//! ends with an outcome such as `won`. `Home` is the owner of a service: a node, the clients or the network. `class_of` drops the
+//! particulars of a title, so that `election term=3 n2` becomes `election`.
 use std::{
     borrow::Cow,
     collections::{BTreeMap, HashMap},

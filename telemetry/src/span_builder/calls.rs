@@ -1,4 +1,8 @@
 //! The spans of clients. A call and all its retries are one story.
+//!
+//! A story is a trace under construction, named by its index in `book`. `Teller` is the span builder: `story` finds or begins a trace,
+//! `mark` adds an event to its root, and `set_out` and `arrived` begin and end a packet's span. The algorithm's `Narrator` supplies the
+//! titles, and `notes` collects the input for the summary traces.
 use synod_protocol::{Answer, Caller, Node, PacketId};
 
 use super::{At, TellError, Teller};
@@ -10,19 +14,19 @@ use crate::{
 impl<N: Node, R: Narrator<N>> Teller<N, R> {
     pub(super) fn called(&mut self, packet: PacketId, caller: Caller, request: &N::Request) {
         let call = Story::call(caller.client, caller.number);
-        let mut asked = Attribute::fields_under("request", request);
+        let mut request_attributes = Attribute::fields_under("request", request);
         let story = self.book.find(&call).unwrap_or_else(|| {
             let title = format!("{} {}", self.narrator.request_title(request), call.key());
             let story = self.story(call.clone().titled(title));
             let root = self.book.span_mut(At::root_of(story));
             root.attributes.push(Attribute::new(key::CLIENT, caller.client.to_string()));
-            root.attributes.extend(asked.iter().cloned());
+            root.attributes.extend(request_attributes.iter().cloned());
             self.notes.calls.push((call.key().into_owned(), story));
             story
         });
         let root = self.book.id(At::root_of(story));
-        asked.push(self.to(caller.via));
-        self.set_out(packet, story, Home::Clients, "request".to_owned(), root, asked);
+        request_attributes.push(self.to(caller.via));
+        self.set_out(packet, story, Home::Clients, "request".to_owned(), root, request_attributes);
     }
 
     pub(super) fn returned(

@@ -2,6 +2,10 @@
 //!
 //! Skipped steps create no spans, so a long run needs memory only for the ranges that are kept. Packets that are in flight when a range
 //! begins go into one story, `under way before step N`.
+//!
+//! `Teller` is the span builder, and a story is one of the traces in its `book`. `notes` collects the input for the summary traces, so it
+//! gets leadership changes (`turn`) and faults even from skipped steps. `told` records a call's response. `lives` has each node's boot
+//! count and the story of its current incarnation.
 use synod_protocol::{Effect, Node, PacketId, Place, Step, StepKind};
 
 use super::{At, Teller, nodes::Output, packets::Packet};
@@ -40,7 +44,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
             }
             StepKind::Dropped { packet, .. } => (packet, "dropped"),
             StepKind::Booted { .. } | StepKind::Crashed { .. } | StepKind::Ended { .. } | StepKind::Wiped => {
-                return self.life_left_out(step);
+                return self.skip_boot_or_crash(step);
             }
             StepKind::GaveUp { caller } => return self.gave_up(*caller),
             StepKind::Fault { what } => return self.notes.fault(self.now, what),
@@ -53,7 +57,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
     }
 
     /// Counts a skipped boot, or closes the story of an incarnation that ends.
-    fn life_left_out(&mut self, step: &Step<'_, N>) {
+    fn skip_boot_or_crash(&mut self, step: &Step<'_, N>) {
         let Place::Node(node) = step.place else { return };
         if !matches!(step.what, StepKind::Booted { .. }) {
             self.notes.turn(self.now, node, None, Turn::GoesDown { how: "crashed" });

@@ -1,4 +1,8 @@
 //! The spans of nodes: boots, inputs, outputs and crashes.
+//!
+//! `Teller` is the span builder. A story is one activity with a trace of its own, named by its index in `book`, and `At` is the position
+//! of a span. The algorithm's `Narrator` assigns timers and messages to stories, and picks milestones: events that also go on a story's
+//! root. `notes` collects the input for the summary traces, such as a node's reply to a request (its verdict).
 use std::collections::BTreeSet;
 
 use synod_protocol::{Answer, Caller, Effect, Event as _, Message as _, Node, NodeId};

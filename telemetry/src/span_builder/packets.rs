@@ -1,4 +1,9 @@
 //! The spans of packets.
+//!
+//! A packet's `Producer` span lasts from its sending to its delivery or loss, and the receiving step is its child. `Teller` is the span
+//! builder; a story is the index of a trace in its `book`, and `At` the position of a span. The `_from_before` methods supply
+//! placeholders for what began in steps that were not recorded. A question is the name of a request in the summary traces, such as
+//! `vote`.
 use synod_protocol::{Loss, Node, NodeId, PacketId};
 
 use super::{At, TellError, Teller};
@@ -16,6 +21,7 @@ pub(super) struct Packet {
 }
 
 impl<N: Node, R: Narrator<N>> Teller<N, R> {
+    /// Begins the span of the output that step `cause` queued as its effect number `effect`.
     pub(super) fn sent(
         &mut self,
         node: NodeId,
@@ -83,23 +89,23 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
     }
 
     /// Adds the span of a duplicate, which has the same cause as the original, but its own fate.
-    pub(super) fn duplicated(&mut self, packet: PacketId, twin: PacketId) -> Result<(), TellError> {
+    pub(super) fn duplicated(&mut self, packet: PacketId, copy: PacketId) -> Result<(), TellError> {
         let known = self.packets.get(&packet).copied();
         let known = known.or_else(|| self.packet_from_before(packet)).ok_or(self.unknown(packet))?;
         self.packets.insert(packet, known);
         let original = known.producer;
         let mut span = self.book.span(original).clone();
-        span.id = self.book.ids.packet(twin);
+        span.id = self.book.ids.packet(copy);
         span.start = self.now;
         span.end = self.now;
         span.attributes.retain(|attribute| ![key::PACKET, key::DUPLICATE].contains(&&*attribute.key));
-        span.attributes.push(Attribute::new(key::PACKET, twin.0));
+        span.attributes.push(Attribute::new(key::PACKET, copy.0));
         span.attributes.push(Attribute::new(key::DUPLICATE, true));
         if let Some(question) = self.notes.questions.get(&self.book.id(original)) {
             self.notes.questions.insert(span.id, question);
         }
         let producer = self.book.add(original.story, span);
-        self.packets.insert(twin, Packet { producer, duplicate: true });
+        self.packets.insert(copy, Packet { producer, duplicate: true });
         Ok(())
     }
 

@@ -1,4 +1,4 @@
-//! Collectors that answer as real ones do, on this machine: over gRPC and over HTTP.
+//! Mock OTLP collectors on this machine, over gRPC and over HTTP. Each records its requests, and responds as a test's script says.
 use std::{
     io::{self, BufRead, BufReader, Read, Write},
     net::{Shutdown, SocketAddr, TcpListener, TcpStream},
@@ -42,6 +42,7 @@ pub(crate) enum Reply {
     Answers(&'static str, &'static str),
     /// Over HTTP: `200 OK` with this type and this body.
     Shows(&'static str, &'static str),
+    /// Over gRPC: never responds.
     Sleeps,
 }
 
@@ -164,12 +165,12 @@ pub(crate) fn metrics_over_grpc() -> (Got, SocketAddr) {
 pub(crate) fn serve(
     server: impl AsyncFnOnce(TcpListenerStream) -> Result<(), tonic::transport::Error> + Send + 'static,
 ) -> SocketAddr {
-    let (tell, address) = mpsc::channel();
+    let (send_address, address) = mpsc::channel();
     thread::spawn(move || {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.expect("a runtime").block_on(async {
             let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a port");
-            tell.send(listener.local_addr().expect("it is bound")).expect("the test waits");
+            send_address.send(listener.local_addr().expect("it is bound")).expect("the test waits");
             server(TcpListenerStream::new(listener)).await.expect("it serves");
         });
     });
@@ -186,18 +187,18 @@ pub(crate) fn over_http(script: Script) -> (Got, SocketAddr) {
         for stream in listener.incoming() {
             let stream = stream.expect("somebody asks");
             keeper.connections.fetch_add(1, Ordering::Relaxed);
-            let mut asks = BufReader::new(&stream);
-            while answer(&keeper, script, &mut asks, &stream) {}
+            let mut reader = BufReader::new(&stream);
+            while answer(&keeper, script, &mut reader, &stream) {}
         }
     });
     (got, address)
 }
 
 /// Answers one request. Returns `false` if there are no more.
-pub(crate) fn answer(got: &Got, script: Script, mut asks: impl BufRead, mut answers: impl Write) -> bool {
+pub(crate) fn answer(got: &Got, script: Script, mut reader: impl BufRead, mut writer: impl Write) -> bool {
     let mut head = String::new();
     while !head.ends_with("\r\n\r\n") {
-        if asks.read_line(&mut head).expect("text") == 0 {
+        if reader.read_line(&mut head).expect("text") == 0 {
             return false;
         }
     }
@@ -206,7 +207,7 @@ pub(crate) fn answer(got: &Got, script: Script, mut asks: impl BufRead, mut answ
         value.unwrap_or_default()
     };
     let mut body = vec![0; header("content-length: ").parse().expect("a request says how long it is")];
-    if asks.read_exact(&mut body).is_err() {
+    if reader.read_exact(&mut body).is_err() {
         return false;
     }
     if header("content-encoding: ") == "gzip" {
@@ -217,7 +218,7 @@ pub(crate) fn answer(got: &Got, script: Script, mut asks: impl BufRead, mut answ
     if head.starts_with("POST /v1/metrics ") {
         let request = ExportMetricsServiceRequest::decode(&*body).expect("protobuf");
         got.metrics.lock().expect("nobody panicked with it").push(request);
-        return answers.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n").is_ok();
+        return writer.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\n\r\n").is_ok();
     }
     let request = match &*header("content-type: ") {
         "application/json" => serde_json::from_slice(&body).expect("JSON"),
@@ -232,7 +233,7 @@ pub(crate) fn answer(got: &Got, script: Script, mut asks: impl BufRead, mut answ
         reply => panic!("{reply:?} is not said over HTTP"),
     };
     let head = format!("HTTP/1.1 {status}\r\n{header}content-length: {}\r\n\r\n", body.len());
-    answers.write_all(&[head.as_bytes(), &body].concat()).is_ok()
+    writer.write_all(&[head.as_bytes(), &body].concat()).is_ok()
 }
 
 /// Starts a proxy for a collector, which breaks only the first connection, after `bytes` bytes.

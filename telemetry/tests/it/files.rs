@@ -1,4 +1,8 @@
 //! The files contain exactly the run's spans, and are deterministic.
+//!
+//! `tell_run(seed, &record(seed))` gives the spans of a toy election algorithm under faults. The module `seen` converts spans to one
+//! comparable form: `received` from OTLP, `loaded` from Jaeger's JSON, and `told` from memory, with times in the given unit of
+//! nanoseconds.
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
 use synod_telemetry::{Epoch, Spans, jaeger_json, otlp_json};
 
@@ -62,6 +66,7 @@ fn otlp_lines_are_one_service_each_and_not_too_long_for_the_collector() {
 fn jaegers_page_gets_the_same_spans_in_microseconds() {
     let spans = tell_run(1, &record(1));
     let back = seen::loaded(&jaeger_file(&spans));
+    // The file shifts leader changes by two days and the summaries of calls by one, so that Jaeger lists them first.
     let expected = seen::told_later(&spans, Epoch::FILE, 1000, |trace| match trace.leads_at() {
         Some(_) => 2,
         None if trace.is_story() => 1,

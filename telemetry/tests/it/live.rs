@@ -1,4 +1,8 @@
 //! Exports to an in-process collector. It receives exactly the run, or the export reports what is missing.
+//!
+//! `over_grpc` and `over_http` start a mock collector whose closure chooses the reply to the nth request. They return its log of requests
+//! and its address. `Seen` is a span in comparable form: `seen::received` decodes requests, and `seen::told` converts the original spans,
+//! here in units of 1 ns. The run is 3 seconds of a toy algorithm with seed 1.
 use std::{
     collections::BTreeMap,
     env,
@@ -25,6 +29,7 @@ pub(crate) fn run() -> Spans {
     tell_run(1, &toy::run(toy::faulty(1, 3)))
 }
 
+/// Returns the fixed wall-clock time at which exported runs end.
 pub(crate) fn moment() -> SystemTime {
     UNIX_EPOCH + Duration::from_secs(1_790_000_000)
 }
@@ -45,7 +50,7 @@ fn spans_in(requests: &[ExportTraceServiceRequest]) -> u64 {
 }
 
 /// Returns a text without the trace that it names, and that trace.
-fn apart(text: &str) -> (String, Option<&str>) {
+fn split_trace_id(text: &str) -> (String, Option<&str>) {
     let Some((before, rest)) = text.split_once("synod.trace=") else { return (text.to_owned(), None) };
     let (id, after) = rest.split_at(32);
     (format!("{before}{after}"), Some(id))
@@ -53,7 +58,7 @@ fn apart(text: &str) -> (String, Option<&str>) {
 
 /// Returns a span without its ids, which differ in each export.
 fn without_ids(seen: &Seen) -> Seen {
-    let texts = |texts: &[String]| texts.iter().map(|text| apart(text).0).collect();
+    let texts = |texts: &[String]| texts.iter().map(|text| split_trace_id(text).0).collect();
     Seen {
         trace: String::new(),
         span: String::new(),
@@ -67,7 +72,7 @@ fn without_ids(seen: &Seen) -> Seen {
 
 /// Returns all ids of a span, and those that it names.
 fn ids(seen: &Seen) -> Vec<String> {
-    let named = seen.attributes.iter().chain(&seen.events).filter_map(|text| apart(text).1);
+    let named = seen.attributes.iter().chain(&seen.events).filter_map(|text| split_trace_id(text).1);
     let links = seen.links.iter().flat_map(|link| link.split(' '));
     let own = [&seen.trace, &seen.span].into_iter().chain(&seen.parent).map(String::as_str);
     own.chain(links).chain(named).map(str::to_owned).collect()

@@ -19,7 +19,7 @@ use synod_protocol::Step;
 use synod_telemetry::{Spans, tell, trace_file::Header};
 use toy::Ballot;
 
-/// Returns a run with losses, duplicates, partitions, crashes, calls and elections.
+/// Returns the steps of 20 seconds on three toy nodes (`Ballot`), with losses, duplicates, partitions, crashes, calls and elections.
 pub(crate) fn record(seed: u64) -> Vec<Step<'static, Ballot>> {
     toy::run(toy::faulty(seed, 20))
 }
@@ -28,6 +28,7 @@ pub(crate) fn header(seed: u64) -> Header {
     Header::new("toy", seed, 3, json!({ "faults": "all" }))
 }
 
+/// Converts the steps to spans.
 pub(crate) fn tell_run(seed: u64, steps: &[Step<'static, Ballot>]) -> Spans {
     tell(&header(seed), steps, toy::Teller::default()).expect("the run is whole")
 }

@@ -1,4 +1,8 @@
 //! A real node exports its spans and metrics to a collector in this process.
+//!
+//! `over_grpc` and `over_http` start a mock collector whose closure chooses each reply, and return its log of requests and its address.
+//! The steps come from 2 simulated seconds of a toy election algorithm (`Ballot`). A `Narrator`, such as `toy::Teller`, names an
+//! algorithm's spans and reports its changes of role (`turn`).
 use std::{
     sync::mpsc::{self, Receiver},
     time::Duration,
@@ -30,8 +34,9 @@ fn start(endpoint: &str, variables: &[(&str, &str)]) -> (Export, Receiver<String
         variables.iter().find(|(it, _)| *it == name).map(|(_, value)| (*value).to_owned())
     };
     let (log, lines) = mpsc::channel();
-    let tell = move |line: &str| drop(log.send(line.to_owned()));
-    let export = Export::start(Some(endpoint), &Resource { algorithm, cluster, node, host }, &variable, tell);
+    let write_log = move |line: &str| drop(log.send(line.to_owned()));
+    let export =
+        Export::start(Some(endpoint), &Resource { algorithm, cluster, node, host }, &variable, write_log);
     (export.expect("the settings are valid"), lines)
 }
 
@@ -40,11 +45,11 @@ fn batches(node: NodeId, narrator: impl Narrator<Ballot> + 'static) -> Vec<Batch
     let (sink, batches) = mpsc::channel();
     let sink = Box::new(move |batch| sink.send(batch).expect("the test takes it"));
     let settings = Settings { cluster: "test".into(), node, detail: Detail::Everything, ratio: 1.0, sink };
-    let mut teller = NodeSpans::new(settings, Box::new(narrator));
+    let mut span_builder = NodeSpans::new(settings, Box::new(narrator));
     for step in toy::run(toy::fault_free(1, 2)).iter().filter(|step| step.place == Place::Node(node)) {
-        teller.step(step, None);
+        span_builder.step(step, None);
     }
-    drop(teller);
+    drop(span_builder);
     batches.try_iter().collect()
 }
 

@@ -1,4 +1,8 @@
 //! The summary traces: leader changes, votes, the reasons for refusals, and how long clients waited.
+//!
+//! A summary trace is also called a story, and its spans are rows; they link to the detailed traces of messages (`of_messages`).
+//! `record(seed)` simulates a toy election algorithm on three nodes under faults, and `tell_run` converts its steps to spans. `has` and
+//! `value` read a span's attributes. Times are nanoseconds, and are compared within 100 µs because simultaneous spans are moved apart.
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use synod_protocol::{Caller, Effect, Place, Step, StepKind, Time};

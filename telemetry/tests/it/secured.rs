@@ -1,4 +1,7 @@
 //! Exports over HTTPS to a collector with a self-signed certificate.
+//!
+//! `over_grpc` and `over_http` start plain mock collectors, and `answer` serves one HTTP request on any streams. `Got` logs the requests.
+//! `run()` returns sample spans, and `moment()` the fixed time at which they end.
 use std::{
     fs,
     io::{self, BufReader},

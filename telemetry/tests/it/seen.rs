@@ -28,7 +28,7 @@ pub(crate) struct Seen {
     pub(crate) error: Option<String>,
 }
 
-/// Converts spans, with wall-clock times in multiples of `unit` nanoseconds.
+/// Converts the original spans, with wall-clock times in multiples of `unit` nanoseconds.
 pub(crate) fn told(spans: &Spans, epoch: Epoch, unit: u64) -> Vec<Seen> {
     told_later(spans, epoch, unit, |_| 0)
 }
@@ -70,6 +70,7 @@ fn texts(attributes: &[Attribute]) -> Vec<String> {
     attributes.iter().map(|attribute| format!("{}={}", attribute.key, attribute.value)).collect()
 }
 
+/// Converts the spans in OTLP requests.
 pub(crate) fn received(requests: &[ExportTraceServiceRequest]) -> Vec<Seen> {
     sorted(requests.iter().flat_map(|request| &request.resource_spans).flat_map(|resource| {
         let attributes = &resource.resource.as_ref().expect("each has a resource").attributes;

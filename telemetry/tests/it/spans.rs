@@ -1,4 +1,8 @@
 //! The spans of a run are its packets and steps: no more, no fewer, and in one tree per story.
+//!
+//! A story is one activity with its own trace, such as a call or an election. `record(seed)` simulates a toy election algorithm
+//! (`Ballot`) under faults. `tell` and `tell_run` convert steps to spans, as a `Teller` does step by step; `toy::Teller` only supplies
+//! the names. A `Producer` span is a packet, and a `Consumer` span is the step that received it.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -85,8 +89,8 @@ pub(crate) fn value(span: &Span, key: &str) -> Option<String> {
 /// Spans with the same start are moved microseconds apart.
 const SPREAD: Duration = Duration::from_micros(100);
 
-fn is_at(told: Time, at: Time) -> bool {
-    told - at < SPREAD && at - told < SPREAD
+fn is_at(span_time: Time, at: Time) -> bool {
+    span_time - at < SPREAD && at - span_time < SPREAD
 }
 
 pub(crate) fn has(span: &Span, key: &str, value: &str) -> bool {
@@ -135,10 +139,10 @@ fn each_story_is_one_tree_and_all_ids_and_keys_are_unique() {
 #[test]
 fn a_run_can_be_told_in_stretches() {
     let steps = record(2);
-    let is_told = |step: &Step<'static, Ballot>| step.number % 200 < 50;
+    let is_kept = |step: &Step<'static, Ballot>| step.number % 200 < 50;
     let mut teller = Teller::new(&header(2), toy::Teller::default());
     for step in &steps {
-        match is_told(step) {
+        match is_kept(step) {
             true => teller.step(step).expect("what began before is no error"),
             false => teller.leave_out(step),
         }
@@ -150,7 +154,7 @@ fn a_run_can_be_told_in_stretches() {
     };
     let numbers: Vec<String> = steps
         .iter()
-        .filter(|step| is_told(step))
+        .filter(|step| is_kept(step))
         .filter(is_taken)
         .map(|step| step.number.to_string())
         .collect();

@@ -1,4 +1,8 @@
 //! The exporter follows the OTLP specification when a collector does not accept a request.
+//!
+//! `over_http` and `over_grpc` start a mock collector whose `Script` chooses the reply to the nth request, and return its log and
+//! address. `Shows(type, body)` is a `200 OK`, and `Answers(status, header)` any other response. `at(endpoint)` is a target without
+//! backoff delays, `run()` returns sample spans, and `is_the_run` asserts that exactly those arrived.
 use std::{
     io::{self, Read, Write},
     net::{SocketAddr, TcpListener},

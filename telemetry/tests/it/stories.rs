@@ -1,4 +1,8 @@
 //! The message traces of elections, calls and crashes.
+//!
+//! The toy algorithm (`Ballot`) elects one of three nodes, which replicates the clients' `add` calls in `Store` messages. `record(seed)`
+//! simulates it under faults, and `tell_run` converts the steps to spans. A `Producer` span is a packet, and a `Consumer` span is the
+//! step that received it. `is_story` marks the summary traces, which these tests skip. A `life` trace covers a node from boot to crash.
 use std::collections::BTreeSet;
 
 use synod_protocol::{Step, StepKind, Time};
@@ -23,7 +27,7 @@ fn events(span: &Span) -> Vec<&str> {
     span.events.iter().map(|event| &*event.name).collect()
 }
 
-fn told(event: &Event) -> Vec<String> {
+fn attribute_values(event: &Event) -> Vec<String> {
     event.attributes.iter().map(|attribute| attribute.value.to_string()).collect()
 }
 
@@ -118,7 +122,7 @@ fn what_another_story_caused_is_linked_to_its_cause() {
         let step = story.spans.iter().find(|step| step.id == cause.span).expect("it is in its trace");
         assert_ne!(step.kind, Kind::Producer);
         assert!(step.events.iter().any(|event| event.name == "sent_elsewhere"
-            && told(event) == [&*span.name, &*title(call), &*call.id.to_string()]));
+            && attribute_values(event) == [&*span.name, &*title(call), &*call.id.to_string()]));
     }
 }
 
@@ -129,7 +133,7 @@ fn a_message_for_two_calls_is_in_one_trace_and_told_in_the_other() {
     let mut shared = 0;
     for event in calls().flat_map(|call| &call.spans[0].events).filter(|event| event.name == "sent_elsewhere")
     {
-        let [message, story, trace] = &told(event)[..] else { panic!("{event:?}") };
+        let [message, story, trace] = &attribute_values(event)[..] else { panic!("{event:?}") };
         let carrier = calls().find(|call| call.id.to_string() == *trace).expect("it is a call");
         assert_eq!(title(carrier), *story);
         assert!(carrier.spans.iter().any(|span| span.name == *message && span.links.len() > 1));

@@ -1,4 +1,7 @@
 //! Trace files round-trip, and the error for a bad file names the line.
+//!
+//! `record(seed)` returns the steps of a simulated run of a toy algorithm (`Ballot`), and `header(seed)` its header. Lines count from 1
+//! and the header comes first, so step n is on line n + 2.
 use std::io::BufReader;
 
 use synod_protocol::Step;
@@ -114,7 +117,7 @@ fn a_writer_that_fails_is_an_error() {
     assert!(matches!(error, TraceFileError::Write(_)), "{error:?}");
 }
 
-/// With this header, `synod conform` made a configuration of four billion nodes.
+/// Readers allocate for each node, so they must not trust this count.
 #[test]
 fn a_header_with_more_nodes_than_any_run_is_refused() {
     let header = r#"{"schema":"synod.trace/1","algorithm":"3pc","seed":1,"nodes":4294967295,"config":null}"#;

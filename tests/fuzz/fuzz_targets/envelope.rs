@@ -1,6 +1,9 @@
 //! Passes the fields of an envelope to a real node. The input is three lines: `traceparent`, the kind, and the payload.
 //!
 //! Every algorithm decodes the payload. Only Raft also handles the message: the others trust their peers, and may assert.
+//!
+//! A `Parcel` is a message as it arrives from a peer, `life` is a node's incarnation number, and a `Machine` is a type-erased node. Each
+//! one here is n1 in a cluster of five.
 #![no_main]
 use std::{cell::RefCell, sync::LazyLock};
 
@@ -24,6 +27,7 @@ libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
         raft.synced(Time::ZERO, records, &mut Nowhere);
         raft.tick(Time(1_000_000_000), &mut Nowhere);
     }
+    // No message has an empty kind, so each node decodes the payload and then refuses it.
     let nameless = Parcel { kind: "".into(), ..parcel };
     NODES.with_borrow_mut(|nodes| {
         for node in nodes {

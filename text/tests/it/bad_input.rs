@@ -1,7 +1,11 @@
 //! Tests that invalid input is refused, and changes nothing.
+//!
+//! `text_with(replica, content)` creates a text, and `all` returns all of a text's operations. A character's id is a Lamport time and a
+//! replica, so the letters of "one" have the times 1 to 3. An insertion makes its text the left or right child of a `parent` character,
+//! or of the root (`None`). An operation's `after` counts its replica's earlier changes.
 use synod_text::{Change, Dot, ElementId, Operation, Place, ProcessId, Side, Text, TextError};
 
-use crate::{all, hear, typed};
+use crate::{all, sync_from, text_with};
 
 const ANNA: ProcessId = ProcessId(1);
 const BEN: ProcessId = ProcessId(2);
@@ -16,7 +20,7 @@ fn refused(text: &mut Text, operation: &Operation) -> TextError {
 
 #[test]
 fn an_index_past_the_end() {
-    let mut text = typed(ANNA.0, "äh");
+    let mut text = text_with(ANNA.0, "äh");
     let past = |index| Err(TextError::PastEnd { index, len: 2 });
     assert_eq!(text.insert(3, "x"), past(3));
     assert_eq!(text.delete(1..3), past(3));
@@ -31,7 +35,7 @@ fn an_index_past_the_end() {
 
 #[test]
 fn an_operation_with_a_gap_before_it_waits_for_the_one_before() {
-    let mut at_anna = typed(ANNA.0, "one");
+    let mut at_anna = text_with(ANNA.0, "one");
     let first = all(&at_anna);
     let version = at_anna.version();
     at_anna.insert(0, "two ").unwrap();
@@ -49,9 +53,9 @@ fn an_operation_with_a_gap_before_it_waits_for_the_one_before() {
 
 #[test]
 fn an_operation_waits_for_what_its_author_had_seen() {
-    let at_anna = typed(ANNA.0, "one");
+    let at_anna = text_with(ANNA.0, "one");
     let mut at_ben = Text::new(BEN);
-    hear(&mut at_ben, &at_anna);
+    sync_from(&mut at_ben, &at_anna);
     at_ben.insert(3, "!").unwrap();
     let exclamation = at_ben.since(&at_anna.version());
 
@@ -62,17 +66,17 @@ fn an_operation_waits_for_what_its_author_had_seen() {
 
 #[test]
 fn a_replica_number_that_two_copies_use_is_found_out() {
-    let mut at_anna = typed(ANNA.0, "one");
-    let twin = typed(ANNA.0, "two!");
-    assert_eq!(refused(&mut at_anna, &all(&twin)[0]), TextError::ReplicaUsedTwice(ANNA));
+    let mut at_anna = text_with(ANNA.0, "one");
+    let same_number = text_with(ANNA.0, "two!");
+    assert_eq!(refused(&mut at_anna, &all(&same_number)[0]), TextError::ReplicaUsedTwice(ANNA));
 
     let mut at_ben = Text::new(BEN);
     at_ben.apply(&all(&at_anna)[0]).unwrap();
-    assert_eq!(refused(&mut at_ben, &all(&twin)[0]), TextError::ReplicaUsedTwice(ANNA));
+    assert_eq!(refused(&mut at_ben, &all(&same_number)[0]), TextError::ReplicaUsedTwice(ANNA));
 
     // A copy that lost its latest changes, and hears of them from others.
     at_anna.delete(0..1).unwrap();
-    let mut restored = typed(ANNA.0, "one");
+    let mut restored = text_with(ANNA.0, "one");
     let lost = at_anna.since(&restored.version());
     assert_eq!(refused(&mut restored, &lost[0]), TextError::ReplicaUsedTwice(ANNA));
 }
@@ -101,7 +105,7 @@ fn operations_that_no_replica_makes() {
         (delete(name(BEN, 1), 1), "a character of its own, who has none"),
         (delete(name(ANNA, 1), 0), "nothing"),
     ];
-    let mut text = typed(ANNA.0, "one");
+    let mut text = text_with(ANNA.0, "one");
     for (change, why) in cases {
         let operation = Operation { replica: BEN, after: 0, seen: vec![], change };
         let error = refused(&mut text, &operation);

@@ -1,11 +1,15 @@
 //! What an editor needs that shows a text while others change it: what changed, where its cursors are, and how to undo.
+//!
+//! `steps(n)` generates fewer than `n` random edits and syncs among three replicas: `at` is the replica's index, and `place` is a
+//! fraction of its text. `text_with(replica, content)` creates a text, and `copy_of(text, replica)` saves a text and loads it as that
+//! replica. A character's *name* is its stable id; `index_of` finds it while it is visible, and `place_of` also after its deletion.
 use proptest::prelude::*;
 use synod_text::{Edit, ElementId, ProcessId, Text, TextError, Undo, VersionVector};
 
 use crate::{
-    all, copy_of, hear,
-    model::{REPLICAS, Step, share, steps},
-    typed,
+    all, copy_of,
+    model::{REPLICAS, Step, index_at, steps},
+    sync_from, text_with,
 };
 
 /// A text with what its editor shows.
@@ -39,7 +43,7 @@ impl Editor {
         self.cursors.iter_mut().for_each(|(index, _)| *index = edit.shift(*index));
     }
 
-    fn hear(&mut self, other: &Text) {
+    fn sync_from(&mut self, other: &Text) {
         for operation in other.since(&self.text.version()) {
             let edits = self.text.apply_and_tell(&operation).expect("causes came first");
             edits.iter().for_each(|edit| self.show(edit));
@@ -63,9 +67,9 @@ impl Editor {
 
 fn edit(step: &Step, len: usize) -> Edit {
     match step {
-        Step::Insert { place, text, .. } => Edit::Insert { index: share(*place, len), text: text.clone() },
+        Step::Insert { place, text, .. } => Edit::Insert { index: index_at(*place, len), text: text.clone() },
         Step::Delete { place, count, .. } | Step::Backspace { place, count, .. } => {
-            let start = share(*place, len);
+            let start = index_at(*place, len);
             Edit::Delete { range: start..(start + count).min(len) }
         }
         Step::Send { .. } => unreachable!("it is no edit"),
@@ -87,7 +91,7 @@ proptest! {
                     let editor = &mut editors[*to];
                     let len = editor.text.len();
                     editor.cursors = [0, len / 2, len].map(|index| (index, editor.text.name_at(index))).into();
-                    editor.hear(&other);
+                    editor.sync_from(&other);
                 }
                 Step::Insert { at, .. } | Step::Delete { at, .. } | Step::Backspace { at, .. } => {
                     let editor = &mut editors[*at];
@@ -103,7 +107,7 @@ proptest! {
     #[test]
     #[ignore = "slow"]
     fn what_was_done_can_be_undone(before in "[a-z]{0,12}", steps in steps(40), joined in any::<u64>()) {
-        let base = typed(1, &before);
+        let base = text_with(1, &before);
         let copy = |replica| copy_of(&base, replica);
         let (mut anna, mut others, mut undo) = (copy(2), [copy(3), copy(4)], Undo::default());
         for (number, step) in steps.iter().enumerate() {
@@ -121,37 +125,37 @@ proptest! {
                 // The others delete nothing: she may have deleted the same, and would bring it back.
                 Step::Insert { at, place, text } => {
                     let other = &mut others[at - 1];
-                    other.insert(share(*place, other.len()), text).expect("the index is within the text");
+                    other.insert(index_at(*place, other.len()), text).expect("the index is within the text");
                 }
                 Step::Delete { .. } | Step::Backspace { .. } => {}
-                Step::Send { from, .. } => hear(&mut anna, &others[from % (REPLICAS - 1)]),
+                Step::Send { from, .. } => sync_from(&mut anna, &others[from % (REPLICAS - 1)]),
             }
         }
         let [mut all, other] = others;
-        hear(&mut all, &other);
-        hear(&mut anna, &all);
+        sync_from(&mut all, &other);
+        sync_from(&mut anna, &all);
         let edited = anna.to_string();
         // She undoes some steps, does them again, and changes her mind once more.
         for _ in 0..3 {
-            (0..joined % 5).for_each(|_| follows(&mut anna, |text| undo.undo(text)));
+            (0..joined % 5).for_each(|_| check_edits(&mut anna, |text| undo.undo(text)));
             while undo.can_redo() {
-                follows(&mut anna, |text| undo.redo(text));
+                check_edits(&mut anna, |text| undo.redo(text));
             }
             prop_assert_eq!(anna.to_string(), &*edited);
         }
         while undo.can_undo() {
-            follows(&mut anna, |text| undo.undo(text));
+            check_edits(&mut anna, |text| undo.undo(text));
         }
         prop_assert_eq!(anna.to_string(), all.to_string());
         // A replica that receives the operations has the same text, and so does one that loads the file.
-        hear(&mut all, &anna);
+        sync_from(&mut all, &anna);
         prop_assert_eq!(all.to_string(), anna.to_string());
         prop_assert_eq!(copy_of(&anna, 9).to_string(), anna.to_string());
     }
 }
 
 /// Checks that the reported edits turn the old text into the new one.
-fn follows(text: &mut Text, change: impl FnOnce(&mut Text) -> Result<Vec<Edit>, TextError>) {
+fn check_edits(text: &mut Text, change: impl FnOnce(&mut Text) -> Result<Vec<Edit>, TextError>) {
     let mut editor =
         Editor { shown: text.to_string().chars().collect(), text: text.clone(), cursors: vec![] };
     let edits = change(text).expect("there is room");
@@ -163,7 +167,7 @@ fn follows(text: &mut Text, change: impl FnOnce(&mut Text) -> Result<Vec<Edit>, 
 #[test]
 fn a_cursor_stays_before_its_letter() {
     for (at, expected) in [(1, 3), (3, 2)] {
-        let mut mine = typed(1, "foo");
+        let mut mine = text_with(1, "foo");
         let cursor = mine.name_at(2).expect("there is a letter");
         let mut other = copy_of(&mine, 2);
         other.insert(at, "o").expect("the index is within the text");
@@ -178,7 +182,7 @@ fn a_cursor_stays_before_its_letter() {
 
 #[test]
 fn one_deletion_is_told_as_one() {
-    let mut mine = typed(1, "ac");
+    let mut mine = text_with(1, "ac");
     mine.insert(1, "b").expect("the index is within the text");
     let mut other = copy_of(&mine, 2);
     let name = mine.name_at(1).expect("there is a letter");
@@ -205,12 +209,12 @@ fn one_deletion_is_told_as_one() {
 /// The operations of one copy alone, which are found however many others there are.
 #[test]
 fn what_a_copy_made_itself() {
-    let mut mine = typed(1, "one");
+    let mut mine = text_with(1, "one");
     let mut other = copy_of(&mine, 2);
     other.insert(3, " two").expect("the index is within the text");
     assert_eq!((mine.made(), other.made()), (3, 4));
     assert_eq!(other.made_since(0), other.since(&mine.version()));
-    hear(&mut mine, &other);
+    sync_from(&mut mine, &other);
     let made = mine.made();
     let version = mine.version();
     mine.delete(0..4).expect("the range is within the text");
@@ -225,7 +229,7 @@ fn nothing_is_undone_in_another_text() {
     let mut undo = Undo::default();
     undo.insert(&mut text, 0, "one two").expect("an empty text");
     undo.delete(&mut text, 3..7).expect("the range is within the text");
-    let mut other = typed(2, "else");
+    let mut other = text_with(2, "else");
     assert!(matches!(undo.undo(&mut other), Err(TextError::NoSuchElement(_))));
     assert_eq!((other.to_string().as_str(), undo.can_redo()), ("else", false));
     undo.undo(&mut text).expect("it was done here");

@@ -9,7 +9,7 @@ mod saved;
 use synod_text::{Operation, ProcessId, Text, VersionVector};
 
 /// Returns a text into which this replica has written.
-fn typed(replica: u64, content: &str) -> Text {
+fn text_with(replica: u64, content: &str) -> Text {
     let mut text = Text::new(ProcessId(replica));
     text.insert(0, content).expect("an empty text");
     text
@@ -21,7 +21,7 @@ fn copy_of(text: &Text, replica: u64) -> Text {
 }
 
 /// Applies the operations of the other text that this one lacks.
-fn hear(text: &mut Text, other: &Text) {
+fn sync_from(text: &mut Text, other: &Text) {
     other.since(&text.version()).iter().for_each(|it| text.apply(it).expect("causes came first"));
 }
 

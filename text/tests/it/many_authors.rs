@@ -1,7 +1,10 @@
 //! A text by many people, each of whom drew a number at random and wrote without a connection.
+//!
+//! `text_with(replica, content)` creates a text, and `copy_of(text, replica)` saves a text and loads it as that replica.
+//! `made_since(made())` returns a replica's own later operations.
 use synod_text::{ProcessId, Text, VersionVector, encode};
 
-use crate::{copy_of, hear, typed};
+use crate::{copy_of, sync_from, text_with};
 
 const AUTHORS: u64 = 300;
 
@@ -10,9 +13,9 @@ fn number(author: u64) -> ProcessId {
     ProcessId(author.wrapping_mul(0x9e37_79b9_7f4a_7c15))
 }
 
-/// Each has written ten words into a copy of his own, and one copy hears of all.
+/// Returns the merged text and each author's copy. The base has 60 characters, and each author inserts 50 more.
 fn written() -> (Text, Vec<Text>) {
-    let mut base = typed(0, &"lorem ipsum ".repeat(5));
+    let mut base = text_with(0, &"lorem ipsum ".repeat(5));
     let file = base.save();
     let write = |author: u64| {
         let mut copy = Text::load(number(author), &file).expect("it was just saved");
@@ -38,7 +41,7 @@ fn all_is_heard_saved_and_loaded() {
     assert!((1..=AUTHORS).all(|author| version.get(number(author)) == 50));
     // A copy that has its own words alone gets all others.
     let copy = &mut copies[17];
-    hear(copy, &text);
+    sync_from(copy, &text);
     assert_eq!((copy.to_string(), copy.version()), (text.to_string(), version));
     let loaded = copy_of(&text, 1);
     assert_eq!((loaded.to_string(), loaded.version()), (text.to_string(), text.version()));

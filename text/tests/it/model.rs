@@ -1,13 +1,16 @@
 //! Each replica edits at random, and syncs with the others now and then. `synod_crdt::Fugue` has the right answers: it is the same
 //! algorithm, character by character, without spans, trees or ropes.
+//!
+//! `all` returns all of a text's operations.
 use proptest::prelude::*;
 use synod_crdt::{Fugue, Lattice};
 use synod_text::{ProcessId, Text, VersionVector, decode, encode};
 
-use crate::{all, hear};
+use crate::{all, sync_from};
 
 pub(crate) const REPLICAS: usize = 3;
 
+/// An edit or a sync. `at`, `from` and `to` are indices of replicas.
 #[derive(Clone, Debug)]
 pub(crate) enum Step {
     /// The position is a fraction of the text, so that steps still make sense when others are left out.
@@ -55,7 +58,7 @@ pub(crate) struct Trial(pub(crate) Vec<(Text, Fugue<char>)>);
 impl Trial {
     /// Returns three replicas that have taken these steps.
     pub(crate) fn after(steps: &[Step]) -> Trial {
-        // The first to come is not the lowest number.
+        // The ids are out of order, so that an order by arrival differs from the order by id.
         let replica = |number| (Text::new(ProcessId(number)), Fugue::default());
         let mut trial = Trial([7, 2, 5].map(replica).into());
         steps.iter().for_each(|step| trial.execute(step));
@@ -66,13 +69,13 @@ impl Trial {
         match step {
             Step::Insert { at, place, text } => {
                 let (ours, model) = &mut self.0[*at];
-                let index = share(*place, ours.len());
+                let index = index_at(*place, ours.len());
                 ours.insert(index, text).expect("the index is within the text");
                 model.insert_all(ours.replica(), index, text.chars()).expect("the index is within the text");
             }
             Step::Backspace { at, place, count } => {
                 let (ours, model) = &mut self.0[*at];
-                let end = share(*place, ours.len());
+                let end = index_at(*place, ours.len());
                 for index in (end.saturating_sub(*count)..end).rev() {
                     ours.delete(index..index + 1).expect("the range is within the text");
                     model.delete(index).expect("the index is within the text");
@@ -80,7 +83,7 @@ impl Trial {
             }
             Step::Delete { at, place, count } => {
                 let (ours, model) = &mut self.0[*at];
-                let start = share(*place, ours.len());
+                let start = index_at(*place, ours.len());
                 let end = (start + count).min(ours.len());
                 ours.delete(start..end).expect("the range is within the text");
                 (start..end).for_each(|_| drop(model.delete(start).expect("the index is within the text")));
@@ -88,7 +91,7 @@ impl Trial {
             Step::Send { from, to } => {
                 let (theirs, their_model) = self.0[*from].clone();
                 let (ours, model) = &mut self.0[*to];
-                hear(ours, &theirs);
+                sync_from(ours, &theirs);
                 model.join(&their_model);
             }
         }
@@ -101,7 +104,7 @@ impl Trial {
         }
     }
 
-    pub(crate) fn everybody_hears_of_all(&mut self) {
+    pub(crate) fn sync_all(&mut self) {
         for _ in 0..2 {
             for (from, to) in (0..REPLICAS).flat_map(|from| (0..REPLICAS).map(move |to| (from, to))) {
                 self.execute(&Step::Send { from, to });
@@ -110,7 +113,7 @@ impl Trial {
     }
 }
 
-pub(crate) fn share(place: f64, len: usize) -> usize {
+pub(crate) fn index_at(place: f64, len: usize) -> usize {
     (place * len as f64) as usize
 }
 
@@ -123,7 +126,7 @@ proptest! {
             trial.execute(step);
             trial.check();
         }
-        trial.everybody_hears_of_all();
+        trial.sync_all();
         trial.check();
         let texts: Vec<String> = trial.0.iter().map(|(text, _)| text.to_string()).collect();
         prop_assert!(texts.iter().all(|text| *text == texts[0]));
@@ -146,7 +149,7 @@ proptest! {
     #[ignore = "slow"]
     fn operations_may_come_in_pieces_and_again(steps in steps(40), cuts in prop::collection::vec(0u64..30, REPLICAS)) {
         let mut trial = Trial::after(&steps);
-        trial.everybody_hears_of_all();
+        trial.sync_all();
         let (text, _) = &trial.0[0];
         // These versions end in the middle of runs.
         let known = [7, 2, 5].map(ProcessId).into_iter().zip(cuts);

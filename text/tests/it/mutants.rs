@@ -1,4 +1,7 @@
 //! Thousands of altered texts and operations: each is an error or a text that works, and none a panic.
+//!
+//! `Trial::after(steps)` runs random edits on three replicas. `all` returns all of a text's operations. `copy_of(text, replica)` saves a
+//! text and loads it as that replica. The first byte of an encoding is `T` for a saved text and `O` for operations.
 use std::io::{Read, Write};
 
 use flate2::{Compression, Crc, read::DeflateDecoder, write::DeflateEncoder};
@@ -53,7 +56,7 @@ fn samples(count: u64) -> Vec<Text> {
         let config = Config { rng_seed: RngSeed::Fixed(seed), ..Config::default() };
         let steps = steps(40).new_tree(&mut TestRunner::new(config)).unwrap().current();
         let mut trial = Trial::after(&steps);
-        trial.everybody_hears_of_all();
+        trial.sync_all();
         trial.0.swap_remove(0).0
     };
     (0..count).map(sample).filter(|text| !all(text).is_empty()).collect()

@@ -1,4 +1,7 @@
 //! A text and messages that earlier versions wrote: they open as they were.
+//!
+//! The constants are hex dumps that pin the binary formats: `TEXT` is a saved text, and `MESSAGE` has its encoded operations. `all`
+//! returns all of a text's operations. `copy_of(text, replica)` saves a text and loads it as that replica.
 use synod_text::{ProcessId, Text, decode, encode};
 
 use crate::{all, copy_of};
@@ -11,7 +14,7 @@ const MESSAGE: &str = "\
     4f01a81c7db8010004021248656c6c6f2c2077c3b6726c6420f09f9982010e0310050113021e0d03616c6c02001901010e0102010201121e011b014a\
     020211010806808080808020001a01010e1e011101638080808080200102200101628080808080200202220101610208080201168080808080200324\
     050121";
-const READS: &str = "J!elabcall 🙂";
+const EXPECTED_TEXT: &str = "J!elabcall 🙂";
 
 fn bytes(digits: &str) -> Vec<u8> {
     let byte = |at| u8::from_str_radix(&digits[at..at + 2], 16).expect("two digits");
@@ -21,12 +24,12 @@ fn bytes(digits: &str) -> Vec<u8> {
 #[test]
 fn a_text_opens_with_its_history() {
     let text = Text::load(ProcessId(9), &bytes(TEXT)).expect("it was saved");
-    assert_eq!(text.to_string(), READS);
+    assert_eq!(text.to_string(), EXPECTED_TEXT);
     assert_eq!(encode(&all(&text)), bytes(MESSAGE), "the same operations in the same form");
 
     let mut heard = Text::new(ProcessId(9));
     let operations = decode(&bytes(MESSAGE)).expect("it was sent");
     operations.iter().for_each(|operation| heard.apply(operation).expect("causes came first"));
-    assert_eq!(heard.to_string(), READS);
-    assert_eq!(copy_of(&heard, 8).to_string(), READS);
+    assert_eq!(heard.to_string(), EXPECTED_TEXT);
+    assert_eq!(copy_of(&heard, 8).to_string(), EXPECTED_TEXT);
 }

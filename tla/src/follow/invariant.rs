@@ -13,24 +13,26 @@ pub(super) struct Invariant {
     /// The indices of the variables that the invariant has read. It is evaluated without the others, so no read goes unnoticed.
     reads: Vec<usize>,
     /// Their values in the last state in which it held.
-    held_of: Option<Vec<Value>>,
+    last_valid_values: Option<Vec<Value>>,
 }
 
 impl Invariant {
     pub(super) fn new(name: Arc<str>, body: Expr) -> Self {
-        Invariant { name, body, reads: Vec::new(), held_of: None }
+        Invariant { name, body, reads: Vec::new(), last_valid_values: None }
     }
 
     /// Clears the cached result, because the constants have changed.
     pub(super) fn forget(&mut self) {
-        self.held_of = None;
+        self.last_valid_values = None;
     }
 
+    /// Evaluates the invariant, unless its variables are unchanged. An “undefined variable” error reveals one more variable that it
+    /// reads, and the evaluation is repeated with that one.
     pub(super) fn holds(&mut self, spec: &Spec, constants: &Env, state: &State) -> Result<bool, EvalError> {
         loop {
             let values: Vec<Value> = self.reads.iter().map(|index| state.values[*index].clone()).collect();
-            if self.held_of.as_ref() == Some(&values) {
-                self.held_of = Some(values);
+            if self.last_valid_values.as_ref() == Some(&values) {
+                self.last_valid_values = Some(values);
                 return Ok(true);
             }
             let mut env = constants.clone();
@@ -39,7 +41,7 @@ impl Invariant {
             }
             let error = match eval(&self.body, &mut env, &spec.definitions) {
                 Ok(Value::Bool(holds)) => {
-                    self.held_of = holds.then_some(values);
+                    self.last_valid_values = holds.then_some(values);
                     return Ok(holds);
                 }
                 Ok(other) => return Err(EvalError::type_mismatch("Bool", other)),

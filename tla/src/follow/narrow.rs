@@ -2,6 +2,9 @@
 //!
 //! A trace spec has a disjunct for each action, and the engine would copy and try all of them at each event. So the disjuncts of
 //! other actions are taken out once, and the calls in the rest are replaced by their bodies.
+//!
+//! A trace spec is a TLA+ module that steps through a recorded run: the constant `Trace` is the sequence of events, and the variable `l`
+//! the position in it. The engine is the evaluator of the crate `tla-checker`.
 use std::sync::Arc;
 
 use tla_checker::{

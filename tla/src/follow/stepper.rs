@@ -1,4 +1,9 @@
 //! Takes the states of a trace spec from one event of a trace to the next.
+//!
+//! A trace spec is a TLA+ module that steps through a recorded run: the constant `Trace` is the sequence of events, and the variable `l`
+//! the position in it. An event may leave the spec a choice, so all states that fit the events so far are kept. `msgs` is the spec's set
+//! of sent messages. An event's `m` is the message that it handles, and one with a `breach` reports an error that was found when it was
+//! recorded.
 use std::{
     collections::{BTreeMap, HashMap},
     path::{Path, PathBuf},
@@ -24,7 +29,7 @@ use super::{
 use crate::{
     Engine, Refusal, SpecDir, TlaError,
     explain::failing_conjunct,
-    translate::{Fault, Purpose, Translated, translate},
+    translate::{Purpose, SpecError, Translated, translate},
 };
 
 /// A trace spec that was read once, with the modules that it extends, and the trace that it follows.
@@ -97,7 +102,7 @@ impl Stepper {
             let given: Vec<&str> = values.iter().map(|(name, _)| &**name).collect();
             let translated =
                 translate(&tla, &cfg, Purpose::Trace { given: &given, wanted: &[ONLY_RECEIVED, TIDY] });
-            let refused = |fault: Fault| {
+            let refused = |fault: SpecError| {
                 let what = format!("trace validation does not support {}", fault.what);
                 if fault.is_mistake { fault } else { fault.at.mistake(what) }.error(None)
             };

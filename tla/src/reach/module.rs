@@ -49,8 +49,9 @@ impl Definition {
         let first = body.first()?;
         let last = body.last()?;
         let place = first.bytes.start..last.bytes.end;
-        let is_one =
-            is_of_name(unit[0].text.chars().next()?) && unit[0].text != "ASSUME" && first.text != "INSTANCE";
+        let is_one = is_name_char(unit[0].text.chars().next()?)
+            && unit[0].text != "ASSUME"
+            && first.text != "INSTANCE";
         is_one.then(|| Definition { name: unit.swap_remove(0).text, body, place })
     }
 
@@ -76,6 +77,6 @@ pub(super) fn extended<'a>(modules: &'a BTreeMap<String, Module>, name: &str) ->
     module.extends.iter().flat_map(|other| extended(modules, other)).chain([&**name]).collect()
 }
 
-pub(super) fn is_of_name(letter: char) -> bool {
+pub(super) fn is_name_char(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_'
 }

@@ -4,7 +4,7 @@
 //! where the columns were.
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::module::{Module, is_of_name};
+use super::module::{Module, is_name_char};
 use crate::translate::Lexeme;
 
 /// The module that defines the probes.
@@ -204,7 +204,7 @@ impl<'a> Writer<'a> {
             text += &if is_bullet { self.list() } else { self.unit() };
             let last = &*self.tokens[self.at.min(self.tokens.len()) - 1].text;
             is_after_value = last == ">>"
-                || !last.starts_with('\\') && last.ends_with(|it| is_of_name(it) || ")]}'\"@".contains(it));
+                || !last.starts_with('\\') && last.ends_with(|it| is_name_char(it) || ")]}'\"@".contains(it));
         }
         text
     }
@@ -212,7 +212,7 @@ impl<'a> Writer<'a> {
     /// Returns whether the next definition of a `LET` begins here.
     fn is_at_definition(&self) -> bool {
         let mut words = self.tokens[self.at..].iter().map(|token| &*token.text);
-        let is_name = words.next().is_some_and(|word| word.starts_with(is_of_name));
+        let is_name = words.next().is_some_and(|word| word.starts_with(is_name_char));
         let after = match words.next() {
             Some("(") => words.skip_while(|word| *word != ")").nth(1),
             Some("[") => words.skip_while(|word| *word != "]").nth(1),

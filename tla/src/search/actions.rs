@@ -1,4 +1,7 @@
 //! Names the action of a step, and the actions that have no step.
+//!
+//! `entered` lists the sites that the evaluation of a step passed through, the outermost first. An `Action` has the name and location of
+//! a definition or disjunct, and may occur at several sites.
 use crate::translate::Action;
 
 /// One use of a definition or an unnamed disjunct in the next-state relation.
@@ -8,7 +11,9 @@ pub(super) struct Site {
     pub(super) parent: Option<usize>,
     /// Whether only disjunctions, `\E` and definitions enclose it.
     pub(super) is_top: bool,
+    /// Whether it is a choice of its own, and neither a conjunct nor a mere list of named actions.
     pub(super) is_alternative: bool,
+    /// Whether it gives a variable its next value.
     pub(super) assigns: bool,
     pub(super) has_fired: bool,
 }
@@ -19,6 +24,7 @@ pub(super) fn of_step(entered: &[usize], sites: &[Site], actions: &[Action]) -> 
     named().rfind(|it| it.is_top).or_else(|| named().next()).map(|it| it.action)
 }
 
+/// Returns the names of the alternatives that produced no step at any of their sites.
 pub(super) fn never_fired(sites: &[Site], actions: &[Action]) -> Vec<String> {
     let is_dead = |site: &Site| !sites.iter().any(|it| it.action == site.action && it.has_fired);
     let title = |site: &Site| actions[site.action].title();

@@ -1,4 +1,9 @@
 //! Compiles the operators on sets, functions, records and sequences.
+//!
+//! `Code` is a compiled expression: a closure over the `Machine` (`m`), which keeps each variable and bound name in a numbered slot. The
+//! translation is the earlier pass from TLA+ source to `Expr`. `afford` and `hold` charge bytes against the memory limit. `comparable`
+//! fails where TLC may refuse to compare values of different types, and `inexact` marks code that TLC may evaluate in another order or
+//! not at all. A `mistake` is an error in the spec, while `undefined` leaves the verdict to TLC.
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -8,7 +13,7 @@ use tla_checker::ast::{Expr, Value};
 
 use super::{
     compile::Compiler,
-    machine::{Code, Machine, Run, mismatch, mistake, undefined},
+    machine::{Code, EvalResult, Machine, mismatch, mistake, undefined},
     store::own_bytes,
     values::{self, Set, apply, sequence, set},
 };
@@ -16,21 +21,21 @@ use super::{
 /// The estimated size in bytes of one element of a set or function that is being built.
 const ELEMENT_BYTES: usize = 128;
 
-fn all<T>(codes: &[Code<T>], machine: &mut Machine) -> Run<Vec<T>> {
+fn all<T>(codes: &[Code<T>], machine: &mut Machine) -> EvalResult<Vec<T>> {
     codes.iter().map(|code| code(machine)).collect()
 }
 
 /// Accounts for a set of `rows` tuples, functions or sets with `width` entries each. The smallest B-tree is as large as one of six entries.
-fn afford_rows(rows: usize, width: usize, machine: &mut Machine) -> Run<()> {
+fn afford_rows(rows: usize, width: usize, machine: &mut Machine) -> EvalResult<()> {
     machine.afford(rows.saturating_mul(ELEMENT_BYTES + 3 * width.max(6) * size_of::<Value>()))
 }
 
-fn product(sets: &[Set], make: &dyn Fn(Vec<Value>) -> Value, machine: &mut Machine) -> Run<Value> {
+fn product(sets: &[Set], make: &dyn Fn(Vec<Value>) -> Value, machine: &mut Machine) -> EvalResult<Value> {
     afford_rows(sets.iter().fold(1, |rows, set| set.len().saturating_mul(rows)), sets.len(), machine)?;
     Ok(values::product(sets, make))
 }
 
-fn of_no_item<T>(operator: &str) -> Run<T> {
+fn empty_sequence_error<T>(operator: &str) -> EvalResult<T> {
     mistake(format!("{operator} is applied to <<>>; guard it with `… # <<>>`"))
 }
 
@@ -40,12 +45,12 @@ impl Compiler {
         Box::new(move |m| set(code(m)?))
     }
 
-    fn unary(&mut self, a: &Expr, of: fn(Value) -> Run<Value>) -> Code {
+    fn unary(&mut self, a: &Expr, of: fn(Value) -> EvalResult<Value>) -> Code {
         let a = self.value(a);
         Box::new(move |m| of(a(m)?))
     }
 
-    fn binary(&mut self, a: &Expr, b: &Expr, of: fn(Value, Value) -> Run<Value>) -> Code {
+    fn binary(&mut self, a: &Expr, b: &Expr, of: fn(Value, Value) -> EvalResult<Value>) -> Code {
         let a = self.value(a);
         let b = self.value(b);
         Box::new(move |m| of(a(m)?, b(m)?))
@@ -76,7 +81,8 @@ impl Compiler {
     /// The translation decomposes membership in a structured set. The remaining set has `Any` for its parts, and tests only the shape.
     pub(super) fn membership(&mut self, element: &Expr, whole: &Expr) -> Code<bool> {
         let shape: Box<dyn Fn(&Value) -> bool> = match (element, whole) {
-            // These two are the disjunctions and quantifiers of which TLC may evaluate all parts.
+            // The translation uses these two forms for disjunctions and quantifiers that must not short-circuit, because TLC may evaluate
+            // all their parts: `TRUE \in <<a, b>>`, and `TRUE \in {P(x) : x \in S}` or the same with `FALSE`.
             (Expr::Lit(Value::Bool(true)), Expr::TupleLit(items)) => {
                 let items: Vec<_> = items.iter().map(|it| self.test(it)).collect();
                 return Box::new(move |m| {
@@ -332,12 +338,12 @@ impl Compiler {
                 Box::new(move |m| all(&items, m).map(Value::tuple))
             }
             Expr::Len(a) => self.unary(a, |it| Ok(Value::Int(sequence(it)?.len() as i64))),
-            Expr::Head(a) => {
-                self.unary(a, |it| sequence(it)?.first().cloned().map_or_else(|| of_no_item("Head"), Ok))
-            }
+            Expr::Head(a) => self.unary(a, |it| {
+                sequence(it)?.first().cloned().map_or_else(|| empty_sequence_error("Head"), Ok)
+            }),
             Expr::Tail(a) => self.unary(a, |it| match sequence(it)?.get(1..) {
                 Some(tail) => Ok(Value::tuple(tail.to_vec())),
-                None => of_no_item("Tail"),
+                None => empty_sequence_error("Tail"),
             }),
             Expr::Append(a, b) => {
                 self.binary(a, b, |a, b| Ok(Value::tuple([&sequence(a)?[..], &[b]].concat())))
@@ -378,7 +384,7 @@ fn kept<'a>(
     slot: usize,
     test: &Code,
     machine: &mut Machine,
-) -> Run<Vec<Value>> {
+) -> EvalResult<Vec<Value>> {
     let mut kept = Vec::new();
     for value in values {
         match machine.with(slot, value.clone(), test)? {

@@ -1,6 +1,11 @@
 //! Compiles the expressions of the translation into closures.
 //!
 //! Each name becomes the number of a slot, and an expression without free names is computed once.
+//!
+//! `Code` is a compiled expression: a closure over the `Machine` (`m`), which keeps each variable and bound name in a numbered slot. The
+//! translation is the earlier pass from TLA+ source to `Expr`. It inserts guards: `Assert`s whose message is an encoded error (a
+//! refusal), for cases in which TLC might behave differently. A site is one occurrence of an action in `Next`, and `mixes_kinds` means
+//! that the spec may compare values of different types.
 use std::{
     cell::OnceCell,
     collections::BTreeMap,
@@ -16,10 +21,10 @@ use tla_checker::{
 
 use super::{
     actions::Site,
-    machine::{Code, Machine, Run, Stop, mismatch, mistake, undefined},
+    machine::{Code, EvalResult, Machine, Stop, mismatch, mistake, undefined},
     values,
 };
-use crate::translate::{Fault, in_32_bits};
+use crate::translate::{SpecError, in_32_bits};
 
 pub(super) struct Compiler {
     pub(super) variables: Vec<Arc<str>>,
@@ -237,6 +242,7 @@ impl Compiler {
         })
     }
 
+    /// Compiles an expression that is not a Boolean connective.
     fn computed(&mut self, expr: &Expr) -> Code {
         if let Some(number) = in_32_bits(expr) {
             let number = self.number(number);
@@ -276,7 +282,7 @@ impl Compiler {
             Expr::Let(name, value, body) => self.local(name, value, body),
             Expr::FnCall(name, arguments) => self.call(name, arguments),
             Expr::FnApp(function, _) if matches!(&**function, Expr::Var(it) if self.operators.contains_key(it)) => {
-                self.remembered(function)
+                self.memoised(function)
             }
             Expr::Assert(condition, message) => self.assertion(condition, message),
             Expr::Print(shown, result) => {
@@ -387,12 +393,12 @@ impl Compiler {
         Box::new(move |m| {
             let operator = operator.upgrade().expect("a call is within its LET");
             let Operator { parameters, body } = operator.get().expect("it is compiled");
-            let values = arguments.iter().map(|it| it(m)).collect::<Run<Vec<_>>>()?;
+            let values = arguments.iter().map(|it| it(m)).collect::<EvalResult<Vec<_>>>()?;
             with_all(m, parameters, &values, body)
         })
     }
 
-    fn remembered(&mut self, function: &Expr) -> Code {
+    fn memoised(&mut self, function: &Expr) -> Code {
         let Expr::Var(name) = function else { unreachable!("the caller has matched the name") };
         let slot = self.slot(name);
         let compute = self.call(name, &[]);
@@ -414,7 +420,9 @@ impl Compiler {
         Box::new(move |m| match &message {
             _ if condition(m)? => Ok(Value::Bool(true)),
             Some(message) => Err(Stop::Assertion(format_value(&message(m)?)).into()),
-            None => Err(Stop::Refused(Fault::decoded(&guard).expect("the translation encoded it")).into()),
+            None => {
+                Err(Stop::Refused(SpecError::decoded(&guard).expect("the translation encoded it")).into())
+            }
         })
     }
 
@@ -426,7 +434,7 @@ impl Compiler {
     }
 }
 
-fn with_all(machine: &mut Machine, slots: &[usize], values: &[Value], body: &Code) -> Run<Value> {
+fn with_all(machine: &mut Machine, slots: &[usize], values: &[Value], body: &Code) -> EvalResult<Value> {
     match (slots, values) {
         ([slot, slots @ ..], [value, values @ ..]) => {
             machine.with(*slot, value.clone(), |m| with_all(m, slots, values, body))
@@ -436,7 +444,7 @@ fn with_all(machine: &mut Machine, slots: &[usize], values: &[Value], body: &Cod
 }
 
 /// The translation ends each `CASE` with an arm whose guard is true.
-pub(super) fn first_true<'a, T>(arms: &'a [(Code<bool>, T)], machine: &mut Machine) -> Run<&'a T> {
+pub(super) fn first_true<'a, T>(arms: &'a [(Code<bool>, T)], machine: &mut Machine) -> EvalResult<&'a T> {
     for (guard, arm) in arms {
         if guard(machine)? {
             return Ok(arm);

@@ -2,6 +2,10 @@
 //!
 //! That crate sees a graph whose only variable is the number of the state. Each predicate and action of a formula is evaluated here, and
 //! passed to it as a table. So one evaluator gives all values, and `ENABLED` has the meaning that the translation gave it.
+//!
+//! In the translated spec, the two operands of `WeakFairness` and `StrongFairness` are `ENABLED <<A>>_v` and `<<A>>_v`. The crate expects
+//! a subscript and an action, so `tabulated` converts them. `machine.load(false, ..)` sets the current state, and `load(true, ..)` the
+//! next.
 use std::{
     cell::{Cell, RefCell},
     iter,
@@ -20,7 +24,7 @@ use tla_checker::{
 
 use super::{
     Search,
-    machine::{Run, Stop, undefined},
+    machine::{EvalResult, Stop, undefined},
 };
 use crate::translate::{call1, call2, is_temporal};
 
@@ -62,7 +66,11 @@ fn conjuncts(formula: Expr) -> Vec<Expr> {
 
 impl Search {
     /// Adds each violated property with a behaviour that violates it, so that a later limit does not lose it.
-    pub(super) fn liveness(&mut self, spec: &Spec, violated: &mut Vec<(Arc<str>, LassoIndices)>) -> Run<()> {
+    pub(super) fn liveness(
+        &mut self,
+        spec: &Spec,
+        violated: &mut Vec<(Arc<str>, LassoIndices)>,
+    ) -> EvalResult<()> {
         self.machine.meter.open = None;
         let states = self.edges.len();
         let edges = self.edges.iter().map(Vec::len).sum::<usize>();
@@ -129,7 +137,7 @@ impl Search {
         graph
     }
 
-    fn fairness(&mut self, spec: &Spec) -> Run<Vec<FairnessConstraint>> {
+    fn fairness(&mut self, spec: &Spec) -> EvalResult<Vec<FairnessConstraint>> {
         let plain = spec.fairness.iter().cloned().map(|it| match it {
             FairnessConstraint::Weak(enabled, step) => call2(Expr::WeakFairness, enabled, step),
             FairnessConstraint::Strong(enabled, step) => call2(Expr::StrongFairness, enabled, step),
@@ -152,7 +160,7 @@ impl Search {
     }
 
     /// Expands the quantifiers of a temporal formula, and replaces its predicates and actions by tables.
-    fn tabulated(&mut self, formula: &Expr) -> Run<Expr> {
+    fn tabulated(&mut self, formula: &Expr) -> EvalResult<Expr> {
         if !is_temporal(formula) {
             return Ok(looked_up(self.truths(formula)?.into_iter().map(Value::Bool).collect()));
         }
@@ -192,7 +200,8 @@ impl Search {
         }
     }
 
-    fn truths(&mut self, predicate: &Expr) -> Run<Vec<bool>> {
+    /// Evaluates a predicate in every state.
+    fn truths(&mut self, predicate: &Expr) -> EvalResult<Vec<bool>> {
         let test = self.compiler.inexact(|it| it.test(predicate));
         self.compiler.prepare(&mut self.machine);
         self.take_memory(self.store.states.len() * size_of::<Value>())?;
@@ -204,8 +213,9 @@ impl Search {
         self.store.states.iter().map(truth).collect()
     }
 
-    /// Returns an action that has the edges on which `step` is true. Where `enabled` is true, it also has a step out of the graph.
-    fn steps(&mut self, step: &Expr, enabled: &[bool]) -> Run<Expr> {
+    /// Returns an action that has the edges on which `step` is true. Where `enabled` is true, it also has a step to the nonexistent state
+    /// 0, so that the crate sees it as enabled there even without an edge.
+    fn steps(&mut self, step: &Expr, enabled: &[bool]) -> EvalResult<Expr> {
         let test = self.compiler.inexact(|it| it.test(step));
         self.compiler.prepare(&mut self.machine);
         let mut table = Vec::new();

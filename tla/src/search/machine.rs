@@ -2,12 +2,12 @@
 use tla_checker::{ast::Value, checker::format_value};
 
 use super::{Limits, meter::Meter};
-use crate::translate::{Fault, Ranks, Translated};
+use crate::translate::{Ranks, SpecError, Translated};
 
 /// Why a formula has no value, or the search ends early.
 pub(crate) enum Stop {
-    /// A guard of the translation failed, and knows its place.
-    Refused(Fault),
+    /// A run-time check failed that the translation inserted where TLC fails or may behave differently.
+    Refused(SpecError),
     /// An operator got a value that it is not defined for.
     Undefined(String),
     /// The same, where the cause is most likely a slip in the spec.
@@ -21,23 +21,23 @@ pub(crate) enum Stop {
 }
 
 /// The error is boxed to keep the result of each small formula as small as a value.
-pub(super) type Run<T> = Result<T, Box<Stop>>;
+pub(super) type EvalResult<T> = Result<T, Box<Stop>>;
 
 /// A compiled expression.
-pub(super) type Code<T = Value> = Box<dyn Fn(&mut Machine) -> Run<T>>;
+pub(super) type Code<T = Value> = Box<dyn Fn(&mut Machine) -> EvalResult<T>>;
 
 #[cold]
-pub(super) fn undefined<T>(why: String) -> Run<T> {
+pub(super) fn undefined<T>(why: String) -> EvalResult<T> {
     Err(Stop::Undefined(why).into())
 }
 
 #[cold]
-pub(super) fn mistake<T>(why: String) -> Run<T> {
+pub(super) fn mistake<T>(why: String) -> EvalResult<T> {
     Err(Stop::Mistake(why).into())
 }
 
 #[cold]
-pub(super) fn mismatch<T>(expected: &str, found: &Value) -> Run<T> {
+pub(super) fn mismatch<T>(expected: &str, found: &Value) -> EvalResult<T> {
     undefined(format!("{} is not {expected}", format_value(found)))
 }
 
@@ -55,7 +55,9 @@ pub(super) struct Machine {
     pub(super) actions: Vec<usize>,
     pub(super) printed: Vec<String>,
     pub(super) meter: Meter,
+    /// TLC's order of strings and model values, which decides a `CHOOSE`.
     pub(super) ranks: Ranks,
+    /// Whether values of different types may meet, so that each comparison has to be checked.
     pub(super) mixes_kinds: bool,
     /// The first slot of the state that is being generated. `ENABLED` has none, because TLC never treats its state as complete.
     pub(super) target: Option<usize>,
@@ -97,8 +99,8 @@ impl Machine {
         &mut self,
         slot: usize,
         value: Value,
-        body: impl FnOnce(&mut Self) -> Run<T>,
-    ) -> Run<T> {
+        body: impl FnOnce(&mut Self) -> EvalResult<T>,
+    ) -> EvalResult<T> {
         self.meter.spend(1)?;
         let old = self.slots[slot].replace(value);
         let result = body(self);
@@ -106,24 +108,28 @@ impl Machine {
         result
     }
 
-    pub(super) fn fits(&self, bytes: usize) -> Run<()> {
+    pub(super) fn fits(&self, bytes: usize) -> EvalResult<()> {
         if bytes > self.memory { Err(Stop::Limit("memory").into()) } else { Ok(()) }
     }
 
     /// Accounts for a value before it is built.
-    pub(super) fn afford(&mut self, bytes: usize) -> Run<()> {
+    pub(super) fn afford(&mut self, bytes: usize) -> EvalResult<()> {
         self.fits(self.taken.saturating_add(bytes))?;
         self.meter.spend(bytes / BYTES_PER_WORK)
     }
 
     /// Accounts for a part of a value that `building` is putting together.
-    pub(super) fn hold(&mut self, bytes: usize) -> Run<()> {
+    pub(super) fn hold(&mut self, bytes: usize) -> EvalResult<()> {
         self.taken += bytes;
         self.fits(self.taken)
     }
 
-    /// Afterwards the value counts as a part of the next larger one, if that keeps it.
-    pub(super) fn building(&mut self, build: impl FnOnce(&mut Self) -> Run<Value>) -> Run<Value> {
+    /// Runs `build`, and then releases the bytes that it charged with `hold`. An enclosing value that keeps the result charges them
+    /// again.
+    pub(super) fn building(
+        &mut self,
+        build: impl FnOnce(&mut Self) -> EvalResult<Value>,
+    ) -> EvalResult<Value> {
         let before = self.taken;
         let result = build(self);
         self.taken = before;
@@ -143,7 +149,10 @@ impl Machine {
     }
 
     /// Runs `body` with the two states of the step exchanged.
-    pub(super) fn in_next_state<T>(&mut self, body: impl FnOnce(&mut Self) -> Run<T>) -> Run<T> {
+    pub(super) fn in_next_state<T>(
+        &mut self,
+        body: impl FnOnce(&mut Self) -> EvalResult<T>,
+    ) -> EvalResult<T> {
         let exchange = |machine: &mut Machine| {
             let (now, next) = machine.slots[..2 * machine.variables].split_at_mut(machine.variables);
             now.swap_with_slice(next);

@@ -2,12 +2,15 @@
 //!
 //! TLC compares sets and functions by their sizes, and then part by part up to the first difference. It fails if that is a difference in
 //! kind, unless one side is a model value. So `{[tag |-> "a", to |-> 1], [tag |-> "b", to |-> TRUE]}` is a set if `tag` precedes `to`.
+//!
+//! A kind is a type, such as number or set. TLC orders strings and model values by when it first read them. `Ranks` has that position, or
+//! `None` if it is uncertain. If `mixes_kinds` is false, the model needs no checks of kinds.
 use std::iter;
 
 use tla_checker::{ast::Value, checker::format_value};
 
 use super::{
-    machine::{Machine, Run, undefined},
+    machine::{EvalResult, Machine, undefined},
     values::{self, Set},
 };
 use crate::translate::Ranks;
@@ -62,6 +65,7 @@ impl<'a> Key<'a> {
     }
 }
 
+/// Returns why TLC may not order two keys as we do: their order is uncertain, or their kinds differ. `None` means that it agrees.
 fn doubt(one: &Key<'_>, other: &Key<'_>) -> Option<Doubt> {
     use Key::{Bool, Empty, Function, Int, Model, Record, Set, Str};
     match (one, other) {
@@ -115,12 +119,12 @@ impl Machine {
 
     /// Fails if TLC may be unable to compare two of these values.
     #[inline]
-    pub(super) fn comparable<'a>(&mut self, values: impl IntoIterator<Item = &'a Value>) -> Run<()> {
+    pub(super) fn comparable<'a>(&mut self, values: impl IntoIterator<Item = &'a Value>) -> EvalResult<()> {
         if self.mixes_kinds { self.compare_all(&mut values.into_iter()) } else { Ok(()) }
     }
 
     /// The order is lexicographic, so if any two values differ in kind, two neighbours do.
-    fn compare_all(&mut self, values: &mut dyn Iterator<Item = &Value>) -> Run<()> {
+    fn compare_all(&mut self, values: &mut dyn Iterator<Item = &Value>) -> EvalResult<()> {
         let mut keys: Vec<_> = values.map(|it| (Key::of(it, &self.ranks), it)).collect();
         keys.sort_unstable();
         match keys.windows(2).find(|pair| doubt(&pair[0].0, &pair[1].0) == Some(Doubt::Kinds)) {
@@ -130,11 +134,11 @@ impl Machine {
     }
 
     #[inline]
-    pub(super) fn equal(&mut self, one: &Value, other: &Value) -> Run<bool> {
+    pub(super) fn equal(&mut self, one: &Value, other: &Value) -> EvalResult<bool> {
         if one == other { Ok(true) } else { self.comparable([one, other]).map(|()| false) }
     }
 
-    pub(super) fn contains(&mut self, set: &Value, element: &Value) -> Run<bool> {
+    pub(super) fn contains(&mut self, set: &Value, element: &Value) -> EvalResult<bool> {
         let is_in = values::contains(set, element)?;
         match set {
             // The elements of a set were compared when it was built.
@@ -147,7 +151,7 @@ impl Machine {
     }
 
     /// Fails unless TLC can tell that a value is none of these `others`, which are of another kind.
-    pub(super) fn has_other_kind(&self, value: &Value, others: &str) -> Run<()> {
+    pub(super) fn has_other_kind(&self, value: &Value, others: &str) -> EvalResult<()> {
         if self.mixes_kinds && !matches!(value, Value::Model(_)) {
             incomparable(value, others)
         } else {
@@ -157,7 +161,7 @@ impl Machine {
 }
 
 #[cold]
-fn incomparable(value: &Value, other: &str) -> Run<()> {
+fn incomparable(value: &Value, other: &str) -> EvalResult<()> {
     undefined(format!(
         "TLC may refuse to compare {} with {other}, because their kinds differ; only a model value compares with every kind",
         format_value(value)

@@ -2,6 +2,9 @@
 //!
 //! As in TLC, conjuncts are taken in order, the first `x' = e` or `x' \in S` assigns `x'`, and each disjunct and each element of an `\E`
 //! is a branch until all variables have a value.
+//!
+//! `Code` is a compiled expression: a closure over the `Machine` (`m`), which keeps each variable and bound name in a numbered slot. A
+//! site is one occurrence of an action in `Next`, and records whether it ever fired.
 use std::collections::btree_set;
 
 use tla_checker::ast::{Expr, Value};
@@ -9,7 +12,7 @@ use tla_checker::ast::{Expr, Value};
 use super::{
     actions::Site,
     compile::{Compiler, first_true},
-    machine::{Code, Machine, Run, Stop, undefined},
+    machine::{Code, EvalResult, Machine, Stop, undefined},
     values::{Set, is_ordered},
 };
 use crate::translate::is_group;
@@ -18,18 +21,21 @@ pub(super) enum Relation {
     Test(Code<bool>),
     /// A formula with branches that assigns nothing. The conjuncts after it run once, however many branches are true.
     Guard(Box<Relation>),
+    /// `x' = e`, with the slot of `x'`. If that has a value already, this is a test.
     Assign(usize, Code),
+    /// `x' \in S`, likewise.
     Pick(usize, Code<Set>),
     And(Vec<Relation>),
     Or(Vec<Relation>),
     Exists(usize, Code<Set>, Box<Relation>),
     Forall(usize, Code<Set>, Box<Relation>),
     Case(Vec<(Code<bool>, Relation)>),
+    /// A labelled action, with the index of its site.
     Action(usize, Box<Relation>),
 }
 
 /// The continuation, which runs for each assignment that satisfies a formula.
-type Then<'a> = &'a mut dyn FnMut(&mut Machine) -> Run<()>;
+type Then<'a> = &'a mut dyn FnMut(&mut Machine) -> EvalResult<()>;
 
 /// The position of a formula in the next-state relation.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -157,7 +163,7 @@ impl Relation {
     }
 
     /// After an error, the machine still has the actions that it was in.
-    pub(super) fn run(&self, m: &mut Machine, then: Then<'_>) -> Run<()> {
+    pub(super) fn run(&self, m: &mut Machine, then: Then<'_>) -> EvalResult<()> {
         m.meter.spend(1)?;
         let mut only_if = |holds: bool, m: &mut Machine| if holds { then(m) } else { Ok(()) };
         match self {
@@ -205,8 +211,8 @@ fn branches<T>(
     is_ordered: bool,
     m: &mut Machine,
     then: Then<'_>,
-    run: impl Fn(T, &mut Machine, Then<'_>) -> Run<()>,
-) -> Run<()> {
+    run: impl Fn(T, &mut Machine, Then<'_>) -> EvalResult<()>,
+) -> EvalResult<()> {
     if !m.has_assigned_all() {
         return all.into_iter().try_for_each(|branch| run(branch, m, then));
     }
@@ -235,7 +241,7 @@ fn branches<T>(
     Ok(())
 }
 
-fn conjunction(parts: &[Relation], m: &mut Machine, then: Then<'_>) -> Run<()> {
+fn conjunction(parts: &[Relation], m: &mut Machine, then: Then<'_>) -> EvalResult<()> {
     match parts {
         [] => then(m),
         [first, others @ ..] => first.run(m, &mut |m| conjunction(others, m, then)),
@@ -248,7 +254,7 @@ fn for_all(
     body: &Relation,
     m: &mut Machine,
     then: Then<'_>,
-) -> Run<()> {
+) -> EvalResult<()> {
     let Some(first) = elements.next() else { return then(m) };
     m.with(slot, first.clone(), |m| body.run(m, &mut |m| for_all(slot, elements.clone(), body, m, then)))
 }

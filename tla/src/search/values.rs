@@ -1,21 +1,24 @@
 //! The operators on values that need more than a line.
+//!
+//! The helpers `mistake`, `mismatch` and `undefined` all end the evaluation. The first reports an error in the spec, and the others leave
+//! the verdict to TLC.
 use std::{collections::BTreeSet, mem, sync::Arc};
 
 use tla_checker::{ast::Value, checker::format_value};
 
-use super::machine::{Run, mismatch, mistake, undefined};
+use super::machine::{EvalResult, mismatch, mistake, undefined};
 use crate::translate::did_you_mean;
 
 pub(super) type Set = Arc<BTreeSet<Value>>;
 
-pub(super) fn set(value: Value) -> Run<Set> {
+pub(super) fn set(value: Value) -> EvalResult<Set> {
     match value {
         Value::Set(elements) => Ok(elements),
         other => mismatch("a finite set", &other),
     }
 }
 
-pub(super) fn sequence(value: Value) -> Run<Arc<Vec<Value>>> {
+pub(super) fn sequence(value: Value) -> EvalResult<Arc<Vec<Value>>> {
     match value {
         Value::Tuple(items) => Ok(items),
         other => mismatch("a sequence", &other),
@@ -27,7 +30,7 @@ pub(super) fn is_ordered(set: &Set) -> bool {
     set.len() < 2 || matches!((set.first(), set.last()), (Some(Value::Int(_)), Some(Value::Int(_))))
 }
 
-pub(super) fn contains(set: &Value, element: &Value) -> Run<bool> {
+pub(super) fn contains(set: &Value, element: &Value) -> EvalResult<bool> {
     match set {
         Value::Set(elements) => Ok(elements.contains(element)),
         Value::IntSet(domain) => Ok(domain.contains(element)),
@@ -48,7 +51,7 @@ pub(super) fn union(mut one: Set, mut other: Set) -> Set {
     one
 }
 
-pub(super) fn domain(function: &Value) -> Run<Value> {
+pub(super) fn domain(function: &Value) -> EvalResult<Value> {
     function.function_domain().map_or_else(|| mismatch("a function", function), |keys| Ok(Value::set(keys)))
 }
 
@@ -61,16 +64,16 @@ fn get<'a>(function: &'a Value, key: &Value) -> Option<&'a Value> {
     }
 }
 
-pub(super) fn has_key(key: &Value, function: &Value) -> Run<bool> {
+pub(super) fn has_key(key: &Value, function: &Value) -> EvalResult<bool> {
     if function.is_function() { Ok(get(function, key).is_some()) } else { mismatch("a function", function) }
 }
 
-pub(super) fn apply<'a>(function: &'a Value, key: &Value) -> Run<&'a Value> {
+pub(super) fn apply<'a>(function: &'a Value, key: &Value) -> EvalResult<&'a Value> {
     get(function, key).map_or_else(|| outside(function, key), Ok)
 }
 
 #[cold]
-fn outside<T>(function: &Value, key: &Value) -> Run<T> {
+fn outside<T>(function: &Value, key: &Value) -> EvalResult<T> {
     let whole = format_value(function);
     let hint = match (function, key) {
         (Value::Record(fields), Value::Str(name)) => did_you_mean(name, fields.keys().map(|it| &**it)),
@@ -83,14 +86,14 @@ fn outside<T>(function: &Value, key: &Value) -> Run<T> {
     }
 }
 
-pub(super) fn no_key<T>(key: &Value, function: &str, is_index_0: bool) -> Run<T> {
+pub(super) fn no_key<T>(key: &Value, function: &str, is_index_0: bool) -> EvalResult<T> {
     let remedy =
         if is_index_0 { "the first item has the index 1" } else { r"guard it with `… \in DOMAIN …`" };
     mistake(format!("{} is not in the domain of {function}; {remedy}", format_value(key)))
 }
 
 /// Returns the part of a function that an `EXCEPT` changes. It copies what it shares with other values.
-pub(super) fn part_mut<'a>(function: &'a mut Value, key: &Value) -> Run<&'a mut Value> {
+pub(super) fn part_mut<'a>(function: &'a mut Value, key: &Value) -> EvalResult<&'a mut Value> {
     // TLC only warns about this, so it is not reported as a mistake.
     if get(function, key).is_none() {
         return undefined(format!("an EXCEPT of the key {}, which is not in the domain", format_value(key)));
@@ -104,7 +107,7 @@ pub(super) fn part_mut<'a>(function: &'a mut Value, key: &Value) -> Run<&'a mut 
     Ok(found.expect("`get` found the key"))
 }
 
-pub(super) fn merge(one: Value, other: Value) -> Run<Value> {
+pub(super) fn merge(one: Value, other: Value) -> EvalResult<Value> {
     let pairs = |it: &Value| it.as_function_map().map_or_else(|| mismatch("a function", it), Ok);
     let first = pairs(&one)?;
     let mut all = pairs(&other)?;
@@ -112,14 +115,14 @@ pub(super) fn merge(one: Value, other: Value) -> Run<Value> {
     Ok(Value::func(all))
 }
 
-pub(super) fn concatenate(one: Value, other: Value) -> Run<Value> {
+pub(super) fn concatenate(one: Value, other: Value) -> EvalResult<Value> {
     Ok(match (one, other) {
         (Value::Str(one), Value::Str(other)) => Value::Str(format!("{one}{other}").into()),
         (one, other) => Value::tuple([&sequence(one)?[..], &sequence(other)?[..]].concat()),
     })
 }
 
-pub(super) fn subsequence(items: &[Value], first: i64, last: i64) -> Run<Value> {
+pub(super) fn subsequence(items: &[Value], first: i64, last: i64) -> EvalResult<Value> {
     match items.get((first - 1) as usize..last as usize) {
         _ if first > last => Ok(Value::tuple(Vec::new())),
         Some(part) => Ok(Value::tuple(part.to_vec())),

@@ -1,13 +1,15 @@
 //! The labels of the parts of a model's next-state relation. Each is the number of an [`Action`].
+//!
+//! The search uses the labels to name the steps of a counterexample, and to list the actions that never fire.
 use tla_checker::ast::Expr;
 
-use super::{Place, lower::Lowering, scope::Scope, syntax::Node};
+use super::{Location, lower::Lowering, scope::Scope, syntax::Node};
 
 /// A definition or an unnamed disjunct, within one instance of its module.
 #[derive(Clone)]
 pub(crate) struct Action {
     pub(crate) name: Option<String>,
-    pub(crate) at: Place,
+    pub(crate) at: Location,
     /// The path of its instance, such as `R!`.
     prefix: String,
     /// The address of its node, and the number of its instance.
@@ -20,10 +22,11 @@ impl Action {
     }
 }
 
-/// This sign marks the label of a definition, and leaves its number the same.
+/// The prefix of the label of a named definition. `+3` still parses as the number 3.
 const NAMED: &str = "+";
 
 impl Lowering<'_> {
+    /// Wraps a translated action in its label. The same syntax node in the same `INSTANCE` always gets the same number.
     pub(super) fn label(&mut self, name: Option<&str>, node: &Node, scope: Scope, action: Expr) -> Expr {
         let key = (std::ptr::from_ref(node).addr(), self.names.instance_at(scope));
         let number = self.actions.iter().position(|it| it.key == key).unwrap_or_else(|| {

@@ -1,4 +1,8 @@
 //! Puts a model together from the formulas that its cfg names. Temporal formulas must have a shape that TLC can check.
+//!
+//! `Lowering` turns syntax nodes into the evaluator's `Expr`, and infers their `Kind` (type) on the way. The `Role` says whether a
+//! formula generates states (`Init`, `Next`) or is only evaluated (`Value`). An entry is an index into the symbol table `Names`.
+//! `mistake` makes an error that TLC reports too, and `refuse` one for a construct that this engine leaves to TLC.
 use std::{mem, sync::Arc};
 
 use tla_checker::{
@@ -7,13 +11,13 @@ use tla_checker::{
 };
 
 use super::{
-    Fault, Modules, Purpose, Ranks, Translated,
+    Modules, Purpose, Ranks, SpecError, Translated,
     build::and,
     config::{Config, Replacement, name_of},
     did_you_mean,
     lower::{Context, Level, Lowering, Role},
     scope::{Meaning, Names, Scope},
-    syntax::{Form, Module, Node, What},
+    syntax::{Form, Module, Node, UnitKind},
 };
 
 pub(super) fn translate(
@@ -21,7 +25,7 @@ pub(super) fn translate(
     root: &Module,
     config: &Config,
     purpose: Purpose<'_>,
-) -> Result<Translated, Fault> {
+) -> Result<Translated, SpecError> {
     let model = with_kinds(modules, root, config, purpose, false)?;
     match config.ignored.iter().find(|(section, _)| *section != "ALIAS") {
         _ if !model.mixes_kinds => Ok(model),
@@ -33,13 +37,15 @@ pub(super) fn translate(
     }
 }
 
+/// Translates the model once. If it finds that values of different kinds may be compared, the caller repeats it with `are_mixed`, which
+/// adds run-time checks.
 fn with_kinds(
     modules: &Modules,
     root: &Module,
     config: &Config,
     purpose: Purpose<'_>,
     are_mixed: bool,
-) -> Result<Translated, Fault> {
+) -> Result<Translated, SpecError> {
     let (names, scope) = Names::of(modules, &root.name)?;
     let replacements = replacements(&names, scope, config, purpose)?;
     let mut lowering = Lowering::new(names, scope, replacements, purpose, &root.at);
@@ -120,7 +126,7 @@ fn with_kinds(
         }
     }
     let skipped = modules.values().flat_map(|it| &it.units).filter_map(|unit| match &unit.what {
-        What::Definition(it) if matches!(it.body.form, Form::Unreadable(_)) => Some(&*it.name),
+        UnitKind::Definition(it) if matches!(it.body.form, Form::Unreadable(_)) => Some(&*it.name),
         _ => None,
     });
     let skipped = skipped.collect::<Vec<_>>().join(", ");
@@ -153,7 +159,8 @@ fn with_kinds(
 const NO_SPECIFICATION: &str = r"a SPECIFICATION that is not Init /\ [][Next]_vars with WF and SF conditions";
 
 impl<'a> Lowering<'a> {
-    fn up_to(&mut self, level: Level, node: &'a Node, cx: Context) -> Result<Expr, Fault> {
+    /// Translates a formula whose TLA+ level (constant, state, action or temporal) may be at most `level`.
+    fn up_to(&mut self, level: Level, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         self.level = Level::Constant;
         self.at = &node.at;
         let formula = self.formula(node, cx)?;
@@ -172,7 +179,7 @@ fn replacements<'a>(
     scope: Scope,
     config: &'a Config,
     purpose: Purpose<'_>,
-) -> Result<Vec<(usize, &'a Replacement)>, Fault> {
+) -> Result<Vec<(usize, &'a Replacement)>, SpecError> {
     let given = if let Purpose::Trace { given, .. } = purpose { given } else { &[] };
     let is_set = |name: &str| given.contains(&name) || config.constants.iter().any(|(_, it, _)| it == name);
     if let Some((at, name)) = names.constants.iter().find(|(_, name)| !is_set(name)) {

@@ -1,7 +1,10 @@
 //! Builds expressions of the engine, and the guards that make it fail where TLC fails.
+//!
+//! The engine is the evaluator of `Expr`, a type of the crate `tla-checker`. That type cannot be extended, so run-time checks (guards)
+//! are encoded with its existing operators.
 use tla_checker::ast::{Expr, Value};
 
-use super::Fault;
+use super::SpecError;
 
 pub(super) fn int(number: i64) -> Expr {
     Expr::Lit(Value::Int(number))
@@ -37,7 +40,7 @@ pub(super) fn after(needed: Vec<Expr>, test: Expr) -> Expr {
     if needed.is_empty() { test } else { and([call2(Expr::In, Expr::TupleLit(needed), Expr::Any), test]) }
 }
 
-/// Multiplied by 2^32, a number overflows the engine's 64 bits exactly if it does not fit into 32.
+/// Makes a number fail if it exceeds TLC's 32 bits: multiplied by 2^32, exactly such a number overflows the engine's 64 bits.
 pub(super) fn checked(number: Expr) -> Expr {
     call2(Expr::Div, call2(Expr::Mul, number, int(1 << 32)), int(1 << 32))
 }
@@ -50,7 +53,7 @@ pub(crate) fn in_32_bits(expr: &Expr) -> Option<&Expr> {
 }
 
 /// Builds an expression that gives `then` if the condition holds, and otherwise ends the check with this refusal.
-pub(super) fn or_fail(condition: Expr, then: Expr, refusal: &Fault) -> Expr {
+pub(super) fn or_fail(condition: Expr, then: Expr, refusal: &SpecError) -> Expr {
     let message = Expr::Lit(Value::Str(refusal.encoded().into()));
     if_else(condition, then, call2(Expr::Assert, truth(false), message))
 }

@@ -1,17 +1,20 @@
 //! The parser of cfg files.
+//!
+//! A cfg is TLC's model configuration. `mistake` makes an error that TLC reports too, and `refuse` one for a construct that this engine
+//! leaves to TLC.
 use std::{collections::BTreeSet, sync::Arc};
 
 use tla_checker::ast::Value;
 
 use super::{
-    Fault, Place,
+    Location, SpecError,
     syntax::{Form, Node, Parser},
-    tokens::{self, END, Sort},
+    tokens::{self, END, TokenKind},
     unknown::no_keyword,
 };
 use crate::cfg::SECTIONS;
 
-/// Each name of a definition is kept as a call of it.
+/// A parsed cfg. Each definition that it names is stored as a syntax node that calls the definition.
 #[derive(Default)]
 pub(super) struct Config {
     pub(super) specification: Option<Node>,
@@ -23,8 +26,8 @@ pub(super) struct Config {
     pub(super) action_constraints: Vec<Node>,
     /// The sections that do not bear on the verdict, each with its definition.
     pub(super) ignored: Vec<(&'static str, Node)>,
-    pub(super) constants: Vec<(Place, String, Replacement)>,
-    /// The tokens of the values, in the order of the text.
+    pub(super) constants: Vec<(Location, String, Replacement)>,
+    /// The tokens of the constants' values, in the order of the text, which determines TLC's order of strings and model values.
     pub(super) words: Vec<String>,
 }
 
@@ -36,7 +39,7 @@ pub(super) enum Replacement {
 }
 
 impl Config {
-    pub(super) fn parse(file: &Arc<str>, text: &str) -> Result<Config, Fault> {
+    pub(super) fn parse(file: &Arc<str>, text: &str) -> Result<Config, SpecError> {
         let tokens = tokens::of_cfg(file, text)?;
         let mut parser = Parser::new(file, &tokens);
         let mut config = Config::default();
@@ -44,7 +47,7 @@ impl Config {
             let at = parser.place();
             let word = &parser.ahead(0).text;
             let Some(&section) = SECTIONS.iter().find(|section| *section == word) else {
-                return Err(no_section(&at, word)
+                return Err(misspelled_section(&at, word)
                     .unwrap_or_else(|| parser.unexpected("a keyword such as SPECIFICATION")));
             };
             parser.next += 1;
@@ -70,14 +73,14 @@ impl Config {
                     if parser.is("(") {
                         return Err(at.refuse("a value for an operator with these arguments"));
                     }
-                    parser.expect("=").map_err(|fault| no_section(&at, &name).unwrap_or(fault))?;
+                    parser.expect("=").map_err(|fault| misspelled_section(&at, &name).unwrap_or(fault))?;
                     let first = parser.next;
                     let value =
                         if parser.is("<<") || parser.is("[") { None } else { Some(value(&mut parser)?) };
                     config.words.extend(tokens[first..parser.next].iter().map(|it| it.text.clone()));
                     let ends = [",", "CONSTANT", END].into_iter().any(|sign| parser.is(sign));
-                    let should_continue = parser.ahead(0).sort == Sort::Sign && !ends;
-                    let Some(value) = value.filter(|_| !should_continue) else {
+                    let is_expression = parser.ahead(0).sort == TokenKind::Sign && !ends;
+                    let Some(value) = value.filter(|_| !is_expression) else {
                         return Err(at.mistake(format!(
                             "a cfg has no ranges or other expressions; list a set as in `{name} = {{1, 2, 3}}`, or define \
                              `MC{name} == …` in the module and write `{name} <- MC{name}`"
@@ -102,7 +105,8 @@ impl Config {
                 "SYMMETRY" | "VIEW" | "ALIAS" if is_one => config.ignored.push((section, names.remove(0))),
                 "POSTCONDITION" | "POSTCONDITIONS" => return Err(at.refuse("a POSTCONDITION")),
                 _ => {
-                    let misspelled = names.iter().skip(1).find_map(|it| no_section(&it.at, name_of(it)));
+                    let misspelled =
+                        names.iter().skip(1).find_map(|it| misspelled_section(&it.at, name_of(it)));
                     let what = if section == "CHECK_DEADLOCK" { "TRUE or FALSE" } else { "one name" };
                     return Err(misspelled
                         .unwrap_or_else(|| at.mistake(format!("{section} must appear once, with {what}"))));
@@ -113,7 +117,7 @@ impl Config {
     }
 }
 
-fn no_section(at: &Place, word: &str) -> Option<Fault> {
+fn misspelled_section(at: &Location, word: &str) -> Option<SpecError> {
     no_keyword(at, word, SECTIONS.iter().copied())
 }
 
@@ -125,7 +129,7 @@ pub(super) fn name_of(node: &Node) -> &str {
     }
 }
 
-fn value(parser: &mut Parser<'_>) -> Result<Value, Fault> {
+fn value(parser: &mut Parser<'_>) -> Result<Value, SpecError> {
     if parser.take("{") {
         if parser.take("}") {
             return Ok(Value::set(BTreeSet::new()));
@@ -136,17 +140,17 @@ fn value(parser: &mut Parser<'_>) -> Result<Value, Fault> {
     }
     let token = parser.ahead(0);
     let value = match (token.sort, &*token.text) {
-        (Sort::Number, digits) => {
+        (TokenKind::Number, digits) => {
             Value::Int(digits.parse::<i32>().map_err(|_| parser.unexpected("a 32-bit number"))?.into())
         }
-        (Sort::Text, text) => Value::Str(text.into()),
-        (Sort::Name, truth @ ("TRUE" | "FALSE")) => Value::Bool(truth == "TRUE"),
+        (TokenKind::Text, text) => Value::Str(text.into()),
+        (TokenKind::Name, truth @ ("TRUE" | "FALSE")) => Value::Bool(truth == "TRUE"),
         // TLC gives a name such as `p_1` the type `p`, and refuses to compare it with values of other types.
-        (Sort::Name, name) if name.len() > 2 && name.as_bytes()[1] == b'_' => {
+        (TokenKind::Name, name) if name.len() > 2 && name.as_bytes()[1] == b'_' => {
             return Err(parser.place().refuse(format!("the typed model value {name}")));
         }
-        (Sort::Name, name) => Value::Model(name.into()),
-        (Sort::Sign, "-") => return Err(parser.place().refuse("a negative number in a cfg")),
+        (TokenKind::Name, name) => Value::Model(name.into()),
+        (TokenKind::Sign, "-") => return Err(parser.place().refuse("a negative number in a cfg")),
         _ => return Err(parser.unexpected("a number, a string, a model value or a set of these")),
     };
     parser.next += 1;

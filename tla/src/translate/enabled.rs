@@ -2,10 +2,14 @@
 //!
 //! `ENABLED A` binds the primed variables of the module that it is written in, so an `INSTANCE` does not substitute for them (Specifying
 //! Systems, §17.8). With `done <- FALSE`, `ENABLED (done' = TRUE)` is true. Each such variable gets a primed name of its own here.
+//!
+//! An entry is an index into the symbol table `Names`; those from `declared` on are arguments, bound names and `LET` definitions. An
+//! instance `keeps_variables` if each of its variables stands for the root module's variable of the same name. `refuse` leaves a case to
+//! TLC.
 use tla_checker::{ast::Expr, intern::intern};
 
 use super::{
-    Fault,
+    SpecError,
     build::{and, call1, call2},
     lower::{Context, Level, Lowered, Lowering, Role},
     scope::Substitution,
@@ -30,7 +34,7 @@ impl<'a> Lowering<'a> {
         action: &'a Node,
         subscript: Option<&'a Node>,
         cx: Context,
-    ) -> Result<Expr, Fault> {
+    ) -> Result<Expr, SpecError> {
         let instance = self.names.instance_at(cx.scope);
         // Fairness is not evaluated in a trace, but this would be, by an evaluator that knows only the variables of the root module.
         if !self.purpose.is_model() && subscript.is_none() && !self.names.keeps_variables(instance) {
@@ -53,7 +57,7 @@ impl<'a> Lowering<'a> {
         action: &'a Node,
         subscript: &'a Node,
         cx: Context,
-    ) -> Result<Expr, Fault> {
+    ) -> Result<Expr, SpecError> {
         let enabled = self.enabled(action, Some(subscript), cx)?;
         let step = call2(
             Expr::DiamondAction,
@@ -88,14 +92,14 @@ impl<'a> Lowering<'a> {
     }
 
     /// An `ENABLED` that binds variables of its own module reaches those of the root module only through arguments.
-    pub(super) fn may_prime_root_variable(&self, cx: Context) -> Result<(), Fault> {
+    pub(super) fn may_prime_root_variable(&self, cx: Context) -> Result<(), SpecError> {
         match cx.enabling {
             Some(it) if cx.is_primed && !self.names.keeps_variables(it.instance) => Err(self.passed_in()),
             _ => Ok(()),
         }
     }
 
-    fn passed_in(&self) -> Fault {
+    fn passed_in(&self) -> SpecError {
         self.at.refuse("an action that gets into ENABLED, WF or SF as an argument or by a LET, where an INSTANCE substitutes for a variable")
     }
 }

@@ -1,10 +1,13 @@
 //! The parser of expressions, with SANY's rules of precedence and indentation.
+//!
+//! SANY is the parser of the TLA+ tools. A sign is an operator, bracket or keyword, and `self.bullet` is the column of the innermost
+//! bulleted list. `mistake` makes an error that TLC reports too, and `refuse` one for a construct that this engine leaves to TLC.
 use std::mem;
 
 use super::{
-    Fault,
-    syntax::{Binder, Form, Node, Parser, What},
-    tokens::Sort,
+    SpecError,
+    syntax::{Binder, Form, Node, Parser, UnitKind},
+    tokens::TokenKind,
 };
 
 /// An operator has a range of precedences. Two operators whose ranges overlap need parentheses, unless both are the same associative one.
@@ -71,12 +74,12 @@ pub(super) fn signs() -> impl Iterator<Item = &'static str> {
 const MAX_DEPTH: usize = 200;
 
 impl Parser<'_> {
-    pub(super) fn expression(&mut self) -> Result<Node, Fault> {
+    pub(super) fn expression(&mut self) -> Result<Node, SpecError> {
         self.operand_of(None)
     }
 
     /// Reads as much as belongs to the operator on the left.
-    fn operand_of(&mut self, left: Option<Operator>) -> Result<Node, Fault> {
+    fn operand_of(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
         self.depth += 1;
         if self.depth > MAX_DEPTH {
             return Err(self.place().refuse(format!("an expression that nests more than {MAX_DEPTH} deep")));
@@ -115,19 +118,20 @@ impl Parser<'_> {
         let mut length = 1;
         if self.is_ahead(1, "(") {
             length = 2;
-            while self.ahead(length).sort == Sort::Name || self.is_ahead(length, ",") {
+            while self.ahead(length).sort == TokenKind::Name || self.is_ahead(length, ",") {
                 length += 1;
             }
             length += usize::from(self.is_ahead(length, ")"));
         }
-        let is_label = self.peek().is_some_and(|name| name.sort == Sort::Name) && self.is_ahead(length, "::");
+        let is_label =
+            self.peek().is_some_and(|name| name.sort == TokenKind::Name) && self.is_ahead(length, "::");
         if is_label {
             self.next += length + 1;
         }
         is_label
     }
 
-    fn prefixed(&mut self, left: Option<Operator>) -> Result<Node, Fault> {
+    fn prefixed(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
         let at = self.place();
         let form = if let Some(prefix) = self.operator(PREFIX) {
             // SANY treats `a * -b` as a precedence conflict.
@@ -153,7 +157,7 @@ impl Parser<'_> {
         Ok(Node::new(at, form))
     }
 
-    fn bulleted(&mut self, bullet: &'static str) -> Result<Form, Fault> {
+    fn bulleted(&mut self, bullet: &'static str) -> Result<Form, SpecError> {
         let column = self.ahead(0).column;
         let outer = mem::replace(&mut self.bullet, column);
         let mut items = Vec::new();
@@ -166,7 +170,7 @@ impl Parser<'_> {
     }
 
     /// Reads a construct that reaches as far to the right as it can.
-    fn open_ended(&mut self) -> Result<Option<Form>, Fault> {
+    fn open_ended(&mut self) -> Result<Option<Form>, SpecError> {
         Ok(Some(if self.take("IF") {
             let condition = self.expression()?;
             Form::Builtin("IF", vec![condition, self.after("THEN")?, self.after("ELSE")?])
@@ -184,9 +188,9 @@ impl Parser<'_> {
             while units.is_empty() || !self.is("IN") {
                 self.unit(&mut units)?;
             }
-            let other = units
-                .iter()
-                .find(|it| it.is_local || !matches!(it.what, What::Definition(_) | What::Recursive(_)));
+            let other = units.iter().find(|it| {
+                it.is_local || !matches!(it.what, UnitKind::Definition(_) | UnitKind::Recursive(_))
+            });
             if let Some(unit) = other {
                 return Err(unit.at.refuse("a LET with anything other than definitions"));
             }
@@ -200,7 +204,7 @@ impl Parser<'_> {
         }))
     }
 
-    fn suffixed(&mut self, mut node: Node) -> Result<Node, Fault> {
+    fn suffixed(&mut self, mut node: Node) -> Result<Node, SpecError> {
         loop {
             let at = self.place();
             let form = if self.take("'") {
@@ -219,7 +223,7 @@ impl Parser<'_> {
     }
 
     /// Reads `.field`, `[key]` or `[one, other]` as the key that it stands for.
-    fn selector(&mut self) -> Result<Node, Fault> {
+    fn selector(&mut self) -> Result<Node, SpecError> {
         let at = self.place();
         if self.take(".") {
             return Ok(Node::new(at, Form::Text(self.name()?)));
@@ -230,10 +234,10 @@ impl Parser<'_> {
         Ok(if keys.len() == 1 { keys.remove(0) } else { Node::new(at, Form::Builtin("<<", keys)) })
     }
 
-    fn primary(&mut self) -> Result<Node, Fault> {
+    fn primary(&mut self) -> Result<Node, SpecError> {
         let at = self.place();
         let token = self.peek().ok_or_else(|| self.unexpected(""))?;
-        if token.sort == Sort::Name {
+        if token.sort == TokenKind::Name {
             let path = self.path()?;
             let mut arguments = Vec::new();
             if self.take("(") {
@@ -244,8 +248,8 @@ impl Parser<'_> {
         }
         self.next += 1;
         let form = match (token.sort, &*token.text) {
-            (Sort::Text, text) => Form::Text(text.into()),
-            (Sort::Number, digits) => {
+            (TokenKind::Text, text) => Form::Text(text.into()),
+            (TokenKind::Number, digits) => {
                 let number = digits
                     .parse::<i32>()
                     .map_err(|_| at.refuse(format!("{digits}, which needs more than 32 bits")))?;
@@ -281,7 +285,7 @@ impl Parser<'_> {
         Ok(Node::new(at, form))
     }
 
-    fn path(&mut self) -> Result<Vec<String>, Fault> {
+    fn path(&mut self) -> Result<Vec<String>, SpecError> {
         let mut path = vec![self.name()?];
         while self.take("!") {
             path.push(self.name()?);
@@ -290,14 +294,14 @@ impl Parser<'_> {
     }
 
     /// A name in a subscript takes no arguments: the parentheses of `WF_vars(Next)` hold the action.
-    fn subscript(&mut self) -> Result<Node, Fault> {
+    fn subscript(&mut self) -> Result<Node, SpecError> {
         if self.is("<<") || self.is("(") {
             return self.primary();
         }
         Ok(Node::new(self.place(), Form::Call(self.path()?, Vec::new())))
     }
 
-    fn braces(&mut self) -> Result<Form, Fault> {
+    fn braces(&mut self) -> Result<Form, SpecError> {
         if self.take("}") {
             return Ok(Form::Builtin("{", Vec::new()));
         }
@@ -313,7 +317,7 @@ impl Parser<'_> {
         Ok(form)
     }
 
-    fn brackets(&mut self) -> Result<Form, Fault> {
+    fn brackets(&mut self) -> Result<Form, SpecError> {
         if let Some(sign) = ["|->", ":"].into_iter().find(|sign| self.is_ahead(1, sign)) {
             let fields = self.list(|parser| Ok((parser.name()?, parser.after(sign)?)))?;
             self.expect("]")?;
@@ -353,7 +357,7 @@ impl Parser<'_> {
         binders
     }
 
-    pub(super) fn binders(&mut self) -> Result<Vec<Binder>, Fault> {
+    pub(super) fn binders(&mut self) -> Result<Vec<Binder>, SpecError> {
         self.list(|parser| {
             let is_tuple = parser.take("<<");
             let names = parser.list(Self::name)?;
@@ -376,7 +380,7 @@ impl Parser<'_> {
     }
 
     fn operator(&self, table: Table) -> Option<Operator> {
-        let token = self.peek().filter(|token| token.sort == Sort::Sign)?;
+        let token = self.peek().filter(|token| token.sort == TokenKind::Sign)?;
         table.iter().find_map(|&(signs, low, high, is_associative)| {
             Some(Operator {
                 sign: signs.split(' ').find(|sign| *sign == token.text)?,
@@ -387,18 +391,20 @@ impl Parser<'_> {
         })
     }
 
-    fn after(&mut self, sign: &str) -> Result<Node, Fault> {
+    /// Reads this sign, and returns the expression after it.
+    fn after(&mut self, sign: &str) -> Result<Node, SpecError> {
         self.expect(sign)?;
         self.expression()
     }
 
-    fn before(&mut self, sign: &str) -> Result<Node, Fault> {
+    /// Returns the next expression, and reads this sign after it.
+    fn before(&mut self, sign: &str) -> Result<Node, SpecError> {
         let node = self.expression()?;
         self.expect(sign)?;
         Ok(node)
     }
 
-    fn conflict(&self, left: Operator, right: Operator) -> Fault {
+    fn conflict(&self, left: Operator, right: Operator) -> SpecError {
         self.place().mistake(format!(
             "`{}` and `{}` need parentheses, since neither binds tighter",
             left.sign, right.sign

@@ -1,10 +1,12 @@
 //! Why a module has no translation: it has a mistake, or a construct that the built-in engine does not support.
+//!
+//! A guard is a run-time check that the translation inserts into an expression, and that raises such an error during the search.
 use std::{fmt, path::Path, sync::Arc};
 
 use crate::TlaError;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct Location {
     pub(crate) file: Arc<str>,
     pub(crate) line: usize,
 }
@@ -18,41 +20,41 @@ pub struct Refusal {
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Fault {
-    pub(crate) at: Place,
+pub(crate) struct SpecError {
+    pub(crate) at: Location,
     /// A sentence for a mistake, and otherwise the name of a construct.
     pub(crate) what: String,
     pub(crate) is_mistake: bool,
 }
 
-impl Place {
+impl Location {
     /// Returns whether this is an unchanged line in an edited copy of a spec of this crate. TLC evaluates those lines without an error, so
     /// the cautious refusals do not apply there.
-    pub(super) fn is_confirmed(&self) -> bool {
+    pub(super) fn is_bundled_line(&self) -> bool {
         crate::spec_dir::is_packed_line(Path::new(&*self.file), self.line)
     }
 
-    pub(crate) fn refuse(&self, construct: impl Into<String>) -> Fault {
-        Fault { at: self.clone(), what: construct.into(), is_mistake: false }
+    pub(crate) fn refuse(&self, construct: impl Into<String>) -> SpecError {
+        SpecError { at: self.clone(), what: construct.into(), is_mistake: false }
     }
 
     /// Reports what TLC rejects too.
-    pub(crate) fn mistake(&self, sentence: impl Into<String>) -> Fault {
-        Fault { at: self.clone(), what: sentence.into(), is_mistake: true }
+    pub(crate) fn mistake(&self, sentence: impl Into<String>) -> SpecError {
+        SpecError { at: self.clone(), what: sentence.into(), is_mistake: true }
     }
 }
 
-impl Fault {
+impl SpecError {
     /// Expressions have no place, so a guard passes its refusal as the message of an `Assert`, in hexadecimal to need no quoting.
     pub(super) fn encoded(&self) -> String {
-        let Fault { at, what, is_mistake } = self;
+        let SpecError { at, what, is_mistake } = self;
         format!("{}\n{is_mistake}\n{what}\n{}", at.line, at.file)
             .bytes()
             .map(|byte| format!("{byte:02x}"))
             .collect()
     }
 
-    pub(crate) fn decoded(digits: &str) -> Option<Fault> {
+    pub(crate) fn decoded(digits: &str) -> Option<SpecError> {
         let bytes =
             (0..digits.len()).step_by(2).map(|at| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok());
         let text = String::from_utf8(bytes.collect::<Option<_>>()?).ok()?;
@@ -60,7 +62,7 @@ impl Fault {
         let line = parts.next()?.parse().ok()?;
         let is_mistake = parts.next()?.parse().ok()?;
         let what = parts.next()?.into();
-        Some(Fault { at: Place { file: parts.next()?.into(), line }, what, is_mistake })
+        Some(SpecError { at: Location { file: parts.next()?.into(), line }, what, is_mistake })
     }
 
     pub(crate) fn refusal(&self) -> Refusal {
@@ -83,7 +85,7 @@ impl Fault {
 impl Refusal {
     /// Finds the refusal of a guard in an error of the crate `tla-checker`.
     pub(crate) fn in_error(error: &str) -> Option<Refusal> {
-        Some(Fault::decoded(error.split_once("Assertion failed: \"")?.1.split('"').next()?)?.refusal())
+        Some(SpecError::decoded(error.split_once("Assertion failed: \"")?.1.split('"').next()?)?.refusal())
     }
 }
 

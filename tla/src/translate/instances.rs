@@ -1,12 +1,16 @@
 //! The substitutions of an `INSTANCE`.
+//!
+//! An entry is an index into the symbol table `Names`, and an instance is an index into `instances`, where `None` is the root module.
+//! `Exports` are the names that a module provides, with their entries. `Leveled` is an expression's TLA+ level, and `limit` rejects one
+//! that is too high.
 use std::{collections::BTreeMap, iter};
 
 use super::{
-    Fault, Place, did_you_mean,
+    Location, SpecError, did_you_mean,
     levels::Leveled,
     lower::Level,
     scope::{Exports, Meaning, Names, Scope, Substitution},
-    syntax::{Form, Node, Unit, What},
+    syntax::{Form, Node, Unit, UnitKind},
 };
 
 pub(super) struct Instance {
@@ -33,14 +37,15 @@ pub(super) struct Family<'a> {
 }
 
 impl<'a> Names<'a> {
+    /// Resolves `INSTANCE module WITH …`, and returns the definitions that it provides.
     pub(super) fn instance(
         &mut self,
-        at: &Place,
+        at: &Location,
         module: &'a str,
         with: &'a [(String, Node)],
         scope: Scope,
         outer: Option<usize>,
-    ) -> Result<Exports<'a>, Fault> {
+    ) -> Result<Exports<'a>, SpecError> {
         let number = self.instances.len();
         self.instances.push(Instance { outer, name: None, has_parameters: false, keeps_variables: true });
         let mut family = Family { instance: Some((number, with, scope)), ..Family::default() };
@@ -64,9 +69,9 @@ impl<'a> Names<'a> {
         name: &'a str,
         arity: usize,
         family: &mut Family<'a>,
-    ) -> Result<Exports<'a>, Fault> {
+    ) -> Result<Exports<'a>, SpecError> {
         family.declared.push(name);
-        let is_variable = matches!(unit.what, What::Variable(_));
+        let is_variable = matches!(unit.what, UnitKind::Variable(_));
         let Some((instance, with, outer)) = family.instance else {
             let meaning = if is_variable { Meaning::Variable(name) } else { Meaning::Constant(name) };
             let entry = self.entry(meaning, vec![0; arity]);
@@ -104,9 +109,9 @@ impl<'a> Names<'a> {
     }
 
     /// A variable may stand for a state function. A constant must stay one if its module turns out to have variables.
-    fn note_level(&mut self, unit: &Unit, entry: usize, family: &mut Family<'a>) -> Result<(), Fault> {
+    fn note_level(&mut self, unit: &Unit, entry: usize, family: &mut Family<'a>) -> Result<(), SpecError> {
         let leveled = self.entries[entry].leveled.clone();
-        if matches!(unit.what, What::Variable(_)) {
+        if matches!(unit.what, UnitKind::Variable(_)) {
             family.has_variables = true;
             self.limit(&unit.at, &[leveled], Level::State)?;
         } else {

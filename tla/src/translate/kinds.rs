@@ -6,8 +6,9 @@ use std::{collections::BTreeMap, mem};
 
 use tla_checker::ast::Value;
 
-use super::{Fault, lower::Lowering};
+use super::{SpecError, lower::Lowering};
 
+/// A type variable: an index into the union-find table `Kinds`.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Kind(usize);
 
@@ -115,7 +116,7 @@ impl Kinds {
 
 impl Lowering<'_> {
     /// Returns the kind of a value in the cfg.
-    pub(super) fn kind_of(&mut self, value: &Value) -> Result<Kind, Fault> {
+    pub(super) fn kind_of(&mut self, value: &Value) -> Result<Kind, SpecError> {
         Ok(match value {
             Value::Bool(_) => Kind::BOOLEAN,
             Value::Int(_) => Kind::NUMBER,
@@ -134,9 +135,11 @@ impl Lowering<'_> {
         })
     }
 
+    /// Unifies two kinds, and turns the run-time checks on if they conflict. Trace validation needs none, nor does a line of the bundled
+    /// specs, which TLC is known to accept.
     pub(super) fn unify(&mut self, one: Kind, other: Kind) {
         if !self.kinds.unify(one, other) && self.purpose.is_model() && !self.mixes_kinds {
-            self.mixes_kinds = !self.at.is_confirmed();
+            self.mixes_kinds = !self.at.is_bundled_line();
         }
     }
 }

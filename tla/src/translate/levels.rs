@@ -1,10 +1,12 @@
 //! SANY's level rules, which say where primes, actions and temporal formulas may appear.
 //!
 //! TLC rejects a module that breaks one of them, also in a definition that the model does not use.
+//!
+//! SANY is TLC's parser. The levels are constant < state < action < temporal. An entry is an index into the symbol table `Names`.
 use std::{collections::BTreeSet, iter};
 
 use super::{
-    Fault, Place,
+    Location, SpecError,
     lower::Level,
     scope::{Meaning, Names},
     syntax::Node,
@@ -33,27 +35,32 @@ fn joined(parts: &[Leveled]) -> Leveled {
     parts.iter().fold(Leveled::default(), Leveled::join)
 }
 
-fn level_error(at: &Place) -> Fault {
+fn level_error(at: &Location) -> SpecError {
     at.mistake("a level error: a variable, prime or temporal operator appears where TLA+ allows none")
 }
 
 impl Names<'_> {
     /// Rejects parts above this level, and applies the same limit to later arguments for their parameters.
-    pub(super) fn limit(&mut self, at: &Place, parts: &[Leveled], max: Level) -> Result<Leveled, Fault> {
+    pub(super) fn limit(
+        &mut self,
+        at: &Location,
+        parts: &[Leveled],
+        max: Level,
+    ) -> Result<Leveled, SpecError> {
         let all = joined(parts);
         for parameter in &all.parameters {
             let entry = &mut self.entries[*parameter];
-            entry.most = entry.most.min(max);
+            entry.max_level = entry.max_level.min(max);
         }
         if all.level > max { Err(level_error(at)) } else { Ok(all) }
     }
 
     pub(super) fn level_of_call(
         &mut self,
-        at: &Place,
+        at: &Location,
         entry: usize,
         arguments: &[Leveled],
-    ) -> Result<Leveled, Fault> {
+    ) -> Result<Leveled, SpecError> {
         if matches!(self.entries[entry].meaning, Meaning::Standard(_)) {
             return self.limit(at, arguments, Level::Action);
         }
@@ -65,7 +72,7 @@ impl Names<'_> {
             return Ok(call.join(&joined(arguments)));
         }
         for (parameter, argument) in iter::zip(parameters, arguments) {
-            let max = self.entries[parameter].most;
+            let max = self.entries[parameter].max_level;
             self.limit(at, std::slice::from_ref(argument), max)?;
             if body.parameters.contains(&parameter) {
                 call = call.join(argument);
@@ -76,11 +83,11 @@ impl Names<'_> {
 
     pub(super) fn level_of_builtin(
         &mut self,
-        at: &Place,
+        at: &Location,
         sign: &str,
         operands: &[Node],
         parts: &[Leveled],
-    ) -> Result<Leveled, Fault> {
+    ) -> Result<Leveled, SpecError> {
         let has = |level: Level| parts.iter().any(|part| part.level == level);
         let level = match sign {
             "'" | "UNCHANGED" => {

@@ -2,6 +2,11 @@
 //!
 //! Both evaluators scope names dynamically and evaluate arguments eagerly. So each call is replaced by the body of its definition, each
 //! bound name gets a unique number, and primes are pushed down to the variables. Only recursive definitions remain calls.
+//!
+//! The two evaluators are this crate's search, for models (`purpose.is_model()`), and that of the crate `tla-checker`, for traces. An
+//! entry is an index into the symbol table `Names`, and a `Kind` is an inferred type. `or_fail` adds a run-time check, and `opaque` keeps
+//! an expression from being taken for an assignment. `mistake` makes an error that TLC reports too, and `refuse` one for a construct that
+//! this engine leaves to TLC.
 use std::{
     collections::{BTreeMap, BTreeSet},
     iter, mem,
@@ -14,13 +19,13 @@ use tla_checker::{
 };
 
 use super::{
-    Action, Fault, Place, Purpose, Ranks,
+    Action, Location, Purpose, Ranks, SpecError,
     build::{and, call1, call2, checked, int, opaque, or_fail},
     config::Replacement,
     enabled::Enabling,
     kinds::{Kind, Kinds},
     scope::{Meaning, Names, Scope},
-    syntax::{Definition, Form, Node, Parameter, Unit, What},
+    syntax::{Definition, Form, Node, Parameter, Unit, UnitKind},
 };
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -65,7 +70,7 @@ pub(super) struct Term {
     pub(super) level: Level,
 }
 
-pub(super) type Lowered = Result<(Expr, Kind), Fault>;
+pub(super) type Lowered = Result<(Expr, Kind), SpecError>;
 
 /// A recursive definition whose body is being translated.
 struct Recursion {
@@ -91,7 +96,7 @@ pub(super) struct Lowering<'a> {
     pub(super) ranks: Ranks,
     pub(super) purpose: Purpose<'a>,
     /// The place of the node that is being translated, and the highest level among its parts so far.
-    pub(super) at: &'a Place,
+    pub(super) at: &'a Location,
     pub(super) level: Level,
     pub(super) actions: Vec<Action>,
     /// The names of the definitions that actions have used so far, and whether an action is being translated.
@@ -115,7 +120,7 @@ impl<'a> Lowering<'a> {
         root: Scope,
         replacements: Vec<(usize, &'a Replacement)>,
         purpose: Purpose<'a>,
-        at: &'a Place,
+        at: &'a Location,
     ) -> Self {
         let kinds = Kinds::new();
         let level = Level::Constant;
@@ -142,7 +147,7 @@ impl<'a> Lowering<'a> {
         }
     }
 
-    pub(super) fn lower(&mut self, node: &'a Node, cx: Context) -> Result<Term, Fault> {
+    pub(super) fn lower(&mut self, node: &'a Node, cx: Context) -> Result<Term, SpecError> {
         self.size = self.size + 1;
         self.depth = self.depth + 1;
         if self.size > MAX_NODES || self.depth > MAX_DEPTH {
@@ -177,7 +182,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Translates a node that is evaluated to a value of this kind.
-    pub(super) fn value(&mut self, node: &'a Node, kind: Kind, cx: Context) -> Result<Expr, Fault> {
+    pub(super) fn value(&mut self, node: &'a Node, kind: Kind, cx: Context) -> Result<Expr, SpecError> {
         let term = self.lower(node, cx.with(Role::Value))?;
         self.unify(term.kind, kind);
         Ok(term.expr)
@@ -278,7 +283,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Returns the cfg's replacement for this entry.
-    fn replacement(&self, entry: usize) -> Result<Option<&'a Replacement>, Fault> {
+    fn replacement(&self, entry: usize) -> Result<Option<&'a Replacement>, SpecError> {
         let it = &self.names.entries[entry];
         let is_same = |other: usize| match (&it.meaning, &self.names.entries[other].meaning) {
             (Meaning::Standard(one), Meaning::Standard(other)) => one == other,
@@ -380,7 +385,7 @@ impl<'a> Lowering<'a> {
         let mut remembered = Vec::new();
         for unit in units {
             cx.scope = match &unit.what {
-                What::Definition(it)
+                UnitKind::Definition(it)
                     if !self.recursions.is_empty()
                         && cx.role == Role::Value
                         && it.parameters.is_empty()
@@ -412,7 +417,7 @@ impl<'a> Lowering<'a> {
     }
 
     /// Translates `UNCHANGED`. A tuple is taken apart, so that each variable in it gets its next value.
-    pub(super) fn unchanged(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Fault> {
+    pub(super) fn unchanged(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         fn equal(after: Expr, before: Expr) -> Expr {
             match (after, before) {
                 (Expr::TupleLit(after), Expr::TupleLit(before)) => {

@@ -1,6 +1,10 @@
 //! Finds the mutants of a module, and translates a model with one of them.
 //!
 //! A mutant replaces some tokens. All other tokens keep their lines and columns, so the lists of `/\` and `\/` keep their shape.
+//!
+//! The edits turn a guard into `TRUE`, flip a comparison, turn `\A` into `\E`, widen the set of an `\E`, and drop an assignment. `change`
+//! adds those that alter an assigned value (a `Piece`), and `States` has the enum-like constants that it may swap. Spans are ranges of
+//! token indices.
 use std::{
     collections::{BTreeMap, BTreeSet},
     ops::Range,
@@ -8,11 +12,11 @@ use std::{
 };
 
 use super::{
-    Fault, Modules, Purpose, Translated, behaviour,
+    Modules, Purpose, SpecError, Translated, behaviour,
     config::Config,
     read, read_module,
-    syntax::{Form, Module, Node, Parser, What},
-    tokens::{self, Sort, Token},
+    syntax::{Form, Module, Node, Parser, UnitKind},
+    tokens::{self, Token, TokenKind},
 };
 
 mod values;
@@ -42,18 +46,18 @@ pub(crate) struct Parsed(Modules);
 
 impl Parsed {
     /// Adds the modules of a model.
-    pub(crate) fn read(&mut self, model: &crate::Module) -> Result<(), Fault> {
+    pub(crate) fn read(&mut self, model: &crate::Module) -> Result<(), SpecError> {
         read_module(&model.tla, read(&model.tla)?, &mut self.0, &mut Vec::new()).map(drop)
     }
 
-    pub(crate) fn translate(&self, model: &crate::Module) -> Result<Translated, Fault> {
+    pub(crate) fn translate(&self, model: &crate::Module) -> Result<Translated, SpecError> {
         let root = model.tla.file_stem().unwrap_or_default();
         let (file, text) = read(&model.cfg)?;
         let root = &self.0[&*root.to_string_lossy()];
         behaviour::translate(&self.0, root, &Config::parse(&file, &text)?, Purpose::Model)
     }
 
-    pub(crate) fn with(&self, mutant: &Mutant) -> Result<Parsed, Fault> {
+    pub(crate) fn with(&self, mutant: &Mutant) -> Result<Parsed, SpecError> {
         let mut tokens = self.0[&mutant.module].tokens.clone();
         let mut copy = self.clone();
         let Token { line, column, .. } = tokens[mutant.replaced.start];
@@ -65,7 +69,7 @@ impl Parsed {
     }
 
     /// Returns the files to mutate, each with its mutants in the order of the text. A module `MC…` beside a spec has only its bounds.
-    pub(crate) fn mutants(&self) -> Result<BTreeMap<Arc<str>, Vec<Mutant>>, Fault> {
+    pub(crate) fn mutants(&self) -> Result<BTreeMap<Arc<str>, Vec<Mutant>>, SpecError> {
         let mut actions = BTreeSet::new();
         let mut all = BTreeMap::new();
         let every = || self.0.values().flat_map(|module| definitions(module).map(move |it| (module, it)));
@@ -94,7 +98,7 @@ impl Parsed {
 
 fn definitions(module: &Module) -> impl Iterator<Item = (&str, &Node)> {
     module.units.iter().filter_map(|unit| match &unit.what {
-        What::Definition(it) => Some((&*it.name, &it.body)),
+        UnitKind::Definition(it) => Some((&*it.name, &it.body)),
         _ => None,
     })
 }
@@ -103,9 +107,9 @@ fn definitions(module: &Module) -> impl Iterator<Item = (&str, &Node)> {
 fn is_action(module: &Module, node: &Node, actions: &BTreeSet<&str>) -> bool {
     let tokens = &module.tokens;
     node.span.clone().any(|at| match tokens[at].sort {
-        Sort::Name => actions.contains(&*tokens[at].text) && tokens[at - 1].text != ".",
-        Sort::Sign if tokens[at].text == "'" => ["=", r"\in"].contains(&&*tokens[at + 1].text),
-        sort => sort == Sort::Sign && tokens[at].text == "UNCHANGED",
+        TokenKind::Name => actions.contains(&*tokens[at].text) && tokens[at - 1].text != ".",
+        TokenKind::Sign if tokens[at].text == "'" => ["=", r"\in"].contains(&&*tokens[at + 1].text),
+        sort => sort == TokenKind::Sign && tokens[at].text == "UNCHANGED",
     })
 }
 
@@ -155,7 +159,7 @@ impl<'a> Finder<'a, '_> {
             }
             Form::Let(units, _) => {
                 for unit in units {
-                    let What::Definition(it) = &unit.what else { continue };
+                    let UnitKind::Definition(it) = &unit.what else { continue };
                     self.actions.extend(is_action(self.module, &it.body, &self.actions).then_some(&*it.name));
                     self.define(&it.name, &it.body);
                 }
@@ -195,7 +199,7 @@ impl<'a> Finder<'a, '_> {
         }
     }
 
-    /// Adds the mutant that replaces some of the tokens that are shown.
+    /// Adds the mutant that replaces the tokens `replaced` with `by`. Its name quotes the enclosing tokens `shown`.
     fn add(&mut self, shown: &Range<usize>, replaced: Range<usize>, by: &str) {
         let left = self.written(shown.start..replaced.start);
         let right = self.written(replaced.end..shown.end);

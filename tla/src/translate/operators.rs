@@ -1,8 +1,16 @@
 //! The operators that the engine supports. Any other one is refused.
+//!
+//! `Lowering` turns syntax nodes into the evaluator's `Expr`, and infers their `Kind` (type) on the way. `value` lowers a node of a given
+//! kind, `any` one of any kind, and `set` a set, with the kind of its elements. The `Role` says whether a formula generates states
+//! (`Init`, `Next`) or is only evaluated (`Value`). `sized` limits the size of a set.
+//!
+//! `or_fail(condition, value, error)` adds a run-time check, `after(parts, test)` forces the evaluation of `parts`, and `opaque` keeps
+//! the evaluator from treating an expression specially, for example as an assignment. `purpose.is_model()` distinguishes model checking,
+//! which must fail wherever TLC does, from trace validation.
 use tla_checker::ast::{Expr, IntDomain, Value};
 
 use super::{
-    Fault,
+    SpecError,
     actions::is_group,
     build::{after, and, call1, call2, if_else, int, opaque, or_fail, truth},
     kinds::Kind,
@@ -15,14 +23,14 @@ type Binary = fn(Box<Expr>, Box<Expr>) -> Expr;
 
 impl<'a> Lowering<'a> {
     /// Translates a formula that keeps the role of the formula around it.
-    pub(super) fn formula(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Fault> {
+    pub(super) fn formula(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         let term = self.lower(node, cx)?;
         self.unify(term.kind, Kind::BOOLEAN);
         Ok(term.expr)
     }
 
     /// While a variable has no next value, TLC tries every disjunct, also of a guard that is already true. An error in any ends its run.
-    pub(super) fn tries_all(&self, cx: Context) -> bool {
+    pub(super) fn evaluates_all_disjuncts(&self, cx: Context) -> bool {
         cx.role == Role::Next && self.level < Level::Action && self.purpose.is_model()
     }
 
@@ -142,7 +150,7 @@ impl<'a> Lowering<'a> {
         }
     }
 
-    fn logic(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, Fault> {
+    fn logic(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, SpecError> {
         Ok(match (sign, operands) {
             (r"/\" | r"\/", _) => {
                 let has_labels = sign == r"\/" && cx.role == Role::Next && self.purpose.is_model();
@@ -159,7 +167,9 @@ impl<'a> Lowering<'a> {
                 match sign {
                     r"/\" => and(items),
                     // A spec cannot test membership in a tuple, so the search recognises this form as a guard.
-                    _ if self.tries_all(cx) => call2(Expr::In, truth(true), Expr::TupleLit(items)),
+                    _ if self.evaluates_all_disjuncts(cx) => {
+                        call2(Expr::In, truth(true), Expr::TupleLit(items))
+                    }
                     _ => items
                         .into_iter()
                         .reduce(|all, next| call2(Expr::Or, all, next))
@@ -222,9 +232,9 @@ impl<'a> Lowering<'a> {
         })
     }
 
-    fn temporal(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, Fault> {
+    fn temporal(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, SpecError> {
         let mut step = |make: Binary, action, subscript, role| {
-            Ok::<_, Fault>(call2(make, self.formula(action, cx.with(role))?, self.any(subscript, cx)?.0))
+            Ok::<_, SpecError>(call2(make, self.formula(action, cx.with(role))?, self.any(subscript, cx)?.0))
         };
         let inner = operands.first().and_then(Node::as_builtin);
         match (sign, operands, inner) {
@@ -248,7 +258,7 @@ impl<'a> Lowering<'a> {
         }
     }
 
-    fn no_action(&mut self, node: &'a Node, cx: Context) -> Result<Expr, Fault> {
+    fn no_action(&mut self, node: &'a Node, cx: Context) -> Result<Expr, SpecError> {
         let term = self.lower(node, cx.with(Role::Value))?;
         if term.level == Level::Action {
             Err(self.at.refuse("an action under a temporal operator"))
@@ -320,6 +330,7 @@ impl<'a> Lowering<'a> {
         Ok((self.applied(name, values), result))
     }
 
+    /// Builds the expression for a standard operator from its translated arguments. The last two arms are for `Assert`.
     fn applied(&self, name: &str, values: Vec<Expr>) -> Expr {
         let mut values = values.into_iter();
         let mut next = || values.next().unwrap_or(Expr::Any);

@@ -6,8 +6,8 @@ use std::{collections::HashMap, sync::Arc};
 
 use super::{
     Modules,
-    syntax::{Form, Module, Node, What},
-    tokens::{RESERVED, Sort},
+    syntax::{Form, Module, Node, UnitKind},
+    tokens::{RESERVED, TokenKind},
 };
 
 /// The words besides the reserved ones that SANY numbers by itself.
@@ -67,8 +67,9 @@ impl Ranks {
         // A skipped definition may instantiate a module, which TLC reads at some point after the root.
         let has_unread = modules.values().any(|module| {
             let written =
-                module.tokens.iter().filter(|it| it.sort == Sort::Sign && it.text == "INSTANCE").count();
-            written > module.units.iter().filter(|unit| matches!(unit.what, What::Instance { .. })).count()
+                module.tokens.iter().filter(|it| it.sort == TokenKind::Sign && it.text == "INSTANCE").count();
+            written
+                > module.units.iter().filter(|unit| matches!(unit.what, UnitKind::Instance { .. })).count()
         });
         let known = if has_unread { up_to_root } else { usize::MAX };
         let mut ranks = HashMap::new();
@@ -97,8 +98,8 @@ impl<'a> Words<'a> {
         let mut strings = Vec::new();
         for unit in &module.units {
             match &unit.what {
-                What::Extends(other) => words.extended.push(other),
-                What::Instance { module, .. } => words.instantiated.push(module),
+                UnitKind::Extends(other) => words.extended.push(other),
+                UnitKind::Instance { module, .. } => words.instantiated.push(module),
                 _ => {}
             }
             strings_of_unit(&unit.what, &mut strings);
@@ -108,8 +109,8 @@ impl<'a> Words<'a> {
             // SANY reads the step `<1>a` of a proof as one token.
             let may_be_step = before.text == ">" && before.bytes.end == token.bytes.start;
             match token.sort {
-                Sort::Name => words.names.push((&token.text, !may_be_step)),
-                Sort::Text => drop(lines.entry(&*token.text).or_insert(token.line)),
+                TokenKind::Name => words.names.push((&token.text, !may_be_step)),
+                TokenKind::Text => drop(lines.entry(&*token.text).or_insert(token.line)),
                 _ => {}
             }
         }
@@ -125,11 +126,11 @@ impl<'a> Words<'a> {
     }
 }
 
-fn strings_of_unit<'a>(unit: &'a What, all: &mut Vec<(&'a str, usize)>) {
+fn strings_of_unit<'a>(unit: &'a UnitKind, all: &mut Vec<(&'a str, usize)>) {
     match unit {
-        What::Definition(it) => strings_of(&it.body, all),
-        What::Assumption(node) | What::Theorem(node) => strings_of(node, all),
-        What::Instance { with, .. } => with.iter().for_each(|(_, node)| strings_of(node, all)),
+        UnitKind::Definition(it) => strings_of(&it.body, all),
+        UnitKind::Assumption(node) | UnitKind::Theorem(node) => strings_of(node, all),
+        UnitKind::Instance { with, .. } => with.iter().for_each(|(_, node)| strings_of(node, all)),
         _ => {}
     }
 }

@@ -1,10 +1,13 @@
 //! The parser's error recovery. It distinguishes a typo from unsupported TLA+, and skips the latter.
 //!
 //! A definition that is skipped stays defined, and any use of it is refused. Theorems and proofs say nothing to a model checker.
+//!
+//! A unit is a top-level declaration or definition. `mistake` makes an error that TLC reports too, and `refuse` one for a construct that
+//! this engine leaves to TLC.
 use super::{
-    Fault, Place, did_you_mean,
-    syntax::{Definition, Form, Node, Parser, Unit, What},
-    tokens::{self, END, Sort, Token},
+    Location, SpecError, did_you_mean,
+    syntax::{Definition, Form, Node, Parser, Unit, UnitKind},
+    tokens::{self, END, Token, TokenKind},
     unknown::no_keyword,
 };
 
@@ -17,19 +20,19 @@ const STARTS_A_UNIT: &str =
     "CONSTANT VARIABLE ASSUME AXIOM THEOREM INSTANCE LOCAL RECURSIVE USE HIDE ---- ====";
 
 fn is_one_of(signs: &str, token: &Token) -> bool {
-    token.sort == Sort::Sign && signs.split(' ').any(|sign| sign == token.text)
+    token.sort == TokenKind::Sign && signs.split(' ').any(|sign| sign == token.text)
 }
 
 impl Parser<'_> {
     /// Returns the error for the next token. `expected` names what would fit in its place.
-    pub(super) fn unexpected(&self, expected: &str) -> Fault {
+    pub(super) fn unexpected(&self, expected: &str) -> SpecError {
         let at = self.place();
         let token @ Token { text, column, sort, .. } = self.ahead(0);
         let before = &self.tokens[self.next.saturating_sub(3)..self.next];
         let follows = |sign| before.last().is_some_and(|it| is_one_of(sign, it));
         let is_not_equal = text == "!" && self.is_ahead(1, "=") || text == "=" && follows("!");
-        let is_operator = *sort == Sort::Sign && !is_one_of(", ) ( ] } >>", token);
-        if *sort == Sort::Unsupported {
+        let is_operator = *sort == TokenKind::Sign && !is_one_of(", ) ( ] } >>", token);
+        if *sort == TokenKind::Unsupported {
             return at.refuse(text);
         } else if is_one_of(OF_PROOFS, token) {
             return at.refuse("a proof");
@@ -39,7 +42,7 @@ impl Parser<'_> {
             return at.refuse("an INSTANCE with parameters");
         } else if follows("!") || text == "!" {
             return at.refuse("`!` that selects a part of a definition");
-        } else if follows(".") && *sort == Sort::Number {
+        } else if follows(".") && *sort == TokenKind::Number {
             return at.refuse("a number with a decimal point");
         } else if is_one_of(UNSUPPORTED, token) && expected.is_empty() || is_one_of("_ :: MODULE", token) {
             return at.refuse(format!("`{text}` in column {column}"));
@@ -49,12 +52,12 @@ impl Parser<'_> {
             return at.refuse(format!("`{text}` in the place of a name"));
         }
         let is_like_a_keyword = |it: &&Token| {
-            it.sort == Sort::Name
+            it.sort == TokenKind::Name
                 && it.line + 1 >= token.line
                 && it.text.chars().filter(char::is_ascii_uppercase).count() > 1
         };
         let misspelled = before.iter().chain([token]).filter(is_like_a_keyword).find_map(|it| {
-            no_keyword(&Place { line: it.line, ..at.clone() }, &it.text, tokens::RESERVED.split(' '))
+            no_keyword(&Location { line: it.line, ..at.clone() }, &it.text, tokens::RESERVED.split(' '))
         });
         misspelled.unwrap_or_else(|| {
             let found = if text == END { "the end".into() } else { format!("`{text}` in column {column}") };
@@ -73,12 +76,12 @@ impl Parser<'_> {
     }
 
     /// Reads a unit of a module, or skips a definition or a theorem with a construct that the parser does not know.
-    pub(super) fn unit_or_skip(&mut self, units: &mut Vec<Unit>) -> Result<(), Fault> {
+    pub(super) fn unit_or_skip(&mut self, units: &mut Vec<Unit>) -> Result<(), SpecError> {
         let start = self.next;
         let count = units.len();
         // An expression ends before a sign that the parser does not know. Such a definition is only the beginning of the one that is written.
         let read = self.unit(units).and_then(|()| match self.ahead(0) {
-            next if next.sort == Sort::Name || is_one_of(STARTS_A_UNIT, next) => Ok(()),
+            next if next.sort == TokenKind::Name || is_one_of(STARTS_A_UNIT, next) => Ok(()),
             _ => Err(self.unexpected("")),
         });
         let Err(fault) = read else { return Ok(()) };
@@ -95,7 +98,7 @@ impl Parser<'_> {
             Ok((name, parameters, _)) => {
                 let body = Node::new(fault.at.clone(), Form::Unreadable(fault));
                 let what =
-                    What::Definition(Definition { name, parameters, body, is_recursive_function: false });
+                    UnitKind::Definition(Definition { name, parameters, body, is_recursive_function: false });
                 units.push(Unit { at, is_local, what });
             }
             Err(_) if is_proof => {}
@@ -105,7 +108,8 @@ impl Parser<'_> {
         Ok(())
     }
 
-    /// Returns the first token after the current unit, or `None` if that is not certain, and to skip too much could drop an assumption.
+    /// Returns the index of the first token after the current unit. It returns `None` in doubt, because skipping too much could silently
+    /// drop an `ASSUME`.
     fn end_of_unit(&mut self, is_proof: bool) -> Option<usize> {
         let start = self.next;
         let column = self.ahead(0).column;
@@ -127,10 +131,10 @@ impl Parser<'_> {
             self.bullet = 0;
             self.depth = 0;
             match &*token.text {
-                _ if is_next && token.sort != Sort::Text => {
+                _ if is_next && token.sort != TokenKind::Text => {
                     return (sequents == 0 && (is_proof || definitions == 1)).then_some(index);
                 }
-                _ if token.sort != Sort::Sign => {}
+                _ if token.sort != TokenKind::Sign => {}
                 "LET" => lets += 1,
                 "IN" => lets -= 1,
                 "==" if lets == 0 => definitions += 1,

@@ -2,14 +2,18 @@
 //!
 //! Every definition is checked for unknown names, names that are declared twice, wrong numbers of arguments, and level errors. TLC
 //! rejects these also where the model does not use the definition.
+//!
+//! `Names` is the symbol table, and a `usize` called entry is an index into its `entries`. A `Family` is a root module or an `INSTANCE`,
+//! with the modules that it extends. `Leveled` is an expression's TLA+ level (constant, state, action or temporal), and `limit` rejects
+//! one that is too high. `mistake` makes an error that TLC reports too, and `refuse` one for a construct that this engine leaves to TLC.
 use std::iter;
 
 use super::{
-    Fault, Modules, Place,
+    Location, Modules, SpecError,
     instances::{Family, Instance},
     levels::Leveled,
     lower::{Level, Term},
-    syntax::{Definition, Form, Module, Node, Parameter, Unit, What},
+    syntax::{Definition, Form, Module, Node, Parameter, Unit, UnitKind},
 };
 
 /// The operators of the standard modules. Each digit after a slash is a parameter, and says how many arguments that one takes.
@@ -77,7 +81,7 @@ pub(super) struct Entry<'a> {
     /// The entries of the parameters of a definition.
     pub(super) parameters: Vec<usize>,
     /// The highest level that an argument for this parameter may have.
-    pub(super) most: Level,
+    pub(super) max_level: Level,
 }
 
 /// The names that a module gives to those that extend it, each with its entry.
@@ -89,20 +93,24 @@ pub(super) struct Names<'a> {
     links: Vec<(&'a str, usize, Scope)>,
     pub(super) entries: Vec<Entry<'a>>,
     pub(super) variables: Vec<&'a str>,
-    pub(super) constants: Vec<(&'a Place, &'a str)>,
+    pub(super) constants: Vec<(&'a Location, &'a str)>,
     pub(super) assumptions: Vec<(&'a Node, Scope)>,
 }
 
 impl<'a> Names<'a> {
     /// Returns the names of all modules, and the scope at the end of the root module.
-    pub(super) fn of(modules: &'a Modules, root: &str) -> Result<(Self, Scope), Fault> {
+    pub(super) fn of(modules: &'a Modules, root: &str) -> Result<(Self, Scope), SpecError> {
         let (instances, links, entries, variables, constants, assumptions) = Default::default();
         let mut names = Names { modules, instances, links, entries, variables, constants, assumptions };
         let (scope, _) = names.module(&modules[root], &mut Family::default())?;
         Ok((names, scope))
     }
 
-    fn module(&mut self, module: &'a Module, family: &mut Family<'a>) -> Result<(Scope, Exports<'a>), Fault> {
+    fn module(
+        &mut self,
+        module: &'a Module,
+        family: &mut Family<'a>,
+    ) -> Result<(Scope, Exports<'a>), SpecError> {
         let first = self.entries.len();
         let instance = family.instance.map(|(number, ..)| number);
         let everywhere = self.standard(&[EVERYWHERE]);
@@ -110,10 +118,10 @@ impl<'a> Names<'a> {
         let mut exports = Vec::new();
         for unit in &module.units {
             let new = match &unit.what {
-                What::Extends(name) => self.exports(name, family)?,
-                What::Constant(Parameter { name, arity }) => self.declare(unit, name, *arity, family)?,
-                What::Variable(name) => self.declare(unit, name, 0, family)?,
-                What::Instance { name, module, with } => {
+                UnitKind::Extends(name) => self.exports(name, family)?,
+                UnitKind::Constant(Parameter { name, arity }) => self.declare(unit, name, *arity, family)?,
+                UnitKind::Variable(name) => self.declare(unit, name, 0, family)?,
+                UnitKind::Instance { name, module, with } => {
                     let number = self.instances.len();
                     let inner = self.instance(&unit.at, module, with, scope, instance)?;
                     self.instances[number].name.clone_from(name);
@@ -125,15 +133,15 @@ impl<'a> Names<'a> {
                         }
                     }
                 }
-                What::Recursive(_) | What::Definition(_) => {
+                UnitKind::Recursive(_) | UnitKind::Definition(_) => {
                     scope = self.define_and_check(unit, scope)?;
-                    let What::Definition(Definition { name, .. }) = &unit.what else { continue };
+                    let UnitKind::Definition(Definition { name, .. }) = &unit.what else { continue };
                     vec![(&**name, self.find(&unit.at, scope, name)?)]
                 }
-                What::Assumption(node) | What::Theorem(node) => {
+                UnitKind::Assumption(node) | UnitKind::Theorem(node) => {
                     let leveled = self.check(node, scope)?;
                     // TLC does not check the assumptions of an instantiated module.
-                    if matches!(unit.what, What::Assumption(_)) && instance.is_none() {
+                    if matches!(unit.what, UnitKind::Assumption(_)) && instance.is_none() {
                         self.limit(&unit.at, &[leveled], Level::Constant)?;
                         self.assumptions.push((node, scope));
                     }
@@ -152,7 +160,11 @@ impl<'a> Names<'a> {
         Ok((scope, exports))
     }
 
-    pub(super) fn exports(&mut self, name: &'a str, family: &mut Family<'a>) -> Result<Exports<'a>, Fault> {
+    pub(super) fn exports(
+        &mut self,
+        name: &'a str,
+        family: &mut Family<'a>,
+    ) -> Result<Exports<'a>, SpecError> {
         if let Some((_, operators)) = STANDARD.iter().find(|(module, _)| *module == name) {
             return Ok(self.standard(operators));
         }
@@ -170,7 +182,12 @@ impl<'a> Names<'a> {
     }
 
     /// Adds names to a scope. A name may come again only with the same meaning.
-    fn import(&mut self, at: &Place, mut scope: Scope, names: &[(&'a str, usize)]) -> Result<Scope, Fault> {
+    fn import(
+        &mut self,
+        at: &Location,
+        mut scope: Scope,
+        names: &[(&'a str, usize)],
+    ) -> Result<Scope, SpecError> {
         for &(name, entry) in names {
             match self
                 .lookup(scope, name)
@@ -195,10 +212,12 @@ impl<'a> Names<'a> {
     }
 
     /// Adds a definition, or the announcement of a recursive one, to a scope.
-    pub(super) fn define(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, Fault> {
+    pub(super) fn define(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, SpecError> {
         let (name, arities, definition) = match &unit.what {
-            What::Recursive(Parameter { name, arity }) => (name, vec![0; *arity], None),
-            What::Definition(it) => (&it.name, it.parameters.iter().map(|it| it.arity).collect(), Some(it)),
+            UnitKind::Recursive(Parameter { name, arity }) => (name, vec![0; *arity], None),
+            UnitKind::Definition(it) => {
+                (&it.name, it.parameters.iter().map(|it| it.arity).collect(), Some(it))
+            }
             _ => return Ok(outer),
         };
         let is_announced = |it: &usize| {
@@ -218,9 +237,10 @@ impl<'a> Names<'a> {
         Ok(inner)
     }
 
-    fn define_and_check(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, Fault> {
+    fn define_and_check(&mut self, unit: &'a Unit, outer: Scope) -> Result<Scope, SpecError> {
         let inner = self.define(unit, outer)?;
-        if let What::Definition(Definition { name, parameters, body, is_recursive_function }) = &unit.what {
+        if let UnitKind::Definition(Definition { name, parameters, body, is_recursive_function }) = &unit.what
+        {
             let scope = if *is_recursive_function { inner } else { outer };
             let scope = self.formals(&unit.at, scope, parameters.iter().map(|it| (&*it.name, it.arity)))?;
             let formals = parameters.iter().filter_map(|it| self.lookup(scope, &it.name)).collect();
@@ -233,7 +253,7 @@ impl<'a> Names<'a> {
     }
 
     /// Checks the names in an expression, and returns its level.
-    fn check(&mut self, node: &'a Node, scope: Scope) -> Result<Leveled, Fault> {
+    fn check(&mut self, node: &'a Node, scope: Scope) -> Result<Leveled, SpecError> {
         let mut parts = Vec::new();
         match &node.form {
             Form::Number(_) | Form::Text(_) | Form::Unreadable(_) => Ok(Leveled::default()),
@@ -310,7 +330,7 @@ impl<'a> Names<'a> {
         node: &'a Node,
         arity: usize,
         scope: Scope,
-    ) -> Result<Leveled, Fault> {
+    ) -> Result<Leveled, SpecError> {
         match &node.form {
             _ if arity == 0 => self.check(node, scope),
             Form::Lambda(parameters, body) if parameters.len() == arity => {
@@ -330,10 +350,10 @@ impl<'a> Names<'a> {
 
     fn formals(
         &mut self,
-        at: &Place,
+        at: &Location,
         scope: Scope,
         names: impl Iterator<Item = (&'a str, usize)>,
-    ) -> Result<Scope, Fault> {
+    ) -> Result<Scope, SpecError> {
         let names: Vec<_> =
             names.map(|(name, arity)| (name, self.entry(Meaning::Formal, vec![0; arity]))).collect();
         for &(_, entry) in &names {
@@ -342,7 +362,12 @@ impl<'a> Names<'a> {
         self.import(at, scope, &names)
     }
 
-    pub(super) fn resolve(&self, at: &Place, mut scope: Scope, path: &[String]) -> Result<usize, Fault> {
+    pub(super) fn resolve(
+        &self,
+        at: &Location,
+        mut scope: Scope,
+        path: &[String],
+    ) -> Result<usize, SpecError> {
         for name in &path[..path.len() - 1] {
             let Meaning::Instance(inner) = self.entries[self.find(at, scope, name)?].meaning else {
                 return Err(at.refuse(format!("`{name}!`, which selects a part of a definition")));
@@ -352,7 +377,7 @@ impl<'a> Names<'a> {
         self.find(at, scope, &path[path.len() - 1])
     }
 
-    pub(super) fn find(&self, at: &Place, scope: Scope, name: &str) -> Result<usize, Fault> {
+    pub(super) fn find(&self, at: &Location, scope: Scope, name: &str) -> Result<usize, SpecError> {
         self.lookup(scope, name).ok_or_else(|| self.unknown(at, scope, name))
     }
 
@@ -383,7 +408,7 @@ impl<'a> Names<'a> {
             instance: None,
             leveled: Leveled::default(),
             parameters: Vec::new(),
-            most: Level::Temporal,
+            max_level: Level::Temporal,
         });
         self.entries.len() - 1
     }

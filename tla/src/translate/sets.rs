@@ -1,4 +1,12 @@
 //! Membership, and the constructs that bind names or build sets, records and functions.
+//!
+//! `Lowering` turns syntax nodes into the evaluator's `Expr`, and infers their `Kind` (type) on the way. Much of this file mirrors TLC's
+//! order of evaluation, so that both fail on the same specs. `mixes_kinds` means that values of different types may meet, and `ranks` is
+//! TLC's order of field names. Lines of the bundled specs are known to pass TLC, and need fewer checks.
+//!
+//! `or_fail(condition, value, error)` adds a run-time check, `after(parts, test)` forces the evaluation of `parts`, and `opaque` keeps
+//! the evaluator from treating an expression specially, for example as an assignment. `purpose.is_model()` distinguishes model checking,
+//! which must fail wherever TLC does, from trace validation.
 use std::sync::Arc;
 
 use tla_checker::{
@@ -7,7 +15,7 @@ use tla_checker::{
 };
 
 use super::{
-    Fault,
+    SpecError,
     build::{after, and, call1, call2, if_else, int, opaque, or_fail, truth},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
@@ -76,7 +84,7 @@ impl<'a> Lowering<'a> {
 
     /// Tests the shape of a value. If the value has another shape, TLC fails unless `is_comparable` holds.
     fn shaped(&self, shape: Expr, is_comparable: Expr, what: &str) -> Expr {
-        if !self.purpose.is_model() || self.at.is_confirmed() {
+        if !self.purpose.is_model() || self.at.is_bundled_line() {
             return shape;
         }
         let refusal = self.at.refuse(format!("a value of another shape in a test of membership in {what}"));
@@ -121,17 +129,17 @@ impl<'a> Lowering<'a> {
                 call2(Expr::Le, it.clone(), *high),
             ]),
             // TLC looks into an enumerated set first, so `None \in SUBSET S \cup {None}` has a value.
-            Expr::Union(one, other) if !is_filtered_at_once(&one) && is_filtered_at_once(&other) => {
+            Expr::Union(one, other) if !is_enumerated_eagerly(&one) && is_enumerated_eagerly(&other) => {
                 call2(Expr::Or, self.member(it, *other), self.member(it, *one))
             }
             Expr::Union(one, other) => call2(Expr::Or, self.member(it, *one), self.member(it, *other)),
             // TLC looks up each element of an enumerated set in the other set.
             Expr::Intersect(listed, other) | Expr::Intersect(other, listed)
-                if self.mixes_kinds && is_filtered_at_once(&listed) =>
+                if self.mixes_kinds && is_enumerated_eagerly(&listed) =>
             {
                 is_in(self.filtered(*listed, *other, true))
             }
-            Expr::SetMinus(listed, other) if self.mixes_kinds && is_filtered_at_once(&listed) => {
+            Expr::SetMinus(listed, other) if self.mixes_kinds && is_enumerated_eagerly(&listed) => {
                 is_in(self.filtered(*listed, *other, false))
             }
             Expr::Intersect(one, other) => and([self.member(it, *one), self.member(it, *other)]),
@@ -286,14 +294,14 @@ impl<'a> Lowering<'a> {
                     .at
                     .refuse("a temporal formula within a quantifier over a set that is not constant"));
             }
-            let is_guard = self.tries_all(cx);
+            let is_guard = self.evaluates_all_disjuncts(cx);
             let is_exists = sign == r"\E";
             let is_value = cx.role == Role::Value && self.level < Level::Temporal && self.purpose.is_model();
             // The engines agree on the order only for numbers. With other values, TLC may fail at any element before it reaches the
             // deciding one.
             let is_unordered = (is_guard || is_value)
                 && !bound.iter().all(|(.., kind)| self.kinds.is(*kind, Kind::NUMBER))
-                && !self.at.is_confirmed();
+                && !self.at.is_bundled_line();
             let quantify = |body: Expr, (name, set, _): Bound| match sign {
                 _ if is_unordered || is_guard && is_exists => {
                     let negations = Expr::SetMap(name, set.into(), call1(Expr::Not, body).into());
@@ -320,7 +328,7 @@ impl<'a> Lowering<'a> {
         let all = || Expr::Var(name.clone());
         let count = || call1(Expr::Cardinality, all());
         let are_numbers = call2(Expr::Subset, all(), Expr::Lit(Value::IntSet(IntDomain::Int)));
-        let may_choose = if self.at.is_confirmed() { truth(true) } else { are_numbers };
+        let may_choose = if self.at.is_bundled_line() { truth(true) } else { are_numbers };
         let first = Expr::Choose(element.clone(), all().into(), truth(true).into());
         let of_several = or_fail(
             may_choose,
@@ -348,7 +356,7 @@ impl<'a> Lowering<'a> {
         &mut self,
         binders: &'a [Binder],
         cx: Context,
-    ) -> Result<(Arc<str>, Expr, Kind, Scope), Fault> {
+    ) -> Result<(Arc<str>, Expr, Kind, Scope), SpecError> {
         let count = binders.iter().map(|it| if it.is_tuple { 1 } else { it.names.len() }).sum::<usize>();
         let whole = self.fresh("key");
         let part = |index: usize| call2(Expr::FnApp, Expr::Var(whole.clone()), int(index as i64 + 1));
@@ -362,7 +370,7 @@ impl<'a> Lowering<'a> {
         Ok((whole.clone(), self.sized(Expr::Cartesian(sets)), self.kinds.tuple(&kinds), scope))
     }
 
-    fn bind(&mut self, binders: &'a [Binder], cx: Context) -> Result<(Vec<Bound>, Scope), Fault> {
+    fn bind(&mut self, binders: &'a [Binder], cx: Context) -> Result<(Vec<Bound>, Scope), SpecError> {
         self.bind_to(binders, cx, &|_, name| name)
     }
 
@@ -372,7 +380,7 @@ impl<'a> Lowering<'a> {
         binders: &'a [Binder],
         cx: Context,
         value: &dyn Fn(usize, Expr) -> Expr,
-    ) -> Result<(Vec<Bound>, Scope), Fault> {
+    ) -> Result<(Vec<Bound>, Scope), SpecError> {
         let mut bound = Vec::new();
         let mut scope = cx.scope;
         for Binder { names, is_tuple, set } in binders {
@@ -427,12 +435,12 @@ fn unguarded(set: &Expr) -> &Expr {
 }
 
 /// TLC filters a set at once if it is enumerated or a range, and otherwise only when it has to.
-fn is_filtered_at_once(base: &Expr) -> bool {
+fn is_enumerated_eagerly(base: &Expr) -> bool {
     match unguarded(base) {
-        Expr::TLCEval(inner) | Expr::SetFilter(_, inner, _) => is_filtered_at_once(inner),
+        Expr::TLCEval(inner) | Expr::SetFilter(_, inner, _) => is_enumerated_eagerly(inner),
         Expr::SetRange(..) => true,
         Expr::Union(one, other) | Expr::Intersect(one, other) | Expr::SetMinus(one, other) => {
-            is_filtered_at_once(one) && is_filtered_at_once(other)
+            is_enumerated_eagerly(one) && is_enumerated_eagerly(other)
         }
         _ => !has_structure(base),
     }
@@ -443,7 +451,7 @@ fn add_operands(set: &Expr, mixes_kinds: bool, all: &mut Vec<Expr>) {
         Expr::Lit(_) | Expr::Var(_) => {}
         // TLC combines two enumerated sets at once, and so compares their elements.
         Expr::Union(..) | Expr::Intersect(..) | Expr::SetMinus(..)
-            if mixes_kinds && is_filtered_at_once(set) =>
+            if mixes_kinds && is_enumerated_eagerly(set) =>
         {
             all.push(set.clone())
         }
@@ -457,7 +465,7 @@ fn add_operands(set: &Expr, mixes_kinds: bool, all: &mut Vec<Expr>) {
         }
         Expr::SeqSet(base) | Expr::Powerset(base) => add_operands(base, mixes_kinds, all),
         Expr::TLCEval(base) if has_structure(base) => add_operands(base, mixes_kinds, all),
-        Expr::SetFilter(_, base, _) if !is_filtered_at_once(base) => add_operands(base, mixes_kinds, all),
+        Expr::SetFilter(_, base, _) if !is_enumerated_eagerly(base) => add_operands(base, mixes_kinds, all),
         Expr::Cartesian(sets) => sets.iter().for_each(|it| add_operands(it, mixes_kinds, all)),
         Expr::RecordSet(fields) => fields.iter().for_each(|(_, it)| add_operands(it, mixes_kinds, all)),
         other => all.push(other.clone()),

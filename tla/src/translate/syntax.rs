@@ -2,24 +2,25 @@
 use std::{ops::Range, sync::Arc};
 
 use super::{
-    Fault, Place,
-    tokens::{END, Sort, Token},
+    Location, SpecError,
+    tokens::{END, Token, TokenKind},
 };
 
 pub(super) struct Module {
     pub(super) name: String,
-    pub(super) at: Place,
+    pub(super) at: Location,
     pub(super) units: Vec<Unit>,
     pub(super) tokens: Vec<Token>,
 }
 
+/// A declaration or definition in a module or a `LET`.
 pub(super) struct Unit {
-    pub(super) at: Place,
+    pub(super) at: Location,
     pub(super) is_local: bool,
-    pub(super) what: What,
+    pub(super) what: UnitKind,
 }
 
-pub(super) enum What {
+pub(super) enum UnitKind {
     Extends(String),
     Constant(Parameter),
     Variable(String),
@@ -44,14 +45,14 @@ pub(super) struct Definition {
 }
 
 pub(super) struct Node {
-    pub(super) at: Place,
+    pub(super) at: Location,
     pub(super) form: Form,
     /// Its tokens in the module, if it is a whole expression or the operand of an infix or prefix operator.
     pub(super) span: Range<usize>,
 }
 
 impl Node {
-    pub(super) fn new(at: Place, form: Form) -> Node {
+    pub(super) fn new(at: Location, form: Form) -> Node {
         Node { at, form, span: 0..0 }
     }
 
@@ -97,7 +98,7 @@ pub(super) enum Form {
     /// The function, and each path with its new value.
     Except(Box<Node>, Vec<(Vec<Node>, Node)>),
     /// The body of a definition that the parser has skipped, and why.
-    Unreadable(Fault),
+    Unreadable(SpecError),
 }
 
 /// `x, y \in S`, or `<<x, y>> \in S`.
@@ -123,7 +124,7 @@ impl<'a> Parser<'a> {
         Parser { file, tokens, next: 0, bullet: 0, depth: 0 }
     }
 
-    pub(super) fn module(mut self) -> Result<Module, Fault> {
+    pub(super) fn module(mut self) -> Result<Module, SpecError> {
         let at = self.place();
         self.expect("----")?;
         self.expect("MODULE")?;
@@ -137,7 +138,7 @@ impl<'a> Parser<'a> {
             units.extend(extended.map(|name| Unit {
                 at: at.clone(),
                 is_local: false,
-                what: What::Extends(name),
+                what: UnitKind::Extends(name),
             }));
         }
         while !self.is(END) {
@@ -149,7 +150,7 @@ impl<'a> Parser<'a> {
     }
 
     /// Reads one declaration or definition. A declaration of several names adds a unit for each.
-    pub(super) fn unit(&mut self, units: &mut Vec<Unit>) -> Result<(), Fault> {
+    pub(super) fn unit(&mut self, units: &mut Vec<Unit>) -> Result<(), SpecError> {
         let at = self.place();
         let is_local = self.take("LOCAL");
         let all = if self.is("INSTANCE") {
@@ -157,17 +158,17 @@ impl<'a> Parser<'a> {
         } else if is_local {
             vec![self.definition()?]
         } else if self.take("CONSTANT") {
-            self.list(Self::parameter)?.into_iter().map(What::Constant).collect()
+            self.list(Self::parameter)?.into_iter().map(UnitKind::Constant).collect()
         } else if self.take("VARIABLE") {
-            self.list(Self::name)?.into_iter().map(What::Variable).collect()
+            self.list(Self::name)?.into_iter().map(UnitKind::Variable).collect()
         } else if self.take("RECURSIVE") {
-            self.list(Self::parameter)?.into_iter().map(What::Recursive).collect()
+            self.list(Self::parameter)?.into_iter().map(UnitKind::Recursive).collect()
         } else if self.take("ASSUME") {
-            self.statement(What::Assumption)?
+            self.statement(UnitKind::Assumption)?
         } else if self.is("AXIOM") {
             return Err(at.refuse("an AXIOM"));
         } else if self.take("THEOREM") {
-            self.statement(What::Theorem)?
+            self.statement(UnitKind::Theorem)?
         } else {
             vec![self.definition()?]
         };
@@ -176,7 +177,7 @@ impl<'a> Parser<'a> {
     }
 
     /// An assumption or a theorem with a name is also a definition of that name.
-    fn statement(&mut self, state: fn(Node) -> What) -> Result<Vec<What>, Fault> {
+    fn statement(&mut self, state: fn(Node) -> UnitKind) -> Result<Vec<UnitKind>, SpecError> {
         if !self.is_ahead(1, "==") {
             return Ok(vec![state(self.expression()?)]);
         }
@@ -185,7 +186,7 @@ impl<'a> Parser<'a> {
     }
 
     /// Reads a definition up to its `==`: the name, and the parameters of an operator or the binders of a function.
-    pub(super) fn head(&mut self) -> Result<Head, Fault> {
+    pub(super) fn head(&mut self) -> Result<Head, SpecError> {
         let mut name = self.name()?;
         let mut parameters = Vec::new();
         let mut binders = None;
@@ -206,7 +207,7 @@ impl<'a> Parser<'a> {
         Ok((name, parameters, binders))
     }
 
-    fn definition(&mut self) -> Result<What, Fault> {
+    fn definition(&mut self) -> Result<UnitKind, SpecError> {
         let at = self.place();
         let (name, parameters, binders) = self.head()?;
         if self.is("INSTANCE") {
@@ -217,15 +218,15 @@ impl<'a> Parser<'a> {
         }
         let from = self.next;
         let mut body = self.expression()?;
-        let is_named = |token: &Token| token.sort == Sort::Name && token.text == name;
+        let is_named = |token: &Token| token.sort == TokenKind::Name && token.text == name;
         let is_recursive_function = binders.is_some() && self.tokens[from..self.next].iter().any(is_named);
         if let Some(binders) = binders {
             body = Node::new(at, Form::Binding("function", binders, Box::new(body)));
         }
-        Ok(What::Definition(Definition { name, parameters, body, is_recursive_function }))
+        Ok(UnitKind::Definition(Definition { name, parameters, body, is_recursive_function }))
     }
 
-    fn instance(&mut self, name: Option<String>) -> Result<What, Fault> {
+    fn instance(&mut self, name: Option<String>) -> Result<UnitKind, SpecError> {
         self.expect("INSTANCE")?;
         let module = self.name()?;
         let substitution = |parser: &mut Self| {
@@ -234,10 +235,10 @@ impl<'a> Parser<'a> {
             Ok((name, parser.expression()?))
         };
         let with = if self.take("WITH") { self.list(substitution)? } else { Vec::new() };
-        Ok(What::Instance { name, module, with })
+        Ok(UnitKind::Instance { name, module, with })
     }
 
-    pub(super) fn parameter(&mut self) -> Result<Parameter, Fault> {
+    pub(super) fn parameter(&mut self) -> Result<Parameter, SpecError> {
         let name = self.name()?;
         let mut arity = 0;
         if self.take("(") {
@@ -248,7 +249,10 @@ impl<'a> Parser<'a> {
     }
 
     /// Reads one or more items with commas between them.
-    pub(super) fn list<T>(&mut self, item: impl Fn(&mut Self) -> Result<T, Fault>) -> Result<Vec<T>, Fault> {
+    pub(super) fn list<T>(
+        &mut self,
+        item: impl Fn(&mut Self) -> Result<T, SpecError>,
+    ) -> Result<Vec<T>, SpecError> {
         let mut items = vec![item(self)?];
         while self.take(",") {
             items.push(item(self)?);
@@ -256,9 +260,11 @@ impl<'a> Parser<'a> {
         Ok(items)
     }
 
-    pub(super) fn name(&mut self) -> Result<String, Fault> {
-        let token =
-            self.peek().filter(|token| token.sort == Sort::Name).ok_or_else(|| self.unexpected("a name"))?;
+    pub(super) fn name(&mut self) -> Result<String, SpecError> {
+        let token = self
+            .peek()
+            .filter(|token| token.sort == TokenKind::Name)
+            .ok_or_else(|| self.unexpected("a name"))?;
         self.next += 1;
         Ok(token.text.clone())
     }
@@ -269,7 +275,7 @@ impl<'a> Parser<'a> {
 
     pub(super) fn is_ahead(&self, tokens: usize, sign: &str) -> bool {
         let token = self.ahead(tokens);
-        token.sort == Sort::Sign && token.text == sign
+        token.sort == TokenKind::Sign && token.text == sign
     }
 
     /// Returns the next token, unless it ends the item of a list of `/\` or `\/`.
@@ -287,11 +293,11 @@ impl<'a> Parser<'a> {
         exists
     }
 
-    pub(super) fn expect(&mut self, sign: &str) -> Result<(), Fault> {
+    pub(super) fn expect(&mut self, sign: &str) -> Result<(), SpecError> {
         if self.take(sign) { Ok(()) } else { Err(self.unexpected(&format!("`{sign}`"))) }
     }
 
-    pub(super) fn place(&self) -> Place {
-        Place { file: self.file.clone(), line: self.ahead(0).line }
+    pub(super) fn place(&self) -> Location {
+        Location { file: self.file.clone(), line: self.ahead(0).line }
     }
 }

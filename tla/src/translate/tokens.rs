@@ -1,10 +1,10 @@
 //! Splits a module or a cfg into tokens, as SANY does.
 use std::{ops::Range, sync::Arc};
 
-use super::{Fault, Place};
+use super::{Location, SpecError};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Sort {
+pub(super) enum TokenKind {
     Name,
     Number,
     Text,
@@ -16,7 +16,7 @@ pub(super) enum Sort {
 
 #[derive(Clone, Debug)]
 pub(super) struct Token {
-    pub(super) sort: Sort,
+    pub(super) sort: TokenKind,
     pub(super) text: String,
     pub(super) line: usize,
     /// Columns count from 1. They decide where an item of a list of `/\` or `\/` ends.
@@ -67,18 +67,18 @@ pub(super) const SPELLINGS: &[(&str, &str)] = &[
 ];
 
 /// Returns the tokens from a module's first line to its last. Text before and after them is not part of the module.
-pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Fault> {
+pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, SpecError> {
     let is_head =
         |at: &usize| text[*at..].trim_start_matches('-').trim_start_matches(' ').starts_with("MODULE");
     let start = text.match_indices("----").map(|(at, _)| at).find(is_head);
     let start = start.ok_or_else(|| {
-        Place { file: file.clone(), line: 1 }.mistake("there is no line `---- MODULE Name ----`")
+        Location { file: file.clone(), line: 1 }.mistake("there is no line `---- MODULE Name ----`")
     })?;
     let mut lexer = Lexer::new(file, text);
     lexer.skip(start);
     let mut tokens = Vec::new();
     while let Some(token) = lexer.token()? {
-        let is_last = token.sort == Sort::Sign && token.text == END;
+        let is_last = token.sort == TokenKind::Sign && token.text == END;
         tokens.push(token);
         if is_last {
             return Ok(tokens);
@@ -87,13 +87,13 @@ pub(super) fn of_module(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Fault
     Err(lexer.mistake("the module lacks its last line, `====`"))
 }
 
-pub(super) fn of_cfg(file: &Arc<str>, text: &str) -> Result<Vec<Token>, Fault> {
+pub(super) fn of_cfg(file: &Arc<str>, text: &str) -> Result<Vec<Token>, SpecError> {
     let mut lexer = Lexer::new(file, text);
     let mut tokens = Vec::new();
     while let Some(token) = lexer.token()? {
         tokens.push(token);
     }
-    tokens.push(Token { sort: Sort::Sign, text: END.into(), line: lexer.line, column: 1, bytes: 0..0 });
+    tokens.push(Token { sort: TokenKind::Sign, text: END.into(), line: lexer.line, column: 1, bytes: 0..0 });
     Ok(tokens)
 }
 
@@ -118,16 +118,16 @@ pub(crate) fn lexemes(text: &str) -> Vec<Lexeme> {
     {
         // The brackets of `[A]_v` and `<<A>>_v` must pair up, so the `_` goes with the subscript.
         let token = match ["]", ">>"].into_iter().find(|bracket| lexer.rest.starts_with(bracket)) {
-            Some(bracket) => Some(lexer.take(Sort::Sign, bracket.len(), bracket)),
+            Some(bracket) => Some(lexer.take(TokenKind::Sign, bracket.len(), bracket)),
             None => lexer.token().ok().flatten(),
         };
         let Token { sort, column, bytes, .. } =
-            token.unwrap_or_else(|| lexer.take(Sort::Unsupported, first.len_utf8(), ""));
+            token.unwrap_or_else(|| lexer.take(TokenKind::Unsupported, first.len_utf8(), ""));
         if !first.is_whitespace() {
             let is_apart = all.last().is_none_or(|last| last.bytes.end < bytes.start);
             all.push(Lexeme {
                 text: text[bytes.clone()].into(),
-                is_name: sort == Sort::Name,
+                is_name: sort == TokenKind::Name,
                 column,
                 is_apart,
                 bytes,
@@ -169,7 +169,7 @@ impl<'a> Lexer<'a> {
         Lexer { file, rest: text, offset: 0, line: 1, column: 1 }
     }
 
-    fn token(&mut self) -> Result<Option<Token>, Fault> {
+    fn token(&mut self) -> Result<Option<Token>, SpecError> {
         self.skip_blanks()?;
         let rest = self.rest;
         let Some(first) = rest.chars().next() else { return Ok(None) };
@@ -178,60 +178,60 @@ impl<'a> Lexer<'a> {
         };
         let word = &rest[..run(0, |c| c.is_ascii_alphanumeric() || c == '_')];
         let (sort, length, text) = if rest.starts_with("----") {
-            (Sort::Sign, run(0, |c| c == '-'), "----")
+            (TokenKind::Sign, run(0, |c| c == '-'), "----")
         } else if rest.starts_with(END) {
-            (Sort::Sign, run(0, |c| c == '='), END)
+            (TokenKind::Sign, run(0, |c| c == '='), END)
         } else if word.starts_with("WF_") || word.starts_with("SF_") {
-            (Sort::Sign, 3, &word[..3])
+            (TokenKind::Sign, 3, &word[..3])
         } else if !word.is_empty() {
             let sort = match word {
-                _ if word.bytes().all(|byte| byte.is_ascii_digit()) => Sort::Number,
-                _ if RESERVED.split(' ').any(|reserved| reserved == word) => Sort::Sign,
-                _ => Sort::Name,
+                _ if word.bytes().all(|byte| byte.is_ascii_digit()) => TokenKind::Number,
+                _ if RESERVED.split(' ').any(|reserved| reserved == word) => TokenKind::Sign,
+                _ => TokenKind::Name,
             };
             (sort, word.len(), word)
         } else if first == '<'
             && run(1, |c| c.is_ascii_digit()) > 1
             && rest[run(1, |c| c.is_ascii_digit())..].starts_with('>')
         {
-            (Sort::Unsupported, run(1, |c| c.is_ascii_digit()) + 1, "a proof")
+            (TokenKind::Unsupported, run(1, |c| c.is_ascii_digit()) + 1, "a proof")
         } else if first == '"' {
             return self.string().map(Some);
         } else if first == '\\' && rest[1..].starts_with(|c: char| c.is_ascii_alphabetic()) {
             let end = run(1, |c| c.is_ascii_alphanumeric());
             match rest[..end].contains(|c: char| c.is_ascii_digit()) || rest[1..].starts_with(['h', 'H']) {
-                true => (Sort::Unsupported, end, "a number in a base other than ten"),
-                false => (Sort::Sign, end, &rest[..end]),
+                true => (TokenKind::Unsupported, end, "a number in a base other than ten"),
+                false => (TokenKind::Sign, end, &rest[..end]),
             }
         } else if !first.is_ascii() {
-            (Sort::Unsupported, first.len_utf8(), "a character beyond ASCII")
+            (TokenKind::Unsupported, first.len_utf8(), "a character beyond ASCII")
         } else {
             let sign = SIGNS.split_whitespace().find(|sign| rest.starts_with(sign));
             let sign =
                 sign.ok_or_else(|| self.mistake(&format!("the character `{first}` is not valid in TLA+")))?;
-            (Sort::Sign, sign.len(), sign)
+            (TokenKind::Sign, sign.len(), sign)
         };
-        let spelling = SPELLINGS.iter().find(|(other, _)| sort == Sort::Sign && *other == text);
+        let spelling = SPELLINGS.iter().find(|(other, _)| sort == TokenKind::Sign && *other == text);
         Ok(Some(self.take(sort, length, spelling.map_or(text, |(_, default)| default))))
     }
 
     /// Consumes the next `length` bytes as one token.
-    fn take(&mut self, sort: Sort, length: usize, text: &str) -> Token {
+    fn take(&mut self, sort: TokenKind, length: usize, text: &str) -> Token {
         let Lexer { offset, line, column, .. } = *self;
         self.skip(length);
         Token { sort, text: text.into(), line, column, bytes: offset..self.offset }
     }
 
-    fn string(&mut self) -> Result<Token, Fault> {
+    fn string(&mut self) -> Result<Token, SpecError> {
         let mut text = String::new();
         let mut is_supported = true;
         let mut letters = self.rest.char_indices().skip(1).take_while(|(_, letter)| *letter != '\n');
         while let Some((place, letter)) = letters.next() {
             let letter = match letter {
-                '"' if is_supported => return Ok(self.take(Sort::Text, place + 1, &text)),
+                '"' if is_supported => return Ok(self.take(TokenKind::Text, place + 1, &text)),
                 '"' => {
                     let what = "a string with a character beyond ASCII, or a rare escape";
-                    return Ok(self.take(Sort::Unsupported, place + 1, what));
+                    return Ok(self.take(TokenKind::Unsupported, place + 1, what));
                 }
                 '\\' => match letters.next() {
                     Some((_, 'n')) => Some('\n'),
@@ -248,7 +248,7 @@ impl<'a> Lexer<'a> {
         Err(self.mistake("this string has no closing quotation mark"))
     }
 
-    fn skip_blanks(&mut self) -> Result<(), Fault> {
+    fn skip_blanks(&mut self) -> Result<(), SpecError> {
         let mut depth = 0;
         let mut opened = self.line;
         while let Some(first) = self.rest.chars().next() {
@@ -269,7 +269,7 @@ impl<'a> Lexer<'a> {
         }
         if depth > 0 {
             return Err(
-                Place { file: self.file.clone(), line: opened }.mistake("this comment has no end, `*)`")
+                Location { file: self.file.clone(), line: opened }.mistake("this comment has no end, `*)`")
             );
         }
         Ok(())
@@ -288,7 +288,7 @@ impl<'a> Lexer<'a> {
         self.offset += bytes;
     }
 
-    fn mistake(&self, what: &str) -> Fault {
-        Place { file: self.file.clone(), line: self.line }.mistake(what)
+    fn mistake(&self, what: &str) -> SpecError {
+        Location { file: self.file.clone(), line: self.line }.mistake(what)
     }
 }

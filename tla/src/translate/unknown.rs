@@ -2,9 +2,9 @@
 use std::{fs, path::Path};
 
 use super::{
-    Fault, Place, did_you_mean,
+    Location, SpecError, did_you_mean,
     scope::{Names, STANDARD, Scope},
-    syntax::What,
+    syntax::UnitKind,
 };
 use crate::{cfg::SECTIONS, module::folder_of};
 
@@ -15,7 +15,7 @@ const FOREIGN: &[(&str, &str)] = &[("&&", r"/\"), ("||", r"\/"), ("/", r"\div"),
 const OF_TLC: &str = "Reals RealTime Randomization Toolbox Json TLAPS Functions Folds Graphs IOUtils CSV SVG Relation Bitwise Combinatorics";
 
 impl Names<'_> {
-    pub(super) fn unknown(&self, at: &Place, scope: Scope, name: &str) -> Fault {
+    pub(super) fn unknown(&self, at: &Location, scope: Scope, name: &str) -> SpecError {
         let has_it =
             |list: &&str| list.split(' ').any(|it| it.split_once('/').is_some_and(|(it, _)| it == name));
         let standard = STANDARD.iter().find(|(_, lists)| lists.iter().any(has_it));
@@ -23,7 +23,7 @@ impl Names<'_> {
         let later = units.find(|unit| {
             unit.at.file == at.file
                 && unit.at.line >= at.line
-                && matches!(&unit.what, What::Definition(it) if it.name == name)
+                && matches!(&unit.what, UnitKind::Definition(it) if it.name == name)
         });
         let hint = if let Some(unit) = later {
             format!(" yet; its definition in line {} must come first, or be declared RECURSIVE", unit.at.line)
@@ -42,16 +42,16 @@ impl Names<'_> {
 
 /// Returns an error if the word looks like a misspelled keyword.
 pub(super) fn no_keyword<'a>(
-    at: &Place,
+    at: &Location,
     word: &str,
     keywords: impl Iterator<Item = &'a str>,
-) -> Option<Fault> {
+) -> Option<SpecError> {
     let hint = did_you_mean(word, keywords);
     (!hint.is_empty()).then(|| at.mistake(format!("`{word}` is not a keyword{hint}")))
 }
 
 /// Returns the error for a missing module. One that TLC may find in a jar is unsupported, and not a mistake.
-pub(super) fn module(at: &Place, name: &str, beside: &Path) -> Fault {
+pub(super) fn module(at: &Location, name: &str, beside: &Path) -> SpecError {
     let files = fs::read_dir(folder_of(beside)).into_iter().flatten().flatten();
     let own: Vec<_> =
         files.filter_map(|it| Some(it.file_name().to_str()?.strip_suffix(".tla")?.to_owned())).collect();

@@ -1,4 +1,8 @@
 //! Runs of broadcast under faults are behaviours of its spec, with each guarantee, and corrupted copies are not.
+//!
+//! Each run is converted to JSON events, one for each action of the spec. The `are_behaviours` helpers validate the first `actions`
+//! events of each run, and require each listed action at least five times. A corrupted copy lacks a `needed` action, has a wrong node
+//! state, or has one of the `others` applied at an index.
 use synod_broadcast::{Config, Guarantee};
 use synod_lab::{Algorithm, broadcast::Broadcast};
 use synod_simulator::Fault;
@@ -27,5 +31,5 @@ fn corrupted_copies_are_rejected() {
 const CORRUPTIONS: Corruptions = Corruptions {
     needed: &["Send", "Deliver"],
     sent_by: &[],
-    others: &[("delivered twice", |events, place| twice(events, place, "Deliver"))],
+    others: &[("delivered twice", |events, start| twice(events, start, "Deliver"))],
 };

@@ -1,4 +1,8 @@
 //! Runs of chain replication and of CRAQ under faults are behaviours of their specs, and corrupted copies are not.
+//!
+//! Each run is converted to JSON events, one for each action of the spec. The `are_behaviours` helpers validate the first `actions`
+//! events of each run, and require each listed action at least five times. A corrupted copy lacks a `needed` action, has a wrong node
+//! state, or has one of the `others` applied at an index.
 use std::time::Duration;
 
 use serde_json::Value as Json;
@@ -11,7 +15,7 @@ use synod_simulator::Fault;
 
 use crate::conform::{
     Corruptions, Runs, are_behaviours, are_behaviours_in, are_behaviours_with, copies_are_rejected,
-    followed_at_once, is, moved, next, one_more,
+    increment_field, is, moved, next, validate_without_branching,
 };
 
 const RUNS: Runs = Runs { seeds: 8, nodes: &[4, 6], operations: 60, faults: &Fault::DEFAULT, actions: 1_500 };
@@ -45,13 +49,13 @@ fn runs_of_craq_are_behaviours_of_the_spec() {
     are_behaviours::<Craq>(&RUNS, UPDATES);
 }
 
-/// A master that is often wrong, small messages, and a tail that keeps the last word for long.
+/// The master often takes a live server for dead, so servers are excluded and join again. Updates carry at most two entries.
 #[test]
 #[ignore = "slow"]
 fn runs_with_many_joins_are_behaviours_of_the_spec() {
     let runs = Runs { seeds: 6, operations: 40, ..RUNS };
-    are_behaviours_with::<Chain>(&runs, |nodes| hasty(Chain::config(nodes)), JOINS);
-    are_behaviours_with::<Craq>(&runs, |nodes| hasty(Craq::config(nodes)), JOINS);
+    are_behaviours_with::<Chain>(&runs, |nodes| with_eager_failure_detection(Chain::config(nodes)), JOINS);
+    are_behaviours_with::<Craq>(&runs, |nodes| with_eager_failure_detection(Craq::config(nodes)), JOINS);
 }
 
 /// Servers lose their disks, and receive the state again.
@@ -88,7 +92,7 @@ fn dirty_reads_are_behaviours_of_the_spec() {
 fn a_chain_is_followed_without_a_detour() {
     let runs =
         Runs { seeds: 1, nodes: &[4], operations: 300, faults: &[Fault::Loss, Fault::Crash], actions: 1_000 };
-    assert_eq!(followed_at_once::<Chain>(&runs, 1), 1_000);
+    assert_eq!(validate_without_branching::<Chain>(&runs, 1), 1_000);
 }
 
 #[test]
@@ -110,19 +114,19 @@ const CORRUPTIONS: Corruptions = Corruptions {
     needed: &["ClientRequest", "HandleUpdate", "Commit", "HandleAck", "Configure", "AskMaster"],
     sent_by: &[],
     others: &[
-        ("heard before it was said", heard_before_said),
+        ("heard before it was said", received_before_sent),
         ("acknowledged early", acknowledged_early),
         ("answered early", answered_early),
     ],
 };
 
-fn hasty(config: Config) -> Config {
+fn with_eager_failure_detection(config: Config) -> Config {
     let ms = Duration::from_millis;
     Config { heartbeat_interval: ms(50), detection_interval: ms(60), max_entries_per_update: 2, ..config }
 }
 
 /// A server takes an update before its predecessor sent it.
-fn heard_before_said(events: Vec<Json>, position: usize) -> Option<Vec<Json>> {
+fn received_before_sent(events: Vec<Json>, position: usize) -> Option<Vec<Json>> {
     let late = next(&events, position, |event| is(event, &["HandleUpdate"]))?;
     let index = events[late]["index"].clone();
     let sent = (0..late).find(|at| is(&events[*at], &["SendUpdate"]) && events[*at]["upTo"] == index)?;
@@ -131,10 +135,10 @@ fn heard_before_said(events: Vec<Json>, position: usize) -> Option<Vec<Json>> {
 
 /// A server treats one more update as answered than its successor acknowledged.
 fn acknowledged_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    one_more(events, index, &["HandleAck"], ["index", "acked"])
+    increment_field(events, index, &["HandleAck"], ["index", "acked"])
 }
 
 /// A tail answers one update more than it has.
 fn answered_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    one_more(events, index, &["Commit"], ["index", "acked"])
+    increment_field(events, index, &["Commit"], ["index", "acked"])
 }

@@ -1,4 +1,9 @@
 //! Runs of atomic commit under faults are behaviours of its specs, and corrupted copies of them are not.
+//!
+//! Each run is converted to JSON events, one for each action of the spec; `post` is the node's state after it. The `are_behaviours`
+//! helpers validate the first `actions` events of each run, and require each listed action at least five times. A corrupted copy lacks a
+//! `needed` action, has a wrong node state, receives a message before the action that `sent_by` names for its type, or has one of the
+//! `others` applied at an index.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -15,7 +20,8 @@ const COMMON: &[&str] = &["Restart", "Begin", "Prepare", "Refuse", "Decide", "Le
 const CORRUPTED: Runs =
     Runs { seeds: 3, nodes: &[3], operations: 40, faults: &[Fault::Loss, Fault::Crash], actions: 500 };
 
-/// Twenty seconds of all faults, so that crashes fall into calls.
+/// Validates runs of `operations` calls, up to `actions` events each. `own` has the protocol's required actions beside `COMMON`. The runs
+/// last twenty seconds, so that crashes hit open calls.
 fn are_behaviours<A: Conforms<Node: Node<Config = Config>>>(operations: u64, actions: usize, own: &[&str]) {
     let runs = Runs { seeds: 8, nodes: &[3, 5], operations, faults: A::FAULTS, actions };
     are_behaviours_in::<A>(&runs, Duration::from_secs(20), A::config, &[COMMON, own].concat());
@@ -65,7 +71,7 @@ fn corrupted_copies_of_two_phase_commit_are_rejected() {
             ("Abort", "Decide"),
             ("Ack", "Learn"),
         ],
-        others: &[("committed early", committed_early), ("the opposite", the_opposite)],
+        others: &[("committed early", committed_early), ("the opposite", opposite_decision)],
     };
     copies_are_rejected::<Commit<TwoPhase>>(&CORRUPTED, &corruptions);
 }
@@ -77,7 +83,7 @@ fn corrupted_copies_of_three_phase_commit_are_rejected() {
     let corruptions = Corruptions {
         needed: &["Prepare", "HandleVote", "StartPreCommit", "PreCommit", "HandlePreAck"],
         sent_by: &[],
-        others: &[("committed early", committed_early), ("the opposite", the_opposite)],
+        others: &[("committed early", committed_early), ("the opposite", opposite_decision)],
     };
     copies_are_rejected::<Commit<ThreePhase>>(&runs, &corruptions);
 }
@@ -88,7 +94,7 @@ fn corrupted_copies_of_paxos_commit_are_rejected() {
     let corruptions = Corruptions {
         needed: &["Prepare", "StartBallot", "Propose", "Decide"],
         sent_by: &[("1a", "StartBallot"), ("Commit", "Decide"), ("Abort", "Decide")],
-        others: &[("the opposite", the_opposite), ("another vote", another_vote)],
+        others: &[("the opposite", opposite_decision), ("another vote", another_vote)],
     };
     copies_are_rejected::<Commit<PaxosCommit>>(&Runs { actions: 700, ..CORRUPTED }, &corruptions);
 }
@@ -101,7 +107,7 @@ fn committed_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
 }
 
 /// A node commits an aborted transaction, or the reverse, and persists that too.
-fn the_opposite(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+fn opposite_decision(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
     let index = next(&events, index, |event| event["commits"].is_boolean())?;
     let event = &mut events[index];
     let commits = event["commits"] == false;

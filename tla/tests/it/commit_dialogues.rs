@@ -1,4 +1,7 @@
 //! Validates the golden dialogues of atomic commit against its specs.
+//!
+//! A dialogue is a text script from the algorithm's own tests that drives a small cluster step by step. `play` runs it, and `actions_of`
+//! converts its steps to actions of the TLA+ spec. `follow` checks that the spec allows them.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -33,7 +36,7 @@ const OF_TWO_PHASE_COMMIT: [&str; 7] = [
     "d07_a_call_comes_again",
 ];
 const OF_THREE_PHASE_COMMIT: [&str; 2] = ["d08_three_phases", "d10_all_were_down"];
-const BEYOND: &str = "d09_a_partition";
+const OUTSIDE_THE_MODEL: &str = "d09_a_partition";
 const OF_PAXOS_COMMIT: [&str; 3] = ["d11_paxos_commit", "d12_a_leader_dies", "d13_a_participant_dies"];
 
 fn folder() -> PathBuf {
@@ -41,7 +44,7 @@ fn folder() -> PathBuf {
 }
 
 /// Asserts that the spec accepts each dialogue, with one successor state per event.
-fn are_followed<P: CommitProtocol>(names: &[&str])
+fn assert_accepted<P: CommitProtocol>(names: &[&str])
 where
     Commit<P>: Conforms<Node = P>,
 {
@@ -81,12 +84,12 @@ where
 
 #[test]
 fn those_of_two_phase_commit() {
-    are_followed::<TwoPhase>(&OF_TWO_PHASE_COMMIT);
+    assert_accepted::<TwoPhase>(&OF_TWO_PHASE_COMMIT);
 }
 
 #[test]
 fn those_of_three_phase_commit() {
-    are_followed::<ThreePhase>(&OF_THREE_PHASE_COMMIT);
+    assert_accepted::<ThreePhase>(&OF_THREE_PHASE_COMMIT);
 }
 
 /// The spec assumes a synchronous network. It accepts the dialogue until a node times out on a live peer: the coordinator commits without
@@ -94,7 +97,7 @@ fn those_of_three_phase_commit() {
 #[test]
 fn a_partition_is_beyond_the_spec() {
     let specs = SpecDir::unpack().expect("a temporary folder");
-    let (events, followed) = followed::<ThreePhase>(&specs, BEYOND);
+    let (events, followed) = followed::<ThreePhase>(&specs, OUTSIDE_THE_MODEL);
     let Followed::Rejected(rejected) = followed else { panic!("the network is not synchronous") };
     let event = &events[rejected.matched];
     assert_eq!(
@@ -105,7 +108,7 @@ fn a_partition_is_beyond_the_spec() {
 
 #[test]
 fn those_of_paxos_commit() {
-    are_followed::<PaxosCommit>(&OF_PAXOS_COMMIT);
+    assert_accepted::<PaxosCommit>(&OF_PAXOS_COMMIT);
 }
 
 #[test]
@@ -115,7 +118,8 @@ fn none_is_forgotten() {
         .map(|file| file.expect("it can be listed").file_name().to_string_lossy().into_owned())
         .collect();
     files.sort();
-    let followed = [&OF_TWO_PHASE_COMMIT[..], &OF_THREE_PHASE_COMMIT, &OF_PAXOS_COMMIT, &[BEYOND]].concat();
+    let followed =
+        [&OF_TWO_PHASE_COMMIT[..], &OF_THREE_PHASE_COMMIT, &OF_PAXOS_COMMIT, &[OUTSIDE_THE_MODEL]].concat();
     let mut followed: Vec<String> = followed.iter().map(|name| format!("{name}.txt")).collect();
     followed.sort();
     assert_eq!(files, followed);

@@ -1,6 +1,10 @@
 //! The shared tests of trace validation: an algorithm's runs are behaviours of its spec, and corrupted copies are not.
 //!
 //! `SYNOD_SEEDS=1000 cargo test --release -p synod-tla …_conform -- --include-ignored` validates that many runs.
+//!
+//! A simulated run is converted to events, one for each action of the spec, and `follow` validates them. An event is a JSON object with
+//! an `action` and a `node`, and optionally the message `m` that it handles and the node's recorded state `post`. `beyond` marks a fault
+//! outside the algorithm's assumptions. `Original` is an accepted trace, against which copies are checked quickly.
 use std::{cell::RefCell, collections::BTreeMap, env, time::Duration};
 
 use serde_json::{Value as Json, json};
@@ -57,17 +61,17 @@ pub(crate) struct Corruptions {
 pub(crate) type Corruption = fn(Vec<Json>, usize) -> Option<Vec<Json>>;
 
 /// Validates runs, and requires each of these actions at least five times: a run in which little happens is accepted by any spec.
-pub(crate) fn are_behaviours<A: Conforms>(runs: &Runs, must_be_seen: &[&str]) {
-    are_behaviours_under::<A>(runs, &runs.with(A::config), must_be_seen);
+pub(crate) fn are_behaviours<A: Conforms>(runs: &Runs, required_actions: &[&str]) {
+    are_behaviours_under::<A>(runs, &runs.with(A::config), required_actions);
 }
 
 /// Does the same with a custom node configuration.
 pub(crate) fn are_behaviours_with<A: Conforms>(
     runs: &Runs,
     config: impl Fn(u32) -> <A::Node as Node>::Config,
-    must_be_seen: &[&str],
+    required_actions: &[&str],
 ) {
-    are_behaviours_under::<A>(runs, &runs.with(config), must_be_seen);
+    are_behaviours_under::<A>(runs, &runs.with(config), required_actions);
 }
 
 /// Does the same for runs of a given length.
@@ -75,17 +79,17 @@ pub(crate) fn are_behaviours_in<A: Conforms>(
     runs: &Runs,
     time: Duration,
     config: impl Fn(u32) -> <A::Node as Node>::Config,
-    must_be_seen: &[&str],
+    required_actions: &[&str],
 ) {
     let setting = Setting { time, ..runs.with(config) };
-    are_behaviours_under::<A>(runs, &setting, must_be_seen);
+    are_behaviours_under::<A>(runs, &setting, required_actions);
 }
 
 /// Does the same with a full `Setting`. A required item is an action, or a non-empty list in an action: `Choose.reconfigured`.
 pub(crate) fn are_behaviours_under<A: Conforms>(
     runs: &Runs,
     setting: &Setting<impl Fn(u32) -> <A::Node as Node>::Config>,
-    must_be_seen: &[&str],
+    required_actions: &[&str],
 ) {
     let seeds =
         env::var("SYNOD_SEEDS").map_or(runs.seeds, |seeds| seeds.parse().expect("SYNOD_SEEDS is a number"));
@@ -94,10 +98,10 @@ pub(crate) fn are_behaviours_under<A: Conforms>(
     for seed in 0..seeds {
         let (constants, events) = run_with::<A>(runs, setting, seed);
         accepted::<A>(&specs, &format!("seed {seed}"), &constants, &events);
-        let is_borne = runs.faults.iter().all(|fault| A::FAULTS.contains(fault));
+        let is_tolerated = runs.faults.iter().all(|fault| A::FAULTS.contains(fault));
         for event in events {
             assert!(
-                !is_borne || event["beyond"].is_null(),
+                !is_tolerated || event["beyond"].is_null(),
                 "seed {seed} has only faults that are borne: {event}"
             );
             let action = event["action"].as_str().unwrap_or_default();
@@ -110,7 +114,7 @@ pub(crate) fn are_behaviours_under<A: Conforms>(
         }
     }
     eprintln!("{}: {seeds} runs accepted: {seen:?}", A::NAME);
-    for action in must_be_seen {
+    for action in required_actions {
         assert!(seen.get(*action).is_some_and(|times| *times >= 5), "{action} was hardly seen: {seen:?}");
     }
 }
@@ -134,7 +138,7 @@ pub(crate) fn accepted<A: Conforms>(
 }
 
 /// Validates one run, which must take one state per action plus the initial one. Returns the number of actions.
-pub(crate) fn followed_at_once<A: Conforms>(runs: &Runs, seed: u64) -> u64 {
+pub(crate) fn validate_without_branching<A: Conforms>(runs: &Runs, seed: u64) -> u64 {
     let specs = SpecDir::unpack().expect("a temporary folder");
     let (constants, events) = run_with::<A>(runs, &runs.with(A::config), seed);
     let followed = follow(&specs, A::SPEC, &constants, &events).expect("a verdict");
@@ -206,14 +210,14 @@ pub(crate) fn run_with<A: Conforms>(
     harness.tolerance = A::tolerance_under(&harness.load, nodes);
     let config = (setting.config)(nodes);
     let constants = A::constants(&config, nodes);
-    let eyes = RefCell::new((Actions::<A>::of(&config), A::invariants()));
-    let outcome = simulation::<A>(&harness, config, &eyes).expect("the knobs make sense").run();
+    let observers = RefCell::new((Actions::<A>::of(&config), A::invariants()));
+    let outcome = simulation::<A>(&harness, config, &observers).expect("the knobs make sense").run();
     assert_eq!(outcome.violation, None, "{} seed {seed}", A::NAME);
-    let events = eyes.into_inner().0.finish().into_iter().map(|(_, event)| event).take(runs.actions);
+    let events = observers.into_inner().0.finish().into_iter().map(|(_, event)| event).take(runs.actions);
     (constants, events.collect())
 }
 
-/// Returns the actions of a dialogue's steps.
+/// Converts the steps of a scripted test run to events.
 pub(crate) fn actions_of<A: Conforms>(steps: &[Step<'_, A::Node>]) -> Vec<Json> {
     let mut actions = Actions::<A>::default();
     steps.iter().for_each(|step| actions.add(step));
@@ -282,7 +286,7 @@ pub(crate) fn is(event: &Json, actions: &[&str]) -> bool {
 }
 
 /// Increments `field` in the next of these actions, and sets `observed` in the state after it to match.
-pub(crate) fn one_more(
+pub(crate) fn increment_field(
     mut events: Vec<Json>,
     index: usize,
     actions: &[&str],

@@ -1,7 +1,10 @@
 //! Each constant of each spec is at least two in a model that must hold and that CI checks.
 //!
 //! A model with one key, one call or one restart holds of a spec that forgets the first when a second comes. This test reads the values
-//! of the constants and explores no state. The wrong edits and the pinned counts show that a model uses its second element.
+//! of the constants and explores no state. The planted bugs and the pinned counts show that a model uses its second element.
+//!
+//! A model is a TLA+ module with a cfg. One with `breaks` is expected to fail, and one with `When::Asked` is too slow for CI. A Boolean
+//! constant needs both values, and a string all those that its comment lists.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -13,7 +16,7 @@ use tla_checker::{
     ast::Value, checker::prepare_spec, config::parse_cfg, load::prepare_from_path, parser::parse,
 };
 
-use crate::models::shelf;
+use crate::models::checkout_specs;
 
 /// The key of `tla/x/exceptions.toml` that this test reads.
 #[derive(Default, Deserialize)]
@@ -26,7 +29,7 @@ struct Exceptions {
 #[test]
 #[ignore = "slow"]
 fn every_constant_is_at_least_two_in_some_model() {
-    let specs = shelf();
+    let specs = checkout_specs();
     let lacking: Vec<_> =
         specs.algorithms().into_iter().flat_map(|folder| too_small(&specs, folder)).collect();
     assert!(lacking.is_empty(), "add a model that holds for each of these:\n{}", lacking.join("\n"));
@@ -34,7 +37,7 @@ fn every_constant_is_at_least_two_in_some_model() {
 
 #[test]
 fn a_constant_that_is_too_small_is_named() {
-    let copy = shelf().copy("broadcast").expect("a temporary folder");
+    let copy = checkout_specs().copy("broadcast").expect("a temporary folder");
     let spec = r#"---- MODULE Toy ----
 CONSTANTS
     Key, Most, Start, Fast, Boss, Source,

@@ -2,6 +2,10 @@
 //!
 //! The edits change steps, and not the actions derived from them. Afterwards the harness's steps are made to fit, so that it is the bug
 //! that is found, and not the edit.
+//!
+//! A step is a line of the trace as JSON: `what.handled` has the node's `input` and its `effects`, such as `Send`, `Persist` and `Reply`.
+//! A run conforms if the TLA+ spec accepts the actions derived from its steps. Each row of `algorithms!` has a type, its number of nodes,
+//! and its edits.
 use std::{cell::RefCell, collections::BTreeMap, time::Duration};
 
 use serde_json::{Value as Json, json};
@@ -47,18 +51,18 @@ macro_rules! algorithms {
 }
 
 algorithms! {
-    figure_2: Raft, 3, [LATER, STORE, RAFT, LEADER];
-    raft: FullRaft, 3, [LATER, STORE, RAFT, LEADER];
-    multi_paxos: MultiPaxos, 3, [LATER, STORE, LEADER];
-    chain: Chain, 4, [LATER, STORE, LEADER];
-    craq: Craq, 4, [LATER, STORE];
-    paxos: Paxos, 3, [LATER, VALUES];
-    two_phase: Commit<TwoPhase>, 3, [LATER, VALUES, COMMIT];
-    three_phase: Commit<ThreePhase>, 3, [LATER, VALUES, COMMIT];
-    paxos_commit: Commit<PaxosCommit>, 3, [LATER, VALUES, COMMIT];
+    figure_2: Raft, 3, [EARLY_ANSWERS, STORE, RAFT, LEADER];
+    raft: FullRaft, 3, [EARLY_ANSWERS, STORE, RAFT, LEADER];
+    multi_paxos: MultiPaxos, 3, [EARLY_ANSWERS, STORE, LEADER];
+    chain: Chain, 4, [EARLY_ANSWERS, STORE, LEADER];
+    craq: Craq, 4, [EARLY_ANSWERS, STORE];
+    paxos: Paxos, 3, [EARLY_ANSWERS, VALUES];
+    two_phase: Commit<TwoPhase>, 3, [EARLY_ANSWERS, VALUES, COMMIT];
+    three_phase: Commit<ThreePhase>, 3, [EARLY_ANSWERS, VALUES, COMMIT];
+    paxos_commit: Commit<PaxosCommit>, 3, [EARLY_ANSWERS, VALUES, COMMIT];
     broadcast: Broadcast, 3, [VALUES];
     crdt: Crdt, 3, [BOARD];
-    mapreduce: MapReduce, 3, [LATER];
+    mapreduce: MapReduce, 3, [EARLY_ANSWERS];
 }
 
 /// A name, and what changes the steps of a run.
@@ -86,7 +90,7 @@ const EVERYWHERE: &[Edit] = &[
 const NO_ANSWERS: &str = "no node gives the answers that clients get";
 
 /// The edits for algorithms that respond in a later step than the request's.
-const LATER: &[Edit] = &[("every call is answered when it is asked", |run| answer_at_once(run, ""))];
+const EARLY_ANSWERS: &[Edit] = &[("every call is answered when it is asked", |run| answer_at_once(run, ""))];
 
 const VALUES: &[Edit] = &[
     ("a message arrives with other values", |run| {
@@ -120,13 +124,13 @@ const STORE: &[Edit] = &[
     ("reads are answered at once, with their event", reads_and_events_at_once),
     ("reads are answered at once, without events", |run| {
         answer_at_once(run, "\"get\"");
-        remove(run, |_, effect| says(effect, "AnsweredReads") || says(effect, "StartedRound"));
+        remove(run, |_, effect| mentions(effect, "AnsweredReads") || mentions(effect, "StartedRound"));
     }),
     ("reads return another value", |run| {
         each_result(run, &mut |result| value_read(result).into_iter().for_each(|it| *it = json!(424_242)));
     }),
     ("updates are taken that were never sent", |run| {
-        remove(run, |_, effect| is(effect, "Send") && says(effect, "\"put\""));
+        remove(run, |_, effect| is(effect, "Send") && mentions(effect, "\"put\""));
     }),
 ];
 
@@ -138,8 +142,8 @@ const LEADER: &[Edit] = &[("the other servers answer reads", |run| {
         results.find(|result| value_read(&mut result.clone()).is_some()).expect("a read is answered");
     value_read(&mut nothing).into_iter().for_each(|value| *value = Json::Null);
     each_effect(run, &mut |input, effect| {
-        let passes_on = says(effect, "Elsewhere") || effect.pointer("/Send/1/body/Call").is_some();
-        if passes_on && says(&input["Request"], "\"get\"") {
+        let passes_on = mentions(effect, "Elsewhere") || effect.pointer("/Send/1/body/Call").is_some();
+        if passes_on && mentions(&input["Request"], "\"get\"") {
             *effect = json!({ "Reply": [input["Request"][0], { "Done": nothing }] });
         }
     });
@@ -148,21 +152,22 @@ const LEADER: &[Edit] = &[("the other servers answer reads", |run| {
 const RAFT: &[Edit] = &[
     ("a vote is not written", |run| {
         remove(run, |input, effect| {
-            says(input, "RequestVote") && effect["Persist"]["Vote"]["voted_for"].is_number()
+            mentions(input, "RequestVote") && effect["Persist"]["Vote"]["voted_for"].is_number()
         });
     }),
     ("a vote is written after its reply", |run| to_the_end(run, |effect| is(&effect["Persist"], "Vote"))),
     ("entries are acknowledged and not written", |run| {
-        remove(run, |input, effect| says(input, "AppendEntries") && is(&effect["Persist"], "Append"));
+        remove(run, |input, effect| mentions(input, "AppendEntries") && is(&effect["Persist"], "Append"));
     }),
     ("a vote is counted that was never sent", |run| {
-        remove(run, |_, effect| says(effect, "RequestVoteReply"))
+        remove(run, |_, effect| mentions(effect, "RequestVoteReply"))
     }),
     ("an acknowledgement is counted that was never sent", |run| {
-        remove(run, |_, effect| says(effect, "AppendEntriesReply"));
+        remove(run, |_, effect| mentions(effect, "AppendEntriesReply"));
     }),
     ("a leader commits one entry too many", |run| {
-        let commits = |step: &&mut Json| says(step, "CommitAdvanced") && says(step, "\"role\":\"leader\"");
+        let commits =
+            |step: &&mut Json| mentions(step, "CommitAdvanced") && mentions(step, "\"role\":\"leader\"");
         run.iter_mut().find(commits).into_iter().for_each(|step| bump(step, &|name| name.ends_with("index")));
     }),
 ];
@@ -178,7 +183,7 @@ const COMMIT: &[Edit] = &[
     }),
 ];
 
-/// The spec knows only the tags of a board.
+/// The CRDT nodes replicate a document with tags, text and folders. The spec models only the tags, so this edits the other two.
 const BOARD: &[Edit] = &[("a replica does not store the letters and moves that it is sent", |run| {
     each_effect(run, &mut |input, effect| {
         if is(input, "Message")
@@ -230,7 +235,7 @@ fn events_of<A: Conforms>(nodes: u32, run: &[Json]) -> Vec<Json> {
 fn edits_are_rejected<A: Conforms>(nodes: u32, edits: &[Edit]) {
     let constants = A::constants(&A::config(nodes), nodes);
     let run = recorded::<A>(nodes, &[]);
-    judge_edits(A::SPEC, &constants, &run, edits, &|run| events_of::<A>(nodes, run));
+    assert_edits_rejected(A::SPEC, &constants, &run, edits, &|run| events_of::<A>(nodes, run));
 }
 
 /// A process that is killed records no crash, and a real network reports nothing about its packets.
@@ -246,7 +251,7 @@ fn a_run_conforms_with_nothing_but_its_boots_inputs_and_syncs() {
     assert!(matches!(followed, Ok(Followed::Accepted { .. })), "{followed:?}");
 }
 
-fn judge_edits(
+fn assert_edits_rejected(
     spec: &str,
     constants: &[(&str, Json)],
     run: &[Json],
@@ -254,7 +259,7 @@ fn judge_edits(
     events_of: &dyn Fn(&[Json]) -> Vec<Json>,
 ) {
     let specs = SpecDir::unpack().expect("a temporary folder");
-    let events = events_of(&fitted(run.to_vec()));
+    let events = events_of(&made_consistent(run.to_vec()));
     let original = Original::follow(&specs, spec, constants, &events).expect("a verdict");
     let original = original.expect("the run conforms as it is");
     let mut unnoticed = Vec::new();
@@ -265,7 +270,7 @@ fn judge_edits(
             unnoticed.push(format!("{name}: there is nothing to edit"));
             continue;
         }
-        let events = events_of(&if *name == NO_ANSWERS { copy } else { fitted(copy) });
+        let events = events_of(&if *name == NO_ANSWERS { copy } else { made_consistent(copy) });
         if original.accepts_copy(&events).expect("a verdict") {
             unnoticed.push(format!("{name}: accepted"));
         } else if events.iter().any(|event| is(event, "beyond")) {
@@ -276,7 +281,7 @@ fn judge_edits(
 }
 
 /// Removes the clients' responses, and caps each sync at what its node wrote.
-fn fitted(mut run: Vec<Json>) -> Vec<Json> {
+fn made_consistent(mut run: Vec<Json>) -> Vec<Json> {
     run.retain(|step| !is(&step["what"], "returned"));
     let mut written = BTreeMap::<String, u64>::new();
     for step in &mut run {
@@ -294,7 +299,7 @@ fn is(value: &Json, variant: &str) -> bool {
     value.get(variant).is_some()
 }
 
-fn says(value: &Json, text: &str) -> bool {
+fn mentions(value: &Json, text: &str) -> bool {
     value.to_string().contains(text)
 }
 
@@ -327,30 +332,30 @@ fn each_result(run: &mut [Json], change: &mut dyn FnMut(&mut Json)) {
     each_effect(run, &mut |_, effect| effect.pointer_mut("/Reply/1/Done").into_iter().for_each(&mut *change));
 }
 
-fn remove(run: &mut [Json], is_meant: fn(&Json, &Json) -> bool) {
+fn remove(run: &mut [Json], selects: fn(&Json, &Json) -> bool) {
     for step in run {
         let input = input(step);
-        effects(step).into_iter().for_each(|all| all.retain(|effect| !is_meant(&input, effect)));
+        effects(step).into_iter().for_each(|all| all.retain(|effect| !selects(&input, effect)));
     }
 }
 
-fn to_the_end(run: &mut [Json], is_meant: fn(&Json) -> bool) {
-    run.iter_mut().filter_map(effects).for_each(|all| all.sort_by_key(is_meant));
+fn to_the_end(run: &mut [Json], selects: fn(&Json) -> bool) {
+    run.iter_mut().filter_map(effects).for_each(|all| all.sort_by_key(selects));
 }
 
 /// Increments the numbers in the matching fields, at any depth.
-fn bump(value: &mut Json, is_meant: &dyn Fn(&str) -> bool) {
-    fn walk(value: &mut Json, name: &str, is_meant: &dyn Fn(&str) -> bool) {
+fn bump(value: &mut Json, selects: &dyn Fn(&str) -> bool) {
+    fn walk(value: &mut Json, name: &str, selects: &dyn Fn(&str) -> bool) {
         match value {
-            Json::Number(number) if is_meant(name) => {
+            Json::Number(number) if selects(name) => {
                 *value = json!(number.as_u64().unwrap_or(0).wrapping_add(1))
             }
-            Json::Array(items) => items.iter_mut().for_each(|item| walk(item, name, is_meant)),
-            Json::Object(fields) => fields.iter_mut().for_each(|(name, field)| walk(field, name, is_meant)),
+            Json::Array(items) => items.iter_mut().for_each(|item| walk(item, name, selects)),
+            Json::Object(fields) => fields.iter_mut().for_each(|(name, field)| walk(field, name, selects)),
             _ => {}
         }
     }
-    walk(value, "", is_meant);
+    walk(value, "", selects);
 }
 
 /// Changes what clients asked to have stored, proposed or broadcast.
@@ -363,7 +368,7 @@ fn answer_at_once(run: &mut [Json], request_says: &str) {
     let mut asked = BTreeMap::new();
     for at in 0..run.len() {
         let request = &input(&run[at])["Request"];
-        if !request.is_null() && says(&request[1], request_says) {
+        if !request.is_null() && mentions(&request[1], request_says) {
             asked.insert(request[0].to_string(), at);
         }
         let asked_at =
@@ -381,12 +386,12 @@ fn answer_at_once(run: &mut [Json], request_says: &str) {
 /// Each read that is answered at once gets a copy of the first event that answers reads.
 fn reads_and_events_at_once(run: &mut [Json]) {
     let mut all = run.iter_mut().filter_map(effects).flatten();
-    let event = all.find(|effect| says(effect, "AnsweredReads")).expect("a read is answered").clone();
-    remove(run, |_, effect| says(effect, "AnsweredReads"));
+    let event = all.find(|effect| mentions(effect, "AnsweredReads")).expect("a read is answered").clone();
+    remove(run, |_, effect| mentions(effect, "AnsweredReads"));
     answer_at_once(run, "\"get\"");
     for all in run.iter_mut().filter_map(effects) {
         if let Some(reply) =
-            all.iter().position(|effect| result(effect).is_some_and(|it| says(it, "\"value\"")))
+            all.iter().position(|effect| result(effect).is_some_and(|it| mentions(it, "\"value\"")))
         {
             all.insert(reply, event.clone());
         }

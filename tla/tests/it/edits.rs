@@ -1,9 +1,13 @@
 //! Each wrong edit in the `edits.toml` of a folder breaks the properties that it names, and each property is broken by something.
+//!
+//! An `Edit` is a bug planted in a TLA+ spec by a text replacement, and `unnoticed_by` returns the properties that still hold with it. A
+//! model's `when` says who checks it: these tests (`Test`), TLC in CI (`Ci`), or nobody by default (`Asked`). `complaints` runs checks in
+//! parallel and joins their errors.
 use std::collections::BTreeSet;
 
 use synod_tla::{Edit, Engine, Model, SpecDir, When};
 
-use crate::models::{complaints, shelf};
+use crate::models::{checkout_specs, complaints};
 
 /// These say what the variables and constants are, and promise nothing.
 const NO_PROMISES: &[&str] = &["TypeOK", "QuorumsIntersect", "ConfigsIntersect"];
@@ -12,7 +16,7 @@ const NO_PROMISES: &[&str] = &["TypeOK", "QuorumsIntersect", "ConfigsIntersect"]
 #[test]
 #[ignore = "slow"]
 fn each_wrong_edit_of_a_spec_is_noticed() {
-    let specs = shelf();
+    let specs = checkout_specs();
     let when = |edit: &Edit| specs.model(&edit.model).expect(&edit.what).when;
     let mut edits = Edit::all(&specs).expect("the lists of edits");
     for edit in &edits {
@@ -31,7 +35,7 @@ fn each_wrong_edit_of_a_spec_is_noticed() {
 
 #[test]
 fn an_edit_that_does_no_harm_or_does_not_fit_is_told() {
-    let specs = shelf();
+    let specs = checkout_specs();
     let harmless = Edit {
         what: "the same in other words".into(),
         model: "atomic-commit/MCTCommit.small".into(),
@@ -56,7 +60,7 @@ fn an_edit_that_does_no_harm_or_does_not_fit_is_told() {
 #[test]
 #[ignore = "slow"]
 fn every_property_is_broken_by_a_bug_or_by_an_edit() {
-    let specs = shelf();
+    let specs = checkout_specs();
     let mut broken = BTreeSet::new();
     for model in specs.models().iter().filter(|model| model.when != When::Asked) {
         broken.extend(model.breaks.iter().map(|property| with_modules(&specs, model, property)));

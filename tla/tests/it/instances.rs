@@ -1,7 +1,7 @@
 //! `ENABLED` and fairness within an `INSTANCE` bind its variables before the substitution. The verdicts here are TLC's.
 use synod_tla::{Engine, Module, TlaError};
 
-use crate::modules::{in_words, scratch};
+use crate::modules::{scratch, verdict_text};
 
 const JOB: &str = r"---- MODULE Job ----
 VARIABLE done
@@ -15,7 +15,8 @@ Passed == Fair(Finish)
 
 const TEAM: &str = "---- MODULE Team ----\nVARIABLE over\nJ == INSTANCE Job WITH done <- over\n====";
 
-/// Returns the verdict on a worker that retries for ever, or `None` for a refusal.
+/// Checks the property `Refines` of a worker that retries for ever. Returns `"Refines"` if it is violated, the number of states if it
+/// holds, and `None` if the built-in engine does not support the spec.
 fn verdict(lines: &str) -> Option<String> {
     let specs = scratch();
     let worker = format!(
@@ -30,7 +31,7 @@ fn verdict(lines: &str) -> Option<String> {
         .and_then(|it| it.check(Some(Engine::TlaChecker)))
     {
         Err(TlaError::Refused { .. }) => None,
-        checked => Some(in_words(&checked.expect(lines))),
+        checked => Some(verdict_text(&checked.expect(lines))),
     }
 }
 

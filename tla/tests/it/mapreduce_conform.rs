@@ -1,4 +1,9 @@
 //! Runs of MapReduce under faults are behaviours of its spec, and corrupted copies are not.
+//!
+//! Each run is converted to JSON events, one for each action of the spec; `m` is the message that an event handles. The `are_behaviours`
+//! helpers validate the first `actions` events of each run, and require each listed action at least five times. A corrupted copy lacks a
+//! `needed` action, has a wrong node state, receives a message before the action that `sent_by` names for its type, or has one of the
+//! `others` applied at an index.
 use std::time::Duration;
 
 use serde_json::Value as Json;
@@ -6,7 +11,8 @@ use synod_lab::{Algorithm, mapreduce::MapReduce};
 use synod_simulator::Fault;
 
 use crate::conform::{
-    Corruptions, Runs, are_behaviours_in, copies_are_rejected, followed_at_once, is, moved, next, twice,
+    Corruptions, Runs, are_behaviours_in, copies_are_rejected, is, moved, next, twice,
+    validate_without_branching,
 };
 
 const RUNS: Runs = Runs { seeds: 6, nodes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, actions: 600 };
@@ -34,7 +40,7 @@ fn runs_under_all_faults_are_behaviours_of_the_spec() {
 #[test]
 #[ignore = "slow"]
 fn a_run_leaves_the_spec_no_choice() {
-    let followed = followed_at_once::<MapReduce>(&Runs { actions: 2_000, ..RUNS }, 1);
+    let followed = validate_without_branching::<MapReduce>(&Runs { actions: 2_000, ..RUNS }, 1);
     assert!(followed > 1_000, "only {followed} actions");
 }
 
@@ -48,7 +54,7 @@ const CORRUPTIONS: Corruptions = Corruptions {
     needed: &["Accept", "Assign", "Commit", "Begin", "CarryOut"],
     sent_by: &[("Completed", "CarryOut"), ("Failed", "Fail")],
     others: &[
-        ("committed twice", |events, place| twice(events, place, "Commit")),
+        ("committed twice", |events, start| twice(events, start, "Commit")),
         ("begun before it is ordered", begun_before_it_is_ordered),
         ("reduced before the maps are committed", reduced_too_early),
     ],

@@ -1,4 +1,8 @@
 //! With the built-in engine, each model's result matches `expected.toml`.
+//!
+//! A model is a TLA+ module with a cfg. It either holds with a pinned number of `distinct` states, or `breaks` a property: a witness
+//! (`wit_*`) shows that a state is reachable, and a `bug_*` has a planted bug. Models with `When::Test` are checked here, and those with
+//! `When::Ci` by TLC.
 use std::{
     collections::BTreeSet,
     fs,
@@ -14,7 +18,7 @@ use synod_tla::{Engine, Model, SpecDir, When};
 #[test]
 #[ignore = "slow"]
 fn every_quick_model_comes_out_as_expected() {
-    let specs = shelf();
+    let specs = checkout_specs();
     let is_quick = |model: &&Model| model.when == When::Test && model.engines.contains(&Engine::TlaChecker);
     let models: Vec<_> = specs.models().iter().filter(is_quick).collect();
     let of = |algorithm: &str| models.iter().filter(|model| model.algorithm() == algorithm).count();
@@ -40,7 +44,7 @@ fn published_counts_are_reproduced() {
         ("paxos/MCVoting.small", 599, "tla-checker, SYNTAX_STATUS.md"),
         ("paxos/MCPaxos.small", 3_921, "tlaplus/Examples, MCPaxosTiny"),
     ];
-    let specs = shelf();
+    let specs = checkout_specs();
     for (cfg, distinct, by) in PUBLISHED {
         let model = specs.model(cfg).expect("it is on the list");
         assert_eq!(model.distinct, Some(*distinct), "{cfg}, by {by}");
@@ -49,7 +53,7 @@ fn published_counts_are_reproduced() {
 
 #[test]
 fn every_cfg_has_an_expectation_and_the_other_way_round() {
-    let specs = shelf();
+    let specs = checkout_specs();
     let expected: BTreeSet<_> = specs.models().iter().map(|model| model.cfg.clone()).collect();
     assert_eq!(expected.len(), specs.models().len(), "a model is listed twice");
     let mut there = BTreeSet::new();
@@ -74,7 +78,7 @@ fn every_cfg_has_an_expectation_and_the_other_way_round() {
 /// TLC and the editors take `MCRaft.cfg` by default.
 #[test]
 fn a_cfg_without_a_name_repeats_a_model_that_holds() {
-    let specs = shelf();
+    let specs = checkout_specs();
     // Its specification may allow the last state to stand still, so that TLC finds no deadlock.
     let bounds = |cfg: &str| {
         let is_bound = |line: &&str| !line.starts_with("\\*") && !line.starts_with("SPECIFICATION");
@@ -94,7 +98,7 @@ fn a_cfg_without_a_name_repeats_a_model_that_holds() {
 /// them, or must be refined by a spec that has one.
 #[test]
 fn tlc_reads_every_spec_in_ci() {
-    let specs = shelf();
+    let specs = checkout_specs();
     let mut read = BTreeSet::new();
     for model in specs.models().iter().filter(|model| model.when == When::Ci) {
         let modules = specs.modules(model).expect("a spec can be read").into_keys();
@@ -111,7 +115,7 @@ fn tlc_reads_every_spec_in_ci() {
 
 #[test]
 fn witnesses_and_bugs_must_break_and_nothing_else_may() {
-    for model in shelf().models() {
+    for model in checkout_specs().models() {
         let must_break = model.name().starts_with("wit_") || model.name().starts_with("bug_");
         assert_eq!(model.breaks.is_some(), must_break, "{}", model.cfg);
     }
@@ -133,6 +137,6 @@ pub(crate) fn complaints<T: Sync>(items: &[T], check: impl Fn(&T) -> Result<(), 
     all.join("\n")
 }
 
-pub(crate) fn shelf() -> SpecDir {
+pub(crate) fn checkout_specs() -> SpecDir {
     SpecDir::open(Path::new(env!("CARGO_MANIFEST_DIR"))).expect("the specs of this checkout")
 }

@@ -1,6 +1,9 @@
 //! On users' modules, the built-in engine gives TLC's verdict or none.
 //!
 //! The verdicts for `tests/specs` are TLC's. `scripts/compare-engines tla/tests/specs` confirms them.
+//!
+//! A refusal means that the engine leaves the spec to TLC. `is_a_typo` instead asserts an error that blames the spec. An expected verdict
+//! is the name of the violated property, or the number of states if all hold.
 use std::path::{Path, PathBuf};
 
 use insta::assert_snapshot;
@@ -14,7 +17,7 @@ fn specs() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/specs")
 }
 
-pub(crate) fn in_words(report: &Report) -> String {
+pub(crate) fn verdict_text(report: &Report) -> String {
     match &report.outcome.verdict {
         Verdict::Holds => format!("{} states", report.outcome.distinct),
         Verdict::Violated(violation) => violation.to_string(),
@@ -68,7 +71,7 @@ fn verdicts_are_those_of_tlc() {
         let found = Module::find(&specs().join(format!("{module}.tla")), cfg)
             .and_then(|it| it.check(Some(Engine::TlaChecker)));
         assert_eq!(
-            found.as_ref().map(in_words).map_err(ToString::to_string).as_deref(),
+            found.as_ref().map(verdict_text).map_err(ToString::to_string).as_deref(),
             Ok(verdict),
             "{module} {cfg:?}"
         );
@@ -159,7 +162,7 @@ fn the_initial_state_selects_the_branch_of_a_temporal_if() {
             r"Spec == Init /\ [][Next]_x /\ WF_x(Next)  P == IF x = {first} THEN <>(x = 1) ELSE <>(x = 2)"
         );
         assert_eq!(
-            in_words(&check(&with_line(&line), "SPECIFICATION Spec PROPERTY P").expect(&line)),
+            verdict_text(&check(&with_line(&line), "SPECIFICATION Spec PROPERTY P").expect(&line)),
             verdict
         );
     }
@@ -192,7 +195,7 @@ fn an_error_that_a_short_cut_would_skip_gives_no_verdict() {
     is_a_typo(early, "INIT First NEXT Step", "y' is read before it has a value");
     let fine = r#"CONSTANT A  Inv == A \in SUBSET {1} \cup {A} /\ A \notin Seq(Nat) /\ \E s \in {"a", "b"} : s = "b""#;
     let report = check(&with_line(fine), "INIT Init NEXT Next INVARIANT Inv CONSTANT A = A").expect(fine);
-    assert_eq!(in_words(&report), "2 states");
+    assert_eq!(verdict_text(&report), "2 states");
 }
 
 #[test]
@@ -216,7 +219,7 @@ fn disjuncts_are_all_tried_only_while_a_variable_has_no_value() {
             r"Fixed == TRUE \/ Assert(FALSE, 1)  First == Init /\ (x = 0 \/ Assert(FALSE, 2))  Step == {step}"
         );
         let report = check(&with_line(&line), "INIT First NEXT Step").expect(step);
-        assert_eq!((&*in_words(&report), report.printed.len()), (verdict, 0), "{step}");
+        assert_eq!((&*verdict_text(&report), report.printed.len()), (verdict, 0), "{step}");
     }
     let unordered = r#"Step == Next /\ \E s \in {"b", "a"} : x' >= 0 /\ Assert(s = "b", 1)"#;
     is_refused(unordered, "INIT Init NEXT Step", ("M.tla", 6), "an Assert that fails where");
@@ -226,7 +229,7 @@ fn disjuncts_are_all_tried_only_while_a_variable_has_no_value() {
 fn an_action_constraint_sees_only_steps_within_the_constraint() {
     let line = "Step == x' = x + 1  Small == x < 3  Sure == Assert(x' < 3, 1)";
     let report = check(&with_line(line), "INIT Init NEXT Step CONSTRAINT Small ACTION_CONSTRAINT Sure");
-    assert_eq!(in_words(&report.expect(line)), "3 states");
+    assert_eq!(verdict_text(&report.expect(line)), "3 states");
 }
 
 #[test]
@@ -248,7 +251,7 @@ fn a_level_error_is_reported_also_in_an_unused_definition() {
         }
     }
     let fine = r"Can(a) == ENABLED a  Put(v, w) == v' = w  U == []<>Can(Put(x, x')) /\ <>[]([Next]_x)";
-    assert_eq!(in_words(&check(&with_line(fine), "INIT Init NEXT Next").expect(fine)), "2 states");
+    assert_eq!(verdict_text(&check(&with_line(fine), "INIT Init NEXT Next").expect(fine)), "2 states");
     is_refused("CONSTANT N  D == x", "INIT Init NEXT Next\nCONSTANT N <- D", ("M.cfg", 2), "not constant");
     is_refused("D == {}", "INIT Init NEXT Next\nCONSTANT STRING <- D", ("M.cfg", 2), "STRING");
 }
@@ -268,7 +271,7 @@ pub(crate) fn is_refused(line: &str, cfg: &str, (file, number): (&str, usize), c
 
 #[test]
 fn only_what_the_cfg_names_is_checked_and_every_assumption() {
-    let verdict = |line| in_words(&check(&with_line(line), "INIT Init NEXT Next").expect(line));
+    let verdict = |line| verdict_text(&check(&with_line(line), "INIT Init NEXT Next").expect(line));
     assert_eq!(verdict("TypeOK == FALSE  Inv == FALSE"), "2 states");
     assert_eq!(verdict("ASSUME 1 > 2"), "the ASSUME in line 6 of M");
 }
@@ -279,7 +282,7 @@ fn files_from_windows_are_read() {
     let cfg = "INIT Init \\* größer\nNEXT Step\n(* CHECK_DEADLOCK TRUE *)\nCHECK_DEADLOCK\nFALSE\n";
     let report =
         check(&saved(&with_line("Step == /\\ x = 0\n        /\\ Next")), &saved(cfg)).expect("a verdict");
-    assert_eq!((in_words(&report), report.checks_deadlock), ("2 states".into(), false));
+    assert_eq!((verdict_text(&report), report.checks_deadlock), ("2 states".into(), false));
 }
 
 #[test]

@@ -1,4 +1,12 @@
 //! Runs of both kinds of Paxos under faults are behaviours of their specs, and corrupted copies of them are not.
+//!
+//! Each run is converted to JSON events, one for each action of the spec; `m` is the message that an event handles. The `are_behaviours`
+//! helpers validate the first `actions` events of each run, and require each listed action at least five times. A corrupted copy lacks a
+//! `needed` action, has a wrong node state, receives a message before the action that `sent_by` names for its type, or has one of the
+//! `others` applied at an index.
+//!
+//! “One decree” is single-decree Paxos, and “a log” is Multi-Paxos. An epoch numbers a set of acceptors: an event's `reconfigured` lists
+//! those that it starts, and `schedule` those in a snapshot. `Choose.reconfigured` requires a `Choose` in which that field is not empty.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -8,7 +16,8 @@ use synod_simulator::Fault;
 
 use crate::conform::{
     Corruptions, Runs, Setting, are_behaviours, are_behaviours_under, are_behaviours_with,
-    copies_are_rejected, copies_are_rejected_under, followed_at_once, is, moved, next, one_more,
+    copies_are_rejected, copies_are_rejected_under, increment_field, is, moved, next,
+    validate_without_branching,
 };
 
 const LOGS: Runs = Runs { seeds: 6, nodes: &[3, 5], operations: 60, faults: &Fault::DEFAULT, actions: 1_500 };
@@ -28,8 +37,8 @@ fn corrupted_copies_of_one_decree_are_rejected() {
         needed: &["Phase1a", "Phase2a"],
         sent_by: &[],
         others: &[
-            ("heard before it was said", said_too_late),
-            ("bound by nothing", bound_by_nothing),
+            ("heard before it was said", received_before_sent),
+            ("bound by nothing", ignores_reported_votes),
             ("another value heard", another_value_heard),
         ],
     };
@@ -69,8 +78,8 @@ fn runs_with_snapshots_and_flexible_quorums_are_behaviours_of_the_spec() {
         config.quorums.phase_1 += 1;
         config
     };
-    let seen = ["Restart", "Propose", "TakeSnapshot", "SendInstall", "InstallSnapshot"];
-    are_behaviours_with::<MultiPaxos>(&LOGS, config, &seen);
+    let required = ["Restart", "Propose", "TakeSnapshot", "SendInstall", "InstallSnapshot"];
+    are_behaviours_with::<MultiPaxos>(&LOGS, config, &required);
 }
 
 /// Crashes undo what servers did before they sent pings and pongs, and boots leave most of the log to later steps.
@@ -84,8 +93,8 @@ fn runs_on_slow_disks_with_logs_executed_in_pieces_are_behaviours_of_the_spec() 
     are_behaviours_under::<MultiPaxos>(&runs, &setting, &["Choose", "Reexecute.deferred"]);
 }
 
-/// Clients ask for other acceptors. Of five servers, several configurations wait in a long window; of four, each comes soon, and a boot
-/// executes the whole log at once. The log is compacted every `snapshot_every` slots.
+/// Clients request reconfigurations. With five servers the window is long, so several are pending at once. With four, each takes effect
+/// soon, and a restart executes the whole log in one step. The log is compacted every `snapshot_every` slots.
 fn churning(runs: &Runs, snapshot_every: usize) -> Setting<impl Fn(u32) -> Config> {
     let config = move |nodes: u32| {
         let mut config = MultiPaxos::config(nodes);
@@ -121,7 +130,7 @@ fn runs_in_which_acceptors_change_are_behaviours_of_the_spec() {
 fn a_log_is_followed_without_a_detour() {
     let runs =
         Runs { seeds: 1, nodes: &[3], operations: 800, faults: &[Fault::Loss, Fault::Crash], actions: 1_000 };
-    assert_eq!(followed_at_once::<MultiPaxos>(&runs, 1), 1_000);
+    assert_eq!(validate_without_branching::<MultiPaxos>(&runs, 1), 1_000);
 }
 
 const OF_A_LOG: Corruptions = Corruptions {
@@ -148,7 +157,7 @@ fn corrupted_copies_of_a_log_that_says_who_decides_are_rejected() {
         others: &[
             ("another epoch", another_epoch),
             ("another first slot", another_first_slot),
-            ("an epoch unsaid", an_epoch_unsaid),
+            ("an epoch unsaid", unreported_epoch),
             ("other members", other_members),
             ("other members kept", other_members_kept),
         ],
@@ -159,7 +168,7 @@ fn corrupted_copies_of_a_log_that_says_who_decides_are_rejected() {
 }
 
 /// An acceptor takes part in a ballot before its proposer has announced it.
-fn said_too_late(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+fn received_before_sent(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
     let late = next(&events, index, |event| event["m"].is_object())?;
     let by = if events[late]["m"]["type"] == "1a" { "Phase1a" } else { "Phase2a" };
     let sent_at =
@@ -168,7 +177,7 @@ fn said_too_late(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
 }
 
 /// A proposer ignores the reported votes and proposes its own value, and all nodes receive that.
-fn bound_by_nothing(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+fn ignores_reported_votes(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
     let proposes = |event: &Json| is(event, &["Phase2a"]);
     let is_bound = |at: usize| {
         proposes(&events[at])
@@ -197,7 +206,7 @@ fn another_value_heard(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>>
 
 /// A server treats one slot too many as chosen.
 fn chosen_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    one_more(events, index, &["Choose", "Learn"], ["through", "chosen"])
+    increment_field(events, index, &["Choose", "Learn"], ["through", "chosen"])
 }
 
 /// The leader proposes something else than what it sends.
@@ -209,15 +218,15 @@ fn another_value(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
 
 /// A server that executes a reconfiguration gives it too high an epoch.
 fn another_epoch(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    told_otherwise(events, index, "epoch")
+    increment_in_reconfiguration(events, index, "epoch")
 }
 
 /// A reconfiguration takes effect one slot too late.
 fn another_first_slot(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    told_otherwise(events, index, "from")
+    increment_in_reconfiguration(events, index, "from")
 }
 
-fn told_otherwise(mut events: Vec<Json>, index: usize, field: &str) -> Option<Vec<Json>> {
+fn increment_in_reconfiguration(mut events: Vec<Json>, index: usize, field: &str) -> Option<Vec<Json>> {
     let index = next(&events, index, brings_an_epoch)?;
     let value = &mut events[index]["reconfigured"][0][field];
     *value = json!(value.as_u64()? + 1);
@@ -225,7 +234,7 @@ fn told_otherwise(mut events: Vec<Json>, index: usize, field: &str) -> Option<Ve
 }
 
 /// A server that executes a reconfiguration does not report that it took effect.
-fn an_epoch_unsaid(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+fn unreported_epoch(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
     let index = next(&events, index, brings_an_epoch)?;
     events[index]["reconfigured"].as_array_mut()?.remove(0);
     Some(events)
@@ -237,9 +246,11 @@ fn brings_an_epoch(event: &Json) -> bool {
 
 /// A successful reconfiguration names other acceptors than those that then decided: one is replaced wherever it appears.
 fn other_members(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    let wish = |value: &Json| value.get(2).is_some();
-    let proposed = next(&events, index, |event| is(event, &["Propose"]) && values(event).iter().any(wish))?;
-    let asked = values(&events[proposed]).iter().find(|value| wish(value))?.clone();
+    let is_reconfiguration = |value: &Json| value.get(2).is_some();
+    let proposed = next(&events, index, |event| {
+        is(event, &["Propose"]) && values(event).iter().any(is_reconfiguration)
+    })?;
+    let asked = values(&events[proposed]).iter().find(|value| is_reconfiguration(value))?.clone();
     let kept =
         |event: &Json| epochs(event).iter().any(|era| era["members"]["$set"] == sorted(&asked[2]["members"]));
     // Else the difference need not show in what is left of the run.

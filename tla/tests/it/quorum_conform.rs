@@ -1,4 +1,10 @@
 //! Runs of the atomic registers and of Dynamo under faults are behaviours of their specs, and corrupted copies are not.
+//!
+//! Each run is converted to JSON events, one for each action of the spec. The `are_behaviours` helpers validate the first `actions`
+//! events of each run, and require each listed action at least five times. A corrupted copy lacks a `needed` action, has a wrong node
+//! state, receives a message before the action that `sent_by` names for its type, or has one of the `others` applied at an index.
+//!
+//! An event also lists what its node replied, stored and sent. `{"$set": [..]}` is the JSON form of a TLA+ set.
 use std::time::Duration;
 
 use serde_json::{Value as Json, json};
@@ -7,13 +13,13 @@ use synod_simulator::Fault;
 
 use crate::conform::{
     Corruptions, Runs, Setting, are_behaviours, are_behaviours_under, copies_are_rejected,
-    copies_are_rejected_under, followed_at_once, next,
+    copies_are_rejected_under, next, validate_without_branching,
 };
 
 const RUNS: Runs = Runs { seeds: 4, nodes: &[3, 5], operations: 40, faults: &Fault::DEFAULT, actions: 1_000 };
 const FEW: Runs = Runs { seeds: 2, faults: &[Fault::Loss, Fault::Crash], actions: 400, ..RUNS };
 
-/// Clients delete much, and servers collect soon.
+/// Clients delete often, and servers garbage-collect the deleted keys soon.
 fn deleting() -> Setting<impl Fn(u32) -> ConfigOf<Dynamo>> {
     let soon = Duration::from_millis(20)..Duration::from_millis(100);
     let config = move |nodes| ConfigOf::<Dynamo> { collect_every: soon.clone(), ..Dynamo::config(nodes) };
@@ -34,7 +40,7 @@ fn runs_of_registers_are_behaviours_of_the_spec() {
 fn runs_of_dynamo_are_behaviours_of_the_spec() {
     let runs = Runs { seeds: 2, ..RUNS };
     are_behaviours_under::<Dynamo>(&runs, &deleting(), &["Write", "AnswerPut", "EndCensus", "HandleForget"]);
-    // Lost messages leave work for stand-ins and repairs.
+    // Lost messages leave work for hinted handoff and read repair.
     let lossy = Setting {
         set: &[("network.loss", "0.25"), ("load.keys", "1"), ("load.deletes", "0")],
         ..RUNS.with(Dynamo::config)
@@ -54,11 +60,14 @@ fn so_are_runs_in_which_disks_are_lost() {
     are_behaviours_under::<Dynamo>(&runs, &Setting { time: Duration::from_secs(20), ..setting }, &["Wipe"]);
 }
 
-/// Validation time then depends only on the length of the run.
+/// Each event has exactly one successor state, so the validation time depends only on the length of the run.
 #[test]
 #[ignore = "slow"]
 fn a_run_fits_in_one_way() {
-    assert!(followed_at_once::<Abd>(&FEW, 3) >= 100 && followed_at_once::<Dynamo>(&FEW, 3) >= 100);
+    assert!(
+        validate_without_branching::<Abd>(&FEW, 3) >= 100
+            && validate_without_branching::<Dynamo>(&FEW, 3) >= 100
+    );
 }
 
 #[test]
@@ -68,11 +77,11 @@ fn corrupted_copies_of_registers_are_rejected() {
         needed: &["Begin", "ChooseTag", "WriteBack", "StoreOwn"],
         sent_by: &[("Query", "Begin")],
         others: &[
-            ("wrong answer", |events, place| {
-                with_item(events, place, "replies", "val", json!({ "$set": [-1] }))
+            ("wrong answer", |events, start| {
+                with_item(events, start, "replies", "val", json!({ "$set": [-1] }))
             }),
-            ("wrong record", |events, place| with_item(events, place, "stored", "key", json!(99))),
-            ("wrong message", |events, place| with_item(events, place, "sent", "to", json!("n9"))),
+            ("wrong record", |events, start| with_item(events, start, "stored", "key", json!(99))),
+            ("wrong message", |events, start| with_item(events, start, "sent", "to", json!("n9"))),
         ],
     };
     copies_are_rejected::<Abd>(&FEW, &corruptions);
@@ -85,11 +94,11 @@ fn corrupted_copies_of_dynamo_are_rejected() {
         needed: &["Write", "BeginGet"],
         sent_by: &[],
         others: &[
-            ("wrong answer", |events, place| {
-                with_item(events, place, "replies", "siblings", json!({ "$set": [-1] }))
+            ("wrong answer", |events, start| {
+                with_item(events, start, "replies", "siblings", json!({ "$set": [-1] }))
             }),
-            ("wrong record", |events, place| with_item(events, place, "kept", "epoch", json!(99))),
-            ("wrong message", |events, place| with_item(events, place, "sent", "era", json!(99))),
+            ("wrong record", |events, start| with_item(events, start, "kept", "epoch", json!(99))),
+            ("wrong message", |events, start| with_item(events, start, "sent", "era", json!(99))),
         ],
     };
     copies_are_rejected_under::<Dynamo>(&FEW, &deleting(), &corruptions);

@@ -1,9 +1,15 @@
 //! Runs of the real code under faults are behaviours of `Raft.tla`, and corrupted copies of them are not.
+//!
+//! Each run is converted to JSON events, one for each action of the spec. The `are_behaviours` helpers validate the first `actions`
+//! events of each run, and require each listed action at least five times. A corrupted copy lacks a `needed` action, has a wrong node
+//! state, receives a message before the action that `sent_by` names for its type, or has one of the `others` applied at an index.
 use serde_json::Value as Json;
 use synod_lab::raft::Raft;
 use synod_simulator::Fault;
 
-use crate::conform::{Corruptions, Runs, are_behaviours, copies_are_rejected, followed_at_once, one_more};
+use crate::conform::{
+    Corruptions, Runs, are_behaviours, copies_are_rejected, increment_field, validate_without_branching,
+};
 
 #[test]
 #[ignore = "slow"]
@@ -44,7 +50,7 @@ const CORRUPTIONS: Corruptions = Corruptions {
 
 /// A server commits one entry more than it may.
 fn committed_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
-    one_more(events, index, &["AdvanceCommitIndex"], ["index", "commitIndex"])
+    increment_field(events, index, &["AdvanceCommitIndex"], ["index", "commitIndex"])
 }
 
 /// Validation explores exactly one state per action, which bounds its time.
@@ -53,5 +59,5 @@ fn committed_early(events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
 fn five_thousand_actions_are_followed_without_a_detour() {
     let runs =
         Runs { seeds: 1, nodes: &[3], operations: 800, faults: &[Fault::Loss, Fault::Crash], actions: 5_000 };
-    assert_eq!(followed_at_once::<Raft>(&runs, 1), 5_000);
+    assert_eq!(validate_without_branching::<Raft>(&runs, 1), 5_000);
 }

@@ -1,4 +1,12 @@
 //! Runs of the whole Raft are behaviours of `FullRaft.tla`, and copies of them that break a rule beyond Figure 2 are not.
+//!
+//! Each run is converted to JSON events, one for each action of the spec; `m` is the message that an event handles, and `post` is the
+//! node's state after it. The `are_behaviours` helpers validate the first `actions` events of each run, and require each listed action at
+//! least five times.
+//!
+//! Figure 2 is the core algorithm in Ongaro and Ousterhout 2014. `Original::follow` validates a trace, and `accepts_copy` an edited copy.
+//! With early sends, a leader sends entries before its own disk has them. A blank server has lost its disk. Once it is admitted again, it
+//! may not campaign until its log has reached a given position, its floor.
 use std::{collections::BTreeSet, fs, time::Duration};
 
 use serde_json::{Value as Json, json};
@@ -47,7 +55,7 @@ fn usual_runs_under_all_faults_are_behaviours_of_the_spec() {
 }
 
 /// Validates busy runs without leases, after one more change of the settings.
-fn are_behaviours_after(change: fn(&mut Settings), must_be_seen: &[&str]) {
+fn are_behaviours_after(change: fn(&mut Settings), required_actions: &[&str]) {
     let config = |nodes| {
         let mut settings = with_everything(nodes);
         settings.lease_drift_ppm = None;
@@ -55,7 +63,7 @@ fn are_behaviours_after(change: fn(&mut Settings), must_be_seen: &[&str]) {
         settings
     };
     let runs = Runs { seeds: 2, ..BUSY_RUNS };
-    are_behaviours_under::<FullRaft>(&runs, &Setting { set: BUSY, ..runs.with(config) }, must_be_seen);
+    are_behaviours_under::<FullRaft>(&runs, &Setting { set: BUSY, ..runs.with(config) }, required_actions);
 }
 
 #[test]
@@ -134,7 +142,7 @@ fn acknowledges_nothing(event: &Json) -> bool {
     event["m"]["index"] == 0 || event["m"]["outcome"] == "conflict"
 }
 
-/// Changes a run that ends at this place.
+/// Changes a run that ends with the event at this index.
 type Edit = fn(&mut Vec<Json>, usize);
 
 /// Each row has a description of the bug, the action whose first occurrence is edited, and the edit.
@@ -198,7 +206,7 @@ fn each_action_is_defined_in_the_module_that_the_lab_names() {
     }
 }
 
-/// Returns the actions that the trace spec follows, without the two that only look.
+/// Returns the actions that the trace spec follows, without `Look` and `Receive`, which only check the state.
 fn actions(specs: &SpecDir) -> Vec<String> {
     let text = text_of(specs, "FullRaftTrace");
     let names = text.split("Is(\"").skip(1).filter_map(|rest| rest.split('"').next());

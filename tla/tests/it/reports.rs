@@ -1,4 +1,7 @@
 //! A report says what was checked, and what was not.
+//!
+//! `with_line` puts its text in line 6 of a module `M` with `Init == x = 0` and `Next == x' = 1 - x`. `check(module, cfg)` runs the
+//! built-in TLA+ engine, and `verdict_text` gives the violated property or the number of states.
 use std::{sync::Mutex, time::Duration};
 
 use insta::assert_snapshot;
@@ -6,7 +9,7 @@ use synod_tests_child::redacted;
 use synod_tla::{Engine, Module, Options, Report, SpecDir, Status, TlaError, Verdict};
 
 use crate::{
-    modules::{check, in_words, scratch, with_line},
+    modules::{check, scratch, verdict_text, with_line},
     typos::typo_error,
 };
 
@@ -120,7 +123,7 @@ fn a_failed_assert_has_its_trace_and_prints_are_kept() {
         r#"Step == PrintT(<<"at", x>>) /\ Assert(x = 0, "x is " \o ToString(x)) /\ Next"#,
         "INIT Init NEXT Step",
     );
-    assert_eq!(in_words(&report), r#"the Assert "x is 1""#);
+    assert_eq!(verdict_text(&report), r#"the Assert "x is 1""#);
     let Verdict::Violated(violation) = &report.outcome.verdict else { panic!("{report:?}") };
     assert_eq!(violation.story.iter().map(|it| &*it.state[0].1).collect::<Vec<_>>(), ["0", "1"]);
     assert_eq!(verdicts(&report)[1], r#"the Assert "x is 1": Violated"#);
@@ -131,7 +134,7 @@ fn a_failed_assert_has_its_trace_and_prints_are_kept() {
 fn symmetry_and_view_are_ignored_with_a_note() {
     for section in ["SYMMETRY", "VIEW", "ALIAS"] {
         let report = report("Same == 0", &format!("INIT Init NEXT Next {section} Same"));
-        assert_eq!(in_words(&report), "2 states");
+        assert_eq!(verdict_text(&report), "2 states");
         assert!(report.notes[0].starts_with(&format!("{section} is ignored")), "{:?}", report.notes);
     }
 }

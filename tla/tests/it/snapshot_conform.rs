@@ -1,4 +1,11 @@
 //! Runs of snapshots and of a stream under faults are behaviours of their specs, and corrupted copies are not.
+//!
+//! Each run is converted to JSON events, one for each action of the spec. The `are_behaviours` helpers validate the first `actions`
+//! events of each run, and require each listed action at least five times. A corrupted copy lacks a `needed` action, has a wrong node
+//! state, or has one of the `others` applied at an index.
+//!
+//! Snapshots are taken with Chandy–Lamport markers, or with coloured messages, which need no ordered channels. The stream is a pipeline
+//! that takes checkpoints with aligned or unaligned barriers.
 use serde_json::{Value as Json, json};
 use synod_lab::{
     Algorithm,
@@ -13,12 +20,13 @@ use synod_snapshot::{
 
 use crate::conform::{Corruptions, Runs, Setting, are_behaviours_under, copies_are_rejected_under, next};
 
-const CUTS: Runs = Runs { seeds: 2, nodes: &[3, 4], operations: 60, faults: &Fault::DEFAULT, actions: 300 };
-const STREAMS: Runs = Runs { nodes: &[5, 6], operations: 30, actions: 500, ..CUTS };
+const SNAPSHOTS: Runs =
+    Runs { seeds: 2, nodes: &[3, 4], operations: 60, faults: &Fault::DEFAULT, actions: 300 };
+const STREAMS: Runs = Runs { nodes: &[5, 6], operations: 30, actions: 500, ..SNAPSHOTS };
 
 /// The usual crashes are too rare for runs as short as these.
 fn crashing<C>(config: C) -> Setting<C> {
-    Setting { set: &[("nemesis.crash", "every 400ms..900ms for 20ms..100ms")], ..CUTS.with(config) }
+    Setting { set: &[("nemesis.crash", "every 400ms..900ms for 20ms..100ms")], ..SNAPSHOTS.with(config) }
 }
 
 fn unaligned(nodes: u32) -> stream::Config {
@@ -28,34 +36,34 @@ fn unaligned(nodes: u32) -> stream::Config {
 #[test]
 #[ignore = "slow"]
 fn runs_with_markers_and_with_colours_are_behaviours_of_the_spec() {
-    let seen = ["Send", "Receive", "Begin", "Record", "TakeMarker", "Report", "Collect"];
-    are_behaviours_under::<Snapshot>(&CUTS, &crashing(Snapshot::config), &seen);
+    let required = ["Send", "Receive", "Begin", "Record", "TakeMarker", "Report", "Collect"];
+    are_behaviours_under::<Snapshot>(&SNAPSHOTS, &crashing(Snapshot::config), &required);
     let colours = |nodes| Config { marks: Marks::Colours, ordered: false, ..Snapshot::config(nodes) };
-    are_behaviours_under::<Snapshot>(&CUTS, &crashing(colours), &seen);
+    are_behaviours_under::<Snapshot>(&SNAPSHOTS, &crashing(colours), &required);
     let token = |nodes| Config { application: Kind::Token, channels: Channels::Ring, ..colours(nodes) };
-    are_behaviours_under::<Snapshot>(&CUTS, &crashing(token), &seen);
+    are_behaviours_under::<Snapshot>(&SNAPSHOTS, &crashing(token), &required);
 }
 
 #[test]
 #[ignore = "slow"]
 fn runs_of_a_stream_are_behaviours_of_the_spec() {
-    let seen = ["Process", "QueueBarrier", "Align", "Complete", "Begin", "Restore"];
-    are_behaviours_under::<Stream>(&STREAMS, &crashing(Stream::config), &seen);
-    let seen = ["Process", "Overtake", "Store", "Complete", "Begin", "Restore"];
-    are_behaviours_under::<Stream>(&STREAMS, &crashing(unaligned), &seen);
+    let required = ["Process", "QueueBarrier", "Align", "Complete", "Begin", "Restore"];
+    are_behaviours_under::<Stream>(&STREAMS, &crashing(Stream::config), &required);
+    let required = ["Process", "Overtake", "Store", "Complete", "Begin", "Restore"];
+    are_behaviours_under::<Stream>(&STREAMS, &crashing(unaligned), &required);
 }
 
 #[test]
 #[ignore = "slow"]
 fn corrupted_copies_of_snapshots_are_rejected() {
-    let runs = Runs { nodes: &[3], faults: &[Fault::Loss, Fault::Crash], ..CUTS };
+    let runs = Runs { nodes: &[3], faults: &[Fault::Loss, Fault::Crash], ..SNAPSHOTS };
     let corruptions = Corruptions {
         needed: &["Send", "Receive", "Record", "TakeMarker", "Report"],
         sent_by: &[],
         others: &[
-            ("another answer", |events, place| raised(events, place, "replies")),
-            ("another record", |events, place| raised(events, place, "written")),
-            ("another packet", |events, place| raised(events, place, "packets")),
+            ("another answer", |events, start| increment_a_number(events, start, "replies")),
+            ("another record", |events, start| increment_a_number(events, start, "written")),
+            ("another packet", |events, start| increment_a_number(events, start, "packets")),
         ],
     };
     copies_are_rejected_under::<Snapshot>(&runs, &crashing(Snapshot::config), &corruptions);
@@ -69,16 +77,16 @@ fn corrupted_copies_of_a_stream_are_rejected() {
         needed: &["AppendEntry", "Emit", "Arrive", "Process", "Overtake"],
         sent_by: &[],
         others: &[
-            ("another answer", |events, place| raised(events, place, "replies")),
-            ("another record", |events, place| raised(events, place, "records")),
-            ("another packet", |events, place| raised(events, place, "packets")),
+            ("another answer", |events, start| increment_a_number(events, start, "replies")),
+            ("another record", |events, start| increment_a_number(events, start, "records")),
+            ("another packet", |events, start| increment_a_number(events, start, "packets")),
         ],
     };
     copies_are_rejected_under::<Stream>(&runs, &crashing(unaligned), &corruptions);
 }
 
 /// Increments one number in this field of an action.
-fn raised(mut events: Vec<Json>, index: usize, field: &str) -> Option<Vec<Json>> {
+fn increment_a_number(mut events: Vec<Json>, index: usize, field: &str) -> Option<Vec<Json>> {
     let at = next(&events, index, |event| !numbers(&mut event[field].clone()).is_empty())?;
     let mut numbers = numbers(&mut events[at][field]);
     let number = numbers.swap_remove(index % numbers.len());

@@ -1,9 +1,13 @@
 //! A typo is reported as a typo, with its place and a suggestion. TLA+ that the built-in engine does not know is not a typo.
+//!
+//! `with_line` puts its text in line 6 of a module `M` with `Init == x = 0` and `Next == x' = 1 - x`. `check(module, cfg)` runs the
+//! built-in TLA+ engine, and `verdict_text` gives the violated property or the number of states. `is_refused` asserts that a construct is
+//! reported as unsupported at this file and line.
 use insta::assert_snapshot;
 use synod_tests_child::redacted;
 use synod_tla::{Engine, Module, TlaError};
 
-use crate::modules::{check, in_words, is_refused, scratch, with_line};
+use crate::modules::{check, is_refused, scratch, verdict_text, with_line};
 
 const CFG: &str = "INIT Init NEXT Next INVARIANT Inv";
 
@@ -101,7 +105,7 @@ fn a_definition_that_cannot_be_read_is_refused_only_if_it_is_used() {
         let line = format!("Inv == {body}\nAfter == x = 0");
         is_refused(&line, CFG, ("M.tla", 6), construct);
         let report = check(&with_line(&line), "INIT Init NEXT Next INVARIANT After").expect(body);
-        assert_eq!(in_words(&report), "After");
+        assert_eq!(verdict_text(&report), "After");
         insta::allow_duplicates! {
             assert_snapshot!(report.notes[0], @"the model does not use these definitions, and they were not read: Inv");
         }
@@ -133,7 +137,7 @@ fn no_assumption_is_skipped() {
     let cfg = "INIT Init NEXT Next";
     for skipped in [r"U == Next \cdot Next", "THEOREM Init => x = 0 BY DEF Init", "USE DEF Init"] {
         let report = check(&with_line(&format!("{skipped}\nASSUME FALSE")), cfg).expect(skipped);
-        assert_eq!(in_words(&report), "the ASSUME in line 7 of M");
+        assert_eq!(verdict_text(&report), "the ASSUME in line 7 of M");
         let hidden = check(&with_line(&format!("{skipped}  ASSUME FALSE")), cfg);
         assert!(matches!(hidden, Err(TlaError::Refused { .. })), "{skipped}: {hidden:?}");
     }

@@ -1,5 +1,9 @@
 //! The invariants. They compare each event with the state of the nodes that are up, and remember nothing, so a crash that undoes an event
 //! cannot mislead them.
+//!
+//! The home of a client is the node that logs its sagas and answers it. The pivot is the step after whose success nothing is compensated.
+//! A mark is a semantic lock that a step holds on its key until its saga ends. A barrier is the durable record of the progress of a step,
+//! which stops duplicates, and steps that arrive after their compensation.
 use alloc::{format, string::String};
 
 use synod_protocol::{Effect, NodeId, Nodes, Observer, Place, Violation};
@@ -81,7 +85,8 @@ impl<'a> Cluster<'a, '_> {
         self.home(saga)?.state.log.get(&saga.client).filter(|token| token.saga == saga)
     }
 
-    /// Returns the first of these steps that is known to be in effect, or known not to be.
+    /// Returns the first of these steps that is in effect (with `is_done`) or is not (without it). Steps at nodes that are down are
+    /// skipped.
     fn find(&self, saga: SagaId, mut indices: impl Iterator<Item = u8>, is_done: bool) -> Option<u8> {
         let plan = &self.logged(saga)?.plan;
         indices.find(|&index| {

@@ -1,4 +1,7 @@
 //! The events of groups and controllers, for observers and for the spec.
+//!
+//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A
+//! group answers each with a report.
 use alloc::{string::ToString, vec::Vec};
 
 use serde::{Deserialize, Serialize};
@@ -75,6 +78,7 @@ pub enum ShardEvent {
         client: ClientId,
         number: u64,
     },
+    /// The call is a duplicate, and is not executed again.
     Recognised {
         shard: ShardId,
         client: ClientId,

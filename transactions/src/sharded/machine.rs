@@ -1,4 +1,7 @@
 //! The one state machine that every group replicates. Its first entry makes it the store of configurations or of shards.
+//!
+//! Group 0 stores the numbered configurations, which assign shards to groups. `Change` proposes the next one, and `Finish` makes it
+//! current. The other groups execute clients' calls, and the controller's orders to freeze, install or delete a shard.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, NodeId, StateMachine};
 

@@ -1,4 +1,4 @@
-//! The paper's client library (§4.2.1, §4.2.2). The server that a client asks runs it, and keeps nothing of it on disk.
+//! The driver: Spanner's client library (Corbett et al. 2012, §4.2.1, §4.2.2). The server that a client asks runs it, in memory only.
 //!
 //! A client may give up silently, and its call would then be the oldest, and win every lock. So a driver pauses a call for which the client
 //! has not asked in `lock_timeout`: it repeats no request and retries no aborted attempt, but still passes an answer on. It redirects the
@@ -7,6 +7,8 @@
 //! 1. A coordinator that has not decided aborts after `lock_timeout`.
 //! 2. A prepared participant repeats its vote until the coordinator tells it the outcome.
 //! 3. If the client asks again, the coordinator still lets only one attempt of the call commit.
+//!
+//! Each key holds a list. An attempt's `TxnId` includes the driver's boot count (`life`). `tell` sends to all servers of a group.
 use alloc::{
     collections::{BTreeMap, BTreeSet},
     vec::Vec,
@@ -48,7 +50,8 @@ enum Phase {
     /// The attempt reads under locks.
     Reading,
     Committing,
-    /// The attempt reads without locks. The client gets the timestamp `told`.
+    /// The attempt reads at `at`, without locks. With hybrid clocks, a later version up to `limit` restarts it. The client gets the
+    /// timestamp `told`, which differs from `at` only when this repeats the reads of an attempt that has committed.
     Snapshot {
         at: Timestamp,
         limit: Timestamp,

@@ -1,4 +1,7 @@
 //! One server: its state, its changes of role, and dispatch.
+//!
+//! The driver is the server that runs a call for its client, in one or more attempts (`TxnId`). The floor of a group is the greatest
+//! timestamp that it has assigned, applied or served a read at.
 use alloc::{collections::BTreeMap, vec::Vec};
 use core::time::Duration;
 
@@ -25,6 +28,7 @@ pub struct Spanner {
 
     /// The call of each client that this server drives.
     pub(super) runs: BTreeMap<ClientId, Run>,
+    /// How often this server has booted. With `serial`, which counts attempts since the boot, it makes each `TxnId` unique.
     pub(super) life: u64,
     pub(super) serial: u64,
 }

@@ -33,6 +33,7 @@ pub struct Watch {
     reads: BTreeMap<Key, Vec<(CallId, Timestamp, Vec<Value>)>>,
 }
 
+/// An unanswered call, with the step in which it began, and the greatest commit timestamp that had been answered by then.
 #[derive(Clone, Debug)]
 struct Open {
     request: Request,
@@ -177,6 +178,7 @@ impl Watch {
                 )
             })
         };
+        // A read-write transaction does not see its own appends, so it reads just before its commit timestamp.
         let read_at = if request.appends().is_empty() { at } else { at.previous() };
         for (&key, list) in request.reads().iter().zip(lists) {
             ensure(list.iter().all(|value| asked(key, *value) > 0), SNAPSHOTS_ARE_FINAL, || {

@@ -1,4 +1,8 @@
 //! The event tree: a counter for each point of the interval (`e` in the paper).
+//!
+//! In an interval tree clock (Almeida, Baquero and Fonte, 2008), each process owns a part of the interval from 0 to 1, its `Id`, and
+//! counts its events only there. Names in parentheses are that paper's. The counter at a point is the sum of the bases on the path to it,
+//! and a parameter `above` is that sum for a subtree's ancestors.
 use alloc::{boxed::Box, vec::Vec};
 
 use super::id::Id;
@@ -23,6 +27,7 @@ impl Events {
     /// Counters stay below half of what a number can hold, because the encoding needs a bit.
     pub(super) const MAX_COUNT: u64 = u64::MAX >> 1;
 
+    /// Builds a node in normal form.
     fn halves(base: u64, left: Events, right: Events) -> Events {
         match (&left, &right) {
             (Events::Flat(left), Events::Flat(right)) if left == right => Events::Flat(base + left),
@@ -40,6 +45,7 @@ impl Events {
         }
     }
 
+    /// Returns the maximum counter.
     pub(super) fn most(&self) -> u64 {
         match self {
             Events::Flat(base) => *base,

@@ -1,9 +1,12 @@
 //! Which part of the interval a process owns (`i` in the paper).
+//!
+//! In an interval tree clock (Almeida, Baquero and Fonte, 2008), each process owns a part of the interval from 0 to 1, its `Id`, and
+//! counts its events only there. Names in parentheses are that paper's.
 use alloc::{boxed::Box, vec::Vec};
 
 use crate::{DecodeError, encoding::Reader};
 
-/// 0, 1, or something else in each half. In normal form, the halves are never both 0 or both 1.
+/// Owns nothing, all of the interval, or a separate id in each half. In normal form, the halves are never both `None` or both `All`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) enum Id {
     #[default]
@@ -70,6 +73,7 @@ impl Id {
         }
     }
 
+    /// Decodes an id of at most `depth` levels.
     pub(super) fn read(input: &mut Reader<'_>, depth: usize) -> Result<Id, DecodeError> {
         match input.byte()? {
             0 => Ok(Id::None),

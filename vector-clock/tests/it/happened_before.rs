@@ -1,4 +1,8 @@
 //! Compares each clock with the happened-before graph.
+//!
+//! `histories()` generates random runs of fewer than 40 events. An event's `from` is the index of the event whose message it receives,
+//! and `pairs()` yields all pairs of event indices. Bit `n` of `restarts` or `renewals` says whether the process restarts, or forks and
+//! rejoins, before event `n`.
 use std::cmp::Ordering;
 
 use proptest::prelude::*;

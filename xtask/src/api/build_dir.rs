@@ -2,6 +2,9 @@
 //!
 //! Both sides take turns in one folder, and a file is written only when its content differs. Cargo therefore rebuilds exactly what
 //! differs. Two folders could not safely share a target folder: Cargo would take a crate of one for the same crate of the other.
+//!
+//! The API check compares two sides: the last release and the current source. The release's programs (its tests, its examples, and the
+//! `imports` of all its public paths) are added as generated packages in `FOLDER`, and must still compile.
 use std::{
     collections::BTreeMap,
     fs,

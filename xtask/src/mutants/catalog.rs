@@ -1,4 +1,7 @@
 //! Reads `*/mutants/*.toml`. `xtask/README.md` describes the format.
+//!
+//! A mutant is a planted bug, written as text replacements. Its detectors are what should catch it: a sweep of simulated seeds, a model
+//! check, or a named test.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
@@ -20,6 +23,7 @@ struct File {
 #[serde(deny_unknown_fields)]
 pub struct Mutant {
     pub name: String,
+    /// A one-line description of the bug.
     pub(super) what: String,
     #[serde(rename = "source")]
     _source: Option<String>,
@@ -27,13 +31,18 @@ pub struct Mutant {
     #[serde(default)]
     pub(super) algorithm: String,
     caught_by: Vec<Kind>,
+    /// Whether the mutant may be in the sample that CI runs.
     #[serde(default)]
     pub(super) in_ci: bool,
+    /// The model checker's configuration, for the detector `check`.
     scope: Option<String>,
     test: Option<String>,
+    /// Whether a sweep may catch it with a counterexample that depends on timing.
     #[serde(default)]
     pub(super) timed: bool,
+    /// The longest counterexample that a model check may report.
     pub(super) most_actions: Option<u64>,
+    /// With `false`, the model checker's counterexample need not be replayable.
     pub(super) replays: Option<bool>,
     edit: Vec<Edit>,
     /// The top-level folder that has the file.

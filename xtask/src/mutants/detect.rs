@@ -2,6 +2,9 @@
 //!
 //! Most mutants are caught in less time than optimising them would take. A detector therefore starts with an unoptimised build, and a
 //! sweep or a model check goes on with a release build only if it has found nothing within a small budget.
+//!
+//! A mutant is a planted bug, written as text replacements. Its detectors are what should catch it: a sweep of simulated seeds, a model
+//! check, or a named test. A catch counts only if the same detector passes without the mutant.
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs::{self, File},
@@ -26,7 +29,7 @@ use crate::command::cargo;
 /// The budgets of the unoptimised build. They are meant to cost no more than optimising a family does.
 const QUICK_SEEDS: u64 = 2_000;
 const QUICK_STATES: &str = "50000";
-/// A seed may need its timing although the bug does not, so a sweep passes over this many such seeds.
+/// A sweep skips up to this many failing seeds whose counterexample depends on timing, to find one that is a plain list of actions.
 const TIMED_SEEDS: u32 = 2;
 /// The longest counterexample of a model check, unless the mutant has `most_actions`.
 const MAX_ACTIONS: u64 = 15;
@@ -65,10 +68,12 @@ struct Profile {
 }
 
 #[derive(Deserialize)]
-struct Swept {
+struct SweepReport {
     stories: Vec<Story>,
 }
 
+/// A shrunk counterexample in the report of `synod sweep --json`. It is a list of actions or, if it `needs_timing`, of a timed run's
+/// deviations from a fault-free one.
 #[derive(Deserialize)]
 struct Story {
     seed: u64,
@@ -80,7 +85,7 @@ struct Story {
 }
 
 #[derive(Deserialize)]
-struct Checked {
+struct CheckReport {
     states: u64,
     exhausted: bool,
     violation: Option<Violation>,
@@ -185,7 +190,7 @@ impl<'a> Bench<'a> {
         while from < seeds.end && timed_seeds <= TIMED_SEEDS {
             let (profile, to) = if from < quick_end { ("quick", quick_end) } else { ("release", seeds.end) };
             let synod = self.build(Some(mutant), detector, profile)?.executable;
-            let Some(story) = self.synod::<Swept>(&synod, &line(from, to), &out)?.stories.pop() else {
+            let Some(story) = self.synod::<SweepReport>(&synod, &line(from, to), &out)?.stories.pop() else {
                 from = to;
                 continue;
             };
@@ -195,12 +200,12 @@ impl<'a> Bench<'a> {
                 timed_seeds += 1;
                 continue;
             }
-            let control: Swept =
+            let control: SweepReport =
                 self.synod(unmutated, &line(*seed, from), &self.empty_folder("_unmutated")?)?;
             ensure!(control.stories.is_empty(), "seed {seed} fails without the mutant, too");
 
             let file = |ending: &str| out.join(format!("{}-seed-{seed}.{ending}", mutant.algorithm));
-            self.draw(&synod, &file("replay.jsonl"), &out)?;
+            self.save_diagram(&synod, &file("replay.jsonl"), &out)?;
             if let Some(folder) = &self.options.stories {
                 let test = folder.join(format!("{}_{}.rs", mutant.algorithm, mutant.name).replace('-', "_"));
                 let copied = fs::create_dir_all(folder).and_then(|()| fs::copy(file("rs"), &test));
@@ -233,7 +238,7 @@ impl<'a> Bench<'a> {
         let out = self.empty_folder(&format!("{}-checked", mutant.name))?;
         let line = format!("check {} --scope {scope}", mutant.algorithm);
         let mut synod = self.build(Some(mutant), detector, "quick")?.executable;
-        let mut checked: Checked =
+        let mut checked: CheckReport =
             self.synod(&synod, &format!("{line} --max-states {QUICK_STATES}"), &out)?;
         let quick_states = checked.states;
         if checked.violation.is_none() && !checked.exhausted {
@@ -245,11 +250,11 @@ impl<'a> Bench<'a> {
         };
         // The whole scope may take minutes, so the unmutated program explores only as far as the quick search did.
         let bounded = format!("{line} --max-states {}", quick_states.max(1));
-        let control: Checked = self.synod(unmutated, &bounded, &self.empty_folder("_unmutated")?)?;
+        let control: CheckReport = self.synod(unmutated, &bounded, &self.empty_folder("_unmutated")?)?;
         ensure!(control.violation.is_none(), "{scope} fails without the mutant, too");
 
         if let Some(file) = checked.files.first() {
-            self.draw(&synod, file, &out)?;
+            self.save_diagram(&synod, file, &out)?;
         }
         let how = format!("{scope}, {} states, {depth} → {actions} actions, {property}", checked.states);
         let max = mutant.most_actions.unwrap_or(MAX_ACTIONS);
@@ -259,7 +264,7 @@ impl<'a> Bench<'a> {
     }
 
     /// Keeps the diagram of a counterexample, for docs/bug-stories.md.
-    fn draw(&mut self, synod: &Path, replay: &Path, out: &Path) -> Result<()> {
+    fn save_diagram(&mut self, synod: &Path, replay: &Path, out: &Path) -> Result<()> {
         let diagram = self.run(Command::new(synod).arg("replay").arg(replay).current_dir(out))?.stdout;
         Ok(fs::write(out.join("story.txt"), diagram)?)
     }
@@ -315,7 +320,7 @@ impl<'a> Bench<'a> {
 
     fn run(&mut self, command: &mut Command) -> Result<Ended> {
         let before = process::cpu_seconds();
-        let ended = process::run(command, self.options.patience, &self.folder);
+        let ended = process::run(command, self.options.time_limit, &self.folder);
         self.detect_seconds += process::cpu_seconds() - before;
         ended
     }

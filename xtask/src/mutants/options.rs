@@ -34,7 +34,7 @@ pub(super) struct Options {
     pub(super) names: Vec<String>,
     pub(super) by: Option<Kind>,
     pub(super) seeds: Range<u64>,
-    pub(super) patience: Duration,
+    pub(super) time_limit: Duration,
     pub(super) stories: Option<PathBuf>,
     pub(super) sample: Option<usize>,
     pub(super) rotation: Option<String>,
@@ -44,7 +44,7 @@ impl Options {
     pub(super) fn parse(arguments: &[String]) -> Result<Options, Usage> {
         let wrong = |what: &str| Usage(format!("{what}; see `cargo x mutants --help`"));
         let mut options =
-            Options { seeds: 0..50_000, patience: Duration::from_secs(900), ..Options::default() };
+            Options { seeds: 0..50_000, time_limit: Duration::from_secs(900), ..Options::default() };
         let mut words = arguments.iter().map(String::as_str);
         while let Some(word) = words.next() {
             let (flag, attached) = word.split_once('=').map_or((word, None), |(flag, it)| (flag, Some(it)));
@@ -65,7 +65,7 @@ impl Options {
                 "--patience" => {
                     let seconds =
                         value().and_then(positive).ok_or_else(|| needs("whole seconds, above 0"))?;
-                    options.patience = Duration::from_secs(seconds.into());
+                    options.time_limit = Duration::from_secs(seconds.into());
                 }
                 "--stories" => options.stories = Some(value().ok_or_else(|| needs("a folder"))?.into()),
                 "--sample" => {

@@ -1,4 +1,7 @@
 //! Runs the command on a workspace that compiles in an instant. Its `synod` prints the reports of sweeps for the function `fails`.
+//!
+//! The command is `cargo x mutants`. It plants each bug (mutant) by a text replacement, and expects a test or a sweep of seeds to catch
+//! it. Without a mutant, only seed 9000 fails. In a sweep's report, `stories` lists the counterexamples.
 use std::{fs, path::Path};
 
 use synod_xtask::mutants;

@@ -23,23 +23,24 @@ impl<P: CommitProtocol> Captions<P> for CommitCaptions {
     }
 
     fn event(&mut self, id: NodeId, step: &Step<'_, P>, event: &CommitEvent) -> Option<String> {
-        let mut seen = Seen { id, events: Vec::new(), got: None, sent: None, answers: false };
+        let mut context = StepContext { id, events: Vec::new(), received: None, sent: None, answers: false };
         if let StepKind::Handled { input, .. } = &step.what
             && let Input::Message(from, message) = &**input
         {
-            seen.got = Some((*from, message.kind()));
+            context.received = Some((*from, message.kind()));
         }
         for effect in step.what.effects() {
             match effect {
-                Effect::Event(event) => seen.events.push(event),
-                Effect::Send(_, message) => seen.sent = Some(message),
-                Effect::Reply(..) => seen.answers = true,
+                Effect::Event(event) => context.events.push(event),
+                Effect::Send(_, message) => context.sent = Some(message),
+                Effect::Reply(..) => context.answers = true,
                 _ => {}
             }
         }
-        self.complete(Commit::<P>::describe(event), event, &seen).explained()
+        self.complete(Commit::<P>::describe(event), event, &context).explained()
     }
 
+    /// Picks the step at which the timeline of `--lecture` opens: a participant is in doubt, or a later ballot proposes.
     fn opens_lecture(&self, step: &Step<'_, P>) -> bool {
         step.what.effects().iter().any(|it| {
             matches!(
@@ -73,11 +74,11 @@ impl<P: CommitProtocol> Captions<P> for CommitCaptions {
 }
 
 /// The other effects of the step in which an event happened.
-struct Seen<'a> {
+struct StepContext<'a> {
     id: NodeId,
     events: Vec<&'a CommitEvent>,
     /// The sender and the kind of the message that the node handled.
-    got: Option<(NodeId, &'static str)>,
+    received: Option<(NodeId, &'static str)>,
     /// The last message that it sent.
     sent: Option<&'a dyn Display>,
     /// Whether it answered a client.
@@ -85,9 +86,10 @@ struct Seen<'a> {
 }
 
 impl CommitCaptions {
-    fn complete(&mut self, note: Note, event: &CommitEvent, seen: &Seen<'_>) -> Note {
+    /// Adds the reason to an event's default `note`, or replaces the note. A silent note gives no caption.
+    fn complete(&mut self, note: Note, event: &CommitEvent, context: &StepContext<'_>) -> Note {
         use CommitEvent::*;
-        let decides = seen.events.iter().any(|it| matches!(it, Decided { .. }) && it.txn() == event.txn());
+        let decides = context.events.iter().any(|it| matches!(it, Decided { .. }) && it.txn() == event.txn());
         match *event {
             Began { txn, .. } if !self.calls.insert((txn.client, txn.number)) => {
                 note.because(format!("{} has no answer yet, and asks again", txn.client))
@@ -98,12 +100,12 @@ impl CommitCaptions {
                 note!("counts {} for {from} on {txn}", if yes { "yes" } else { "no" })
             }
             Decided { txn, decision } => {
-                self.took_over.remove(&(seen.id, txn));
-                decided(note, txn, decision, seen)
+                self.took_over.remove(&(context.id, txn));
+                decided(note, txn, decision, context)
             }
             // A node that took over decides when its timeout expires. Any other node has received the decision.
             Learned { txn, decision } => {
-                match (self.took_over.remove(&(seen.id, txn)) && seen.got.is_none(), decision) {
+                match (self.took_over.remove(&(context.id, txn)) && context.received.is_none(), decision) {
                     (true, Decision::Commit) => note!("COMMITS {txn} without the coordinator")
                         .because("all live participants have pre-committed"),
                     (true, Decision::Abort) => note!("ABORTS {txn} without the coordinator")
@@ -111,15 +113,15 @@ impl CommitCaptions {
                     (false, _) => note.because("it frees its locks"),
                 }
             }
-            StartedPreCommit { txn } if self.took_over.contains(&(seen.id, txn)) => {
+            StartedPreCommit { txn } if self.took_over.contains(&(context.id, txn)) => {
                 note.because("it finds a pre-commit, and may commit once all live participants know that")
             }
             TookOver { txn } => {
-                self.took_over.insert((seen.id, txn));
+                self.took_over.insert((context.id, txn));
                 note
             }
-            ToldState { to, .. } => seen.sent.map_or(note, |it| note!("sends {to} its state: {it}")),
-            SawCallAgain { .. } if seen.answers => {
+            ToldState { to, .. } => context.sent.map_or(note, |it| note!("sends {to} its state: {it}")),
+            SawCallAgain { .. } if context.answers => {
                 note.because("it is asked again, and answers with the outcome")
             }
             _ => note,
@@ -127,11 +129,12 @@ impl CommitCaptions {
     }
 }
 
-fn decided(note: Note, txn: TxnId, decision: Decision, seen: &Seen<'_>) -> Note {
-    if let Some((from, "State" | "Commit" | "Abort")) = seen.got {
+/// Explains a decision: it was adopted from another node, or follows from the votes.
+fn decided(note: Note, txn: TxnId, decision: Decision, context: &StepContext<'_>) -> Note {
+    if let Some((from, "State" | "Commit" | "Abort")) = context.received {
         return note!("learns from {from} that {txn} is {}, and adopts that", decision.in_past());
     }
-    let no = seen.events.iter().find_map(|event| match event {
+    let no = context.events.iter().find_map(|event| match event {
         CommitEvent::GotVote { from, yes: false, .. } => Some(from),
         _ => None,
     });

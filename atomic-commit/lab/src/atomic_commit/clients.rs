@@ -17,11 +17,12 @@ use crate::{
 /// With `load.appends = "x z"`, every transaction appends to just these keys. So a lecture chooses who takes part.
 const APPENDS: &str = "appends";
 
-pub(super) fn load<P: CommitProtocol>(words: &WorkloadParams) -> Result<Load<P>, KnobError> {
-    if let Some(name) = words.keys().find(|name| *name != APPENDS) {
+/// Builds the workload from a run's `load.*` parameters. Without any, transactions are random.
+pub(super) fn load<P: CommitProtocol>(params: &WorkloadParams) -> Result<Load<P>, KnobError> {
+    if let Some(name) = params.keys().find(|name| *name != APPENDS) {
         return Err(KnobError::Load { name: name.clone(), known: APPENDS });
     }
-    let Some(names) = words.get(APPENDS) else { return Ok(Load::new(request)) };
+    let Some(names) = params.get(APPENDS) else { return Ok(Load::new(request)) };
     let keys: Option<BTreeSet<u64>> = names.split_whitespace().map(short::key).collect();
     let keys = keys.filter(|keys| !keys.is_empty()).ok_or_else(|| KnobError::Value {
         name: format!("load.{APPENDS}"),
@@ -38,19 +39,21 @@ pub(super) fn load<P: CommitProtocol>(words: &WorkloadParams) -> Result<Load<P>,
 /// Draws one to four operations, half of them appends of unique values. A few hot keys are in most transactions, so locks are contended.
 /// One operation in 64 uses a key that no node holds.
 pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Transaction {
+    // Each client has its own million values, and each of its calls ten of them.
     let first = i64::from(client.0) * 1_000_000 + nth as i64 * 10;
-    let op = |place: i64, draws: &mut Draws| {
+    let op = |position: i64, draws: &mut Draws| {
         // The key is drawn from all twelve keys, the first six, or the first three.
         let among = draws.pick(&[12, 6, 3]).copied().unwrap_or(12);
         let key = Key(if draws.below(64) == 0 { 12 } else { draws.below(among) });
         match draws.below(2) {
-            0 => MicroOp::Append { key, value: first + place },
+            0 => MicroOp::Append { key, value: first + position },
             _ => MicroOp::Read { key },
         }
     };
-    Transaction((0..1 + draws.below(4) as i64).map(|place| op(place, draws)).collect())
+    Transaction((0..1 + draws.below(4) as i64).map(|position| op(position, draws)).collect())
 }
 
+/// Returns the consistency model that the clients' history is checked against.
 pub(super) fn promise<P: CommitProtocol>() -> Promise<P> {
     Promise::serializable(Model::STRICT_SERIALIZABLE, transaction)
 }

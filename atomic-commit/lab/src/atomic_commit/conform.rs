@@ -3,6 +3,9 @@
 //! Each spec is about a single call of a client, and a run has many. So the actions of a run are sorted by call, and each call
 //! begins with an action `Call` that says who takes part. That is allowed because calls influence each other only by locks, and
 //! in the spec a participant may refuse at any time. Whether locks are kept is checked by an invariant of the code instead.
+//!
+//! An action is a JSON object. Within a step it is paired with the index of its effect, and within a run with its step number. Its field
+//! `run` is the incarnation of the coordinator (`Run::life`), and `post` holds the expected values of the spec's variables after it.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
@@ -98,12 +101,12 @@ fn rm_state(record: &BranchRecord) -> &'static str {
 /// `complete` may add to it, and may change the call's actions.
 fn by_call(actions: Vec<(u64, Json)>, complete: impl Fn(&mut Json, &mut [(u64, Json)])) -> Vec<(u64, Json)> {
     let mut calls: Vec<Vec<(u64, Json)>> = Vec::new();
-    let mut downs: Vec<BTreeSet<String>> = Vec::new();
+    let mut down_at_start: Vec<BTreeSet<String>> = Vec::new();
     // All crashes and boots, and how many of them each call has been given.
     let mut faults = Vec::new();
-    let mut given = Vec::new();
+    let mut faults_copied = Vec::new();
     let mut down = BTreeSet::new();
-    let mut places = BTreeMap::<String, usize>::new();
+    let mut call_indexes = BTreeMap::<String, usize>::new();
     for (number, action) in actions {
         let Some(call) = action["call"].as_str() else {
             let node = action["node"].as_str().unwrap_or_default().to_owned();
@@ -114,24 +117,24 @@ fn by_call(actions: Vec<(u64, Json)>, complete: impl Fn(&mut Json, &mut [(u64, J
             faults.push((number, action));
             continue;
         };
-        let index = *places.entry(call.to_owned()).or_insert(calls.len());
+        let index = *call_indexes.entry(call.to_owned()).or_insert(calls.len());
         if index == calls.len() {
             calls.push(Vec::new());
-            downs.push(down.clone());
-            given.push(faults.len());
+            down_at_start.push(down.clone());
+            faults_copied.push(faults.len());
         }
-        calls[index].extend_from_slice(&faults[given[index]..]);
-        given[index] = faults.len();
+        calls[index].extend_from_slice(&faults[faults_copied[index]..]);
+        faults_copied[index] = faults.len();
         calls[index].push((number, action));
     }
     let mut sorted = Vec::new();
-    for (mut call, down) in calls.into_iter().zip(downs) {
+    for (mut call, down) in calls.into_iter().zip(down_at_start) {
         let Some((number, first)) = call.first() else { continue };
         let participants = match &first["participants"] {
             Json::Null => json!({ "$set": [] }),
             participants => participants.clone(),
         };
-        let mut opening = json!({
+        let mut call_action = json!({
             "action": "Call",
             "node": first["node"],
             "call": first["call"],
@@ -139,8 +142,8 @@ fn by_call(actions: Vec<(u64, Json)>, complete: impl Fn(&mut Json, &mut [(u64, J
             "down": { "$set": down },
         });
         let number = *number;
-        complete(&mut opening, &mut call);
-        sorted.push((number, opening));
+        complete(&mut call_action, &mut call);
+        sorted.push((number, call_action));
         sorted.append(&mut call);
     }
     sorted

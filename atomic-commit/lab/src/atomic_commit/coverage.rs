@@ -1,4 +1,7 @@
 //! The coverage goals of the protocols. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+//!
+//! `P::SOMETIMES` lists a protocol's goals. A participant has "promised" when it has voted yes: it then keeps its part of the
+//! transaction, the branch, until it learns the decision. A client's `home` is the node that coordinates its calls.
 use std::collections::BTreeMap;
 
 use synod_atomic_commit::{CommitEvent, TxnId, View};
@@ -94,10 +97,10 @@ pub(super) fn predicates<P: CommitProtocol>() -> Predicates<P> {
         .with("coordinator_waits_for_votes", |nodes| first(nodes, |view| view.open > 0))
         .with("coordinator_waits_for_acks", |nodes| first(nodes, |view| view.unacknowledged > 0))
         .with("participant_has_promised", |nodes| first(nodes, |view| view.prepared > 0))
-        .with("all_participants_have_promised", |nodes| whom_all_wait_for(nodes, has_promised));
+        .with("all_participants_have_promised", |nodes| awaited_coordinator(nodes, has_promised));
     match P::KINDS.contains(&"PreCommit") {
         true => predicates.with("all_participants_have_pre_committed", |nodes| {
-            whom_all_wait_for(nodes, P::has_pre_committed)
+            awaited_coordinator(nodes, P::has_pre_committed)
         }),
         false => predicates,
     }
@@ -109,11 +112,11 @@ fn has_promised<P: CommitProtocol>(node: &P, txn: TxnId) -> bool {
 
 /// Returns the coordinator of a transaction whose participants have all reached the given state without learning the decision. In two-phase
 /// commit, they block without it.
-fn whom_all_wait_for<P: CommitProtocol>(
+fn awaited_coordinator<P: CommitProtocol>(
     nodes: Nodes<'_, P>,
-    has_come: fn(&P, TxnId) -> bool,
+    has_reached: fn(&P, TxnId) -> bool,
 ) -> Option<NodeId> {
-    let waits = |txn, id| nodes.get(id).is_some_and(|node| has_come(node, txn));
+    let waits = |txn, id| nodes.get(id).is_some_and(|node| has_reached(node, txn));
     let promised = nodes.iter().flat_map(|(_, node)| node.branches().prepared());
     let mut waiting = promised
         .filter(|(txn, branch)| branch.participants.iter().all(|participant| waits(*txn, *participant)));

@@ -62,7 +62,8 @@ pub trait CommitProtocol: Protocol<Message: fmt::Display> {
         None
     }
 
-    /// Draws settings that only this protocol has bounds for.
+    /// Adjusts a seed's random configuration to the protocol's limits. `patience` is the coordinator's timeout for votes, and `doubt` the
+    /// participants' timeout for the decision.
     fn drawn_config(config: Config, _draws: &mut Draws) -> Config {
         config
     }

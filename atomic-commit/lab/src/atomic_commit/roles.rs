@@ -7,9 +7,9 @@ use synod_protocol::{Effect, NodeId, Step, StepKind};
 use super::CommitProtocol;
 use crate::film::{Rank, Role, Roles};
 
-/// A node's role in a transaction that it knows to be open.
+/// A node's role in a transaction that it knows to be open. If a node has several, the timeline shows the greatest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Part {
+enum TxnRole {
     /// It has voted yes, and holds its locks.
     Prepared,
     /// Three-phase commit: it knows that all have voted yes.
@@ -23,14 +23,14 @@ enum Part {
 /// Follows each node through its transactions.
 #[derive(Debug, Default)]
 pub(super) struct CommitRoles {
-    nodes: BTreeMap<NodeId, Parts>,
+    nodes: BTreeMap<NodeId, NodeRoles>,
     /// The node that began each transaction.
     coordinators: BTreeMap<TxnId, NodeId>,
 }
 
 #[derive(Debug, Default)]
-struct Parts {
-    open: BTreeMap<TxnId, Part>,
+struct NodeRoles {
+    open: BTreeMap<TxnId, TxnRole>,
     /// The last transaction that ended at this node, and how.
     last: Option<(TxnId, &'static str)>,
 }
@@ -41,8 +41,8 @@ impl<N: CommitProtocol> Roles<N> for CommitRoles {
         let view = match &step.what {
             StepKind::Booted { view, .. } => {
                 // After a crash, the node leads no open transaction. Its votes are on its disk, but it may have missed the outcome.
-                parts.open.retain(|_, part| *part != Part::Leads);
-                parts.open.values_mut().for_each(|part| *part = Part::InDoubt);
+                parts.open.retain(|_, part| *part != TxnRole::Leads);
+                parts.open.values_mut().for_each(|part| *part = TxnRole::InDoubt);
                 view
             }
             StepKind::Handled { view, .. } => view,
@@ -57,11 +57,11 @@ impl<N: CommitProtocol> Roles<N> for CommitRoles {
             if let CommitEvent::TookOver { txn } = event {
                 taken_over = Some(*txn);
             }
-            parts.saw(event);
+            parts.on_event(event);
         }
         // The vote may have been lost with its record.
         if view.prepared == 0 {
-            parts.open.retain(|_, part| *part == Part::Leads);
+            parts.open.retain(|_, part| *part == TxnRole::Leads);
         }
         // A takeover is rare, so its step shows it even if the node waits for another transaction.
         if let Some(txn) = taken_over {
@@ -71,17 +71,17 @@ impl<N: CommitProtocol> Roles<N> for CommitRoles {
     }
 }
 
-impl Parts {
-    fn saw(&mut self, event: &CommitEvent) {
+impl NodeRoles {
+    fn on_event(&mut self, event: &CommitEvent) {
         use CommitEvent::*;
         let Some(txn) = event.txn() else { return };
         match event {
             Began { .. } | TookOver { .. } | StartedBallot { .. } => {
-                self.open.insert(txn, Part::Leads);
+                self.open.insert(txn, TxnRole::Leads);
             }
-            Prepared { .. } => self.promised(txn, Part::Prepared),
-            PreCommitted { .. } => self.promised(txn, Part::PreCommitted),
-            InDoubt { .. } => self.promised(txn, Part::InDoubt),
+            Prepared { .. } => self.promised(txn, TxnRole::Prepared),
+            PreCommitted { .. } => self.promised(txn, TxnRole::PreCommitted),
+            InDoubt { .. } => self.promised(txn, TxnRole::InDoubt),
             Refused { .. } => self.ended(txn, "voted no"),
             Decided { decision, .. } | Learned { decision, .. } => {
                 self.ended(txn, if *decision == Decision::Commit { "committed" } else { "aborted" });
@@ -91,9 +91,9 @@ impl Parts {
     }
 
     /// Records the node's progress as a participant, unless it also leads the transaction.
-    fn promised(&mut self, txn: TxnId, part: Part) {
+    fn promised(&mut self, txn: TxnId, part: TxnRole) {
         let known = self.open.entry(txn).or_insert(part);
-        if *known != Part::Leads {
+        if *known != TxnRole::Leads {
             *known = part;
         }
     }
@@ -113,10 +113,10 @@ impl Parts {
             };
         };
         let role = match part {
-            Part::Leads => Role::new("coordinates", Rank::Leads),
-            Part::Prepared => Role::new("prepared", Rank::Tries),
-            Part::PreCommitted => Role::new("pre-committed", Rank::Tries),
-            Part::InDoubt => match coordinator_of(*txn) {
+            TxnRole::Leads => Role::new("coordinates", Rank::Leads),
+            TxnRole::Prepared => Role::new("prepared", Rank::Tries),
+            TxnRole::PreCommitted => Role::new("pre-committed", Rank::Tries),
+            TxnRole::InDoubt => match coordinator_of(*txn) {
                 Some(coordinator) => Role::new(format!("in doubt, asks {coordinator}"), Rank::Waits),
                 None => Role::new("in doubt", Rank::Waits),
             },

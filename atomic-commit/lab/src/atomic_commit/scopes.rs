@@ -1,4 +1,11 @@
 //! The model checker's scopes for the three protocols, and the invariants that it checks at each step.
+//!
+//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and requests.
+//! * `scripts` lists the requests of each client.
+//! * `fires` selects the timers that may fire.
+//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of script `i`.
+//! * `due` makes the network synchronous, and ranks the timers: the lowest fires first.
+//! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use std::collections::BTreeMap;
 
 use synod_atomic_commit::{
@@ -111,6 +118,7 @@ impl Explored for Commit<PaxosCommit> {
 pub struct Memory {
     /// The node that began each transaction, if that is not its client's home node.
     began: BTreeMap<TxnId, NodeId>,
+    /// The votes that acceptors have accepted, from which the chosen ones follow.
     tally: Tally,
 }
 

@@ -1,4 +1,7 @@
 //! The run summary of atomic commit: which participants are in doubt, and who ends the transactions of a node that is down.
+//!
+//! `tell` turns an event into a line of the summary, if it deserves one. A `major` note is always printed, and a `detail` only with
+//! `--verbose`. A transaction's leader is the node that began it.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
@@ -24,15 +27,15 @@ pub(super) struct CommitSummary {
     /// The node that began each transaction.
     led: BTreeMap<TxnId, NodeId>,
     /// The participants that have voted yes and do not know the decision: they hold locks.
-    promised: BTreeSet<(TxnId, NodeId)>,
+    prepared: BTreeSet<(TxnId, NodeId)>,
     down: BTreeSet<NodeId>,
     /// Transactions that other nodes ended while the one that began them was down.
     ended_without: BTreeSet<TxnId>,
-    /// The nodes that had begun those, as long as others may hold locks for them.
-    missed: BTreeSet<NodeId>,
+    /// The leaders of `ended_without` that are still down, until no live node holds locks for their transactions.
+    absent_leaders: BTreeSet<NodeId>,
     /// The transactions whose end must be reported, because an earlier line said that this node is in doubt about them or took them over.
     /// The value is the phrase that refers to that line.
-    untold: BTreeMap<(TxnId, NodeId), String>,
+    pending_endings: BTreeMap<(TxnId, NodeId), String>,
 }
 
 impl<N: CommitProtocol> Summary<N> for CommitSummary {
@@ -48,10 +51,10 @@ impl<N: CommitProtocol> Summary<N> for CommitSummary {
             }
             StepKind::Booted { .. } => {
                 self.down.remove(&id);
-                self.missed.remove(&id);
+                self.absent_leaders.remove(&id);
                 // A vote that had not reached the disk was never sent.
                 let has = |txn| nodes.get(id).is_some_and(|node| node.branches().branch(txn).is_some());
-                self.promised.retain(|(txn, by)| *by != id || has(*txn));
+                self.prepared.retain(|(txn, by)| *by != id || has(*txn));
             }
             _ => {}
         }
@@ -63,7 +66,7 @@ impl<N: CommitProtocol> Summary<N> for CommitSummary {
             Some(decision) => format!("{node} has not learned that {txn} {}", decision.in_past()),
             None => format!("{txn} has not ended, and {node} waits for that"),
         };
-        self.untold.keys().map(|waits| Line::ending(line(waits))).collect()
+        self.pending_endings.keys().map(|waits| Line::ending(line(waits))).collect()
     }
 
     fn summary(&self) -> Map<String, Value> {
@@ -93,6 +96,7 @@ impl<N: CommitProtocol> Summary<N> for CommitSummary {
 }
 
 impl CommitSummary {
+    /// Updates the counts, and returns the event's line. Being in doubt is highlighted only if the protocol `may_block`.
     fn line(&mut self, node: NodeId, event: &CommitEvent, mut note: Note, may_block: bool) -> Option<Line> {
         match *event {
             CommitEvent::Began { txn, .. } => {
@@ -100,21 +104,21 @@ impl CommitSummary {
                 self.led.entry(txn).or_insert(node);
             }
             CommitEvent::Prepared { txn } => {
-                self.promised.insert((txn, node));
+                self.prepared.insert((txn, node));
             }
             CommitEvent::Refused { .. } => self.refused += 1,
             CommitEvent::Decided { txn, decision } => {
                 let before = self.decided.insert(txn, decision);
-                let line = self.ended(node, txn, decision, before);
+                let line = self.ended_without_leader_line(node, txn, decision, before);
                 // A participant also learns the decision, and that event is reported.
-                let is_participant = self.promised.contains(&(txn, node));
+                let is_participant = self.prepared.contains(&(txn, node));
                 let ending =
                     if line.is_some() || !is_participant { self.ending(node, txn, decision) } else { None };
                 return line.or(ending).or_else(|| Line::of(node, note));
             }
             CommitEvent::Learned { txn, decision } => {
                 self.decided.insert(txn, decision);
-                self.promised.remove(&(txn, node));
+                self.prepared.remove(&(txn, node));
                 let was_blocked = self.doubts.remove(&(node, txn)) && may_block;
                 let ending = self.ending(node, txn, decision);
                 let line = if was_blocked { Line::of(node, note.clone().major()) } else { ending };
@@ -124,13 +128,15 @@ impl CommitSummary {
                 };
             }
             CommitEvent::InDoubt { txn } => match self.doubts.insert((node, txn)) && may_block {
-                true => drop(self.untold.insert((txn, node), format!("of which {node} was in doubt"))),
+                true => {
+                    drop(self.pending_endings.insert((txn, node), format!("of which {node} was in doubt")))
+                }
                 false => note = note.detail(),
             },
             CommitEvent::Presumed { .. } => self.presumed += 1,
             CommitEvent::TookOver { txn } => {
                 self.taken_over += 1;
-                self.untold.insert((txn, node), format!("which {node} took over"));
+                self.pending_endings.insert((txn, node), format!("which {node} took over"));
             }
             CommitEvent::StartedBallot { .. } => self.taken_over += 1,
             _ => {}
@@ -139,7 +145,7 @@ impl CommitSummary {
     }
 
     /// Returns the line for a decision, if the node that had begun the transaction is down.
-    fn ended(
+    fn ended_without_leader_line(
         &mut self,
         node: NodeId,
         txn: TxnId,
@@ -150,7 +156,7 @@ impl CommitSummary {
         if leader == node || !self.down.contains(&leader) || !self.ended_without.insert(txn) {
             return None;
         }
-        self.missed.insert(leader);
+        self.absent_leaders.insert(leader);
         let how = match before {
             Some(_) => format!("as {leader} had decided but not told everyone"),
             None => format!("which {leader} had left open"),
@@ -160,7 +166,7 @@ impl CommitSummary {
 
     /// Returns the line for the end of a transaction, if an earlier line reported that it was open at this node.
     fn ending(&mut self, node: NodeId, txn: TxnId, decision: Decision) -> Option<Line> {
-        let how = self.untold.remove(&(txn, node))?;
+        let how = self.pending_endings.remove(&(txn, node))?;
         Some(Line::ending(format!("{txn}, {how}, {}", decision.in_past())))
     }
 
@@ -169,10 +175,10 @@ impl CommitSummary {
         let leader = *self.led.get(&txn)?;
         let waits =
             |(txn, node): &(TxnId, NodeId)| self.led.get(txn) == Some(&leader) && !self.down.contains(node);
-        if !self.missed.contains(&leader) || self.promised.iter().any(waits) {
+        if !self.absent_leaders.contains(&leader) || self.prepared.iter().any(waits) {
             return None;
         }
-        self.missed.remove(&leader);
+        self.absent_leaders.remove(&leader);
         Some(Line::new(format!("no lock is held for {leader} any more, and it is still down")))
     }
 

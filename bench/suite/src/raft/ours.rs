@@ -2,6 +2,9 @@
 //!
 //! Each outstanding call needs a client with a session. With thousands of them, searching the sessions and writing them into each
 //! snapshot take much of the time; raft-rs leaves that work to its user.
+//!
+//! An early send leaves without waiting for the sender's fsync. Time stands still here: a timer fires only if its delay is zero, or if
+//! the benchmark fires it.
 use std::{collections::VecDeque, hint::black_box};
 
 use synod_protocol::{Caller, ClientId, Durable, Effect, Effects, Input, NodeId, Time};
@@ -59,6 +62,7 @@ impl Cluster for Servers {
         );
     }
 
+    /// Delivers inputs until none is left. Only the first `up` servers receive theirs.
     fn deliver(&mut self, up: usize) {
         while let Some((to, input)) = self.queue.pop_front() {
             if to.0 as usize <= up {

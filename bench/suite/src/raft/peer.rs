@@ -92,6 +92,7 @@ impl<const LAZY_COMMIT: bool> Cluster for Servers<LAZY_COMMIT> {
         self.servers[0].node.propose(Vec::new(), put.0.to_vec()).expect("the first server leads");
     }
 
+    /// Delivers messages until none is left. Only the first `up` servers receive theirs.
     fn deliver(&mut self, up: usize) {
         loop {
             for server in self.servers.iter_mut().filter(|server| server.node.has_ready()) {

@@ -1,4 +1,6 @@
 //! Five nodes throw balls to each other. The nodes do almost nothing, so the time is the simulator's.
+//!
+//! A ball is a message that its receiver sends straight back, until it has been delivered `FLIGHTS` times.
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,6 @@
 //! This module runs the simulator's benchmark workloads on turmoil, over UDP.
+//!
+//! A ball is a message that its receiver sends straight back. `MESSAGES` allows for `FLIGHTS` deliveries of each ball.
 use std::{cell::Cell, net::Ipv4Addr, rc::Rc, time::Duration};
 
 use turmoil::{Builder, Result, Sim, net::UdpSocket};

@@ -1,4 +1,4 @@
-//! Synod's text as an editor and a replica.
+//! Adapts Synod's text CRDT to the benchmark's traits: `Editor` for local edits, and `Replica` for exchanging them.
 use synod_text::{ProcessId, Text, decode, encode};
 
 use super::{Editor, Replica, traces::Edit};
@@ -29,12 +29,14 @@ impl Editor for Text {
 }
 
 impl Replica for Text {
+    /// Makes the edit, and returns the operations that it created as a message for the other replicas.
     fn edit_and_tell(&mut self, edit: &Edit) -> Vec<u8> {
         let made = self.made();
         self.edit(edit);
         encode(&self.made_since(made))
     }
 
+    /// Applies a message from another replica. The benchmark delivers messages in causal order.
     fn hear(&mut self, message: &[u8]) {
         for operation in decode(message).expect("it was just encoded") {
             self.apply(&operation).expect("causes came first");

@@ -56,9 +56,10 @@ pub struct Trace {
 #[derive(Debug, Default, Deserialize)]
 struct Transaction {
     patches: Vec<Edit>,
-    /// The author of the edit, and below it the edits that it came after. Only texts with several authors have them.
+    /// The author of the edit. Only traces with several authors have this field and the next.
     #[serde(default)]
     agent: usize,
+    /// The indexes of the transactions that this one causally follows.
     #[serde(default)]
     parents: Vec<usize>,
 }

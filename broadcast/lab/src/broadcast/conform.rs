@@ -15,6 +15,7 @@ use crate::conform::{
 impl Conforms for Broadcast {
     const SPEC: &'static str = "broadcast/Broadcast";
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
         (!are_all(&config.members, nodes)).then_some("not all of its nodes are members of the group")
     }
@@ -50,6 +51,7 @@ impl Conforms for Broadcast {
         actions
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!({ "delivered": view.delivered })
     }

@@ -62,6 +62,7 @@ impl Algorithm for Broadcast {
 }
 
 impl Simulated for Broadcast {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, and `narrator` Jaeger traces.
     crate::forward! {
         sometimes: coverage::BroadcastCoverage::default(),
         predicates: coverage::predicates(),
@@ -139,10 +140,12 @@ impl Simulated for Broadcast {
         if matches!(event, BroadcastEvent::Waits { .. }) { note } else { note.detail() }
     }
 
+    /// Formats a request for diagrams.
     fn ask(_: &u64) -> String {
         "tell all".into()
     }
 
+    /// Formats a response for diagrams.
     fn say(name: &Dot) -> String {
         format!("sent as {name}")
     }
@@ -156,8 +159,10 @@ impl Simulated for Broadcast {
         }))
     }
 
+    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
+    /// Lays out a node's state as rows for the timeline and the debugger.
     fn holds() -> Option<Box<dyn Holds<BroadcastNode>>> {
         Some(Box::new(|node: &BroadcastNode| {
             let messages = &node.log().messages;
@@ -166,7 +171,7 @@ impl Simulated for Broadcast {
         }))
     }
 
-    /// The run has few messages, so it is easy to follow.
+    /// The default size of `synod run`. The run has few messages, so it is easy to follow.
     fn usual() -> RunDefaults {
         RunDefaults {
             clients: 5,
@@ -176,6 +181,7 @@ impl Simulated for Broadcast {
         }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new()
             .fixed("members guarantee")

@@ -1,4 +1,8 @@
 //! The model checker's scopes for broadcast, and the invariants that it checks at each step.
+//!
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
+//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
+//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_broadcast::{BroadcastEvent, Config, Guarantee, History};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{Algorithm as _, Effect, NodeId, Violation};
@@ -12,17 +16,17 @@ impl Explored for Broadcast {
     fn scopes() -> Vec<Scope<BroadcastNode>> {
         let budget = Budget { timers: 1, requests: 1, ..Budget::default() };
         vec![
-            answer("causal", Guarantee::Causal, budget),
-            answer("fifo", Guarantee::Fifo, budget),
-            answer("reliable", Guarantee::Reliable, budget),
-            answer("best-effort", Guarantee::BestEffort, budget),
-            answer("crash", Guarantee::Causal, Budget { crashes: 1, requests: 0, ..budget }),
+            reply_scope("causal", Guarantee::Causal, budget),
+            reply_scope("fifo", Guarantee::Fifo, budget),
+            reply_scope("reliable", Guarantee::Reliable, budget),
+            reply_scope("best-effort", Guarantee::BestEffort, budget),
+            reply_scope("crash", Guarantee::Causal, Budget { crashes: 1, requests: 0, ..budget }),
         ]
     }
 }
 
 /// One server has sent a message, another has it and has sent one of its own; it may send a second one. The third has nothing yet.
-fn answer(name: &'static str, guarantee: Guarantee, budget: Budget) -> Scope<BroadcastNode> {
+fn reply_scope(name: &'static str, guarantee: Guarantee, budget: Budget) -> Scope<BroadcastNode> {
     let config = Config { guarantee, ..Broadcast::config(3) };
     let about = match guarantee {
         Guarantee::BestEffort => "n1 broadcasts once and n2 twice after it; receivers relay nothing",
@@ -43,7 +47,7 @@ fn answer(name: &'static str, guarantee: Guarantee, budget: Budget) -> Scope<Bro
     }
 }
 
-const ALL: &str = "all have delivered three messages";
+const ALL_DELIVERED: &str = "all have delivered three messages";
 const EARLY: &str = "a message is delivered before one that its sender knew";
 const PASSED_ON: &str = "a message is passed on";
 const WAITS: &str = "a message waits for an earlier one";
@@ -54,7 +58,7 @@ pub struct Memory(History<u64>);
 
 impl Watch<BroadcastNode> for Memory {
     const ALWAYS: &'static [&'static str] = &["Integrity", "FIFO Order", "Causal Order"];
-    const SOMETIMES: &'static [&'static str] = &[ALL, EARLY, PASSED_ON, WAITS];
+    const SOMETIMES: &'static [&'static str] = &[ALL_DELIVERED, EARLY, PASSED_ON, WAITS];
 
     fn always(config: &Config) -> Vec<&'static str> {
         config.guarantee.properties().to_vec()
@@ -77,7 +81,7 @@ impl Watch<BroadcastNode> for Memory {
         }
         let has_three = |node: &BroadcastNode| node.log().messages.len() == 3;
         if has_three(moment.after) && moment.others().filter(|(_, node)| has_three(node)).count() == 2 {
-            seen.see(ALL);
+            seen.see(ALL_DELIVERED);
         }
         Ok(())
     }

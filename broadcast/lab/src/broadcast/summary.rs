@@ -12,11 +12,13 @@ use crate::{
 /// Reports messages that arrived out of order, and counts the rest.
 #[derive(Debug, Default)]
 pub struct BroadcastSummary {
+    /// The invariant monitor, which knows the causal past of each message.
     watch: Watch<u64>,
     sent: u64,
     /// How often messages were delivered by servers other than their senders.
     delivered: u64,
     waited: u64,
+    /// The deliveries that came before a message in their causal past. Only causal broadcast forbids that.
     early: u64,
     passed_on: u64,
 }
@@ -30,12 +32,13 @@ impl BroadcastSummary {
     }
 }
 
-/// Formats p2.7 as `n2's message 7`.
+/// Formats a message's ID, which is its sender and a sequence number, as in `n2's message 7`.
 fn message(name: Dot) -> String {
     format!("n{}'s message {}", name.process.0, name.counter)
 }
 
 impl Summary<BroadcastNode> for BroadcastSummary {
+    /// Updates the totals, and returns the event's line in the summary, if it gets one.
     fn tell(&mut self, _: Time, node: NodeId, event: &BroadcastEvent) -> Option<Line> {
         match event {
             BroadcastEvent::Sent { .. } => self.sent += 1,

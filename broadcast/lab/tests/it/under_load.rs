@@ -1,4 +1,7 @@
 //! A server is down for a while under a steady load.
+//!
+//! `config` takes a seed, a `size(nodes, calls, seconds)` and the faults to inject. `down` takes the listed nodes down for the given
+//! time, starting at 1 s.
 use std::time::Duration;
 
 use synod_broadcast_lab::broadcast::{Broadcast, BroadcastNode};
@@ -33,5 +36,6 @@ fn a_server_of_a_broadcast_catches_up_while_the_load_goes_on() {
     config.client.think = Duration::ZERO..Duration::from_millis(1);
     let mut lag = Lag::default();
     assert_eq!(run::<Broadcast>(&config, &mut lag).violation, None);
+    // n3 lacks many messages at 2 s, when its outage ends, and few at 4 s.
     assert!(lag.0[1] > 1_000 && lag.0[3] < 100, "it lacked so many at the end of each second: {:?}", lag.0);
 }

@@ -15,6 +15,7 @@ impl Conforms for Bracha {
         None
     }
 
+    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, BrachaNode>) -> Vec<(usize, Json)> {
         let action = |(at, action, event): (usize, &str, &BrachaEvent<u64>)| {
             let (Name { sender, number }, value) = subject(event)?;
@@ -25,6 +26,7 @@ impl Conforms for Bracha {
         done.events().filter_map(action).collect()
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!(view)
     }

@@ -1,4 +1,6 @@
 //! Bracha's reliable broadcast. The algorithm is in the crate `synod-byzantine`; this module connects it to the harnesses.
+//!
+//! A liar is a Byzantine node. A twin is a second copy of a Byzantine node with the same identity, so the pair can equivocate.
 use std::time::Duration;
 
 use synod_byzantine::bracha::{BrachaEvent, Config, Name, Values, Watch, watch};
@@ -50,6 +52,7 @@ impl Algorithm for Bracha {
 }
 
 impl Simulated for Bracha {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, and `narrator` Jaeger traces.
     crate::forward! {
         invariants: Watch::<u64>::default(),
         properties: watch::PROPERTIES,
@@ -65,7 +68,8 @@ impl Simulated for Bracha {
         u64::from(client.0) * 1_000 + nth
     }
 
-    /// Checks Totality. The liveness check covers Validity, because a sender answers only when it has delivered.
+    /// Checks Totality: all correct nodes deliver what one of them delivers. The liveness check covers Validity, because a sender answers
+    /// only when it has delivered.
     fn disagreement() -> Option<Disagreement<BrachaNode>> {
         Some(|nodes| watch::lacking(&nodes.iter().map(|(_, node)| node).collect::<Vec<_>>()))
     }
@@ -83,20 +87,24 @@ impl Simulated for Bracha {
         node.open() > 0
     }
 
+    /// Picks random settings for one seed.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let window = draws.pick(&[1, 2, 8]).copied().unwrap_or(1);
         let resend_interval = Duration::from_millis(draws.pick(&[200, 500]).copied().unwrap_or(200));
         Config { nodes, window, resend_interval }
     }
 
+    /// Formats a request for diagrams.
     fn ask(value: &u64) -> String {
         format!("broadcast {value}")
     }
 
+    /// Formats a response for diagrams.
     fn say(name: &Name) -> String {
         format!("delivered as {name}")
     }
 
+    /// Lays out a node's state as rows for the timeline and the debugger.
     fn holds() -> Option<Box<dyn Holds<BrachaNode>>> {
         fn row(title: &'static str, values: &Values<u64>) -> Row {
             let last = values.all().skip(values.count().saturating_sub(MOST_CELLS));
@@ -121,8 +129,10 @@ impl Simulated for Bracha {
         }))
     }
 
+    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
+    /// The default size of `synod run`.
     fn usual() -> RunDefaults {
         RunDefaults {
             nodes: 4,
@@ -133,6 +143,7 @@ impl Simulated for Bracha {
         }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new().fixed("nodes window").free("resend_interval").report(|_, config| {
             let all: Vec<_> = (1..=config.nodes).map(NodeId).collect();

@@ -1,4 +1,11 @@
 //! The scopes of the model checker, and the properties that it checks.
+//!
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
+//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
+//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//!
+//! A twin is a second copy of a Byzantine node with the same identity, so the pair can equivocate. The cluster has four nodes, so the
+//! twins of n1 and n2 run as nodes 5 and 6.
 use synod_byzantine::bracha::{BrachaEvent, Config, watch};
 use synod_model_check::{Budget, Moment, Opening, Scope, Search, Seen, Watch};
 use synod_protocol::{NodeId, Violation, liars::Liars};
@@ -10,21 +17,23 @@ impl Explored for Bracha {
     type Memory = Memory;
 
     fn scopes() -> Vec<Scope<BrachaNode>> {
-        let twins = |ids: &[u32], side: &[u32]| Liars::with_twins(4, &nodes(ids)).split(&nodes(side));
+        let twins = |ids: &[u32], talk_to_twins: &[u32]| {
+            Liars::with_twins(4, &nodes(ids)).split(&nodes(talk_to_twins))
+        };
         vec![
-            two_stories(
+            equivocation(
                 "twin",
                 "n1 tells n2 one value, and n3 and n4 another",
                 twins(&[1], &[3, 4]),
                 &[1, 2, 5],
             ),
-            two_stories(
+            equivocation(
                 "echoes",
                 "as twin, with the echoes to all correct nodes in any order",
                 twins(&[1], &[3, 4]),
                 &[1, 5],
             ),
-            two_stories(
+            equivocation(
                 "two-twins",
                 "n1 and n2 lie, which is one too many",
                 twins(&[1, 2], &[4]),
@@ -39,7 +48,7 @@ fn nodes(ids: &[u32]) -> Vec<NodeId> {
 }
 
 /// Both copies of n1 have announced their values, and the nodes in `have_echoes` have got all echoes.
-fn two_stories(
+fn equivocation(
     name: &'static str,
     about: &'static str,
     liars: Liars,

@@ -1,4 +1,7 @@
 //! The summary of a run, and its traces in Jaeger.
+//!
+//! A `Name` identifies a broadcast by its sender and number. A twin is a second copy of a Byzantine node with the same identity, so the
+//! pair can equivocate. A `Story` identifies one trace.
 use std::collections::BTreeMap;
 
 use serde_json::{Map, Value, json};
@@ -12,7 +15,7 @@ use crate::summary::{Line, Summary};
 /// Counts broadcasts, and reports those for which twins announce different values.
 #[derive(Debug, Default)]
 pub(super) struct Totals {
-    /// The place that announced each name last, and its value.
+    /// The node or twin that announced each name last, and its value.
     announced: BTreeMap<Name, (NodeId, u64)>,
     equivocations: u64,
     deliveries: u64,
@@ -23,6 +26,7 @@ pub(super) struct Totals {
 const MAX_REPORTED: u64 = 6;
 
 impl Summary<BrachaNode> for Totals {
+    /// Updates the totals, and returns the event's line in the summary, if it gets one.
     fn tell(&mut self, _: Time, node: NodeId, event: &BrachaEvent<u64>) -> Option<Line> {
         match event {
             BrachaEvent::Broadcast { name, value } => {

@@ -1,4 +1,8 @@
 //! Turns the steps of correct replicas into actions of `tla/pbft/PbftTrace.tla`.
+//!
+//! An action is a JSON object. `votes` and `asks` hold the votes and view changes that it sends, and `{"$set": [...]}` encodes a TLA+
+//! set. `Look` is a placeholder action for what a step sends before its first event. `Seats` numbers the replicas from 0, and `Null` is
+//! the digest of the empty batch.
 use serde_json::{Value as Json, json};
 use synod_byzantine::pbft::{self, Config, Event, Message, Phase, Record, Signed, View, ViewChange, Vote};
 use synod_kv::Store;
@@ -11,6 +15,7 @@ impl Conforms for Pbft {
     const SPEC: &'static str = "pbft/Pbft";
     const LIARS: Option<&'static str> = Some("Byzantine");
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
@@ -56,6 +61,7 @@ impl Conforms for Pbft {
         actions
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!({ "view": view.view, "changing": view.is_changing, "low": view.stable })
     }

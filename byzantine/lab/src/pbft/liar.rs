@@ -1,6 +1,9 @@
 //! A liar that composes PBFT's messages from the signed parts that it has seen, and from its own signature.
 //!
 //! Each part of a message is usually valid, so that most messages pass all but one of the receiver's checks.
+//!
+//! A liar is a Byzantine replica. `Draws` is a seeded random generator: `strategy` gives the same values throughout a run, and `draws`
+//! depends on the message.
 use synod_byzantine::pbft::{
     Batch, Certificate, Certified, Message, NewView, Phase, Request, Signed, Statement, ViewChange, Vote,
     digest, pre_prepares,
@@ -12,19 +15,22 @@ use synod_simulator::Draws;
 use crate::Parts;
 
 /// A message is made from this many of the latest messages, and as many from some earlier time. So its cost does not grow with the run.
-const STRETCH: usize = 400;
+const HISTORY_WINDOW: usize = 400;
 
 type Change = Shared<Signed<ViewChange<Store>>>;
 
+/// Returns a replacement for `original`, the message that correct code would send, or `None` to leave it alone. A quarter of the liars
+/// censor clients. The others replace messages at a fixed rate, using those that they have sent or received (`seen`).
 pub(super) fn composed(parts: Parts<'_, Message<Store>>) -> Option<Message<Store>> {
     let Parts { liar, original, seen, sign, mut strategy, mut draws, .. } = parts;
     let censors = strategy.chance(0.25);
     let rate = *strategy.pick(&[0.02, 0.1, 0.3])?;
-    let is_due = if censors { matches!(original, Message::PrePrepare(..)) } else { draws.chance(rate) };
-    if !is_due {
+    let should_replace =
+        if censors { matches!(original, Message::PrePrepare(..)) } else { draws.chance(rate) };
+    if !should_replace {
         return None;
     }
-    let (earlier, latest) = seen.split_at(seen.len().saturating_sub(STRETCH));
+    let (earlier, latest) = seen.split_at(seen.len().saturating_sub(HISTORY_WINDOW));
     let earlier = &earlier[draws.below(earlier.len().max(1) as u64) as usize..];
     let mut liar = Liar { id: liar, sign, draws, known: Known::default() };
     if let (true, Message::PrePrepare(vote, batch)) = (censors, original) {
@@ -32,7 +38,7 @@ pub(super) fn composed(parts: Parts<'_, Message<Store>>) -> Option<Message<Store
         let served = batch.iter().filter(|request| request.body.client.0 % 2 == 1).cloned();
         return Some(liar.pre_prepare(vote.body, served.collect()));
     }
-    earlier.iter().take(STRETCH).chain(latest).for_each(|message| liar.known.add(message));
+    earlier.iter().take(HISTORY_WINDOW).chain(latest).for_each(|message| liar.known.add(message));
     liar.any_message(original)
 }
 
@@ -79,6 +85,8 @@ fn recent<T: Copy>(parts: &[T], draws: &mut Draws) -> Option<T> {
 }
 
 impl Liar<'_> {
+    /// Builds a message of a random kind. A `NewView` or a `PrePrepare` is more likely to be replaced by one of its own kind. Returns
+    /// `None` if the needed parts are unknown.
     fn any_message(&mut self, original: &Message<Store>) -> Option<Message<Store>> {
         let last = self.known.batches.last()?.0;
         let view = self.known.changes.iter().map(|it| it.body.view).fold(last.view, u64::max);

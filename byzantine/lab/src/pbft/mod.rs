@@ -1,6 +1,8 @@
 //! PBFT, replicating the key–value store. The algorithm is the module `pbft` of the crate `synod-byzantine`.
 //!
 //! A cluster of n nodes has n − 1 replicas, and the last node is the clients' gateway.
+//!
+//! The gateway is trusted: it signs requests, and counts the replicas' replies. A liar is a Byzantine replica.
 use std::time::Duration;
 
 use synod_byzantine::pbft::{self, Config, Event, Message, Watch};
@@ -60,6 +62,9 @@ impl Algorithm for Pbft {
 }
 
 impl Simulated for Pbft {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
+    // `narrator` Jaeger traces, `promise` the check of the clients' history, `typed` the parser of requests, and `ask` the text of
+    // requests.
     crate::forward! {
         request: key_value::command,
         load: key_value::read_load,
@@ -76,6 +81,7 @@ impl Simulated for Pbft {
         narrator: spans::PbftNarrator::default(),
     }
 
+    /// Checks convergence once faults and requests have ended.
     fn disagreement() -> Option<Disagreement<PbftNode>> {
         Some(unequal_progress)
     }
@@ -87,11 +93,13 @@ impl Simulated for Pbft {
         Byzantine { tolerated: Self::config(nodes).f() as u32, never_lie: vec![NodeId(nodes)] }
     }
 
+    /// Progress needs a quorum of replicas and the gateway, which never fails.
     fn tolerance(nodes: u32) -> Tolerance {
         let needed = Some(Self::config(nodes).quorum() as u32 + 1);
         Tolerance { needed, spared: [NodeId(nodes)].into(), ..Tolerance::default() }
     }
 
+    /// Repairs the liar's own signatures after the simulator has mutated its message.
     fn signed_again(message: &mut Message<Store>, liar: NodeId, sign: &dyn Fn(&[u8]) -> Signature) {
         match message {
             Message::PrePrepare(vote, batch) => {
@@ -117,6 +125,7 @@ impl Simulated for Pbft {
 
     const COMPOSE: Option<Compose<Message<Store>>> = Some(liar::composed);
 
+    /// Fault injection prefers the primary.
     fn is_favourite(node: &PbftNode) -> bool {
         node.replica().is_some_and(pbft::Replica::is_primary)
     }
@@ -170,13 +179,15 @@ impl Simulated for Pbft {
         Some(Box::new(state_view::ByRequests::default()))
     }
 
+    /// The demonstration scenario of `--lecture`.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// Each batch takes two rounds of messages from all to all, so a minute of them makes a large trace.
+    /// The default size of `synod run`. Each batch takes two rounds of messages from all to all, so a minute of them makes a large trace.
     fn usual() -> RunDefaults {
         RunDefaults { operations: 400, sim_time: Duration::from_secs(15), ..RunDefaults::default() }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new()
             .fixed("replicas checkpoint_every window piece_bytes")

@@ -1,4 +1,9 @@
 //! The model checker's scopes for PBFT. Both have four replicas, of which the first primary, n1, has a twin.
+//!
+//! A twin is a second copy of a Byzantine node with the same identity, so the pair can equivocate. A scope is a small cluster whose
+//! executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a fixed sequence of steps before the
+//! search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of script `i`. `ALWAYS` names the
+//! invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_byzantine::pbft::{Config, Event, Facts, PROPERTIES, Timer};
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
@@ -17,7 +22,7 @@ impl Explored for Pbft {
     type Memory = Written;
 
     fn scopes() -> Vec<Scope<PbftNode>> {
-        vec![two_stories(), view_change()]
+        vec![equivocation(), view_change()]
     }
 }
 
@@ -42,12 +47,13 @@ fn deliver(kind: &'static str, to: &[u32]) -> Vec<Opening<PbftNode>> {
     to.iter().map(|node| Opening::Deliver(kind, NodeId(*node))).collect()
 }
 
+/// Drops all packets in flight to these nodes.
 fn lose(to: &[u32]) -> Vec<Opening<PbftNode>> {
     to.iter().map(|node| Opening::Lose(NodeId(*node))).collect()
 }
 
 /// n1 has proposed one request to n2, and its twin another one to n3 and n4, for the same number.
-fn two_stories() -> Scope<PbftNode> {
+fn equivocation() -> Scope<PbftNode> {
     let call = |client| vec![Opening::Call(client, GATEWAY)];
     let opening = [
         call(0),
@@ -92,6 +98,7 @@ const CARRIED: &str = "a new view carries a batch over";
 pub struct Written(Facts);
 
 impl Watch<PbftNode> for Written {
+    /// The first four properties are those that `Facts` checks from records alone.
     const ALWAYS: &'static [&'static str] = PROPERTIES.split_at(4).0;
     const SOMETIMES: &'static [&'static str] = &[COMMITTED, CARRIED];
 

@@ -1,4 +1,7 @@
 //! The traces in Jaeger. They show the phases of a batch and a view change as the primary sees them.
+//!
+//! A `Story` identifies one trace. A `Round` describes one phase: its start, and when each other replica's vote arrived. `question` names
+//! the span of a request between nodes, and `verdict` its outcome.
 use std::collections::BTreeMap;
 
 use synod_byzantine::pbft::{Batch, Event, Invalid, Message, Phase, Record, Timer, View};
@@ -39,7 +42,8 @@ fn view_change(node: NodeId, view: u64) -> Story {
 }
 
 impl PbftNarrator {
-    fn round(
+    /// Queues the finished phase `what` for export. `own` is the primary, and `votes` has the arrival time of each counted vote.
+    fn end_round(
         &mut self,
         what: &'static str,
         since: Time,
@@ -57,20 +61,21 @@ impl PbftNarrator {
         ));
     }
 
-    fn asked(&mut self, node: NodeId, by: NodeId, view: u64, now: Time) {
+    fn note_view_change(&mut self, node: NodeId, by: NodeId, view: u64, now: Time) {
         if self.changes.get(&(node, by)).is_none_or(|known| known.0 < view) {
             self.changes.insert((node, by), (view, now));
         }
     }
 
-    /// A null request has no call to show its phases in.
-    fn begin(&mut self, place: (NodeId, u64), primary: NodeId, batch: &Batch<Store>, since: Time) {
+    /// Starts timing a batch, keyed by node and sequence number. An empty batch is skipped, because it belongs to no call's trace.
+    fn begin(&mut self, slot: (NodeId, u64), primary: NodeId, batch: &Batch<Store>, since: Time) {
         let open = Open { primary, calls: calls(batch), since, arrivals: BTreeMap::new() };
-        self.open.extend((!batch.is_empty()).then_some((place, open)));
+        self.open.extend((!batch.is_empty()).then_some((slot, open)));
     }
 
-    /// `leads` says that the step proposes a batch or a new view. A twin signs in another name than `node`.
-    fn written(&mut self, node: NodeId, record: &Record<Store>, leads: bool, now: Time) {
+    /// Starts or ends phases for a record that `node` persists. `leads` says that the step proposes a batch or a new view. The signer
+    /// differs from `node` if that is the second copy of a Byzantine replica.
+    fn on_record(&mut self, node: NodeId, record: &Record<Store>, leads: bool, now: Time) {
         let (what, certificate) = match record {
             Record::Prepared(certificate) => ("prepare", certificate),
             Record::Committed(decided) => ("commit", &decided.certificate),
@@ -86,13 +91,13 @@ impl PbftNarrator {
             Record::Entered(new) => {
                 self.primary = Some((new.body.view, new.signer));
                 self.open.retain(|(at, _), _| *at != node);
-                let came = |voter| {
+                let arrival_time = |voter| {
                     self.changes.get(&(node, voter)).filter(|it| it.0 == new.body.view).map_or(now, |it| it.1)
                 };
                 let votes: BTreeMap<_, _> =
-                    new.body.view_changes.iter().map(|it| (it.signer, came(it.signer))).collect();
+                    new.body.view_changes.iter().map(|it| (it.signer, arrival_time(it.signer))).collect();
                 if leads {
-                    self.round(
+                    self.end_round(
                         "view change",
                         votes.values().fold(now, |a, b| a.min(*b)),
                         new.signer,
@@ -116,12 +121,12 @@ impl PbftNarrator {
             _ => return,
         };
         let phase = certificate.vote.phase;
-        let place = (node, certificate.vote.seq);
-        let Some(open) = self.open.remove(&place) else { return };
-        let came = |voter| open.arrivals.get(&(phase, voter)).map_or(now, |at| open.since.max(*at));
-        let votes = certificate.signatures.iter().map(|(voter, _)| (*voter, came(*voter))).collect();
-        self.round(what, open.since, open.primary, &votes, open.calls.clone());
-        self.open.extend((phase == Phase::Prepare).then_some((place, Open { since: now, ..open })));
+        let slot = (node, certificate.vote.seq);
+        let Some(open) = self.open.remove(&slot) else { return };
+        let arrival_time = |voter| open.arrivals.get(&(phase, voter)).map_or(now, |at| open.since.max(*at));
+        let votes = certificate.signatures.iter().map(|(voter, _)| (*voter, arrival_time(*voter))).collect();
+        self.end_round(what, open.since, open.primary, &votes, open.calls.clone());
+        self.open.extend((phase == Phase::Prepare).then_some((slot, Open { since: now, ..open })));
     }
 }
 
@@ -141,17 +146,19 @@ impl Narrator<PbftNode> for PbftNarrator {
                 }
             }
             Input::Message(from, Message::ViewChange(change)) => {
-                self.asked(node, *from, change.body.view, step.at)
+                self.note_view_change(node, *from, change.body.view, step.at)
             }
             _ => {}
         }
         for effect in effects.iter() {
             match effect {
-                Effect::Event(Event::LeftFor { view, .. }) => self.asked(node, node, *view, step.at),
+                Effect::Event(Event::LeftFor { view, .. }) => {
+                    self.note_view_change(node, node, *view, step.at)
+                }
                 Effect::Event(it) => {
                     leads = matches!(it, Event::Proposed { .. } | Event::Entered { as_primary: true, .. })
                 }
-                Effect::Persist(record) => self.written(node, record, leads, step.at),
+                Effect::Persist(record) => self.on_record(node, record, leads, step.at),
                 _ => {}
             }
         }

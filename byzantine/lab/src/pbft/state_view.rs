@@ -35,6 +35,7 @@ pub(super) fn rows(node: &PbftNode) -> Vec<Row> {
 pub(super) struct ByRequests(BTreeMap<Hash, String>);
 
 impl Captions<PbftNode> for ByRequests {
+    /// Remembers the text of each batch that a replica persists, by its digest.
     fn note(&mut self, _: NodeId, step: &Step<'_, PbftNode>) {
         for effect in step.what.effects() {
             let batch = match effect {
@@ -68,7 +69,7 @@ impl Captions<PbftNode> for ByRequests {
         Some((message.kind().to_owned(), Look::Plain))
     }
 
-    /// At the first commit, the picture has all three phases, and the replica that the primary has told another story.
+    /// The timeline of the lecture scenario opens at the first commit. It then shows all three phases, and the primary's equivocation.
     fn opens_lecture(&self, step: &Step<'_, PbftNode>) -> bool {
         step.what.effects().iter().any(|effect| matches!(effect, Effect::Event(Event::Committed { .. })))
     }

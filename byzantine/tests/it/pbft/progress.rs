@@ -1,4 +1,14 @@
 //! Progress with impatient clients, under load, and beside a primary that wastes space.
+//!
+//! Sections refer to Castro and Liskov (1999). n1 to n4 are replicas, n1 is the first primary, and n5 is the clients' gateway. A command
+//! appends a digit to the state. The cluster's method `call` takes the receiving node, the client, the number of its call, and the
+//! request. The other helpers are:
+//!
+//! * `cluster()` takes a checkpoint after every two batches.
+//! * `call(cluster, digit)` runs one command to its end.
+//! * `refusal` gives n3 a message from n1, and returns why n3 ignores it, if it does.
+//! * `without_n3(cluster, n)` runs n commands while n3 is isolated.
+//! * `stall` fires a replica's status timer twice, so that it asks the others for help.
 use std::{collections::BTreeMap, time::Duration};
 
 use synod_protocol::Effect;
@@ -29,8 +39,8 @@ fn a_client_that_gives_up_and_calls_again_gets_a_dead_primary_replaced() {
                     }
                 }
             }
-            let rung = due.extract_if(.., |(id, _), at| *id != 1 && *at <= now);
-            rung.for_each(|((id, timer), _)| cluster.fire(id, timer));
+            let expired = due.extract_if(.., |(id, _), at| *id != 1 && *at <= now);
+            expired.for_each(|((id, timer), _)| cluster.fire(id, timer));
         }
         let answered = cluster.answers.len() as u64;
         assert!(answered >= 3_000 / deadline_ms, "{answered} answers with a deadline of {deadline_ms} ms");
@@ -97,5 +107,6 @@ fn a_liar_that_sends_pieces_slowly_runs_out_of_time() {
         cluster.fire(3, Timer::Status);
         status(&cluster, 3).executed == 16
     });
+    // The first source of a transfer gets eight ticks of the status timer. Then n3 asks another replica.
     assert_eq!(ticks, Some(8));
 }

@@ -1,4 +1,10 @@
 //! How many signatures a busy cluster needs.
+//!
+//! n1 to n4 are PBFT replicas, and n5 is the gateway, which signs the clients' requests. With eight calls open, it signs groups of up to
+//! 32 by their Merkle root, and attaches an inclusion proof to each request. Its `Timer::Status` flushes an incomplete group.
+//!
+//! The cluster's method `call` takes the receiving node, the client, the number of its call, and the request. `vote` takes a phase, a
+//! view, a sequence number and a command. `refusal` gives n3 a message from n1, and returns why n3 ignores it, if it does.
 use std::collections::BTreeSet;
 
 use super::*;
@@ -9,7 +15,7 @@ fn a_busy_gateway_signs_once_for_a_group_and_each_request_is_valid_only_with_its
     let request =
         |message: &Message<Digits>| if let Message::Request(it) = message { it.clone() } else { panic!() };
     let mut requests = Vec::new();
-    // Only the first eight calls are signed alone.
+    // The first 64 calls need eight single signatures and two for groups. The next 64 form two full groups.
     for (number, signatures) in [(1, 10), (2, 2)] {
         let callers: Vec<_> = (1..=64).map(|client| busy.call(5, client, number, 7)).collect();
         busy.fire(5, Timer::Status);

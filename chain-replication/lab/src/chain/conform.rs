@@ -1,5 +1,12 @@
 //! Turns the steps of a chain into actions of its specs, as `ChainReplicationTrace.tla` and `CraqTrace.tla` read them. Only the
 //! spec of CRAQ has objects, so only there do actions name the object that a call is about.
+//!
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `post` gives the part of a node's state that the spec compares after a step.
+//! * `on_disk` derives such fields from the durable state, as a cross-check.
+//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
+//! * `judge` supplies a checker for the records and replies, whose contents the spec does not model.
+//! * `arranged` post-processes all actions of a run, each paired with its step number.
 use serde_json::{Value as Json, json};
 use synod_chain_replication::{Body, ChainEvent, ChainMessage, Config, Persistent, Reads, View};
 use synod_kv::{Command, Output, Store};
@@ -105,15 +112,17 @@ fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
     if servers > MAX_SERVERS {
         return Some("its chain has more than eight servers");
     }
-    let is_usual = are_all(&config.servers, servers) && config.master.0 == nodes && nodes <= servers + 1;
-    (!is_usual).then_some("its initial chain is not the first nodes in order, followed by the master")
+    let has_default_layout =
+        are_all(&config.servers, servers) && config.master.0 == nodes && nodes <= servers + 1;
+    (!has_default_layout)
+        .then_some("its initial chain is not the first nodes in order, followed by the master")
 }
 
 /// The largest number of servers for which the trace specs have names.
 const MAX_SERVERS: u32 = 8;
 
 fn actions(done: &Done<'_, ChainNode>, with_objects: bool) -> Vec<(usize, Json)> {
-    let mut actions: Vec<_> = heard(done).map(|action| (0, action)).into_iter().collect();
+    let mut actions: Vec<_> = ack_action(done).map(|action| (0, action)).into_iter().collect();
     for (at, effect) in done.effects.iter().enumerate() {
         let action = match effect {
             Effect::Event(event) => event.action().and_then(|action| {
@@ -123,7 +132,7 @@ fn actions(done: &Done<'_, ChainNode>, with_objects: bool) -> Vec<(usize, Json)>
                 }
                 Some(action)
             }),
-            Effect::Send(_, ChainMessage { body, .. }) => sends(body),
+            Effect::Send(_, ChainMessage { body, .. }) => send_action(body),
             _ => None,
         };
         actions.extend(action.map(|action| (at, action)));
@@ -132,7 +141,7 @@ fn actions(done: &Done<'_, ChainNode>, with_objects: bool) -> Vec<(usize, Json)>
 }
 
 /// A server may emit no event when it learns its successor's progress, so the message identifies the action.
-fn heard(done: &Done<'_, ChainNode>) -> Option<Json> {
+fn ack_action(done: &Done<'_, ChainNode>) -> Option<Json> {
     let Some(Input::Message(_, ChainMessage { body: Body::Ack { has, .. }, .. })) = done.input else {
         return None;
     };
@@ -149,7 +158,7 @@ fn heard(done: &Done<'_, ChainNode>) -> Option<Json> {
 }
 
 /// Returns the action that sends this message.
-fn sends(body: &Body<Store>) -> Option<Json> {
+fn send_action(body: &Body<Store>) -> Option<Json> {
     match body {
         Body::Update { first, entries } => {
             let up_to = first.previous().plus(entries.len());

@@ -1,4 +1,7 @@
 //! The coverage goals of a chain. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+//!
+//! `acked < last` means that a server has updates which the tail has not acknowledged. A tail has "handed over" when it answers only what
+//! the joining server has as well. `Named { was_known: true }` reports that a server has replaced its disk.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_chain_replication::{ChainEvent, Reads, RoleName, View};
@@ -90,8 +93,9 @@ impl ChainCoverage {
                         RoleName::Tail => tally.reach("tail_failed"),
                         RoleName::Joining | RoleName::Outside => {}
                     }
-                    let incarnations = self.views.get(server).is_some_and(|view| view.role == RoleName::Tail);
-                    if incarnations && nodes.get(*server).is_some() {
+                    let is_still_tail =
+                        self.views.get(server).is_some_and(|view| view.role == RoleName::Tail);
+                    if is_still_tail && nodes.get(*server).is_some() {
                         tally.reach("old_tail_lived_on");
                     }
                 }

@@ -14,6 +14,18 @@
 //! group that runs a consensus algorithm, and `chain_raft` has one. All other nodes are servers.
 //!
 //! Clients use the common workload of the store (`key_value.rs`).
+//!
+//! `Config::least` is the shortest chain that may serve. `forward!` implements members of `Simulated` by delegation.
+//!
+//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals.
+//! * `typed` parses a request that a user types.
+//! * `label` and `ask` format a message and a request.
+//! * `holds` draws a node's state, and `narrator` groups steps into traces.
+//! * `is_favourite` picks the nodes that fault injection prefers.
+//! * `is_whole` says whether a node has recovered from the loss of its disk.
+//! * `drawn_config` picks random settings for each seed of a sweep.
+//! * `LECTURE` is the fault script of `synod run --lecture`.
+//! * In `deployment`, `free` settings may change when a real node restarts, and `fixed` ones may not.
 use std::{collections::BTreeSet, marker::PhantomData, time::Duration};
 
 use synod_chain_replication::{ChainEvent, Config, Reads, RoleName, Watch};

@@ -1,4 +1,13 @@
 //! The model checker's scopes for chain replication and CRAQ, and the invariants that it checks at each step.
+//!
+//! In each scope, n1 and n2 are the chain, and n3 is the master.
+//!
+//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and requests.
+//! * `scripts` lists the requests of each client.
+//! * `fires` selects the timers that may fire.
+//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of script `i`.
+//! * `Settle` delivers messages until none is in flight.
+//! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_chain_replication::{ChainEvent, Config, Timer, invariants};
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
@@ -15,13 +24,18 @@ impl<R: Answered> Explored for ChainReplication<R> {
         let get = || Command::Get { key: 1 };
         let none = Budget::default();
         let master = Self::config(3).master;
-        let lives = |id| Opening::Fire(NodeId(id), Timer::Heartbeat);
+        let heartbeat = |id| Opening::Fire(NodeId(id), Timer::Heartbeat);
         // The master has received one heartbeat from every server. From now on, it suspects any server that stays silent.
         let opening = || vec![Opening::Settle, Opening::Fire(master, Timer::Detect)];
         // The master hears only n1 at first, and suspects n2. Then it hears both, and lets n2 join.
-        let joins =
-            [opening(), vec![lives(1)], opening(), vec![Opening::Settle, lives(1), lives(2)], opening()]
-                .concat();
+        let joins = [
+            opening(),
+            vec![heartbeat(1)],
+            opening(),
+            vec![Opening::Settle, heartbeat(1), heartbeat(2)],
+            opening(),
+        ]
+        .concat();
         // The tail n2 has asked the master to confirm a read, and the response is in flight. Then n2 is declared dead, and only n1 learns
         // that.
         let confirmed_late = vec![
@@ -30,7 +44,7 @@ impl<R: Answered> Explored for ChainReplication<R> {
             Opening::Settle,
             Opening::Call(0, NodeId(2)),
             Opening::Deliver("Confirm", master),
-            lives(1),
+            heartbeat(1),
             Opening::Deliver("Heartbeat", master),
             Opening::Fire(master, Timer::Detect),
             Opening::Deliver("Configured", NodeId(1)),

@@ -1,5 +1,7 @@
 //! Assigns the steps and messages of a chain to Jaeger traces. There is a trace for each call of a client, for each server that joins, and
 //! for the heartbeats of each server.
+//!
+//! A `Story` identifies one trace. A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use std::collections::BTreeMap;
 
 use synod_chain_replication::{Body, ChainEvent, ChainMessage, Timer, View};

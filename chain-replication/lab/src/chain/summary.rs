@@ -1,4 +1,7 @@
 //! The run summary of a chain: which servers are in it, and why. For CRAQ, it also shows how servers other than the tail answer reads.
+//!
+//! A read is dirty if the server has an unacknowledged write of its object, and must ask the tail. Otherwise it is clean. `tell` turns an
+//! event into a line: a `major` one is always printed, and a `detail` only with `--verbose`.
 use std::{
     collections::{BTreeMap, BTreeSet},
     mem,
@@ -26,7 +29,7 @@ pub struct ChainSummary {
     /// The reads that are in progress.
     reads: BTreeMap<Caller, Command>,
     /// How many dirty reads were reported in full.
-    told: u64,
+    dirty_reported: u64,
     /// The servers whose current dirty read is reported in full.
     asking: BTreeSet<NodeId>,
     /// Whether the summary has reported a clean read at a server other than the tail.
@@ -50,8 +53,8 @@ impl Summary<ChainNode> for ChainSummary {
             }
             ChainEvent::Named { was_known: true, .. } => self.lost_disks += 1,
             ChainEvent::AskedTail { .. } => {
-                if self.told < DIRTY_READS {
-                    self.told += 1;
+                if self.dirty_reported < DIRTY_READS {
+                    self.dirty_reported += 1;
                     self.asking.insert(node);
                 }
                 note = note.major_if(self.asking.contains(&node));

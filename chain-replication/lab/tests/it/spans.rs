@@ -1,4 +1,7 @@
-//! The spans of a write match the paper: one trace that goes from the head to the tail, server by server.
+//! The spans of a write match van Renesse & Schneider (2004): one trace that goes from the head to the tail, server by server.
+//!
+//! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run. `is_story` selects the summary traces, as opposed to those of
+//! single messages.
 use synod_chain_replication_lab::chain::Chain;
 use synod_lab_checks::{size, spans};
 use synod_telemetry::{
@@ -14,23 +17,26 @@ fn a_write_is_one_trace_from_the_head_to_the_tail() {
         trace.is_story() && ["put", "append", "delete", "cas"].contains(&trace.spans[0].name.as_str())
     };
     let mut writes = 0;
-    let mut along = 0;
+    let mut through_whole_chain = 0;
     for trace in spans.traces.iter().filter(is_write) {
         writes += 1;
         let stored = "stored (update)";
         let committed = "committed (update)";
         // A server that had it already only answers.
-        let is_news = |span: &&Span| span.name == stored || span.name == committed;
-        let updates: Vec<&Span> = trace.spans.iter().filter(is_news).collect();
+        let is_new_update = |span: &&Span| span.name == stored || span.name == committed;
+        let updates: Vec<&Span> = trace.spans.iter().filter(is_new_update).collect();
         // Each server had it before the next one.
         assert!(updates.is_sorted_by_key(|span| span.end), "{updates:?}");
         let rows: Vec<_> = updates.iter().map(|span| (service(&spans, span), span.name.as_str())).collect();
         if rows == [("chain-n2", stored), ("chain-n3", stored), ("chain-n4", committed)] {
-            along += 1;
+            through_whole_chain += 1;
         }
     }
     // At the end, one server is cut off to show that the chain works without it.
-    assert!(writes >= 20 && along >= 10, "{along} of {writes} writes went along the whole chain");
+    assert!(
+        writes >= 20 && through_whole_chain >= 10,
+        "{through_whole_chain} of {writes} writes went along the whole chain"
+    );
 }
 
 fn service<'a>(spans: &'a Spans, span: &Span) -> &'a str {

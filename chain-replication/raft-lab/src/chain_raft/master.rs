@@ -8,6 +8,9 @@
 //! Chain servers send each message to every master, and the leader acts on it. To look for the leader, a server would have to wait for a
 //! response that a deposed leader never sends. A new leader has not monitored the servers before, so it waits a whole detection interval
 //! before it declares any dead.
+//!
+//! A server with an empty disk sends `Unnamed` to get a new disk number, by which the masters detect lost data. That also needs a Raft
+//! read, so that no number is used twice.
 use std::collections::BTreeMap;
 
 use synod_chain_replication::{
@@ -39,7 +42,7 @@ pub struct Master {
     proposed: Option<(u64, Change, Configuration)>,
 }
 
-type Log = Effects<Raft<Configurations>>;
+type RaftEffects = Effects<Raft<Configurations>>;
 
 /// The client id under which a master reads the replicated state. Reads change nothing, so the state keeps no call number for it.
 const READER: ClientId = ClientId(0);
@@ -151,10 +154,11 @@ impl Master {
         self.raft.log().last_index().next().0
     }
 
+    /// Runs one step of the embedded Raft server, passes its effects on, and handles its responses to this master's own calls.
     fn run(
         &mut self,
         out: &mut Effects<ChainRaftNode>,
-        step: impl FnOnce(&mut Raft<Configurations>, &mut Log),
+        step: impl FnOnce(&mut Raft<Configurations>, &mut RaftEffects),
     ) {
         let mut answers = Vec::new();
         let raft = &mut self.raft;

@@ -16,6 +16,18 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //!
 //! Clients use the common workload of the store (`key_value.rs`).
+//!
+//! `forward!` implements members of `Simulated` by delegation.
+//!
+//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals.
+//! * `typed` parses a request that a user types.
+//! * `label` and `ask` format a message and a request.
+//! * `holds` draws a node's state, and `narrator` groups steps into traces.
+//! * `is_favourite` picks the nodes that fault injection prefers.
+//! * `is_whole` says whether a node has recovered from the loss of its disk.
+//! * `drawn_config` picks random settings for each seed of a sweep.
+//! * `LECTURE` is the fault script of `synod run --lecture`.
+//! * In `deployment`, `free` settings may change when a real node restarts, and `fixed` ones may not.
 use synod_chain_replication::{self as chain, RoleName};
 use synod_protocol::{
     Algorithm, Effect, Input, NodeId, Note, StepKind,

@@ -1,5 +1,7 @@
 //! Assigns steps and messages to Jaeger traces. There is a trace for each call of a client, as for any chain, and one for each timer of
 //! each node in a term or epoch.
+//!
+//! A `Story` identifies one trace. A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use synod_protocol::{Effect, NodeId, Note};
 use synod_telemetry::{Milestone, Narrator, Story, first_word};
 

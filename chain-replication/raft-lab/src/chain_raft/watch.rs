@@ -25,9 +25,9 @@ pub struct Watch {
 }
 
 /// The masters are compared with each other after each of the first steps, so that nothing is missed in a short run.
-const ONE_BY_ONE: u64 = 64;
+const FULLY_CHECKED_STEPS: u64 = 64;
 /// After that they are compared at this interval of steps, which is cheaper.
-const MOMENT_EVERY: u64 = 256;
+const CHECK_INTERVAL: u64 = 256;
 
 const EPOCHS_GROW: &str = "Epochs Only Grow";
 const ARE_DECIDED: &str = "Configurations are Decided";
@@ -70,7 +70,7 @@ impl Observer<ChainRaftNode> for Watch {
         }
         match nodes.get(id) {
             Some(ChainRaftNode::Master(master)) => self.decided(&master.latest(), master.is_alone())?,
-            Some(server) => links(id, server, nodes)?,
+            Some(server) => check_servers(id, server, nodes)?,
             None => return Ok(()),
         }
         let at = |id| nodes.get(id).and_then(ChainRaftNode::chain);
@@ -79,6 +79,7 @@ impl Observer<ChainRaftNode> for Watch {
             self.epochs.insert(id, chain.epoch());
             self.chain.booted(chain, durable.map_or(chain.persistent(), |disk| &disk.chain), *records);
         }
+        // Only a tail emits `Committed`, right before the record of its commit.
         let mut is_tail = false;
         for effect in step.what.effects() {
             match effect {
@@ -94,7 +95,7 @@ impl Observer<ChainRaftNode> for Watch {
             }
         }
         self.steps += 1;
-        match self.steps < ONE_BY_ONE || self.steps.is_multiple_of(MOMENT_EVERY) {
+        match self.steps < FULLY_CHECKED_STEPS || self.steps.is_multiple_of(CHECK_INTERVAL) {
             true => masters(nodes),
             false => Ok(()),
         }
@@ -117,12 +118,13 @@ impl Watch {
     ///
     /// A single master commits before its record is durable, because its outputs wait for the fsync. So it may decide differently after a
     /// crash, as long as no server has adopted the configuration.
-    fn decided(&mut self, latest: &Configuration, by_one: bool) -> Result<(), Violation> {
-        let (first, was_seen) = self.decided.entry(latest.epoch).or_insert_with(|| (latest.clone(), false));
+    fn decided(&mut self, latest: &Configuration, is_only_master: bool) -> Result<(), Violation> {
+        let (first, was_adopted) =
+            self.decided.entry(latest.epoch).or_insert_with(|| (latest.clone(), false));
         if first == latest {
             return Ok(());
         }
-        if by_one && !*was_seen {
+        if is_only_master && !*was_adopted {
             first.clone_from(latest);
             return Ok(());
         }
@@ -140,10 +142,10 @@ impl Watch {
             let message = format!("{id} goes from epoch {before} to epoch {}", configuration.epoch);
             return Err(Violation::new(EPOCHS_GROW, message));
         }
-        if let Some((decided, was_seen)) = self.decided.get_mut(&configuration.epoch)
+        if let Some((decided, was_adopted)) = self.decided.get_mut(&configuration.epoch)
             && decided == configuration
         {
-            *was_seen = true;
+            *was_adopted = true;
             return Ok(());
         }
         let message = format!("{id} adopted {configuration}, which no master has decided");
@@ -152,7 +154,11 @@ impl Watch {
 }
 
 /// Checks the chain's pairwise invariants between this server and all others in its epoch.
-fn links(id: NodeId, server: &ChainRaftNode, nodes: Nodes<'_, ChainRaftNode>) -> Result<(), Violation> {
+fn check_servers(
+    id: NodeId,
+    server: &ChainRaftNode,
+    nodes: Nodes<'_, ChainRaftNode>,
+) -> Result<(), Violation> {
     let Some(chain) = server.chain() else { return Ok(()) };
     let others = nodes.iter().filter(|(other, _)| *other != id).filter_map(|(_, other)| other.chain());
     for other in others.filter(|other| other.epoch() == chain.epoch()) {

@@ -1,4 +1,7 @@
 //! A node of chain-raft, which composes two algorithms, must answer, ignore or refuse any input.
+//!
+//! With five nodes, n1 to n3 are masters that run Raft, and n4 and n5 form the chain. With two, n1 is the master. `Whatever` is an
+//! arbitrary input or a restart. `survives` feeds such inputs to one node, and calls a check after each step.
 use std::{
     panic::{AssertUnwindSafe, catch_unwind},
     sync::Arc,
@@ -54,7 +57,7 @@ fn caller() -> impl Strategy<Value = Caller> {
 }
 
 /// Generates messages along the chain, and between the chain and the masters.
-fn of_chain() -> impl Strategy<Value = ChainMessage<Store>> {
+fn chain_message() -> impl Strategy<Value = ChainMessage<Store>> {
     let entry = || {
         (caller(), command()).prop_map(|(caller, command)| Entry { caller, command: Shared::new(command) })
     };
@@ -96,7 +99,7 @@ fn ask() -> impl Strategy<Value = Ask> {
 }
 
 /// Generates messages among the masters.
-fn of_raft() -> impl Strategy<Value = RaftMessage<Ask>> {
+fn raft_message() -> impl Strategy<Value = RaftMessage<Ask>> {
     let index = || number().prop_map(raft::Index);
     let last_log = || {
         (number(), index())
@@ -137,10 +140,10 @@ fn of_raft() -> impl Strategy<Value = RaftMessage<Ask>> {
 
 type Whatever = alone::Whatever<Message, Command>;
 
-fn whatever() -> impl Strategy<Value = Whatever> {
+fn any_input() -> impl Strategy<Value = Whatever> {
     prop_oneof![
-        6 => (node(), of_chain()).prop_map(|(from, message)| Whatever::Message(from, Message::Chain(message))),
-        5 => (node(), of_raft()).prop_map(|(from, message)| Whatever::Message(from, Message::Raft(message))),
+        6 => (node(), chain_message()).prop_map(|(from, message)| Whatever::Message(from, Message::Chain(message))),
+        5 => (node(), raft_message()).prop_map(|(from, message)| Whatever::Message(from, Message::Raft(message))),
         6 => (0..4usize).prop_map(Whatever::Timer),
         2 => (caller(), command()).prop_map(|(caller, command)| Whatever::Request(caller, command)),
         1 => Just(Whatever::Restart),
@@ -148,7 +151,7 @@ fn whatever() -> impl Strategy<Value = Whatever> {
 }
 
 /// The only allowed panics, which detect masters that violate Raft's own invariants.
-const FOUND_OUT: [&str; 2] = ["Election Safety: ", "Leader Completeness: "];
+const ALLOWED_PANICS: [&str; 2] = ["Election Safety: ", "Leader Completeness: "];
 
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(512))]
@@ -159,12 +162,12 @@ proptest! {
     #[ignore = "slow"]
     fn a_composed_node_survives_whatever_comes(
         (nodes, id) in select(vec![(5, 1), (5, 1), (5, 4), (5, 5), (2, 1), (2, 2)]),
-        inputs in vec(whatever(), 0..60),
+        inputs in vec(any_input(), 0..60),
     ) {
         let config = ChainRaft::config(nodes);
-        let (mut looked, mut latest) = (Ok(()), (Term(0), Epoch(0)));
-        let found_out = catch_unwind(AssertUnwindSafe(|| {
-            looked = survives::<ChainRaftNode>(&config, NodeId(id), &inputs, |node, disk| {
+        let (mut checked, mut latest) = (Ok(()), (Term(0), Epoch(0)));
+        let unwound = catch_unwind(AssertUnwindSafe(|| {
+            checked = survives::<ChainRaftNode>(&config, NodeId(id), &inputs, |node, disk| {
                 let (raft, chain) = halves(disk);
                 let (now, same) = match (node.master(), node.chain()) {
                     (Some(master), _) => ((master.current_term(), latest.1), *master.log() == raft.log),
@@ -176,10 +179,10 @@ proptest! {
                 (grew && same).then_some(()).ok_or_else(|| format!("{latest:?}: {node:?}, disk {disk:?}"))
             });
         }));
-        looked.map_err(TestCaseError::fail)?;
-        if let Err(panic) = found_out {
-            let said = panic.downcast_ref::<String>().cloned().unwrap_or_default();
-            prop_assert!(FOUND_OUT.iter().any(|name| said.starts_with(name)), "{said}");
+        checked.map_err(TestCaseError::fail)?;
+        if let Err(panic) = unwound {
+            let text = panic.downcast_ref::<String>().cloned().unwrap_or_default();
+            prop_assert!(ALLOWED_PANICS.iter().any(|name| text.starts_with(name)), "{text}");
         }
     }
 }

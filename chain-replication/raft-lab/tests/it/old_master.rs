@@ -1,6 +1,8 @@
 //! Chain replication with replicated masters: a master that was replaced, and does not know it, does no harm to the chain.
 //!
 //! n1 to n3 are the masters, and n4 to n6 the chain.
+//!
+//! `call(node, client, number, command)` submits a call, and `hand(from, to, message)` delivers a message that was held back.
 use synod_chain_replication::{self as chain, RoleName};
 use synod_chain_replication_raft_lab::chain_raft::{ChainRaft, ChainRaftNode, Config, Message, Timer};
 use synod_kv::{Command, Output, Store, Value};
@@ -17,8 +19,8 @@ fn put(value: i64) -> Command {
 }
 
 /// Delivers all messages between these nodes.
-fn among(cluster: &mut Cluster, who: &[u32]) {
-    cluster.deliver_if(|it| who.contains(&it.from.0) && who.contains(&it.to.0));
+fn deliver_among(cluster: &mut Cluster, reachable: &[u32]) {
+    cluster.deliver_if(|it| reachable.contains(&it.from.0) && reachable.contains(&it.to.0));
 }
 
 /// Takes a message between two masters off the network. The test delivers it later.
@@ -33,8 +35,8 @@ fn hold_back(
     cluster.network.remove(position).message
 }
 
-/// Makes all masters give up their leader, and has `leader` elected by the nodes `who`.
-fn elect(cluster: &mut Cluster, leader: u32, who: &[u32]) {
+/// Makes all masters give up their leader, and has `leader` elected by the nodes `reachable`.
+fn elect(cluster: &mut Cluster, leader: u32, reachable: &[u32]) {
     for master in 1..=3 {
         if cluster.is_armed(master, Timer::Raft(raft::Timer::LeaderContact)) {
             cluster.fire(master, Timer::Raft(raft::Timer::LeaderContact));
@@ -42,7 +44,7 @@ fn elect(cluster: &mut Cluster, leader: u32, who: &[u32]) {
     }
     for timer in [raft::Timer::Election, raft::Timer::Heartbeat] {
         cluster.fire(leader, Timer::Raft(timer));
-        among(cluster, who);
+        deliver_among(cluster, reachable);
     }
 }
 
@@ -50,28 +52,29 @@ fn elect(cluster: &mut Cluster, leader: u32, who: &[u32]) {
 fn begun(config: impl FnOnce(Config) -> Config) -> Cluster {
     let mut cluster = Cluster::with(config(ChainRaft::config(6)), 6, |_| Ok(()));
     elect(&mut cluster, 1, &ALL);
-    look(&mut cluster, 1, &ALL);
+    detect_failures(&mut cluster, 1, &ALL);
     cluster
 }
 
 /// Lets a master receive heartbeats from these servers, and then run its failure detection.
-fn look(cluster: &mut Cluster, master: u32, who: &[u32]) {
-    for &server in who.iter().filter(|id| **id > 3) {
+fn detect_failures(cluster: &mut Cluster, master: u32, reachable: &[u32]) {
+    for &server in reachable.iter().filter(|id| **id > 3) {
         cluster.fire(server, Timer::Chain(chain::Timer::Heartbeat));
     }
-    among(cluster, who);
+    deliver_among(cluster, reachable);
     cluster.fire(master, Timer::Chain(chain::Timer::Detect));
-    among(cluster, who);
+    deliver_among(cluster, reachable);
 }
 
+/// Submits a client's call at node `via`, delivers the messages among the `reachable` nodes, and returns the call's id.
 fn ask(
     cluster: &mut Cluster,
     (via, client, number): (u32, u32, u64),
     command: Command,
-    who: &[u32],
+    reachable: &[u32],
 ) -> Caller {
     let call = cluster.call(via, client, number, command);
-    among(cluster, who);
+    deliver_among(cluster, reachable);
     call
 }
 
@@ -86,7 +89,7 @@ fn a_tail_of_the_past_is_confirmed_by_no_master_of_the_past() {
     cluster.deliver_one(|it| it.to == NodeId(1) && matches!(&it.message, Message::Chain(_)));
     let is_question = |message: &RaftMessage<_>| matches!(message.body, Body::AppendEntries(_));
     let question = hold_back(&mut cluster, (1, 2), is_question);
-    among(&mut cluster, &ALL);
+    deliver_among(&mut cluster, &ALL);
     assert_eq!(cluster.answers_to(read), [&Answer::Done(Output::Value(Some(Value::Number(1))))]);
 
     // n1 hears no majority for a while, and is elected again.
@@ -101,15 +104,15 @@ fn a_tail_of_the_past_is_confirmed_by_no_master_of_the_past() {
     let refusal = hold_back(&mut cluster, (2, 1), is_refusal);
 
     // From here on n1 and n6 hear only each other, and the others go on without them.
-    let max = [2, 3, 4, 5];
-    elect(&mut cluster, 3, &max);
-    (0..3).for_each(|_| look(&mut cluster, 3, &max));
+    let majority_side = [2, 3, 4, 5];
+    elect(&mut cluster, 3, &majority_side);
+    (0..3).for_each(|_| detect_failures(&mut cluster, 3, &majority_side));
     assert_eq!(cluster.node(5).chain().map(|server| server.role()), Some(RoleName::Tail));
-    let write = ask(&mut cluster, (4, 1, 2), put(2), &max);
+    let write = ask(&mut cluster, (4, 1, 2), put(2), &majority_side);
     assert_eq!(cluster.answers_to(write), [&Answer::Done(Output::Done)]);
     let read = ask(&mut cluster, (6, 2, 2), GET, &[1, 6]);
     cluster.hand(2, 1, refusal);
-    among(&mut cluster, &[1, 6]);
+    deliver_among(&mut cluster, &[1, 6]);
     assert_eq!(
         cluster.answers_to(read),
         <[&Answer<_>; 0]>::default(),
@@ -128,7 +131,7 @@ fn reads_take_no_numbers_of_changes() {
             assert_eq!(cluster.answers_to(read).len(), 1);
         }
         // n6 is silent, and is taken out of the chain.
-        (0..3).for_each(|_| look(&mut cluster, 1, &[1, 2, 3, 4, 5]));
+        (0..3).for_each(|_| detect_failures(&mut cluster, 1, &[1, 2, 3, 4, 5]));
         let log = cluster.node(1).master().expect("n1 is a master").log();
         let numbers =
             log.slice(raft::Index(0), log.last_index()).iter().filter_map(|entry| match entry.payload {
@@ -141,14 +144,14 @@ fn reads_take_no_numbers_of_changes() {
     assert_eq!(changes(0).len(), 2, "the first chain, and one without n6");
 }
 
-/// A master that may have been replaced does not know which names disks have had since.
+/// Masters give each empty disk a new number, its name. A master without a majority gives none, as it may not know the latest.
 #[test]
 fn a_master_of_the_past_names_no_disk() {
     let mut cluster = begun(|Config { masters, chain }| {
         let chain = chain::Config { rejoins: true, ..chain };
         Config { masters, chain }
     });
-    look(&mut cluster, 1, &ALL);
+    detect_failures(&mut cluster, 1, &ALL);
     let name = |cluster: &Cluster, id| {
         cluster.node(id).chain().and_then(|server: &chain::Chain<Store>| server.persistent().disk)
     };
@@ -157,11 +160,11 @@ fn a_master_of_the_past_names_no_disk() {
     cluster.crash(6);
     cluster.wipe(6);
     cluster.restart(6);
-    among(&mut cluster, &[1, 6]);
+    deliver_among(&mut cluster, &[1, 6]);
     assert_eq!(name(&cluster, 6), None, "n1 may lead no more");
-    among(&mut cluster, &ALL);
+    deliver_among(&mut cluster, &ALL);
     assert!(name(&cluster, 6) > first);
-    (0..3).for_each(|_| look(&mut cluster, 1, &ALL));
+    (0..3).for_each(|_| detect_failures(&mut cluster, 1, &ALL));
     assert_eq!(
         cluster.node(6).chain().map(|server| server.role()),
         Some(RoleName::Tail),

@@ -1,4 +1,7 @@
 //! Backups of chains.
+//!
+//! A joining server receives a large state in pieces, of which only the last has `entries`. A backup of its disk must fail until that
+//! piece has arrived, both in a plain chain and in one with Raft masters.
 use std::sync::Arc;
 
 use synod_chain_replication::{Index, Persistent, Record, StatePiece};
@@ -12,13 +15,13 @@ use synod_protocol::Durable;
 
 #[test]
 fn a_state_that_has_arrived_in_part_is_refused() {
-    let mut alone = Persistent::<Store>::default();
+    let mut plain_disk = Persistent::<Store>::default();
     let mut disk = Disk::default();
     let mut keys_after = |piece| {
         let record = Record::Piece(Arc::new(piece));
-        alone.apply(&record);
+        plain_disk.apply(&record);
         disk.apply(&chain_raft::Record::Chain(record));
-        [read_chain(alone.clone()), read_chain_raft(disk.clone())].map(|read| read.map(|it| it.keys))
+        [read_chain(plain_disk.clone()), read_chain_raft(disk.clone())].map(|read| read.map(|it| it.keys))
     };
     let load = Command::Load { key: 1, value: Arc::new(Value::Number(7)), name: None };
     let first = StatePiece::<Store> {

@@ -1,26 +1,32 @@
 //! The commands of a session determine its run, and can be taken back.
+//!
+//! `session(algorithm, nodes)` opens a debugger session. `order` executes commands, whose times are in microseconds, and returns the
+//! state as JSON. There, `held` lists the properties that hold and `told` is the message about the last command. `missing` lists the
+//! messages that never arrived, and `instead N` delivers one of them.
 use insta::assert_snapshot;
 use synod_lab::explore::Options;
 use synod_model_check::{Engine, Limits};
 
 use super::*;
 
-const STORY: &str =
+const COMMANDS: &str =
     "clients on; until 300000; cut n1 n2; ask n3 x=7; until 450000; crash n3; step; until 900000";
 
 #[test]
 #[ignore = "slow"]
 fn the_listed_commands_give_the_same_run_however_the_clock_was_divided() {
     let mut one = session("raft", 5);
-    let state =
-        order(&mut one, &STORY.replace("until 300000", "until 17; until 170000; until 171000; until 300000"));
+    let state = order(
+        &mut one,
+        &COMMANDS.replace("until 300000", "until 17; until 170000; until 171000; until 300000"),
+    );
     let commands: Vec<_> = list(&state["commands"]).iter().filter_map(Json::as_str).collect();
-    assert_eq!(commands.join("; "), STORY);
+    assert_eq!(commands.join("; "), COMMANDS);
     let mut other = session("raft", 5);
-    assert_eq!(order(&mut other, STORY), state);
+    assert_eq!(order(&mut other, COMMANDS), state);
     assert_eq!(exported(&mut other), exported(&mut one));
     let mut reseeded = Session::new(&entry("raft").subject, 5, 2, &[]).expect("the cluster is valid");
-    assert_ne!(order(&mut reseeded, STORY)["flights"], state["flights"]);
+    assert_ne!(order(&mut reseeded, COMMANDS)["flights"], state["flights"]);
 }
 
 #[test]

@@ -1,4 +1,8 @@
-//! The lessons of `docs/stage.md`.
+//! Checks that the debugger's walk-throughs in `docs/stage.md` end as that page describes.
+//!
+//! `session(algorithm, nodes)` opens a debugger session. `order` executes commands, whose times are in microseconds, and returns the
+//! state as JSON. There, `held` lists the properties that hold and `told` is the message about the last command. `waiting` lists the
+//! clients with an unanswered call. A caption is the timeline's sentence about a notable step.
 use insta::assert_snapshot;
 
 use super::*;

@@ -1,4 +1,7 @@
-//! These tests send the same commands as the page.
+//! Tests the interactive debugger by sending it the commands that its web page sends.
+//!
+//! A response has the session's `state` and its `film`, the timeline's data: an array with the captions at index 8 and the clients' calls
+//! at index 9. In the state, `beyond` lists the injected faults that the algorithm does not claim to tolerate. Times are in microseconds.
 use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 use synod_cli_debugger::{Answer, Session};
@@ -25,6 +28,7 @@ fn order(session: &mut Session, commands: &str) -> Json {
     read(&session.order(&commands.replace("; ", "\n")))["state"].take()
 }
 
+/// Asserts that a command is refused and changes nothing, and returns the error message.
 fn refusal(session: &mut Session, command: &str) -> String {
     let before = exported(session);
     let answer = session.order(command);

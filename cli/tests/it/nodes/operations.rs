@@ -1,4 +1,8 @@
 //! Running nodes say whether they are ready, hand over, read their files again, and limit their clients.
+//!
+//! `Cluster::new(name, nodes)` writes a config, `start` runs one node until its result is dropped, and `says` waits for a line in that
+//! node's log. `page` and `metric` take a node's id. `frame(kind, flags, stream, content)` builds an HTTP/2 frame: kind 0 is DATA, 1
+//! HEADERS, 4 SETTINGS and 7 GOAWAY.
 use std::{
     fs,
     io::{Read, Write},
@@ -187,6 +191,7 @@ fn a_client_that_does_not_read_holds_a_bounded_number_of_bytes() {
     let cluster = Cluster::new("nodes-unread", 1);
     let _node = cluster.start("--id 1");
     cluster.prints(&format!("kv put k {}", "v".repeat(100_000)));
+    // These are the HPACK headers of a gRPC `Get`. The test sends 200 of them, and the node may buffer 16 MiB of answers.
     let head = b"\x83\x86\x04\x10/synod.v1.Kv/Get\x01\x01n\x0f\x10\x10application/grpc";
     let get = |stream| [frame(1, 4, stream, head), frame(0, 1, stream, b"\0\0\0\0\x03\x0a\x01k")].concat();
     let answered = cluster.metric(1, "synod_calls_answered_total");

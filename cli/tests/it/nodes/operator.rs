@@ -5,7 +5,7 @@ use serde_json::Value as Json;
 use synod_runtime::{Client, Config, Operation, Outcome, free_ports};
 use synod_tests_child::Child;
 
-use super::{PATIENCE, eventually};
+use super::{TIMEOUT, eventually};
 use crate::{copy, exits, folder, has, own, prints, program, read_file, stderr, write_file};
 
 mod configs;
@@ -18,7 +18,7 @@ mod declared;
 mod manual;
 
 /// A busy machine must not have a server of a chain taken for dead.
-const CALM_CHAIN: &str = "detection_interval = \"2s\"";
+const SLOW_FAILURE_DETECTION: &str = "detection_interval = \"2s\"";
 
 /// The nodes of a cluster, which are killed when this is dropped.
 struct Nodes {
@@ -32,7 +32,7 @@ struct Nodes {
 fn until(what: impl Fn() -> String, mut holds: impl FnMut() -> bool) {
     let began = Instant::now();
     while !holds() {
-        assert!(began.elapsed() < PATIENCE, "{}", what());
+        assert!(began.elapsed() < TIMEOUT, "{}", what());
     }
 }
 
@@ -59,8 +59,8 @@ impl Nodes {
         fs::write(self.path("cluster.toml"), text).expect("it is written");
     }
 
-    /// Writes a config that differs from the cluster's in these words.
-    fn configure_other(&self, file: &str, words: &str, others: &str) {
+    /// Writes `cluster.toml` to `file`, with `words` replaced by `others`.
+    fn write_edited_config(&self, file: &str, words: &str, others: &str) {
         write_file(&self.folder, file, read_file(&self.folder, "cluster.toml").replace(words, others));
     }
 
@@ -71,9 +71,10 @@ impl Nodes {
     fn spawn(&mut self, id: u16, options: &str) -> &mut Child {
         assert!(!self.running.contains_key(&id), "n{id} runs already");
         let mut node = program(&self.folder, &format!("node {} --id {id} {options}", self.algorithm));
-        self.running.entry(id).or_insert(node.limit(PATIENCE).start())
+        self.running.entry(id).or_insert(node.limit(TIMEOUT).start())
     }
 
+    /// Waits until the node logs these words.
     fn says(&mut self, id: u16, words: &str) {
         let node = self.running.get_mut(&id).expect("it was started");
         assert!(node.says(words), "n{id} has ended without saying {words:?}:\n{}", node.log());
@@ -87,7 +88,7 @@ impl Nodes {
     }
 
     /// Waits until the node has been admitted by all others that run.
-    fn is_met(&mut self, id: u16) {
+    fn wait_until_admitted(&mut self, id: u16) {
         let others: Vec<_> = self.running.keys().copied().filter(|other| *other != id).collect();
         others.iter().for_each(|other| self.says(id, &format!("n{other} is reached")));
     }
@@ -102,6 +103,7 @@ impl Nodes {
         log
     }
 
+    /// Starts a node, asserts that it exits with a usage error, and returns its log.
     fn is_refused(&mut self, id: u16, options: &str) -> String {
         self.spawn(id, options);
         self.ends(id, 2)
@@ -115,13 +117,13 @@ impl Nodes {
         self.running[&id].signal(&["TERM"]);
     }
 
-    fn lose(&mut self, id: u16) {
+    fn lose_folder(&mut self, id: u16) {
         self.kill(&[id]);
         fs::remove_dir_all(self.path(&format!("n{id}"))).expect("it is there");
     }
 
     /// Empties the log of a node that is down.
-    fn damage(&self, id: u16) {
+    fn empty_log(&self, id: u16) {
         fs::write(self.path(&format!("n{id}/log-{:020}", 0)), "").expect("it is written");
     }
 
@@ -144,13 +146,14 @@ impl Nodes {
     /// Tries until the call is answered. The calls of these tests may take effect twice.
     fn call(&self, operation: &Operation) -> Outcome {
         let mut client = self.client();
-        eventually(&format!("{operation:?} is answered"), || client.call(operation, PATIENCE / 9).ok())
+        eventually(&format!("{operation:?} is answered"), || client.call(operation, TIMEOUT / 9).ok())
     }
 
     fn put(&self, key: &str, value: &str) {
         assert_eq!(self.call(&Operation::Put { key: key.into(), value: value.into() }), Outcome::Done);
     }
 
+    /// Asserts that the store has this value.
     #[track_caller]
     fn holds(&self, key: &str, value: &str) {
         let found = self.call(&Operation::Get { key: key.into() });
@@ -167,6 +170,7 @@ impl Nodes {
         fs::write(self.path(name), json.to_string()).expect("it is written");
     }
 
+    /// Returns the node's own description of its state, or null if it is not reached.
     fn view(&self, id: usize) -> Json {
         let status = self.client().statuses().swap_remove(id - 1);
         status.ok().and_then(|status| serde_json::from_str(&status.view).ok()).unwrap_or_default()
@@ -181,7 +185,7 @@ impl Nodes {
 }
 
 /// Returns whether the three servers are in one chain.
-fn is_whole(nodes: &Nodes) -> bool {
+fn is_chain_complete(nodes: &Nodes) -> bool {
     let views = [1, 2, 3].map(|id| nodes.view(id));
     views.iter().all(|view| view["epoch"] == views[0]["epoch"])
         && ["head", "middle", "tail"].iter().all(|role| views.iter().any(|view| view["role"] == *role))

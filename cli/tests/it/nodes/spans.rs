@@ -1,4 +1,8 @@
 //! The spans and metrics that real nodes send to a collector, and links that are cut by hand.
+//!
+//! `Cluster::new(name, nodes)` configures Raft processes, and `start_after` runs a shell command before it starts one. `synod cluster
+//! --cuttable` starts a cluster whose links `synod cluster cut` can cut. `frame(kind, flags, stream, content)` builds an HTTP/2 frame:
+//! kind 0 is DATA, 1 HEADERS and 4 SETTINGS.
 use std::{
     io::{Read, Write},
     net::TcpStream,
@@ -170,6 +174,7 @@ fn put(cluster: &Cluster, headers: &[(&str, &str)]) {
     });
 }
 
+/// Returns a W3C `traceparent` whose trace id repeats `digit`. The flags `01` mean sampled.
 fn traceparent(digit: &str, flags: &str) -> String {
     format!("00-{}-00000000000000aa-{flags}", digit.repeat(32))
 }
@@ -250,6 +255,7 @@ fn variables_name_the_resource_and_choose_the_sampler_and_metrics_have_units() {
 struct Cuttable(Child, PathBuf);
 
 impl Cuttable {
+    /// Runs a command, and returns its exit code in brackets, followed by its output.
     fn says(&self, line: &str) -> String {
         let output = synod(&self.1, line);
         format!("[{}] {}{}", output.status.code().unwrap_or(-1), stdout(&output), stderr(&output))
@@ -294,6 +300,7 @@ fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_i
             && election.start - root.start >= 600_000_000
             && election.end == root.end
     );
+    // The ids 1, 2 and 3 sum to 6, so this is the third node.
     let voter = 6 - old - new;
     assert_eq!(row(voter, &format!("n{voter}: yes (vote)")).parent, election.id);
     // The old leader has heard the question, and its answer is lost.

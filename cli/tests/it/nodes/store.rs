@@ -1,26 +1,31 @@
 //! `synod kv` and `synod call` against real nodes.
+//!
+//! `Cluster::new(name, nodes)` configures real processes, and `refuses(command, code, text)` asserts an exit code and an error. The codes
+//! are 1 for a negative answer, 2 for a refusal, 3 for an unknown outcome and 10 if no node is reached.
 use std::time::Instant;
 
 use synod_runtime::{CallError, Client, Config, Operation};
 
-use super::{Cluster, PATIENCE};
+use super::{Cluster, TIMEOUT};
 use crate::{copy, exits, own, stderr, stdout, synod};
 
 impl Cluster {
-    /// Runs the line until it ends with this code, and returns all that it prints. Any other code that is not in `passing` fails the test.
-    fn until(&self, line: &str, code: i32, passing: &[i32]) -> String {
+    /// Runs the line until it ends with this code, and returns all that it prints.
+    /// Any other code that is not in `retried_codes` fails the test.
+    fn until(&self, line: &str, code: i32, retried_codes: &[i32]) -> String {
         let began = Instant::now();
         loop {
             let output = synod(&self.folder, line);
             if output.status.code() == Some(code) {
                 return stdout(&output) + &stderr(&output);
             }
-            let passes = output.status.code().is_some_and(|code| passing.contains(&code));
-            assert!(passes && began.elapsed() < PATIENCE, "{line}: {output:?}");
+            let is_retried = output.status.code().is_some_and(|code| retried_codes.contains(&code));
+            assert!(is_retried && began.elapsed() < TIMEOUT, "{line}: {output:?}");
         }
     }
 
-    /// On a busy machine a node may not be reached in time. The call was not made then, and is safe to make again.
+    /// Sends a command to node `id`, asserts the exit code, and returns the output. It retries if the node is not reached, which is safe
+    /// because the call was not made.
     fn at(&self, id: u16, line: &str, code: i32) -> String {
         self.until(&format!("{line} --node {id} --timeout 60s"), code, &[10])
     }
@@ -84,7 +89,7 @@ fn a_listing_goes_over_pages_and_what_is_too_long_is_refused() {
     let config = Config::read(&cluster.folder.join("cluster.toml")).expect("it is a config");
     let mut client = Client::new(&config).expect("a client");
     let mut append = |key: &str, length| {
-        client.call(&Operation::Append { key: key.into(), value: "v".repeat(length) }, PATIENCE)
+        client.call(&Operation::Append { key: key.into(), value: "v".repeat(length) }, TIMEOUT)
     };
     let keys = ["a", "b", "c", "d", "e"].map(|letter| letter.repeat(40_000));
     for key in &keys {
@@ -104,7 +109,8 @@ fn a_listing_goes_over_pages_and_what_is_too_long_is_refused() {
     assert!(cluster.prints("kv list").lines().eq(&keys));
 }
 
-/// The folders are of the first release, so n1 and n2 know n3 as a node of that release until it starts.
+/// The first release did not store the names of keys, which `kv list` needs. The folders are of that release,
+/// so n1 and n2 know n3 as a node of that release until it starts.
 #[test]
 #[ignore = "slow"]
 fn names_are_stored_once_all_members_are_upgraded() {

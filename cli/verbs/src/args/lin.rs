@@ -4,7 +4,7 @@ use std::{path::PathBuf, time::Duration};
 use clap::Args;
 use synod_linearizability::{DataType, Format, outcomes::Definition};
 
-use super::{bytes, patience};
+use super::{bytes, time_limit};
 use crate::{exit, lin::consistency::RequestedModel};
 
 const LIN_EXAMPLES: &str = "\
@@ -76,7 +76,7 @@ pub(crate) struct LinArgs {
     pub negative_balances: Option<bool>,
 
     /// Time limit for each file; after it the verdict is unknown
-    #[arg(long, value_name = "D", value_parser = patience, allow_hyphen_values = true)]
+    #[arg(long, value_name = "D", value_parser = time_limit, allow_hyphen_values = true)]
     pub timeout: Option<Duration>,
 
     /// Memory limit of a search, such as 512MB [default: 8GiB, but on Linux at most a third of what the machine, the

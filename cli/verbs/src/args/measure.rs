@@ -1,10 +1,13 @@
 //! The options of `synod measure`.
+//!
+//! An `Entry` is a registered algorithm, and a `Knob` is one `NAME=VALUE` setting. `whole` parses an integer in a range, and `span` a
+//! duration of virtual time.
 use std::{path::PathBuf, time::Duration};
 
 use clap::{Args, ValueEnum};
 use synod_lab_core::{Entry, measure::Over, sweep::plan::Seeds};
 
-use super::{Faults, Knob, algorithm, knob_of_a_run, seeds, span, whole};
+use super::{Faults, Knob, algorithm, parse_run_setting, seeds, span, whole};
 use crate::exit;
 
 const MEASURE_EXAMPLES: &str = "\
@@ -51,7 +54,7 @@ pub(crate) struct MeasureArgs {
     pub scenario: Option<PathBuf>,
 
     /// Override a setting of the simulator, the nodes or the load in every run, as in `synod run`
-    #[arg(long, value_name = "NAME=VALUE", value_parser = knob_of_a_run)]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_run_setting)]
     pub set: Vec<Knob>,
 
     /// Let each seed choose the faults, the sizes and the workload, as in `synod run`
@@ -103,7 +106,7 @@ fn over(text: &str) -> Result<Over, String> {
     let over: Over =
         text.parse().map_err(|why| if text.contains('=') { why } else { format!("{why}; or write time") })?;
     for value in &over.values {
-        knob_of_a_run(&format!("{}={value}", over.setting))?;
+        parse_run_setting(&format!("{}={value}", over.setting))?;
     }
     Ok(over)
 }

@@ -1,10 +1,15 @@
 //! The options of `synod run`.
+//!
+//! An `Entry` is a registered algorithm, and a `Knob` is one `NAME=VALUE` setting. `whole` parses an integer in a range, and `span` a
+//! duration of virtual time. `LiarArgs` has the options for Byzantine nodes.
 use std::{path::PathBuf, time::Duration};
 
 use clap::Args;
 use synod_lab_core::Entry;
 
-use super::{Faults, Files, Knob, LiarArgs, SpanDetail, algorithm, files, knob_of_a_run, seed, span, whole};
+use super::{
+    Faults, Files, Knob, LiarArgs, SpanDetail, algorithm, files, parse_run_setting, seed, span, whole,
+};
 use crate::exit;
 
 const RUN_EXAMPLES: &str = "\
@@ -48,7 +53,7 @@ pub(crate) struct RunArgs {
 
     /// Override a setting of the simulator (network.loss=10%, disk.checksums=false, client.think=0ms..5ms) or of the
     /// nodes (node.window=8, node.quorums.phase_1=4). --verbose prints all settings (docs/scenarios.md)
-    #[arg(long, value_name = "NAME=VALUE", value_parser = knob_of_a_run)]
+    #[arg(long, value_name = "NAME=VALUE", value_parser = parse_run_setting)]
     pub set: Vec<Knob>,
 
     #[command(flatten)]

@@ -1,4 +1,8 @@
 //! `synod check`: every behaviour of a small cluster within a budget of faults.
+//!
+//! A scope is a named model-checking configuration: a cluster, a start state, and a budget that limits the crashes, drops, timers and
+//! requests of one path. `Listed` describes one. A search may return two paths: `found` leads to a violation, and `shown` to the event of
+//! `--show`.
 use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
@@ -52,6 +56,7 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
         )));
     }
     let walks = matches!(engine, Engine::Simulation { .. }) && args.max_states.is_none();
+    // The settings of Byzantine nodes (`liars.*`) are passed as further parts of the budget.
     let seed = args.liars.mutations.map(|_| ("liars.seed".to_owned(), args.seed.to_string()));
     let liars = args.liars.knobs().chain(seed).map(|(name, value)| format!("{name}={value}"));
     let options = Options {
@@ -68,7 +73,7 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
         },
         show: args.show,
     };
-    warn_of_idle_calls(&(check.scopes)(), &options);
+    warn_of_unused_requests(&(check.scopes)(), &options);
     if let Some(address) = args.explore {
         return serve(name, &check, &options, address).map(|()| Exit::Holds);
     }
@@ -86,7 +91,7 @@ pub(crate) fn check(args: CheckArgs) -> Result<Exit, Failure> {
 }
 
 /// Warns if the budget allows more calls than the scope's clients have, because the excess has no effect.
-fn warn_of_idle_calls(scopes: &[Listed], options: &Options) {
+fn warn_of_unused_requests(scopes: &[Listed], options: &Options) {
     let name = options.scope.as_deref().or(scopes.first().map(|scope| scope.name));
     let Some(scope) = scopes.iter().find(|scope| Some(scope.name) == name) else { return };
     let Some(text) = &options.budget else { return };

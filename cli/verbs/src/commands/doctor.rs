@@ -1,5 +1,8 @@
 //! `synod doctor --determinism`: checks that a seed always means the same run. Each run is made twice in this process, once in a
 //! fresh one, and once over another event queue.
+//!
+//! Runs are compared by their hashes. After a mismatch they are repeated with a `Journal`, which lists every event, to find the first
+//! difference.
 use std::{
     fmt,
     io::{self, Write as _},
@@ -62,18 +65,18 @@ pub(crate) fn doctor(args: DoctorArgs) -> Result<Exit, Failure> {
 
 /// How a run was repeated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Way {
+enum Repetition {
     Again,
     OtherQueue,
     FreshProcess,
 }
 
-impl fmt::Display for Way {
+impl fmt::Display for Repetition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Way::Again => "a second time in this process",
-            Way::OtherQueue => "over the other queue",
-            Way::FreshProcess => "in a fresh process",
+            Repetition::Again => "a second time in this process",
+            Repetition::OtherQueue => "over the other queue",
+            Repetition::FreshProcess => "in a fresh process",
         })
     }
 }
@@ -82,7 +85,7 @@ impl fmt::Display for Way {
 #[derive(Clone, Debug)]
 struct Mismatch {
     seed: u64,
-    way: Way,
+    way: Repetition,
     /// The first difference. `None`: when the runs were made once more to find it, they were equal.
     divergence: Option<Divergence>,
 }
@@ -118,7 +121,9 @@ fn determinism(entry: &Entry, seeds: Seeds, program: &Path) -> anyhow::Result<Di
     let mut diagnosis = Diagnosis { algorithm: entry.name(), seeds, compared: 0, mismatches: Vec::new() };
     for (seed, [first, again, tree]) in seeds.range().zip(here) {
         let fresh = fresh.next().flatten();
-        for (way, hash) in [(Way::Again, again), (Way::OtherQueue, tree), (Way::FreshProcess, fresh)] {
+        for (way, hash) in
+            [(Repetition::Again, again), (Repetition::OtherQueue, tree), (Repetition::FreshProcess, fresh)]
+        {
             diagnosis.compared += 1;
             if hash != first && diagnosis.mismatches.len() < MAX_MISMATCHES {
                 let divergence = divergence(entry, seed, way, program)?;
@@ -130,25 +135,30 @@ fn determinism(entry: &Entry, seeds: Seeds, program: &Path) -> anyhow::Result<Di
 }
 
 /// Returns the configuration that a sweep draws for this seed.
-fn drawn(entry: &Entry, seed: u64) -> Config {
+fn config_for_seed(entry: &Entry, seed: u64) -> Config {
     draw(&entry.subject, seed, entry.subject.faults, &Overrides::default())
 }
 
 fn hash(entry: &Entry, seed: u64, kind: QueueKind) -> Option<u64> {
-    (entry.hash)(&drawn(entry, seed), kind)
+    (entry.hash)(&config_for_seed(entry, seed), kind)
 }
 
 fn journal(entry: &Entry, seed: u64, kind: QueueKind) -> anyhow::Result<Journal> {
-    Ok((entry.journal)(&drawn(entry, seed), kind)?)
+    Ok((entry.journal)(&config_for_seed(entry, seed), kind)?)
 }
 
 /// Finds the first event at which two runs differ.
-fn divergence(entry: &Entry, seed: u64, way: Way, program: &Path) -> anyhow::Result<Option<Divergence>> {
+fn divergence(
+    entry: &Entry,
+    seed: u64,
+    way: Repetition,
+    program: &Path,
+) -> anyhow::Result<Option<Divergence>> {
     let first = journal(entry, seed, QueueKind::default())?;
     let other = match way {
-        Way::Again => journal(entry, seed, QueueKind::default())?,
-        Way::OtherQueue => journal(entry, seed, QueueKind::Tree)?,
-        Way::FreshProcess => {
+        Repetition::Again => journal(entry, seed, QueueKind::default())?,
+        Repetition::OtherQueue => journal(entry, seed, QueueKind::Tree)?,
+        Repetition::FreshProcess => {
             let this = Seeds { from: seed, to: seed + 1 };
             Journal::read(&output_of(start(entry, program, "--journal", this)?)?)
         }

@@ -51,7 +51,7 @@ struct Watch<'a> {
     began: Instant,
     interrupted: Arc<AtomicBool>,
     bar: ProgressBar,
-    shown: Duration,
+    next_redraw: Duration,
     /// The reason why the search was stopped.
     stop: Option<String>,
 }
@@ -60,14 +60,15 @@ impl Watch<'_> {
     fn new(limits: &Limits) -> Watch<'_> {
         let interrupted = interruptible("search");
         let bar = progress();
-        Watch { limits, began: Instant::now(), interrupted, bar, shown: Duration::ZERO, stop: None }
+        Watch { limits, began: Instant::now(), interrupted, bar, next_redraw: Duration::ZERO, stop: None }
     }
 
+    /// Updates the progress bar, and returns whether the search may continue. If not, `stop` has the reason.
     fn goes_on(&mut self, states: usize, bytes: usize) -> bool {
         let Limits { max_states, timeout, memory } = self.limits;
         let elapsed = self.began.elapsed();
-        if elapsed > self.shown {
-            self.shown = elapsed + Duration::from_millis(200);
+        if elapsed > self.next_redraw {
+            self.next_redraw = elapsed + Duration::from_millis(200);
             self.bar.set_message(format!("{} states, {}", grouped(states as u64), ByteSize(bytes as u64)));
         }
         self.stop = Some(if self.interrupted.load(Ordering::Relaxed) {
@@ -79,7 +80,7 @@ impl Watch<'_> {
         } else if elapsed >= *timeout {
             format!("the time limit of {} is reached; raise --timeout", humantime::format_duration(*timeout))
         } else {
-            // The search of an unbounded net may stop at a limit that its coverability graph then keeps.
+            // An earlier stop is cleared: an unbounded net may exceed a limit, while the coverability graph built next stays within it.
             self.stop = None;
             return true;
         });
@@ -133,6 +134,7 @@ impl Report {
         self.require(holds);
     }
 
+    /// Combines a result with the verdict: a violation outranks unknown (`None`), which outranks success.
     fn require(&mut self, holds: Option<bool>) {
         if self.verdict != Some(false) && holds != Some(true) {
             self.verdict = holds;

@@ -88,7 +88,7 @@ fn job() -> impl TypedValueParser<Value = &'static str> {
 }
 
 pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
-    refuse_idle_options(args)?;
+    refuse_ignored_options(args)?;
     let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get().min(256) as u32);
     let mut options = Options {
         argument: args.pattern.clone().unwrap_or_default().into_bytes(),
@@ -100,9 +100,9 @@ pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
         stop: interruptible("job"),
         ..Options::new(&args.inputs, &args.out)
     };
-    let is_shown = is_terminal() && !args.json;
+    let shows_progress = is_terminal() && !args.json;
     let progress = &mut |progress| {
-        if is_shown {
+        if shows_progress {
             report::show(progress)
         }
     };
@@ -114,7 +114,7 @@ pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
             run_streaming(&job, &options, progress)
         }),
     };
-    if is_shown {
+    if shows_progress {
         eprint!("\r\x1b[K");
     }
     match done {
@@ -138,10 +138,10 @@ pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
 }
 
 /// Refuses options that would change nothing, because a user who gives them expects something else of the job.
-fn refuse_idle_options(args: &MapReduceArgs) -> Result<(), Failure> {
+fn refuse_ignored_options(args: &MapReduceArgs) -> Result<(), Failure> {
     let is_grep = args.job == "grep";
     let is_streaming = args.job == STREAMING;
-    let idle = [
+    let ignored = [
         (args.pattern.is_some() && !is_grep, "--pattern", "`grep`"),
         (args.reducers == Some(0) && !is_streaming, "--reducers 0", "`streaming`"),
         (
@@ -150,9 +150,9 @@ fn refuse_idle_options(args: &MapReduceArgs) -> Result<(), Failure> {
             "jobs other than `grep`, which has one reduce task",
         ),
     ];
-    let idle =
-        idle.into_iter().chain(args.programs.given().map(|option| (!is_streaming, option, "`streaming`")));
-    if let Some((_, option, jobs)) = idle.into_iter().find(|(is_idle, ..)| *is_idle) {
+    let ignored =
+        ignored.into_iter().chain(args.programs.given().map(|option| (!is_streaming, option, "`streaming`")));
+    if let Some((_, option, jobs)) = ignored.into_iter().find(|(is_ignored, ..)| *is_ignored) {
         let job = args.job;
         return Err(Failure::usage(anyhow::anyhow!(
             "{option} is for {jobs}: `{job}` would ignore it, so leave it out"

@@ -1,4 +1,7 @@
 //! `synod measure`: runs a list of seeds for each value of one setting, and prints or draws the numbers.
+//!
+//! Each value is one row of the table, and has its own `Options`, the resolved command line of `synod run`. `--over time` has no values,
+//! and makes a row for each second instead.
 use std::{fs, path::Path, sync::atomic::Ordering};
 
 use anstream::{eprintln, print};
@@ -14,7 +17,7 @@ use crate::{
     args::{Faults, Files, Knob, MeasureArgs, RunArgs, SpanDetail, TableFormat},
     commands::{interruptible, run::Options, sweep::progress},
     exit::Exit,
-    failure::{Failure, told},
+    failure::{Failure, error_chain},
 };
 
 #[cfg(feature = "charts")]
@@ -33,7 +36,7 @@ pub(crate) fn measure(args: &MeasureArgs) -> Result<Exit, Failure> {
         keeps_violated: args.allow_violations,
         jobs: args.jobs.map(usize::from),
     };
-    args.out.as_deref().map_or(Ok(()), check_place)?;
+    args.out.as_deref().map_or(Ok(()), check_output_path)?;
     if args.over.values.is_empty() {
         return time::measure(args, &plan, format);
     }
@@ -43,13 +46,14 @@ pub(crate) fn measure(args: &MeasureArgs) -> Result<Exit, Failure> {
         ))
     })?;
     let values = &args.over.values;
-    let options = values.iter().map(|value| Options::new(&varied(args, value), args.seeds.from));
+    let options = values.iter().map(|value| Options::new(&run_args_for_value(args, value), args.seeds.from));
     let options: Vec<Options> = options.collect::<Result<_, _>>()?;
     let options_of = |value: &str, seed| {
         options[values.iter().position(|known| known == value).unwrap_or(0)].with_seed(seed)
     };
     warn(args, &options);
-    let configure = |value: &str, seed| options_of(value, seed).configured().map_err(|it| told(&it.error));
+    let configure =
+        |value: &str, seed| options_of(value, seed).configured().map_err(|it| error_chain(&it.error));
     let interrupted = interruptible("measurement");
     let bar = progress("measuring", args.seeds.count(None).saturating_mul(values.len() as u64));
     let table = measure::table(&args.algorithm.subject, &plan, &configure, &interrupted, &mut || bar.inc(1));
@@ -116,7 +120,7 @@ fn refuse_twice_set(args: &MeasureArgs) -> Result<(), Failure> {
 }
 
 /// Refuses a file that cannot be written before the runs take their time.
-fn check_place(file: &Path) -> Result<(), Failure> {
+fn check_output_path(file: &Path) -> Result<(), Failure> {
     let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
     let why = match folder {
         _ if file.is_dir() => "it is a folder; name a file in it".to_owned(),
@@ -153,7 +157,7 @@ fn run_args(args: &MeasureArgs) -> RunArgs {
 }
 
 /// Returns the command line of `synod run` for one value of the setting.
-fn varied(args: &MeasureArgs, value: &str) -> RunArgs {
+fn run_args_for_value(args: &MeasureArgs, value: &str) -> RunArgs {
     let mut run = run_args(args);
     run.set.push(Knob((args.over.setting.clone(), value.to_owned())));
     // An algorithm's own defaults apply to one number of nodes only. Naming the faults gives all rows the common defaults.
@@ -176,12 +180,13 @@ fn first_seeds(args: &MeasureArgs) -> Vec<u64> {
 fn warn(args: &MeasureArgs, rows: &[Options]) {
     let Ok((config, _)) = rows[0].configured() else { return };
     // A setting may matter in some rows only.
-    let idle_in = |row: &Options| row.without_effect(&first_seeds(args));
-    let mut idle = idle_in(&rows[0]);
-    idle.retain(|setting| {
-        setting.0 != args.over.setting && rows[1..].iter().rev().all(|row| idle_in(row).contains(setting))
+    let ineffective_in = |row: &Options| row.without_effect(&first_seeds(args));
+    let mut ineffective = ineffective_in(&rows[0]);
+    ineffective.retain(|setting| {
+        setting.0 != args.over.setting
+            && rows[1..].iter().rev().all(|row| ineffective_in(row).contains(setting))
     });
-    rows[0].warn(&config, &idle, first_seeds(args).len());
+    rows[0].warn(&config, &ineffective, first_seeds(args).len());
     let run = |row: &Options, seed| row.with_seed(seed).configured().ok();
     let is_like_the_first = |row: &Options| {
         first_seeds(args).into_iter().all(|seed| {

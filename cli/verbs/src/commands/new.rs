@@ -107,7 +107,7 @@ pub(crate) fn new(args: &NewArgs) -> Result<Exit, Failure> {
     };
     let name = whole.file_name().unwrap_or_default().to_string_lossy();
     if !is_crate_name(&name) {
-        let why = if TAKEN.split(' ').any(|word| word == name) {
+        let why = if RESERVED_NAMES.split(' ').any(|word| word == name) {
             "is a reserved name"
         } else {
             "is not a valid crate name"
@@ -176,7 +176,7 @@ fn write(files: &Files, folder: &Path, name: &str, dependency: &Dependency) -> i
         files.iter().try_for_each(|(file, text)| {
             let path = folder.join(file);
             fs::create_dir_all(path.parent().unwrap_or(folder))?;
-            fs::write(path, named(text, name, dependency))
+            fs::write(path, instantiate(text, name, dependency))
         })?;
         dependency.copy.iter().try_for_each(|copy| copy.write(&folder.join(COPY)).map_err(io::Error::other))
     };
@@ -197,7 +197,7 @@ fn write(files: &Files, folder: &Path, name: &str, dependency: &Dependency) -> i
 }
 
 /// Returns a file of the template with the names of this project.
-fn named(text: &str, name: &str, dependency: &Dependency) -> String {
+fn instantiate(text: &str, name: &str, dependency: &Dependency) -> String {
     let lines = text.lines().map(|line| if line.starts_with("synod = ") { &dependency.line } else { line });
     let text: String = lines.flat_map(|line| [line, "\n"]).collect();
     text.replace("name = \"register\"", &format!("name = \"{name}\""))
@@ -208,7 +208,7 @@ fn named(text: &str, name: &str, dependency: &Dependency) -> String {
 }
 
 /// Words that Cargo refuses as names, or that the project needs for something else.
-const TAKEN: &str = "abstract alloc as async await become box break build const continue core crate deps do dyn else enum \
+const RESERVED_NAMES: &str = "abstract alloc as async await become box break build const continue core crate deps do dyn else enum \
                      examples extern false final fn for gen if impl in incremental let loop macro match mod move mut \
                      override priv proc-macro proc_macro pub ref return self serde static std struct super synod test \
                      trait true try type typeof unsafe use virtual while";
@@ -217,7 +217,7 @@ fn is_crate_name(name: &str) -> bool {
     let is_plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-' || c == '_';
     name.starts_with(|c: char| c.is_ascii_lowercase())
         && name.chars().all(is_plain)
-        && !TAKEN.split(' ').any(|word| word == name)
+        && !RESERVED_NAMES.split(' ').any(|word| word == name)
 }
 
 /// Suggests a valid name that is as much like this one as possible.

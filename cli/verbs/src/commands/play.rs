@@ -1,4 +1,8 @@
 //! `synod play`: serves the interactive debugger to a browser on this machine.
+//!
+//! The session starts from a `Counterexample`, which here is any replayable run, possibly empty and without a violation. An HTML timeline
+//! (a film) embeds its replay file, which is called its origin. A `Recording` is the fingerprint at the end of a replay file: the crate
+//! that made the run, and hashes of its steps.
 use std::{
     io::{BufRead, Read},
     path::Path,
@@ -70,15 +74,15 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
         eprintln!("warning: {warning}");
     }
     differs.iter().for_each(|differs| eprintln!("warning: {differs}"));
-    let mut stage = Session::open(subject, played);
-    stage.told = warning;
-    stage.differs = differs;
+    let mut session = Session::open(subject, played);
+    session.told = warning;
+    session.differs = differs;
     let port = args.port;
     let server = Server::listen(port).map_err(|error| {
         Failure::environment(anyhow::anyhow!("cannot listen on port {port}: {error}; give another --port"))
     })?;
     println!("the stage: {}\n\nOpen this interactive debugger in a browser. Ctrl-C ends it.", server.url());
-    server.serve(&mut stage);
+    server.serve(&mut session);
     Ok(Exit::Holds)
 }
 
@@ -119,8 +123,8 @@ fn subject_and_beginning(
     if args.nodes.is_some() {
         return Err(usage("--nodes: the replay file sets the number of nodes".to_owned()));
     }
-    let of_film = origin_of_film(file)?;
-    let (subject, recording, found) = match &of_film {
+    let embedded_replay = replay_in_timeline(file)?;
+    let (subject, recording, found) = match &embedded_replay {
         Some(origin) => {
             let first = origin.lines().next().unwrap_or_default();
             let name = algorithm_of(first).map_err(Failure::of_file(file))?;
@@ -150,7 +154,7 @@ fn subject_and_beginning(
             file.display()
         )));
     }
-    if recording.is_none() && of_film.is_some() && !found.is_violated() {
+    if recording.is_none() && embedded_replay.is_some() && !found.is_violated() {
         eprintln!(
             "warning: {}: this timeline does not record whose code made it; the debugger runs this program's",
             file.display()
@@ -160,7 +164,7 @@ fn subject_and_beginning(
         Some(recording) => recording.difference(subject, &found).map(|difference| difference.to_string()),
         None => lost_violation(subject, &found),
     };
-    if let (Some(differs), Some(_)) = (&differs, of_film) {
+    if let (Some(differs), Some(_)) = (&differs, embedded_replay) {
         return Err(usage(format!(
             "{}: {differs}, so the debugger would show another run. Open the timeline in a browser, or record it again with this program",
             file.display()
@@ -185,7 +189,7 @@ fn lost_violation(subject: &Subject, found: &Counterexample) -> Option<String> {
 }
 
 /// Returns the replay file embedded in a timeline, or `None` if the file is not an HTML page.
-fn origin_of_film(file: &Path) -> Result<Option<String>, Failure> {
+fn replay_in_timeline(file: &Path) -> Result<Option<String>, Failure> {
     let mut bytes = Vec::new();
     // A read error is ignored here, because the reader of replay files reports it.
     let mut input = open(file)?;

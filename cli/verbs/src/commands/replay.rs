@@ -1,4 +1,8 @@
 //! `synod replay`: plays a counterexample again, up to any of its steps.
+//!
+//! The replay is printed as a diagram with one row for each step. If the file has a `recording` (hashes of its steps), a warning names
+//! the first step at which this program's code differs. In the JSON, `as_told` means that the replay ended in the violation that the file
+//! records.
 use std::{io::ErrorKind, path::PathBuf};
 
 use anstream::{eprintln, println};
@@ -18,7 +22,7 @@ use crate::{
     args::{node, whole},
     exit::{self, Exit},
     failure::Failure,
-    film::{self, FilmOfFound},
+    film::{self, TimelineArgs},
 };
 
 #[derive(Debug, Args)]
@@ -40,7 +44,7 @@ pub(crate) struct ReplayArgs {
     pub walk: bool,
 
     #[command(flatten)]
-    pub film: FilmOfFound,
+    pub film: TimelineArgs,
 
     /// Also draw the counterexample as an SVG sequence diagram
     #[arg(long, value_name = "FILE", conflicts_with = "walk")]

@@ -1,4 +1,8 @@
 //! `synod run`: simulates one run, summarises it and checks it.
+//!
+//! The first simulation only checks and summarises. Since it is deterministic, it is repeated to record the trace, when the times of the
+//! main events (`moments`) are known and a long run can be excerpted around them. `node` is the nodes' configuration as JSON, and a
+//! lecture is an algorithm's small demonstration run.
 use std::{
     fs,
     hash::{BuildHasher, RandomState},
@@ -17,7 +21,7 @@ use synod_telemetry::{Detail, Spans, jaeger_json, otlp_json, trace_file::Header}
 
 use crate::{
     args::{FileKind, RunArgs},
-    commands::{ends_without_a_trace, fault_model, grouped, progress_bar, ticking},
+    commands::{clean_up_on_interrupt, fault_model, grouped, progress_bar, ticking},
     exit::Exit,
     failure::Failure,
     files::Folder,
@@ -39,10 +43,10 @@ pub(crate) use options::{Options, warn_of_settings};
 use report::{Report, Written};
 
 /// The largest trace, in bytes, that the files keep in full. A longer run is excerpted.
-const WHOLE: usize = 4_000_000;
+const MAX_TRACE_BYTES: usize = 4_000_000;
 
 /// The same limit when the spans go to a server, which can search them.
-const WHOLE_ON_A_SERVER: usize = 40_000_000;
+const MAX_EXPORTED_TRACE_BYTES: usize = 40_000_000;
 
 /// A run with fewer events prints no progress without a terminal, however slow the machine is.
 const QUIET_EVENTS: u64 = 1_000_000;
@@ -67,7 +71,7 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
     let folder = match kinds.is_empty() {
         true => None,
         false => {
-            ends_without_a_trace("run");
+            clean_up_on_interrupt("run");
             Some(Folder::open(&out).map_err(Failure::environment)?)
         }
     };
@@ -109,7 +113,7 @@ pub(crate) fn run(mut args: RunArgs) -> Result<Exit, Failure> {
     let bar = ticking(bar.with_message("the run is over; writing its files"));
     let recorded = record(&mut report, &node, folder, &kinds, target.as_ref(), &args);
     let filmed = recorded.and_then(|()| match &args.html {
-        Some(page) => shoot(&mut report, &node, page, args.whole),
+        Some(page) => write_timeline(&mut report, &node, page, args.whole),
         None => Ok(()),
     });
     bar.finish_and_clear();
@@ -163,20 +167,20 @@ fn record(
         .with_liars(&report.config.liars.plan);
     let is_violated = report.run.violation.is_some();
     let moments = report.run.story.moments().to_vec();
-    let bytes = if target.is_some() { WHOLE_ON_A_SERVER } else { WHOLE };
+    let bytes = if target.is_some() { MAX_EXPORTED_TRACE_BYTES } else { MAX_TRACE_BYTES };
     let limit = (!args.whole).then_some(Limit { bytes, steps: report.run.counts.steps, moments: &moments });
     let detail = args.otlp_detail.into();
     let mut spans = None;
     if wants_spans && !wants(FileKind::Trace) {
         let wanted = Wanted { trace: None, spans: true, limit, is_violated };
-        spans = again(report, node, &header, wanted, detail).map_err(Failure::internal)?;
+        spans = rerun_and_record(report, node, &header, wanted, detail).map_err(Failure::internal)?;
     }
     if let Some(mut folder) = folder {
         if wants(FileKind::Trace) {
             folder
                 .write("trace.jsonl", |mut file| {
                     let wanted = Wanted { trace: Some(&mut file), spans: wants_spans, limit, is_violated };
-                    spans = again(report, node, &header, wanted, detail)?;
+                    spans = rerun_and_record(report, node, &header, wanted, detail)?;
                     Ok(())
                 })
                 .map_err(Failure::environment)?;
@@ -205,7 +209,7 @@ fn record(
 }
 
 /// Writes the timeline of the run, as one of its files.
-fn shoot(report: &mut Report, node: &Json, page: &Path, whole: bool) -> Result<(), Failure> {
+fn write_timeline(report: &mut Report, node: &Json, page: &Path, whole: bool) -> Result<(), Failure> {
     let film = film::of_run(report.entry, &report.config, node, &report.run, whole)?;
     film::write(&if report.options.lecture.is_some() { film.for_a_lecture() } else { film }, page)?;
     let bytes = fs::metadata(page).map_or(0, |data| data.len());
@@ -213,7 +217,7 @@ fn shoot(report: &mut Report, node: &Json, page: &Path, whole: bool) -> Result<(
     Ok(())
 }
 
-fn again(
+fn rerun_and_record(
     report: &mut Report,
     node: &Json,
     header: &Header,
@@ -251,7 +255,7 @@ fn warn_of_absent_faults(listed: &[Fault], config: &Config, counts: &Counts) {
 }
 
 /// Warns of requested faults that cannot be injected, so that the user does not believe that the algorithm survived them.
-pub(crate) fn warn_of_idle_damage(name: &str, config: &Config, is_asked_for: &dyn Fn(Fault) -> bool) {
+pub(crate) fn warn_of_skipped_disk_faults(name: &str, config: &Config, is_asked_for: &dyn Fn(Fault) -> bool) {
     let nodes = config.nodes;
     let idle = config.idle_damage().into_iter().filter(|fault| is_asked_for(*fault));
     let idle: Vec<&str> = idle.map(Fault::name).collect();

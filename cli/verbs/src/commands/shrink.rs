@@ -1,4 +1,8 @@
 //! `synod shrink`: shortens a counterexample, or the trace of a run that failed.
+//!
+//! A counterexample is a list of untimed actions or, if it needs timing, a simulated run whose size is counted in deviations, the random
+//! choices that differ from a fault-free run. `investigate` repeats a simulated run and shrinks it. `Found` has the result, its size
+//! `before`, and the effort spent.
 use std::{
     io::BufRead,
     path::{Path, PathBuf},
@@ -18,12 +22,12 @@ use synod_lab_core::{
 use synod_simulator::Config;
 use synod_telemetry::trace_file::{Reader, SCHEMA, TraceFileError};
 
-use super::{algorithm_in, ends_without_a_trace, open};
+use super::{algorithm_in, clean_up_on_interrupt, open};
 use crate::{
     exit::{self, Exit},
     failure::Failure,
     files::Folder,
-    film::FilmOfFound,
+    film::TimelineArgs,
 };
 
 #[derive(Debug, Args)]
@@ -37,7 +41,7 @@ pub(crate) struct ShrinkArgs {
     pub out: Option<PathBuf>,
 
     #[command(flatten)]
-    pub film: FilmOfFound,
+    pub film: TimelineArgs,
 
     /// Accept a file that was edited by hand, and skip its impossible actions
     #[arg(long)]
@@ -66,7 +70,7 @@ pub(crate) fn shrink(args: ShrinkArgs) -> Result<Exit, Failure> {
     let name = name.map_or_else(|| "story.replay.jsonl".into(), |name| name.to_string_lossy().into_owned());
     film.check()?;
     // The folder is opened before the work, so that an error comes at once.
-    ends_without_a_trace("work");
+    clean_up_on_interrupt("work");
     let folder = Folder::open(&parent).map_err(Failure::environment)?;
     let mut first = String::new();
     let unreadable = |source| Failure::of_file(&file)(ReplayFileError::Read { line: 1, source });

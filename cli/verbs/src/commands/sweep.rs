@@ -1,4 +1,9 @@
 //! `synod sweep`: runs many seeds, each with a cluster and faults of its own, and shrinks the runs that fail.
+//!
+//! A `Tally` has the totals of a sweep or of one shard, and `left` counts its seeds that were not run. `Coverage` counts the seeds in
+//! which each property was checked. A `Report` is one shrunk counterexample, and a violation's `story` is its message. A counterexample
+//! is a list of untimed actions or, if it needs timing, a simulated run whose size is counted in deviations, the random choices that
+//! differ from a fault-free run.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -25,13 +30,13 @@ use synod_simulator::{Config, Fault, Scenario};
 
 use super::{
     fault_model, grouped, interruptible, progress_bar, read_scenario,
-    run::{warn_of_idle_damage, warn_of_settings},
+    run::{warn_of_settings, warn_of_skipped_disk_faults},
     unreadable,
 };
 use crate::{
     args::SweepArgs,
     exit::Exit,
-    failure::{Failure, told},
+    failure::{Failure, error_chain},
     files::Folder,
 };
 
@@ -44,7 +49,7 @@ struct Outcome {
     /// Why some files could not be written. The result is printed all the same.
     unwritten: Option<anyhow::Error>,
     was_interrupted: bool,
-    /// Measured in real time, so only people see it: JSON has nothing that differs between machines.
+    /// The speed in wall-clock time. It is kept out of the tally, which is the same on every machine.
     seeds_per_second: f64,
 }
 
@@ -78,11 +83,11 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
         eprintln!("warning: this shard has no seeds, because there are fewer seeds than shards");
     }
     args.film.check()?;
-    let shrinks_for = Duration::from_secs(args.shrink_seconds.into());
-    let outcome = execute(entry, &options, args.out.as_deref(), shrinks_for, &interrupted)?;
+    let shrink_timeout = Duration::from_secs(args.shrink_seconds.into());
+    let outcome = execute(entry, &options, args.out.as_deref(), shrink_timeout, &interrupted)?;
     args.film.write(&entry.subject, outcome.reports.first().map(Report::counterexample))?;
     if let Some(error) = &outcome.unwritten {
-        eprintln!("error: {}", told(error));
+        eprintln!("error: {}", error_chain(error));
     }
     warn_of_rare_checks(&outcome.tally, &outcome.coverage);
     if args.json {
@@ -112,7 +117,7 @@ fn execute(
     entry: &Entry,
     options: &Options,
     out: Option<&Path>,
-    shrinks_for: Duration,
+    shrink_timeout: Duration,
     interrupted: &AtomicBool,
 ) -> Result<Outcome, Failure> {
     let subject = &entry.subject;
@@ -129,7 +134,7 @@ fn execute(
         if tally.violated.is_empty() {
             return Err(Failure::usage(error));
         }
-        eprintln!("warning: the sweep ends there: {}", told(&error));
+        eprintln!("warning: the sweep ends there: {}", error_chain(&error));
     }
     // The report is written before anything is shrunk, and each counterexample as soon as it is there, because shrinking may be
     // interrupted.
@@ -155,7 +160,7 @@ fn execute(
             eprintln!("seed {seed}: shrinking its counterexample: {message}");
             // The old limit must end first, because it puts back the one that came before it.
             drop(limit.take());
-            limit = Some(Limit::start(shrinks_for, |line| eprintln!("{line}")));
+            limit = Some(Limit::start(shrink_timeout, |line| eprintln!("{line}")));
         }
         Shrinking::Done(mut report) => {
             if let Some(note) = limit.take().and_then(|limit| limit.note("--shrink-seconds")) {
@@ -205,7 +210,7 @@ fn check(entry: &Entry, options: &Options) -> Result<(), Failure> {
             config = config.with_scenario(scenario.clone());
         }
         config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
-        warn_of_idle_damage(entry.name(), &config, &|_: Fault| true);
+        warn_of_skipped_disk_faults(entry.name(), &config, &|_: Fault| true);
     }
     Ok(())
 }
@@ -259,7 +264,7 @@ impl Outcome {
             "failures": self.tally.failures(),
             "stories": self.reports.iter().map(story).collect::<Vec<_>>(),
             "files": self.files,
-            "unwritten": self.unwritten.as_ref().map(told),
+            "unwritten": self.unwritten.as_ref().map(error_chain),
             "interrupted": self.was_interrupted,
             "seeds_per_second": self.seeds_per_second,
         })
@@ -367,10 +372,10 @@ fn merge(args: &SweepArgs) -> Result<Exit, Failure> {
     let mut parts = Vec::new();
     let mut coverage = Some(Coverage::default());
     for path in &args.merge {
-        let (part, its) = tally_of(path).map_err(Failure::usage)?;
+        let (part, part_coverage) = tally_of(path).map_err(Failure::usage)?;
         // The counts of only some shards would say too little about the whole.
-        match (&mut coverage, its) {
-            (Some(coverage), Some(its)) => coverage.merge(&its),
+        match (&mut coverage, part_coverage) {
+            (Some(coverage), Some(part_coverage)) => coverage.merge(&part_coverage),
             _ if part.runs == 0 => {}
             _ => coverage = None,
         }

@@ -81,7 +81,7 @@ pub(crate) fn trace(args: &TraceArgs) -> Result<Exit, Failure> {
         return film::draw(film, open(&args.trace)?, args.steps.as_deref(), picture);
     }
     let reader = Reader::new(open(&args.trace)?).map_err(unreadable)?;
-    let whole = {
+    let rerun_command = {
         let Header { algorithm, seed, .. } = reader.header();
         format!("{} run {} --seed {seed} --whole", program(), word(algorithm))
     };
@@ -90,7 +90,7 @@ pub(crate) fn trace(args: &TraceArgs) -> Result<Exit, Failure> {
         let steps = grouped(run.left_out() as u64);
         Failure::usage(anyhow::anyhow!(
             "{}: {why}: {steps} of {} steps were left out of this trace of a long run. To have them all, record it again with \
-             --whole, and the other options that it had: `{whole}`",
+             --whole, and the other options that it had: `{rerun_command}`",
             args.trace.display(),
             grouped(run.steps() as u64)
         ))
@@ -109,7 +109,7 @@ pub(crate) fn trace(args: &TraceArgs) -> Result<Exit, Failure> {
             })?;
             match args.json {
                 true => writeln!(out, "{:#}", document(&run, a, b, &order)),
-                false => tell(&run, a, b, &order, &mut out),
+                false => write_order(&run, a, b, &order, &mut out),
             }
         }
         (None, Some(_)) if run.left_out() > 0 => {
@@ -151,18 +151,18 @@ fn line(event: &Event, out: &mut impl Write) -> io::Result<()> {
     writeln!(out, "{number:>7} {DIM}{at:>9}{DIM:#} {:<8} {text}", name(*place))
 }
 
-fn tell(run: &Causality, a: usize, b: usize, order: &Order, out: &mut impl Write) -> io::Result<()> {
+fn write_order(run: &Causality, a: usize, b: usize, order: &Order, out: &mut impl Write) -> io::Result<()> {
     let (verdict, path) = match order {
         Order::Same => return writeln!(out, "{a} and {b} are the same step"),
         Order::Concurrent => ("concurrent: no message leads from one to the other".to_owned(), &vec![a, b]),
-        Order::Before { path, messages } => (happened(a, b, *messages), path),
-        Order::After { path, messages } => (happened(b, a, *messages), path),
+        Order::Before { path, messages } => (describe_order(a, b, *messages), path),
+        Order::After { path, messages } => (describe_order(b, a, *messages), path),
     };
     writeln!(out, "{BOLD}{verdict}{BOLD:#}\n")?;
     path.iter().filter_map(|step| run.event(*step)).try_for_each(|event| line(event, out))
 }
 
-fn happened(a: usize, b: usize, messages: usize) -> String {
+fn describe_order(a: usize, b: usize, messages: usize) -> String {
     let by = match messages {
         0 => "at the same place".to_owned(),
         _ => format!("by {}", count(messages as u64, "message")),

@@ -1,4 +1,6 @@
 //! The cost of one decision in Raft and in PBFT.
+//!
+//! A decision is one committed write. A `Contestant` is an algorithm that can be simulated under a `Load`.
 use std::{collections::BTreeMap, fmt::Write as _, time::Duration};
 
 use synod_lab_core::comparison::{Contestant, Load, Measured};
@@ -35,6 +37,7 @@ impl Page {
     }
 }
 
+/// One client that only writes. `patience` is its retry timeout, `window` the measured interval, and servers take no `service` time.
 fn one_at_a_time(servers: u32) -> Load {
     let ms = Duration::from_millis;
     let think = ms(10)..ms(10);

@@ -1,4 +1,7 @@
 //! The measurements of the comparison page, and their workloads.
+//!
+//! A `Contestant` is an algorithm, and its `victims` are the roles whose crash is measured. In a `Load`, `think` is a client's pause
+//! between calls, `patience` its retry timeout, and `window` the interval of virtual time that is measured.
 use std::time::Duration;
 
 use synod_protocol::NodeId;
@@ -33,6 +36,7 @@ const MS: fn(u64) -> Duration = Duration::from_millis;
 
 /// How many servers hold data, except where the number of servers varies.
 pub(super) const SERVERS: u32 = 5;
+/// The numbers of servers that are compared.
 pub(super) const LENGTHS: [u32; 4] = [1, 3, 5, 7];
 pub(super) const WRITE_SHARES: [u32; 5] = [5, 10, 20, 40, 80];
 /// The share of writes for which the page shows latencies, in per cent: neither reads nor writes are rare then.
@@ -46,6 +50,7 @@ pub(super) const SERVICE: Duration = Duration::from_micros(100);
 pub(super) const MANY: u32 = 600;
 pub(super) const CRASH_AT: Duration = Duration::from_millis(2_000);
 
+/// Returns a light load, under which no server has a queue.
 fn quiet(writes_percent: u32) -> Load {
     Load {
         servers: SERVERS,
@@ -79,6 +84,7 @@ pub fn busy(servers: u32, writes_percent: u32) -> Load {
     }
 }
 
+/// Returns a load during which one server crashes for good.
 fn loss(victim: Victim) -> Load {
     Load { clients: 40, crash: Some((CRASH_AT, victim)), ..quiet(50) }
 }

@@ -1,4 +1,8 @@
 //! Turns the measurements into plots with a column of panels for each algorithm.
+//!
+//! `Figures` has a `Side` for each algorithm, with one `Measured` for each load. There, `clean`, `dirty` and `writes` are latencies, and
+//! `read_at` and `wrote_at` are completion times. A read is dirty if a CRAQ server had to ask the tail. `losses` are runs in which one
+//! server crashes.
 use std::{ops::Range, time::Duration};
 
 use plotters::style::RGBColor;
@@ -20,7 +24,7 @@ const KINDS: &[Kind] = &[("clean reads", BLUE), ("dirty reads", ORANGE), ("write
 
 /// The time around a crash that is drawn, and the length of the buckets in which calls are counted.
 const AROUND: Range<Duration> = Duration::from_millis(1_800)..Duration::from_millis(2_600);
-const PIECE: Duration = Duration::from_millis(25);
+const BUCKET: Duration = Duration::from_millis(25);
 
 /// Returns all plots, with the names of their files.
 pub(super) fn of(figures: &Figures) -> [(&'static str, Plot<'static>); 4] {
@@ -37,7 +41,7 @@ fn columns(figures: &Figures, of: impl Fn(&Side) -> Vec<Panel>) -> Vec<Vec<Panel
 }
 
 /// Gives all panels the same vertical axis, so that they can be compared.
-fn with_one_top(mut columns: Vec<Vec<Panel>>) -> Vec<Vec<Panel>> {
+fn with_shared_y_axis(mut columns: Vec<Vec<Panel>>) -> Vec<Vec<Panel>> {
     let points = columns.iter().flatten().flat_map(|panel| panel.lines.iter().flatten());
     let top = points.fold(1.0, |top: f64, (_, y)| top.max(*y)) * 1.05;
     columns.iter_mut().flatten().for_each(|panel| panel.top = top);
@@ -47,10 +51,10 @@ fn with_one_top(mut columns: Vec<Vec<Panel>>) -> Vec<Vec<Panel>> {
 fn crash(figures: &Figures) -> Plot<'static> {
     let line = |moments: &[Time]| -> Vec<(f64, f64)> {
         let from = AROUND.start.as_secs_f64() - CRASH_AT.as_secs_f64();
-        let pieces = by_piece(moments, &AROUND, PIECE).into_iter().enumerate();
+        let buckets = by_piece(moments, &AROUND, BUCKET).into_iter().enumerate();
         // Each point is at the centre of its bucket.
-        pieces
-            .map(|(piece, calls)| ((from + PIECE.as_secs_f64() * (piece as f64 + 0.5)) * 1e3, calls))
+        buckets
+            .map(|(bucket, calls)| ((from + BUCKET.as_secs_f64() * (bucket as f64 + 0.5)) * 1e3, calls))
             .collect()
     };
     let panel = |side: &Side, victim: &str, measured: &Measured| Panel {
@@ -64,7 +68,7 @@ fn crash(figures: &Figures) -> Plot<'static> {
         title: "Calls per second around the loss of a server",
         x: "ms after the crash",
         kinds: &[("reads", BLUE), ("writes", GREEN)],
-        columns: with_one_top(columns(figures, |side| {
+        columns: with_shared_y_axis(columns(figures, |side| {
             side.losses.iter().map(|(victim, measured)| panel(side, victim, measured)).collect()
         })),
     }
@@ -77,7 +81,7 @@ fn servers(figures: &Figures) -> Plot<'static> {
         title: "Reads per second, nothing but reads",
         x: "servers",
         kinds: &[("reads", BLUE)],
-        columns: with_one_top(columns(figures, |side| {
+        columns: with_shared_y_axis(columns(figures, |side| {
             let lines = vec![side.by_servers.iter().map(point).collect()];
             vec![Panel {
                 title: side.name.to_owned(),
@@ -110,7 +114,7 @@ fn writes(figures: &Figures) -> Plot<'static> {
         title: "Calls per second by the share of writes",
         x: "share of writes, %",
         kinds: KINDS,
-        columns: with_one_top(columns(figures, |side| vec![panel(side)])),
+        columns: with_shared_y_axis(columns(figures, |side| vec![panel(side)])),
     }
 }
 

@@ -1,4 +1,8 @@
 //! Validates a recorded run, and reports where it departs from the spec.
+//!
+//! The trace is converted to spec actions, each a JSON event with the number of its step, and `follow_telling` replays them in the TLA+
+//! spec. The converter marks an event with `beyond` if the run had a fault outside the algorithm's assumptions, which makes a rejection
+//! inconclusive. It marks one with `breach` if it found an error itself, so the spec's state is of no interest.
 use std::{fs::File, io::BufReader};
 
 use anstream::println;
@@ -32,18 +36,18 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
     let (numbers, events): (Vec<u64>, Vec<Json>) = actions.into_iter().unzip();
     let template = "{spinner} {elapsed_precise} {pos} of {len} actions validated";
     let bar = ticking(progress_bar(Some(events.len() as u64), template));
-    let mut tell = |matched: usize| bar.set_position(matched as u64);
-    let followed = args.specs.as_deref().map_or_else(SpecDir::unpack, SpecDir::open).and_then(|specs| {
+    let mut on_progress = |matched: usize| bar.set_position(matched as u64);
+    let validation = args.specs.as_deref().map_or_else(SpecDir::unpack, SpecDir::open).and_then(|specs| {
         if let Some(folder) = &args.export {
             export_for_tlc(&specs, spec, &constants, &events, folder)?;
             bar.suspend(|| {
                 println!("for TLC, in {}: java -cp tla2tools.jar tlc2.TLC -deadlock Run", folder.display());
             });
         }
-        follow_telling(&specs, spec, &constants, &events, &mut tell)
+        follow_telling(&specs, spec, &constants, &events, &mut on_progress)
     });
     bar.finish_and_clear();
-    Ok(match followed {
+    Ok(match validation {
         Ok(Followed::Accepted { .. }) if events.is_empty() => {
             println!("nothing to validate: the trace has no action of {spec}.tla");
             Exit::Inconclusive

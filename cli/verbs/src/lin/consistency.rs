@@ -71,7 +71,7 @@ impl Weaker {
         if let Some((_, found)) = self.0.iter().find(|(model, found)| weakest(*model, found)) {
             let not = if self.kept().is_empty() { "not even" } else { "not" };
             lines.push(format!("  {not} {}:", self.names(weakest).join(" or ")));
-            lines.push(format!("    {}", said(found)));
+            lines.push(format!("    {}", explanation(found)));
         }
         // Models that do not apply to this history are omitted. A user who requests one of them gets the reason.
         let open = self.names(|_, found| matches!(found, Judgement::Unknown(_)));
@@ -109,12 +109,12 @@ fn stronger(one: Consistency, other: Consistency) -> bool {
 pub(crate) fn text(model: Consistency, found: &Judgement) -> String {
     match found {
         Judgement::Holds { .. } => format!("✓ {model}"),
-        Judgement::Violated(_) => format!("✗ not {model}: {}", said(found)),
-        _ => format!("? {model}: {}", said(found)),
+        Judgement::Violated(_) => format!("✗ not {model}: {}", explanation(found)),
+        _ => format!("? {model}: {}", explanation(found)),
     }
 }
 
-fn said(found: &Judgement) -> String {
+fn explanation(found: &Judgement) -> String {
     match found {
         Judgement::Holds { .. } => String::new(),
         Judgement::Violated(contradiction) => contradiction.to_string(),

@@ -1,4 +1,7 @@
 //! Suggests mistakes in the parsing or recording of a history that could explain a violation.
+//!
+//! The blamed response is that of `violation.stuck`, the operation that the linearizability search could not place. Each hint checks the
+//! history again under another assumption, such as another initial value. `has_initial` means that the user gave `--initial`.
 mod counter;
 
 use synod_linearizability::{
@@ -6,7 +9,7 @@ use synod_linearizability::{
 };
 
 /// Returns whether stores commonly begin with this value, without a write.
-fn is_usual_start(value: &Value) -> bool {
+fn is_common_initial_value(value: &Value) -> bool {
     match value {
         Value::Number(number) => *number == 0,
         Value::Text(text) => ["", "0", "nil", "null"].contains(&&**text),
@@ -25,7 +28,7 @@ pub(super) fn of(
 ) -> Option<String> {
     match history.data_type() {
         DataType::Register | DataType::CasRegister | DataType::KeyValue if !has_initial => {
-            start(history, violation, options)
+            initial_value_hint(history, violation, options)
         }
         DataType::Lock => other_lock(history, violation, options),
         // This tries about ten readings of the numbers.
@@ -41,7 +44,7 @@ pub(super) fn of(
 }
 
 /// Suggests an initial value that explains the blamed response, or asks whether writes are missing.
-fn start(history: &History, violation: &Violation, options: &Options) -> Option<String> {
+fn initial_value_hint(history: &History, violation: &Violation, options: &Options) -> Option<String> {
     let blamed = history.operation(violation.stuck);
     let found = match (blamed.op, blamed.returned?.output) {
         (Op::Read | Op::Get | Op::GetAndSet(_), Output::Value(value))
@@ -60,11 +63,13 @@ fn start(history: &History, violation: &Violation, options: &Options) -> Option<
         Op::Inc(_) | Op::FetchAdd(_) => true,
         _ => false,
     };
-    // The mistake names the writes that failed.
+    // If `mistake` is set, the explanation already names a cause, such as a failed write of this value.
     let is_unwritten =
         violation.mistake.is_none() && !history.operations().filter(|it| it.key == blamed.key).any(may_write);
     let other = HistoryBuilder::default().data_type(history.data_type()).initial(found.clone());
-    if is_usual_start(&found) && explains_blamed(history, violation, other, options).unwrap_or(is_unwritten) {
+    if is_common_initial_value(&found)
+        && explains_blamed(history, violation, other, options).unwrap_or(is_unwritten)
+    {
         let shown = Some(found.characters()).filter(|text| !text.is_empty()).unwrap_or("''".to_owned());
         return Some(match is_unwritten {
             true => {
@@ -157,6 +162,6 @@ fn average_balance(history: &History) -> Option<i64> {
     };
     let totals = history.operations().filter_map(total).collect::<Vec<_>>();
     let (default, accounts) = *totals.first()?;
-    let is_usual = 2 * totals.iter().filter(|(total, _)| *total == default).count() > totals.len();
-    (is_usual && default.checked_rem(accounts)? == 0).then(|| default / accounts)
+    let is_majority = 2 * totals.iter().filter(|(total, _)| *total == default).count() > totals.len();
+    (is_majority && default.checked_rem(accounts)? == 0).then(|| default / accounts)
 }

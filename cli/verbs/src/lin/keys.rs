@@ -2,6 +2,9 @@
 //!
 //! The history is split by each such column and checked again. Nearly any column changes the verdict of a correct history, because it
 //! separates reads from their writes. So [`Suspicion`] says of each column whether a change is a reason to refuse the file.
+//!
+//! A column that looks like a mere label, such as a node's name, causes at most a note. `parts` has one number for each operation, which
+//! is equal where the tested columns are equal. `Exit` serves as the verdict.
 use synod_linearizability::{Columns, KeyColumns, Options, Suspicion};
 
 use super::refusal::Refusal;

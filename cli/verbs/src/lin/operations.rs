@@ -1,4 +1,8 @@
 //! Checks histories of single operations for linearizability and weaker models.
+//!
+//! Before a verdict is given, two ambiguities are ruled out: status words whose meaning is unknown (`refuse_unfamiliar_words`), and
+//! ignored columns that may be part of the key (`Splits`). A `Refusal` says why a file was not checked, and `violation.stuck` is the
+//! operation that the search could not place.
 use std::{fs, path::Path};
 
 use serde_json::{Value, json};
@@ -23,12 +27,12 @@ use crate::{args::LinArgs, exit::Exit};
 pub(crate) struct Judgement {
     data_type: DataType,
     operations: usize,
-    /// The history, until `ask_for_more` takes it to check weaker models.
+    /// The history, until `hints_and_weaker_models` takes it to check weaker models.
     history: Option<History>,
     finding: OperationsVerdict,
     pub(super) tally: Tally,
     /// The lines below the verdict: the counterexample and the weaker models, or what to do about an undecided history.
-    pub(super) shown: Vec<String>,
+    pub(super) detail_lines: Vec<String>,
     /// The lines of the operations of a violation.
     lines: Vec<usize>,
     /// Notes for the user about how the history was recorded, such as coarse time stamps.
@@ -110,7 +114,7 @@ impl Judgement {
             }
             _ => &[],
         };
-        let shown = match &finding {
+        let detail_lines = match &finding {
             OperationsVerdict::Linearizability(Verdict::NotLinearizable(violation), _) => {
                 details::counterexample(&history, numbers, Some(violation.stuck))
             }
@@ -129,7 +133,7 @@ impl Judgement {
             history: has_more.then_some(history),
             tally,
             finding,
-            shown,
+            detail_lines,
             lines,
             remarks,
         })
@@ -137,7 +141,7 @@ impl Judgement {
 
     /// Returns the rest of the verdict's line, if the history is not linearizable: a hint, and which weaker models it keeps, unless the
     /// user named one model. Both share the time that the verdict left, and the hint comes first because it may undo the verdict.
-    pub(super) fn ask_for_more(&mut self, args: &LinArgs, options: &Options) -> String {
+    pub(super) fn hints_and_weaker_models(&mut self, args: &LinArgs, options: &Options) -> String {
         let Some(history) = self.history.take() else { return String::new() };
         let OperationsVerdict::Linearizability(Verdict::NotLinearizable(violation), weaker) =
             &mut self.finding
@@ -148,7 +152,7 @@ impl Judgement {
         if args.consistency.is_none() {
             let weaker = weaker.insert(Weaker::of(&history, options));
             text += &weaker.kept();
-            self.shown.extend(weaker.lines());
+            self.detail_lines.extend(weaker.lines());
         }
         text
     }
@@ -291,7 +295,7 @@ pub(super) fn initial(text: &str) -> Datum {
     text.parse::<i64>().map_or_else(|_| Datum::from(text), Datum::from)
 }
 
-/// A recorder that failed must not pass for a good store.
+/// An empty history is not checked, so that a broken recorder does not make a store look correct.
 pub(super) const NOTHING_RECORDED: &str = "no operation was recorded";
 /// The reason why an empty file is not checked. `synod run` leaves the history empty for algorithms that promise clients nothing.
 const EMPTY: &str = "no operation was recorded (`synod run` records none of crdt, broadcast, snapshot and stream, whose nodes it checks directly)";

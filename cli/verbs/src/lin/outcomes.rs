@@ -2,6 +2,9 @@
 //!
 //! An unknown outcome allows everything that any other meaning of a word allows. So a violation stands whatever the words mean, and a pass
 //! stands only if every combination of their other meanings passes too.
+//!
+//! A word is the status or error text of an operation, such as `ok` or `timeout`. The parser treats an unfamiliar one as an unknown
+//! outcome, unless a `Definition` (`--outcome WORD=MEANING`) covers it. The `Tally` has a `Count` for each word.
 use serde_json::{Value, json};
 use synod_lab_core::styles;
 use synod_linearizability::outcomes::{Count, Definition, Ending, Meaning, Tally};
@@ -11,7 +14,7 @@ use super::{keys::argument, refusal::Refusal};
 const ENDINGS: [(Ending, &str); 3] =
     [(Ending::Succeeded, "succeeded"), (Ending::Failed, "failed"), (Ending::Unknown, "unknown")];
 /// A line of text names this many words of one ending. JSON has all.
-const SHOWN: usize = 5;
+const MAX_LISTED_WORDS: usize = 5;
 /// Each combination of meanings needs a pass over the file. Beyond this many words, or this many operations in all passes together, the
 /// user is asked at once.
 const MAX_WORDS: usize = 4;
@@ -128,9 +131,9 @@ pub(super) fn refusal(tally: &Tally, definitions: &[Definition]) -> Refusal {
 }
 
 fn list(words: &[&Count], describe: impl Fn(&Count) -> String) -> String {
-    let mut parts: Vec<String> = words.iter().take(SHOWN).map(|count| describe(count)).collect();
-    if words.len() > SHOWN {
-        parts.push(format!("and {}", styles::count((words.len() - SHOWN) as u64, "more word")));
+    let mut parts: Vec<String> = words.iter().take(MAX_LISTED_WORDS).map(|count| describe(count)).collect();
+    if words.len() > MAX_LISTED_WORDS {
+        parts.push(format!("and {}", styles::count((words.len() - MAX_LISTED_WORDS) as u64, "more word")));
     }
     parts.join(", ")
 }

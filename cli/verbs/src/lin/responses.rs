@@ -6,7 +6,8 @@ use synod_linearizability::{DataType, History, Op, Operation, Output, Value, Vio
 
 use super::refusal::Refusal;
 
-/// Returns the reason if no response could have been wrong.
+/// Returns the reason if no response could have been wrong: either none reveals any state, or the initial state was inferred from the
+/// reads (`is_start_inferred`) and no object is read a second time.
 pub(super) fn nothing_to_check(history: &History) -> Option<&'static str> {
     let observes = |Operation { op, returned, .. }: &Operation| {
         returned.as_ref().is_some_and(|end| match op {

@@ -1,4 +1,7 @@
 //! Checks histories of transactions: which isolation levels hold, and which anomalies rule out the others.
+//!
+//! `Verdict::Holds` is a proof. `NoAnomalyFound` is weaker, because the order of some writes is unknown. `Splits` checks whether an
+//! ignored field would change the verdict as a part of the key.
 use std::fmt::Write as _;
 
 use serde_json::{Map, Value, json};
@@ -60,7 +63,7 @@ impl Judgement {
 
     /// Returns a line that ends with the models, and the anomalies in lines of their own.
     pub(crate) fn text(&self) -> String {
-        if let Some(why) = nothing(&self.history, &self.report) {
+        if let Some(why) = reason_not_checked(&self.history, &self.report) {
             return format!("? not checked: {why}");
         }
         let what = if self.history.has_registers() { "register" } else { "key" };
@@ -71,7 +74,7 @@ impl Judgement {
         let mut text = format!("{count} on {keys}: {}", self.verdict());
         for anomaly in &self.report.anomalies {
             // Writing to a string cannot fail.
-            let _ = self.tell(anomaly, &mut text);
+            let _ = self.write_anomaly(anomaly, &mut text);
         }
         text
     }
@@ -80,16 +83,16 @@ impl Judgement {
     fn verdict(&self) -> String {
         let model = self.model;
         let others = self.report.strongest().into_iter().filter(|&other| other != model);
-        let (unvouched, certain): (Vec<Model>, Vec<Model>) =
+        let (unproven, certain): (Vec<Model>, Vec<Model>) =
             others.partition(|&other| self.report.verdict(other) == Verdict::NoAnomalyFound);
         let verdict = self.report.verdict(model);
         let mut parts = match &verdict {
             Verdict::Holds => vec![format!("✓ {model}")],
             Verdict::NoAnomalyFound if self.history.has_registers() => {
-                vec![self.not_found(&[&[model], &unvouched[..]].concat())]
+                vec![self.not_found(&[&[model], &unproven[..]].concat())]
             }
             Verdict::NoAnomalyFound => {
-                vec![format!("✓ {}", self.not_found(&[&[model], &unvouched[..]].concat()))]
+                vec![format!("✓ {}", self.not_found(&[&[model], &unproven[..]].concat()))]
             }
             Verdict::Violated(kinds) => {
                 let kinds: Vec<String> = kinds.iter().map(|kind| kind.name()).collect();
@@ -103,8 +106,8 @@ impl Judgement {
                 names(&certain)
             ));
         }
-        if !unvouched.is_empty() && verdict != Verdict::NoAnomalyFound {
-            parts.push(self.not_found(&unvouched));
+        if !unproven.is_empty() && verdict != Verdict::NoAnomalyFound {
+            parts.push(self.not_found(&unproven));
         }
         if self.report.strongest().is_empty() && model != Level::ReadUncommitted.into() {
             parts.push("not even read-uncommitted".to_owned());
@@ -125,21 +128,21 @@ impl Judgement {
         format!("no anomaly found against {} (no read shows the order of {appends} to {keys})", names(models))
     }
 
-    fn tell(&self, anomaly: &Anomaly, text: &mut String) -> std::fmt::Result {
+    fn write_anomaly(&self, anomaly: &Anomaly, text: &mut String) -> std::fmt::Result {
         write!(text, "\n  {}", anomaly.kind)?;
         if !anomaly.cycle.is_empty() {
-            let shown = anomaly.transactions.iter().take(SHOWN);
+            let shown = anomaly.transactions.iter().take(MAX_LISTED);
             let around: Vec<String> = shown.map(|number| format!("T{number}")).collect();
-            let hidden = if anomaly.cycle.len() > SHOWN { " → …" } else { "" };
+            let hidden = if anomaly.cycle.len() > MAX_LISTED { " → …" } else { "" };
             write!(text, ": {}{hidden} → {}", around.join(" → "), around[0])?;
         }
         if !anomaly.is_shortest {
             write!(text, " (there may be a shorter one)")?;
         }
-        for sentence in anomaly.explanation.iter().take(SHOWN) {
+        for sentence in anomaly.explanation.iter().take(MAX_LISTED) {
             write!(text, "\n    {sentence}")?;
         }
-        let hidden = anomaly.explanation.len().saturating_sub(SHOWN);
+        let hidden = anomaly.explanation.len().saturating_sub(MAX_LISTED);
         if hidden > 0 {
             return write!(text, "\n    … and {hidden} more; --json has them all");
         }
@@ -153,7 +156,7 @@ impl Judgement {
 
     /// Returns the members of the file's object, besides its name. Transactions are numbers, counted from 0.
     pub(crate) fn json(&self) -> Value {
-        if let Some(why) = nothing(&self.history, &self.report) {
+        if let Some(why) = reason_not_checked(&self.history, &self.report) {
             return json!({ "transactions": self.history.len(), "verdict": "unknown", "unknown": { "why": why } });
         }
         let word = |model| match self.report.verdict(model) {
@@ -196,7 +199,7 @@ impl Judgement {
 /// search gave up.
 fn exit(history: &TransactionHistory, report: &Report, model: Model) -> Exit {
     match report.verdict(model) {
-        _ if nothing(history, report).is_some() => Exit::Inconclusive,
+        _ if reason_not_checked(history, report).is_some() => Exit::Inconclusive,
         // The search gives up only on registers: what can be known of lists is always found.
         Verdict::NoAnomalyFound if history.has_registers() => Exit::Inconclusive,
         Verdict::Violated(_) => Exit::Violated,
@@ -205,7 +208,7 @@ fn exit(history: &TransactionHistory, report: &Report, model: Model) -> Exit {
 }
 
 /// Returns the reason if there is nothing to check. A recorder that failed must not pass for a good store.
-fn nothing(history: &TransactionHistory, report: &Report) -> Option<&'static str> {
+fn reason_not_checked(history: &TransactionHistory, report: &Report) -> Option<&'static str> {
     let all = history.transactions();
     let committed = || all.iter().filter(|transaction| transaction.status == Status::Committed);
     let is_read = |operation: &Operation| matches!(operation, Operation::Read { list: Some(_), .. });
@@ -238,7 +241,7 @@ fn tally(text: &str, history: &TransactionHistory) -> Tally {
 }
 
 /// A longer cycle is cut after this many transactions, and its explanation after this many sentences.
-const SHOWN: usize = 12;
+const MAX_LISTED: usize = 12;
 
 fn names(models: &[Model]) -> String {
     models.iter().map(|model| model.name()).collect::<Vec<_>>().join(", ")

@@ -1,4 +1,7 @@
 //! `synod admin`: the status and the members of a real cluster.
+//!
+//! A status has a `view`, the algorithm's own JSON description of the node. `Exit::Holds` is success here, and `Exit::Violated` (code 1)
+//! means that a member is down or the cluster is unavailable.
 use std::time::Duration;
 
 use anstream::{eprintln, println};
@@ -12,7 +15,7 @@ use synod_runtime::{
 };
 
 use super::{
-    client::{EXITS, Reach, make},
+    client::{ConnectionArgs, EXITS, call_and_print},
     node_id,
 };
 use crate::{exit::Exit, failure::Failure};
@@ -32,7 +35,7 @@ pub(crate) struct AdminArgs {
     task: Admin,
 
     #[command(flatten)]
-    reach: Reach,
+    connection: ConnectionArgs,
 }
 
 #[derive(Debug, Subcommand)]
@@ -89,7 +92,11 @@ enum Change {
 }
 
 /// Applies a change to the leader's members, and returns the voters and the learners.
-fn changed(client: &Client, change: &Change, timeout: Duration) -> Result<(Vec<u32>, Vec<u32>), Failure> {
+fn members_after(
+    client: &Client,
+    change: &Change,
+    timeout: Duration,
+) -> Result<(Vec<u32>, Vec<u32>), Failure> {
     let (Change::Add { nodes, .. } | Change::Remove { nodes }) = change;
     let began = std::time::Instant::now();
     let StatusResponse { mut voters, mut learners, .. } = loop {
@@ -120,11 +127,11 @@ fn changed(client: &Client, change: &Change, timeout: Duration) -> Result<(Vec<u
     Ok((voters, learners))
 }
 
-pub(super) fn admin(AdminArgs { task, reach }: AdminArgs) -> Result<Exit, Failure> {
+pub(super) fn admin(AdminArgs { task, connection }: AdminArgs) -> Result<Exit, Failure> {
     if let Admin::Recovery(task) = &task {
-        return super::recovery::execute(task, &reach.config, reach.timeout);
+        return super::recovery::execute(task, &connection.config, connection.timeout);
     }
-    let config = reach.config.read()?;
+    let config = connection.config.read()?;
     match task {
         Admin::Recovery(_) => unreachable!("a restore may have no config, and has returned"),
         Admin::Status { json } => status(&config, json),
@@ -133,18 +140,20 @@ pub(super) fn admin(AdminArgs { task, reach }: AdminArgs) -> Result<Exit, Failur
                 return Err(Failure::usage(anyhow!("write either all members, or `add` or `remove`")));
             }
             let client = Client::new(&config)?;
-            let (voters, learners) =
-                change.map_or(Ok((voters, learners)), |it| changed(&client, &it, reach.timeout))?;
+            let (voters, learners) = change
+                .map_or(Ok((voters, learners)), |it| members_after(&client, &it, connection.timeout))?;
             eprintln!(
                 "changing to the voters {voters:?} and the learners {learners:?}; a new voter must be up, and catches up first"
             );
-            make(
+            call_and_print(
                 if force { client.forced() } else { client },
                 &Operation::Members { voters, learners },
-                reach.timeout,
+                connection.timeout,
             )
         }
-        Admin::Transfer { to } => make(Client::new(&config)?, &Operation::Transfer { to }, reach.timeout),
+        Admin::Transfer { to } => {
+            call_and_print(Client::new(&config)?, &Operation::Transfer { to }, connection.timeout)
+        }
         Admin::Snapshot { node } => {
             let written = Client::new(&config)?.snapshot(NodeId(node));
             let written = written

@@ -18,7 +18,7 @@ pub(super) const EXITS: &str = "Exit codes: 0 done, 1 the key is absent or was n
                      error or refused, 3 no answer: the call may or may not take effect, 10 no node is reachable.";
 
 #[derive(Debug, Args)]
-pub(super) struct Reach {
+pub(super) struct ConnectionArgs {
     #[command(flatten)]
     pub(super) config: ConfigArg,
 
@@ -28,13 +28,13 @@ pub(super) struct Reach {
 }
 
 #[derive(Debug, Args)]
-struct At {
+struct TargetNode {
     /// Send the call to this node only; a follower forwards it to the leader
     #[arg(long, value_name = "N", value_parser = node_id, global = true)]
     node: Option<u32>,
 }
 
-impl At {
+impl TargetNode {
     fn client(&self, config: &Config) -> Result<Client, Failure> {
         Ok(self.node.map_or_else(|| Client::new(config), |node| Client::at(config, NodeId(node)))?)
     }
@@ -57,10 +57,10 @@ pub(crate) struct KvArgs {
     operation: Kv,
 
     #[command(flatten)]
-    at: At,
+    at: TargetNode,
 
     #[command(flatten)]
-    reach: Reach,
+    connection: ConnectionArgs,
 }
 
 #[derive(Debug, Subcommand)]
@@ -100,11 +100,11 @@ enum Kv {
     },
 }
 
-pub(super) fn kv(KvArgs { operation, at, reach }: KvArgs) -> Result<Exit, Failure> {
+pub(super) fn kv(KvArgs { operation, at, connection }: KvArgs) -> Result<Exit, Failure> {
     let operation = match operation {
         Kv::Get { key } => Operation::Get { key },
         Kv::Put { key, value: Some(value) } => Operation::Put { key, value },
-        Kv::Put { key, value: None } => Operation::Put { key, value: piped()? },
+        Kv::Put { key, value: None } => Operation::Put { key, value: value_from_stdin()? },
         Kv::Append { key, value } => Operation::Append { key, value },
         Kv::Delete { key } => Operation::Delete { key },
         Kv::Cas { key, expected, value: Some(value), absent: false } => {
@@ -117,10 +117,15 @@ pub(super) fn kv(KvArgs { operation, at, reach }: KvArgs) -> Result<Exit, Failur
             )));
         }
         Kv::List { prefix, json } => {
-            return list(at.client(&reach.config.read()?)?, &prefix.unwrap_or_default(), json, reach.timeout);
+            return list(
+                at.client(&connection.config.read()?)?,
+                &prefix.unwrap_or_default(),
+                json,
+                connection.timeout,
+            );
         }
     };
-    make(at.client(&reach.config.read()?)?, &operation, reach.timeout)
+    call_and_print(at.client(&connection.config.read()?)?, &operation, connection.timeout)
 }
 
 fn list(mut client: Client, prefix: &str, as_json: bool, timeout: Duration) -> Result<Exit, Failure> {
@@ -147,7 +152,7 @@ fn list(mut client: Client, prefix: &str, as_json: bool, timeout: Duration) -> R
 }
 
 /// Reads a little more than a node takes, so that the node refuses a value that is too long.
-fn piped() -> Result<String, Failure> {
+fn value_from_stdin() -> Result<String, Failure> {
     if io::stdin().is_terminal() {
         return Err(Failure::usage(anyhow!("there is no value: write it after the key, or pipe it in")));
     }
@@ -167,14 +172,14 @@ pub(crate) struct CallArgs {
     request: String,
 
     #[command(flatten)]
-    at: At,
+    at: TargetNode,
 
     #[command(flatten)]
-    reach: Reach,
+    connection: ConnectionArgs,
 }
 
-pub(super) fn call(CallArgs { request, at, reach }: &CallArgs) -> Result<Exit, Failure> {
-    let config = reach.config.read()?;
+pub(super) fn call(CallArgs { request, at, connection }: &CallArgs) -> Result<Exit, Failure> {
+    let config = connection.config.read()?;
     let typed =
         config.algorithm.as_deref().and_then(algorithms::find).map(|entry| (entry.real.typed)(request));
     let json = match typed {
@@ -186,7 +191,7 @@ pub(super) fn call(CallArgs { request, at, reach }: &CallArgs) -> Result<Exit, F
         }
         _ => request.clone(),
     };
-    make(at.client(&config)?, &Operation::Call(json), reach.timeout)
+    call_and_print(at.client(&config)?, &Operation::Call(json), connection.timeout)
 }
 
 fn failure(error: CallError) -> Failure {
@@ -197,7 +202,11 @@ fn failure(error: CallError) -> Failure {
     }
 }
 
-pub(super) fn make(mut client: Client, operation: &Operation, timeout: Duration) -> Result<Exit, Failure> {
+pub(super) fn call_and_print(
+    mut client: Client,
+    operation: &Operation,
+    timeout: Duration,
+) -> Result<Exit, Failure> {
     let text = match client.call(operation, timeout).map_err(failure)? {
         Outcome::Done | Outcome::Set(true) => "OK".to_owned(),
         Outcome::Value(Some(text)) | Outcome::Json(text) => text,

@@ -1,4 +1,7 @@
 //! `synod cluster`: real nodes on this machine, and a live table of them.
+//!
+//! `Local` supervises the child processes, and `Links` the optional proxies between them. The settings in `LAYOUT`, and those that the
+//! algorithm declares fixed, cannot change once the folder has data.
 use std::{
     io::{ErrorKind, IsTerminal, Write, stdout},
     net::TcpListener,
@@ -20,10 +23,10 @@ use synod_protocol::NodeId;
 use synod_runtime::{Client, Config, LAYOUT, Local, proto::StatusResponse};
 
 use super::{
-    CONFIG, FOLDER, Watching,
+    CONFIG, FOLDER, TelemetryArgs,
     admin::{number, role},
     duration, files,
-    folder::{self, Shape},
+    folder::{self, ClusterShape},
     settings,
 };
 use crate::{
@@ -50,7 +53,7 @@ Kill a node with `kill -9 PID`, and watch the others. The node restarts after a 
 The directory keeps the config and each node's data and log, and a second start continues from it.
 --port, --set and --tls then change the config permanently.";
 
-const USUAL_PORT: u16 = 7001;
+const DEFAULT_PORT: u16 = 7001;
 /// The offset from a node's port to that of its `/metrics`.
 const METRICS: u16 = 100;
 
@@ -70,7 +73,7 @@ pub(crate) struct ClusterArgs {
     algorithm: Option<&'static Entry>,
 
     #[command(flatten)]
-    shape: Shape,
+    shape: ClusterShape,
 
     /// The cluster's directory
     #[arg(long, value_name = "DIR", default_value = FOLDER)]
@@ -82,7 +85,7 @@ pub(crate) struct ClusterArgs {
     port: Option<u16>,
 
     #[command(flatten)]
-    watching: Watching,
+    telemetry: TelemetryArgs,
 
     /// Put a proxy on each link between two nodes, so that `synod cluster cut` can cut it
     #[arg(long)]
@@ -107,7 +110,7 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
     };
     let config = prepare(entry, args)?;
     refuse_if_running(&config)?;
-    let mut launch = folder::launch(entry, &args.dir, &args.watching)?;
+    let mut launch = folder::launch(entry, &args.dir, &args.telemetry)?;
     let mut links = args.cuttable.then(|| Links::start(&args.dir, &mut launch)).transpose()?;
     if let Some(id) = args.replace_disk_of.map(NodeId) {
         config
@@ -119,28 +122,28 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
     let mut local = Local::start(launch, &config)?;
     let client = Client::new(&config)?;
     introduce(entry, args, &config);
-    let mut board = Board::new(&config);
+    let mut status_table = StatusTable::new(&config);
     let mut down_since: Vec<(NodeId, Instant)> = Vec::new();
-    while !interrupted.load(Relaxed) && args.lasts.is_none_or(|lasts| board.began.elapsed() < lasts) {
+    while !interrupted.load(Relaxed) && args.lasts.is_none_or(|lasts| status_table.began.elapsed() < lasts) {
         for (id, status) in local.ended() {
             let why = status.code().filter(|code| *code != 0).map(|_| format!(": {}", local.last_words(id)));
-            board.tell(format!("{id} exited ({status}){}", why.unwrap_or_default()));
+            status_table.add_event(format!("{id} exited ({status}){}", why.unwrap_or_default()));
             // A node that was refused would be refused again.
             down_since.extend((status.code() != Some(Exit::Usage as i32)).then(|| (id, Instant::now())));
         }
         for (id, _) in down_since.extract_if(.., |(_, since)| since.elapsed() >= args.restart_after) {
             local.restart(id)?;
-            board.tell(format!("{id} restarted as pid {}", local.pid(id).unwrap_or_default()));
+            status_table.add_event(format!("{id} restarted as pid {}", local.pid(id).unwrap_or_default()));
         }
         while let Some(news) = links.as_mut().and_then(Links::take_change) {
-            board.tell(news);
+            status_table.add_event(news);
         }
-        board.show(&config, &local, client.statuses());
+        status_table.show(&config, &local, client.statuses());
         thread::sleep(Duration::from_millis(200));
     }
     drop(local);
     println!("All nodes have stopped. Their data stays in {}.", args.dir.display());
-    args.watching.record.as_deref().map_or(Ok(Exit::Holds), files::merge_folder)
+    args.telemetry.record.as_deref().map_or(Ok(Exit::Holds), files::merge_folder)
 }
 
 /// A second start would show the status of the first one's nodes, while its own nodes fail and restart forever.
@@ -163,7 +166,7 @@ fn prepare(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) ->
     let old = path.exists().then(|| Config::read(&path)).transpose().map_err(Failure::usage)?;
     let nodes = old.as_ref().map_or(shape.count(entry), |old| old.nodes.len() as u32);
     let Some(old) = old else {
-        return folder::write(entry, &new_config(entry, shape, nodes, port.unwrap_or(USUAL_PORT)), dir);
+        return folder::write(entry, &new_config(entry, shape, nodes, port.unwrap_or(DEFAULT_PORT)), dir);
     };
     let algorithm = old.algorithm.as_deref().unwrap_or(entry.name());
     if algorithm != entry.name() || shape.nodes.is_some_and(|wanted| wanted != nodes) {
@@ -177,7 +180,7 @@ fn prepare(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) ->
     }
     let before = settings(entry, &old, &path.display().to_string()).ok();
     let old_port = old.nodes[0].address.rsplit(':').next().and_then(|port| port.parse().ok());
-    let mut config = new_config(entry, shape, nodes, port.or(old_port).unwrap_or(USUAL_PORT));
+    let mut config = new_config(entry, shape, nodes, port.or(old_port).unwrap_or(DEFAULT_PORT));
     let own = |path: &PathBuf| path.strip_prefix(dir).unwrap_or(path).to_owned();
     (config.name, config.certs) = (old.name, old.certs.as_ref().map(own).or(config.certs));
     config.nodes.iter_mut().zip(&old.nodes).for_each(|(node, old)| node.data = own(&old.data));
@@ -200,7 +203,7 @@ fn prepare(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) ->
     folder::write(entry, &config, dir)
 }
 
-fn new_config(entry: &Entry, shape: &Shape, nodes: u32, port: u16) -> Config {
+fn new_config(entry: &Entry, shape: &ClusterShape, nodes: u32, port: u16) -> Config {
     let mut config = shape.config(entry, nodes, port);
     for (node, port) in config.nodes.iter_mut().zip(port.saturating_add(METRICS)..) {
         node.metrics = Some(format!("127.0.0.1:{port}"));
@@ -229,7 +232,7 @@ fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
             "{DIM}`{program} cluster cut 1{option}` cuts n1 off, and `{program} cluster heal{option}` heals all links.{DIM:#}"
         );
     }
-    if args.watching.otlp.is_some() {
+    if args.telemetry.otlp.is_some() {
         println!(
             "{DIM}In Jaeger, the service `{name}` has the changes of leader, and `clients` the calls.{DIM:#}"
         );
@@ -238,7 +241,7 @@ fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
 }
 
 /// The status table of the nodes. A terminal redraws it below the event lines. Elsewhere it is printed once, before the events.
-struct Board {
+struct StatusTable {
     began: Instant,
     news: Vec<String>,
     /// How many lines of the table are on the screen.
@@ -248,9 +251,9 @@ struct Board {
     rates: Vec<Option<(Instant, StatusResponse, [f64; 2])>>,
 }
 
-impl Board {
-    fn new(config: &Config) -> Board {
-        Board {
+impl StatusTable {
+    fn new(config: &Config) -> StatusTable {
+        StatusTable {
             began: Instant::now(),
             news: Vec::new(),
             drawn: 0,
@@ -259,7 +262,7 @@ impl Board {
         }
     }
 
-    fn tell(&mut self, news: String) {
+    fn add_event(&mut self, news: String) {
         self.news.push(format!("{:>8.1}s  {news}\n", self.began.elapsed().as_secs_f64()));
     }
 
@@ -270,7 +273,7 @@ impl Board {
             leader.filter(|_| leader != self.leader && statuses.iter().flatten().any(|it| it.term.is_some()))
         {
             let pid = local.pid(NodeId(id)).unwrap_or_default();
-            self.tell(format!("n{id} leads term {}; its pid is {pid}", number(term)));
+            self.add_event(format!("n{id} leads term {}; its pid is {pid}", number(term)));
             self.leader = leader;
         }
         let mut table = format!(

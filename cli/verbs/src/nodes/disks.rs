@@ -1,4 +1,8 @@
 //! Lost disks of real nodes: the settings that they call for, which nodes can survive one, and the advice for those that cannot.
+//!
+//! `--replaced-disk N` lets a node rejoin with its Nth replacement disk. Whether that is safe follows from what the algorithm declares to
+//! the simulator: it must tolerate `Fault::Wipe` (an erased disk), and its `tolerance` lists the nodes that must never fail (`spared`) or
+//! lose data (`keep_disks`).
 use anyhow::anyhow;
 use serde_json::Value as Json;
 use synod_lab_core::Entry;
@@ -9,7 +13,7 @@ use synod_simulator::Fault;
 use super::{node_id, recovery};
 use crate::failure::Failure;
 
-const WAY_OUT: &str = ". If most nodes have lost their folders, or a master has, the cluster cannot recover: make a new one from a \
+const RESTORE_ADVICE: &str = ". If most nodes have lost their folders, or a master has, the cluster cannot recover: make a new one from a \
                        surviving folder or from a backup, with `synod admin restore`";
 
 /// The value of `--replaced-disk`: `1`, or `n2:1`.
@@ -29,9 +33,9 @@ pub(super) fn replaced(text: &str) -> Result<Replaced, String> {
 
 /// Returns the settings that `Simulated::losing_disks` changes, by name and with their new values.
 pub(super) fn settings(entry: &Entry, nodes: u32) -> Vec<(String, Json)> {
-    let calm = synod_simulator::Config { nodes, ..synod_simulator::Config::new(0) };
-    let losing = calm.clone().with_faults(&[Fault::Wipe]);
-    changes("", &(entry.subject.node)(&calm), &(entry.subject.node)(&losing))
+    let without_wipes = synod_simulator::Config { nodes, ..synod_simulator::Config::new(0) };
+    let with_wipes = without_wipes.clone().with_faults(&[Fault::Wipe]);
+    changes("", &(entry.subject.node)(&without_wipes), &(entry.subject.node)(&with_wipes))
 }
 
 fn changes(name: &str, before: &Json, after: &Json) -> Vec<(String, Json)> {
@@ -95,7 +99,7 @@ pub(super) fn advise(error: Error, entry: &Entry, obstacle: Option<String>) -> F
     let Some(facts) = facts else { return error.into() };
     let advice = obstacle.map_or_else(|| text.clone(), |obstacle| format!("{facts}; {obstacle}"));
     let way_out = match recovery::find(entry.name()) {
-        Some(_) => WAY_OUT,
+        Some(_) => RESTORE_ADVICE,
         None => "",
     };
     Failure { error: anyhow!("{advice}{way_out}"), ..error.into() }

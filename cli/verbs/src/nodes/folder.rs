@@ -15,11 +15,11 @@ use synod_protocol::NodeId;
 use synod_runtime::{Config, ConfigFile, Launch, Member, certs, signing};
 use synod_telemetry::live::{Exporter, Target};
 
-use super::{CONFIG, Watching, settings};
+use super::{CONFIG, TelemetryArgs, settings};
 use crate::{args, failure::Failure};
 
 #[derive(Debug, Args)]
-pub(super) struct Shape {
+pub(super) struct ClusterShape {
     /// Number of nodes [default: as in `synod run`]
     #[arg(long, value_name = "N", value_parser = args::whole::<u32>(1..=99))]
     pub(super) nodes: Option<u32>,
@@ -38,7 +38,7 @@ fn setting(text: &str) -> Result<(String, String), String> {
     Ok((name.trim().trim_start_matches(node_knobs::PREFIX).to_owned(), value.trim().to_owned()))
 }
 
-impl Shape {
+impl ClusterShape {
     pub(super) fn count(&self, entry: &Entry) -> u32 {
         self.nodes.unwrap_or((entry.usual)().nodes)
     }
@@ -92,8 +92,8 @@ pub(super) fn write(entry: &Entry, config: &Config, folder: &Path) -> Result<Con
 }
 
 /// Returns how to start this program as a node. The nodes' warnings go to their logs, so a missing collector is reported here.
-pub(super) fn launch(entry: &Entry, folder: &Path, watching: &Watching) -> Result<Launch, Failure> {
-    if let Some(endpoint) = &watching.otlp {
+pub(super) fn launch(entry: &Entry, folder: &Path, telemetry: &TelemetryArgs) -> Result<Launch, Failure> {
+    if let Some(endpoint) = &telemetry.otlp {
         let target = Target::from_environment(endpoint.as_deref(), |name| env::var(name).ok())
             .map_err(Failure::usage)?;
         if let Err(error) = Exporter::to(&target) {
@@ -104,6 +104,6 @@ pub(super) fn launch(entry: &Entry, folder: &Path, watching: &Watching) -> Resul
         .map_err(|error| Failure::environment(anyhow!("cannot find this program's executable: {error}")))?;
     let mut arguments = ["node", entry.name(), "--end-with-stdin", "--config"].map(Into::into).to_vec();
     arguments.push(folder.join(CONFIG).into());
-    arguments.extend(watching.arguments());
+    arguments.extend(telemetry.arguments());
     Ok(Launch { program, arguments, replaced_disk: None, logs: folder.to_owned() })
 }

@@ -16,7 +16,7 @@ use synod_telemetry::{
     real::{self, Export, Measured, Measurement, Resource},
 };
 
-use super::{ConfigArg, Watching, disks, node_id, settings_from};
+use super::{ConfigArg, TelemetryArgs, disks, node_id, settings_from};
 use crate::{
     args,
     exit::{self, Exit},
@@ -48,7 +48,7 @@ pub(crate) struct NodeArgs {
     config: ConfigArg,
 
     #[command(flatten)]
-    watching: Watching,
+    telemetry: TelemetryArgs,
 
     /// Declare that this node, or NODE, has lost its data for the Nth time: move the rest aside, and rejoin. Intact
     /// data is kept
@@ -66,7 +66,7 @@ pub(crate) struct NodeArgs {
 
 /// Runs the node until it is told to stop.
 pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
-    let NodeArgs { algorithm: entry, watching, replaced_disk, .. } = args;
+    let NodeArgs { algorithm: entry, telemetry, replaced_disk, .. } = args;
     let replaced_disk = replaced_disk.map_or_else(replaced_disk_of_environment, |it| Ok(Some(it)))?;
     let file = ConfigFile::read(&args.config.path()).map_err(Failure::usage)?;
     let id = NodeId(args.id);
@@ -78,6 +78,7 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
         return Err(Failure::usage(anyhow!("--replaced-disk: the cluster has no {named}")));
     }
     let replaced_disk = replaced_disk.filter(|it| it.node.is_none_or(|node| node == id)).map(|it| it.disk);
+    // This is the reason why the node could not rejoin after losing its disk, if there is one.
     let obstacle = disks::obstacle(entry, &node_config, config.nodes.len() as u32, id);
     // The option may be left over from a replacement that is long done.
     let is_new = replaced_disk.is_some_and(|disk| disk >= synod_runtime::next_disk(&config, id));
@@ -91,13 +92,13 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
     let start = |endpoint: Option<String>| {
         Export::start(endpoint.as_deref(), &resource, &|name| env::var(name).ok(), synod_runtime::warn)
     };
-    let export = watching.otlp.map(start).transpose().map_err(Failure::usage)?;
+    let export = telemetry.otlp.map(start).transpose().map_err(Failure::usage)?;
     export.iter().flat_map(|export| &export.warnings).for_each(|warning| synod_runtime::warn(warning));
     if let Some(export) = export.clone() {
         synod_runtime::metrics::count_dropped_spans(move || export.dropped());
     }
     let spans = export.as_ref().and_then(|export| {
-        let detail = if watching.otlp_detail == "all" { Detail::Everything } else { Detail::Messages };
+        let detail = if telemetry.otlp_detail == "all" { Detail::Everything } else { Detail::Messages };
         Some(real::Settings {
             cluster: config.name.clone(),
             node: id,
@@ -111,6 +112,7 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
         let convert = move |metrics: Vec<Metric>| meter(metrics.into_iter().map(measurement).collect());
         Some((export.interval?, Box::new(convert) as _))
     });
+    // The runtime boots this type-erased node from its data folder.
     let mut booting = (entry.real.unbooted)(&node_config, spans);
     if entry.real.signs && config.member(id).is_some() {
         booting.set_keys(signing::read(
@@ -119,7 +121,8 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
             id,
         )?);
     }
-    let record = watching.record;
+    let record = telemetry.record;
+    // Under `synod torture`, a killed process loses its unsynced writes, as after a power failure.
     let is_forgetful = args.tortured;
     let ends_with_stdin = args.end_with_stdin;
     let options = NodeOptions {

@@ -1,4 +1,8 @@
 //! `synod torture`: injects faults into real processes, and checks the clients' history.
+//!
+//! The promise is the algorithm's guarantee to clients, such as linearizability; `Judged::Kept` means that a check passed. The report's
+//! `witness` is the result of writing unique keys and reading them back. A twin is a second process with the identity of a node, which
+//! makes that node Byzantine.
 use std::{
     fs::{self, File},
     io::{self, BufWriter, Write},
@@ -24,8 +28,8 @@ use synod_runtime::{
 };
 
 use super::{
-    CONFIG, ConfigArg, Watching, duration, files,
-    folder::{self, Shape},
+    CONFIG, ConfigArg, TelemetryArgs, duration, files,
+    folder::{self, ClusterShape},
     settings,
     twin::Twin,
 };
@@ -74,7 +78,7 @@ pub(crate) struct TortureArgs {
     lasts: Duration,
 
     #[command(flatten)]
-    shape: Shape,
+    shape: ClusterShape,
 
     /// Faults to inject, separated by commas: crash, pause, partition, one-way, delay, loss, lost-folder, old-copy,
     /// replaced-disk, lost-disk, added-nodes, other-cluster, hung-disk, full-disk, full-stderr, few-files, wrong-clock.
@@ -111,7 +115,7 @@ pub(crate) struct TortureArgs {
     config: Option<PathBuf>,
 
     #[command(flatten)]
-    watching: Watching,
+    telemetry: TelemetryArgs,
 
     /// Print the result as JSON
     #[arg(long, conflicts_with = "record")]
@@ -166,10 +170,10 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
     let (config, own, twin) = prepare(args, &out, &mut ports)?;
     let mut process =
         twin.as_ref().zip(own.as_ref()).map(|(twin, own)| twin.start(&own.0, &out)).transpose()?;
-    let is_borne =
+    let is_tolerated =
         |fault: &Fault| own.is_some() && entry.subject.faults.iter().any(|it| it.to_string() == fault.name());
     let faults =
-        args.faults.clone().map_or_else(|| Fault::ALL.into_iter().filter(is_borne).collect(), |it| it.0);
+        args.faults.clone().map_or_else(|| Fault::ALL.into_iter().filter(is_tolerated).collect(), |it| it.0);
     let nodes = config.nodes.len();
     let interrupted = interruptible("torture");
     if !json {
@@ -184,7 +188,7 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
     }
     let request = entry.real.request;
     let ends_session = entry.real.ends_session;
-    let record = args.watching.record.clone();
+    let record = args.telemetry.record.clone();
     let plan = Plan {
         config,
         own,
@@ -228,7 +232,7 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
     let verdicts = verdicts(&report, nodes, ((entry.real.promise)(), promise));
     let answered = calls.iter().filter(|call| call.returned.is_some()).count() as u64;
     print(&report, &verdicts, (answered, calls.len() as u64 - answered), &out, json);
-    if let Some(folder) = &args.watching.record {
+    if let Some(folder) = &args.telemetry.record {
         files::merge_folder(folder)?;
     }
     Ok(match () {
@@ -245,6 +249,7 @@ fn unwritable(path: &Path) -> impl Fn(io::Error) -> Failure {
     move |error| Failure::environment(anyhow!("{}: {error}", path.display()))
 }
 
+/// The config; how to start the nodes, with their proxies, unless the cluster runs already; and the twin.
 type Prepared = (Config, Option<(Launch, Proxies)>, Option<Twin>);
 
 /// Takes the ports of the nodes, the twin and the proxies from the front of `ports`.
@@ -261,7 +266,7 @@ fn prepare(args: &TortureArgs, out: &Path, ports: &mut Option<Range<u16>>) -> Re
         fs::remove_dir_all(out).map_err(unwritable(out))?;
     }
     if let Some(used) =
-        [Some(out), args.watching.record.as_deref()].into_iter().flatten().find(|it| has_files(it))
+        [Some(out), args.telemetry.record.as_deref()].into_iter().flatten().find(|it| has_files(it))
     {
         return Err(Failure::usage(anyhow!(
             "{} has files in it; name an empty or a new folder",
@@ -291,7 +296,7 @@ fn prepare(args: &TortureArgs, out: &Path, ports: &mut Option<Range<u16>>) -> Re
         .transpose()?;
     let config = folder::write(entry, &config, out)?;
     fs::write(out.join(MARK), "").map_err(unwritable(out))?;
-    let mut launch = folder::launch(entry, out, &args.watching)?;
+    let mut launch = folder::launch(entry, out, &args.telemetry)?;
     launch.arguments.push("--tortured".into());
     Ok((config, Some((launch, proxies)), twin))
 }

@@ -7,6 +7,9 @@
 //! A definition whose name ends in `Next`, or which is nothing but a choice of others, chooses among actions. So does one like `MCRestart`,
 //! with which a model puts bounds around an action. A definition that it calls is an action if it says something of the next state. Those
 //! with which a model only counts its steps (`Spend`) are no actions: they call nothing of the algorithm.
+//!
+//! A violation's `story` is its counterexample, a list of `Moment`s: each has an action's name and the variables after it. The added
+//! names begin with `timeline`: `filmedStory` holds those states, and `filmedAt` the position in them.
 use std::{collections::BTreeMap, fmt::Write, fs, ops::Range, path::PathBuf};
 
 use synod_tla::{Engine, Model, Moment, SpecDir, Verdict};
@@ -24,7 +27,7 @@ struct Definitions {
 }
 
 /// Returns the action and arguments of each state after the first, or `None` if the model lacks the expected structure.
-pub(super) fn told(
+pub(super) fn recover_labels(
     specs: &SpecDir,
     engine: Engine,
     model: &Model,
@@ -37,7 +40,7 @@ pub(super) fn told(
     for (name, text) in with_history(&modules, model.module(), &cfg, &definitions)? {
         specs.write(&format!("{}/{name}.tla", model.algorithm()), &text).ok()?;
     }
-    specs.write(&format!("{}.cfg", model.cfg), &following(&cfg, &definitions.names)).ok()?;
+    specs.write(&format!("{}.cfg", model.cfg), &replay_cfg(&cfg, &definitions.names)).ok()?;
     let Verdict::Violated(followed) = engine.run(&specs, model).ok()?.verdict else { return None };
     let action = |moment: &Moment| {
         let (_, value) = moment.state.iter().find(|(name, _)| name == ACTION)?;
@@ -106,8 +109,8 @@ fn own(value: &str, names: &mut Vec<String>) -> String {
     let masked = masked(value);
     let mut text = String::new();
     let mut copied = 0;
-    while let Some(start) = masked[copied..].find(is_of_name).map(|start| copied + start) {
-        let end = masked[start..].find(|letter| !is_of_name(letter)).map_or(value.len(), |end| start + end);
+    while let Some(start) = masked[copied..].find(is_name_char).map(|start| copied + start) {
+        let end = masked[start..].find(|letter| !is_name_char(letter)).map_or(value.len(), |end| start + end);
         let word = &value[start..end];
         text += &value[copied..start];
         let is_field = masked[end..].trim_start().starts_with("|->");
@@ -125,7 +128,7 @@ fn own(value: &str, names: &mut Vec<String>) -> String {
 }
 
 /// Returns the specification and the constants of the model's cfg, with one invariant: it breaks at the end of the counterexample.
-fn following(cfg: &str, names: &[String]) -> String {
+fn replay_cfg(cfg: &str, names: &[String]) -> String {
     let mut text = String::new();
     let mut is_kept = true;
     for line in cfg.lines() {
@@ -193,7 +196,7 @@ fn with_history(
                 edits.push((start + close, ") /\\ FilmedStep".to_owned()));
                 // The added variables belong in the subscript, too: TLC warns of variables that may change in a stuttering step.
                 let end = body[subscript..]
-                    .find(|letter| !is_of_name(letter))
+                    .find(|letter| !is_name_char(letter))
                     .map_or(body.len(), |end| subscript + end);
                 edits.push((start + subscript, "<<".to_owned()));
                 edits.push((start + end, format!(", {ACTION}, filmedAt>>")));
@@ -251,7 +254,7 @@ impl Module {
                 }
                 if let Some((head, _)) = line.split_once("==") {
                     let name = head.split('(').next().unwrap_or_default().trim();
-                    if !name.is_empty() && name.chars().all(is_of_name) {
+                    if !name.is_empty() && name.chars().all(is_name_char) {
                         let start = at + head.len() + 2;
                         definitions.insert(name.to_owned(), start..masked.len());
                         open = Some(name.to_owned());
@@ -269,6 +272,7 @@ impl Module {
     }
 }
 
+/// Replaces comments and the contents of strings with spaces, keeping all offsets.
 fn masked(text: &str) -> String {
     let mut masked = String::with_capacity(text.len());
     let mut depth = 0;
@@ -307,7 +311,7 @@ struct Call<'a> {
     arguments: (usize, usize),
 }
 
-const fn is_of_name(letter: char) -> bool {
+const fn is_name_char(letter: char) -> bool {
     letter.is_ascii_alphanumeric() || letter == '_'
 }
 
@@ -316,8 +320,8 @@ fn calls(text: &str) -> impl Iterator<Item = Call<'_>> {
     let mut at = 0;
     std::iter::from_fn(move || {
         loop {
-            let start = at + text[at..].find(is_of_name)?;
-            let is_in_name = |letter: char| is_of_name(letter) || letter == '!';
+            let start = at + text[at..].find(is_name_char)?;
+            let is_in_name = |letter: char| is_name_char(letter) || letter == '!';
             let end = text[start..].find(|letter| !is_in_name(letter)).map_or(text.len(), |end| start + end);
             at = end;
             // Fields of records, and operators such as `\in`.
@@ -362,6 +366,7 @@ fn reaches<'a>(
     is: &dyn Fn(&str, &str) -> bool,
     depth: usize,
 ) -> bool {
+    // The limit ends the search in recursive definitions.
     depth < 6
         && calls(text).any(|call| {
             find(call.name).is_some_and(|(of, body)| is(of, body) || reaches(body, find, is, depth + 1))
@@ -393,7 +398,7 @@ mod tests {
             let Verdict::Violated(violation) = outcome.verdict else { panic!("{cfg} holds") };
             let mut states = violation.story;
             states.dedup_by(|next, before| next.state == before.state);
-            let labels = told(&specs, Engine::TlaChecker, model, &states)
+            let labels = recover_labels(&specs, Engine::TlaChecker, model, &states)
                 .unwrap_or_else(|| panic!("{cfg} is not told"));
             assert_eq!(labels.len(), states.len() - 1, "{cfg}");
             let (name, arguments) = labels.last().expect("it has steps");

@@ -1,4 +1,8 @@
 //! Checks the models in parallel, one per core, and compares the results with the expected ones.
+//!
+//! A `Model` is a TLA+ module with a cfg and an expected result, in which `breaks` names the property that it must violate. Its `when`
+//! classifies how slow it is. A violation's `story` is its counterexample, a list of `Moment`s: each has an action's name and the
+//! variables after it. `hunt` is a parallel map that delivers results in order.
 use std::{
     ops::ControlFlow,
     path::Path,
@@ -15,13 +19,13 @@ use synod_tla::{
     Engine, Model, Options, Outcome, Partial, Report, SpecDir, TlaError, Verdict, Violation, When,
 };
 
-use super::{SpecArgs, actions, film::Filmed, mutate, value::Value, verdicts};
+use super::{SpecArgs, actions, film::TimelineWriter, mutate, value::Value, verdicts};
 use synod_lab_core::sweep::hunt::hunt;
 
 use crate::{algorithms, exit::Exit, failure::Failure};
 
 pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
-    let specs = match shelf(args) {
+    let specs = match open_specs(args) {
         Ok(specs) => specs,
         Err(error @ TlaError::BadExpectations { .. }) if args.specs.is_some() => {
             return Err(Failure::usage(anyhow!(
@@ -35,7 +39,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
     if args.mutate {
         return Ok(mutate::of_spec_dir(args, &specs, &models));
     }
-    let mut filmed = Filmed::new(args)?;
+    let mut timeline = TimelineWriter::new(args)?;
     let mut worst = Exit::Holds;
     let mut documents = Vec::new();
     let width = models.iter().map(|model| model.cfg.len()).max().unwrap_or_default();
@@ -44,10 +48,10 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
         let began = Instant::now();
         (Checked::of(&specs, model, &options(args)), began.elapsed())
     };
-    let mut tell = |(checked, took): (Checked<'_>, Duration)| {
+    let mut print_result = |(checked, took): (Checked<'_>, Duration)| {
         worst = worst.max(checked.exit());
         if let Ok(Verdict::Violated(violation)) = checked.report.as_ref().map(|it| &it.outcome.verdict) {
-            filmed.see(checked.model, violation, checked.exit() != Exit::Holds);
+            timeline.consider(checked.model, violation, checked.exit() != Exit::Holds);
         }
         if args.json {
             documents.push(checked.json());
@@ -69,7 +73,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
                         "{}",
                         story(
                             violation,
-                            actions::told(&specs, report.engine, checked.model, &violation.story)
+                            actions::recover_labels(&specs, report.engine, checked.model, &violation.story)
                         )
                     );
                 }
@@ -91,7 +95,9 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
         ControlFlow::Continue(())
     };
     let jobs = thread::available_parallelism().map_or(1, usize::from);
-    hunt(0..models.len() as u64, jobs, &AtomicBool::new(false), &run, &mut |_, checked| tell(checked));
+    hunt(0..models.len() as u64, jobs, &AtomicBool::new(false), &run, &mut |_, checked| {
+        print_result(checked)
+    });
     if args.json {
         println!("{:#}", json!({ "engine": engine.name(), "exit": worst as u8, "models": documents }));
     } else if models.iter().any(|model| !specs.checks_deadlock(model)) {
@@ -99,7 +105,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
             "note: deadlocks are checked only with CHECK_DEADLOCK TRUE in a model's cfg, or by `synod spec My.tla`"
         );
     }
-    filmed.write(&specs, engine).map(|()| worst)
+    timeline.write(&specs, engine).map(|()| worst)
 }
 
 /// Returns the engine that the command line names.
@@ -115,7 +121,7 @@ pub(super) fn options(args: &SpecArgs) -> Options {
 }
 
 /// In a checkout its own specs count, since the user may have edited them after the build.
-fn shelf(args: &SpecArgs) -> Result<SpecDir, TlaError> {
+fn open_specs(args: &SpecArgs) -> Result<SpecDir, TlaError> {
     let is_checkout = Path::new("tla/raft/expected.toml").is_file();
     args.specs
         .as_deref()
@@ -149,8 +155,8 @@ fn choose<'a>(specs: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
                 word(&tla.to_string_lossy())
             ));
         }
-        let held_to_specs = algorithms::all().iter().filter(|it| it.spec.is_some());
-        algorithms.extend(held_to_specs.map(|it| -> &str { it.name() }));
+        let with_specs = algorithms::all().iter().filter(|it| it.spec.is_some());
+        algorithms.extend(with_specs.map(|it| -> &str { it.name() }));
         algorithms.sort();
         algorithms.dedup();
         return Err(format!(
@@ -172,15 +178,16 @@ fn choose<'a>(specs: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
     };
     let is_named = |model: &&Model| args.cfg.iter().any(|name| name == model.name());
     // A model that was asked for by name is checked, however long it takes.
-    let is_meant = |model: &&Model| if args.cfg.is_empty() { model.when <= up_to } else { is_named(model) };
+    let is_selected =
+        |model: &&Model| if args.cfg.is_empty() { model.when <= up_to } else { is_named(model) };
     let of_algorithm: Vec<_> = models.iter().filter(is_of).collect();
-    let meant: Vec<_> = of_algorithm
+    let selected: Vec<_> = of_algorithm
         .iter()
         .copied()
-        .filter(is_meant)
+        .filter(is_selected)
         .filter(|model| model.engines.contains(&engine))
         .collect();
-    if meant.is_empty() {
+    if selected.is_empty() {
         if let Some(model) = of_algorithm.iter().copied().find(|model| args.cfg.is_empty() || is_named(model))
         {
             let cfg = &model.cfg;
@@ -203,7 +210,7 @@ fn choose<'a>(specs: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
             of_algorithm.len()
         );
     }
-    Ok(meant)
+    Ok(selected)
 }
 
 /// Returns whether a model extends or instantiates an algorithm's spec. One that cannot be read counts, so that its error is reported.
@@ -283,6 +290,7 @@ impl<'a> Checked<'a> {
     }
 }
 
+/// Prints the error with a remedy, and returns its exit code.
 pub(crate) fn complain(error: &TlaError) -> Exit {
     eprintln!("error: {error}");
     let remedy = "  try a larger --memory, smaller constants, or --engine tlc";

@@ -2,6 +2,9 @@
 //!
 //! A variable that is a function of nodes, such as `role` of `Server`, is split among their lanes. The acting node is inferred: it is an
 //! argument of the action whose variables changed, or that a new message names as its sender.
+//!
+//! A violation's `story` is its counterexample, a list of `Moment`s: each has an action's name and the variables after it. Each becomes
+//! an `Act`, one step of the timeline (`Film`). `held_to` lists the properties that were checked.
 use std::fs;
 
 use anstream::eprintln;
@@ -17,20 +20,21 @@ use crate::{failure::Failure, film};
 const SENDERS: [&str; 5] = ["from", "by", "acc", "rm", "server"];
 
 /// The violated model to show: the first one that should hold, or else the first one.
-pub(super) struct Filmed<'a> {
+pub(super) struct TimelineWriter<'a> {
     args: &'a SpecArgs,
+    /// The flag says whether the violation is unexpected.
     found: Option<(Model, Violation, bool)>,
 }
 
-impl<'a> Filmed<'a> {
+impl<'a> TimelineWriter<'a> {
     /// # Errors
     /// The page cannot be written. Call this before the search, to fail early.
-    pub(super) fn new(args: &'a SpecArgs) -> Result<Filmed<'a>, Failure> {
+    pub(super) fn new(args: &'a SpecArgs) -> Result<TimelineWriter<'a>, Failure> {
         args.html.as_deref().map_or(Ok(()), film::check)?;
-        Ok(Filmed { args, found: None })
+        Ok(TimelineWriter { args, found: None })
     }
 
-    pub(super) fn see(&mut self, model: &Model, violation: &Violation, is_unexpected: bool) {
+    pub(super) fn consider(&mut self, model: &Model, violation: &Violation, is_unexpected: bool) {
         if self.found.as_ref().is_none_or(|(.., was)| is_unexpected && !was) {
             self.found = Some((model.clone(), violation.clone(), is_unexpected));
         }
@@ -88,25 +92,25 @@ impl<'a> Filmed<'a> {
 fn behaviour(specs: &SpecDir, engine: Engine, model: &Model, violation: &Violation) -> Film {
     let mut states = violation.story.clone();
     // The counterexample of a liveness property ends in a loop. The state at which the loop begins is in it twice in a row.
-    let again = (1..states.len()).find(|index| states[index - 1].state == states[*index].state);
-    if let Some(again) = again {
-        states.remove(again);
+    let loop_start = (1..states.len()).find(|index| states[index - 1].state == states[*index].state);
+    if let Some(loop_start) = loop_start {
+        states.remove(loop_start);
     }
-    let labels = actions::told(specs, engine, model, &states).unwrap_or_default();
-    let (nodes, acts) = acts(&states, labels, again);
+    let labels = actions::recover_labels(specs, engine, model, &states).unwrap_or_default();
+    let (nodes, acts) = acts(&states, labels, loop_start);
     let property = violation.property.as_ref().or(model.breaks.as_ref());
     let property: &str = property.map_or("a property of the model", String::as_str);
     let invariants = invariants(specs, model);
     let is_invariant = invariants.iter().any(|name| name == property);
-    let says =
-        actions::definition(specs, model, property).map_or("it".to_owned(), |says| format!("“{says}”"));
+    let formula =
+        actions::definition(specs, model, property).map_or("it".to_owned(), |formula| format!("“{formula}”"));
     let states = match model.name() {
         name if name.starts_with("bug_") => {
-            format!("{says} is violated because of a bug planted in the spec")
+            format!("{formula} is violated because of a bug planted in the spec")
         }
-        _ if !is_invariant => format!("{says} is never satisfied in this behaviour"),
-        name if name.starts_with("wit_") => format!("{says} need not hold, and this is a witness"),
-        _ => format!("{says} does not hold after the last action"),
+        _ if !is_invariant => format!("{formula} is never satisfied in this behaviour"),
+        name if name.starts_with("wit_") => format!("{formula} need not hold, and this is a witness"),
+        _ => format!("{formula} does not hold after the last action"),
     };
     let held = invariants.into_iter().take_while(|name| name != property).filter(|_| is_invariant);
     let held: Vec<String> = held.chain([property.to_owned()]).collect();
@@ -114,11 +118,12 @@ fn behaviour(specs: &SpecDir, engine: Engine, model: &Model, violation: &Violati
     Film::of_behaviour(&model.cfg, &nodes, &acts).held_to(held).violated(broken)
 }
 
-/// Returns the nodes and the steps of a counterexample. `labels` has the actions with their arguments, and `again` is where a loop begins.
+/// Returns the nodes and the steps of a counterexample.
+/// `labels` has the actions with their arguments, and `loop_start` is where a loop begins.
 fn acts(
     behaviour: &[Moment],
     labels: Vec<(String, Vec<Value>)>,
-    again: Option<usize>,
+    loop_start: Option<usize>,
 ) -> (Vec<String>, Vec<Act>) {
     let mut moments: Vec<State> = behaviour.iter().map(State::new).collect();
     for (moment, (name, arguments)) in moments.iter_mut().skip(1).zip(labels) {
@@ -128,23 +133,23 @@ fn acts(
     let nodes = nodes(&moments);
     let mut acts: Vec<Act> = Vec::new();
     for (place, moment) in moments.iter().enumerate() {
-        let states = moment.cut_up(&nodes);
+        let states = moment.split_by_node(&nodes);
         let (name, node, handled) = match place.checked_sub(1) {
             None => ("the first state".to_owned(), None, None),
             Some(before) => {
                 let changed = |node: usize| acts[before].states[node] != states[node];
                 let new = moment.messages().filter(|it| !moments[before].messages().any(|old| old == *it));
                 let new: Vec<&Value> = new.collect();
-                let node = taker(moment, &nodes, &changed, &new);
-                (moment.called(), node, handled(moment, &moments[..place]))
+                let node = acting_node(moment, &nodes, &changed, &new);
+                (moment.label(), node, handled(moment, &moments[..place]))
             }
         };
         acts.push(Act { name, node, handled, states });
     }
-    if let (Some(again), Some(last)) = (again, acts.last()) {
-        let name = match acts.len() == again {
+    if let (Some(loop_start), Some(last)) = (loop_start, acts.last()) {
+        let name = match acts.len() == loop_start {
             true => "nothing else happens, for ever".to_owned(),
-            false => format!("repeats forever from step {again}"),
+            false => format!("repeats forever from step {loop_start}"),
         };
         acts.push(Act { name, node: None, handled: None, states: last.states.clone() });
     }
@@ -164,7 +169,7 @@ impl State {
         State { name: moment.action.clone(), arguments: Vec::new(), variables: variables.collect() }
     }
 
-    fn called(&self) -> String {
+    fn label(&self) -> String {
         let name = self.name.as_deref().unwrap_or("an action");
         let arguments: Vec<String> = self.arguments.iter().map(Value::to_string).collect();
         if arguments.is_empty() { name.to_owned() } else { format!("{name}({})", arguments.join(", ")) }
@@ -180,7 +185,7 @@ impl State {
     }
 
     /// Splits the state into the variables of each node, followed by the remaining ones.
-    fn cut_up(&self, nodes: &[String]) -> Vec<Json> {
+    fn split_by_node(&self, nodes: &[String]) -> Vec<Json> {
         let mut lanes = vec![Map::new(); nodes.len() + 1];
         for (name, value) in &self.variables {
             match value {
@@ -216,7 +221,12 @@ fn nodes(moments: &[State]) -> Vec<String> {
     nodes
 }
 
-fn taker(moment: &State, nodes: &[String], changed: &dyn Fn(usize) -> bool, new: &[&Value]) -> Option<usize> {
+fn acting_node(
+    moment: &State,
+    nodes: &[String],
+    changed: &dyn Fn(usize) -> bool,
+    new: &[&Value],
+) -> Option<usize> {
     let is_sender = |node: &usize| {
         new.iter().any(|message| {
             let Value::Record(fields) = message else { return false };

@@ -1,4 +1,7 @@
 //! `synod spec My.tla`: checks a module of the user's, which has no expected result.
+//!
+//! A violation's `story` is its counterexample, a list of `Moment`s: each has an action's name and the variables after it. `Partial` has
+//! the verdicts that are known after a search has hit a limit. A report's `refusal` is why the built-in engine left the model to TLC.
 use std::{path::Path, time::Instant};
 
 use anstream::{print, println};
@@ -9,7 +12,7 @@ use synod_tla::{Module, Moment, Partial, Report, TlaError, Verdict, Violation};
 use super::{
     SpecArgs,
     check::{complain, exit, options, story},
-    film::Filmed,
+    film::TimelineWriter,
     verdicts,
 };
 use crate::{exit::Exit, failure::Failure};
@@ -18,7 +21,7 @@ pub(super) fn check(args: &SpecArgs, file: &Path) -> Result<Exit, Failure> {
     if args.specs.is_some() || args.cfg.len() > 1 {
         return Err(Failure::usage(anyhow!("a .tla file is checked with one cfg, and without --specs")));
     }
-    let filmed = Filmed::new(args)?;
+    let timeline = TimelineWriter::new(args)?;
     let began = Instant::now();
     let module = match Module::find(file, args.cfg.first().map(String::as_str)) {
         Ok(module) => module,
@@ -35,7 +38,7 @@ pub(super) fn check(args: &SpecArgs, file: &Path) -> Result<Exit, Failure> {
     } else {
         print(&name, &report, began.elapsed().as_secs_f32());
     }
-    filmed.write_own(&name, &report).map(|()| verdict)
+    timeline.write_own(&name, &report).map(|()| verdict)
 }
 
 pub(super) fn without_verdict(args: &SpecArgs, error: &TlaError, known: &Partial) -> Exit {

@@ -1,4 +1,7 @@
 //! Turns the steps of a tree into actions of its spec, as `tla/concurrency/SupervisorTrace.tla` reads them.
+//!
+//! Trace validation checks a recorded run of a supervision tree against the spec with TLC. `life` is a process's incarnation number, and
+//! `link` is that of the supervisor that started it.
 use serde_json::{Value as Json, json};
 use synod_concurrency::{Config, Phase, Process, ProcessEvent as Event, View};
 
@@ -8,6 +11,7 @@ use crate::conform::{Conforms, Done};
 impl Conforms for Supervisor {
     const SPEC: &'static str = "concurrency/Supervisor";
 
+    /// Returns `None`: the spec models every configuration.
     fn unknown(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
@@ -32,6 +36,7 @@ impl Conforms for Supervisor {
         vec![("Tree", tree)]
     }
 
+    /// Returns one action for each event of the step, paired with the index of the event's effect.
     fn actions(done: &Done<'_, Process>) -> Vec<(usize, Json)> {
         let action = |(at, name, event): (usize, &str, &Event)| {
             let mut action = json!({ "action": name });
@@ -56,6 +61,7 @@ impl Conforms for Supervisor {
         done.events().map(action).collect()
     }
 
+    /// Returns the state after a step, which the spec's variables must match.
     fn post(view: &View) -> Json {
         json!({ "life": view.life, "alive": view.phase != Phase::Dead, "restarts": view.restarts })
     }

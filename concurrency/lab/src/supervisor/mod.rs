@@ -8,6 +8,9 @@
 //! | `spans.rs` | one trace in Jaeger for each restart |
 //! | `scopes.rs` | the trees that the model checker explores |
 //! | `conform.rs` | steps as actions of the spec `tla/concurrency/Supervisor.tla` |
+//!
+//! Each node is one *place* (position) of an Erlang/OTP supervision tree, and runs at most one process at a time. A sweep simulates many
+//! seeds; `drawn_load` and `drawn_config` give each seed its workload and its random tree.
 use synod_concurrency::{Config, Pid, Process, ProcessEvent, Request, Strategy, Watch, at_rest};
 use synod_protocol::{
     Algorithm, ClientId, Effect,
@@ -86,6 +89,7 @@ impl Simulated for Supervisor {
         workload::tree(nodes, draws)
     }
 
+    /// Returns the convergence check: no process waits, no permanent child is missing, and no orphan is left.
     fn disagreement() -> Option<Disagreement<Process>> {
         Some(|nodes| at_rest(&nodes.iter().map(|(_, process)| process).collect::<Vec<_>>()).err())
     }
@@ -107,10 +111,12 @@ impl Simulated for Supervisor {
         Tolerance { needed: Some(nodes), ..Tolerance::default() }
     }
 
+    /// Formats a response.
     fn say(found: &Option<Pid>) -> String {
         found.map_or("no process".to_owned(), |pid| format!("found {pid}"))
     }
 
+    /// Parses a request that a user typed. The error lists examples.
     fn typed(_: ClientId, text: &str) -> Result<Request, String> {
         workload::read(text).ok_or_else(|| "crash, finish n3, start n1, whereis n2".to_owned())
     }
@@ -133,9 +139,10 @@ impl Simulated for Supervisor {
         }))
     }
 
+    /// The scenario of the demonstration run.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// Crashes are rare enough that the default intensity absorbs most of them.
+    /// The default size of a run. Crashes are rare enough that the default restart limit absorbs most of them.
     fn usual() -> RunDefaults {
         RunDefaults { nodes: workload::PLACES, clients: 2, operations: 24, ..RunDefaults::default() }
     }

@@ -1,4 +1,7 @@
 //! The trees that the model checker explores. Clients may crash any process, and any timer may fire at any moment.
+//!
+//! A scope is one bounded configuration to explore. `Config::with_parents` takes the parents of n2, n3 and so on, and `place(n)` returns
+//! the settings of node `n`.
 use std::time::Duration;
 
 use synod_concurrency::{Command, Config, Phase, Process, Request, Restart, Strategy, at_rest};
@@ -55,7 +58,8 @@ impl Explored for Supervisor {
     }
 }
 
-/// The tree has started. Each command has a client of its own, and goes to any place.
+/// Builds a scope that begins once the whole tree has started. Each command has a client of its own, and goes to any node. At most
+/// `timers` timers fire.
 fn scope(
     name: &'static str,
     about: &'static str,

@@ -1,5 +1,8 @@
 //! The traces in Jaeger. Each restart is one trace, with the stops and starts that it causes anywhere below its supervisor. A supervisor
 //! that gives up has such a trace too.
+//!
+//! A `Story` identifies a trace, a `Task` begins or ends a span in it, and a `Milestone` assigns an event to it. A child inherits the
+//! trace of the last signal from its supervisor.
 use synod_concurrency::{Packet, Process, ProcessEvent, Request, Signal, Timer, View};
 use synod_protocol::{Effect, NodeId};
 use synod_telemetry::{Milestone, Narrator, Story, Task};
@@ -9,14 +12,15 @@ use super::workload;
 #[derive(Debug, Default)]
 pub(super) struct Restarts {
     /// The traces of each node, indexed by its number.
-    places: Vec<Stories>,
+    nodes: Vec<NodeTraces>,
+    /// The restarts and escalations so far, which number the titles.
     count: u64,
     /// The direction of the last message. An exit signal asks for something only if it goes to a child.
     is_to_child: bool,
 }
 
 #[derive(Clone, Debug, Default)]
-struct Stories {
+struct NodeTraces {
     /// The title of the restart that this supervisor makes.
     own: Option<String>,
     /// The last restart of an ancestor that has reached this place.
@@ -24,13 +28,13 @@ struct Stories {
 }
 
 impl Restarts {
-    fn of(&mut self, node: NodeId) -> &mut Stories {
-        self.places.resize(self.places.len().max(node.0 as usize + 1), Stories::default());
-        &mut self.places[node.0 as usize]
+    fn of(&mut self, node: NodeId) -> &mut NodeTraces {
+        self.nodes.resize(self.nodes.len().max(node.0 as usize + 1), NodeTraces::default());
+        &mut self.nodes[node.0 as usize]
     }
 
     fn current(&mut self, node: NodeId) -> Option<Story> {
-        let Stories { own, inherited } = self.of(node);
+        let NodeTraces { own, inherited } = self.of(node);
         own.as_ref().map(|title| Story::attempt(node, title)).or_else(|| inherited.clone())
     }
 
@@ -69,7 +73,7 @@ impl Narrator<Process> for Restarts {
         match self.task(node, event) {
             Some(Task::Begins { title, part_of, .. }) => {
                 self.count += 1;
-                *self.of(node) = Stories { own: Some(title), inherited: None };
+                *self.of(node) = NodeTraces { own: Some(title), inherited: None };
                 vec![Milestone::of(part_of)]
             }
             Some(Task::Ends { title, how, .. }) => {
@@ -97,6 +101,7 @@ impl Narrator<Process> for Restarts {
         }
     }
 
+    /// Names the request that a packet makes, or returns `None` if it expects no reply.
     fn question(&self, packet: &Packet) -> Option<&'static str> {
         match packet.signal {
             Signal::Start => Some("start"),

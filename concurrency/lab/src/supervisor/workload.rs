@@ -1,4 +1,6 @@
 //! The random trees of a sweep, and the requests of clients: random ones, or those of `load.script`.
+//!
+//! A sweep simulates many seeds, and `Draws` is the seeded random number generator. A *place* is a node of the supervision tree.
 use std::time::Duration;
 
 use synod_concurrency::{Command, Config, Process, Request, Restart, Strategy};
@@ -82,6 +84,7 @@ pub(super) fn read(text: &str) -> Option<Request> {
     COMMANDS.iter().find(|(_, name)| *name == word).map(|&(command, _)| Request { command, place })
 }
 
+/// Formats a request so that `read` parses it.
 pub(super) fn written(request: &Request) -> String {
     let word = COMMANDS.iter().find(|(command, _)| *command == request.command).map_or("", |(_, name)| name);
     request.place.map_or(word.to_owned(), |place| format!("{word} {place}"))

@@ -1,4 +1,7 @@
 //! Inhibitor arcs, capacities and priorities, PIPE's files, and the names of places.
+//!
+//! PIPE is a Petri net editor with its own dialect of PNML, in which `Default,2` means two tokens of the class `Default`. A pump is a
+//! repeatable firing sequence that adds tokens, which proves a net unbounded.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
@@ -58,6 +61,7 @@ impl Naive {
         None
     }
 
+    /// Returns the marking after these transitions have fired from the initial one.
     fn fired(&self, firings: &[usize]) -> [u64; PLACES] {
         let fire = |marking, t| {
             *self.successors(marking).get(t).unwrap_or_else(|| panic!("{firings:?} in {self:?}"))

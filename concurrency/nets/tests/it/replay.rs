@@ -1,9 +1,13 @@
 //! Short runs of one transaction, which node 1 coordinates and in which nodes 2 and 3 take part.
+//!
+//! `replay` fires the events of a two-phase commit trace on a Petri net. A *misfit* is the first event that the net does not allow, and
+//! `lacks` names its empty input places. In a `crashed` step, `records` is how many of the node's records survive; the coordinator's
+//! fourth is its decision.
 use serde_json::{Value, json};
 use synod_concurrency_nets::{ReadError, Replay, replay};
 
 /// A step in which a node notes an event and writes a record.
-fn noted(node: u64, name: &str, mut fields: Value) -> Value {
+fn event_step(node: u64, name: &str, mut fields: Value) -> Value {
     fields["txn"] = json!({ "client": 4, "number": 7, "run": 1 });
     let prepare = |to: u64| json!({ "Send": [to, { "body": { "prepare": {} } }] });
     let effects = json!([{ "Event": { name: fields } }, { "Persist": {} }, prepare(2), prepare(3)]);
@@ -13,12 +17,12 @@ fn noted(node: u64, name: &str, mut fields: Value) -> Value {
 fn up_to_the_commit() -> Vec<Value> {
     vec![
         json!({ "schema": "synod.trace/1", "algorithm": "2pc" }),
-        noted(1, "Began", json!({ "participants": 2 })),
-        noted(2, "Prepared", json!({})),
-        noted(3, "Prepared", json!({})),
-        noted(1, "GotVote", json!({ "from": 2, "yes": true })),
-        noted(1, "GotVote", json!({ "from": 3, "yes": true })),
-        noted(1, "Decided", json!({ "decision": "commit" })),
+        event_step(1, "Began", json!({ "participants": 2 })),
+        event_step(2, "Prepared", json!({})),
+        event_step(3, "Prepared", json!({})),
+        event_step(1, "GotVote", json!({ "from": 2, "yes": true })),
+        event_step(1, "GotVote", json!({ "from": 3, "yes": true })),
+        event_step(1, "Decided", json!({ "decision": "commit" })),
     ]
 }
 
@@ -42,7 +46,7 @@ fn an_abort_may_be_presumed_only_if_the_crash_lost_the_commit() {
     let after_a_crash = |records: u64| {
         let mut steps = up_to_the_commit();
         steps.push(json!({ "place": { "node": 1 }, "what": { "crashed": { "records": records } } }));
-        steps.extend([noted(1, "Restarted", json!({})), noted(1, "Presumed", json!({}))]);
+        steps.extend([event_step(1, "Restarted", json!({})), event_step(1, "Presumed", json!({}))]);
         let replay = replayed(&steps).unwrap();
         (replay.undone, replay.misfit.map(|misfit| misfit.transition))
     };
@@ -54,8 +58,12 @@ fn an_abort_may_be_presumed_only_if_the_crash_lost_the_commit() {
 fn a_trace_that_is_not_understood_does_not_fit() {
     let ended_by = |step: Value| replayed(&[up_to_the_commit(), vec![step]].concat());
     assert_eq!(ended_by(json!({ "left_out": 5 })).unwrap().unread_from, Some(8));
-    assert_eq!(ended_by(noted(9, "Prepared", json!({}))).unwrap().misfit.unwrap().transition, "Prepared_n9");
-    for step in [noted(2, "PreCommitted", json!({})), noted(1, "GotAck", json!({})), json!("step")] {
+    assert_eq!(
+        ended_by(event_step(9, "Prepared", json!({}))).unwrap().misfit.unwrap().transition,
+        "Prepared_n9"
+    );
+    for step in [event_step(2, "PreCommitted", json!({})), event_step(1, "GotAck", json!({})), json!("step")]
+    {
         assert_eq!(ended_by(step).unwrap_err().line, 8);
     }
     assert!(replayed(&up_to_the_commit()[..1]).is_err() && replayed(&up_to_the_commit()[1..]).is_err());

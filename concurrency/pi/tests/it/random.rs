@@ -1,4 +1,7 @@
 //! Random finite processes, against a plain reading of the definitions that substitutes names and has no normal form.
+//!
+//! A label is `(kind, channel, name)`, with the kind `t` for a silent move, `?` for an input and `!` for an output. `bisimilar` runs the
+//! real checker, and returns `[strongly, weakly]`.
 use crate::bisimilar;
 
 /// Names 0 and 1 are free. Every binder has a number of its own, so no substitution captures a name.
@@ -17,11 +20,11 @@ enum Term {
 }
 use Term::{Input, Match, New, Nil, Output, Parallel, Silent, Sum};
 
-/// Two generators with one seed make similar terms, because only the draw with the number `odd` differs.
+/// Two generators with one seed make similar terms, because only the draw with the number `perturbed_draw` differs.
 struct Generator {
     seed: u64,
     draws: u64,
-    odd: u64,
+    perturbed_draw: u64,
     binders: u32,
 }
 
@@ -29,7 +32,7 @@ impl Generator {
     fn below(&mut self, bound: usize) -> usize {
         self.seed = self.seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
         self.draws += 1;
-        ((self.seed >> 33) as usize + usize::from(self.draws == self.odd)) % bound
+        ((self.seed >> 33) as usize + usize::from(self.draws == self.perturbed_draw)) % bound
     }
 
     fn term(&mut self, size: usize, scope: &[u32]) -> Box<Term> {
@@ -67,9 +70,9 @@ impl Term {
         }
     }
 
-    fn with(&self, old: u32, new: u32) -> Box<Term> {
+    fn substitute(&self, old: u32, new: u32) -> Box<Term> {
         let name = |name: &u32| if *name == old { new } else { *name };
-        let term = |p: &Term| p.with(old, new);
+        let term = |p: &Term| p.substitute(old, new);
         Box::new(match self {
             Nil => Nil,
             Silent(p) => Silent(term(p)),
@@ -99,7 +102,12 @@ impl Term {
                         for (_, _, x, received) in
                             q.commitments().into_iter().filter(|it| (kind, it.0, it.1) == ('!', '?', a))
                         {
-                            all.push(('t', 0, 0, Box::new(Parallel(after.clone(), received.with(x, b)))));
+                            all.push((
+                                't',
+                                0,
+                                0,
+                                Box::new(Parallel(after.clone(), received.substitute(x, b))),
+                            ));
                         }
                         all.push((kind, a, b, Box::new(Parallel(after, q.clone()))));
                     }
@@ -114,22 +122,24 @@ impl Term {
         let mut moves = Vec::new();
         for (kind, a, b, p) in self.commitments().into_iter().filter(|it| it.1 < BOUND) {
             match kind {
-                '?' => moves.extend((0..=new).map(|name| ((kind, a, name), *p.with(b, name)))),
-                '!' if b >= BOUND => moves.push(((kind, a, new), *p.with(b, new))),
+                '?' => moves.extend((0..=new).map(|name| ((kind, a, name), *p.substitute(b, name)))),
+                '!' if b >= BOUND => moves.push(((kind, a, new), *p.substitute(b, new))),
                 _ => moves.push(((kind, a, b), *p)),
             }
         }
         moves
     }
 
-    fn silently(&self) -> Vec<Term> {
-        let later = self.commitments().into_iter().filter(|it| it.0 == 't').flat_map(|it| it.3.silently());
+    fn silent_closure(&self) -> Vec<Term> {
+        let later =
+            self.commitments().into_iter().filter(|it| it.0 == 't').flat_map(|it| it.3.silent_closure());
         later.chain([self.clone()]).collect()
     }
 }
 
+/// Returns whether two terms are early bisimilar. `new` is the first unused name.
 fn by_definition(p: &Term, q: &Term, new: u32, is_weak: bool) -> bool {
-    let around = |term: &Term| if is_weak { term.silently() } else { vec![term.clone()] };
+    let around = |term: &Term| if is_weak { term.silent_closure() } else { vec![term.clone()] };
     [(p, q), (q, p)].into_iter().all(|(mover, other)| {
         mover.moves(new).into_iter().all(|(label, moved)| {
             let matching = around(other).into_iter().flat_map(|it| it.moves(new)).filter(|it| it.0 == label);
@@ -144,8 +154,8 @@ fn by_definition(p: &Term, q: &Term, new: u32, is_weak: bool) -> bool {
 fn verdicts_follow_the_definitions() {
     let mut counts = [0; 3];
     for seed in 0..500 {
-        let [p, q] =
-            [0, 1 + seed % 20].map(|odd| Generator { seed, draws: 0, odd, binders: 0 }.term(3, &[0, 1]));
+        let [p, q] = [0, 1 + seed % 20]
+            .map(|perturbed_draw| Generator { seed, draws: 0, perturbed_draw, binders: 0 }.term(3, &[0, 1]));
         if p.text() != q.text() {
             let expected = [false, true].map(|is_weak| by_definition(&p, &q, 2, is_weak));
             assert_eq!(

@@ -1,11 +1,14 @@
 //! The workload: any operations on the board, or only those on one data type (`--set load.type=tags`).
+//!
+//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of folders.
 use synod_crdt::{board::Change, replica::Request};
 use synod_simulator::{Draws, KnobError};
 
 use super::CrdtNode;
 use crate::load::{Load, WorkloadParams};
 
-/// Each type of data on the board, with the indices of its requests in [`request`].
+/// Each data type with its operations, as the numbers that `request` matches on. 0 is a read; an operation with two numbers is twice as
+/// likely.
 const TYPES: [(&str, &[u8]); 5] = [
     ("votes", &[0, 1]),
     ("tags", &[0, 2, 3, 4, 5]),
@@ -17,10 +20,10 @@ const TYPES: [(&str, &[u8]); 5] = [
 pub(super) const ALL: &[u8] = &[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
 
 /// Draws a request. There are few topics, tags and folders, so that changes conflict.
-pub(super) fn request(places: &[u8], draws: &mut Draws) -> Request<Change> {
+pub(super) fn request(operations: &[u8], draws: &mut Draws) -> Request<Change> {
     let at = draws.below(256) as u8;
     let few = |draws: &mut Draws| draws.below(4) as u8;
-    Request::Change(match draws.pick(places).copied().unwrap_or_default() {
+    Request::Change(match draws.pick(operations).copied().unwrap_or_default() {
         0 => return Request::Read,
         1 => Change::Vote(at as i8),
         2 | 3 => Change::Tag { topic: few(draws), tag: few(draws) },
@@ -34,17 +37,17 @@ pub(super) fn request(places: &[u8], draws: &mut Draws) -> Request<Change> {
 }
 
 pub(super) fn load(words: &WorkloadParams) -> Result<Load<CrdtNode>, KnobError> {
-    let mut places = ALL;
+    let mut operations = ALL;
     for (name, value) in words {
         if name != "type" {
             return Err(KnobError::Load { name: name.clone(), known: "type" });
         }
         let known = TYPES.iter().find(|(known, _)| known == value);
-        (_, places) = *known.ok_or_else(|| KnobError::Value {
+        (_, operations) = *known.ok_or_else(|| KnobError::Value {
             name: "load.type".into(),
             value: value.clone(),
             due: "votes, tags, title, text or folders",
         })?;
     }
-    Ok(Load::new(move |_, _, draws| request(places, draws)))
+    Ok(Load::new(move |_, _, draws| request(operations, draws)))
 }

@@ -1,7 +1,10 @@
-//! Turns the steps of a replicated board into actions of the spec of its tags, as `tla/crdt/DeltaSetTrace.tla` reads them.
+//! Turns a replica's steps into actions for trace validation against `tla/crdt/DeltaSetTrace.tla`.
 //!
-//! The board's topics with their tags are the spec's set. Actions contain each part of a board as a whole, with the names of
-//! additions, so that the spec can follow them in only one way.
+//! The replicated document is a `Board`. The spec models only its pairs of topic and tag, as an add-wins set. Actions carry whole deltas,
+//! with the dot (replica and counter) of each addition, so the spec can match them in only one way.
+//!
+//! A `Known` is a state or a delta with its version vector. `Interval` sends one, `Joined` acknowledges it, and an empty interval is a
+//! probe.
 use serde_json::{Map, Value as Json, json};
 use synod_crdt::{
     Document, Dot, VersionVector,
@@ -22,6 +25,7 @@ use crate::conform::{
 impl Conforms for Crdt {
     const SPEC: &'static str = "crdt/DeltaSet";
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
         match config.replication {
             Replication::Op => Some("its replicas send operations (node.replication=op)"),
@@ -35,10 +39,11 @@ impl Conforms for Crdt {
         vec![("Replica", json!(names(nodes)))]
     }
 
+    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, CrdtNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
         if let Some(Input::Message(from, message)) = done.input
-            && let Some(m) = sent(*from, done.node, message)
+            && let Some(m) = message_to_spec(*from, done.node, message)
         {
             let action = match message {
                 CrdtMessage::Joined { .. } => "HandleJoined",
@@ -60,7 +65,7 @@ impl Conforms for Crdt {
                     let Some(Effect::Persist(Record::Joined(delta))) = done.effects.get(at + 1) else {
                         continue;
                     };
-                    changed(change, delta)
+                    change_action(change, delta)
                 }
                 Effect::Send(to, CrdtMessage::Interval { up_to, part }) if *part == Known::default() => {
                     json!({ "action": "Probe", "to": to.to_string(), "upTo": up_to })
@@ -82,6 +87,7 @@ impl Conforms for Crdt {
         actions
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!({ "updates": counters(&view.updates) })
     }
@@ -126,7 +132,7 @@ fn has_effect_of(record: &Known<Board>, part: &Known<Board>, board: &Board) -> b
 }
 
 /// Converts a message to its form in the spec's `msgs`. The spec has no messages with operations.
-fn sent(from: NodeId, to: NodeId, message: &CrdtMessage<Board>) -> Option<Json> {
+fn message_to_spec(from: NodeId, to: NodeId, message: &CrdtMessage<Board>) -> Option<Json> {
     let from = from.to_string();
     let to = to.to_string();
     match message {
@@ -141,7 +147,7 @@ fn sent(from: NodeId, to: NodeId, message: &CrdtMessage<Board>) -> Option<Json> 
 }
 
 /// Returns a change's effect on the tags, and the resulting delta.
-fn changed(change: &Change, delta: &Known<Board>) -> Json {
+fn change_action(change: &Change, delta: &Known<Board>) -> Json {
     let mut added = None;
     let mut removed = None;
     let mut topics = None;

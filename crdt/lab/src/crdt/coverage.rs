@@ -16,6 +16,7 @@ pub(super) struct CrdtCoverage {
 #[derive(Debug, Default)]
 struct Before {
     updates: VersionVector,
+    /// Another server may lack an update that this one has.
     owes: bool,
 }
 
@@ -38,17 +39,18 @@ impl Sometimes<CrdtNode> for CrdtCoverage {
             }
             StepKind::Handled { input, .. } => {
                 let Some(node) = nodes.get(id) else { return };
-                let meets = |updates: &VersionVector| updates.is_concurrent_with(&before.updates);
-                let meet = match &**input {
-                    Input::Message(_, CrdtMessage::Interval { part, .. }) => meets(&part.updates),
+                let is_concurrent = |updates: &VersionVector| updates.is_concurrent_with(&before.updates);
+                let has_concurrent_updates = match &**input {
+                    Input::Message(_, CrdtMessage::Interval { part, .. }) => is_concurrent(&part.updates),
                     Input::Message(_, CrdtMessage::Updates(updates)) => {
-                        updates.iter().any(|update| meets(&update.clock))
+                        updates.iter().any(|update| is_concurrent(&update.clock))
                     }
                     _ => false,
                 };
-                if meet {
+                if has_concurrent_updates {
                     tally.reach("changes_at_the_same_time_met");
                 }
+                // The title is a multi-value register, which keeps all concurrent writes.
                 if node.known().document.titles().count() > 1 {
                     tally.reach("several_titles_at_once");
                 }

@@ -9,6 +9,8 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariant |
 //! | `conform.rs` | steps as actions of the spec `tla/crdt/DeltaSet.tla` |
+//!
+//! The board is the example document: a vote counter, topics with sets of tags, a title, a text and a tree of folders.
 use std::time::Duration;
 
 use synod_crdt::{
@@ -61,6 +63,8 @@ impl Algorithm for Crdt {
 }
 
 impl Simulated for Crdt {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
+    // `narrator` Jaeger traces, and `typed` the parser of requests.
     crate::forward! {
         load: clients::load,
         typed: state_view::typed,
@@ -150,13 +154,15 @@ impl Simulated for Crdt {
         }))
     }
 
+    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// The board grows with each change, and whole states are sent: a minute of them fills a disk.
+    /// The default size of `synod run`. The board grows with each change, and whole states are sent: a minute of them fills a disk.
     fn usual() -> RunDefaults {
         RunDefaults { operations: 400, sim_time: Duration::from_secs(10), ..RunDefaults::default() }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new()
             .fixed("members replication")

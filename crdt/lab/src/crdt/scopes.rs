@@ -1,4 +1,9 @@
 //! The model checker's scopes for replicated data types, and the invariant that it checks at each step.
+//!
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
+//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
+//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached. The tags of a topic
+//! are an add-wins set.
 use synod_crdt::{
     board::Change,
     replica::{Config, CrdtEvent, Replication, Request, Timer, converge},
@@ -14,27 +19,27 @@ impl Explored for Crdt {
 
     fn scopes() -> Vec<Scope<CrdtNode>> {
         vec![
-            tagged("delta", Replication::Delta),
-            tagged("state", Replication::State),
-            tagged("op", Replication::Op),
+            concurrent_add_and_remove("delta", Replication::Delta),
+            concurrent_add_and_remove("state", Replication::State),
+            concurrent_add_and_remove("op", Replication::Op),
         ]
     }
 }
 
 /// A topic has a tag, and two replicas know it. One removes the tag while the other adds it again, and a second one.
-fn tagged(name: &'static str, replication: Replication) -> Scope<CrdtNode> {
+fn concurrent_add_and_remove(name: &'static str, replication: Replication) -> Scope<CrdtNode> {
     let tag = |tag| Request::Change(Change::Tag { topic: 0, tag });
     let untag = Request::Change(Change::Untag { topic: 0, tag: 0 });
     let nodes = if replication == Replication::Op { 3 } else { 2 };
     // Operations are sent at once, and need no exchange to arrive.
     let timers = if replication == Replication::Op { 0 } else { 2 };
-    let exchange = NodeId(1);
+    let adder = NodeId(1);
     Scope {
         opening: vec![
-            Opening::Call(0, exchange),
-            Opening::Fire(exchange, Timer::Exchange),
+            Opening::Call(0, adder),
+            Opening::Fire(adder, Timer::Exchange),
             Opening::Settle,
-            Opening::Call(0, exchange),
+            Opening::Call(0, adder),
             Opening::Call(1, NodeId(2)),
         ],
         scripts: vec![vec![tag(0), tag(0), tag(1)], vec![untag]],
@@ -54,8 +59,8 @@ fn tagged(name: &'static str, replication: Replication) -> Scope<CrdtNode> {
     }
 }
 
-const MET: &str = "somebody learns of a change";
-const STAYS: &str = "a tag that was removed is there, for it was added at the same time";
+const LEARNED: &str = "somebody learns of a change";
+const ADD_WINS: &str = "a tag that was removed is there, for it was added at the same time";
 const WAITS: &str = "an update waits for an earlier one";
 
 /// Replicas with the same updates are equal. Checking this needs no history.
@@ -64,7 +69,7 @@ pub struct Converge;
 
 impl Watch<CrdtNode> for Converge {
     const ALWAYS: &'static [&'static str] = &["Strong Convergence"];
-    const SOMETIMES: &'static [&'static str] = &[MET, STAYS, WAITS];
+    const SOMETIMES: &'static [&'static str] = &[LEARNED, ADD_WINS, WAITS];
 
     fn watch(&mut self, moment: &Moment<'_, CrdtNode>, seen: &mut Seen) -> Result<(), Violation> {
         let node = moment.after;
@@ -74,12 +79,12 @@ impl Watch<CrdtNode> for Converge {
             .events()
             .any(|event| matches!(event, CrdtEvent::Learned { .. } | CrdtEvent::Delivered { .. }))
         {
-            seen.see(MET);
+            seen.see(LEARNED);
         }
         // The removal is the only update of n2.
         let has_removal = known.updates.iter().any(|(process, _)| process.0 == 2);
         if has_removal && known.document.has_tag(0, 0) {
-            seen.see(STAYS);
+            seen.see(ADD_WINS);
         }
         if node.waiting() > 0 {
             seen.see(WAITS);

@@ -16,6 +16,7 @@ impl Narrator<CrdtNode> for CrdtNarrator {
         format!("crdt-{node}")
     }
 
+    /// Puts a server's periodic anti-entropy into a background trace.
     fn timer_story(
         &mut self,
         node: NodeId,
@@ -26,6 +27,7 @@ impl Narrator<CrdtNode> for CrdtNarrator {
         Some(Story::background(node, format!("exchange by {node}")))
     }
 
+    /// Messages between servers get no span in a call's summary trace.
     fn question(&self, _: &CrdtMessage<Board>) -> Option<&'static str> {
         None
     }

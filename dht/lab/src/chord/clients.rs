@@ -43,7 +43,7 @@ impl Mix {
         Ok(mix)
     }
 
-    /// No two calls put the same value, so that a history shows which put a get saw.
+    /// Generates a client's `nth` request. A put's value is the Cantor pairing of the two numbers, so a history shows which put a get saw.
     pub(super) fn request(self, client: ClientId, nth: u64, draws: &mut Draws) -> Request {
         if draws.below(100) < self.churn {
             let node = NodeId(3 + draws.below(5) as u32);
@@ -59,6 +59,7 @@ impl Mix {
     }
 }
 
+/// Picks random workload parameters for one seed.
 pub(super) fn drawn(draws: &mut Draws) -> WorkloadParams {
     let words = [("keys", ["1", "3", "10", "30"]), ("churn", ["0", "5", "15", "30"])];
     let pick =
@@ -66,6 +67,7 @@ pub(super) fn drawn(draws: &mut Draws) -> WorkloadParams {
     words.into_iter().map(pick).collect()
 }
 
+/// Returns the consistency check: gets and puts must form a linearizable key–value history. Other calls are ignored.
 pub(super) fn promise() -> Promise<ChordNode> {
     Promise::objects(DataType::KeyValue, |call| {
         let command = match call.request {
@@ -81,6 +83,7 @@ pub(super) fn promise() -> Promise<ChordNode> {
     })
 }
 
+/// Parses a request from the debugger or a scenario, such as `x=1` or `leave n3`.
 pub(super) fn typed(text: &str) -> Option<Request> {
     let node = |name: &str| name.strip_prefix('n')?.parse().ok().map(NodeId);
     Some(match text.split_whitespace().collect::<Vec<_>>()[..] {

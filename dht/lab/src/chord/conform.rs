@@ -1,6 +1,9 @@
 //! Turns the steps of a node into actions of its spec, as `tla/dht/ChordTrace.tla` reads them.
 //!
 //! The spec has keys but no key ranges. So a parcel is reported as those keys of the run that lie in its range.
+//!
+//! A parcel hands a range of the identifier circle (a `span`) to another node. Among the constants, `Place` is each node's rank on the
+//! circle, `Base` the nodes of the initial ring, and `R` the length of a successor list. `Look` is an action that changes nothing.
 use std::collections::BTreeSet;
 
 use serde_json::{Map, Value as Json, json};
@@ -13,6 +16,7 @@ use crate::conform::{Conforms, Done, names};
 impl Conforms for Chord {
     const SPEC: &'static str = "dht/Chord";
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
@@ -37,6 +41,7 @@ impl Conforms for Chord {
         ]
     }
 
+    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, ChordNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
         for (at, effect) in done.effects.iter().enumerate() {
@@ -77,6 +82,7 @@ impl Conforms for Chord {
         actions
     }
 
+    /// Replaces each `span` by the keys in it, which are known only once the run has ended.
     fn arranged(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         let keys = keys(&actions);
         for (_, action) in &mut actions {
@@ -90,6 +96,7 @@ impl Conforms for Chord {
         actions
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!({ "pred": name(view.predecessor), "succ": list(&view.successors), "left": view.has_left, "keys": view.keys })
     }

@@ -1,4 +1,7 @@
 //! The coverage goals of a sweep, and the hops that `synod measure` counts.
+//!
+//! A coverage goal is a rare situation that some simulated run should reach. A parcel is a key range that one node hands over to another.
+//! A node counts as dead if it is down or outside the ring.
 use synod_dht::{ChordEvent, ChordMessage};
 use synod_protocol::{Effect, Input, Nodes, Observer, Place, Step, StepKind, Time, Violation};
 use synod_simulator::{Sometimes, Tally};
@@ -30,6 +33,7 @@ impl Sometimes<ChordNode> for CoverageGoals {
             return;
         };
         let is_dead = |id| nodes.get(id).is_none_or(|node| node.pointers().is_none());
+        // A duplicate handover has only one effect, the acknowledgement.
         if matches!(**input, Input::Message(_, ChordMessage::Handover(_))) && effects.len() == 1 {
             tally.reach("parcel_arrived_again");
         }
@@ -57,7 +61,7 @@ impl Sometimes<ChordNode> for CoverageGoals {
     }
 }
 
-/// Counts the hops of clients' lookups up to the last member before the key, as the paper does. Only the last third of a run counts,
+/// Counts the hops of clients' lookups up to the last member before the key, as Stoica et al. do. Only the last third of a run counts,
 /// because nodes join and learn their fingers first.
 #[derive(Debug, Default)]
 pub(super) struct Hops {

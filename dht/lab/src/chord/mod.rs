@@ -7,6 +7,9 @@
 //! | `state_view.rs` | the rows of the timeline, and the spans |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/dht/Chord.tla` |
+//!
+//! The base is the set of nodes that form the initial ring and never leave. The ring is ideal when all successor lists and predecessors
+//! are correct. A parcel is a key range on its way to another node.
 use std::time::Duration;
 
 use synod_dht::{ChordEvent, Config, Request, Response, Watch, watch};
@@ -60,6 +63,8 @@ impl Algorithm for Chord {
 }
 
 impl Simulated for Chord {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
+    // `narrator` Jaeger traces, `promise` the check of the clients' history, `ask` the text of requests, and `say` the text of responses.
     crate::forward! {
         drawn_load: clients::drawn,
         promise: clients::promise(),
@@ -89,6 +94,7 @@ impl Simulated for Chord {
         Some(|nodes| watch::not_ideal(&nodes.iter().map(|(_, node)| node).collect::<Vec<_>>()))
     }
 
+    /// Describes work that a node must finish once faults and requests have ended.
     fn unsettled(node: &ChordNode) -> Option<String> {
         node.disk().outbox.as_ref().map(|(to, _)| format!("has an unconfirmed parcel for {to}"))
     }
@@ -134,6 +140,7 @@ impl Simulated for Chord {
         Some(Box::new(coverage::Hops::default()))
     }
 
+    /// Parses a request from the debugger or a scenario. The error lists valid examples.
     fn typed(_: ClientId, text: &str) -> Result<Request, String> {
         clients::typed(text).ok_or_else(|| "x=1, get x, find x, leave n3, join n3".to_owned())
     }
@@ -152,12 +159,15 @@ impl Simulated for Chord {
         }))
     }
 
+    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
+    /// The default size of `synod run`.
     fn usual() -> RunDefaults {
         RunDefaults { nodes: 7, operations: 600, sim_time: Duration::from_secs(15), ..RunDefaults::default() }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new().fixed("ids base successors").free("period timeout").report(
             |node, config| {

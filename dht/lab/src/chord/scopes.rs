@@ -1,4 +1,11 @@
 //! The model checker's scopes for Chord, and the invariants that it checks at each step.
+//!
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
+//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
+//! script `i`. `fires` selects the timers that may fire, and with `due` they fire only when no message is in flight. `ALWAYS` names the
+//! invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//!
+//! The base is the set of nodes that form the initial ring. The ring's invariants assume that these never fail.
 use synod_dht::{
     ChordEvent, Config, Request, Timer, point_of,
     watch::{self, ONE_RING, ORDERED_LISTS, PRINCIPALS, SINGLE_HOLDER},
@@ -14,6 +21,7 @@ const X: u64 = 0;
 
 /// The order on the circle is n1, n4, n5, n2, n3, and the key x lies right before n3.
 fn scope(name: &'static str, about: &'static str, nodes: u32, budget: Budget) -> Scope<ChordNode> {
+    // These are the positions of n1, n2 and so on, on a scale that puts x at 45.
     let places = [10, 40, 50, 20, 30].into_iter().chain((60..).step_by(10)).take(nodes as usize);
     let ids = places.map(|place: u64| point_of(X).wrapping_add(place).wrapping_sub(45)).collect();
     Scope::new(name, about, nodes, Config { ids, ..Chord::config(nodes) }, budget)
@@ -39,6 +47,7 @@ impl Explored for Chord {
             ..scope("joins", about, 5, Budget { timers: 2, ..none })
         };
         let put = |value| Request::Put { key: X, value };
+        // n1 stores the first put. Then n3 joins between n2 and n1, and notifies n1, which begins to hand x over.
         let mut opening = vec![Opening::Call(0, NodeId(2)), Opening::Deliver("Yours", NodeId(1))];
         opening.extend([
             Opening::Fire(NodeId(3), Timer::Round),
@@ -72,6 +81,7 @@ const REPEATED: &str = "a put arrives again";
 /// The model checker crashes members of the base too. From then on, only the store's guarantees hold.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory {
+    /// This exceeds the size of the base once one of its members has restarted.
     boots_of_base: u32,
 }
 

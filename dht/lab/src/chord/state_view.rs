@@ -62,6 +62,7 @@ impl Narrator<ChordNode> for ChordNarrator {
         Some(Story::background(node, format!("{work} of {node}")))
     }
 
+    /// Names the span of a request between nodes. `None` omits the span.
     fn question(&self, message: &ChordMessage) -> Option<&'static str> {
         match message {
             ChordMessage::Find(_) => Some("hop"),

@@ -1,11 +1,13 @@
 //! The adapter of Foca, which implements SWIM.
+//!
+//! Synod's simulator calls `receive` and `tick` with inputs, and then `flush` to collect the outputs.
 use std::{num::NonZero, time::Duration};
 
 use foca::{AccumulatingRuntime, Config, Foca, Identity, NoCustomBroadcast, PostcardCodec, Timer};
 use rand::{SeedableRng, rngs::SmallRng};
 use synod::library::{Boot, Io, Library, Membership};
 
-/// The node, its life, and how often it was declared down in this life.
+/// The node's number, its incarnation (`Boot::life`, which changes at each restart), and how often this incarnation was declared down.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, serde::Serialize, serde::Deserialize)]
 struct Id(u64, u64, u64);
 
@@ -44,7 +46,7 @@ impl Library for Node {
         for (_, timer) in self.timers.extract_if(.., |(due, _)| *due <= io.elapsed()) {
             let _ = self.foca.handle_timer(timer, &mut self.runtime);
         }
-        // Foca leaves it to its user to find strangers. This tries a random address in every fourth tick.
+        // Foca leaves it to its user to find unknown nodes. This tries a random address in every fourth tick.
         let peer = self.peers.get(io.random() as usize % (4 * self.peers.len()));
         if let Some(&peer) = peer.filter(|peer| !self.members().contains(peer)) {
             self.foca.announce(Id(peer, 0, 0), &mut self.runtime).unwrap();

@@ -33,6 +33,7 @@ enum Message {
 struct Outbox {
     /// Each message has its receiver and the id of its call.
     messages: Vec<(u64, u64, Message)>,
+    /// The confirmed reads: the simulator's ticket that identifies each, and the index that must be applied before it is answered.
     reads: Vec<(Vec<u8>, u64)>,
     last_call: u64,
     calls: BTreeMap<u64, oneshot::Sender<Vec<u8>>>,
@@ -55,7 +56,7 @@ pub fn boot(boot: &Boot) -> Node {
         max_payload_entries: boot.setting("max_payload_entries"),
         ..Config::default()
     };
-    // The ids of calls differ between lives, so that no old answer fits a new call.
+    // The ids of calls differ between restarts (`life`), so that no old answer fits a new call.
     let outbox = Arc::new(Mutex::new(Outbox { last_call: boot.life << 32, ..Outbox::default() }));
     let (storage, network) = (Storage::recovered(&boot.disk), Peer(0, outbox.clone()));
     let raft = Raft::new(boot.id, Arc::new(config), network, storage.clone(), storage.clone());

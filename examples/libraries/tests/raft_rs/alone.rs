@@ -17,7 +17,7 @@ impl Cluster {
     fn node(&mut self, id: u64) -> &mut RawNode<MemStorage> {
         &mut self.nodes[id as usize - 1]
     }
-    /// Handles one `Ready`, as the library's examples do.
+    /// Handles one `Ready`, as the library's examples do, and returns its messages without delivering them.
     fn sent(&mut self, id: u64) -> Vec<Message> {
         let node = &mut self.nodes[id as usize - 1];
         let mut ready = node.ready();
@@ -37,10 +37,12 @@ impl Cluster {
     fn deliver(&mut self, messages: &[Message]) {
         messages.iter().for_each(|message| self.node(message.to).step(message.clone()).unwrap());
     }
+    /// Delivers the pending messages of `from` to `to`, and drops those to other nodes.
     fn pass(&mut self, from: u64, to: u64) {
         let messages = self.sent_to(from, to);
         self.deliver(&messages);
     }
+    /// Exchanges eight rounds of messages among these nodes, and drops those to other nodes.
     fn settle(&mut self, among: &[u64]) {
         for from in among.repeat(8) {
             let messages: Vec<_> =

@@ -20,7 +20,7 @@ const UPDATE: u8 = 0;
 const STATE_VECTOR: u8 = 1;
 
 pub fn boot(boot: &Boot) -> Replica {
-    // yrs would draw its client id at random. Each life needs its own.
+    // yrs would draw its client id at random. Each incarnation of a node (`life`) needs its own.
     let doc = Doc::with_client_id(boot.life * boot.nodes + boot.id);
     let replica = Replica {
         text: doc.get_or_insert_text("text"),
@@ -60,6 +60,7 @@ impl Library for Replica {
 }
 
 impl DataType for Replica {
+    /// Makes an edit from the random number `draw`: one in three deletes a character, and the others insert a letter.
     fn edit(&mut self, draw: u64, io: &mut Io) {
         let mut txn = self.doc.transact_mut();
         let (length, draw) = (self.text.len(&txn), draw as u32);

@@ -1,4 +1,7 @@
 //! Turns the steps of a site into actions of its spec, as `tla/gossip/RumourTrace.tla` reads them.
+//!
+//! A site is a replica, and a rumour is an update, which is hot while the site still spreads it. The spec's `Seat` maps each site to its
+//! number, which breaks ties between versions.
 use serde_json::{Map, Value as Json, json};
 use synod_gossip::rumour::{Config, Database, Request, RumourEvent, Update, View};
 use synod_protocol::{Answer, Effect, Input};
@@ -37,6 +40,7 @@ impl Conforms for Rumour {
         done.events().map(action).collect()
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!({ "items": view.items, "hot": view.hot })
     }
@@ -56,6 +60,7 @@ struct Calls;
 impl Judge<RumourNode> for Calls {
     fn effect(&mut self, at: &Context<'_, RumourNode>, effect: &Effect<RumourNode>) -> Result<(), String> {
         let Some(Input::Request(_, request)) = at.input else { return Ok(()) };
+        // `written` is `None` for a read, and `Some(None)` for a delete.
         let (key, written) = match *request {
             Request::Write { key, value } => (key, Some(Some(value))),
             Request::Delete { key } => (key, Some(None)),

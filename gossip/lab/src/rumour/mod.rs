@@ -9,6 +9,8 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/gossip/Rumour.tla` |
+//!
+//! A site is a replica, and a rumour is an update, which is hot while the site still spreads it.
 use synod_gossip::rumour::{
     self, Config, Exchange, Request, RumourEvent, View,
     invariants::{self, Watch},
@@ -65,6 +67,8 @@ impl Algorithm for Rumour {
 }
 
 impl Simulated for Rumour {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline, and
+    // `narrator` Jaeger traces.
     crate::forward! {
         properties: invariants::ALL,
         sometimes: coverage::RumourCoverage,
@@ -116,6 +120,7 @@ impl Simulated for Rumour {
         Tolerance { needed: Some(1), ..Tolerance::default() }
     }
 
+    /// Picks random settings for one seed.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         Config {
             exchange: [Exchange::Push, Exchange::Pull, Exchange::PushPull][draws.below(3) as usize],
@@ -131,6 +136,7 @@ impl Simulated for Rumour {
         Some(Box::new(meter::Epidemic::new(config)))
     }
 
+    /// Formats a request for diagrams.
     fn ask(request: &Request) -> String {
         match request {
             Request::Write { key, value } => format!("k{key}={value}"),
@@ -139,10 +145,12 @@ impl Simulated for Rumour {
         }
     }
 
+    /// Formats a response for diagrams.
     fn say(value: &Option<i64>) -> String {
         value.map_or("nothing".into(), |value| value.to_string())
     }
 
+    /// Parses a request from the debugger or a scenario. The error lists valid examples.
     fn typed(_: ClientId, text: &str) -> Result<Request, String> {
         let key = |text: &str| text.trim().strip_prefix('k')?.parse().ok();
         let request = match (text.trim().strip_prefix("delete "), text.split_once('=')) {
@@ -164,7 +172,7 @@ impl Simulated for Rumour {
         }))
     }
 
-    /// The roles are the paper's terms from epidemiology.
+    /// The roles are the terms that Demers et al. (1987) take from epidemiology.
     fn roles() -> Option<Box<dyn Roles<RumourNode>>> {
         Some(Box::new(|_: NodeId, view: &View| match (view.items, view.hot) {
             (0, _) => Role::new("susceptible", Rank::Waits),
@@ -173,9 +181,10 @@ impl Simulated for Rumour {
         }))
     }
 
+    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// There are few updates, so that most of them reach all sites before the next one replaces them.
+    /// The default size of `synod run`. There are few updates, so that most of them reach all sites before the next one replaces them.
     fn usual() -> RunDefaults {
         RunDefaults {
             clients: 3,
@@ -185,6 +194,7 @@ impl Simulated for Rumour {
         }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new()
             .fixed("sites")

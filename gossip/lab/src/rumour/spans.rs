@@ -1,5 +1,8 @@
 //! The traces in Jaeger. The trace of a write has the tree in which its update reaches one site after the other. Each site has two
 //! more traces, for its cycles and for its anti-entropy.
+//!
+//! A `Story` identifies one trace. A `Milestone` records an event on its root span, and `question` names the span of a message between
+//! sites.
 use std::collections::BTreeMap;
 
 use synod_gossip::rumour::{Key, Request, RumourEvent, RumourMessage, Timer, Update, Version, View};

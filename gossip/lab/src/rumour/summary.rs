@@ -17,13 +17,18 @@ pub(super) struct RumourSummary {
     first: Option<Update>,
     lines: u64,
     written: u64,
+    /// The updates that were sent as rumours.
     told: u64,
+    /// The rumours that were new to their receiver.
     heard: u64,
+    /// The updates that arrived by anti-entropy.
     repaired: u64,
 }
 
 impl Summary<RumourNode> for RumourSummary {
+    /// Updates the totals, and returns the event's line in the summary, if it gets one.
     fn tell(&mut self, _: Time, node: NodeId, event: &RumourEvent) -> Option<Line> {
+        // Pick the event's counter and its increment. `LostInterest` is reported, but not counted.
         let (count, by, update) = match event {
             RumourEvent::Wrote { update } => (&mut self.written, 1, Some(update)),
             RumourEvent::Told { rumours, .. } => (&mut self.told, *rumours, None),
@@ -52,6 +57,7 @@ impl Summary<RumourNode> for RumourSummary {
     }
 }
 
+/// Lists a site's items. Those that it still spreads are marked as hot.
 pub(super) fn rows(site: &RumourNode) -> Vec<Row> {
     let database = site.database();
     let updates = database.items.keys().take(MOST_CELLS).filter_map(|key| database.update(*key));

@@ -18,6 +18,7 @@ impl Conforms for Swim {
         vec![("Server", json!(names(nodes))), ("Founder", json!(names(config.founders)))]
     }
 
+    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, SwimNode>) -> Vec<(usize, Json)> {
         let action = |(at, name, event): (usize, &str, &SwimEvent)| {
             let (member, status) = match *event {
@@ -36,6 +37,7 @@ impl Conforms for Swim {
         done.events().map(action).collect()
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!(view)
     }

@@ -1,4 +1,7 @@
 //! The guarantees of the failure detector, as invariants of a run. They count each member's own periods, so no fault can break them.
+//!
+//! Sections refer to the SWIM paper (Das et al. 2002). A member probes one target in each period, and a round is one pass over its list,
+//! which has the members that it believes alive or suspect. The founders are the initial members, which know each other from the start.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_gossip::swim::{Body, State, SwimEvent, Timer, Update};
@@ -63,7 +66,9 @@ impl Observer<SwimNode> for Detection {
                     self.has_detected_a_crash |= nodes.get(*member).is_none();
                 }
                 (_, Effect::Reply(_, Answer::Done(group))) => check_answer(id, node, group)?,
-                (Input::Timer(Timer::Period), Effect::Send(target, _)) => prober.probes(id, node, *target)?,
+                (Input::Timer(Timer::Period), Effect::Send(target, _)) => {
+                    prober.on_probe(id, node, *target)?
+                }
                 (_, Effect::Send(to, packet)) => {
                     if matches!(packet.body, Body::Ack(it) if (it.prober, it.target, it.period) == (*to, id, 1))
                     {
@@ -84,7 +89,7 @@ impl Observer<SwimNode> for Detection {
 
 impl Prober {
     /// A target that is first in one round and last in the next is probed after 2(n − 1) − 1 periods, and suspected after one more.
-    fn probes(&mut self, id: NodeId, node: &SwimNode, target: NodeId) -> Result<(), Violation> {
+    fn on_probe(&mut self, id: NodeId, node: &SwimNode, target: NodeId) -> Result<(), Violation> {
         let addresses = node.config().addresses;
         let others = || (1..=addresses).map(NodeId).filter(|other| *other != id);
         self.periods += 1;
@@ -112,9 +117,9 @@ impl Prober {
 }
 
 fn check_first_ack(id: NodeId, node: &SwimNode, to: NodeId, updates: &[Update]) -> Result<(), Violation> {
-    let is_told = |member: &NodeId| updates.iter().any(|update| update.member == *member);
+    let is_mentioned = |member: &NodeId| updates.iter().any(|update| update.member == *member);
     let founders = (1..=node.config().founders).map(NodeId);
-    founders.filter(|it| node.status(*it).state > State::Suspect).find(|it| !is_told(it)).map_or(
+    founders.filter(|it| node.status(*it).state > State::Suspect).find(|it| !is_mentioned(it)).map_or(
         Ok(()),
         |gone| {
             let message =
@@ -125,8 +130,8 @@ fn check_first_ack(id: NodeId, node: &SwimNode, to: NodeId, updates: &[Update]) 
 }
 
 fn check_answer(id: NodeId, node: &SwimNode, group: &[NodeId]) -> Result<(), Violation> {
-    let is_due = |member: &NodeId| node.status(id).is_listed() && node.status(*member).is_listed();
-    let due: Vec<_> = (1..=node.config().addresses).map(NodeId).filter(is_due).collect();
+    let is_expected = |member: &NodeId| node.status(id).is_listed() && node.status(*member).is_listed();
+    let due: Vec<_> = (1..=node.config().addresses).map(NodeId).filter(is_expected).collect();
     let names = |nodes: &[NodeId]| nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
     let message =
         || format!("{id} returned the members [{}], but its list has [{}]", names(group), names(&due));

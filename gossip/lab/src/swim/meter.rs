@@ -79,13 +79,14 @@ impl Meter<SwimNode> for Detection {
     fn report(&mut self, end: Time, readings: &mut Readings) {
         let all = (self.removed.0.len() as u32 + 1 == self.members).then_some(self.removed.1);
         let in_periods = |time: Option<Duration>| time.map(|time| time.div_duration_f64(self.period));
-        // The paper counts whole periods, up to the one whose probe fails.
+        // The SWIM paper counts whole periods, up to the one whose probe fails.
         for (name, periods) in [
             ("whole_periods", in_periods(self.suspected).map(f64::floor)),
             ("suspected_after", in_periods(self.suspected)),
             ("failed_after", in_periods(self.failed)),
             ("all_know_after", in_periods(all)),
         ] {
+            // A denominator of 0 gives no weight to a run in which this never happened.
             readings.ratio(name, periods.unwrap_or(0.0), if periods.is_some() { 1.0 } else { 0.0 });
         }
         readings.sample("false_alarms", self.false_alarms.len() as f64);

@@ -74,9 +74,11 @@ fn request(leaves: u64, draws: &mut Draws) -> Request {
     }
 }
 
-const USUAL_LEAVES: u64 = 3;
+const DEFAULT_LEAVE_PERCENT: u64 = 3;
 
 impl Simulated for Swim {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline, and
+    // `narrator` Jaeger traces.
     crate::forward! {
         invariants: (Watch::default(), detection::Detection::default()),
         sometimes: coverage::SwimCoverage,
@@ -89,12 +91,12 @@ impl Simulated for Swim {
     }
 
     fn request(_: ClientId, _: u64, draws: &mut Draws) -> Request {
-        request(USUAL_LEAVES, draws)
+        request(DEFAULT_LEAVE_PERCENT, draws)
     }
 
     fn load(words: &WorkloadParams) -> Result<Load<SwimNode>, KnobError> {
         let leaves = only_setting(words, "leaves", (100, "a percentage of the calls, from 0 to 100"))?;
-        Ok(Load::new(move |_, _, draws| request(leaves.unwrap_or(USUAL_LEAVES), draws)))
+        Ok(Load::new(move |_, _, draws| request(leaves.unwrap_or(DEFAULT_LEAVE_PERCENT), draws)))
     }
 
     fn drawn_load(_: u32, draws: &mut Draws) -> WorkloadParams {
@@ -117,6 +119,7 @@ impl Simulated for Swim {
         ]
     }
 
+    /// Checks convergence once faults and requests have ended.
     fn disagreement() -> Option<Disagreement<SwimNode>> {
         Some(invariants::disagreement)
     }
@@ -126,7 +129,8 @@ impl Simulated for Swim {
         Tolerance { needed: Some(1), ..Tolerance::default() }
     }
 
-    /// Short suspicions and scarce gossip make lists differ more often.
+    /// Picks random settings for one seed. Short suspicions (`alpha`) and few retransmissions (`lambda`) make lists differ more often.
+    /// `k` is the number of indirect pings, and the founders are the initial members.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         Config {
             founders: if draws.chance(0.5) { nodes } else { 1 + draws.below(nodes.into()) as u32 },
@@ -143,10 +147,12 @@ impl Simulated for Swim {
         Some(Box::new(meter::Detection::new(config)))
     }
 
+    /// Formats a request for diagrams.
     fn ask(request: &Request) -> String {
         format!("{request:?}").to_lowercase()
     }
 
+    /// Formats a response for diagrams.
     fn say(group: &Vec<NodeId>) -> String {
         match group.len() {
             0 => "it has left".into(),
@@ -155,6 +161,7 @@ impl Simulated for Swim {
         }
     }
 
+    /// Parses a request from the debugger or a scenario. The error lists valid examples.
     fn typed(_: ClientId, text: &str) -> Result<Request, String> {
         let mut requests = [Request::Members, Request::Leave, Request::Join].into_iter();
         requests
@@ -179,9 +186,10 @@ impl Simulated for Swim {
         }))
     }
 
+    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// The calls only look at the lists, so a few are enough.
+    /// The default size of `synod run`. The calls only look at the lists, so a few are enough.
     fn usual() -> RunDefaults {
         RunDefaults {
             clients: 2,
@@ -191,6 +199,7 @@ impl Simulated for Swim {
         }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new()
             .fixed("addresses founders")

@@ -1,4 +1,7 @@
 //! The model checker's scopes for SWIM. The checker tries every choice of a target, and lets a period end before any `Ack` arrives.
+//!
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. `ALWAYS` names the
+//! invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_gossip::swim::{Config, Request, State, SwimEvent, Timer, invariants};
 use synod_model_check::{Budget, Moment, Scope, Seen, Watch};
 use synod_protocol::{NodeId, Violation};
@@ -37,7 +40,7 @@ impl Explored for Swim {
     }
 }
 
-/// A suspicion lasts one period, and only periods end.
+/// Returns a scope in which a suspicion lasts one period, and only the period timer fires.
 fn scope(name: &'static str, about: &'static str, nodes: u32, budget: Budget) -> Scope<SwimNode> {
     let config = Config { alpha: 1, lifeguard: false, ..Config::new(nodes) };
     Scope { fires: |timer| *timer == Timer::Period, ..Scope::new(name, about, nodes, config, budget) }

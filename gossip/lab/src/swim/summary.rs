@@ -24,8 +24,9 @@ pub(super) struct SwimSummary {
 }
 
 impl Summary<SwimNode> for SwimSummary {
+    /// Updates the totals, and returns the event's line in the summary, if it gets one.
     fn tell(&mut self, _: Time, node: NodeId, event: &SwimEvent) -> Option<Line> {
-        let is_told = match *event {
+        let is_major = match *event {
             SwimEvent::Suspected { member, incarnation } => {
                 self.suspected.insert((member, incarnation)) && self.suspected.len() <= MAX_REPORTED
             }
@@ -39,7 +40,7 @@ impl Summary<SwimNode> for SwimSummary {
                 return Line::of(node, event.describe());
             }
         };
-        Line::of(node, event.describe().major_if(is_told))
+        Line::of(node, event.describe().major_if(is_major))
     }
 
     fn summary(&self) -> Map<String, Value> {

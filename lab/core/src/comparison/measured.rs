@@ -1,4 +1,7 @@
 //! The measurements under one workload, and the statistics derived from them.
+//!
+//! A read is dirty if its server had to learn what another server has committed before it could answer, as in CRAQ. Other reads are
+//! clean.
 use std::{collections::BTreeMap, ops::Range, time::Duration};
 
 use synod_protocol::{NodeId, Time};
@@ -29,7 +32,7 @@ pub struct Measured {
 }
 
 impl Measured {
-    /// Returns the throughput of clients that do not think, and so always have a call under way: the number of clients, divided by the
+    /// Returns the throughput of clients that never pause, and so always have a call under way: the number of clients, divided by the
     /// average time of a call (Little 1961).
     ///
     /// The number of calls that returned would depend more on where the window begins and ends. A server answers all reads that

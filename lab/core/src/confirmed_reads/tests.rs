@@ -1,4 +1,8 @@
-//! A server that asks the others before it answers, with and without the mistake that this check is for.
+//! Tests `ReadWatch`, which requires that a quorum confirms each read after the read began. The toy server asks the others before it
+//! answers; its careless variant also counts a confirmation of an earlier read.
+//!
+//! A `World` is a cluster that the test drives action by action. An `Address` selects a message in flight: `older: 0` is the newest of
+//! its kind, and `again` leaves a duplicate in flight.
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
@@ -71,7 +75,7 @@ impl Node for Asker {
 const N1: NodeId = NodeId(1);
 const CLIENT: ClientId = ClientId(1);
 
-fn on_its_way(from: u32, to: u32, kind: &'static str) -> Address {
+fn in_flight(from: u32, to: u32, kind: &'static str) -> Address {
     Address::new(Place::Node(NodeId(from)), Place::Node(NodeId(to)), kind)
 }
 
@@ -82,14 +86,14 @@ fn second_call(is_careful: bool, reads: bool) -> World<Asker, ReadWatch<Asker>> 
     let mut world = World::new(NODES, is_careful, watch);
     let asks = Action::Request { client: CLIENT, via: N1, request: reads, arrives: true };
     let answer = Address::new(Place::Node(N1), Place::Client(CLIENT), Address::ANSWER);
-    let late = Address { older: 0, again: true, ..on_its_way(2, 1, "Yes") };
+    let late = Address { older: 0, again: true, ..in_flight(2, 1, "Yes") };
     for action in [
         asks.clone(),
-        Action::Deliver(on_its_way(1, 2, "Ask")),
+        Action::Deliver(in_flight(1, 2, "Ask")),
         Action::Deliver(late),
         Action::Deliver(answer),
         asks,
-        Action::Deliver(on_its_way(2, 1, "Yes")),
+        Action::Deliver(in_flight(2, 1, "Yes")),
     ] {
         assert!(world.act(&action), "{action} cannot happen");
     }
@@ -109,7 +113,7 @@ fn an_old_word_confirms_no_later_read() {
 fn a_read_that_was_confirmed_may_be_answered() {
     let mut world = second_call(true, true);
     assert_eq!(world.violation(), None);
-    for address in [on_its_way(1, 3, "Ask"), on_its_way(3, 1, "Yes")] {
+    for address in [in_flight(1, 3, "Ask"), in_flight(3, 1, "Yes")] {
         assert!(world.act(&Action::Deliver(address)));
     }
     assert_eq!((world.violation(), world.nodes().get(N1).map(|node| node.asked)), (None, Some(None)));

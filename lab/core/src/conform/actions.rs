@@ -1,4 +1,8 @@
 //! The steps of a run, as the actions of its trace spec.
+//!
+//! A trace spec is the TLA+ module that validates a run. A record is a write to a node's disk, and an early send is a message that does
+//! not wait for the fsync. `TELLS_SYNCS` and `TELLS_CRASHES` say whether the spec has the actions `Sync` and `Crash`. Liars are Byzantine
+//! nodes, whose steps the spec does not see.
 use std::{borrow::Cow, collections::BTreeMap};
 
 use serde_json::{Value as Json, json};
@@ -23,8 +27,9 @@ use super::{
 /// tolerate, each action names that fault in `beyond`.
 #[derive(Debug)]
 pub struct Actions<A: Conforms> {
+    /// The actions with their step numbers. `None` marks one that a crash undid.
     list: Vec<Option<(u64, Json)>>,
-    nodes: BTreeMap<NodeId, Life<<A::Node as Node>::View>>,
+    nodes: BTreeMap<NodeId, Incarnation<<A::Node as Node>::View>>,
     audit: Audit<A>,
     /// The action `Breach` with its step, and whether a fault may excuse it.
     breach: Option<(u64, Json, bool)>,
@@ -35,7 +40,7 @@ pub struct Actions<A: Conforms> {
 
 /// The actions of a node since it booted.
 #[derive(Debug)]
-struct Life<V> {
+struct Incarnation<V> {
     is_up: bool,
     view: Option<V>,
     /// Indexes into the list, and how many records the node had written when the action was done.
@@ -46,9 +51,9 @@ struct Life<V> {
     synced: u64,
 }
 
-impl<V> Default for Life<V> {
+impl<V> Default for Incarnation<V> {
     fn default() -> Self {
-        Life { is_up: false, view: None, actions: Vec::new(), records: 0, synced: 0 }
+        Incarnation { is_up: false, view: None, actions: Vec::new(), records: 0, synced: 0 }
     }
 }
 
@@ -86,7 +91,8 @@ impl<A: Conforms> Actions<A> {
         if self.breach.is_some() {
             return;
         }
-        self.tell(step);
+        self.translate(step);
+        // A fault that the algorithm does not tolerate can excuse a broken guarantee, but not a breach of the rules for all nodes.
         let (why, is_excusable) = match self.audit.add(step) {
             Ok(()) => return,
             Err(Breach::Contract(why)) => (why, false),
@@ -101,7 +107,7 @@ impl<A: Conforms> Actions<A> {
         self.breach = Some((step.number, action, is_excusable));
     }
 
-    fn tell(&mut self, step: &Step<'_, A::Node>) {
+    fn translate(&mut self, step: &Step<'_, A::Node>) {
         let Place::Node(id) = step.place else { return };
         if self.audit.liars.is_liar(id) {
             return;
@@ -113,10 +119,15 @@ impl<A: Conforms> Actions<A> {
                     self.went_down(step.number, id, *records);
                 }
                 let incarnation = self.nodes.entry(id).or_default();
-                *incarnation = Life { is_up: true, records: *records, synced: *records, ..Life::default() };
+                *incarnation = Incarnation {
+                    is_up: true,
+                    records: *records,
+                    synced: *records,
+                    ..Incarnation::default()
+                };
                 self.push(step.number, id, json!({ "action": "Restart" }));
-                self.did(step.number, id, None, effects);
-                self.looked(step.number, id, view);
+                self.push_step_actions(step.number, id, None, effects);
+                self.attach_post_state(step.number, id, view);
             }
             StepKind::Handled { input, effects, view, .. } => {
                 let mut input = input.clone();
@@ -125,8 +136,8 @@ impl<A: Conforms> Actions<A> {
                 {
                     input = Cow::Owned(Input::Message(self.audit.liars.identity(*from), message.clone()));
                 }
-                self.did(step.number, id, Some(&input), effects);
-                self.looked(step.number, id, view);
+                self.push_step_actions(step.number, id, Some(&input), effects);
+                self.attach_post_state(step.number, id, view);
             }
             StepKind::Synced { records } if A::TELLS_SYNCS => self.synced(step.number, id, *records),
             StepKind::Crashed { records } => self.went_down(step.number, id, *records),
@@ -166,7 +177,7 @@ impl<A: Conforms> Actions<A> {
         if A::TELLS_SYNCS {
             self.synced(number, id, survived);
         } else {
-            self.crashed(id, survived);
+            self.undo_lost_actions(id, survived);
         }
         self.nodes.entry(id).or_default().is_up = false;
         if A::TELLS_CRASHES {
@@ -174,7 +185,13 @@ impl<A: Conforms> Actions<A> {
         }
     }
 
-    fn did(&mut self, number: u64, id: NodeId, input: Option<&Input<A::Node>>, effects: &[Effect<A::Node>]) {
+    fn push_step_actions(
+        &mut self,
+        number: u64,
+        id: NodeId,
+        input: Option<&Input<A::Node>>,
+        effects: &[Effect<A::Node>],
+    ) {
         let before = self.nodes.get(&id).and_then(|incarnation| incarnation.view.as_ref());
         let mut actions = A::actions(&Done { node: id, input, effects, before }).into_iter().peekable();
         for (at, effect) in effects.iter().enumerate() {
@@ -182,7 +199,7 @@ impl<A: Conforms> Actions<A> {
                 self.push(number, id, action);
             }
             if let Effect::Persist(_) = effect {
-                self.wrote(id);
+                self.count_record(id);
             }
         }
         for (_, action) in actions {
@@ -198,7 +215,7 @@ impl<A: Conforms> Actions<A> {
     }
 
     /// Counts a record that belongs to the last action.
-    fn wrote(&mut self, id: NodeId) {
+    fn count_record(&mut self, id: NodeId) {
         let incarnation = self.nodes.entry(id).or_default();
         incarnation.records += 1;
         if let Some(last) = incarnation.actions.last_mut() {
@@ -208,7 +225,7 @@ impl<A: Conforms> Actions<A> {
 
     /// Adds the state after a step to the last action of the step. A step without actions must not have changed the state: if
     /// it did, the action `Look` has the spec notice that.
-    fn looked(&mut self, number: u64, id: NodeId, view: &<A::Node as Node>::View) {
+    fn attach_post_state(&mut self, number: u64, id: NodeId, view: &<A::Node as Node>::View) {
         let post = A::post(view);
         if post.is_null() {
             return;
@@ -234,11 +251,11 @@ impl<A: Conforms> Actions<A> {
     }
 
     /// Removes the actions whose records did not survive. They were never visible, because outputs wait for the records before them.
-    fn crashed(&mut self, id: NodeId, survived: u64) {
+    fn undo_lost_actions(&mut self, id: NodeId, survived: u64) {
         let Some(incarnation) = self.nodes.get_mut(&id) else { return };
         for (index, _) in incarnation.actions.iter().skip_while(|(_, records)| *records <= survived) {
             self.list[*index] = None;
         }
-        *incarnation = Life::default();
+        *incarnation = Incarnation::default();
     }
 }

@@ -2,6 +2,9 @@
 //!
 //! A trace spec reads events, the messages that are handled, and views. The audit ties the rest of a step to these: a message that is
 //! handled is one that was sent, the records add up to the view, and a [`Judge`] checks the responses to clients.
+//!
+//! The trace spec is the TLA+ module that validates a run. A record is a write to a node's disk, and a view is the part of its state that
+//! traces record. Liars are Byzantine nodes.
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
     fmt,
@@ -63,7 +66,8 @@ impl<'a, N: Node> Context<'a, N> {
 
 /// Why a step is wrong.
 pub(super) enum Breach {
-    /// The step breaks the contract between nodes and harnesses, which no fault excuses.
+    /// The step breaks a rule for all nodes and harnesses, such as that only sent messages arrive, or that an action writes before it
+    /// sends. No fault excuses this.
     Contract(String),
     /// The step violates a guarantee of the algorithm.
     Promise(String),
@@ -74,7 +78,7 @@ pub(super) struct Audit<A: Conforms> {
     disks: BTreeMap<NodeId, Disk<A::Node>>,
     requests: Requests<A::Node>,
     /// The digests of all messages with their senders and addressees, and of all results with their calls.
-    said: BTreeSet<u64>,
+    sent_digests: BTreeSet<u64>,
     /// Liars may send anything, and the checker does not see their effects.
     pub(super) liars: Liars,
 }
@@ -123,7 +127,7 @@ impl<A: Conforms> Default for Audit<A> {
             judge: A::judge(),
             disks: BTreeMap::new(),
             requests: BTreeMap::new(),
-            said: BTreeSet::new(),
+            sent_digests: BTreeSet::new(),
             liars: Liars::default(),
         }
     }
@@ -140,7 +144,7 @@ impl<A: Conforms> Audit<A> {
     pub(super) fn add(&mut self, step: &Step<'_, A::Node>) -> Result<(), Breach> {
         if let StepKind::Returned { caller, answer, .. } = &step.what
             && let Answer::Done(response) = &**answer
-            && !self.said.contains(&digest(&(caller.client, caller.number, response)))
+            && !self.sent_digests.contains(&digest(&(caller.client, caller.number, response)))
         {
             let why = format!("receives {} for {}, which no node answered", shown(response), call(*caller));
             return Err(Breach::Contract(why));
@@ -183,7 +187,7 @@ impl<A: Conforms> Audit<A> {
     fn handled(&mut self, id: NodeId, input: &Input<A::Node>) -> Result<(), Breach> {
         match input {
             Input::Message(from, _) if self.liars.is_liar(*from) => {}
-            Input::Message(from, message) if !self.said.contains(&digest(&(from, id, message))) => {
+            Input::Message(from, message) if !self.sent_digests.contains(&digest(&(from, id, message))) => {
                 // The notice of a new connection comes from the harness.
                 if A::Node::reconnected(&A::config(A::LEAST_NODES)).as_ref() == Some(message) {
                     return Ok(());
@@ -226,7 +230,7 @@ impl<A: Conforms> Audit<A> {
                     let why = format!("writes {} after an output of the same action", shown(record));
                     return Err(Breach::Contract(why));
                 }
-                Effect::Send(to, message) => drop(self.said.insert(digest(&(node, to, message)))),
+                Effect::Send(to, message) => drop(self.sent_digests.insert(digest(&(node, to, message)))),
                 Effect::Reply(caller, Answer::Done(response)) => {
                     if !requests.contains_key(&(caller.client, caller.number)) {
                         return Err(Breach::Contract(format!(
@@ -234,7 +238,7 @@ impl<A: Conforms> Audit<A> {
                             call(*caller)
                         )));
                     }
-                    self.said.insert(digest(&(caller.client, caller.number, response)));
+                    self.sent_digests.insert(digest(&(caller.client, caller.number, response)));
                 }
                 _ => {}
             }

@@ -2,6 +2,9 @@
 //!
 //! The spec says when a server may commit and when it may answer a read. This module takes the entries from the server's records,
 //! checks that all servers commit the same ones, and works out the result of each call.
+//!
+//! Records are a server's writes to disk. A session holds a client's latest call number, so that a retry takes effect only once. Log
+//! indexes count from 1. Each error is a phrase that follows the server's name.
 use std::collections::BTreeMap;
 
 use synod_kv::{Command, Key, Output, Store};
@@ -39,7 +42,7 @@ pub struct Executed {
     /// How many entries each server knows to be committed.
     known: BTreeMap<NodeId, u64>,
     /// The length of the log when each call was first asked.
-    floors: BTreeMap<(ClientId, u64), u64>,
+    log_length_at_call: BTreeMap<(ClientId, u64), u64>,
 }
 
 #[derive(Debug)]
@@ -81,8 +84,8 @@ impl Executed {
     }
 
     fn commit_one(&mut self, index: u64, entry: Option<Entry>, by: (NodeId, u64)) -> Result<(), String> {
-        let place = index as usize - 1;
-        let entry = match (entry, self.log.get(place)) {
+        let offset = index as usize - 1;
+        let entry = match (entry, self.log.get(offset)) {
             (None, Some(_)) => return Ok(()),
             (Some(entry), Some(first)) if entry == first.entry => return Ok(()),
             (Some(entry), Some(first)) if !first.may_be_undone => {
@@ -93,11 +96,11 @@ impl Executed {
                     first.entry.text()
                 ));
             }
-            (Some(entry), _) if place <= self.log.len() => entry,
+            (Some(entry), _) if offset <= self.log.len() => entry,
             _ => return Err(format!("commits entry {index}, which is in none of its records")),
         };
-        if place < self.log.len() {
-            self.log.truncate(place);
+        if offset < self.log.len() {
+            self.log.truncate(offset);
             self.state = State::default();
             self.log.iter().zip(1..).for_each(|(kept, index)| self.state.apply(index, &kept.entry));
         }
@@ -110,7 +113,7 @@ impl Executed {
     pub fn stepped<N: Node>(&mut self, at: &Context<'_, N>, known: u64) {
         self.known.insert(at.node, known);
         if let Some(Input::Request(caller, _)) = at.input {
-            self.floors.entry((caller.client, caller.number)).or_insert(self.log.len() as u64);
+            self.log_length_at_call.entry((caller.client, caller.number)).or_insert(self.log.len() as u64);
         }
     }
 
@@ -147,14 +150,17 @@ impl Executed {
         reported: &Output,
     ) -> Result<(), String> {
         let known = self.known(node);
-        let floor = self.floors.get(&(caller.client, caller.number)).map_or(known, |floor| known.min(*floor));
+        let min_index = self
+            .log_length_at_call
+            .get(&(caller.client, caller.number))
+            .map_or(known, |min_index| known.min(*min_index));
         let mut verdict = Err(format!("answers {} with a value, but the call is not a read", call(caller)));
         for read in asked.filter(|command| Store::is_read_only(command)) {
-            let later = self.state.versions_between(read.key(), floor, known);
+            let later = self.state.versions_between(read.key(), min_index, known);
             if later.iter().any(|(_, value)| value == reported) {
                 return Ok(());
             }
-            verdict = verdict.or(differs(caller, reported, &self.state.read(read.key(), floor)));
+            verdict = verdict.or(differs(caller, reported, &self.state.read(read.key(), min_index)));
         }
         verdict
     }
@@ -213,7 +219,8 @@ impl State {
         }
     }
 
-    /// A call takes effect once, and not after a later one of its client. A client without a session may have had one.
+    /// A call takes effect once, and not after a later one of its client. A client without a session is refused if its id is at most that
+    /// of an expired client, because its own session may have expired.
     fn takes_effect(&self, client: ClientId, number: u64) -> bool {
         match self.sessions.get(&client) {
             Some(latest) => *latest < number,

@@ -1,4 +1,7 @@
 //! Reads a trace file into the input of the TLA+ engine.
+//!
+//! The trace spec is the TLA+ module that checks a run's actions against the algorithm's spec. `A::unknown` and `A::unknown_request` name
+//! anything in the run that it does not model. Liars are Byzantine nodes.
 use std::io::BufRead;
 
 use serde_json::Value as Json;
@@ -73,7 +76,7 @@ pub fn read<A: Conforms>(trace: &mut dyn BufRead, steps: Option<u64>) -> Result<
         let line = values.line();
         let typed = |value| from_json(&value).map_err(|why| TraceFileError::BadStep { line, why });
         let step: Step<'static, A::Node> = match value.and_then(typed) {
-            // The steps before the gap can still be followed.
+            // The steps before the gap can still be validated.
             Err(TraceFileError::LeftOut { from, .. }) => {
                 left_out_from = Some(from);
                 break;

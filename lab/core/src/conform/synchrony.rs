@@ -10,8 +10,8 @@ pub(super) struct Synchrony {
     bound: Duration,
     now: Time,
     /// The messages that have not left, by step and effect, and those that have not arrived.
-    leaving: BTreeMap<(u64, u32), Envelope>,
-    on_their_way: BTreeMap<PacketId, Envelope>,
+    unsent: BTreeMap<(u64, u32), Envelope>,
+    in_flight: BTreeMap<PacketId, Envelope>,
     /// Some harnesses do not record packets. Then nothing is known of messages.
     has_packets: bool,
     /// The harness's time and the node's own, at its last step.
@@ -31,8 +31,8 @@ struct Envelope {
 
 impl Synchrony {
     pub(super) fn new(bound: Duration) -> Self {
-        let (leaving, on_their_way, clocks) = Default::default();
-        Synchrony { bound, now: Time::ZERO, leaving, on_their_way, has_packets: false, clocks, first: None }
+        let (unsent, in_flight, clocks) = Default::default();
+        Synchrony { bound, now: Time::ZERO, unsent, in_flight, has_packets: false, clocks, first: None }
     }
 
     pub(super) fn add<N: Node>(&mut self, step: &Step<'_, N>) {
@@ -42,12 +42,13 @@ impl Synchrony {
                 self.has_packets = true;
                 let of_step = (*cause, 0)..=(*cause, u32::MAX);
                 let envelope =
-                    self.leaving.extract_if(of_step, |_, envelope| Place::Node(envelope.to) == *to).next();
-                self.on_their_way.extend(envelope.map(|(_, envelope)| (*packet, envelope)));
+                    self.unsent.extract_if(of_step, |_, envelope| Place::Node(envelope.to) == *to).next();
+                self.in_flight.extend(envelope.map(|(_, envelope)| (*packet, envelope)));
             }
+            // A message that reaches a crashed node in time was not lost by the network.
             (StepKind::Dropped { packet, why: Loss::Down }, _) => self.arrived(*packet),
             (StepKind::Dropped { packet, .. }, _) => {
-                if let Some(envelope) = self.on_their_way.remove(packet) {
+                if let Some(envelope) = self.in_flight.remove(packet) {
                     self.blame(envelope, "was lost");
                 }
             }
@@ -59,7 +60,7 @@ impl Synchrony {
                 StepKind::Crashed { .. } | StepKind::Ended { .. } | StepKind::Booted { .. },
                 Place::Node(id),
             ) => {
-                self.leaving.retain(|_, envelope| envelope.from != id);
+                self.unsent.retain(|_, envelope| envelope.from != id);
                 self.clocks.remove(&id);
             }
             _ => {}
@@ -68,7 +69,7 @@ impl Synchrony {
             if let (Effect::Send(to, message), Place::Node(from)) = (effect, step.place) {
                 let envelope =
                     Envelope { step: step.number, at: step.at, from, to: *to, kind: message.kind() };
-                self.leaving.insert((step.number, place), envelope);
+                self.unsent.insert((step.number, place), envelope);
             }
         }
     }
@@ -76,14 +77,14 @@ impl Synchrony {
     /// Returns the first step that was not synchronous, and why. A message that is overdue at the end of the run counts as late.
     pub(super) fn finish(mut self) -> Option<(u64, String)> {
         if self.has_packets {
-            let open: Vec<_> = self.leaving.values().chain(self.on_their_way.values()).copied().collect();
+            let open: Vec<_> = self.unsent.values().chain(self.in_flight.values()).copied().collect();
             open.into_iter().for_each(|envelope| self.blame_if_late(envelope));
         }
         self.first
     }
 
     fn arrived(&mut self, packet: PacketId) {
-        if let Some(envelope) = self.on_their_way.remove(&packet) {
+        if let Some(envelope) = self.in_flight.remove(&packet) {
             self.blame_if_late(envelope);
         }
     }
@@ -95,21 +96,21 @@ impl Synchrony {
     }
 
     fn blame(&mut self, Envelope { step, from, to, kind, .. }: Envelope, what: &str) {
-        self.note(step, format!("the {kind} that {from} sent {to} in step {step} {what}"));
+        self.keep_earliest(step, format!("the {kind} that {from} sent {to} in step {step} {what}"));
     }
 
     fn read_clock(&mut self, step: u64, id: NodeId, clock: Time) {
         let Some((then, read)) = self.clocks.insert(id, (self.now, clock)) else { return };
         let passed = |from: Time, to: Time| i128::from(to.0) - i128::from(from.0);
         if passed(read, clock).abs_diff(passed(then, self.now)) > self.bound.as_nanos() {
-            self.note(
+            self.keep_earliest(
                 step,
                 format!("the clock of {id} drifted by more than {:?} before step {step}", self.bound),
             );
         }
     }
 
-    fn note(&mut self, step: u64, why: String) {
+    fn keep_earliest(&mut self, step: u64, why: String) {
         if self.first.as_ref().is_none_or(|(first, _)| step < *first) {
             self.first = Some((step, why));
         }

@@ -1,4 +1,6 @@
 //! Type-erased actions, each as a line of a replay file and as readable text.
+//!
+//! An action is one move of an untimed run, such as a delivery, a timeout or a crash. A crash may lose records: unsynced writes to disk.
 use serde::Deserialize;
 use synod_protocol::{Node, NodeId};
 use synod_simulator::{from_json, untimed::Action};
@@ -23,6 +25,7 @@ impl Line {
     }
 }
 
+/// Serialises the actions.
 pub(crate) fn written<N: Node>(actions: &[Action<N>]) -> Vec<Line> {
     let mut lines = Vec::new();
     for action in actions {

@@ -13,6 +13,9 @@
 //! no such list (`"deviations":null` in the header's `timed`), the seed draws it all.
 //!
 //! Version 1 had no deviations, and can still be read.
+//!
+//! A deviation fixes one random decision of the simulator: a call, a fault (`Strike`), or a `Draw` such as a delay. A draw's `site` is
+//! its kind, `a` and `b` are the nodes concerned, and `k` tells the draws with the same site and nodes apart.
 use std::{
     hash::Hasher,
     io::{self, BufRead, Write},
@@ -289,8 +292,8 @@ impl Counterexample {
                 Err(_) => actions.push(line.as_str()),
             }
         }
-        let bad = |(place, why): (usize, serde_json::Error)| {
-            let line = place as u64 + 2;
+        let bad = |(index, why): (usize, serde_json::Error)| {
+            let line = index as u64 + 2;
             match line == last && why.is_eof() {
                 true => ReplayFileError::CutShort { line },
                 false => ReplayFileError::BadAction { line, why },
@@ -301,8 +304,8 @@ impl Counterexample {
             Some(config) => {
                 config.liars.plan.mutator = subject.liars.mutator;
                 if let Some(deviations) = &mut config.deviations {
-                    for (line, place) in actions.iter().zip(0..) {
-                        deviations.push(read(line).map_err(|why| bad((place, why)))?);
+                    for (line, index) in actions.iter().zip(0..) {
+                        deviations.push(read(line).map_err(|why| bad((index, why)))?);
                     }
                 }
                 Course::Timed(config.clone())

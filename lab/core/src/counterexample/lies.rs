@@ -1,4 +1,8 @@
-//! The liars of a counterexample, and the search for fewer lies.
+//! Reads and shrinks the Byzantine behaviour in a counterexample.
+//!
+//! A liar is a Byzantine node, and the plan (`Liars`) says how each misbehaves. A twin is a second copy of a liar with the same identity;
+//! for each period, the plan says which nodes hear which copy. A rule mutates a liar's messages to some receivers. A timed counterexample
+//! keeps the plan in the simulator's configuration, and a list of actions keeps it in the node settings.
 use synod_protocol::liars::Liars;
 use synod_simulator::untimed::is_same;
 
@@ -39,12 +43,13 @@ impl Counterexample {
 
 /// Removes the twins, periods, rules and receivers that the violation does not need, and then shrinks the actions once more.
 pub(crate) fn with_fewer_lies(subject: &Subject, mut found: Found) -> Found {
-    let mut is_plainer = false;
+    let mut has_shrunk = false;
     loop {
         let old = &found.counterexample;
+        // Take the first simpler plan that still reproduces the violation.
         let plainer = liars::plainer(&old.liars()).into_iter().find_map(|plan| {
             let other = old.with_liars(plan);
-            // A replay file must not name the place of a twin that is gone.
+            // A replay file must not name the node id of a twin that was removed.
             if let Course::Timed(config) = &other.course {
                 are_there(config).ok()?;
             }
@@ -54,9 +59,9 @@ pub(crate) fn with_fewer_lies(subject: &Subject, mut found: Found) -> Found {
         });
         let Some(plainer) = plainer else { break };
         found.counterexample = plainer;
-        is_plainer = true;
+        has_shrunk = true;
     }
-    if is_plainer
+    if has_shrunk
         && !found.counterexample.needs_timing()
         && let Some(shorter) = (subject.shrink_actions)(&found.counterexample)
     {

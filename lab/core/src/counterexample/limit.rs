@@ -15,37 +15,38 @@ const REPORTS_EVERY: Duration = Duration::from_secs(3);
 
 /// A time limit for all shrinking on this thread, until this value is dropped.
 pub struct Limit {
-    most: Duration,
+    time_limit: Duration,
     is_reached: Rc<Cell<bool>>,
     _monitoring: Monitoring,
 }
 
 impl Limit {
     /// Starts the clock. `report` gets a line of progress every few seconds.
-    pub fn start(most: Duration, report: fn(&str)) -> Limit {
+    pub fn start(time_limit: Duration, report: fn(&str)) -> Limit {
         let is_reached = Rc::new(Cell::new(false));
         let began = Instant::now();
         let mut reported = Duration::ZERO;
         let reached = is_reached.clone();
+        // The shrinker reports its progress to this closure, and stops when it returns `false`.
         let monitoring = Monitoring::start(move |Progress { tries, length }| {
             let spent = began.elapsed();
             if spent >= reported + REPORTS_EVERY {
                 reported = spent;
                 let spent = spent.as_secs();
-                let most = most.as_secs();
+                let time_limit = time_limit.as_secs();
                 report(&format!(
-                    "  shrinking: length {length} after {tries} tries, {spent} s of at most {most} s"
+                    "  shrinking: length {length} after {tries} tries, {spent} s of at most {time_limit} s"
                 ));
             }
-            reached.set(spent >= most);
+            reached.set(spent >= time_limit);
             !reached.get()
         });
-        Limit { most, is_reached, _monitoring: monitoring }
+        Limit { time_limit, is_reached, _monitoring: monitoring }
     }
 
     /// Returns a line for the report if shrinking reached the limit. `setting` names the option that raises it.
     pub fn note(&self, setting: &str) -> Option<String> {
-        let max = self.most;
+        let max = self.time_limit;
         self.is_reached.get().then(|| {
             format!("  shrinking stopped at its limit of {max:?}: a shorter run may exist, and {setting} sets the limit")
         })

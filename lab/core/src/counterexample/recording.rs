@@ -2,6 +2,9 @@
 //! first step at which its own replay differs.
 //!
 //! Both stand in the file's last line, under `recording`. Earlier versions ignore that key.
+//!
+//! A run is either a list of untimed actions or a timed simulation. A `Subject` is a type-erased algorithm, whose `stage` function
+//! replays a run and writes its trace, one line for each step.
 use std::{
     fmt::{self, Write as _},
     hash::Hasher,
@@ -143,6 +146,7 @@ pub(crate) struct Marks {
     hash: u64,
     /// The header has the settings and the version, and is not hashed.
     is_in_header: bool,
+    /// How many more steps are accepted.
     left: usize,
 }
 

@@ -1,4 +1,7 @@
 //! Replays a counterexample, completely or up to a given step.
+//!
+//! A list of untimed actions is replayed in a `World`, for which a `Judge` supplies the settings and the final checks. A timed run is
+//! simulated again. Both have a pair of observers: the sequence diagram, and the invariants (`watch`).
 use std::{cell::RefCell, io::BufRead, time::Duration};
 
 use synod_protocol::{
@@ -28,21 +31,22 @@ pub(crate) fn replay<A: Simulated>(found: &Counterexample, until: Until) -> Resu
 
 fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until: Until) -> Replayed {
     let node = typed::<A>(&found.node);
+    // To show a lack of progress, the cluster must run on without faults after the last action.
     let should_continue = is_of_time(&found.violation);
     let properties = Properties::of::<A>(&node);
     let judge = Judge::<A>::of(found.nodes, node, &found.node, should_continue);
-    let watched = RefCell::new((Diagram::<A>::new(found.places()), watch::<A>()));
+    let observers = RefCell::new((Diagram::<A>::new(found.places()), watch::<A>()));
     let list = actions::typed(lines);
-    let mut world = untimed::Judge::world(&judge, found.nodes, &watched, Chance::of(&list));
+    let mut world = untimed::Judge::world(&judge, found.nodes, &observers, Chance::of(&list));
     let max = until.row.unwrap_or(usize::MAX);
     let mut stopped = false;
     let mut skipped = None;
     for ((action, line), number) in list.iter().zip(lines).zip(1..) {
-        stopped = watched.borrow().0.rows.len() >= max;
+        stopped = observers.borrow().0.rows.len() >= max;
         if stopped || world.violation().is_some() {
             break;
         }
-        let rows = watched.borrow().0.rows.len();
+        let rows = observers.borrow().0.rows.len();
         let content = content::<A, _>(&world, action);
         if !world.act(action) {
             skipped.get_or_insert((number, line.text.clone()));
@@ -50,17 +54,17 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
         }
         let extra_row = extra_row::<A, _>(&world, action, content);
         let is_bad = world.violation().is_some();
-        let drawn = &mut watched.borrow_mut().0.rows;
+        let drawn = &mut observers.borrow_mut().0.rows;
         if drawn.len() == rows {
             drawn.add_extra(extra_row, is_bad);
         }
     }
     let state = until.state.map(|id| describe(world.nodes(), id));
     // The run continues after the last action for the liveness check. The diagram shows only what is still pending at its end.
-    let mut rows = watched.borrow().0.rows.clone();
+    let mut rows = observers.borrow().0.rows.clone();
     let violation =
         if stopped { world.violation().cloned() } else { untimed::Judge::end(&judge, &mut world) };
-    if violation.as_ref().is_some_and(is_of_service) && rows.len() < max {
+    if violation.as_ref().is_some_and(is_liveness_failure) && rows.len() < max {
         let within = verdict::serves_within::<A>().unwrap_or(A::SERVES_WITHIN);
         let waiting = waiting::<A>(world.calls(), world.now(), within);
         unfinished::<A>(world.nodes()).into_iter().chain(waiting).for_each(|row| rows.add_extra(row, false));
@@ -68,7 +72,7 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
     let has_answers = world.calls().iter().any(|call| call.returned.is_some());
     let end = End { violation: None, stopped: None, liveness: None, has_answers };
     let history = verdict::clients::<A>(world.calls()).judged();
-    rows.verdicts = properties.verdicts(&end, Some(&history), &|name| watched.borrow().1.not_checked(name));
+    rows.verdicts = properties.verdicts(&end, Some(&history), &|name| observers.borrow().1.not_checked(name));
     violation.iter().for_each(|violation| rows.verdicts.violate(violation));
     Replayed { rows, violation, stopped, skipped, state }
 }
@@ -129,20 +133,20 @@ fn timed<A: Simulated>(
     config: &Config,
     until: Until,
 ) -> Result<Replayed, ConfigError> {
-    let watched = RefCell::new((Diagram::<A>::new(found.places()), watch::<A>()));
-    let mut simulation = simulation::<A>(config, typed::<A>(&found.node), &watched)?;
+    let observers = RefCell::new((Diagram::<A>::new(found.places()), watch::<A>()));
+    let mut simulation = simulation::<A>(config, typed::<A>(&found.node), &observers)?;
     let max = until.row.unwrap_or(usize::MAX);
     let mut should_continue = true;
-    while should_continue && watched.borrow().0.rows.len() < max {
+    while should_continue && observers.borrow().0.rows.len() < max {
         should_continue = simulation.step();
     }
     let state = until.state.map(|id| describe(simulation.nodes(), id));
-    let mut rows = watched.borrow().0.rows.clone();
+    let mut rows = observers.borrow().0.rows.clone();
     // After the last row the run may go on for a while without another one, and is checked at its end.
-    while should_continue && watched.borrow().0.rows.len() == rows.len() {
+    while should_continue && observers.borrow().0.rows.len() == rows.len() {
         should_continue = simulation.step();
     }
-    let stopped = should_continue || watched.borrow().0.rows.len() > rows.len();
+    let stopped = should_continue || observers.borrow().0.rows.len() > rows.len();
     let unfinished = unfinished::<A>(simulation.nodes());
     let violation = if stopped {
         None
@@ -152,13 +156,13 @@ fn timed<A: Simulated>(
     } else {
         let outcome = simulation.outcome();
         let properties = Properties::of::<A>(&typed::<A>(&found.node));
-        let ask = |name: &str| watched.borrow().1.not_checked(name);
+        let ask = |name: &str| observers.borrow().1.not_checked(name);
         let (Ended { violation, .. }, verdicts) = Ended::of::<A>(config, &properties, &outcome, &ask);
         rows.verdicts = verdicts;
         if rows.len() < max {
             match &violation {
                 Some(violation) if let ViolationKind::Panic(panic) = violation.kind() => rows.panic(panic),
-                Some(violation) if is_of_service(violation) => {
+                Some(violation) if is_liveness_failure(violation) => {
                     let waiting = waiting::<A>(&outcome.calls, outcome.end, config.liveness.within);
                     unfinished.into_iter().chain(waiting).for_each(|row| rows.add_extra(row, false));
                 }
@@ -188,7 +192,7 @@ fn waiting<A: Simulated>(calls: &[ClientCall<A::Node>], end: Time, within: Durat
 }
 
 /// Returns whether the violation is a failure to make progress, finish or converge after the faults end.
-fn is_of_service(violation: &Violation) -> bool {
+fn is_liveness_failure(violation: &Violation) -> bool {
     [LIVENESS, TERMINATION, CONVERGENCE].contains(&&*violation.property)
 }
 

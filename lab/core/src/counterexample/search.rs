@@ -1,4 +1,8 @@
 //! Shrinks a failing run to the shortest path to its violation.
+//!
+//! Shrinking tries three forms, the most readable first: a list of untimed actions; a timed run that is described by its deviations (its
+//! calls, faults and unusual delays); and a seeded run with a simpler configuration. It then removes needless behaviour of the liars, the
+//! Byzantine nodes. `node` is the nodes' settings. A `Judge` builds and checks an untimed run; with `goes_on`, it also checks liveness.
 use std::io::BufRead;
 
 use serde_json::Value as Json;
@@ -24,7 +28,7 @@ use crate::{
 pub(crate) const PATIENCE: u64 = 20_000_000;
 
 /// The budget of steps for shrinking the deviations of a timed run. It lasts a few seconds.
-const TIMED_PATIENCE: u64 = 10_000_000;
+const TIMED_STEP_BUDGET: u64 = 10_000_000;
 
 /// Runs a configuration, and shrinks its violation. Returns `None` if it violates nothing.
 pub fn investigate(subject: &Subject, config: &Config, node: &Json) -> Option<Found> {
@@ -111,12 +115,12 @@ pub(crate) fn shrink<A: Simulated>(
     seed: Option<u64>,
     node: ConfigOf<A>,
     liars: &Liars,
-    patience: u64,
+    action_budget: u64,
 ) -> Option<Found> {
     let before = Some(list.actions.len());
     let goes_on = verdict::is_of_time(&list.violation);
     let judge = Judge::<A> { nodes: list.nodes, config: node, goes_on, liars: liars.untimed() };
-    let Minimised { tale: list, tries, is_cut_short, .. } = minimise(&judge, list, patience)?;
+    let Minimised { tale: list, tries, is_cut_short, .. } = minimise(&judge, list, action_budget)?;
     let untimed::Counterexample { nodes, actions, violation } = list;
     let node = liars::with_plan(to_json(&untimed::Judge::config(&judge, nodes)).ok()?, &judge.liars);
     let course = Course::Actions(actions::written(&actions));
@@ -127,8 +131,8 @@ pub(crate) fn shrink<A: Simulated>(
 /// Shrinks a run whose violation depends on when things happen: describes it by its deviations, and removes as many of them as possible. If
 /// the deviations alone do not lead to the violation, simpler configurations are tried instead.
 fn timed(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
-    let Some(found) = by_deviations(subject, config, node, violation) else {
-        return in_config(subject, config, node, violation);
+    let Some(found) = shrink_deviations(subject, config, node, violation) else {
+        return shrink_config(subject, config, node, violation);
     };
     // With few deviations left, a list of actions may show the violation, although that of the whole run did not.
     match &found.counterexample.course {
@@ -140,7 +144,12 @@ fn timed(subject: &Subject, config: &Config, node: &Json, violation: &Violation)
     }
 }
 
-fn by_deviations(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Option<Found> {
+fn shrink_deviations(
+    subject: &Subject,
+    config: &Config,
+    node: &Json,
+    violation: &Violation,
+) -> Option<Found> {
     let described = match &config.deviations {
         Some(_) => config.clone(),
         None => (subject.deviations)(config, node)?,
@@ -157,7 +166,7 @@ fn by_deviations(subject: &Subject, config: &Config, node: &Json, violation: &Vi
     };
     let smaller = |config: &Config| may_shrink(subject, config).then(|| smaller(subject, config));
     let keyed::Minimised { config, before, tries, is_cut_short } =
-        keyed::minimise(described, TIMED_PATIENCE, smaller, |config| {
+        keyed::minimise(described, TIMED_STEP_BUDGET, smaller, |config| {
             let (same, steps) = fails(config);
             keyed::TrialResult { fails: same.is_some(), steps }
         })?;
@@ -183,13 +192,13 @@ fn smaller(subject: &Subject, config: &Config) -> Config {
 
 /// Tries simpler configurations: without a class of faults, or with fewer nodes, clients and calls. Draws are keyed, so removing one thing
 /// does not change the others.
-fn in_config(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
+fn shrink_config(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
     let nodes = config.nodes;
     let mut config = config.clone();
     let mut violation = violation.clone();
     let mut tries = 0;
     'again: loop {
-        for candidate in plainer(subject, &config) {
+        for candidate in simpler_configs(subject, &config) {
             if !goes_on(Progress { tries, length: config.faults().len() }) {
                 break 'again;
             }
@@ -209,14 +218,14 @@ fn in_config(subject: &Subject, config: &Config, node: &Json, violation: &Violat
     Found { counterexample, before: None, effort: Effort { tries, is_cut_short: false } }
 }
 
-fn plainer(subject: &Subject, config: &Config) -> Vec<Config> {
+fn simpler_configs(subject: &Subject, config: &Config) -> Vec<Config> {
     let without = |fault| config.clone().without_faults(&[fault]);
-    let mut plainer: Vec<Config> = config.faults().into_iter().map(without).collect();
-    let mut with = |turn: &dyn Fn(&mut Config)| {
+    let mut simpler_configs: Vec<Config> = config.faults().into_iter().map(without).collect();
+    let mut with = |edit: &dyn Fn(&mut Config)| {
         let mut candidate = config.clone();
-        turn(&mut candidate);
+        edit(&mut candidate);
         if candidate != *config {
-            plainer.push(candidate);
+            simpler_configs.push(candidate);
         }
     };
     with(&|config| config.operations = (config.operations / 2).max(1));
@@ -227,6 +236,6 @@ fn plainer(subject: &Subject, config: &Config) -> Vec<Config> {
             *config = smaller(subject, config);
         }
     });
-    plainer.retain(|candidate| !candidate.safety.is_zero());
-    plainer
+    simpler_configs.retain(|candidate| !candidate.safety.is_zero());
+    simpler_configs
 }

@@ -25,7 +25,7 @@ pub struct Check {
 /// Model-checks one scope, as [`model_check`](super::model_check) does.
 type Run = fn(&Options, &(dyn Fn(Counts) -> bool + Sync)) -> Result<CheckReport, OptionError>;
 
-/// The function that returns a whole [`CheckReport`], with the released functions that are derived from it.
+/// Pairs the public `Check` with a function that returns the fuller [`CheckReport`]. A new field in `Check` would break its users.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ModelChecker {
     pub(crate) run: Run,

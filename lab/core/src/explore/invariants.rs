@@ -2,6 +2,9 @@
 //!
 //! [`Invariants`] observe the steps of a run, and the model checker emits none. Each path is therefore replayed in a [`World`], which does.
 //! Paths share prefixes, so the world is saved at each state of the path, and a state costs only one step.
+//!
+//! A `World` is an untimed cluster that is driven action by action. The scope is the configuration under check, and its opening is the
+//! fixed steps before the search. `event` names a coverage goal to which a path is wanted, or is empty.
 use std::cell::RefCell;
 
 use synod_model_check::{Action, CheckError, Cluster, Engine, Limits, Progress, Scope, Watch};
@@ -36,19 +39,20 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     }
     let scope = cluster.scope().clone();
     let opening = cluster.opening().to_vec();
-    let present = RefCell::new(Box::new(simulated::Correct(invariants)) as Box<dyn Invariants<A::Node>>);
-    let mut paths = Paths::<A>::new(&scope, &opening, &present);
-    let searched = cluster.check_ways(event, engine, threads, limits, progress, &mut |same, actions| {
-        paths.judge(same, actions)
-    });
+    let current = RefCell::new(Box::new(simulated::Correct(invariants)) as Box<dyn Invariants<A::Node>>);
+    let mut paths = Paths::<A>::new(&scope, &opening, &current);
+    let searched =
+        cluster.check_ways(event, engine, threads, limits, progress, &mut |shared_prefix, actions| {
+            paths.check_path(shared_prefix, actions)
+        });
     for Invariant { name, reason, .. } in paths.invariants {
         skipped.set(name, Verdict::unless(reason));
     }
     searched
 }
 
-/// Tracks whether an invariant was checked. One that waits for its first case, such as a read, must find a case on some path. One
-/// that was being checked must not stop on any path.
+/// Tracks whether the search may report an invariant as checked. Some path must have exercised it, for example with a read, and no path
+/// may have switched it off afterwards (`has_stopped`). `reason` says why it does not count as checked.
 struct Invariant {
     name: &'static str,
     has_stopped: bool,
@@ -71,16 +75,16 @@ impl Invariant {
 struct Paths<'a, A: Simulated> {
     scope: &'a Scope<A::Node>,
     /// The observer of the current step.
-    present: &'a RefCell<Box<dyn Invariants<A::Node>>>,
+    current: &'a RefCell<Box<dyn Invariants<A::Node>>>,
     /// The invariants before the first boot.
     fresh: Box<dyn Invariants<A::Node>>,
-    stops: Vec<Stop<'a, A>>,
+    checkpoints: Vec<Checkpoint<'a, A>>,
     invariants: Vec<Invariant>,
 }
 
 type WorldOf<'a, A> = World<<A as Algorithm>::Node, DynObserver<'a, <A as Algorithm>::Node>>;
 
-struct Stop<'a, A: Simulated> {
+struct Checkpoint<'a, A: Simulated> {
     world: WorldOf<'a, A>,
     /// The state of the invariants at this point.
     memory: Box<dyn Invariants<A::Node>>,
@@ -91,20 +95,26 @@ impl<'a, A: Simulated> Paths<'a, A> {
     fn new(
         scope: &'a Scope<A::Node>,
         opening: &[Action<A::Node>],
-        present: &'a RefCell<Box<dyn Invariants<A::Node>>>,
+        current: &'a RefCell<Box<dyn Invariants<A::Node>>>,
     ) -> Self {
-        let fresh = present.borrow().clone();
-        let mut world = Self::world(scope, present, Chance::default());
+        let fresh = current.borrow().clone();
+        let mut world = Self::world(scope, current, Chance::default());
         let mut translator = Translator::default();
         let mut list = Vec::new();
         opening.iter().for_each(|action| translator.add(scope, action, &mut list));
         for action in &list {
             world.act(action);
         }
-        let memory = present.borrow().clone();
+        let memory = current.borrow().clone();
         let invariant = |name| Invariant { name, has_stopped: false, reason: memory.not_checked(name) };
         let invariants = simulated::invariant_names::<A>(&scope.config).into_iter().map(invariant).collect();
-        Paths { scope, present, fresh, stops: vec![Stop { world, memory, translator }], invariants }
+        Paths {
+            scope,
+            current,
+            fresh,
+            checkpoints: vec![Checkpoint { world, memory, translator }],
+            invariants,
+        }
     }
 
     fn world(scope: &Scope<A::Node>, observer: DynObserver<'a, A::Node>, chance: Chance) -> WorldOf<'a, A> {
@@ -112,21 +122,26 @@ impl<'a, A: Simulated> Paths<'a, A> {
     }
 
     /// Resumes after the prefix shared with the previous path. Returns the first violation, with the number of actions up to it.
-    fn judge(&mut self, same: usize, actions: &[Action<A::Node>]) -> Option<(usize, Violation)> {
+    fn check_path(
+        &mut self,
+        shared_prefix: usize,
+        actions: &[Action<A::Node>],
+    ) -> Option<(usize, Violation)> {
         if actions.is_empty() {
-            return Some((0, self.stops.first()?.world.violation()?.clone()));
+            return Some((0, self.checkpoints.first()?.world.violation()?.clone()));
         }
-        self.stops.truncate(same + 1);
+        self.checkpoints.truncate(shared_prefix + 1);
         let mut list = Vec::new();
-        for (action, length) in actions.iter().zip(1..).skip(same) {
-            let Stop { world, memory, translator } = self.stops.last()?;
+        for (action, length) in actions.iter().zip(1..).skip(shared_prefix) {
+            let Checkpoint { world, memory, translator } = self.checkpoints.last()?;
             let mut world = world.clone();
             let mut translator = translator.clone();
-            *self.present.borrow_mut() = memory.clone();
+            *self.current.borrow_mut() = memory.clone();
             translator.add(self.scope, action, &mut list);
+            // This action boots the cluster anew, with other random choices.
             if let Action::Start { .. } = action {
-                *self.present.borrow_mut() = self.fresh.clone();
-                world = Self::world(self.scope, self.present, Chance::of(&list));
+                *self.current.borrow_mut() = self.fresh.clone();
+                world = Self::world(self.scope, self.current, Chance::of(&list));
             }
             for action in list.drain(..) {
                 world.act(&action);
@@ -134,12 +149,12 @@ impl<'a, A: Simulated> Paths<'a, A> {
             if let Some(violation) = world.violation() {
                 return Some((length, violation.clone()));
             }
-            let after = self.present.borrow().clone();
+            let after = self.current.borrow().clone();
             for invariant in &mut self.invariants {
                 let name = invariant.name;
                 invariant.step(&|| memory.not_checked(name), after.not_checked(name));
             }
-            self.stops.push(Stop { world, memory: after, translator });
+            self.checkpoints.push(Checkpoint { world, memory: after, translator });
         }
         None
     }

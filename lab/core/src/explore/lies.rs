@@ -1,4 +1,8 @@
-//! The liars that a user adds to a scope.
+//! Parses the Byzantine nodes (liars) that a user adds to a model check, as in `--budget crashes=1,liars.twins=1`.
+//!
+//! A scope is the configuration under check. A plan (`Liars`) says which nodes run as two copies (twins), and by which rules nodes mutate
+//! their messages. `Traits` holds the algorithm's Byzantine fault model. A simulator `Config` serves only to parse and validate the
+//! settings.
 use synod_protocol::liars::Liars;
 use synod_simulator::{Config, Draws, Site, Tolerance};
 
@@ -6,22 +10,22 @@ use crate::liars::{PREFIX, Traits};
 
 /// Separates the settings of the liars from the other parts of a budget.
 pub(super) fn split(budget: &str) -> (String, Vec<&str>) {
-    let (asked, others): (Vec<&str>, Vec<&str>) =
+    let (settings, others): (Vec<&str>, Vec<&str>) =
         budget.split(',').partition(|part| part.trim().starts_with(PREFIX));
-    (others.join(","), asked)
+    (others.join(","), settings)
 }
 
 /// Returns the plan that the settings ask for, or the scope's own if there are none. `liars.seed` draws the rule of each mutating node.
 pub(super) fn plan(
     traits: &Traits,
-    own: Liars,
-    asked: &[&str],
+    scope_plan: Liars,
+    settings: &[&str],
     nodes: u32,
     tolerance: &Tolerance,
 ) -> Result<Liars, String> {
     let mut config = Config { nodes, ..Config::new(0) };
-    config.liars.plan = Liars { mutator: traits.mutator, ..own };
-    for part in asked {
+    config.liars.plan = Liars { mutator: traits.mutator, ..scope_plan };
+    for part in settings {
         match part.trim().split_once('=').ok_or_else(|| format!("{part}: write NAME=VALUE"))? {
             ("liars.seed", seed) => {
                 config.seed = seed.parse().map_err(|_| format!("{part}: write a whole number"))?
@@ -30,6 +34,7 @@ pub(super) fn plan(
         }
     }
     let draws = &mut Draws::new(config.seed, Site::Swarm, 0, 0);
+    // `None` asks for a plan without times, because the model checker has no clock.
     if let Some(plan) = traits.drawn(&config.liars, nodes, tolerance, None, draws) {
         config.liars = synod_simulator::Lying { plan, ..Default::default() };
     }

@@ -1,4 +1,7 @@
 //! The result of a model check, and its verdict on each property.
+//!
+//! A scope is the named, bounded configuration that was checked. A coverage goal is a situation that some path should reach.
+//! `Exploration` has no field for unchecked properties, so the conversions encode them in the text of `bounds`.
 use synod_model_check::{CameAbout, Counts};
 use synod_protocol::{
     compat,

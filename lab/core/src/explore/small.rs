@@ -1,4 +1,9 @@
 //! The default scope: a few requests from the algorithm's workload, and one crash.
+//!
+//! A scope is a bounded configuration for the model checker, and a script is one client's list of requests. The type argument `()` means
+//! that the model has no invariants of its own, so `explore_replaying` checks the simulator's invariants by replaying each path.
+//!
+//! The closure `|_, _| ()` would adapt a scope's fixed opening steps to another cluster size; this scope has none.
 use std::mem;
 
 use synod_model_check::{Budget, Counts, Scope};
@@ -51,11 +56,12 @@ fn scripts<A: Simulated>() -> Vec<Vec<<A::Node as Node>::Request>> {
     for nth in 1..=2 {
         for (script, client) in scripts.iter_mut().zip(1..) {
             let mut draws = Draws::new(0, Site::Workload, client.into(), nth);
-            let mut drawn: Vec<_> = (0..16).map(|_| A::request(ClientId(client), nth, &mut draws)).collect();
+            let mut candidates: Vec<_> =
+                (0..16).map(|_| A::request(ClientId(client), nth, &mut draws)).collect();
             let other =
-                drawn.iter().position(|request| Some(mem::discriminant(request)) != last).unwrap_or(0);
-            last = drawn.get(other).map(mem::discriminant);
-            script.push(drawn.swap_remove(other));
+                candidates.iter().position(|request| Some(mem::discriminant(request)) != last).unwrap_or(0);
+            last = candidates.get(other).map(mem::discriminant);
+            script.push(candidates.swap_remove(other));
         }
     }
     scripts

@@ -1,4 +1,8 @@
 //! Translates the model checker's path into untimed actions, which can be shrunk, replayed and drawn like any counterexample.
+//!
+//! The scope is the configuration that was checked, and a script is one client's list of requests. Untimed actions drive a world, the
+//! simulator's cluster without time; a `Judge` builds that world and checks it. An action names a message by its age: the number of newer
+//! messages of its kind on the link.
 use std::cell::RefCell;
 
 use synod_model_check::{Action, Content, Packet, Scope};
@@ -27,7 +31,8 @@ pub(crate) fn counterexample_of<A: Simulated>(
     let can_be_replayed = ends_in.is_some();
     let violation = ends_in.unwrap_or_else(|| found.violation.clone());
     let list = untimed::Counterexample { nodes, actions: actions.clone(), violation: violation.clone() };
-    // The shrinker knows no `due`: by removing a delivery, it would let a timer overtake a message, which such a scope forbids.
+    // A scope with `due` restricts when timers may fire. The shrinker ignores that: by removing a delivery, it could let a timer overtake
+    // a message.
     if can_be_replayed
         && scope.due.is_none()
         && let Some(shrunk) = search::shrink::<A>(list, None, scope.config.clone(), &scope.liars, MAX_ACTIONS)
@@ -83,7 +88,7 @@ impl Translator {
         list: &mut Vec<untimed::Action<N>>,
     ) {
         let arrives = !scope.requests_travel;
-        // A world has other clocks than the model checker, so a message with a reading in it says something else there.
+        // A world's clocks differ from the model checker's, so a message that may hold a clock reading cannot be matched by content.
         let address = |packet: &Packet<N>| match N::clock_bound(&scope.config) {
             Some(_) => Address::new(packet.from, packet.to, packet.kind()),
             None => address(packet),
@@ -109,7 +114,7 @@ impl Translator {
             }
             Action::Boot { node } => untimed::Action::Boot { node: *node },
             Action::Call { script, via } => {
-                let index = self.place(*script).unwrap_or_else(|| {
+                let index = self.client_index(*script).unwrap_or_else(|| {
                     self.clients.push((*script, 0));
                     self.clients.len() - 1
                 });
@@ -119,14 +124,14 @@ impl Translator {
                 untimed::Action::Request { client: client(index), via: *via, request, arrives }
             }
             Action::Retry { script, via } => {
-                let index = self.place(*script).unwrap_or(0);
+                let index = self.client_index(*script).unwrap_or(0);
                 untimed::Action::Retry { client: client(index), via: *via, arrives }
             }
         };
         list.push(action);
     }
 
-    fn place(&self, script: u8) -> Option<usize> {
+    fn client_index(&self, script: u8) -> Option<usize> {
         self.clients.iter().position(|(known, _)| *known == script)
     }
 }

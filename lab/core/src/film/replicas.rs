@@ -2,6 +2,9 @@
 //!
 //! Normally each node handles its recorded inputs again, which works for a run of any harness. Where the trace has a gap, the inputs are
 //! missing, and the run is simulated again from the configuration in its header.
+//!
+//! A view is a summary of a node's state, and a record is a write to its disk. `Holds` renders a node's contents, such as its log, as
+//! rows for the HTML timeline. A `Moment` names a step and a node whose rows are wanted.
 use std::{
     cell::RefCell,
     collections::VecDeque,
@@ -41,7 +44,8 @@ struct Replica<N: Node> {
     chosen: Vec<u32>,
 }
 
-/// Stands in for the keys of real nodes, which no trace has. A node that refused a signature does not reach its recorded view.
+/// Accepts every signature, because no trace has the keys of real nodes. If the real node refused a signature, the copy diverges from the
+/// recorded view and shows no rows.
 #[derive(Debug)]
 struct Trusting;
 

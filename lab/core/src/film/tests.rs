@@ -1,4 +1,8 @@
 //! An algorithm that only describes its events gets captions, roles, a summary and rows from that one method.
+//!
+//! That method is `Simulated::describe`, which returns a `Note`. The film is the HTML timeline, and the story is the summary that `synod
+//! run` prints: it has `major` notes, and `detail` notes only if verbose. The narrator feeds OpenTelemetry traces with verdicts (a
+//! request granted or refused) and turns (changes of leadership). To stand is to become a candidate.
 use std::borrow::Cow;
 
 use serde::{Deserialize, Serialize};
@@ -72,6 +76,7 @@ impl Simulated for Vote<true> {
         match event {
             Did::Stood => Note::new("stands").stands("vote", "term", 4).detail(),
             Did::Refused => Note::new("refuses n2").refuses("it voted for n1"),
+            // The voter is made up from the term: n2 votes in term 3, and n3 in term 4.
             Did::GotVote(term) => Note::silent().gets_vote(NodeId(*term as u32 - 1), term),
             Did::Won => Note::new("LEADS TERM 4").leads("term", 4).major(),
             Did::GaveUp => Note::new("gives up").resigns("hears no majority").major(),
@@ -104,7 +109,7 @@ fn steps(view: Option<&str>) -> Vec<Step<'static, Voter>> {
 }
 
 /// Returns the captions of the timeline, and its roles without repetitions.
-fn filmed<A: Simulated<Node = Voter>>(view: Option<&str>) -> (Vec<String>, Vec<Option<Role>>) {
+fn timeline<A: Simulated<Node = Voter>>(view: Option<&str>) -> (Vec<String>, Vec<Option<Role>>) {
     let mut film = interpreter::<A>(&Header::new(A::NAME, 0, 3, Json::Null)).expect("there is one");
     let mut captions = Vec::new();
     let mut roles = Vec::new();
@@ -116,7 +121,7 @@ fn filmed<A: Simulated<Node = Voter>>(view: Option<&str>) -> (Vec<String>, Vec<O
     (captions, roles)
 }
 
-fn story<A: Simulated<Node = Voter>>(is_verbose: bool) -> Vec<String> {
+fn summary_lines<A: Simulated<Node = Voter>>(is_verbose: bool) -> Vec<String> {
     let mut teller = Storyteller::new(A::summary(), is_verbose);
     for step in steps(None) {
         teller.observe(&step, Nodes::new(&[])).expect("a story judges nothing");
@@ -134,19 +139,19 @@ fn a_diagram_has_the_texts_without_reasons() {
 
 #[test]
 fn a_film_has_the_reasons_and_the_roles() {
-    let (captions, roles) = filmed::<Vote<true>>(None);
+    let (captions, roles) = timeline::<Vote<true>>(None);
     let resigns = "gives up and STOPS LEADING: it hears no majority";
     assert_eq!(captions, ["stands", "refuses n2: it voted for n1", "LEADS TERM 4", resigns]);
     let role = |name, rank| Some(Role::new(name, rank).of("term 4"));
     assert_eq!(roles, [role("candidate", Rank::Tries), role("leader", Rank::Leads), None]);
-    assert_eq!(filmed::<Vote<true>>(Some("follower")).1, [None], "the role in a view counts more");
+    assert_eq!(timeline::<Vote<true>>(Some("follower")).1, [None], "the role in a view counts more");
 }
 
 #[test]
 fn a_story_has_the_important_events_and_who_elected_the_leader() {
     let all = ["n1 stands", "n1 leads term 4, elected by n3", "n1 hears no majority and gives up"];
-    assert_eq!(story::<Vote<true>>(true), all);
-    assert_eq!(story::<Vote<true>>(false), all[1..]);
+    assert_eq!(summary_lines::<Vote<true>>(true), all);
+    assert_eq!(summary_lines::<Vote<true>>(false), all[1..]);
 }
 
 #[test]
@@ -161,6 +166,6 @@ fn traces_have_the_verdicts_and_the_turns() {
 
 #[test]
 fn an_algorithm_without_descriptions_keeps_its_captions_and_has_no_story() {
-    assert_eq!(filmed::<Vote<false>>(None), (vec!["wins".to_owned()], vec![None]));
-    assert_eq!(story::<Vote<false>>(true), [""; 0]);
+    assert_eq!(timeline::<Vote<false>>(None), (vec!["wins".to_owned()], vec![None]));
+    assert_eq!(summary_lines::<Vote<false>>(true), [""; 0]);
 }

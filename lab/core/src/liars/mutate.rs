@@ -1,4 +1,8 @@
 //! Mutates a message in its JSON form, so that no algorithm needs code for it.
+//!
+//! The sender is a liar, that is, a Byzantine node. A `Mutation` is its rule: the kind of change, and a seed that picks the part to
+//! change. `Change::Earlier` substitutes a value from one of the `earlier` messages. `Change::COMPOSE` instead lets the algorithm's own
+//! `COMPOSE` function build a message from them.
 use std::{
     any::Any,
     hash::{Hash, Hasher},
@@ -18,7 +22,8 @@ const TRIES: u64 = 4;
 
 const MAX_EARLIER: usize = 512;
 
-/// The [`Mutate`](synod_protocol::liars::Mutate) function of an algorithm.
+/// Returns the mutated message, or `None` if the rule cannot change it. This is an algorithm's [`Mutate`](synod_protocol::liars::Mutate)
+/// function: `message` has its message type, and `earlier` is a `Vec` of that type.
 pub(super) fn mutated<A: Simulated>(
     rule: &Mutation,
     message: &dyn Any,

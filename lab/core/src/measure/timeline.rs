@@ -53,7 +53,8 @@ pub fn over_time(
     let mut timeline =
         Timeline { algorithm, seeds, series: Series::default(), violated: Vec::new(), undecided: Vec::new() };
     let mut error = None;
-    let sample = |number| run(from + number).map(judged);
+    let sample = |number| run(from + number).map(sample_of);
+    // `hunt` makes the runs on several threads, and hands their results to the closure in order.
     hunt(0..count, jobs_of(plan), interrupted, &sample, &mut |number, sample| {
         error = sample.and_then(|sample| timeline.add(from + number, sample, plan.keeps_violated)).err();
         progress();
@@ -65,7 +66,9 @@ pub fn over_time(
 /// The counts of a run, the property that it violates, and whether something could not be checked.
 type Sample = (Series, Option<Violation>, bool);
 
-fn judged(run: Run) -> Sample {
+/// Reduces a run to its sample. A violated invariant takes precedence over a broken consistency guarantee (`promise`), and that over a
+/// lack of progress after the faults.
+fn sample_of(run: Run) -> Sample {
     let late = run.liveness.is_stuck().then(|| Violation::new(LIVENESS, run.after_the_heal));
     let broken = match &run.promise.1 {
         Judged::Broken(message) => {
@@ -82,6 +85,7 @@ fn judged(run: Run) -> Sample {
 impl Timeline {
     fn add(&mut self, seed: u64, sample: Sample, keeps_violated: bool) -> Result<(), String> {
         let (series, violation, is_undecided) = sample;
+        // All runs need rows of the same length. The length is 0 until the first run is merged.
         if ![0, series.seconds_per_row()].contains(&self.series.seconds_per_row()) {
             return Err(
                 "the seeds draw runs of different lengths above an hour; set one with --sim-time".to_owned()
@@ -154,11 +158,11 @@ impl Timeline {
     }
 
     /// Formats the header and the rows.
-    fn cells(&self, written: &dyn Fn(f64) -> String) -> Vec<Vec<String>> {
+    fn cells(&self, format_number: &dyn Fn(f64) -> String) -> Vec<Vec<String>> {
         let mut lines = vec![vec!["second".to_owned()]];
         lines.extend((0..self.series.rows()).map(|row| vec![self.second(row).to_string()]));
         for (name, numbers) in self.columns() {
-            let cells = [name.to_owned()].into_iter().chain(numbers.into_iter().map(written));
+            let cells = [name.to_owned()].into_iter().chain(numbers.into_iter().map(format_number));
             lines.iter_mut().zip(cells).for_each(|(line, cell)| line.push(cell));
         }
         lines

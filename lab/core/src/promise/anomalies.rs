@@ -3,6 +3,9 @@
 //! The isolation checker reports one anomaly of each kind. To count them, this module removes a transaction of the reported anomaly
 //! from the history and checks again, until no anomaly is left. That also uncovers anomalies which an expected one had hidden,
 //! unless they need a removed transaction.
+//!
+//! A promise is an algorithm's consistency guarantee. Transactions append to lists and read them, and anomalies have Adya's names: G0 is
+//! a write cycle, and G1a is a read of an aborted write.
 use std::collections::{BTreeMap, HashSet};
 
 use synod_linearizability::transactions::{
@@ -156,6 +159,7 @@ impl Counter<'_> {
     fn next_expected(&self, part: &Part) -> Option<(&'static str, usize)> {
         let mut anomalies = self.anomalies(part);
         anomalies.sort_by_key(|anomaly| anomaly.kind != AnomalyKind::G1a);
+        // An aborted read lists its writer second. For any other anomaly, the first transaction is removed.
         anomalies.iter().find_map(|Anomaly { kind, transactions, .. }| {
             Some((self.name(*kind)?, *transactions.get(usize::from(*kind == AnomalyKind::G1a))?))
         })

@@ -1,4 +1,7 @@
 //! The small run of `synod run --lecture`: few nodes, few calls, and one fault whose consequences a class can follow.
+//!
+//! A scenario is a fault-injection script in TOML, and `Simulated::LECTURE` is the one that an algorithm offers for teaching. It may
+//! override the sizes below. `safety` is the length of the phase with faults.
 use std::time::Duration;
 
 use synod_simulator::{Config, Scenario, ScenarioError};

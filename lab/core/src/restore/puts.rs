@@ -1,4 +1,7 @@
 //! Converts a store to the puts that rebuild it.
+//!
+//! A backup is restored by writing these puts as the first log records of a new cluster. Keys of the key–value store are numbers, and a
+//! key may also have a textual name, which counts towards the store's size limit.
 use std::hash::{Hash, Hasher};
 
 use serde::Serialize;
@@ -12,7 +15,7 @@ pub const CLIENT: ClientId = ClientId::of_node(NodeId(0));
 /// The size at which a record takes no further puts.
 const RECORD_BYTES: usize = 1 << 20;
 
-/// Puts with their numbers, which count from 1. A put's number is also its place in the new log.
+/// Puts with their numbers, which count from 1. A put's number is also its index in the new log.
 pub type Batch = Vec<(u64, Command)>;
 
 /// Writes the batches as the first records of one node of a cluster with these settings.
@@ -20,7 +23,8 @@ pub type Seed = fn(&Json, NodeId, &mut dyn Iterator<Item = Batch>, &mut FirstRec
 
 /// Packs a recovered store as puts, from which `seed` writes the first records of a new cluster.
 pub fn salvaged(store: &Store, position: String, seed: Seed) -> Salvaged {
-    // Only a store from before there were names can be above the limit. With names, it would refuse some of its own puts.
+    // A store that was written by a version without names may exceed the size limit. Named puts would then be refused, so it is restored
+    // with plain ones.
     let pairs = store.snapshot();
     let keeps_names = store.bytes() <= Store::MOST_BYTES;
     let mut digest = Digest::new(0);

@@ -1,5 +1,8 @@
 //! Finds settings that change nothing, by making the run with and without each. This needs no list of which setting depends on
 //! which, so it also covers the settings of a user's algorithm.
+//!
+//! An `Override` is a `(name, value)` pair, and a scenario is a fault-injection script whose `knobs` are such pairs. A `(Config, Json)`
+//! holds the settings of the simulator and of the nodes.
 use serde_json::Value as Json;
 use synod_simulator::{Config, Override, Scenario};
 
@@ -20,7 +23,7 @@ const BOUNDS: [&str; 8] = [
     "client.keeps_id",
 ];
 
-/// The numbers of steps that are compared one by one. Most settings show within the first number, which saves the second.
+/// The lengths of the prefixes that are compared step by step. Most settings show in the short one, which saves running the long one.
 const PREFIXES: [usize; 2] = [1_000, 20_000];
 
 /// Longer runs are not compared, because that would take too long.
@@ -65,6 +68,7 @@ pub fn without_effect(
 /// Says whether two configurations make the same run: they check the same properties, their first 20,000 steps are equal, and so are their verdicts, their lengths
 /// and all their counts. The trace hashes cannot tell, because they cover the settings that nodes keep in their states.
 pub fn are_alike(subject: &Subject, one: &(Config, Json), other: &(Config, Json)) -> bool {
+    // Hashes the first steps of a run. Replaying takes a `Counterexample`, so the run is wrapped in one without a violation.
     let marks = |(config, node): &(Config, Json), steps| {
         Marks::of(subject, &Counterexample::timed(config.clone(), node.clone(), nothing("")), steps)
     };

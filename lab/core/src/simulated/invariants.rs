@@ -114,7 +114,8 @@ fn label<A: Simulated>(input: &Input<A::Node>) -> String {
     }
 }
 
-/// Returns all checks that run after each step.
+/// Returns all checks that run after each step: `Endless` detects message loops, and `Correct` hides Byzantine nodes from the algorithm's
+/// own invariants.
 #[inline(never)]
 pub(crate) fn watch<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
     let endless = Labelled(Endless::default(), label::<A>);
@@ -129,7 +130,7 @@ pub(crate) fn watch<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
     }
 }
 
-/// Returns the algorithm's own invariants, if it has any.
+/// Returns the algorithm's own invariants, if it has any. `ReadWatch` adds the check that a quorum confirms each read.
 pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>> {
     let invariants = A::invariants();
     match A::confirmed_reads() {

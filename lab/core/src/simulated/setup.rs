@@ -1,4 +1,7 @@
 //! Builds a simulation of an algorithm from its [`Simulated`] implementation.
+//!
+//! `config` configures the simulator, and `node` the algorithm's nodes. A scenario is a fault-injection script, which may also script
+//! calls as text for `A::typed` to parse. In an open loop, calls start at a fixed rate whether or not earlier ones were answered.
 use std::cell::RefCell;
 
 use synod_protocol::{Algorithm, ClientId, ConfigOf, Observer};
@@ -52,6 +55,7 @@ pub(crate) fn load<A: Simulated>(config: &Config) -> Load<A::Node> {
 fn scripted<A: Simulated>(config: &Config) -> Result<Vec<(ClientId, RequestOf<A>)>, ConfigError> {
     let mut requests = Vec::new();
     for ScriptedCall { client, request, .. } in config.scripted_calls() {
+        // `Liars` serves here only as a variant that carries free text.
         let wrong = |examples| {
             ConfigError::Liars(format!("the call \"{request}\" is not a request; examples: {examples}"))
         };
@@ -92,6 +96,7 @@ pub fn simulate<A: Simulated>(
     node: ConfigOf<A>,
     observer: &mut dyn Observer<A::Node>,
 ) -> Result<Outcome<A::Node>, ConfigError> {
+    // `Counting` tallies the coverage goals, `watch` checks the invariants, and `Clients` checks linearizability.
     let counting = Counting::new(A::sometimes());
     let observers = RefCell::new((observer, (counting, (watch::<A>(), Clients::of(A::promise(), config)))));
     let outcome = simulation::<A>(config, node, &observers)?.run();
@@ -105,6 +110,8 @@ pub(crate) fn described<A: Simulated>(simulation: SimulationOf<'_, A>) -> Simula
         Some(disagreement) => simulation.disagreement(disagreement),
         None => simulation,
     };
+    // Faults prefer the `favourite` node, usually the leader. A node is `whole` once it has recovered from a lost disk, `comes_back` if
+    // it must always recover, and is `unsettled` while it has unfinished work.
     simulation
         .favourite(A::is_favourite)
         .predicates(A::predicates())

@@ -1,4 +1,7 @@
 //! A cluster that stays in memory between the debugger's actions, without the types of its algorithm.
+//!
+//! A `Counterexample` here is just the debugger's session: settings and a list of actions. `Judge` builds the untimed `World` from it. A
+//! `Camera` turns trace lines into the HTML timeline. `Clients` is the verdict on the clients' history, and `Explained` means consistent.
 use std::{cell::RefCell, io::Write, ops::Range, time::Duration};
 
 use serde_json::Value as Json;
@@ -65,6 +68,7 @@ pub struct Timer {
     pub after: Range<Duration>,
 }
 
+/// Wraps `start` for one algorithm. The public `Subject` has no field for it, so it is stored as `dyn Any` in `liars.extension`.
 pub(crate) struct Boot(pub(crate) fn(&Counterexample) -> Box<dyn Cluster>);
 
 /// Boots the nodes of a run, and executes none of its actions.
@@ -80,15 +84,16 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     let mut trace = Vec::new();
     // Writing to memory cannot fail.
     let _ = Writer::new(&mut trace as &mut dyn Write, &super::header(A::NAME, run));
-    // The world borrows its observer, as all other worlds do, so that it is not compiled a second time. `Drop` empties what is leaked.
-    let seen =
-        Box::leak(Box::new(RefCell::new(Seen { trace, timers: Vec::new(), watch: Some(watch::<A>()) })));
+    // The world borrows its observer, as all other worlds do, so that it is not compiled a second time. The observer is therefore
+    // leaked, and `Drop` frees its contents.
+    let recorder =
+        Box::leak(Box::new(RefCell::new(Recorder { trace, timers: Vec::new(), watch: Some(watch::<A>()) })));
     let chance = Chance::of(&actions::typed::<A::Node>(run.actions()));
-    let seen = &*seen;
+    let recorder = &*recorder;
     let history = Clients::Explained;
     Box::new(Live::<A> {
-        world: judge.world(run.nodes, seen, chance),
-        seen,
+        world: judge.world(run.nodes, recorder, chance),
+        recorder,
         properties,
         history,
         answered: 0,
@@ -97,14 +102,14 @@ pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
 
 struct Live<A: Simulated> {
     world: World<A::Node, DynObserver<'static, A::Node>>,
-    seen: &'static RefCell<Seen<A::Node>>,
+    recorder: &'static RefCell<Recorder<A::Node>>,
     properties: Properties,
     /// The verdict on the clients' history, and how many responses it had.
     history: Clients,
     answered: usize,
 }
 
-struct Seen<N: Node> {
+struct Recorder<N: Node> {
     trace: Vec<u8>,
     timers: Vec<Timer>,
     watch: Option<Box<dyn Invariants<N>>>,
@@ -112,11 +117,11 @@ struct Seen<N: Node> {
 
 impl<A: Simulated> Drop for Live<A> {
     fn drop(&mut self) {
-        self.seen.replace(Seen { trace: Vec::new(), timers: Vec::new(), watch: None });
+        self.recorder.replace(Recorder { trace: Vec::new(), timers: Vec::new(), watch: None });
     }
 }
 
-impl<N: Node> Observer<N> for Seen<N> {
+impl<N: Node> Observer<N> for Recorder<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         if append_step(&mut self.trace, step, step.fault_event(nodes).as_deref()).is_err() {
             // The broken line must end, so that the reader reports it.
@@ -168,7 +173,7 @@ impl<A: Simulated> Cluster for Live<A> {
     }
 
     fn record(&mut self, camera: &mut Camera) -> u64 {
-        let _ = camera.write_all(&std::mem::take(&mut self.seen.borrow_mut().trace));
+        let _ = camera.write_all(&std::mem::take(&mut self.recorder.borrow_mut().trace));
         self.world.steps()
     }
 
@@ -211,7 +216,7 @@ impl<A: Simulated> Cluster for Live<A> {
     }
 
     fn timers(&self) -> Vec<Timer> {
-        self.seen.borrow().timers.clone()
+        self.recorder.borrow().timers.clone()
     }
 
     fn is_up(&self, node: NodeId) -> bool {
@@ -241,7 +246,7 @@ impl<A: Simulated> Cluster for Live<A> {
 
     fn verdicts(&self) -> Verdicts {
         let end = End { violation: None, stopped: None, liveness: None, has_answers: self.answered > 0 };
-        let not_checked = |name: &str| self.seen.borrow().watch.as_ref()?.not_checked(name);
+        let not_checked = |name: &str| self.recorder.borrow().watch.as_ref()?.not_checked(name);
         let mut verdicts = self.properties.verdicts(&end, Some(&self.history.judged()), &not_checked);
         self.violation().iter().for_each(|violation| verdicts.violate(violation));
         verdicts

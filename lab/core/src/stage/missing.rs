@@ -1,4 +1,7 @@
 //! The messages that never arrived before a violation. To deliver one of them instead shows whether its loss was part of the cause.
+//!
+//! The actions are replayed in an untimed `World`, which `Judge` builds. An `Address` selects a message in flight, either by a digest of
+//! its content (`saying`) or, as replay files do, by the number of newer messages of its kind on the link (`older`).
 use std::{cell::RefCell, cmp::Reverse};
 
 use synod_protocol::{Input, Node, Place};
@@ -23,7 +26,7 @@ struct Flight<N: Node> {
     address: Address,
     input: Input<N>,
     /// The number of actions before the message was sent, and its address at that point, for use in a replay file.
-    left: Option<(usize, Address)>,
+    sent_at: Option<(usize, Address)>,
 }
 
 /// Finds the missing messages by playing the actions twice. The first time shows which messages are still in flight at the end. The second
@@ -31,8 +34,8 @@ struct Flight<N: Node> {
 pub(super) fn missing<A: Simulated>(played: &Counterexample) -> Vec<Missing> {
     let judge = Judge::<A>::of(played.nodes, typed::<A>(&played.node), &played.node, false);
     // This observer does nothing. It has the type of other observers, so that no further `World` has to be compiled.
-    let nobody = RefCell::new(());
-    let observer: DynObserver<'_, A::Node> = &nobody;
+    let no_observer = RefCell::new(());
+    let observer: DynObserver<'_, A::Node> = &no_observer;
     let list = actions::typed::<A::Node>(played.actions());
     let chance = synod_simulator::untimed::Chance::of(&list);
     let new = || judge.world(played.nodes, observer, chance.clone());
@@ -40,25 +43,26 @@ pub(super) fn missing<A: Simulated>(played: &Counterexample) -> Vec<Missing> {
     for action in &list {
         world.act(action);
     }
-    let on_their_way = world.possible().into_iter().filter_map(|action| match action {
+    let in_flight = world.possible().into_iter().filter_map(|action| match action {
         Action::Deliver(address) if matches!(address.from, Place::Node(_)) => {
             let input = world.on_its_way(&address)?.clone();
-            Some(Flight { address: address.saying(&input), input, left: None })
+            Some(Flight { address: address.saying(&input), input, sent_at: None })
         }
         _ => None,
     });
-    let mut flights: Vec<Flight<A::Node>> = on_their_way.collect();
+    let mut flights: Vec<Flight<A::Node>> = in_flight.collect();
+    // Each entry has the number of actions before the delivery, whether the message was dropped, and its label.
     let mut found = Vec::new();
     let mut deliveries = Vec::new();
     let mut world = new();
     for after in 0..=list.len() {
-        for Flight { address, input, left } in &mut flights {
+        for Flight { address, input, sent_at } in &mut flights {
             if world.on_its_way(address) != Some(input) {
                 // The message that was in flight before was an equal one, which has arrived. This one is sent later.
-                *left = None;
-            } else if left.is_none() {
+                *sent_at = None;
+            } else if sent_at.is_none() {
                 let older = world.age(address).unwrap_or_default();
-                *left = Some((after, Address { older, digest: None, ..address.clone() }));
+                *sent_at = Some((after, Address { older, digest: None, ..address.clone() }));
             }
         }
         let Some(action) = list.get(after) else { break };
@@ -70,8 +74,8 @@ pub(super) fn missing<A: Simulated>(played: &Counterexample) -> Vec<Missing> {
         }
         world.act(action);
     }
-    for Flight { input, left, .. } in flights {
-        if let (Some((after, address)), Input::Message(_, message)) = (left, input) {
+    for Flight { input, sent_at, .. } in flights {
+        if let (Some((after, address)), Input::Message(_, message)) = (sent_at, input) {
             deliveries.push(Action::Deliver(address));
             found.push((after, false, A::label(&message)));
         }

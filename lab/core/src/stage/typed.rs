@@ -1,4 +1,7 @@
 //! Parses the requests that a user types in the debugger, such as `x=1`.
+//!
+//! The type-erased `Subject` has only one function that parses actions, so both parsing and formatting a request are passed through it as
+//! special JSON lines. A `Line` is an action as JSON and as text.
 use serde::{Deserialize, Serialize, de::Error as _};
 use synod_protocol::{ClientId, NodeId};
 use synod_simulator::untimed::Action;
@@ -54,7 +57,7 @@ fn spelled<A: Simulated>(json: &str) -> Result<Vec<Line>, (usize, serde_json::Er
 
 /// Reads the lines of a replay file, or a single line that [`typed_request`] or [`in_words`] made.
 pub(crate) fn read<A: Simulated>(lines: &[&str]) -> Result<Vec<Line>, (usize, serde_json::Error)> {
-    let (client, via, text) = match only_typed(lines) {
+    let (client, via, text) = match as_query(lines) {
         Some(Typed::Typed { client, via, text }) => (client, via, text),
         Some(Typed::Spelled(json)) => return spelled::<A>(&json),
         None => return Ok(actions::written(&actions::parsed::<A::Node>(lines.iter().copied())?)),
@@ -67,7 +70,7 @@ pub(crate) fn read<A: Simulated>(lines: &[&str]) -> Result<Vec<Line>, (usize, se
     }
 }
 
-fn only_typed(lines: &[&str]) -> Option<Typed> {
+fn as_query(lines: &[&str]) -> Option<Typed> {
     let [line] = lines else { return None };
     serde_json::from_slice(line.as_bytes()).ok()
 }

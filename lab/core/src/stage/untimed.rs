@@ -1,4 +1,8 @@
 //! Converts the beginning of a simulated run to a list of actions, so that the debugger can continue it.
+//!
+//! `Extract` turns steps into actions, which are then replayed in an untimed `World` to compare each node's view, the summary of its
+//! state. `Chance` repeats the nodes' random choices. A message's age is the number of newer ones of its kind on the link. `places`
+//! counts the nodes and the second copies of Byzantine nodes (liars).
 use std::{cell::RefCell, collections::BTreeMap};
 
 use synod_protocol::{
@@ -32,13 +36,13 @@ pub(super) fn actions<A: Simulated>(
         run.run();
     }
     let Beginning { extract, losses, views, .. } = beginning.into_inner();
-    let nobody = RefCell::new(());
+    let no_observer = RefCell::new(());
     let chance = Chance::of(extract.actions());
     let mut world = World::<_, DynObserver<'_, A::Node>>::with_liars(
         config.nodes,
         node,
         &config.liars.plan.untimed(),
-        &nobody,
+        &no_observer,
         chance,
     );
     let mut done = Vec::new();
@@ -82,7 +86,7 @@ struct Beginning<N: Node> {
 struct Losses {
     /// Messages that have not left their node yet, by the number of the step and of the effect.
     waiting: BTreeMap<(u64, u32), Address>,
-    underway: BTreeMap<PacketId, Address>,
+    in_flight: BTreeMap<PacketId, Address>,
     /// Each lost message, with the number of actions before its loss.
     lost: Vec<(usize, Address)>,
 }
@@ -94,7 +98,7 @@ impl<N: Node> Observer<N> for Beginning<N> {
             return Err(Violation::new("Recording", "no further step is needed"));
         }
         self.extract.observe(step, nodes)?;
-        let Losses { waiting, underway, lost } = &mut self.losses;
+        let Losses { waiting, in_flight, lost } = &mut self.losses;
         if let Place::Node(id) = step.place {
             self.views[id.0 as usize - 1] = nodes.get(id).map(Node::view);
             for (effect, number) in step.what.effects().iter().zip(0..) {
@@ -106,12 +110,12 @@ impl<N: Node> Observer<N> for Beginning<N> {
         }
         match &step.what {
             StepKind::Sent { packet, cause, effect, .. } => {
-                underway.extend(waiting.remove(&(*cause, *effect)).map(|address| (*packet, address)));
+                in_flight.extend(waiting.remove(&(*cause, *effect)).map(|address| (*packet, address)));
             }
             // The duplicate of a lost message may still arrive.
-            StepKind::Duplicated { packet, .. } => drop(underway.remove(packet)),
+            StepKind::Duplicated { packet, .. } => drop(in_flight.remove(packet)),
             StepKind::Dropped { packet, .. } => {
-                lost.extend(underway.remove(packet).map(|address| (self.extract.actions().len(), address)));
+                lost.extend(in_flight.remove(packet).map(|address| (self.extract.actions().len(), address)));
             }
             _ => {}
         }

@@ -27,8 +27,8 @@ pub struct Sample {
     pub readings: Readings,
 }
 
-/// Makes a run under the algorithm's invariants and its meter, without a summary or coverage goals. The simulator behind its one observer
-/// type is the copy that sweeps use.
+/// Simulates one run under the algorithm's invariants (`watch`) and its `Meter`, which collects the algorithm's own statistics. `node` is
+/// the nodes' configuration, and `bytes` asks for the size of the messages.
 pub(crate) fn sample<A: Simulated>(config: &Config, node: &Json, bytes: bool) -> Result<Sample, ConfigError> {
     let node = typed::<A>(node);
     let gauges =
@@ -47,6 +47,7 @@ pub(crate) fn sample<A: Simulated>(config: &Config, node: &Json, bytes: bool) ->
             waits.push(at.0 - call.called.0);
         }
     }
+    // Check the history and liveness. The verdicts per property are dropped, so no reasons for skipped checks are needed.
     let (ended, _) = Ended::of::<A>(config, &properties, &outcome, &|_| None);
     Ok(Sample { ended, waits, messages, bytes: bytes.unwrap_or(0), readings })
 }

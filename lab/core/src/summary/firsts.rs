@@ -1,5 +1,8 @@
-//! Adds minor events to the summary of a lecture that has few major ones. Commits and compensations are too frequent for the summary of a
+//! Adds minor events to the summary of a lecture that has few major ones. Events such as commits are too frequent for the summary of a
 //! long run, but a lecture is about them.
+//!
+//! A lecture is the small run of `synod run --lecture`. `Story` holds the summary's lines, and `Storyteller` collects them; with
+//! `everything`, it keeps details too. A `Note` describes an event and its importance.
 use synod_protocol::{
     Effect, Event, Node, NodeId, Nodes, Note, Observer, Place, Step, Time, Violation,
     note::{Importance, Shown},
@@ -22,19 +25,19 @@ pub(super) struct Firsts {
     /// The number of major events that the summary has.
     pub(super) major: usize,
     /// The kinds of events that were listed since the last fault, with their nodes.
-    told: Vec<(&'static str, NodeId)>,
+    listed: Vec<(&'static str, NodeId)>,
     /// Each line, with the number of the summary's lines before it.
     lines: Vec<(usize, Time, Line)>,
 }
 
 impl Firsts {
     pub(super) fn begin_again(&mut self) {
-        self.told.clear();
+        self.listed.clear();
     }
 
     fn is_new(&self, kind: &'static str, node: NodeId) -> bool {
-        !self.told.contains(&(kind, node))
-            && self.told.iter().filter(|(other, _)| *other == kind).count() < NODES
+        !self.listed.contains(&(kind, node))
+            && self.listed.iter().filter(|(other, _)| *other == kind).count() < NODES
     }
 }
 
@@ -44,11 +47,11 @@ pub(crate) struct WithFirsts<N: Node>(pub(crate) Storyteller<N>, pub(crate) fn(&
 impl<N: Node> Observer<N> for WithFirsts<N> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
         self.0.observe(step, nodes)?;
-        let (Place::Node(node), message) = (step.place, &mut self.0.lines) else { return Ok(()) };
-        if message.everything && message.firsts.major < ENOUGH {
+        let (Place::Node(node), summary) = (step.place, &mut self.0.lines) else { return Ok(()) };
+        if summary.everything && summary.firsts.major < ENOUGH {
             for effect in step.what.effects() {
                 if let Effect::Event(event) = effect {
-                    message.tell_first(step.at, node, event.name(), &|| self.1(event));
+                    summary.add_if_first(step.at, node, event.name(), &|| self.1(event));
                 }
             }
         }
@@ -57,7 +60,7 @@ impl<N: Node> Observer<N> for WithFirsts<N> {
 }
 
 impl Story {
-    fn tell_first(&mut self, at: Time, node: NodeId, kind: &'static str, describe: &dyn Fn() -> Note) {
+    fn add_if_first(&mut self, at: Time, node: NodeId, kind: &'static str, describe: &dyn Fn() -> Note) {
         if self.firsts.lines.len() >= MAX_LINES || !self.firsts.is_new(kind, node) {
             return;
         }
@@ -66,7 +69,7 @@ impl Story {
             && note.importance != Importance::Major
             && let Some(line) = Line::of(node, note.detail())
         {
-            self.firsts.told.push((kind, node));
+            self.firsts.listed.push((kind, node));
             self.firsts.lines.push((self.lines.len(), at, line));
         }
     }
@@ -79,8 +82,8 @@ impl Story {
         }
         let mut text = Vec::new();
         let mut firsts = self.firsts.lines.iter().peekable();
-        for ((at, line), place) in self.lines.iter().zip(0..) {
-            while let Some((_, at, first)) = firsts.next_if(|(before, ..)| *before <= place) {
+        for ((at, line), index) in self.lines.iter().zip(0..) {
+            while let Some((_, at, first)) = firsts.next_if(|(before, ..)| *before <= index) {
                 text.push(format!("{at:>8}  {}", first.text));
             }
             text.extend((!line.is_detail).then(|| format!("{at:>8}  {}", line.text)));

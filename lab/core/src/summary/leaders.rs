@@ -1,4 +1,8 @@
 //! Tracks leadership from the notes of events, for the summary and the timeline of a run.
+//!
+//! A `Note` is an algorithm's description of an event: its text, its reason, and any `RoleChange`. `Asks` with a term starts a candidacy,
+//! and `Asks` without one, as in a pre-vote, leaves the node without a role. `explained` joins the text and the reason, and `shown` says
+//! where the event gets a caption. The timeline is the HTML view of a run.
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
@@ -45,7 +49,7 @@ impl Leaders {
     }
 
     /// Takes the note of an event. If the role of the node changes, this returns the one that it had.
-    fn follow(&mut self, at: Time, node: NodeId, note: &Note) -> Option<Standing> {
+    fn update_role(&mut self, at: Time, node: NodeId, note: &Note) -> Option<Standing> {
         match note.role.as_ref()? {
             RoleChange::Asks { term: Some(term), .. } => {
                 self.candidacies += 1;
@@ -72,7 +76,7 @@ impl Leaders {
 
     /// Takes the note of an event, and returns its line in the summary. The line says who elected a leader, and why a leader resigns.
     pub fn line(&mut self, at: Time, node: NodeId, mut note: Note) -> Option<Line> {
-        let before = self.follow(at, node, &note);
+        let before = self.update_role(at, node, &note);
         let text = note.text.as_deref().filter(|_| note.importance != Importance::Minor)?;
         let completed = match (&note.role, before) {
             (Some(RoleChange::Leads(_)), Some(Standing::Candidate { since, voters, .. })) => {
@@ -96,7 +100,7 @@ impl Leaders {
 
     /// Takes the note of an event, and returns its caption in the timeline. A leader that resigns always has a caption.
     pub fn caption(&mut self, at: Time, node: NodeId, note: Note) -> Option<String> {
-        let before = self.follow(at, node, &note);
+        let before = self.update_role(at, node, &note);
         let (Some(RoleChange::Resigns { why }), Some(Standing::Leader(_))) = (&note.role, before) else {
             return note.explained().filter(|_| note.shown == Shown::Everywhere);
         };

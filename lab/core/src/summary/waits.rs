@@ -127,7 +127,7 @@ mod tests {
 
     /// Returns the line about the longest wait in a run in which n1 leads from 1 s on, and n2 from 10 s on. Each call is given as its client,
     /// and the seconds at which it begins and ends.
-    fn told(calls: &[(u32, u64, Option<u64>)]) -> Option<String> {
+    fn longest_wait_line(calls: &[(u32, u64, Option<u64>)]) -> Option<String> {
         let mut waits = Waits::<Command>::default();
         for second in 0..20 {
             for &(client, since, until) in calls {
@@ -160,12 +160,16 @@ mod tests {
     #[test]
     fn the_longest_wait_over_a_change_of_leader_is_told() {
         // The first election is not a change of leader, and neither call spans the second.
-        assert_eq!(told(&[(1, 0, Some(9)), (2, 11, Some(19))]), None);
+        assert_eq!(longest_wait_line(&[(1, 0, Some(9)), (2, 11, Some(19))]), None);
         let longest = "longest wait over a change of leader: 4.000 s without a response, by c2 for `it`, while n2 took over from n1";
-        assert_eq!(told(&[(1, 9, Some(12)), (2, 8, Some(12)), (3, 0, Some(9))]).as_deref(), Some(longest));
+        assert_eq!(
+            longest_wait_line(&[(1, 9, Some(12)), (2, 8, Some(12)), (3, 0, Some(9))]).as_deref(),
+            Some(longest)
+        );
         // A call that is still pending at the end counts too.
         assert!(
-            told(&[(1, 9, Some(12)), (2, 7, None), (3, 19, None)]).is_some_and(|line| line.contains("by c2"))
+            longest_wait_line(&[(1, 9, Some(12)), (2, 7, None), (3, 19, None)])
+                .is_some_and(|line| line.contains("by c2"))
         );
     }
 }

@@ -36,8 +36,8 @@ pub fn hunt<R: Send>(
             let to_main = to_main.clone();
             let next = &next;
             scope.spawn(move || {
-                while let Some((seed, place)) = next() {
-                    if to_main.send((place, seed, run(seed))).is_err() {
+                while let Some((seed, index)) = next() {
+                    if to_main.send((index, seed, run(seed))).is_err() {
                         return;
                     }
                 }
@@ -46,8 +46,8 @@ pub fn hunt<R: Send>(
         drop(to_main);
         // Seeds that were done before an earlier one wait for it.
         let mut early = BTreeMap::new();
-        for (place, seed, result) in results {
-            early.insert(place, (seed, result));
+        for (index, seed, result) in results {
+            early.insert(index, (seed, result));
             while let Some((seed, result)) = early.remove(&taken.load(Ordering::Relaxed)) {
                 taken.fetch_add(1, Ordering::Relaxed);
                 if !stop.load(Ordering::Relaxed) && take(seed, result).is_break() {

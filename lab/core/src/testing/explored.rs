@@ -1,4 +1,7 @@
 //! Runs a model check as a test, and reports how far an incomplete search got.
+//!
+//! A `Budget` limits the faults, timers and requests on one path. A script is one client's list of requests, and a `Scope` combines both
+//! with a cluster and an optional opening of fixed first steps. The promise is the algorithm's consistency guarantee.
 use synod_model_check::{Budget, Counts, Engine, Limits, Scope};
 use synod_protocol::Node;
 
@@ -58,6 +61,7 @@ pub(super) fn explored_scope<A: Simulated>(
     effort: Effort,
 ) -> Result<Option<String>, String> {
     let budget = scope.budget;
+    // Give any Byzantine nodes the function that mutates this algorithm's messages.
     let liars = crate::liars::armed::<A>(scope.liars.clone());
     let whole = budget;
     let unchecked = std::cell::RefCell::new(Vec::new());
@@ -66,6 +70,7 @@ pub(super) fn explored_scope<A: Simulated>(
         let limits = Limits { states: Some(states), ..Limits::default() };
         let cluster = cluster::<A, ()>(scope.clone());
         let skipped = &mut Default::default();
+        // One thread searches, without a path to a coverage goal (`""`) and without being interrupted.
         let (checked, _) = invariants::check::<A, ()>(cluster, "", engine, 1, &limits, &|_| true, skipped)
             .map_err(|error| format!("{}: {error}", A::NAME))?;
         if let Some(found) = &checked.counterexample {
@@ -76,10 +81,10 @@ pub(super) fn explored_scope<A: Simulated>(
             let note = |(names, reason)| format!("{}: not checked: {names}: {reason}", test.command());
             unchecked.replace(skipped.not_checked().into_iter().map(note).collect());
         }
-        let is_answered = checked.sometimes.iter().any(|about| about.name == "a call returned" && about.did);
+        let is_answered = checked.sometimes.iter().any(|goal| goal.name == "a call returned" && goal.did);
         Ok(Searched { counts: checked.counts, is_exhausted: checked.is_exhausted, is_answered })
     };
-    let (is_answered, note) = everything(budget, &search, test, effort)?;
+    let (is_answered, note) = search_in_stages(budget, &search, test, effort)?;
     if budget.requests > 0 && !is_answered && !A::promise().is_nothing() {
         return Err(format!(
             "no client was ever answered, so the consistency check tested nothing. The budget is {budget}. \
@@ -135,7 +140,7 @@ pub(super) fn check_calls(budget: Budget, calls: usize) -> Result<(), String> {
 }
 
 /// Searches as far as the limits allow. Returns whether any client was answered, and a note if the search is incomplete.
-fn everything(
+fn search_in_stages(
     budget: Budget,
     search: &Search<'_>,
     test: &Test,

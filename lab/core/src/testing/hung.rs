@@ -30,7 +30,7 @@ use crate::{
 pub(super) const A_LOOK: Duration = Duration::from_secs(1);
 
 /// The sweep counts as hung after this many polls without progress. A seed takes a few milliseconds.
-const LOOKS: u32 = 60;
+const MAX_IDLE_POLLS: u32 = 60;
 
 /// Says that another seed has ended.
 struct Beat(Sender<()>);
@@ -48,7 +48,7 @@ impl Progress for Beat {
 pub(super) fn sweep(
     subject: &'static Subject,
     options: Options,
-    look: Duration,
+    poll_interval: Duration,
 ) -> Result<(Swept, Coverage), u64> {
     let (beat, beats) = mpsc::channel();
     let mut seed = options.seeds.from;
@@ -62,12 +62,13 @@ pub(super) fn sweep(
         .name(name)
         .spawn(move || with_default(&subscriber, || context::with(context, sweep)))
         .expect("the machine has a thread left");
-    let mut looks = 0;
-    while looks < LOOKS {
-        match beats.recv_timeout(look) {
+    let mut idle_polls = 0;
+    while idle_polls < MAX_IDLE_POLLS {
+        match beats.recv_timeout(poll_interval) {
             // Seeds end in their order.
-            Ok(()) => (seed, looks) = (seed + 1, 0),
-            Err(RecvTimeoutError::Timeout) => looks += u32::from(!step_log::is_writing()),
+            Ok(()) => (seed, idle_polls) = (seed + 1, 0),
+            // A run that is blocked on writing its log, as to a pager, does not hang.
+            Err(RecvTimeoutError::Timeout) => idle_polls += u32::from(!step_log::is_writing()),
             Err(RecvTimeoutError::Disconnected) => {
                 return Ok(sweeping.join().unwrap_or_else(|panic| resume_unwind(panic)));
             }
@@ -77,24 +78,33 @@ pub(super) fn sweep(
 }
 
 /// Repeats a run that hangs, and returns the last step that finished.
-pub(super) fn last_step(tell: CollectSteps, config: Config, look: Duration) -> Option<String> {
+pub(super) fn last_step(
+    collect_steps: CollectSteps,
+    config: Config,
+    poll_interval: Duration,
+) -> Option<String> {
     let lines: Arc<Mutex<Vec<Line>>> = Arc::default();
     let theirs = lines.clone();
     let context = context::current();
-    thread::spawn(move || context::with(context, || tell(&config, &theirs)));
+    thread::spawn(move || context::with(context, || collect_steps(&config, &theirs)));
     let mut known = 0;
-    let mut looks = 0;
-    while looks < LOOKS / 10 {
-        thread::park_timeout(look);
+    let mut idle_polls = 0;
+    while idle_polls < MAX_IDLE_POLLS / 10 {
+        thread::park_timeout(poll_interval);
         let now = lines.lock().ok()?.len();
-        (known, looks) = (now, if now == known { looks + 1 } else { 0 });
+        (known, idle_polls) = (now, if now == known { idle_polls + 1 } else { 0 });
     }
     let (last, _) = lines.lock().ok()?.pop()?;
     Some(last)
 }
 
-pub(super) fn story(seed: u64, test: &Test, look: Duration, last: Option<String>) -> String {
-    let waited = if look == A_LOOK { "a minute".to_owned() } else { format!("{:?}", look * LOOKS) };
+/// Returns the report for a seed that hangs. `last` is the last step that finished.
+pub(super) fn story(seed: u64, test: &Test, poll_interval: Duration, last: Option<String>) -> String {
+    let waited = if poll_interval == A_LOOK {
+        "a minute".to_owned()
+    } else {
+        format!("{:?}", poll_interval * MAX_IDLE_POLLS)
+    };
     let last =
         last.map(|last| format!(" The last step that ended is this one:\n\n  {last}\n")).unwrap_or_default();
     format!(

@@ -76,6 +76,7 @@ impl Kept {
     pub(super) fn read(&self, subject: &Subject) -> Result<Counterexample, String> {
         let text = fs::read(&self.path).map_err(|error| error.to_string())?;
         let read = |edited| Counterexample::read(subject, &mut text.as_slice(), edited);
+        // A wrong checksum counts as a rename if the file still has as many actions (`found`) as its end marker says (`said`).
         let was_renamed = |error: &ReplayFileError| match error {
             ReplayFileError::Edited { found, said } => found == said,
             ReplayFileError::EditedHeader => true,

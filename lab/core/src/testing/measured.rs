@@ -11,6 +11,8 @@ use crate::{
     sweep::plan::Seeds,
 };
 
+/// Runs the seeds without faults for each value of `over`, such as `nodes=3,5,7`, and returns a row for each value. `set` has
+/// `NAME=VALUE` settings for all runs. Fails if a setting is invalid, or a run violates a property or cannot be checked.
 pub(super) fn measured(
     subject: &Subject,
     over: &str,

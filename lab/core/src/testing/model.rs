@@ -1,4 +1,7 @@
 //! A small cluster as a model for stateright.
+//!
+//! The budget limits the faults, timers and requests on one path, as in `crashes=1,requests=3`. Each script is one client's list of
+//! requests. The promise is the algorithm's consistency guarantee.
 use synod_model_check::Cluster;
 use synod_protocol::Node;
 

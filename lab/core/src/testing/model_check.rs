@@ -1,4 +1,7 @@
 //! A model check with typed options.
+//!
+//! A `Scope` is the configuration to check: the cluster, the budget, a script of requests for each client, and an opening of fixed first
+//! steps. `Effort` limits the three stages of the search: a `first` short one, random walks (`walked`), and the full one (`most`).
 use synod_model_check::{Budget, Opening, Scope};
 use synod_protocol::{ConfigOf, Node};
 

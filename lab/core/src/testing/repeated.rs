@@ -1,4 +1,6 @@
 //! Says where two runs of one seed differ, for an algorithm that is not deterministic.
+//!
+//! A `Line` is one step as text: its input, and the list of its effects. `beside` cuts two texts down to their first difference.
 use std::sync::{Mutex, PoisonError};
 
 use synod_simulator::Config;
@@ -7,10 +9,10 @@ use super::steps::{CollectSteps, Line};
 use crate::differing::beside;
 
 /// Runs a configuration twice, and describes the first difference, if there is one.
-pub(super) fn difference(tell: CollectSteps, config: &Config) -> Option<String> {
+pub(super) fn difference(collect_steps: CollectSteps, config: &Config) -> Option<String> {
     let run = || {
         let lines = Mutex::default();
-        tell(config, &lines);
+        collect_steps(config, &lines);
         lines.into_inner().unwrap_or_else(PoisonError::into_inner)
     };
     first_difference(&run(), &run())
@@ -25,8 +27,8 @@ fn first_difference(once: &[Line], then: &[Line]) -> Option<String> {
         return Some(both("The first step that differs:", what, other_what));
     }
     let nothing = "nothing more".to_owned();
-    let place = effects.iter().zip(others).take_while(|(one, other)| one == other).count();
-    let at = |effects: &[String]| effects.get(place).unwrap_or(&nothing).clone();
+    let index = effects.iter().zip(others).take_while(|(one, other)| one == other).count();
+    let at = |effects: &[String]| effects.get(index).unwrap_or(&nothing).clone();
     Some(both(&format!("{what}, and does not do the same each time:"), &at(effects), &at(others)))
 }
 

@@ -1,4 +1,7 @@
 //! Formats the report of a failed test.
+//!
+//! A failure is kept as a replay file, with an HTML timeline (the film) beside it. `file` is the path of that replay file with the result
+//! of writing it, or `None` if the caller saves none.
 use std::{io, path::Path};
 
 use super::kept::{Test, film_beside, shown};

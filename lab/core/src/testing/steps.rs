@@ -15,6 +15,8 @@ pub(super) type Line = (String, Vec<String>);
 /// Runs a configuration, and appends each step when it has finished.
 pub(super) type CollectSteps = fn(&Config, &Mutex<Vec<Line>>);
 
+/// Simulates a seed with its random node settings (`drawn`), and appends each step to `lines`. The mutex lets another thread read them
+/// while a handler hangs.
 pub(super) fn tell<A: Simulated>(config: &Config, lines: &Mutex<Vec<Line>>) {
     let collector = RefCell::new(StepCollector::<A>(lines, PhantomData));
     if let Ok(run) = simulation::<A>(config, drawn::<A>(config), &collector) {

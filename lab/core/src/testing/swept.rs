@@ -1,4 +1,6 @@
 //! Runs a sweep as a test: first the saved failures, then the seeds. It passes only if it could have failed.
+//!
+//! A kept failure is a replay file that an earlier run of the test saved. `Subject` is the type-erased algorithm.
 use std::{ops::Range, time::Duration};
 
 use synod_protocol::NodeId;
@@ -54,9 +56,10 @@ const REPLAYED: &str = "  this is a replay of a kept failure, with its own nodes
 #[derive(Clone, Debug)]
 pub struct Sweep {
     subject: &'static Subject,
+    /// Lists the steps of a run as text, for the reports of hangs and of nondeterminism.
     tell: CollectSteps,
     test: Test,
-    look: Duration,
+    poll_interval: Duration,
     shrinks_for: Duration,
     keep_going: bool,
     shows_settings: bool,
@@ -116,7 +119,7 @@ impl Sweep {
             subject: subject::<A>(),
             tell: steps::tell::<A>,
             test,
-            look: A_LOOK,
+            poll_interval: A_LOOK,
             shrinks_for: limit::USUAL,
             keep_going: false,
             shows_settings: false,
@@ -135,8 +138,8 @@ impl Sweep {
 
     /// Sets the interval between polls for progress. Sixty polls without progress count as a hang.
     #[must_use]
-    pub fn looking_every(self, look: Duration) -> Sweep {
-        Sweep { look, ..self }
+    pub fn looking_every(self, poll_interval: Duration) -> Sweep {
+        Sweep { poll_interval, ..self }
     }
 
     /// Limits the time for which each counterexample is shrunk. The limit changes how long a counterexample is, and never the verdict.
@@ -202,10 +205,11 @@ impl Sweep {
         }
         let subject = self.subject;
         let options = Options { keep_going: self.keep_going, ..self.options(start, end)? };
-        let (Swept { tally, refused }, coverage) = match hung::sweep(subject, options.clone(), self.look) {
-            Ok(swept) => swept,
-            Err(seed) => return Err(self.hangs(seed, &options)),
-        };
+        let (Swept { tally, refused }, coverage) =
+            match hung::sweep(subject, options.clone(), self.poll_interval) {
+                Ok(swept) => swept,
+                Err(seed) => return Err(self.hangs(seed, &options)),
+            };
         if let Some((seed, error)) = refused {
             return Err(format!("seed {seed} has an invalid configuration: {error}"));
         }
@@ -330,14 +334,20 @@ impl Sweep {
 
     fn hangs(&self, seed: u64, options: &Options) -> String {
         let config = draw(self.subject, seed, &options.faults, &options.overrides);
-        hung::story(seed, &self.test, self.look, hung::last_step(self.tell, config, self.look))
+        hung::story(
+            seed,
+            &self.test,
+            self.poll_interval,
+            hung::last_step(self.tell, config, self.poll_interval),
+        )
     }
 
     /// Makes the run of a seed twice, as a sweep does with its first one.
     fn is_repeatable(&self, seed: u64) -> Result<(), String> {
         let _muted = step_log::mute();
         let options = self.options(seed, seed.saturating_add(1))?;
-        let Ok((Swept { tally, .. }, _)) = hung::sweep(self.subject, options.clone(), self.look) else {
+        let Ok((Swept { tally, .. }, _)) = hung::sweep(self.subject, options.clone(), self.poll_interval)
+        else {
             return Err(self.hangs(seed, &options));
         };
         if tally.violated.first().is_none_or(|violated| violated.property != DETERMINISM) {

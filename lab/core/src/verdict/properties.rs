@@ -1,4 +1,7 @@
 //! Gives each property of a run a verdict of its own.
+//!
+//! The promise is the algorithm's consistency guarantee, which a history has `Kept` or `Broken`. `Verdict::unless(reason)` is "holds" for
+//! `None`, and otherwise "not checked" with that reason. `Unsettled` means that nodes serve requests but never finish earlier work.
 use synod_protocol::{
     ConfigOf, Effect, Node, Nodes, Observer, Place, Step, StepKind, Violation, compat,
     verdicts::{Verdict, Verdicts},
@@ -68,11 +71,16 @@ impl Properties {
     }
 
     /// Returns the verdicts on a run. `history` is the verdict on the clients' history, or `None` if that was not checked.
-    pub(crate) fn verdicts(&self, end: &End<'_>, history: Option<&Judged>, ask: Ask<'_>) -> Verdicts {
+    pub(crate) fn verdicts(
+        &self,
+        end: &End<'_>,
+        history: Option<&Judged>,
+        why_not_checked: Ask<'_>,
+    ) -> Verdicts {
         let mut verdicts = Verdicts::default();
         let early = end.early();
         for name in &self.invariants {
-            verdicts.set(name, Verdict::unless(ask(name).or_else(|| early.clone())));
+            verdicts.set(name, Verdict::unless(why_not_checked(name).or_else(|| early.clone())));
         }
         if let Some(name) = self.promise {
             let verdict = match history {
@@ -84,12 +92,14 @@ impl Properties {
                 Some(Judged::Kept(_)) if !end.has_answers => {
                     Verdict::NotChecked("no call was answered".into())
                 }
-                Some(Judged::Kept(_)) => Verdict::unless(ask(name).or_else(|| end.stopped.clone())),
+                Some(Judged::Kept(_)) => {
+                    Verdict::unless(why_not_checked(name).or_else(|| end.stopped.clone()))
+                }
             };
             verdicts.set(name, verdict);
         }
         if let Some(liveness) = end.liveness {
-            self.add_liveness(&mut verdicts, liveness, early, ask);
+            self.add_liveness(&mut verdicts, liveness, early, why_not_checked);
         }
         end.violation.into_iter().for_each(|violation| verdicts.violate(violation));
         verdicts
@@ -100,7 +110,7 @@ impl Properties {
         verdicts: &mut Verdicts,
         liveness: &Liveness,
         early: Option<String>,
-        ask: Ask<'_>,
+        why_not_checked: Ask<'_>,
     ) {
         let (unchecked, violated) = match liveness {
             Liveness::NotJudged => (early.or_else(|| Some("liveness.operations is 0".to_owned())), None),
@@ -110,13 +120,15 @@ impl Properties {
             Liveness::Stuck { .. } => (None, Some(LIVENESS)),
             Liveness::Unsettled { .. } => (None, Some(TERMINATION)),
         };
-        verdicts.set(LIVENESS, Verdict::unless(unchecked.clone().or_else(|| ask(LIVENESS))));
+        verdicts.set(LIVENESS, Verdict::unless(unchecked.clone().or_else(|| why_not_checked(LIVENESS))));
         if let Some(property) = violated {
             verdicts.set(property, Verdict::Violated(after_the_heal(liveness)));
         }
         if self.converges {
-            verdicts
-                .set(CONVERGENCE, Verdict::unless(ask(CONVERGENCE).or(unchecked).or(violated.map(ended_at))));
+            verdicts.set(
+                CONVERGENCE,
+                Verdict::unless(why_not_checked(CONVERGENCE).or(unchecked).or(violated.map(ended_at))),
+            );
         }
     }
 }

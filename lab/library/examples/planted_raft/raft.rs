@@ -1,4 +1,7 @@
 //! A small tick-driven Raft, with a switch for each bug that `bench/detection/raft.toml` lists. Any other name gives the correct Raft.
+//!
+//! Nodes count from 1, so `vote == 0` means no vote. A log entry is `(term, command)`, and a position is `(term, index)`. Synod calls
+//! `flush` after inputs. It names each read by a ticket, and answers it after `may_read` once the given index is applied.
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -87,11 +90,12 @@ pub(crate) fn cluster(bug: &'static str) -> Cluster {
         }
     };
     let cluster = Cluster::log("raft", boot).setting("batch", [1000, 1]);
-    // The guide asks for this from every library with leases.
+    // A leader with a lease reads without asking a majority, so that check must be off.
     if bug == "endless-lease" { cluster.without_confirmed_reads() } else { cluster }
 }
 
 impl Raft {
+    /// Persists the term, the vote, and the entries after the first `kept`.
     fn store(&self, kept: usize) {
         self.disk.write(serde_json::to_vec(&(self.term, self.vote, kept, &self.log[kept..])).unwrap());
         if self.bug != "acknowledged-before-sync" || self.leads() || kept == self.log.len() {

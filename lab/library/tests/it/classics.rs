@@ -1,4 +1,7 @@
 //! Classic bugs of Raft are found soon, and a test can choose its faults, sizes and invariants.
+//!
+//! `cluster(name)` is a small Raft with the planted bug of that name. `holds(cluster, n)` expects `n` seeds to pass, `fails(cluster,
+//! text)` expects a report with that text within 100 seeds, and `swept(cluster, n)` returns the result of `n` seeds.
 use std::collections::BTreeMap;
 
 use synod_lab_library::Fault;
@@ -44,6 +47,7 @@ fn only_the_chosen_faults_strike() {
 #[ignore = "slow"]
 fn an_invariant_sees_all_nodes_and_remembers_one_run() {
     let checked = |bug| {
+        // For each commit index, the term of its entry and the term in which it was first seen committed.
         let mut committed = BTreeMap::new();
         cluster(bug).invariant("Leader Completeness", move |nodes: &[(u64, &Raft)]| {
             for (id, node) in nodes {
@@ -67,6 +71,7 @@ fn an_invariant_sees_all_nodes_and_remembers_one_run() {
 #[test]
 #[ignore = "slow"]
 fn the_named_voters_confirm_a_read() {
+    // Synod is given a single voter, which the majority that Raft really asks need not include.
     let few = |raft: &Raft| vec![1 + raft.term % 3];
     fails(cluster("none").voters(few), "Confirmed Reads violated");
     fails(cluster("none").voters(|_: &Raft| Vec::new()), "its quorum, which has no members, had not");

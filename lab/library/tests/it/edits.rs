@@ -1,4 +1,7 @@
 //! Replicas that agree, but have lost acknowledged edits, fail if they have a version.
+//!
+//! A version is a map of counters that shows which edits a replica includes. `holds(cluster, n)` expects `n` seeds to pass, and
+//! `fails(cluster, text)` expects a report with that text. A message is a list of key and count, 8 bytes each, which `number` decodes.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
@@ -14,7 +17,7 @@ enum Bug {
     Wipes,
 }
 
-/// A counter with a count for each life of each node.
+/// A grow-only counter with an entry for each incarnation (`life`) of each node.
 struct Counts {
     counts: BTreeMap<u64, u64>,
     boot: Boot,

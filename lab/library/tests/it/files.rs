@@ -1,4 +1,7 @@
 //! A failure of a hosted library is shrunk, kept, drawn and replayed, and a run has spans.
+//!
+//! The library is a toy Paxos, and with `DecidesAlone` each node applies proposals without consensus. `swept(cluster, n)` runs `n` seeds,
+//! and saves a failure in `folder()` as a replay file (`.jsonl`) and an HTML timeline, the film. Spans are OpenTelemetry's.
 use std::fs;
 
 use insta::assert_snapshot;
@@ -38,6 +41,7 @@ fn a_run_has_spans_with_the_names_of_the_library() {
     let entry = logs::cluster(Bug::None).entry();
     let config = Config { nodes: 3, operations: 5, ..Config::new(1) };
     let node = (entry.subject.node)(&config);
+    // The seed is 1, and there are 3 nodes.
     let header = Header::new("library", 1, 3, serde_json::Value::Null);
     let wanted = Wanted { trace: None, spans: true, limit: None, is_violated: false };
     let spans = format!("{:?}", (entry.record)(&config, &node, &header, wanted).unwrap().spans.unwrap());

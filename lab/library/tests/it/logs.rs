@@ -1,4 +1,8 @@
 //! The checks of logs, on a small library that runs one instance of Paxos for each index.
+//!
+//! `holds(cluster, n)` expects `n` seeds to pass, and `fails(cluster, text)` expects a report with that text. A ticket identifies a read
+//! that bypasses the log; `may_read(ticket, index)` lets Synod answer it once that index is applied. `life` counts a node's earlier
+//! boots.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
@@ -20,7 +24,7 @@ pub(crate) enum Bug {
     DropsProposals,
 }
 
-/// The values of the setting `storage`.
+/// The values of the setting `storage`: append records, save clones of the whole state, or append and sync in the background.
 const RECORDS: u64 = 0;
 const CLONES: u64 = 1;
 const BACKGROUND: u64 = 2;
@@ -58,9 +62,9 @@ struct Paxos {
     disk: Disk,
     slots: BTreeMap<u64, Slot>,
     /// The answers that wait for a sync in the background, by its number.
-    held: BTreeMap<u64, (u64, Vec<u8>)>,
+    unsynced_answers: BTreeMap<u64, (u64, Vec<u8>)>,
     syncs: u64,
-    /// Ballots grow with the lives of a node, and beyond those that it has seen.
+    /// This node's ballot, raised to the highest round that it has seen.
     ballot: u64,
     entries: Vec<String>,
     tickets: Vec<Vec<u8>>,
@@ -79,7 +83,7 @@ pub(crate) fn cluster(bug: Bug) -> Cluster {
             storage: boot.setting("storage"),
             disk: boot.disk.clone(),
             slots: boot.disk.saved().unwrap_or_else(records),
-            held: BTreeMap::new(),
+            unsynced_answers: BTreeMap::new(),
             syncs: 0,
             // The low bits make the ballots of each node and life unique.
             ballot: boot.life << 3 | boot.id,
@@ -92,6 +96,7 @@ pub(crate) fn cluster(bug: Bug) -> Cluster {
     Cluster::log("paxos", boot).setting("storage", [RECORDS, CLONES, BACKGROUND])
 }
 
+/// The bits of a ballot that identify the node and its incarnation. The bits above count rounds.
 const LOW_BITS: u64 = 0xffff;
 
 fn encoded(index: u64, ballot: u64, message: Message) -> Vec<u8> {
@@ -99,18 +104,18 @@ fn encoded(index: u64, ballot: u64, message: Message) -> Vec<u8> {
 }
 
 impl Paxos {
-    fn tell_all(&self, kind: &'static str, ballot: u64, message: Message, io: &mut Io) {
+    fn broadcast(&self, kind: &'static str, ballot: u64, message: Message, io: &mut Io) {
         let bytes = encoded(io.applied() + 1, ballot, message);
         (1..=self.nodes).for_each(|to| io.send(to, kind, &bytes));
     }
 
-    fn begin(&mut self, io: &mut Io) {
+    fn start_round(&mut self, io: &mut Io) {
         self.tickets.extend(self.round.take().into_iter().flat_map(|round| round.tickets));
         if !self.entries.is_empty() || !self.tickets.is_empty() {
             self.ballot += LOW_BITS + 1;
             let tickets = std::mem::take(&mut self.tickets);
             self.round = Some(Round { ballot: self.ballot, tickets, ..Round::default() });
-            self.tell_all("Prepare", self.ballot, Message::Prepare, io);
+            self.broadcast("Prepare", self.ballot, Message::Prepare, io);
         }
     }
 
@@ -121,7 +126,7 @@ impl Paxos {
         }
         if self.storage == BACKGROUND {
             self.syncs += 1;
-            self.held.insert(self.syncs, (to, answer));
+            self.unsynced_answers.insert(self.syncs, (to, answer));
             return io.sync_in_background(self.syncs);
         }
         if self.bug != Bug::NeverSyncs {
@@ -135,7 +140,7 @@ impl Paxos {
         io.apply(index, if self.bug == Bug::InventsAnEntry { b"noise" } else { entry.as_bytes() });
         self.entries.retain(|pending| pending != entry);
         self.decided = if self.bug == Bug::DecidedFalls { index % 4 } else { index };
-        self.begin(io);
+        self.start_round(io);
     }
 }
 
@@ -173,32 +178,32 @@ impl Library for Paxos {
                 }
                 round.entry = earlier.or(self.entries.last()).cloned();
                 match round.entry.clone() {
-                    Some(entry) => self.tell_all("Accept", ballot, Message::Accept(entry), io),
-                    None => self.begin(io),
+                    Some(entry) => self.broadcast("Accept", ballot, Message::Accept(entry), io),
+                    None => self.start_round(io),
                 }
             }
             (Message::Accepted, Some(round)) => {
                 round.accepted.insert(from);
                 if let Some(entry) = round.entry.clone().filter(|_| round.accepted.len() == majority) {
-                    self.tell_all("Chosen", 0, Message::Chosen(entry.clone()), io);
+                    self.broadcast("Chosen", 0, Message::Chosen(entry.clone()), io);
                     self.learn(index, &entry, io);
                 }
             }
             (Message::Chosen(entry), _) if is_next => self.learn(index, &entry, io),
             (Message::Snapshot(snapshot), _) if index > io.applied() => {
                 io.restore(index, &snapshot.as_bytes()[usize::from(self.bug == Bug::InventsASnapshot)..]);
-                self.begin(io);
+                self.start_round(io);
             }
             _ => {}
         }
     }
 
     fn tick(&mut self, io: &mut Io) {
-        self.begin(io);
+        self.start_round(io);
     }
 
     fn synced(&mut self, number: u64, io: &mut Io) {
-        let (oldest, (to, answer)) = self.held.pop_first().expect("a sync completes once");
+        let (oldest, (to, answer)) = self.unsynced_answers.pop_first().expect("a sync completes once");
         assert_eq!(number, oldest, "syncs complete in their order");
         io.send_early(to, "Answer", answer);
     }
@@ -212,7 +217,7 @@ impl Log for Paxos {
             _ => self.entries.push(String::from_utf8(entry).unwrap()),
         }
         if self.round.is_none() {
-            self.begin(io);
+            self.start_round(io);
         }
     }
 
@@ -254,7 +259,7 @@ fn a_crash_loses_records_and_clones_that_were_not_synced() {
 #[test]
 #[ignore = "slow"]
 fn each_planted_bug_is_found_by_its_check() {
-    for (bug, words) in [
+    for (bug, expected) in [
         (Bug::DecidesAlone, "has executed different calls than"),
         (Bug::DecidedFalls, "The decided index never falls violated"),
         (Bug::SkipsAnIndex, "applies entry 4 after entry 2"),
@@ -263,7 +268,7 @@ fn each_planted_bug_is_found_by_its_check() {
         (Bug::FollowerReadsAlone, "Linearizability violated"),
         (Bug::DropsProposals, "Liveness violated"),
     ] {
-        fails(cluster(bug), words);
+        fails(cluster(bug), expected);
     }
 }
 

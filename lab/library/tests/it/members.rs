@@ -1,4 +1,8 @@
 //! The checks of membership, on a failure detector that sends heartbeats to all nodes.
+//!
+//! After the faults, the simulator heals a majority, which must list exactly itself, and then all nodes, which must list each other.
+//! `holds(cluster, n)` expects `n` seeds to pass, `fails(cluster, text)` expects a report with that text, and `swept(cluster, n)` returns
+//! the result. Failures are saved in `folder()`, and a later sweep would replay them first.
 use std::{collections::BTreeMap, fs, time::Duration};
 
 use synod_lab_library::{Boot, Cluster, Io, Library, Membership};

@@ -1,4 +1,7 @@
 //! A library that misbehaves, or an adapter with a mistake, fails the test with a message that says which.
+//!
+//! `counter(hook)` is a cluster of correct replicated counters that call `hook(replica, input, io)` after each input; the hook plants the
+//! mistake. `fails(cluster, text)` expects a report with that text, and `holds(cluster, n)` expects `n` seeds to pass.
 use std::{
     sync::atomic::{AtomicU64, Ordering::Relaxed},
     thread,

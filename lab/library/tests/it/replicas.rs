@@ -1,4 +1,7 @@
 //! The checks of replicated data types, and the inputs that every library gets, on a counter.
+//!
+//! `holds(cluster, n)` expects `n` seeds to pass, and `fails(cluster, text)` expects a report with that text. Each seed picks one value
+//! of each `setting`. A chore is a named periodic action, which the setting of the same name turns on. A tick is 75 ms by default.
 use std::{
     sync::{
         Arc,

@@ -1,4 +1,7 @@
 //! A service with requests and a model of its own: node 1 adds numbers up, and the others redirect to it.
+//!
+//! `holds(cluster, n)` expects `n` seeds to pass, and `fails(cluster, text)` expects a report with that text. A redirect to `None`
+//! refuses a call without naming another node.
 use std::collections::BTreeMap;
 
 use synod_lab_library::{Boot, Call, Cluster, Disk, Io, Library, Model, Service};
@@ -53,6 +56,7 @@ impl Service for Adder {
     }
 }
 
+/// Naming the `voters` keeps node 1 from failing permanently, and gives the service 60 s to make progress, which "starts late" needs.
 fn cluster(bug: &'static str) -> Cluster {
     let boot =
         move |boot: &Boot| Adder(boot.id, bug, boot.disk.clone(), boot.disk.saved().unwrap_or_default());

@@ -1,4 +1,6 @@
 //! The few requests that clients make in a model check, and the verdict of the workload's checker on their history.
+//!
+//! A doubt is an error that Maelstrom would let pass, and is reported as a warning. `Steps` resolves the ids of interned JSON texts.
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -113,15 +115,16 @@ impl Clients {
     }
 }
 
+/// Converts the model's history for the workload's checker. Positions become milliseconds, and an unanswered call ends after all others.
 fn calls(steps: &Steps, history: &[Operation]) -> Vec<Call> {
     let mut calls: Vec<Call> = Vec::new();
-    for (place, operation) in history.iter().enumerate() {
+    for (index, operation) in history.iter().enumerate() {
         let reply = operation.returned.map(|(_, body)| steps.text(body));
         // A client goes on under a new number after a call with an unknown outcome.
-        let earlier = history[..place].iter().rposition(|other| other.client == operation.client);
-        let earlier = earlier.map(|place| &calls[place]).filter(|call| call.outcome != Outcome::Unknown);
+        let earlier = history[..index].iter().rposition(|other| other.client == operation.client);
+        let earlier = earlier.map(|index| &calls[index]).filter(|call| call.outcome != Outcome::Unknown);
         calls.push(Call {
-            process: earlier.map_or(place as u64, |call| call.process),
+            process: earlier.map_or(index as u64, |call| call.process),
             node: operation.last_read_of.unwrap_or(0),
             node_name: operation.last_read_of.map_or("a node", |node| &steps.names[node]).into(),
             request: steps.value(operation.request),

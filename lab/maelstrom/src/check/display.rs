@@ -1,4 +1,7 @@
 //! A counterexample in plain words.
+//!
+//! The counterexample is a path of the model checker through an external program. Messages, requests and timer names are interned:
+//! `Steps` turns an `Id` back into text. A script is one client's list of requests, and records are a node's writes to disk.
 use synod_model_check::{Action, Content, Packet};
 use synod_protocol::{Answer, Input, NodeId, Place};
 

@@ -1,6 +1,9 @@
 //! The end of a test, played from a quiet state: the nodes recover without faults, and then each answers a last read.
 //!
 //! The search itself only finds what goes wrong within its budget of timers. A value that never spreads shows only here.
+//!
+//! A state of the model is quiet if all nodes are up and nothing is in flight. `Local` is the state of one node, `Steps` runs the program on it, and an
+//! `Id` is an interned JSON text.
 use std::collections::VecDeque;
 
 use synod_protocol::Violation;
@@ -28,13 +31,14 @@ pub(super) fn judge(
     let mut explanation = String::new();
     if let Some(read) = clients.last_read.as_ref().filter(|_| !nodes.is_empty()) {
         let mut ending =
-            Ending { steps, nodes, flying: VecDeque::new(), replies: Vec::new(), is_void: false };
+            Ending { steps, nodes, in_flight: VecDeque::new(), replies: Vec::new(), has_failed_step: false };
         ending.recover();
         explanation +=
             "Then the nodes recover: their timers expire again and again, and every message arrives.\n";
         let mut are_all_read = true;
         for node in 0..ending.nodes.len() {
             let call = node as u64 + 1;
+            // Times are positions among all calls and returns, so this is after every earlier one.
             let called = 2 * history.len() as u64;
             let message = request(ending.steps, READER, call, read.clone());
             let reply = ending.call(node, call, message);
@@ -54,7 +58,7 @@ pub(super) fn judge(
                 last_read_of: Some(node),
             });
         }
-        if ending.is_void {
+        if ending.has_failed_step {
             // The failure is reported where it first happened, which may be in another state.
             let verdict = ending.nodes.iter().try_for_each(Local::verdict);
             let explanation = "Then the nodes recover, and each gets a last read.\n".into();
@@ -73,11 +77,11 @@ pub(super) fn judge(
 struct Ending<'a> {
     steps: &'a mut Steps,
     nodes: Vec<Local>,
-    flying: VecDeque<(usize, Id)>,
+    in_flight: VecDeque<(usize, Id)>,
     /// The replies to the last reads, with the numbers of their calls.
     replies: Vec<(u64, Id)>,
-    /// A step had no outcome, so the reads mean nothing.
-    is_void: bool,
+    /// The program failed in a step, here or earlier in the search, so the reads mean nothing.
+    has_failed_step: bool,
 }
 
 impl Ending<'_> {
@@ -118,19 +122,19 @@ impl Ending<'_> {
 
     fn deliver(&mut self) {
         for _ in 0..MAX_DELIVERIES {
-            let Some((to, message)) = self.flying.pop_front() else { break };
+            let Some((to, message)) = self.in_flight.pop_front() else { break };
             self.handle(to, message);
         }
     }
 
     fn handle(&mut self, node: usize, message: Id) {
         let Some(outcome) = self.nodes[node].take(self.steps, message, None) else {
-            self.is_void = true;
+            self.has_failed_step = true;
             return;
         };
         for sent in &outcome.sent {
             match *sent {
-                Sent::Message { to, message } => self.flying.push_back((to, message)),
+                Sent::Message { to, message } => self.in_flight.push_back((to, message)),
                 Sent::Reply { client: READER, call, body } => self.replies.push((call, body)),
                 Sent::Reply { .. } => {}
             }

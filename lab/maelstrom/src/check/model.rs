@@ -1,6 +1,10 @@
 //! A stepped program as a [`Node`] of the model checker.
 //!
 //! A `Node` is plain data and cannot hold a process. The search therefore runs on one thread, and finds the process in [`CHECK`].
+//!
+//! A stepped program is an external process that takes a state and one input, and returns the new state and its effects. `Steps` runs and
+//! caches these steps, and an `Id` is an interned text. In a quiet state no message is in flight; from there the nodes recover without
+//! faults, and each answers a last read.
 use std::{cell::RefCell, collections::HashMap, rc::Rc, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -19,8 +23,8 @@ pub(super) const STEP_FAILS: &str = "Every step ends well";
 /// The property that a node breaks if it does not answer its last read, which leaves the verdict open.
 pub(super) const NO_LAST_READ: &str = "Every node answers its last read";
 
-/// The record that a node has sent a request. The libraries number their requests from the clock at `init`, so each such record moves
-/// the clock of the next life by a second, and two lives never use the same `msg_id`.
+/// A pseudo-record that says that a node has sent a request. The node libraries derive `msg_id` from the clock at `init`, so each such
+/// record advances the clock of the next boot by a second, and no id is reused after a restart.
 const SENT_A_REQUEST: Id = Id::MAX;
 
 thread_local! {

@@ -1,6 +1,9 @@
 //! A stepped program as a pure function from a state and an input to a new state and effects.
 //!
 //! One process serves all nodes, and takes each step once. Every JSON text gets a number, so a state of the cluster is a few words.
+//!
+//! A stepped program is an external process that handles one input at a time, and ends each step with a `done` message. Records are its
+//! writes to disk. A second process repeats the steps to check that they are deterministic.
 use std::{collections::HashMap, rc::Rc};
 
 use serde_json::{Value, json};
@@ -124,7 +127,7 @@ impl Steps {
         if self.failure.is_some() {
             return None;
         }
-        match self.ask(input) {
+        match self.execute(input) {
             Ok(outcome) => {
                 let outcome = Rc::new(outcome);
                 self.outcomes.insert(input, outcome.clone());
@@ -132,7 +135,8 @@ impl Steps {
                 Some(outcome)
             }
             Err((verdict, predicate)) => {
-                self.failure = Some(Failure { input, verdict, sentence: self.about(input, &predicate) });
+                self.failure =
+                    Some(Failure { input, verdict, sentence: self.describe_step(input, &predicate) });
                 None
             }
         }
@@ -145,7 +149,7 @@ impl Steps {
         for index in (0..self.asked.len().min(MAX_REPEATED)).rev() {
             let input = self.asked[index];
             let first = self.outcomes[&input].clone();
-            let difference = match self.ask(input) {
+            let difference = match self.execute(input) {
                 Ok(second) if second == *first => continue,
                 Ok(second) if second.state != first.state => {
                     let [first, second] = [first.state, second.state].map(|state| self.text(state));
@@ -154,12 +158,12 @@ impl Steps {
                 Ok(_) => "had other messages, timers or records in a second process".into(),
                 Err((_, predicate)) => format!("worked in one process, and in another it {predicate}"),
             };
-            return Some(self.about(input, &difference));
+            return Some(self.describe_step(input, &difference));
         }
         None
     }
 
-    fn about(&self, input: Input, predicate: &str) -> String {
+    fn describe_step(&self, input: Input, predicate: &str) -> String {
         let node = &self.names[input.node];
         let message = self.value(input.message);
         let body = in_brief(&message["body"]);
@@ -168,7 +172,7 @@ impl Steps {
     }
 
     /// An error has the verdict of a [`Failure`], and the predicate of its sentence.
-    fn ask(&mut self, input: Input) -> Result<Outcome, (Verdict, String)> {
+    fn execute(&mut self, input: Input) -> Result<Outcome, (Verdict, String)> {
         let name = self.names[input.node].clone();
         let mut message = self.value(input.message);
         message["dest"] = name.as_str().into();
@@ -199,7 +203,7 @@ impl Steps {
             sent.insert(sent.partition_point(|(other, _, _)| *other < key), (key, dest, body));
         }
         for (_, dest, body) in sent {
-            self.address(&name, &dest, body, &mut outcome)?;
+            self.route(&name, &dest, body, &mut outcome)?;
         }
         outcome.timers =
             step.timers.iter().map(|timer| (self.id_of_text(&timer.name), timer.delay.is_some())).collect();
@@ -207,7 +211,7 @@ impl Steps {
         Ok(outcome)
     }
 
-    fn address(
+    fn route(
         &mut self,
         src: &str,
         dest: &str,

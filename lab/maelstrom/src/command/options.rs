@@ -197,7 +197,8 @@ fn seconds(option: &str, value: f64, min: f64) -> Result<Duration, String> {
     within(option, value, min..=86_400.0).map(Duration::from_secs_f64)
 }
 
-/// Accepts only the models that the checker has, because [`ProgramArgs`] cannot hold another.
+/// Parses a consistency model that the checker implements exactly, because [`ProgramArgs`] cannot hold another. `Bounds` brackets any
+/// other model of Elle between a weaker and a stronger one.
 fn model(name: &str) -> Result<Model, String> {
     let Bounds { weaker, stronger, .. } = Bounds::named(name)?;
     weaker.filter(|it| *it == stronger).ok_or_else(|| format!("only `test` takes this model; try {stronger}"))
@@ -252,10 +253,10 @@ impl ProgramArgs {
     }
 
     fn check_names(names: &[String]) -> Result<(), String> {
-        for (place, name) in names.iter().enumerate() {
+        for (index, name) in names.iter().enumerate() {
             let is_plain = name.chars().all(|it| it.is_ascii_alphanumeric() || "-_".contains(it));
             let is_taken =
-                name == "synod" || Services::NAMES.contains(&&**name) || names[..place].contains(name);
+                name == "synod" || Services::NAMES.contains(&&**name) || names[..index].contains(name);
             if name.parse::<u64>().is_ok() && names.len() == 1 {
                 return Err(format!("--nodes takes names; for {name} nodes, use --node-count {name}"));
             } else if name.is_empty() || !is_plain || is_taken || name.starts_with('c') {

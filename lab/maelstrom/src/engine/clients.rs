@@ -1,4 +1,8 @@
 //! The clients. Each has one request at a time, and never sends it again.
+//!
+//! With n nodes, the first n clients only set up the node of the same index, and the others run the workload. As in Jepsen, a client
+//! takes a new `process` number after a call with an unknown outcome. Final reads follow when all faults are healed. `logs_network` says
+//! whether sends and receipts are printed.
 use std::{borrow::Cow, collections::BTreeSet, time::Duration};
 
 use serde_json::{Value, json};
@@ -96,6 +100,7 @@ impl Engine<'_> {
         }
     }
 
+    /// Has the preferred client, or the next free one, make a request of the plan. If all are busy, the request is skipped.
     pub(super) fn request(&mut self, at: u64, preferred: usize, operation: &Value) {
         let nodes = self.test.nodes.len();
         let clients = self.test.clients;
@@ -120,7 +125,7 @@ impl Engine<'_> {
                 self.call(client, request);
             }
         }
-        // A plan with fixed timing replays as it did before there were retries.
+        // Plans in the format `synod.plan/1` have fixed timing, and must replay without retries.
         self.will_retry = self.test.timing != Timing::Fixed;
         if self.will_retry {
             self.schedule(self.now + RETRY_EVERY, Event::Retries(self.now + RETRY_FOR));
@@ -264,6 +269,7 @@ impl Engine<'_> {
         self.trace(Place::Client(caller.client), StepKind::GaveUp { caller });
     }
 
+    /// Counts a reply that no client waits for, and keeps a description of the first.
     pub(super) fn stray(&mut self, message: &Message, why: &str) {
         let Message { src, dest, body } = message;
         let first = || (format!("a reply of {src} to {dest} {why}: {}", brief(body)), 0);

@@ -1,4 +1,8 @@
 //! Starts nodes, and begins and ends faults.
+//!
+//! Faults may overlap, so `kills` and `pauses` count those that affect a node, which resumes when the count reaches zero. `lives` counts
+//! its boots, and `ahead` is its clock's offset. `held` has the messages that wait during a pause or during `init`, and `waiting` says
+//! whose messages wait for `init`. `hand_over` delivers a message, or holds it again.
 use std::{mem, time::Duration};
 
 use synod_lab_programs::Launch;

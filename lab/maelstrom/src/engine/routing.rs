@@ -1,4 +1,7 @@
 //! Carries messages between nodes, services and clients.
+//!
+//! Services are Maelstrom's built-in stores, such as `lin-kv`. Client `i` sets up node `i`, and later clients run the workload. A wake is
+//! a node's timer. A hello is the line with which a program asks for the stepped mode. `kept_bytes` bounds the memory of stored messages.
 use std::{
     hash::Hasher,
     io::{Write, stderr},
@@ -87,6 +90,7 @@ impl Engine<'_> {
         self.trace(Place::Network, StepKind::Dropped { packet: packet.id, why });
     }
 
+    /// Delivers a packet to a node, or holds it while the node is paused or still handling `init`.
     pub(super) fn hand_over(&mut self, node: usize, packet: Packet) -> Result<(), Broken> {
         let waits = match (packet.from, self.processes[node].waiting) {
             (End::Client(_), _) | (_, Senders::None) => false,
@@ -170,6 +174,7 @@ impl Engine<'_> {
         read.map_err(|why| self.broken(node, why))
     }
 
+    /// Parses a line that a node printed, and resolves its receiver. Returns `None` for a blank line or a hello.
     fn read(&mut self, node: usize, line: &str) -> Result<Option<(End, Message)>, Stopped> {
         let bad = |why: String| Stopped::BadLine { line: line.to_owned(), why };
         let load = self.load();
@@ -206,6 +211,7 @@ impl Engine<'_> {
         Ok(Some((to, message)))
     }
 
+    /// Finds the node, service or client with this name.
     fn end(&self, name: &str) -> Option<End> {
         let nodes = self.test.nodes.iter().map(String::as_str);
         let server = nodes.chain(Services::NAMES).position(|known| known == name).map(End::Server);
@@ -278,6 +284,7 @@ impl Engine<'_> {
         }
     }
 
+    /// Puts a packet on the network, which may delay, lose or duplicate it unless a client is at one end.
     pub(super) fn post(&mut self, packet: Packet) {
         self.log(self.test.logs_network.0, "send", &packet);
         let traffic = &mut self.run.traffic;

@@ -1,4 +1,6 @@
-//! A run in which a script, and not a plan, decides which messages arrive and whose timers fire. The judge of the open labs uses it.
+//! A run in which a script decides which messages arrive and whose timers fire. The grader of the any-language course labs uses it.
+//!
+//! A normal run follows a plan of timed requests and faults instead. A node breaks the run if it exits or violates the protocol.
 use std::{fs, io, path::Path, sync::Arc, time::Duration};
 
 use serde_json::Value;
@@ -44,6 +46,7 @@ impl Test {
         let plan = Plan { items: Vec::new(), end: 0 };
         let logs = folder.map(files::prepare).transpose()?;
         let mut engine = self.engine(&plan, Some(start), logs.as_deref(), Trace::new(folder.is_some()));
+        // The other nodes count as killed, so messages to them are lost.
         engine.processes[up..].iter_mut().for_each(|process| process.kills = 1);
         let broken = (0..up).try_for_each(|node| engine.boot(node)).err();
         let mut scripted = Scripted { engine, broken };
@@ -105,9 +108,9 @@ impl<'a> Scripted<'a> {
 
     /// Returns a copy, which the script can deliver at another time.
     pub fn duplicate(&mut self, held: &Held) -> Held {
-        let twin = self.engine.duplicate(&held.packet);
-        self.engine.kept_bytes += twin.size();
-        Held { packet: twin, body: held.body.clone(), ..*held }
+        let copy = self.engine.duplicate(&held.packet);
+        self.engine.kept_bytes += copy.size();
+        Held { packet: copy, body: held.body.clone(), ..*held }
     }
 
     /// Has the first free client of this node make a request, if there is one.

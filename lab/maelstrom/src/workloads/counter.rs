@@ -1,5 +1,7 @@
 //! `g-counter` and `pn-counter`: each final read is the sum of the acknowledged deltas and of some that have an unknown outcome.
 //! Other reads may be stale, so they only have to lie within the sums that the adds so far can give.
+//!
+//! Final reads come after all faults are healed. `violate` fails the test; `doubt` and `refused` only warn, unless the test is strict.
 use std::time::Duration;
 
 use serde_json::json;
@@ -38,6 +40,8 @@ impl Workload for Counter {
     }
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
+        // `lowest` is the smallest possible final sum. `unsure[size]` counts the adds with an unknown outcome that may raise it by
+        // `size`.
         let mut lowest = 0;
         let mut unsure = Vec::new();
         // From each of these times on, the adds that have begun can give a sum from the first number to the second.

@@ -1,4 +1,7 @@
 //! `kafka`: clients append to logs, poll them from an offset, and commit what they have read.
+//!
+//! `assign` and `drain` are instructions to the client, which `Consumer` turns into real requests. To drain is to poll logs to their ends
+//! after all faults are healed. The engine calls `follow_up` after each reply, and `retry` periodically after the final polls.
 mod check;
 
 use std::collections::{HashMap, HashSet};
@@ -90,9 +93,9 @@ struct Consumer {
     draining: Option<(Vec<String>, usize)>,
     /// The highest acknowledged offset of each log in which the final polls have not come that far.
     ends: Map<String, Value>,
-    /// How many polls of these logs may yet follow at once, and of each batch of logs.
+    /// How many immediate retries are left for the current batch of logs.
     retries: usize,
-    most_retries: usize,
+    retries_per_batch: usize,
 }
 
 impl Consumer {
@@ -108,11 +111,11 @@ impl Consumer {
         json!({"type": "poll", "offsets": self.offsets})
     }
 
-    fn drain(&mut self, keys: Vec<String>, most_retries: usize) -> Option<Value> {
+    fn drain(&mut self, keys: Vec<String>, retries_per_batch: usize) -> Option<Value> {
         // The bound ends the test if a node makes up new messages for ever.
-        let most_polls = 2000 + 20 * keys.len();
-        self.draining = Some((keys, most_polls));
-        self.most_retries = most_retries;
+        let max_polls = 2000 + 20 * keys.len();
+        self.draining = Some((keys, max_polls));
+        self.retries_per_batch = retries_per_batch;
         self.drain_next()
     }
 
@@ -120,7 +123,7 @@ impl Consumer {
         let (left, _) = self.draining.as_mut().filter(|(left, _)| !left.is_empty())?;
         let keys = left.split_off(left.len().saturating_sub(LOGS_PER_POLL));
         self.offsets.clear();
-        self.retries = self.most_retries;
+        self.retries = self.retries_per_batch;
         self.assign(&keys);
         Some(self.poll())
     }

@@ -1,28 +1,28 @@
-//! The keys that a workload is using. A key that has had its share is replaced, which keeps replies short and searches small.
+//! The keys that a workload is using. A key that was used `max_uses` times is replaced, which keeps replies short and searches small.
 use crate::Random;
 
 pub(super) struct Keys {
     /// Each key with the number of its uses.
     active: Vec<(u64, u64)>,
     next: u64,
-    most_uses: u64,
+    max_uses: u64,
 }
 
 impl Keys {
-    pub(super) fn new(count: usize, most_uses: u64) -> Keys {
-        Keys { active: (0..count as u64).map(|key| (key, 0)).collect(), next: count as u64, most_uses }
+    pub(super) fn new(count: usize, max_uses: u64) -> Keys {
+        Keys { active: (0..count as u64).map(|key| (key, 0)).collect(), next: count as u64, max_uses }
     }
 
     /// Draws a key, and leaves its count alone.
     pub(super) fn any(&self, random: &mut Random) -> u64 {
-        self.active[self.place(random)].0
+        self.active[self.draw_index(random)].0
     }
 
     /// Draws a key, and returns it with the number of this use, from 1.
     pub(super) fn take(&mut self, random: &mut Random) -> (u64, u64) {
-        let index = self.place(random);
+        let index = self.draw_index(random);
         let slot = &mut self.active[index];
-        if slot.1 >= self.most_uses {
+        if slot.1 >= self.max_uses {
             *slot = (self.next, 0);
             self.next += 1;
         }
@@ -30,8 +30,8 @@ impl Keys {
         *slot
     }
 
-    /// Low places are drawn more often, because conflicts need hot keys.
-    fn place(&self, random: &mut Random) -> usize {
+    /// Low indexes are drawn more often, because conflicts need hot keys.
+    fn draw_index(&self, random: &mut Random) -> usize {
         random.below(self.active.len()).min(random.below(self.active.len()))
     }
 }

@@ -1,4 +1,6 @@
 //! `lin-kv`: reads, writes and compare-and-sets are linearizable.
+//!
+//! Maelstrom's error 20 means that the key does not exist, and 22 that a comparison failed.
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -44,7 +46,8 @@ impl Workload for LinKv {
     }
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
-        // Maelstrom takes a failed `cas` for one that did nothing and saw nothing, so what it saw can only raise a doubt.
+        // Maelstrom ignores a failed `cas`, and so does the first pass. The second also checks the values that such calls observed, and
+        // its failure is only a warning (a doubt).
         for with_failed_cas in [false, true] {
             let mut indices = Vec::new();
             let mut operations = Vec::new();

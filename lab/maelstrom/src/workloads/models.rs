@@ -1,7 +1,11 @@
 //! Elle's names for consistency models, beyond those that the checker of transactions has.
+//!
+//! Elle is Jepsen's checker of transactions, and the `PL-` names are Adya's. Synod brackets each model that it does not implement between
+//! two that it does.
 use synod_linearizability::transactions::Model;
 
-/// Each model of a row implies the first model after it, and the second implies each. Without predicates, repeatable read is serializable.
+/// Each row has Elle's names, a weaker model that they imply (or none), and a stronger model that implies them. Without predicate reads,
+/// repeatable read equals serializable.
 const ELLE: [(&str, &str, &str); 9] = [
     ("PL-1", "read-uncommitted", "read-uncommitted"),
     ("PL-2", "read-committed", "read-committed"),

@@ -1,4 +1,7 @@
 //! `broadcast` and `g-set`: every value that was acknowledged or read is in every final read.
+//!
+//! Final reads come after all faults are healed. Calls are named by their index. `violate` fails the test, `doubt` warns of an error that
+//! Maelstrom would let pass, and `unknown` says why there is no verdict.
 use std::{collections::HashMap, time::Duration};
 
 use serde_json::{Value, json};
@@ -67,10 +70,10 @@ impl Workload for Set {
 
     fn check(&self, calls: &[Call], findings: &mut Findings) {
         let mut elements = Vec::new();
-        let mut places = HashMap::new();
+        let mut index_of_value = HashMap::new();
         for (index, call) in calls.iter().enumerate() {
             if let Some(value) = integer(&call.request[self.element]) {
-                if places.insert(value, elements.len()).is_some() {
+                if index_of_value.insert(value, elements.len()).is_some() {
                     return findings.unknown.push(format!("the plan adds {value} twice"));
                 }
                 let known_by = Some(index).filter(|_| call.outcome == Outcome::Ok);
@@ -86,7 +89,8 @@ impl Workload for Set {
                 _ => return findings.malformed(index, &format!("a list in `{}`", self.elements[0])),
             };
             for value in values {
-                let element = integer(value).and_then(|it| places.get(&it)).map(|it| &mut elements[*it]);
+                let element =
+                    integer(value).and_then(|it| index_of_value.get(&it)).map(|it| &mut elements[*it]);
                 let Some(element) = element.filter(|it| calls[it.added_by].began < read.ended) else {
                     findings.doubt("invented value", &[index], &|| format!("no client had added {value}"));
                     continue;
@@ -106,13 +110,13 @@ impl Workload for Set {
                 element.last_absent = Some(index);
             }
         }
-        judge_elements(&elements, calls, findings);
+        check_elements(&elements, calls, findings);
         check_final_reads(calls, findings);
     }
 }
 
 /// A value's stable latency runs from the moment when it was known to the start of the last read that lacks it.
-fn judge_elements(elements: &[Element], calls: &[Call], findings: &mut Findings) {
+fn check_elements(elements: &[Element], calls: &[Call], findings: &mut Findings) {
     let mut latencies = Vec::new();
     for &Element { value, known_by, last_absent, .. } in elements {
         let Some(known) = known_by else { continue };

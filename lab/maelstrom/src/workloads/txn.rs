@@ -1,4 +1,8 @@
 //! `txn-list-append` and `txn-rw-register`: transactions satisfy the given consistency models.
+//!
+//! An operation is `[kind, key, value]`. The checker represents a register's write as an append, and its value as a list of one. `Bounds`
+//! brackets a model: it is violated if `weaker` is, and holds if `stronger` does. `doubt` and `refused` add warnings, and `unknown` says
+//! why there is no verdict.
 use serde_json::{Value, json};
 use synod_linearizability::transactions::{
     Anomaly, Operation, Transaction, TransactionHistory, Verdict, check_within,
@@ -8,7 +12,7 @@ use super::{Options, Requests, Workload, keys::Keys, lin_kv::datum, models::Boun
 use crate::{Call, Findings, Outcome, Test};
 
 /// A report shows at most this many transactions of a cycle.
-const SHOWN: usize = 12;
+const MAX_LISTED: usize = 12;
 
 pub(super) struct Txn {
     pub(super) has_lists: bool,
@@ -92,7 +96,7 @@ impl Workload for Txn {
                     let kind = format!("not {model}");
                     let anomaly = report.anomalies.iter().find(|anomaly| kinds.contains(&anomaly.kind));
                     let shown =
-                        anomaly.map_or(&[][..], |it| &it.transactions[..it.transactions.len().min(SHOWN)]);
+                        anomaly.map_or(&[][..], |it| &it.transactions[..it.transactions.len().min(MAX_LISTED)]);
                     findings.violate(&kind, shown, &|| anomaly.map_or_else(|| kinds[0].name(), explain));
                 }
                 // Only the search over registers can give up. For lists, this verdict means that no read showed some appends' order.
@@ -169,13 +173,13 @@ fn forgive_zeros(transactions: &mut [Transaction], findings: &mut Findings) {
     }
 }
 
-/// The weak models allow a node that stores nothing, and one that hides a transaction's writes from its own reads.
+/// Reports two cases that the weak models would pass: no transaction reads another's write, or one misses its own.
 fn check_reads(transactions: &[Transaction], findings: &mut Findings) {
     let mut has_seen_another = false;
     for (index, Transaction { operations, .. }) in transactions.iter().enumerate() {
-        for (place, read) in operations.iter().enumerate() {
+        for (position, read) in operations.iter().enumerate() {
             let Operation::Read { key, list: Some(found) } = read else { continue };
-            let own = operations[..place].iter().rev().find_map(|earlier| match earlier {
+            let own = operations[..position].iter().rev().find_map(|earlier| match earlier {
                 Operation::Append { key: written, value } if written == key => Some(value),
                 _ => None,
             });
@@ -195,7 +199,7 @@ fn check_reads(transactions: &[Transaction], findings: &mut Findings) {
 
 fn explain(anomaly: &Anomaly) -> String {
     let names: Vec<String> =
-        anomaly.transactions.iter().take(SHOWN).map(|number| format!("T{number}")).collect();
-    let sentences = anomaly.explanation[..anomaly.explanation.len().min(SHOWN)].join("\n");
+        anomaly.transactions.iter().take(MAX_LISTED).map(|number| format!("T{number}")).collect();
+    let sentences = anomaly.explanation[..anomaly.explanation.len().min(MAX_LISTED)].join("\n");
     format!("{}\n{sentences}\nThese are {}:", anomaly.kind, names.join(", "))
 }

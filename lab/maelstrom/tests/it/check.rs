@@ -1,4 +1,8 @@
 //! The model checker, tried on stepped programs that are functions in this file.
+//!
+//! A stepped program maps a state and one input to a new state, messages, timers and durable records. `check(workload, nodes, budget,
+//! program)` explores it; the budget limits the requests, timers and faults on one path. Maelstrom's error codes here are 11 (temporarily
+//! unavailable), 20 (no such key) and 22 (comparison failed).
 use std::cell::Cell;
 
 use insta::assert_snapshot;
@@ -92,7 +96,8 @@ fn insert(set: &mut Value, value: &Value) {
     *set = values.into();
 }
 
-/// The broadcast example of the two libraries.
+/// Ports the broadcast example of the Python and Go libraries. On each timer it resends the values that a peer has not acknowledged
+/// (`owed`).
 fn gossip(turn: &mut Turn) {
     let kind = turn.kind();
     let src = turn.input["src"].as_str().unwrap().to_owned();

@@ -1,4 +1,7 @@
 //! The command line, with nodes that are shell scripts.
+//!
+//! The exit codes are Maelstrom's: 0 is valid, 1 invalid, 2 unknown, 254 a usage error, and 255 a node that failed. `folder(name)`
+//! returns an empty directory.
 use std::{fs, os::unix::fs::PermissionsExt, path::PathBuf, process::Stdio, sync::LazyLock};
 
 use serde_json::Value;
@@ -19,6 +22,7 @@ reply() { echo "{\"src\":\"$me\",\"dest\":\"$src\",\"body\":{\"in_reply_to\":$id
 receive
 "#;
 const INIT: &str = r#"reply '"init_ok"';"#;
+/// Answers each request with a local counter, so ids are unique only in a cluster of one.
 const COUNTS: &str = r#"n=0; while receive; do n=$((n + 1)); reply "\"generate_ok\",\"id\":$n"; done"#;
 
 struct Ran {
@@ -29,6 +33,7 @@ struct Ran {
 }
 
 impl Ran {
+    /// Asserts the exit code, and that the output contains each of `words`.
     #[track_caller]
     fn says(&self, code: i32, words: &[&str]) {
         let has_words = words.iter().all(|it| self.text.contains(it));

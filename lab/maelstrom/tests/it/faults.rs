@@ -1,4 +1,9 @@
 //! The event loop under faults, late replies and floods.
+//!
+//! A node is a closure, such as the correct `echo` and `forward` (broadcast); a timer reaches it as a `tick`. `test(workload, n)` has n
+//! nodes and 2n clients, and client i talks to node i modulo n. `request(ms, client, body)` and `fault(from_ms, until_ms, fault)` build a
+//! plan, whose own times are microseconds. `play` runs that plan, and `run` a random one. With one node, the first client is named `c2`,
+//! because `c1` sends `init`.
 use std::{cell::RefCell, rc::Rc, time::Duration};
 
 use insta::assert_snapshot;

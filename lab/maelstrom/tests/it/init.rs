@@ -1,4 +1,8 @@
 //! Messages wait for a node's `init_ok`.
+//!
+//! `test(workload, n)` configures n nodes, and `fault(from_ms, until_ms, fault)` is an item of the plan, whose own times are
+//! microseconds. `traffic.links[a][b]` counts the messages from node a to node b, and `node.count(name)` increments a counter in the
+//! node's state.
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -10,7 +14,8 @@ use synod_lab_maelstrom::{
 
 use crate::node::{MS, fault, folder, play, test};
 
-/// A node that pings its peer every 10 ms. It answers `init` after the reply of the one that it `asks`, and then 100 ms.
+/// A node that answers `init` after 100 ms, and then pings its peer every 10 ms. With `asks`, it first sends a read to that service or
+/// peer, and waits for the reply. It exits if a ping arrives before it is ready, unless it has asked its peer.
 #[derive(Default)]
 struct SlowStarter {
     asks: Option<&'static str>,

@@ -1,4 +1,9 @@
 //! A correct log is valid, and each kind of error is found.
+//!
+//! These test the checker of Maelstrom's `kafka` workload. `run(&test(workload, nodes), handler)` makes requests for 4 s, and the final
+//! polls follow 10 s later. `invalid`, `doubted` and `unknown` expect a violation, a warning or no verdict with that text.
+//! `node.count(name)` increments a counter. Error 11 says that a request did not take effect. Offsets are 5, 15, 25, …, and a log gets
+//! the messages 1 to 16.
 use serde_json::{Value, json};
 use synod_lab_maelstrom::{CheckedRun, Timing, workloads::Name};
 

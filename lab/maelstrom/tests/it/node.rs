@@ -13,15 +13,16 @@ use synod_lab_maelstrom::{
     workloads::{Name, Options},
 };
 
+/// One millisecond, in the microseconds of a plan: the list of a test's timed requests and faults.
 pub(crate) const MS: u64 = 1000;
 
-/// One life of a node. `init` is answered for it.
+/// A node from its start to its crash. The harness answers `init`, and passes all other inputs to the test's handler.
 #[derive(Default)]
 pub(crate) struct Node {
     pub(crate) id: String,
     pub(crate) peers: Vec<String>,
     pub(crate) state: Value,
-    /// The records that this life began with.
+    /// The durable records that the node started with.
     pub(crate) records: Vec<String>,
     pub(crate) now: Duration,
     /// The sender and the body of the current input. A timer has the type `tick`.

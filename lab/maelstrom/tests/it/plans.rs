@@ -1,4 +1,9 @@
 //! Shrinking, the files of a run, and edited plans.
+//!
+//! A plan is the list of a test's requests and faults, with times in microseconds; `request(ms, client, body)` builds an item.
+//! `test(workload, n)` has n nodes and 2n clients. `play` runs a plan, and `investigate` also repeats and shrinks a failure. The nodes
+//! are handlers: `ids` makes ids from a counter in memory, `echo` echoes, and `forward` broadcasts. `refuse(11)` is a definite error, and
+//! `refuse(13)` leaves the outcome unknown.
 use std::{cell::Cell, fs, time::Duration};
 
 use insta::assert_snapshot;
@@ -52,6 +57,7 @@ fn shrinking_says_when_its_time_is_over() {
     assert_snapshot!(labelled(&report.text(&test, &|_| String::new()), "note:"), @"note: shrinking stopped at its time limit, so a smaller run may fail too");
 }
 
+/// A test of 20 s, as in the Gossip Glomers challenges, may have only one partition, so that must be long.
 #[test]
 fn a_test_of_the_challenges_has_a_partition_of_five_seconds() {
     let mut test = test(Name::Broadcast, 5);

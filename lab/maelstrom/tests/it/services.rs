@@ -1,4 +1,8 @@
 //! The stores and the timestamp oracle.
+//!
+//! These are Maelstrom's linearizable, sequentially consistent and last-write-wins stores, and `lin-tso`. `Services::new` takes a seed
+//! and the number of nodes, and `serve` the indexes of a service and of the asking node. `seq-kv` may answer from any of its last 32
+//! states. The error codes are 10 (not supported), 12 (malformed), 20 (no such key) and 22 (comparison failed).
 use serde_json::{Value, json};
 use synod_lab_maelstrom::Services;
 

@@ -1,4 +1,9 @@
 //! For each workload but `kafka`, a correct node is valid and planted bugs are found.
+//!
+//! A node is a closure that handles one message; `node.count(name)` increments a counter in its state. `run(&test(workload, nodes),
+//! node)` makes random requests for 4 s, and any final reads 10 s later. `play` takes a plan of `request(ms, client, body)` instead.
+//! `invalid`, `doubted` and `unknown` expect a violation, a warning or no verdict with that text. Of Maelstrom's error codes, 11, 20, 22
+//! and 30 say that a request did not take effect, while 0, 13 and 1000 leave that open.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -210,6 +215,7 @@ fn the_stable_latency_ends_with_the_last_read_that_lacks_the_value() {
     let mut items = vec![request(0, 0, json!({"type": "broadcast", "message": 7}))];
     items.extend([30, 90, 120].map(|at| request(at, 1, json!({"type": "read"}))));
     let result = play(&test, &Plan { items, end: 200 * MS }, forward);
+    // The broadcast is acknowledged after 0.4 ms, and the last read without the value starts at 90 ms.
     assert_eq!(result.findings.figures["stable_latency_ms"]["max"], 89.6);
 }
 

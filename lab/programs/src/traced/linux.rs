@@ -1,4 +1,7 @@
 //! The state of a traced program, and its steps. The modules below add the methods for one job each.
+//!
+//! The driver runs an unchanged program in virtual time: it intercepts system calls with ptrace and seccomp, and runs one thread at a
+//! time. A thread that would block is parked. A step delivers at most one line of input, and ends when all threads are parked.
 use std::{
     collections::{BTreeMap, VecDeque},
     io,
@@ -49,6 +52,7 @@ struct Traced {
     /// The program's clock, in nanoseconds since 1970. Reading the clock advances it, so it can be slightly ahead of the test's.
     now: u64,
     random: Random,
+    /// Keeps the tracer on one core during a step, which makes switches to the traced thread faster.
     pin: Option<pin::Pin>,
     /// How the first process ended, which ends the program.
     ending: Option<String>,
@@ -88,6 +92,7 @@ fn unsupported<T>(what: &str) -> Tracing<T> {
     Err(Trouble::Stop(Stopped::Unsupported(what.into())))
 }
 
+/// Traces a probe that prints its clock, and checks that it sees the virtual time.
 pub(super) fn available() -> Result<(), String> {
     let launch = Launch {
         command: launcher::probe(),

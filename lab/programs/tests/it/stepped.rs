@@ -1,4 +1,7 @@
 //! The stepped driver, tried on shell scripts.
+//!
+//! A stepped program prints `hello`, and then ends its output for each input with `done`. It sets timers and writes durable records by
+//! messages to `synod`. `wake` is the time of its next timer. `init` runs at 5 ms, and a timer takes at least 1 ms.
 use std::time::Duration;
 
 use insta::assert_snapshot;
@@ -41,7 +44,7 @@ fn inputs(output: &Output) -> Vec<Value> {
     output.lines.iter().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
-fn complaint(launch: &Launch) -> String {
+fn stop_reason(launch: &Launch) -> String {
     init(launch).err().expect("the driver stops the program").to_string()
 }
 
@@ -88,16 +91,16 @@ fn the_seed_decides_delays_and_random_numbers() {
 
 #[test]
 fn the_next_life_gets_the_records_since_the_last_snapshot() {
-    let next_life = |bodies: &[&str]| {
+    let after_restart = |bodies: &[&str]| {
         let records = init(&mirror(bodies)).unwrap().1.records;
         inputs(&init(&Launch { records, ..mirror(&[]) }).unwrap().1)[0]["synod"]["records"].clone()
     };
     let one = r#""type":"record","value":1"#;
     let two = r#""type":"record","value":{"a":null}"#;
-    assert_eq!(next_life(&[]), json!([]));
-    assert_eq!(next_life(&[one, two]), json!([1, {"a": null}]));
+    assert_eq!(after_restart(&[]), json!([]));
+    assert_eq!(after_restart(&[one, two]), json!([1, {"a": null}]));
     let snapshot = r#""type":"snapshot","value":{"b":[2]}"#;
-    assert_eq!(next_life(&[snapshot, one, snapshot, two]), json!([{"b": [2]}, {"a": null}]));
+    assert_eq!(after_restart(&[snapshot, one, snapshot, two]), json!([{"b": [2]}, {"a": null}]));
 }
 
 #[test]
@@ -111,16 +114,16 @@ fn a_line_that_breaks_the_protocol_is_quoted_with_the_reason() {
         (r#""type":"record","value":{"synod_snapshot":1}"#, "reserved"),
         (r#""type":"sleep""#, "none of set_timer"),
     ] {
-        let complaint = complaint(&mirror(&[body]));
-        assert!(complaint.contains(why) && complaint.contains(body), "{complaint}");
+        let stop_reason = stop_reason(&mirror(&[body]));
+        assert!(stop_reason.contains(why) && stop_reason.contains(body), "{stop_reason}");
     }
-    assert_snapshot!(complaint(&launch("cat")), @r#"printed a line that is not the `hello` with which a stepped program begins: {"src":"c0","dest":"n1","body":{"type":"init"},"synod":{"now":5000000,"seed":5103132997656651,"records":[]}}"#);
+    assert_snapshot!(stop_reason(&launch("cat")), @r#"printed a line that is not the `hello` with which a stepped program begins: {"src":"c0","dest":"n1","body":{"type":"init"},"synod":{"now":5000000,"seed":5103132997656651,"records":[]}}"#);
 }
 
 #[test]
 fn a_program_that_exits_floods_or_never_says_done_is_stopped() {
-    assert_eq!(complaint(&launch(&format!("{HELLO}; exit 3"))), "exited with code 3");
-    assert!(complaint(&launch(&format!("{HELLO}; yes"))).starts_with("printed more than"));
+    assert_eq!(stop_reason(&launch(&format!("{HELLO}; exit 3"))), "exited with code 3");
+    assert!(stop_reason(&launch(&format!("{HELLO}; yes"))).starts_with("printed more than"));
     let silent = Launch { step_timeout: ms(50), ..launch(&format!("{HELLO}; cat")) };
-    assert_snapshot!(complaint(&silent), @"was still busy with one input after 50ms of real time");
+    assert_snapshot!(stop_reason(&silent), @"was still busy with one input after 50ms of real time");
 }

@@ -1,4 +1,8 @@
-//! The tests. They assert on virtual time, except that a program that hangs meets a limit of real time.
+//! Tests of the ptrace driver. They assert on virtual time, except that a program that hangs meets a limit of real time.
+//!
+//! `script(text)` launches a shell, and `role(name)` a small program of `roles.rs`, as `"$ME" --play NAME` does in a script.
+//! `run.until(ms)` advances the clock, which starts at 1,700,000,000 s. `to_the_end` returns each printed line as `MILLISECOND TEXT`, and
+//! then how the program ended. `FAMILY` is a script whose two processes print their real ids and then wait.
 use std::{env, fs, io::ErrorKind, thread, time::Duration};
 
 use nix::{sched::sched_getaffinity, unistd::Pid};
@@ -84,6 +88,7 @@ fn the_first_step_boots_the_program_at_its_time() {
     assert_eq!(output.wake.map(|wake| wake.as_secs()), Some(62));
 }
 
+/// The program prints its clock and its number of CPUs. It then waits for stdin twice in each way, for up to 1 s, and prints the result.
 fn event_loops_wake_for_input_and_for_timeouts() {
     let mut run = Run::new(&role("waits"));
     for millis in [1500, 3000, 4500] {
@@ -95,6 +100,7 @@ fn event_loops_wake_for_input_and_for_timeouts() {
     assert_eq!(run.timeline().join(", "), expected);
 }
 
+/// The timer's period is 100 ms, and the program pauses for 350 ms before its third read.
 fn a_timerfd_counts_its_expirations() {
     assert_eq!(to_the_end(&role("timerfd")), ["100 1", "200 1", "550 3", "600 1", "is idle"]);
 }
@@ -103,6 +109,7 @@ fn threads_block_on_eventfds_sockets_and_pipes() {
     assert_eq!(to_the_end(&role("channels")), ["100 event 7", "200 equal true", "300 equal true", ENDS]);
 }
 
+/// The program busy-waits for about 205 ms, and prints that time in units of 10 ms.
 fn a_thread_that_polls_lets_time_pass() {
     let lines = to_the_end(&role("polls"));
     assert!(lines[0].ends_with(" 20") && lines[1] == ENDS, "{lines:?}");

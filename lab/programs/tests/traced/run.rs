@@ -1,4 +1,7 @@
 //! Drives one traced program for a test.
+//!
+//! A traced program runs under ptrace in virtual time. A role is one of the small programs that are built into this test executable. A
+//! step runs the program until it is idle, and `wake` is the time of its next timer.
 use std::{env, fs, path::PathBuf, time::Duration};
 
 use synod_lab_programs::{Launch, Program, Stopped, traced};

@@ -1,4 +1,9 @@
 //! Expands an order of blocks into an order of operations.
+//!
+//! A *block* is a group of operations that are consecutive in every linearization, such as a write and its reads. A *version* numbers a
+//! value of the key. A `Miss` is a failed compare-and-set (swap) with the version that it expected, or `NONE` if the key never held that.
+//! The search over blocks leaves out the *loose* misses, so this module inserts them afterwards. `overtaken` finds a violation of
+//! real-time order.
 use super::{
     Blocks,
     chains::Miss,
@@ -28,15 +33,15 @@ impl Blocks<'_> {
         if self.timeline.loose.is_empty() {
             return Some(operations);
         }
-        let found = Found::new(self, &operations);
-        let mut places = Vec::with_capacity(self.timeline.loose.len());
+        let found = Replay::new(self, &operations);
+        let mut positions = Vec::with_capacity(self.timeline.loose.len());
         for miss in &self.timeline.loose {
-            places.push((found.place_for(self, &operations, *miss)?, miss.operation));
+            positions.push((found.position_for(self, &operations, *miss)?, miss.operation));
         }
         // Swaps at the same position can stay in call order.
-        places.sort_unstable();
-        let mut order = Vec::with_capacity(operations.len() + places.len());
-        let mut rest = places.into_iter().peekable();
+        positions.sort_unstable();
+        let mut order = Vec::with_capacity(operations.len() + positions.len());
+        let mut rest = positions.into_iter().peekable();
         for index in 0..=operations.len() {
             while let Some((_, miss)) = rest.next_if(|&(here, _)| here == index) {
                 order.push(miss);
@@ -48,14 +53,14 @@ impl Blocks<'_> {
 }
 
 /// The versions that the operations of an order find.
-struct Found {
+struct Replay {
     /// The version that each operation finds, followed by the final version.
     versions: Vec<u32>,
     /// When each operation can take effect, at the earliest.
     moments: Vec<u64>,
 }
 
-impl Found {
+impl Replay {
     fn new(blocks: &Blocks<'_>, operations: &[u32]) -> Self {
         let mut versions = Vec::with_capacity(operations.len() + 1);
         let mut moments = Vec::with_capacity(operations.len());
@@ -68,21 +73,23 @@ impl Found {
             moments.push(moment);
         }
         versions.push(version);
-        Found { versions, moments }
+        Replay { versions, moments }
     }
 
-    fn place_for(&self, blocks: &Blocks<'_>, operations: &[u32], miss: Miss) -> Option<usize> {
+    /// Returns an index at which the failed swap respects real time and finds a version other than the expected one.
+    fn position_for(&self, blocks: &Blocks<'_>, operations: &[u32], miss: Miss) -> Option<usize> {
         let swap = blocks.operations.get(miss.operation);
         let first = self.moments.partition_point(|&moment| moment < swap.call);
-        let fits = |&place: &usize| miss.version == NONE || self.versions[place] != miss.version;
-        let is_called = |&place: &usize| {
-            place == first || blocks.operations.get(operations[place - 1]).call <= swap.returned
+        let fits = |&position: &usize| miss.version == NONE || self.versions[position] != miss.version;
+        let is_called = |&position: &usize| {
+            position == first || blocks.operations.get(operations[position - 1]).call <= swap.returned
         };
-        let is_returned =
-            |&place: &usize| place < first && blocks.operations.get(operations[place]).returned < swap.call;
+        let is_returned = |&position: &usize| {
+            position < first && blocks.operations.get(operations[position]).returned < swap.call
+        };
         (first..=operations.len())
             .take_while(is_called)
             .find(fits)
-            .or_else(|| (0..first).rev().take_while(|place| !is_returned(place)).find(fits))
+            .or_else(|| (0..first).rev().take_while(|position| !is_returned(position)).find(fits))
     }
 }

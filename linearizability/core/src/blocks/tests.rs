@@ -1,4 +1,7 @@
 //! Compares the block search with the definition, and with the search over single operations.
+//!
+//! A *block* is a group of operations that are consecutive in every linearization, such as a write and its reads. A *core* is a set of
+//! operations that has no linearization. A search ends with `Found` if there is a linearization, and with `Exhausted` if there is none.
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::{Begun, begin};
@@ -18,7 +21,7 @@ fn plain<'a>(model: &'a KeyValue, history: &History, object: &Object) -> Box<dyn
 }
 
 /// Checks a history of one key with both searches. Returns the verdict, if there is one, and whether blocks decided it.
-fn judged(history: &History) -> (Option<bool>, bool) {
+fn cross_check(history: &History) -> (Option<bool>, bool) {
     let objects = objects::split(history);
     let [object] = &objects[..] else { return (None, false) };
     let model = KeyValue::default();
@@ -63,17 +66,18 @@ fn judged(history: &History) -> (Option<bool>, bool) {
 }
 
 /// Replaces one response with another.
-fn spoilt(history: &History, random: &mut Random) -> History {
+fn corrupted(history: &History, random: &mut Random) -> History {
     let mut operations = history.operations().collect::<Vec<Operation>>();
     let answer = |operation: &Operation| operation.returned.as_ref().map(|end| end.output.clone());
-    let tells = |place: &usize| {
+    let has_result = |place: &usize| {
         operations[*place].op.arguments()[0].is_none() || operations[*place].op.name() == "cas"
     };
-    let telling = (0..operations.len()).filter(tells).collect::<Vec<_>>();
-    let mut pick = || telling.get(random.below(telling.len().max(1) as u64) as usize).copied().unwrap_or(0);
+    let with_result = (0..operations.len()).filter(has_result).collect::<Vec<_>>();
+    let mut pick =
+        || with_result.get(random.below(with_result.len().max(1) as u64) as usize).copied().unwrap_or(0);
     let one = pick();
     let other = pick();
-    let spoilt = match (answer(&operations[one]), answer(&operations[other])) {
+    let corrupted = match (answer(&operations[one]), answer(&operations[other])) {
         (Some(Output::Bool(was_set)), _) => Some(Output::Bool(!was_set)),
         (Some(Output::Null | Output::Value(_)), Some(other @ (Output::Null | Output::Value(_)))) => {
             Some(other)
@@ -81,10 +85,10 @@ fn spoilt(history: &History, random: &mut Random) -> History {
         _ => None,
     };
     let victim = &mut operations[one];
-    if let (Some(end), Some(spoilt)) = (&mut victim.returned, spoilt)
+    if let (Some(end), Some(corrupted)) = (&mut victim.returned, corrupted)
         && victim.op != Op::Delete
     {
-        end.output = spoilt;
+        end.output = corrupted;
     }
     let mut builder = HistoryBuilder::default().data_type(history.data_type());
     operations.into_iter().for_each(|operation| builder.push(operation).expect("as before"));
@@ -95,8 +99,9 @@ fn spoilt(history: &History, random: &mut Random) -> History {
 fn blocks_agree_with_single_operations() {
     let asked = std::env::var("SYNOD_HISTORIES").map(|count| count.parse().expect("a number"));
     let count = asked.unwrap_or(2_000);
+    // The counts of refuted, linearizable and undecided histories.
     let mut verdicts = [0, 0, 0];
-    let mut told = 0;
+    let mut decided_by_blocks = 0;
     for seed in 0..count {
         let mut random = Random::new(seed);
         let operations = 4 + random.below(26);
@@ -110,11 +115,11 @@ fn blocks_agree_with_single_operations() {
         };
         let data_type = [DataType::KeyValue, DataType::CasRegister][seed as usize % 2];
         let history = load.linearizable(data_type, unique_operations(data_type));
-        let history = if seed % 3 == 0 { history } else { spoilt(&history, &mut random) };
-        let (verdict, by_blocks) = judged(&history);
+        let history = if seed % 3 == 0 { history } else { corrupted(&history, &mut random) };
+        let (verdict, by_blocks) = cross_check(&history);
         verdicts[verdict.map_or(2, usize::from)] += 1;
-        told += u64::from(by_blocks);
+        decided_by_blocks += u64::from(by_blocks);
     }
-    let enough = verdicts[0] > count / 5 && verdicts[1] > count / 5 && told > count * 9 / 10;
-    assert!(enough, "{verdicts:?}, {told} of them by blocks");
+    let enough = verdicts[0] > count / 5 && verdicts[1] > count / 5 && decided_by_blocks > count * 9 / 10;
+    assert!(enough, "{verdicts:?}, {decided_by_blocks} of them by blocks");
 }

@@ -3,6 +3,11 @@
 //! If one operation of a block returned before another was called, no other write can take effect between these two moments. That interval
 //! is the block's *zone*. Everything else comes before or after it, so the zone shrinks to a moment. Each other block takes effect between
 //! its last call and its first return.
+//!
+//! A *block* is a group of operations that are consecutive in every linearization, such as a write and its reads. A *version* numbers a
+//! value of the key. A `Miss` is a failed compare-and-set (swap): it is *loose* if it can be inserted after the search, and *tight* if
+//! the search must place it. Blocks count time from 1, because the initial value is written at 0; hence the `+ 1` on the times of
+//! operations.
 use super::{
     Impossible,
     chains::{Block, Chains, Miss},
@@ -154,7 +159,7 @@ impl Near {
             let operation = operations.get(miss.operation);
             (operation.returned + 1, operation.call + 1)
         };
-        Near(with_least_since(misses.iter().map(interval).collect()))
+        Near(with_suffix_minimum(misses.iter().map(interval).collect()))
     }
 
     /// Returns whether one of them can take effect between these moments.
@@ -165,7 +170,7 @@ impl Near {
 }
 
 /// Sorts pairs, and replaces each second number with the minimum of its suffix.
-fn with_least_since(mut pairs: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
+fn with_suffix_minimum(mut pairs: Vec<(u64, u64)>) -> Vec<(u64, u64)> {
     pairs.sort_unstable();
     let mut min = u64::MAX;
     for (_, number) in pairs.iter_mut().rev() {
@@ -282,7 +287,7 @@ impl Overwritten {
             return Overwritten(Vec::new());
         }
         let certain = chains.blocks.iter().filter(|block| !block.is_read && !block.is_optional);
-        Overwritten(with_least_since(certain.map(|block| (block.last_call, block.first_return)).collect()))
+        Overwritten(with_suffix_minimum(certain.map(|block| (block.last_call, block.first_return)).collect()))
     }
 
     fn by(&self, after: u64) -> u64 {

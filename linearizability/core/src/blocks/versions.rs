@@ -2,6 +2,10 @@
 //!
 //! A *version* is a state of a key: a written value, or a version with a string appended. A string that was read is split into its appends
 //! from the end, as far as the split is unique.
+//!
+//! A *swap* is a compare-and-set, or an append whose preceding version is known. `local` is an operation's index within its object.
+//! `Impossible::core` reports operations that have no linearization, and `Impossible::Unclear` leaves an ambiguous history to the general
+//! search.
 use super::Impossible;
 use crate::{
     Value,
@@ -69,14 +73,14 @@ pub(super) struct Versions {
 
 impl Versions {
     pub(super) fn new(operations: Operations<'_>) -> Result<Self, Impossible> {
-        let mut reading = Reading::new(operations);
+        let mut builder = VersionsBuilder::new(operations);
         for (local, operation) in operations.iter() {
-            reading.note_written(local, operation)?;
+            builder.note_written(local, operation)?;
         }
         for (local, operation) in operations.iter() {
-            reading.note_seen(local, operation)?;
+            builder.note_seen(local, operation)?;
         }
-        let mut versions = Versions { list: reading.list, effects: reading.effects };
+        let mut versions = Versions { list: builder.list, effects: builder.effects };
         versions.note_unanswered(operations)?;
         Ok(versions)
     }
@@ -154,7 +158,7 @@ impl Versions {
 }
 
 /// The versions that were found so far, and the tables to find more.
-struct Reading<'a> {
+struct VersionsBuilder<'a> {
     operations: Operations<'a>,
     list: Vec<Version>,
     effects: Vec<Effect>,
@@ -175,11 +179,11 @@ struct Appended<'a> {
     steps: FastMap<u32, (u32, u32)>,
 }
 
-impl<'a> Reading<'a> {
+impl<'a> VersionsBuilder<'a> {
     fn new(operations: Operations<'a>) -> Self {
         let start = operations.history.initial_symbol();
         let count = operations.len();
-        let mut reading = Reading {
+        let mut builder = VersionsBuilder {
             operations,
             list: Vec::with_capacity(count / 2 + 1),
             effects: vec![Effect::Write(NONE); count],
@@ -188,8 +192,8 @@ impl<'a> Reading<'a> {
             appended: Appended::default(),
             of_text: FastMap::default(),
         };
-        reading.written(start, NONE);
-        reading
+        builder.written(start, NONE);
+        builder
     }
 
     /// Notes an operation that can have written this value, and returns the version.
@@ -257,7 +261,7 @@ impl<'a> Reading<'a> {
             Some(text) if !self.appended.lengths.is_empty() => match self.of_text.get(&value.0) {
                 Some(&known) => known,
                 None => {
-                    let version = self.taken_apart(text, witness)?;
+                    let version = self.split_into_appends(text, witness)?;
                     self.of_text.insert(value.0, version);
                     version
                 }
@@ -277,7 +281,7 @@ impl<'a> Reading<'a> {
         Ok(self.by_symbol.get(&value.0).copied())
     }
 
-    fn taken_apart(&mut self, text: &'a str, witness: u32) -> Result<u32, Impossible> {
+    fn split_into_appends(&mut self, text: &'a str, witness: u32) -> Result<u32, Impossible> {
         let mut rest = text;
         let mut appends = Vec::new();
         let mut version = loop {

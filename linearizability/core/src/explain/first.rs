@@ -58,9 +58,9 @@ pub(crate) fn violation(
     steps: u64,
     options: &Options,
 ) -> Violation {
-    let each = STEPS.saturating_add(steps);
+    let steps_per_probe = STEPS.saturating_add(steps);
     let steps = EFFORT.saturating_add(steps.saturating_mul(VERDICTS));
-    let mut search = Search { history, options, each, steps };
+    let mut search = Search { history, options, steps_per_probe, steps };
     let everything = (0..history.len()).collect::<Vec<_>>();
     let mut object = object.operations.iter().map(|&number| number as usize).collect::<Vec<_>>();
     let wrong_total = WrongTotal::first(history, object.iter().copied());
@@ -81,7 +81,7 @@ pub(crate) fn violation(
         object = everything.iter().copied().filter(|&number| history.object(number) == name).collect();
         found = search.first(&object, earlier);
     }
-    let mut violation = Past::new(history, &object, found.at).explained(&found, options);
+    let mut violation = Prefix::new(history, &object, found.at).explained(&found, options);
     let wrong = violation.stuck;
     if let Some(mistake) = mistake(history, &object, wrong) {
         violation.reason = format!("{}, but {mistake}", history.blamed(wrong));
@@ -102,7 +102,7 @@ struct Search<'a> {
     history: &'a History,
     options: &'a Options,
     /// The maximum number of steps of one probe.
-    each: u64,
+    steps_per_probe: u64,
     /// The steps that are left for all probes.
     steps: u64,
 }
@@ -166,13 +166,13 @@ impl Search<'_> {
         if self.steps == 0 || !self.options.has_time() {
             return Probe::NotDecided;
         }
-        let steps = self.each.min(self.steps);
+        let steps = self.steps_per_probe.min(self.steps);
         let options = self.options.clone().steps(steps).explain(false);
-        let past = Past::new(self.history, numbers, at);
-        let (found, steps) = refute(&past.history, &options);
+        let truncated = Prefix::new(self.history, numbers, at);
+        let (found, steps) = refute(&truncated.history, &options);
         self.steps = self.steps.saturating_sub(steps);
         match found {
-            Ok(Some(violation)) => Probe::Wrong(Contradiction::new(at, past.told(violation))),
+            Ok(Some(violation)) => Probe::Wrong(Contradiction::new(at, truncated.renumber(violation))),
             Ok(None) => Probe::Right,
             Err(_) => Probe::NotDecided,
         }
@@ -180,18 +180,18 @@ impl Search<'_> {
 }
 
 /// Some operations of a history, as they were right after a response.
-struct Past {
+struct Prefix {
     history: History,
     /// The number in the whole history of each operation.
     numbers: Vec<usize>,
 }
 
-impl Past {
-    fn new(history: &History, numbers: &[usize], at: Moment) -> Past {
+impl Prefix {
+    fn new(history: &History, numbers: &[usize], at: Moment) -> Prefix {
         let is_called = |&&number: &&usize| history.packed()[number].call <= at.0;
         let numbers = numbers.iter().filter(is_called).copied().collect::<Vec<_>>();
         let is_open = |index: usize, operation: &Packed| (operation.returned, numbers[index]) > at;
-        Past { history: history.restricted_to(&numbers).with_open(is_open), numbers }
+        Prefix { history: history.restricted_to(&numbers).with_open(is_open), numbers }
     }
 
     /// Explains a contradiction. All operations of this past must be on one object.
@@ -207,11 +207,11 @@ impl Past {
             |local: &&u32| !self.history.packed()[object.operations[**local as usize] as usize].is_open();
         refutation.stuck = *locals.get(&found.stuck).filter(is_answered).unwrap_or(&refutation.stuck);
         let violation = explain(&self.history, object, refutation, wrong, options);
-        self.told(violation)
+        self.renumber(violation)
     }
 
     /// Renumbers a violation's operations for the whole history.
-    fn told(&self, mut violation: Violation) -> Violation {
+    fn renumber(&self, mut violation: Violation) -> Violation {
         let numbers =
             violation.counterexample.iter_mut().chain(&mut violation.prefix).chain([&mut violation.stuck]);
         numbers.for_each(|number| *number = self.numbers[*number]);

@@ -1,4 +1,7 @@
 //! Explains a wrong result by a value that it lacks, or that it should not have.
+//!
+//! An operation's `class` holds its function, its interned arguments and its answer. `class.put()` is the value that it stores, unless it
+//! was refused. A `Symbol` is an interned value, and `is_whole` marks a read of a whole set or log.
 use crate::{
     DataType, History, Value,
     fast::bank::WrongTotal,
@@ -16,8 +19,8 @@ pub(crate) fn mistake(history: &History, object: &[usize], number: usize) -> Opt
             WrongTotal::first(history, object.iter().copied()).filter(|wrong| wrong.read == number)?;
         return Some(format!("it {}", wrong.in_words(history)));
     }
-    let finder = &history.packed()[number];
-    let class = finder.class;
+    let blamed_op = &history.packed()[number];
+    let class = blamed_op.class;
     let (found, is_whole) = match class.answer {
         _ if class.function == Function::Etcd => return None,
         Answer::Array(node) if class.function == Function::GetVersioned => {
@@ -32,21 +35,25 @@ pub(crate) fn mistake(history: &History, object: &[usize], number: usize) -> Opt
     };
     let object =
         Object { history, operations: object.iter().map(|&number| &history.packed()[number]).collect() };
-    if object.is_joint() {
+    if object.combines_values() {
         return None;
     }
-    if is_whole && let Some(lost) = object.lost(finder, &found) {
+    if is_whole && let Some(lost) = object.lost(blamed_op, &found) {
         return Some(lost);
     }
-    let called = object.puts().filter(|(operation, _)| operation.call <= finder.returned);
+    let called = object.puts().filter(|(operation, _)| operation.call <= blamed_op.returned);
     let called = called.map(|(_, value)| value).collect::<FastSet<Symbol>>();
-    let is_strange = |value: &Symbol| !called.contains(value) && *value != history.initial_symbol();
-    let strange = found.into_iter().find(is_strange)?;
-    match object.origin(finder.key, strange, if is_whole { "" } else { " it" }) {
-        Some(origin) if is_whole => Some(format!("it has {}, which {origin}", object.shown(strange))),
-        None if is_whole => {
-            Some(format!("it has {}, which no operation had {}", object.shown(strange), object.verb()))
+    let is_unwritten = |value: &Symbol| !called.contains(value) && *value != history.initial_symbol();
+    let unwritten = found.into_iter().find(is_unwritten)?;
+    match object.origin(blamed_op.key, unwritten, if is_whole { "" } else { " it" }) {
+        Some(origin) if is_whole => {
+            Some(format!("it has {}, which {origin}", object.format_value(unwritten)))
         }
+        None if is_whole => Some(format!(
+            "it has {}, which no operation had {}",
+            object.format_value(unwritten),
+            object.verb()
+        )),
         origin => origin,
     }
 }
@@ -66,7 +73,7 @@ impl Object<'_> {
     }
 
     /// Returns whether a result may combine several operations, as a sum or a concatenation does.
-    fn is_joint(&self) -> bool {
+    fn combines_values(&self) -> bool {
         let is_text = self.history.data_type().is_register();
         let functions = self.operations.iter().map(|operation| operation.class.function);
         functions.into_iter().any(|function| function.counts() || is_text && function == Function::Append)
@@ -80,7 +87,7 @@ impl Object<'_> {
         let found = found.iter().copied().collect::<FastSet<Symbol>>();
         let mut before = self.puts().filter(|(operation, _)| operation.returned < reader.call);
         let (operation, value) = before.find(|(_, value)| !found.contains(value))?;
-        let value = self.shown(value);
+        let value = self.format_value(value);
         let verb = self.verb();
         Some(format!("it lacks {value}, which line {} had {verb}", operation.line))
     }
@@ -128,7 +135,7 @@ impl Object<'_> {
         ))
     }
 
-    fn shown(&self, value: Symbol) -> String {
+    fn format_value(&self, value: Symbol) -> String {
         self.history.interner().value(value).map_or_else(String::new, |value| value.to_string())
     }
 

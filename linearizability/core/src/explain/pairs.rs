@@ -14,20 +14,20 @@ use crate::{
 pub(super) fn undoing<'a>(kept: impl Iterator<Item = (u32, &'a Packed)>) -> Vec<Vec<u32>> {
     let answered = kept.filter(|(_, operation)| !operation.is_open()).collect::<Vec<_>>();
     let last_but_one =
-        (0..answered.len()).rev().filter(|&place| !answered[place].1.class.only_reads()).nth(1).unwrap_or(0);
+        (0..answered.len()).rev().filter(|&index| !answered[index].1.class.only_reads()).nth(1).unwrap_or(0);
     let mut pairs = Vec::new();
-    let mut place = 0;
+    let mut index = 0;
     let mut last_return = None;
-    while let Some(&[(first, one), (second, other)]) = answered[..last_but_one].get(place..place + 2) {
+    while let Some(&[(first, one), (second, other)]) = answered[..last_but_one].get(index..index + 2) {
         let end = one.returned.max(other.returned);
         let is_alone =
-            last_return < Some(one.call) && answered.get(place + 2).is_none_or(|(_, next)| end < next.call);
+            last_return < Some(one.call) && answered.get(index + 2).is_none_or(|(_, next)| end < next.call);
         if is_alone && undoes(one, other) {
             pairs.push(vec![first, second]);
-            place = place + 2;
+            index = index + 2;
             last_return = Some(end);
         } else {
-            (place, last_return) = (place + 1, last_return.max(Some(one.returned)));
+            (index, last_return) = (index + 1, last_return.max(Some(one.returned)));
         }
     }
     pairs

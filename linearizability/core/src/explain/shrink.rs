@@ -44,12 +44,12 @@ pub(super) fn shrink<'a>(
     }
     let mut without_beginning = cut.clone();
     // In a long history, most operations end well before the contradiction begins.
-    let is_long = cut.kept.len() > MANY && without_beginning.beginning();
+    let is_long = cut.kept.len() > MANY && without_beginning.remove_prefix();
     if is_long {
         cut = without_beginning.clone();
     }
     cut.groups();
-    if !is_long && cut.kept.len() > FEW && without_beginning.beginning() {
+    if !is_long && cut.kept.len() > FEW && without_beginning.remove_prefix() {
         without_beginning.groups();
         if without_beginning.kept.len() < cut.kept.len() {
             cut = without_beginning;
@@ -113,7 +113,7 @@ impl Cut<'_> {
 
     /// Removes as many early operations as possible, and returns whether it removed any. It keeps the last 1, 2, 4, … returns until they
     /// are refuted by themselves, and then finds the smallest such number by halving.
-    fn beginning(&mut self) -> bool {
+    fn remove_prefix(&mut self) -> bool {
         if !self.is_register() || self.counts() {
             return false;
         }
@@ -190,7 +190,7 @@ impl Cut<'_> {
             groups = set::unseen(self.history, packed);
         }
         if matches!(self.history.data_type(), DataType::Lock | DataType::ReentrantLock) {
-            groups = self.holds();
+            groups = self.lock_pairs();
         }
         let toggles = matches!(self.history.data_type(), DataType::Lock | DataType::FencedLock)
             || self.history.is_split_by_element();
@@ -204,32 +204,34 @@ impl Cut<'_> {
 
     /// Pairs each acquisition of a lock with its release. If every client releases only what it has acquired, no other client got the lock
     /// meanwhile, and so the others have an order without these two operations, too.
-    fn holds(&self) -> Vec<Vec<u32>> {
+    fn lock_pairs(&self) -> Vec<Vec<u32>> {
         let mut acquired = FastMap::default();
-        let mut holds = Vec::new();
+        let mut lock_pairs = Vec::new();
         for &local in &self.kept {
             let &Packed { client, class, .. } = self.get(local);
             match (class.function, class.answer, acquired.remove(&client)) {
                 (Function::Acquire, Answer::Bool(true) | Answer::Open, None) => {
                     acquired.insert(client, local);
                 }
-                (Function::Release, Answer::Bool(true), Some(acquire)) => holds.push(vec![acquire, local]),
+                (Function::Release, Answer::Bool(true), Some(acquire)) => {
+                    lock_pairs.push(vec![acquire, local])
+                }
                 (Function::Release, Answer::Open, Some(_)) => {}
                 // Without this hold, an attempt that failed because of it would have no explanation.
                 _ => return Vec::new(),
             }
         }
-        holds
+        lock_pairs
     }
 
     /// Groups the operations by the value that they put or find. Returns `None` if removing such a group could create a contradiction.
     fn values(&self) -> Option<BTreeMap<Symbol, Vec<u32>>> {
         use DataType::{EtcdStore, FencedLock, Lock, ReentrantLock, VersionedKeyValue};
-        let is_tangled = matches!(
+        let is_inseparable = matches!(
             self.history.data_type(),
             Lock | ReentrantLock | FencedLock | VersionedKeyValue | EtcdStore
         );
-        if is_tangled || self.is_register() && self.counts() {
+        if is_inseparable || self.is_register() && self.counts() {
             return None;
         }
         let appends = self.kept.iter().any(|&local| self.get(local).class.function == Function::Append);
@@ -294,6 +296,8 @@ impl Cut<'_> {
         })
     }
 
+    /// Returns whether `kept` was shown to have no linearization within the budget. If `since` is above 0, that must hold for every value
+    /// that the register may have had then.
     fn is_refuted(&mut self, since: u64, kept: &[u32]) -> bool {
         let object = self.object.only(kept);
         if since > 0 {
@@ -304,7 +308,7 @@ impl Cut<'_> {
         if !self.effort.allows(kept.len()) {
             return false;
         }
-        match fast::judge(self.history, &object) {
+        match fast::try_decide(self.history, &object) {
             Shortcut::Core(_) => true,
             Shortcut::Order(_) => false,
             Shortcut::DoesNotApply => self.refutes(self.attempt_whole(&object)),

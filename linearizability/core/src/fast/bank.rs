@@ -8,7 +8,7 @@ use crate::{
     model::AnyObject,
 };
 
-pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
+pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
     let numbered = operations.iter().map(|(local, operation)| (local as usize, operation));
     WrongTotal::among(operations.history, numbered).map_or(Shortcut::DoesNotApply, |wrong| {
         Shortcut::Core(wrong.witness.into_iter().chain([wrong.read]).map(|local| local as u32).collect())

@@ -1,4 +1,7 @@
 //! The lifetime of each value in a container, from its put to its take.
+//!
+//! A *put* is an enqueue, push or insert, and a *take* is the matching removal. A *core* is a set of operations that has no
+//! linearization. `local` is an operation's index within its object.
 use super::{Operations, Shortcut};
 use crate::{distinct, function::Function, hash::FastMap, history::Answer, sort, symbol::Symbol};
 
@@ -10,7 +13,7 @@ pub(super) const NEVER: u64 = u64::MAX;
 /// Its times are tightened: the take cannot precede the call of the put, and the put precedes the return of the take. A value that was
 /// never taken counts as taken at the end of time.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Life {
+pub(super) struct Lifetime {
     pub(super) value: Symbol,
     pub(super) put: u32,
     pub(super) put_call: u64,
@@ -29,18 +32,18 @@ pub(super) struct Empty {
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Lives {
-    pub(super) lives: Vec<Life>,
+pub(super) struct Lifetimes {
+    pub(super) lives: Vec<Lifetime>,
     pub(super) empties: Vec<Empty>,
     /// Takes without a response and their calls: see [`unanswered`](super::unanswered).
     pub(super) unanswered: Vec<(u64, u32)>,
 }
 
-impl Lives {
+impl Lifetimes {
     /// Returns a moment for each take that found nothing, with that take. Fails with a core if the container cannot have been empty.
     pub(super) fn empty_moments(&self) -> Result<Vec<(u64, u32)>, Vec<u32>> {
         let mut covered = Covered::default();
-        self.lives.iter().filter_map(Life::presence).for_each(|span| covered.add(span));
+        self.lives.iter().filter_map(Lifetime::presence).for_each(|span| covered.add(span));
         let place = |empty: &Empty| match covered.first_gap(empty.call) {
             moment if moment <= empty.returned => Ok((moment, empty.take)),
             _ => {
@@ -51,15 +54,16 @@ impl Lives {
         self.empties.iter().map(place).collect()
     }
 
+    /// Pairs each put with its take. Fails with `DoesNotApply` if a value was put twice, and with a core if a take is impossible.
     pub(super) fn new(operations: Operations<'_>, put: Function, take: Function) -> Result<Self, Shortcut> {
-        let mut lives: Vec<Life> = Vec::new();
+        let mut lives: Vec<Lifetime> = Vec::new();
         let mut numbers = FastMap::<u32, u32>::default();
         for (local, operation) in operations.iter().filter(|(_, operation)| operation.class.function == put) {
             let value = operation.class.arguments[0];
             if numbers.insert(value.0, lives.len() as u32).is_some() {
                 return Err(Shortcut::DoesNotApply);
             }
-            lives.push(Life {
+            lives.push(Lifetime {
                 value,
                 put: local,
                 put_call: operation.call,
@@ -87,9 +91,9 @@ impl Lives {
             }
         }
         // A put without a response is left out if no operation took its value.
-        lives.retain(|incarnation| incarnation.take.is_some() || !operations.get(incarnation.put).is_open());
-        lives.iter_mut().for_each(Life::tighten);
-        Ok(Lives { lives, empties, unanswered })
+        lives.retain(|lifetime| lifetime.take.is_some() || !operations.get(lifetime.put).is_open());
+        lives.iter_mut().for_each(Lifetime::tighten);
+        Ok(Lifetimes { lives, empties, unanswered })
     }
 }
 
@@ -98,7 +102,7 @@ pub(super) fn refuted(core: Vec<u32>) -> Shortcut {
     Shortcut::Core(distinct(core))
 }
 
-impl Life {
+impl Lifetime {
     fn taken(&mut self, take: u32, call: u64, returned: u64) -> Result<(), Shortcut> {
         if let Some(other) = self.take {
             return Err(Shortcut::Core(vec![self.put, other, take]));
@@ -157,25 +161,24 @@ impl Covered {
 }
 
 /// Returns the operations on values that cover a span without a gap, for a core: a chain of overlapping lives.
-pub(super) fn cover_of(incarnations: impl Iterator<Item = Life>, from: u64, to: u64) -> Vec<u32> {
-    let mut present = incarnations
-        .filter_map(|incarnation| incarnation.presence().map(|span| (span, incarnation)))
-        .collect::<Vec<_>>();
+pub(super) fn cover_of(lifetimes: impl Iterator<Item = Lifetime>, from: u64, to: u64) -> Vec<u32> {
+    let mut present =
+        lifetimes.filter_map(|lifetime| lifetime.presence().map(|span| (span, lifetime))).collect::<Vec<_>>();
     sort::by_key(&mut present, |(span, _)| *span);
     let mut core = Vec::new();
     let mut reached = from;
     let mut candidates = present.into_iter().peekable();
     let mut is_first = true;
     loop {
-        let mut best: Option<(u64, Life)> = None;
-        while let Some(((_, end), incarnation)) = candidates.next_if(|((start, _), _)| *start < reached) {
+        let mut best: Option<(u64, Lifetime)> = None;
+        while let Some(((_, end), lifetime)) = candidates.next_if(|((start, _), _)| *start < reached) {
             if best.as_ref().is_none_or(|(other, _)| *other < end) {
-                best = Some((end, incarnation));
+                best = Some((end, lifetime));
             }
         }
         match best {
-            Some((end, incarnation)) if end > reached || is_first => {
-                core.extend(incarnation.operations());
+            Some((end, lifetime)) if end > reached || is_first => {
+                core.extend(lifetime.operations());
                 reached = reached.max(end);
                 is_first = false;
             }

@@ -3,68 +3,70 @@
 //! The greatest value never blocks another. So a history is linearizable if and only if it is without that value, and its removal has a
 //! moment at which no smaller value is certainly inside: there, all of them can be outside at once, since what happens before that moment
 //! and what happens after it do not depend on each other. Hence each value, and each removal that found nothing, can be checked by itself.
+//!
+//! A `Lifetime` has the call and return times of one value's *put* (insert) and *take* (delete-min). Its `presence` is the interval in
+//! which the value is certainly inside. `Covered` is a union of such intervals. Deadlines decide which values the unanswered takes must
+//! have removed. The result is a linearization (`Shortcut::Order`), a *core* of operations that has none, or `DoesNotApply`, which leaves
+//! the history to the search.
 use super::{
     Operations, Shortcut,
-    lives::{Covered, Life, Lives, NEVER, cover_of, refuted},
-    unanswered::{self, Deadline, First},
+    lives::{Covered, Lifetime, Lifetimes, NEVER, cover_of, refuted},
+    unanswered::{self, Deadline, DeadlineTree},
 };
 use crate::{function::Function, sort};
 
-pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
-    let mut incarnations = match Lives::new(operations, Function::Insert, Function::DeleteMin) {
-        Ok(incarnations) => incarnations,
+pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
+    let mut lifetimes = match Lifetimes::new(operations, Function::Insert, Function::DeleteMin) {
+        Ok(lifetimes) => lifetimes,
         Err(finding) => return finding,
     };
     let interner = operations.history.interner();
-    if incarnations.lives.iter().all(|incarnation| incarnation.value.is_small()) {
-        incarnations.lives.sort_unstable_by_key(|incarnation| incarnation.value);
+    if lifetimes.lives.iter().all(|lifetime| lifetime.value.is_small()) {
+        lifetimes.lives.sort_unstable_by_key(|lifetime| lifetime.value);
     } else {
-        sort::by_key(&mut incarnations.lives, |incarnation| interner.value(incarnation.value));
+        sort::by_key(&mut lifetimes.lives, |lifetime| interner.value(lifetime.value));
     }
-    unanswered::judge(incarnations, deadlines, judge_lives)
+    unanswered::try_decide(lifetimes, deadlines, check_lifetimes)
 }
 
 /// Returns the deadline of each value: it must be out before a greater one is taken. The lives are sorted by value.
-fn deadlines(incarnations: &[Life]) -> Vec<Deadline> {
-    let mut first = First::new(incarnations.iter().map(|incarnation| incarnation.take_call));
-    let mut deadlines = vec![Deadline::NEVER; incarnations.len()];
-    for (number, incarnation) in incarnations.iter().enumerate().rev() {
-        deadlines[number] = first.behind(incarnation.put_return);
-        first.add(incarnation.take_call, Deadline::before(incarnation));
+fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
+    let mut first = DeadlineTree::new(lifetimes.iter().map(|lifetime| lifetime.take_call));
+    let mut deadlines = vec![Deadline::NEVER; lifetimes.len()];
+    for (number, lifetime) in lifetimes.iter().enumerate().rev() {
+        deadlines[number] = first.behind(lifetime.put_return);
+        first.add(lifetime.take_call, Deadline::before(lifetime));
     }
     deadlines
 }
 
-fn judge_lives(incarnations: &Lives) -> Shortcut {
+fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
     let mut covered = Covered::default();
-    let mut moments = Vec::with_capacity(2 * incarnations.lives.len() + incarnations.empties.len());
-    for (rank, incarnation) in incarnations.lives.iter().enumerate() {
-        let taken = covered.first_gap(incarnation.take_call);
-        if taken > incarnation.take_return {
-            let mut core = cover_of(
-                incarnations.lives[..rank].iter().copied(),
-                incarnation.take_call,
-                incarnation.take_return,
-            );
-            core.extend(incarnation.operations());
+    let mut moments = Vec::with_capacity(2 * lifetimes.lives.len() + lifetimes.empties.len());
+    for (rank, lifetime) in lifetimes.lives.iter().enumerate() {
+        let taken = covered.first_gap(lifetime.take_call);
+        if taken > lifetime.take_return {
+            let mut core =
+                cover_of(lifetimes.lives[..rank].iter().copied(), lifetime.take_call, lifetime.take_return);
+            core.extend(lifetime.operations());
             return refuted(core);
         }
-        let put = incarnation.put_return.min(taken);
+        let put = lifetime.put_return.min(taken);
         // The order within one moment is: removals, smaller values first; then removals that find nothing; then insertions of values that
         // stay.
         let phase = if put == taken { Phase::Take } else { Phase::Put };
-        moments.push((put, phase, rank, incarnation.put));
-        if let Some(take) = incarnation.take {
+        moments.push((put, phase, rank, lifetime.put));
+        if let Some(take) = lifetime.take {
             moments.push((taken, Phase::Take, rank, take));
         }
-        if let Some(span) = incarnation.presence() {
+        if let Some(span) = lifetime.presence() {
             covered.add(span);
         }
     }
-    for empty in &incarnations.empties {
+    for empty in &lifetimes.empties {
         let moment = covered.first_gap(empty.call);
         if moment > empty.returned {
-            let mut core = cover_of(incarnations.lives.iter().copied(), empty.call, empty.returned);
+            let mut core = cover_of(lifetimes.lives.iter().copied(), empty.call, empty.returned);
             core.push(empty.take);
             return refuted(core);
         }

@@ -3,56 +3,57 @@
 //! Apart from values that come from nowhere, come out twice, or come out before they went in, there are two
 //! ways to be wrong. *Order*: x went in before y, and y came out before x. *Empty*: a dequeue found nothing
 //! although at each moment of it some value was certainly inside.
+//!
+//! A `Lifetime` has the call and return times of one value's *put* (enqueue) and *take* (dequeue). A *gap* is a moment at which the queue
+//! can be empty, paired with the dequeue that found it so. Deadlines decide which values the unanswered takes must have removed. The
+//! result is a linearization (`Shortcut::Order`), a *core* of operations that has none, or `DoesNotApply`, which leaves the history to
+//! the search.
 use super::{
     Operations, Shortcut,
-    lives::{Life, Lives, NEVER, refuted},
+    lives::{Lifetime, Lifetimes, NEVER, refuted},
     unanswered::{self, Deadline, earliest_since},
 };
 use crate::function::Function;
 
-pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
-    match Lives::new(operations, Function::Enq, Function::Deq) {
-        Ok(incarnations) => unanswered::judge(incarnations, deadlines, judge_lives),
+pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
+    match Lifetimes::new(operations, Function::Enq, Function::Deq) {
+        Ok(lifetimes) => unanswered::try_decide(lifetimes, deadlines, check_lifetimes),
         Err(finding) => finding,
     }
 }
 
 /// Returns the deadline of each value: it must be out before any value that certainly went in later.
-fn deadlines(incarnations: &[Life]) -> Vec<Deadline> {
+fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
     let later = earliest_since(
-        incarnations
-            .iter()
-            .map(|incarnation| (incarnation.put_call, Deadline::before(incarnation)))
-            .collect(),
+        lifetimes.iter().map(|lifetime| (lifetime.put_call, Deadline::before(lifetime))).collect(),
     );
-    let after = |incarnation: &Life| {
-        later[later.partition_point(|&(call, _)| call <= incarnation.put_return).min(incarnations.len())].1
+    let after = |lifetime: &Lifetime| {
+        later[later.partition_point(|&(call, _)| call <= lifetime.put_return).min(lifetimes.len())].1
     };
-    incarnations.iter().map(after).collect()
+    lifetimes.iter().map(after).collect()
 }
 
-fn judge_lives(incarnations: &Lives) -> Shortcut {
-    if let Some(core) = out_of_order(&incarnations.lives) {
+fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
+    if let Some(core) = out_of_order(&lifetimes.lives) {
         return refuted(core);
     }
-    let gaps = match incarnations.empty_moments() {
+    let gaps = match lifetimes.empty_moments() {
         Ok(moments) => moments,
         Err(core) => return refuted(core),
     };
     // In theory, there is an order now. Should this code find none all the same, the search decides.
-    in_parts(incarnations.lives.clone(), gaps).map_or(Shortcut::DoesNotApply, Shortcut::Order)
+    in_parts(lifetimes.lives.clone(), gaps).map_or(Shortcut::DoesNotApply, Shortcut::Order)
 }
 
 /// Returns an order in which the queue is empty at every gap: values that can be dequeued by then come before the gap, and the others after
 /// it.
-fn in_parts(mut incarnations: Vec<Life>, mut gaps: Vec<(u64, u32)>) -> Option<Vec<u32>> {
+fn in_parts(mut lifetimes: Vec<Lifetime>, mut gaps: Vec<(u64, u32)>) -> Option<Vec<u32>> {
     gaps.sort_unstable();
-    incarnations.sort_unstable_by_key(|incarnation| (incarnation.take_call, incarnation.put));
-    let mut order = Vec::with_capacity(2 * incarnations.len() + gaps.len());
-    let mut rest = &incarnations[..];
+    lifetimes.sort_unstable_by_key(|lifetime| (lifetime.take_call, lifetime.put));
+    let mut order = Vec::with_capacity(2 * lifetimes.len() + gaps.len());
+    let mut rest = &lifetimes[..];
     for (gap, take) in gaps {
-        let (before, behind) =
-            rest.split_at(rest.partition_point(|incarnation| incarnation.take_call <= gap));
+        let (before, behind) = rest.split_at(rest.partition_point(|lifetime| lifetime.take_call <= gap));
         append_part(before, &mut order)?;
         order.push(take);
         rest = behind;
@@ -61,29 +62,29 @@ fn in_parts(mut incarnations: Vec<Life>, mut gaps: Vec<(u64, u32)>) -> Option<Ve
     Some(order)
 }
 
-fn append_part(incarnations: &[Life], order: &mut Vec<u32>) -> Option<()> {
-    if !incarnations.is_empty() {
-        merge(&in_queue_order(incarnations)?, order)?;
+fn append_part(lifetimes: &[Lifetime], order: &mut Vec<u32>) -> Option<()> {
+    if !lifetimes.is_empty() {
+        merge(&in_queue_order(lifetimes)?, order)?;
     }
     Some(())
 }
 
 /// Returns two values of which one certainly went in first, and the other came out first.
-fn out_of_order(incarnations: &[Life]) -> Option<Vec<u32>> {
-    let mut by_return = incarnations.iter().collect::<Vec<_>>();
-    by_return.sort_unstable_by_key(|incarnation| incarnation.put_return);
-    let mut by_call = incarnations.iter().collect::<Vec<_>>();
-    by_call.sort_unstable_by_key(|incarnation| incarnation.put_call);
+fn out_of_order(lifetimes: &[Lifetime]) -> Option<Vec<u32>> {
+    let mut by_return = lifetimes.iter().collect::<Vec<_>>();
+    by_return.sort_unstable_by_key(|lifetime| lifetime.put_return);
+    let mut by_call = lifetimes.iter().collect::<Vec<_>>();
+    by_call.sort_unstable_by_key(|lifetime| lifetime.put_call);
     let mut earlier = by_return.into_iter().peekable();
-    let mut latest: Option<&Life> = None;
-    for incarnation in by_call {
-        while let Some(before) = earlier.next_if(|before| before.put_return < incarnation.put_call) {
+    let mut latest: Option<&Lifetime> = None;
+    for lifetime in by_call {
+        while let Some(before) = earlier.next_if(|before| before.put_return < lifetime.put_call) {
             if latest.is_none_or(|latest| latest.take_call < before.take_call) {
                 latest = Some(before);
             }
         }
-        if let Some(before) = latest.filter(|before| incarnation.take_return < before.take_call) {
-            return Some(before.operations().chain(incarnation.operations()).collect());
+        if let Some(before) = latest.filter(|before| lifetime.take_return < before.take_call) {
+            return Some(before.operations().chain(lifetime.operations()).collect());
         }
     }
     None
@@ -92,14 +93,14 @@ fn out_of_order(incarnations: &[Life]) -> Option<Vec<u32>> {
 /// Returns the values in an order in which they can have gone in and come out.
 ///
 /// A value may be next when no other one that is left went in, or came out, entirely before it.
-fn in_queue_order(incarnations: &[Life]) -> Option<Vec<Life>> {
-    let mut puts = Front::new(incarnations, |incarnation| (incarnation.put_call, incarnation.put_return));
-    let mut takes = Front::new(incarnations, |incarnation| (incarnation.take_call, incarnation.take_return));
-    let mut reached = vec![0_u8; incarnations.len()];
-    let mut is_done = vec![false; incarnations.len()];
+fn in_queue_order(lifetimes: &[Lifetime]) -> Option<Vec<Lifetime>> {
+    let mut puts = Front::new(lifetimes, |lifetime| (lifetime.put_call, lifetime.put_return));
+    let mut takes = Front::new(lifetimes, |lifetime| (lifetime.take_call, lifetime.take_return));
+    let mut reached = vec![0_u8; lifetimes.len()];
+    let mut is_done = vec![false; lifetimes.len()];
     let mut ready = Vec::new();
-    let mut order = Vec::with_capacity(incarnations.len());
-    while order.len() < incarnations.len() {
+    let mut order = Vec::with_capacity(lifetimes.len());
+    while order.len() < lifetimes.len() {
         for front in [&mut puts, &mut takes] {
             front.advance(&is_done, |number| {
                 reached[number] += 1;
@@ -110,7 +111,7 @@ fn in_queue_order(incarnations: &[Life]) -> Option<Vec<Life>> {
         }
         let next = ready.pop()?;
         is_done[next] = true;
-        order.push(incarnations[next]);
+        order.push(lifetimes[next]);
     }
     Some(order)
 }
@@ -123,11 +124,10 @@ struct Front {
 }
 
 impl Front {
-    fn new(incarnations: &[Life], interval: impl Fn(&Life) -> (u64, u64)) -> Self {
-        let mut by_call =
-            incarnations.iter().map(|incarnation| interval(incarnation).0).zip(0..).collect::<Vec<_>>();
+    fn new(lifetimes: &[Lifetime], interval: impl Fn(&Lifetime) -> (u64, u64)) -> Self {
+        let mut by_call = lifetimes.iter().map(|lifetime| interval(lifetime).0).zip(0..).collect::<Vec<_>>();
         let mut by_return =
-            incarnations.iter().map(|incarnation| interval(incarnation).1).zip(0..).collect::<Vec<_>>();
+            lifetimes.iter().map(|lifetime| interval(lifetime).1).zip(0..).collect::<Vec<_>>();
         by_call.sort_unstable();
         by_return.sort_unstable();
         Front { by_call: by_call.into_iter(), by_return, first: 0 }
@@ -148,15 +148,13 @@ impl Front {
 }
 
 /// Adds all operations on these values: they come out as soon as they can, and go in as late as they must.
-fn merge(incarnations: &[Life], order: &mut Vec<u32>) -> Option<()> {
+fn merge(lifetimes: &[Lifetime], order: &mut Vec<u32>) -> Option<()> {
     // By their returns, the operations that are not in the order yet; a put as `2 i`, a take as `2 i + 1`.
-    let takes = (0..).zip(incarnations).filter(|(_, incarnation)| incarnation.take.is_some());
-    let puts = (0..)
-        .zip(incarnations)
-        .map(|(place, incarnation): (usize, &Life)| (incarnation.put_return, 2 * place));
-    let mut returns = puts
-        .chain(takes.map(|(place, incarnation)| (incarnation.take_return, 2 * place + 1)))
-        .collect::<Vec<_>>();
+    let takes = (0..).zip(lifetimes).filter(|(_, lifetime)| lifetime.take.is_some());
+    let puts =
+        (0..).zip(lifetimes).map(|(index, lifetime): (usize, &Lifetime)| (lifetime.put_return, 2 * index));
+    let mut returns =
+        puts.chain(takes.map(|(index, lifetime)| (lifetime.take_return, 2 * index + 1))).collect::<Vec<_>>();
     returns.sort_unstable();
     let mut put = 0;
     let mut taken = 0;
@@ -165,11 +163,11 @@ fn merge(incarnations: &[Life], order: &mut Vec<u32>) -> Option<()> {
             if operation % 2 == 0 { operation / 2 < put } else { operation / 2 < taken }
         };
         while !is_done(put, taken) {
-            if taken < put && incarnations[taken].take_call <= deadline {
-                order.push(incarnations[taken].take?);
+            if taken < put && lifetimes[taken].take_call <= deadline {
+                order.push(lifetimes[taken].take?);
                 taken += 1;
             } else {
-                let next = incarnations.get(put).filter(|incarnation| incarnation.put_call <= deadline)?;
+                let next = lifetimes.get(put).filter(|lifetime| lifetime.put_call <= deadline)?;
                 order.push(next.put);
                 put += 1;
             }

@@ -7,6 +7,9 @@
 //! Call the time between a cluster's first return and last call its zone: *forward* when the return comes first
 //! (the value is certainly there throughout), *backward* otherwise. Then the conflicts are two forward zones
 //! that overlap, and a backward zone within a forward one.
+//!
+//! The result is a linearization (`Shortcut::Order`), a *core* of operations that has none, or `DoesNotApply`, which leaves the history
+//! to the search. `local` is an operation's index within its object.
 use super::{Operations, Shortcut};
 use crate::{
     distinct,
@@ -26,7 +29,7 @@ struct Cluster {
     last_called: u32,
 }
 
-pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
+pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
     let Some(clusters) = Clusters::new(operations) else { return Shortcut::DoesNotApply };
     if let Some(core) = clusters.impossible_read() {
         return Shortcut::Core(core);
@@ -200,25 +203,25 @@ impl<'a> Clusters<'a> {
 
     fn order(&self, zones: &[Zone]) -> Vec<u32> {
         // Count first, so that each cluster's operations land in its part of the order.
-        let mut places = vec![0_usize; self.clusters.len() + 1];
+        let mut offsets = vec![0_usize; self.clusters.len() + 1];
         for &cluster in self.of.iter().filter(|&&cluster| cluster != DROPPED) {
-            places[cluster as usize] += 1;
+            offsets[cluster as usize] += 1;
         }
-        let mut next = std::mem::take(&mut places[0]);
+        let mut next = std::mem::take(&mut offsets[0]);
         for zone in zones {
-            next += std::mem::replace(&mut places[zone.cluster as usize], next);
+            next += std::mem::replace(&mut offsets[zone.cluster as usize], next);
         }
         let mut order = vec![0; next];
         for cluster in &self.clusters {
             if let Some(write) = cluster.write.filter(|write| self.of[*write as usize] != DROPPED) {
-                let index = &mut places[self.of[write as usize] as usize];
+                let index = &mut offsets[self.of[write as usize] as usize];
                 order[*index] = write;
                 *index += 1;
             }
         }
         for (local, &cluster) in (0..).zip(&self.of) {
             if cluster != DROPPED && self.clusters[cluster as usize].write != Some(local) {
-                let index = &mut places[cluster as usize];
+                let index = &mut offsets[cluster as usize];
                 order[*index] = local;
                 *index += 1;
             }
@@ -244,7 +247,7 @@ fn sort_nearly_sorted<K: Ord>(zones: &mut [Zone], key: impl Fn(&Zone) -> K) {
     }
 }
 
-/// The cluster of each value: a table for small numbers, a map foreverything else.
+/// The cluster of each value: a table for small numbers, a map for everything else.
 struct Numbers {
     table: Vec<u32>,
     map: FastMap<u32, u32>,

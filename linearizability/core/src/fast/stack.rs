@@ -11,55 +11,59 @@
 //!
 //! Splitting and finding the bottom are queries to a tree over the values, by the returns of their pushes: a
 //! part is a range of it.
+//!
+//! A `Lifetime` has the call and return times of one value's *put* (push) and *take* (pop). Its `presence` is the interval in which the
+//! value is certainly inside. Deadlines decide which values the unanswered takes must have removed. The result is a linearization
+//! (`Shortcut::Order`), a *core* of operations that has none, or `DoesNotApply`, which leaves the history to the search.
 use super::{
     Operations, Shortcut,
-    lives::{Life, Lives, refuted},
-    unanswered::{self, Deadline, First},
+    lives::{Lifetime, Lifetimes, refuted},
+    unanswered::{self, Deadline, DeadlineTree},
 };
 use crate::function::Function;
 
 mod tree;
 use tree::Tree;
 
-pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
-    match Lives::new(operations, Function::Push, Function::Pop) {
-        Ok(incarnations) => {
-            unanswered::judge(incarnations, deadlines, |incarnations| judge_lives(operations, incarnations))
+pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
+    match Lifetimes::new(operations, Function::Push, Function::Pop) {
+        Ok(lifetimes) => {
+            unanswered::try_decide(lifetimes, deadlines, |lifetimes| check_lifetimes(operations, lifetimes))
         }
         Err(finding) => finding,
     }
 }
 
 /// Returns the deadline of each value: it must be out before any value that certainly lies below it.
-fn deadlines(incarnations: &[Life]) -> Vec<Deadline> {
-    let mut below = (0..incarnations.len()).collect::<Vec<_>>();
-    below.sort_unstable_by_key(|&number| incarnations[number].put_return);
-    let mut by_call = (0..incarnations.len()).collect::<Vec<_>>();
-    by_call.sort_unstable_by_key(|&number| incarnations[number].put_call);
-    let mut first = First::new(incarnations.iter().map(|incarnation| incarnation.take_call));
-    let mut deadlines = vec![Deadline::NEVER; incarnations.len()];
+fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
+    let mut below = (0..lifetimes.len()).collect::<Vec<_>>();
+    below.sort_unstable_by_key(|&number| lifetimes[number].put_return);
+    let mut by_call = (0..lifetimes.len()).collect::<Vec<_>>();
+    by_call.sort_unstable_by_key(|&number| lifetimes[number].put_call);
+    let mut first = DeadlineTree::new(lifetimes.iter().map(|lifetime| lifetime.take_call));
+    let mut deadlines = vec![Deadline::NEVER; lifetimes.len()];
     let mut below = below.into_iter().peekable();
     for number in by_call {
         while let Some(other) =
-            below.next_if(|&other| incarnations[other].put_return < incarnations[number].put_call)
+            below.next_if(|&other| lifetimes[other].put_return < lifetimes[number].put_call)
         {
-            first.add(incarnations[other].take_call, Deadline::before(&incarnations[other]));
+            first.add(lifetimes[other].take_call, Deadline::before(&lifetimes[other]));
         }
-        deadlines[number] = first.behind(incarnations[number].put_return);
+        deadlines[number] = first.behind(lifetimes[number].put_return);
     }
     deadlines
 }
 
-fn judge_lives(operations: Operations<'_>, incarnations: &Lives) -> Shortcut {
-    let mut empties = match incarnations.empty_moments() {
+fn check_lifetimes(operations: Operations<'_>, lifetimes: &Lifetimes) -> Shortcut {
+    let mut empties = match lifetimes.empty_moments() {
         Ok(moments) => moments,
         Err(core) => return refuted(core),
     };
     empties.sort_unstable();
 
-    let (mut inside, beside): (Vec<Life>, Vec<Life>) =
-        incarnations.lives.iter().copied().partition(|incarnation| incarnation.presence().is_some());
-    inside.sort_unstable_by_key(|incarnation| (incarnation.put_return, incarnation.put));
+    let (mut inside, beside): (Vec<Lifetime>, Vec<Lifetime>) =
+        lifetimes.lives.iter().copied().partition(|lifetime| lifetime.presence().is_some());
+    inside.sort_unstable_by_key(|lifetime| (lifetime.put_return, lifetime.put));
     match nested(&inside, &empties) {
         Ok(order) => Shortcut::Order(with_pairs(operations, &order, &beside)),
         Err(core) => refuted(core),
@@ -77,11 +81,11 @@ enum Todo {
 }
 
 /// Returns an order of the values in which each is inside for some time, and of the pops that find nothing.
-fn nested(incarnations: &[Life], empties: &[(u64, u32)]) -> Result<Vec<u32>, Vec<u32>> {
-    let mut tree = Tree::new(incarnations);
-    let mut order = Vec::with_capacity(2 * incarnations.len() + empties.len());
+fn nested(lifetimes: &[Lifetime], empties: &[(u64, u32)]) -> Result<Vec<u32>, Vec<u32>> {
+    let mut tree = Tree::new(lifetimes);
+    let mut order = Vec::with_capacity(2 * lifetimes.len() + empties.len());
     let mut empties = empties.iter().peekable();
-    let mut todo = vec![Todo::Order { start: 0, end: incarnations.len() }];
+    let mut todo = vec![Todo::Order { start: 0, end: lifetimes.len() }];
     // The stack is empty when this depth is 0.
     let mut depth = 0_usize;
     while let Some(next) = todo.pop() {
@@ -99,16 +103,16 @@ fn nested(incarnations: &[Life], empties: &[(u64, u32)]) -> Result<Vec<u32>, Vec
                 }
                 if depth == 0 {
                     // A gap at or before the beginning of this part, and behind all parts before it.
-                    let begin = incarnations[first].put_return;
+                    let begin = lifetimes[first].put_return;
                     while let Some((_, pop)) = empties.next_if(|(moment, _)| *moment <= begin) {
                         order.push(*pop);
                     }
                 }
                 let Some(bottom) = tree.bottom(start, end) else { return Err(tree.core(start, end)) };
                 tree.remove(bottom);
-                order.push(incarnations[bottom].put);
+                order.push(lifetimes[bottom].put);
                 depth += 1;
-                todo.push(incarnations[bottom].take.map_or(Todo::Emit(NOTHING), Todo::Emit));
+                todo.push(lifetimes[bottom].take.map_or(Todo::Emit(NOTHING), Todo::Emit));
                 todo.push(Todo::Order { start, end });
             }
         }
@@ -122,15 +126,15 @@ fn nested(incarnations: &[Life], empties: &[(u64, u32)]) -> Result<Vec<u32>, Vec
 const NOTHING: u32 = u32::MAX;
 
 /// Puts a push and a pop that overlap side by side at a moment that both have.
-fn with_pairs(operations: Operations<'_>, order: &[u32], beside: &[Life]) -> Vec<u32> {
+fn with_pairs(operations: Operations<'_>, order: &[u32], beside: &[Lifetime]) -> Vec<u32> {
     let mut moments = Vec::with_capacity(order.len() + 2 * beside.len());
     let mut moment = 0;
     for &operation in order {
         moment = moment.max(operations.get(operation).call);
         moments.push((moment, 0, operation));
     }
-    for (number, incarnation) in (1_u32..).zip(beside) {
-        moments.extend(incarnation.operations().map(|operation| (incarnation.take_call, number, operation)));
+    for (number, lifetime) in (1_u32..).zip(beside) {
+        moments.extend(lifetime.operations().map(|operation| (lifetime.take_call, number, operation)));
     }
     moments.sort_by_key(|&(moment, number, _)| (moment, number));
     moments.into_iter().map(|(.., operation)| operation).collect()

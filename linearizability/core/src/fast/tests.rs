@@ -1,5 +1,9 @@
 //! Compares the fast paths with the search, on histories that are too long for brute force.
-use super::{Shortcut, judge};
+//!
+//! A fast path is a polynomial check for unique values. The result is a linearization (`Shortcut::Order`), a *core* of operations that
+//! has none, or `DoesNotApply`, which leaves the history to the search. The search ends with `Exhausted` if there is no linearization.
+//! `verdicts` counts the refuted, linearizable and undecided histories; its bounds ensure that both verdicts are exercised.
+use super::{Shortcut, try_decide};
 use crate::{
     DataType, History, Op, Operation, Output,
     generate::{Random, Workload, unique_operations},
@@ -12,12 +16,12 @@ use crate::{
 const TYPES: [DataType; 5] =
     [DataType::Register, DataType::Queue, DataType::Stack, DataType::PriorityQueue, DataType::AppendLog];
 
-fn searched(history: &History, object: &Object) -> Outcome {
+fn search_outcome(history: &History, object: &Object) -> Outcome {
     object.task(history).problem(&AnyObject::of(history)).search(Sequence::EarliestReturn).run(20_000)
 }
 
-/// Returns a linearizable history in which two operations of one kind have exchanged their responses.
-fn exchanged(history: &History, random: &mut Random) -> History {
+/// Picks two operations at random, and exchanges their responses if they are of one kind. That may break linearizability.
+fn swap_responses(history: &History, random: &mut Random) -> History {
     let mut operations = history.operations().collect::<Vec<_>>();
     let mut pick = || random.below(operations.len() as u64) as usize;
     let one = pick();
@@ -36,11 +40,11 @@ fn exchanged(history: &History, random: &mut Random) -> History {
 }
 
 /// Checks a history with both methods. Returns whether it is linearizable, if either decides.
-fn judged(history: &History) -> Option<bool> {
+fn cross_check(history: &History) -> Option<bool> {
     let objects = objects::split(history);
     let [object] = &objects[..] else { panic!("a history of one object") };
-    let found = searched(history, object);
-    let finding = judge(history, object);
+    let found = search_outcome(history, object);
+    let finding = try_decide(history, object);
     let text = || format!("{finding:?} but {found:?}\n{}", history.to_jsonl());
     match &finding {
         Shortcut::Order(order) => {
@@ -51,7 +55,7 @@ fn judged(history: &History) -> Option<bool> {
         }
         Shortcut::Core(core) => {
             assert_ne!(found, Outcome::Found, "{}", text());
-            let of_core = searched(history, &object.only(core));
+            let of_core = search_outcome(history, &object.only(core));
             // Many appends at once have more orders than the search has steps.
             let is_refuted =
                 of_core == Outcome::Exhausted || core.len() > 8 && of_core == Outcome::OutOfSteps;
@@ -83,8 +87,8 @@ fn paths_agree_with_the_search() {
             let load =
                 Workload { clients, operations, unanswered, seed, duration: 40, ..Workload::default() };
             let history = load.linearizable(data_type, unique_operations(data_type));
-            let history = if seed % 3 == 0 { history } else { exchanged(&history, &mut random) };
-            verdicts[judged(&history).map_or(2, usize::from)] += 1;
+            let history = if seed % 3 == 0 { history } else { swap_responses(&history, &mut random) };
+            verdicts[cross_check(&history).map_or(2, usize::from)] += 1;
         }
         println!("{data_type}: {verdicts:?}");
         assert!(verdicts[0] > 20 && verdicts[1] > 90 && verdicts[2] < 30, "{data_type}: {verdicts:?}");
@@ -103,7 +107,7 @@ fn texts(seed: u64) -> History {
         ..Workload::default()
     };
     let log = log.linearizable(DataType::AppendLog, unique_operations(DataType::AppendLog));
-    let log = if seed.is_multiple_of(3) { log } else { exchanged(&log, &mut random) };
+    let log = if seed.is_multiple_of(3) { log } else { swap_responses(&log, &mut random) };
     let piece = |value: &crate::Value| format!("x{value}y");
     let mut builder = crate::HistoryBuilder::default().data_type(DataType::KeyValue);
     let begins = seed.is_multiple_of(2);
@@ -142,7 +146,7 @@ fn texts(seed: u64) -> History {
 fn appended_texts_agree_with_the_search() {
     let mut verdicts = [0, 0, 0];
     for seed in 0..300 {
-        verdicts[judged(&texts(seed)).map_or(2, usize::from)] += 1;
+        verdicts[cross_check(&texts(seed)).map_or(2, usize::from)] += 1;
     }
     assert!(verdicts[0] > 25 && verdicts[1] > 75 && verdicts[2] == 0, "{verdicts:?}");
 }
@@ -155,6 +159,6 @@ fn long_histories_are_judged() {
         let load = Workload { clients: 10, operations, ..Workload::default() };
         let history = load.linearizable(data_type, unique_operations(data_type));
         let objects = objects::split(&history);
-        assert!(matches!(judge(&history, &objects[0]), Shortcut::Order(_)), "{data_type}");
+        assert!(matches!(try_decide(&history, &objects[0]), Shortcut::Order(_)), "{data_type}");
     }
 }

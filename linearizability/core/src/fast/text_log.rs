@@ -2,13 +2,16 @@
 //!
 //! If no appended text begins with another one (a prefix code), then a text that was read can be taken apart in
 //! one way at most, and says which appends it saw, in which order. The rest is as for a [`log`](mod@super::log).
+//!
+//! The result is a linearization (`Shortcut::Order`), a *core* of operations that has none, or `DoesNotApply`, which leaves the history
+//! to the search. An `Err` holds such a core. A `Chain` lists the appends in order, and how many of them each read saw.
 use super::{
     Operations, Shortcut,
     log::{self, Chain},
 };
 use crate::{Value, distinct, function::Function, history::Answer, symbol::Symbol};
 
-pub(super) fn judge(operations: Operations<'_>) -> Shortcut {
+pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
     let Some(texts) = Texts::new(operations) else { return Shortcut::DoesNotApply };
     match texts.chain() {
         Ok(chain) => log::in_order(operations, chain),
@@ -66,12 +69,12 @@ impl<'a> Texts<'a> {
         let Some(&(longest, its_reader)) = longest else { return Ok(chain) };
         // Where in the longest text each append ends.
         let mut ends = vec![self.initial.len()];
-        chain.appends = self.taken_apart(longest, its_reader, &mut ends)?;
+        chain.appends = self.split_into_appends(longest, its_reader, &mut ends)?;
         for &(text, read) in &self.read {
             match ends.binary_search(&text.len()) {
                 Ok(length) if longest.starts_with(text) => chain.reads.push((length as u32, read)),
                 _ => {
-                    let seen = self.taken_apart(text, read, &mut Vec::new())?;
+                    let seen = self.split_into_appends(text, read, &mut Vec::new())?;
                     let both = chain.appends.into_iter().chain(seen).chain([read, its_reader]);
                     return Err(distinct(both));
                 }
@@ -81,7 +84,7 @@ impl<'a> Texts<'a> {
     }
 
     /// Splits a string into its appends, and pushes the end offset of each onto `ends`.
-    fn taken_apart(&self, text: &str, read: u32, ends: &mut Vec<usize>) -> Result<Vec<u32>, Vec<u32>> {
+    fn split_into_appends(&self, text: &str, read: u32, ends: &mut Vec<usize>) -> Result<Vec<u32>, Vec<u32>> {
         let Some(mut rest) = text.strip_prefix(self.initial) else { return Err(vec![read]) };
         let mut appends = Vec::new();
         let mut is_used = vec![false; self.appended.len()];

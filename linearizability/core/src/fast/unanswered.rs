@@ -7,9 +7,12 @@
 //!   If there are too few of them, that is a contradiction; if the history then has an order, it is linearizable.
 //!
 //! Between the two a search has to decide.
+//!
+//! A *put* adds a value to a queue, stack or priority queue, and a *take* removes one. A `Lifetime` has the call and return times of both
+//! for one value. A *core* is a set of operations that has no linearization.
 use super::{
     Shortcut,
-    lives::{Life, Lives, NEVER, refuted},
+    lives::{Lifetime, Lifetimes, NEVER, refuted},
 };
 use crate::distinct;
 
@@ -24,10 +27,10 @@ impl Deadline {
     pub(super) const NEVER: Deadline = Deadline { at: NEVER, because_of: [u32::MAX; 2] };
 
     /// Returns the deadline for a value that must be out before this one is; `NEVER` if this one was never taken.
-    pub(super) fn before(incarnation: &Life) -> Self {
-        incarnation.take.map_or(Self::NEVER, |take| Deadline {
-            at: incarnation.take_return,
-            because_of: [incarnation.put, take],
+    pub(super) fn before(lifetime: &Lifetime) -> Self {
+        lifetime.take.map_or(Self::NEVER, |take| Deadline {
+            at: lifetime.take_return,
+            because_of: [lifetime.put, take],
         })
     }
 }
@@ -44,69 +47,68 @@ pub(super) fn earliest_since(mut deadlines: Vec<(u64, Deadline)>) -> Vec<(u64, D
     deadlines
 }
 
-/// Checks lifetimes when unanswered takes may have removed some values. `judge` checks lifetimes for which that is settled.
-pub(super) fn judge(
-    incarnations: Lives,
-    deadlines: impl Fn(&[Life]) -> Vec<Deadline>,
-    judge: impl Fn(&Lives) -> Shortcut,
+/// Checks lifetimes when unanswered takes may have removed some values. `try_decide` checks lifetimes for which that is settled.
+pub(super) fn try_decide(
+    lifetimes: Lifetimes,
+    deadlines: impl Fn(&[Lifetime]) -> Vec<Deadline>,
+    try_decide: impl Fn(&Lifetimes) -> Shortcut,
 ) -> Shortcut {
-    let Some(&(first_call, _)) = incarnations.unanswered.first() else { return judge(&incarnations) };
-    let mut relaxed = incarnations.clone();
-    for incarnation in relaxed.lives.iter_mut().filter(|incarnation| incarnation.take.is_none()) {
-        incarnation.take_call = incarnation.put_call.max(first_call);
+    let Some(&(first_call, _)) = lifetimes.unanswered.first() else { return try_decide(&lifetimes) };
+    let mut relaxed = lifetimes.clone();
+    for lifetime in relaxed.lives.iter_mut().filter(|lifetime| lifetime.take.is_none()) {
+        lifetime.take_call = lifetime.put_call.max(first_call);
     }
-    if let Shortcut::Core(core) = judge(&relaxed) {
+    if let Shortcut::Core(core) = try_decide(&relaxed) {
         return Shortcut::Core(core);
     }
     // A value must also be out when some operation finds the container empty.
-    let empties = incarnations.empties.iter();
+    let empties = lifetimes.empties.iter();
     let empties =
         empties.map(|empty| (empty.call, Deadline { at: empty.returned, because_of: [empty.take; 2] }));
     let empties = earliest_since(empties.collect());
-    let mut deadlines = deadlines(&incarnations.lives);
-    for (deadline, incarnation) in deadlines.iter_mut().zip(&incarnations.lives) {
-        let later = empties.partition_point(|&(call, _)| call <= incarnation.put_return);
+    let mut deadlines = deadlines(&lifetimes.lives);
+    for (deadline, lifetime) in deadlines.iter_mut().zip(&lifetimes.lives) {
+        let later = empties.partition_point(|&(call, _)| call <= lifetime.put_return);
         *deadline = empties.get(later).map_or(*deadline, |&(_, empty)| empty.min(*deadline));
     }
-    let is_urgent =
-        |&number: &usize| incarnations.lives[number].take.is_none() && deadlines[number].at < NEVER;
-    let mut urgent = (0..incarnations.lives.len()).filter(is_urgent).collect::<Vec<_>>();
+    let is_urgent = |&number: &usize| lifetimes.lives[number].take.is_none() && deadlines[number].at < NEVER;
+    let mut urgent = (0..lifetimes.lives.len()).filter(is_urgent).collect::<Vec<_>>();
     urgent.sort_unstable_by_key(|&number| (deadlines[number], number));
-    let mut settled = incarnations;
-    for (place, &number) in urgent.iter().enumerate() {
-        let taking = settled.unanswered.get(place).filter(|(call, _)| *call <= deadlines[number].at);
+    let mut settled = lifetimes;
+    for (rank, &number) in urgent.iter().enumerate() {
+        let taking = settled.unanswered.get(rank).filter(|(call, _)| *call <= deadlines[number].at);
         let Some(&(call, take)) = taking else {
-            let too_many = urgent[..=place].iter().flat_map(|&number| {
+            let too_many = urgent[..=rank].iter().flat_map(|&number| {
                 let Deadline { because_of: [one, other], .. } = deadlines[number];
                 [settled.lives[number].put, one, other]
             });
             return refuted(
-                too_many.chain(settled.unanswered[..place].iter().map(|&(_, take)| take)).collect(),
+                too_many.chain(settled.unanswered[..rank].iter().map(|&(_, take)| take)).collect(),
             );
         };
-        let incarnation = &mut settled.lives[number];
-        (incarnation.take, incarnation.take_call) = (Some(take), incarnation.put_call.max(call));
+        let lifetime = &mut settled.lives[number];
+        (lifetime.take, lifetime.take_call) = (Some(take), lifetime.put_call.max(call));
     }
-    match judge(&settled) {
+    match try_decide(&settled) {
         Shortcut::Order(order) => Shortcut::Order(order),
         _ => Shortcut::DoesNotApply,
     }
 }
 
-/// The earliest deadline behind a given moment, of those added so far (Fenwick 1994).
-pub(super) struct First {
+/// The earliest deadline after a given moment, of those added so far (Fenwick 1994).
+pub(super) struct DeadlineTree {
     moments: Vec<u64>,
     tree: Vec<Deadline>,
 }
 
-impl First {
+impl DeadlineTree {
     pub(super) fn new(moments: impl Iterator<Item = u64>) -> Self {
         let moments = distinct(moments);
-        First { tree: vec![Deadline::NEVER; moments.len() + 1], moments }
+        DeadlineTree { tree: vec![Deadline::NEVER; moments.len() + 1], moments }
     }
 
     pub(super) fn add(&mut self, moment: u64, deadline: Deadline) {
-        // Places count backwards, so that the deadlines after a moment form a prefix of the tree.
+        // Indices count backwards, so that the deadlines after a moment form a prefix of the tree.
         let mut index = self.moments.len() - self.moments.partition_point(|&other| other < moment);
         while index < self.tree.len() {
             self.tree[index] = self.tree[index].min(deadline);

@@ -38,6 +38,7 @@ impl Object for Accounts {
         }
     }
 
+    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a response.
     fn answered(&self, state: &Self::State, op: &Op, output: Option<&Output>) -> Option<Self::State> {
         let (after, answer) = self.apply(state, op)?;
         match (op, output) {

@@ -1,4 +1,7 @@
 //! An enum of the built-in objects, so that the checker is compiled only once.
+//!
+//! An *object* is the sequential specification of a data type. `apply` runs an operation, and `answered` also requires its recorded
+//! response. `Start::Open` means that a bank's initial balances are unknown.
 use super::{
     Accounts, AppendLog, Bank, Counter, FencedLock, KeyValue, Lock, Object, PriorityQueue, Queue,
     ReentrantLock, Set, Stack, WholeSet, etcd::Etcd, versioned::Versioned,
@@ -74,9 +77,9 @@ macro_rules! any_object {
                 }
             }
 
-            fn refilled(&self, state: &AnyState) -> Option<Vec<Op>> {
+            fn ops_to_rebuild(&self, state: &AnyState) -> Option<Vec<Op>> {
                 match (self, state) {
-                    $((AnyObject::$name(object), AnyState::$name(state)) => object.refilled(state),)*
+                    $((AnyObject::$name(object), AnyState::$name(state)) => object.ops_to_rebuild(state),)*
                     _ => None,
                 }
             }

@@ -21,9 +21,10 @@ impl Object for Counter {
         }
     }
 
+    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a response.
     fn answered(&self, state: &i64, op: &Op, output: Option<&Output>) -> Option<i64> {
         let (after, answer) = self.apply(state, op)?;
-        is_said(op, output, &answer, [*state, after]).then_some(after)
+        is_valid_response(op, output, &answer, [*state, after]).then_some(after)
     }
 
     fn is_read_only(&self, op: &Op, _: Option<&Output>) -> bool {
@@ -36,7 +37,7 @@ impl Object for Counter {
 }
 
 /// Returns whether a response is correct. An increment may return the new value, the old value, or neither.
-pub(super) fn is_said(
+pub(super) fn is_valid_response(
     op: &Op,
     reported: Option<&Output>,
     answer: &Output,

@@ -1,4 +1,7 @@
 //! The key–value API of etcd. One revision counts the changes of all keys, so the whole store is one object.
+//!
+//! `shown` extracts from a recorded response the revision that its request made, if any, and the entries that it reveals, each with its
+//! revision.
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -216,6 +219,7 @@ impl Object for Etcd {
         Some((store, output))
     }
 
+    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a response.
     fn answered(&self, store: &Store, op: &Op, output: Option<&Output>) -> Option<Store> {
         let mut store = store.clone();
         let request = request(op)?;
@@ -225,12 +229,12 @@ impl Object for Etcd {
             store.revision == before
                 || self.may_be_unanswered(store.revision, request.steps(response.txn.failure))
         };
-        let is_told = |output: &Output| {
+        let matches_response = |output: &Output| {
             [true, false]
                 .into_iter()
                 .any(|has_versions| response.output(request.r#type, has_versions) == *output)
         };
-        output.map_or_else(may_be, is_told).then_some(store)
+        output.map_or_else(may_be, matches_response).then_some(store)
     }
 
     fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {

@@ -1,5 +1,5 @@
 //! One key of a key–value store; a register.
-use super::{Object, counter::is_said};
+use super::{Object, counter::is_valid_response};
 use crate::{Op, Output, Value};
 
 /// A register, a cas register, or one key of a store: `read`, `write`, `cas`, `get`, `put`, `append`, `delete`, `inc`, `fetch-add`,
@@ -33,11 +33,12 @@ impl Object for KeyValue {
         })
     }
 
+    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a response.
     fn answered(&self, state: &Option<Value>, op: &Op, output: Option<&Output>) -> Option<Option<Value>> {
         let (after, answer) = self.apply(state, op)?;
         if let Op::Inc(_) | Op::FetchAdd(_) = op {
             let sums = [number(state.as_ref())?, number(after.as_ref())?];
-            return is_said(op, output, &answer, sums).then_some(after);
+            return is_valid_response(op, output, &answer, sums).then_some(after);
         }
         output.is_none_or(|output| *output == answer).then_some(after)
     }

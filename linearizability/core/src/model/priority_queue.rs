@@ -31,7 +31,7 @@ impl Object for PriorityQueue {
         *op == Op::DeleteMin && output == Some(&Output::Null)
     }
 
-    fn refilled(&self, state: &Vec<Value>) -> Option<Vec<Op>> {
+    fn ops_to_rebuild(&self, state: &Vec<Value>) -> Option<Vec<Op>> {
         Some(state.iter().cloned().map(Op::Insert).collect())
     }
 

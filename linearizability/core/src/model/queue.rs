@@ -26,7 +26,7 @@ impl Object for Queue {
         *op == Op::Deq && output == Some(&Output::Null)
     }
 
-    fn refilled(&self, state: &Vec<Value>) -> Option<Vec<Op>> {
+    fn ops_to_rebuild(&self, state: &Vec<Value>) -> Option<Vec<Op>> {
         Some(state.iter().cloned().map(Op::Enq).collect())
     }
 

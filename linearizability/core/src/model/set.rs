@@ -26,7 +26,7 @@ impl Object for Set {
 
     fn answered(&self, state: &bool, op: &Op, output: Option<&Output>) -> Option<bool> {
         let (after, answer) = self.apply(state, op)?;
-        is_said(op, output, &answer).then_some(after)
+        is_valid_response(op, output, &answer).then_some(after)
     }
 
     fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {
@@ -39,7 +39,7 @@ impl Object for Set {
 }
 
 /// Returns whether a response is correct, or only acknowledges the change.
-fn is_said(op: &Op, reported: Option<&Output>, answer: &Output) -> bool {
+fn is_valid_response(op: &Op, reported: Option<&Output>, answer: &Output) -> bool {
     let is_change = matches!(op, Op::Add(_) | Op::Remove(_));
     reported.is_none_or(|reported| reported == answer || is_change && *reported == Output::Null)
 }
@@ -81,7 +81,7 @@ impl Object for WholeSet {
             return (state == values).then(|| state.clone());
         }
         let (after, answer) = self.apply(state, op)?;
-        is_said(op, output, &answer).then_some(after)
+        is_valid_response(op, output, &answer).then_some(after)
     }
 
     fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {

@@ -28,7 +28,7 @@ impl Object for Stack {
         *op == Op::Pop && output == Some(&Output::Null)
     }
 
-    fn refilled(&self, state: &Chain) -> Option<Vec<Op>> {
+    fn ops_to_rebuild(&self, state: &Chain) -> Option<Vec<Op>> {
         Some(state.to_vec().into_iter().map(Op::Push).collect())
     }
 

@@ -13,23 +13,25 @@ impl Object for Versioned {
         (self.0.initial(), 0)
     }
 
-    fn apply(&self, state @ (held, current): &Self::State, op: &Op) -> Option<(Self::State, Output)> {
+    fn apply(&self, state @ (stored, current): &Self::State, op: &Op) -> Option<(Self::State, Output)> {
         let (after, output) = match op {
             Op::GetVersioned => {
-                let found = held.clone().map(|value| Output::Array(vec![value, (*current).into()]));
-                (held.clone(), found.unwrap_or(Output::Null))
+                let found = stored.clone().map(|value| Output::Array(vec![value, (*current).into()]));
+                (stored.clone(), found.unwrap_or(Output::Null))
             }
             Op::PutIfVersion { version, .. } | Op::CasIfVersion { version, .. } if version != current => {
                 return Some((state.clone(), Output::Bool(false)));
             }
             Op::PutIfVersion { value, .. } => (Some(value.clone()), Output::Bool(true)),
-            Op::CasIfVersion { from, to, .. } => self.0.apply(held, &Op::cas(from.clone(), to.clone()))?,
-            plain => self.0.apply(held, plain)?,
+            Op::CasIfVersion { from, to, .. } => self.0.apply(stored, &Op::cas(from.clone(), to.clone()))?,
+            plain => self.0.apply(stored, plain)?,
         };
         let writes = i64::from(!self.is_read_only(op, Some(&output)));
         Some(((after, current + writes), output))
     }
 
+    /// Returns the next state if the operation can give the recorded `output`, which is `None` without a response. For a conditional put,
+    /// null leaves the outcome open, and a number is the version that made it fail.
     fn answered(&self, state: &Self::State, op: &Op, output: Option<&Output>) -> Option<Self::State> {
         let (after, answer) = self.apply(state, op)?;
         let fits = match (op, output) {
@@ -46,7 +48,7 @@ impl Object for Versioned {
         op.function().is_read() || output == Some(&Output::Bool(false))
     }
 
-    fn describe(&self, (held, version): &Self::State) -> String {
-        format!("{} with version {version}", self.0.describe(held))
+    fn describe(&self, (stored, version): &Self::State) -> String {
+        format!("{} with version {version}", self.0.describe(stored))
     }
 }

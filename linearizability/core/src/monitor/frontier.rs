@@ -1,4 +1,8 @@
 //! Computes the frontier of an object: every state to which some order of the operations before a moment leads.
+//!
+//! The online monitor keeps a *window* of recent operations whose order is not settled. Times are event numbers, and an operation is
+//! identified by the number of its call. An operation is *given up* if it will get no response, so it may take effect at any later time
+//! or never. A *swap* is a compare-and-set.
 use super::watch::{End, Entry, Task};
 use crate::{
     Model, Op, Output, Value,
@@ -43,7 +47,7 @@ impl Model for Since<'_> {
 }
 
 /// With more possible positions than this, `advanced` gives up.
-const ENDS: usize = 400;
+const MAX_ENDS: usize = 400;
 const STEPS: u64 = 50_000;
 
 /// Returns the object's possible positions at `until`; `None` if that would take too long to find out. No operation that was called before
@@ -72,7 +76,7 @@ pub(super) fn advanced(
                         ends.retain(|known| !is_as_good(window, &end, known));
                         ends.push(end);
                     }
-                    if ends.len() > ENDS {
+                    if ends.len() > MAX_ENDS {
                         return None;
                     }
                 }
@@ -152,7 +156,7 @@ pub(super) fn may_matter(
     if is_any_needed {
         return unanswered.map(|entry| entry.call).collect();
     }
-    let seen = before().filter_map(seen).collect::<Vec<_>>();
+    let observed = before().filter_map(observed).collect::<Vec<_>>();
     let is_read_empty = || {
         before().any(|entry| {
             matches!(entry.op, Op::Read | Op::Get) && matches!(entry.end, End::Returned(_, Output::Null))
@@ -161,9 +165,9 @@ pub(super) fn may_matter(
     let matters = |entry: &&Entry| match &entry.op {
         Op::Delete => is_read_empty() || appends(),
         Op::Write(value) | Op::Put(value) | Op::Cas { to: value, .. } => {
-            seen.iter().any(|seen| is_grown_from(seen, value))
+            observed.iter().any(|observed| is_grown_from(observed, value))
         }
-        Op::Append(value) => seen.iter().any(|seen| contains(seen, value)),
+        Op::Append(value) => observed.iter().any(|observed| contains(observed, value)),
         _ => true,
     };
     unanswered.filter(matters).map(|entry| entry.call).collect()
@@ -185,7 +189,7 @@ fn may_be_there(object: &AnyObject, window: &[Entry], states: &[&AnyState], swap
 }
 
 /// Returns the value that a response shows the key to have held, or that a successful swap requires.
-fn seen(entry: &Entry) -> Option<&Value> {
+fn observed(entry: &Entry) -> Option<&Value> {
     match (&entry.op, &entry.end) {
         (_, End::Returned(_, Output::Value(value))) => Some(value),
         (_, End::Returned(_, Output::Bool(false))) => None,
@@ -195,16 +199,16 @@ fn seen(entry: &Entry) -> Option<&Value> {
 }
 
 /// Returns whether a value is the written one, or a string that extends it.
-fn is_grown_from(seen: &Value, written: &Value) -> bool {
-    match seen {
-        Value::Number(_) => seen == written,
+fn is_grown_from(observed: &Value, written: &Value) -> bool {
+    match observed {
+        Value::Number(_) => observed == written,
         Value::Text(text) => text.starts_with(&written.characters()),
     }
 }
 
 /// Returns whether a value is a string that contains the appended one.
-fn contains(seen: &Value, appended: &Value) -> bool {
-    match seen {
+fn contains(observed: &Value, appended: &Value) -> bool {
+    match observed {
         Value::Number(_) => false,
         Value::Text(text) => text.contains(&appended.characters()),
     }

@@ -1,4 +1,9 @@
 //! Monitors one object: its possible positions, and the calls since then.
+//!
+//! The online monitor keeps a *window* of recent operations whose order is not settled. Times are event numbers, and an operation is
+//! identified by the number of its call. A *position* is a possible state of the object before the window, with the window's operations
+//! that it already includes. *Cutting* advances the positions and drops the settled operations. `matters` lists the unanswered calls
+//! whose effect may be observable.
 use super::{
     Found,
     frontier::{Difference, Position, Since, advanced, may_matter},
@@ -61,7 +66,7 @@ pub(super) struct Watch {
     /// In the order of calls.
     window: Vec<Entry>,
     /// The window is not cut before it has this many operations that ended.
-    patience: usize,
+    cut_threshold: usize,
 }
 
 /// A shorter window is not worth cutting.
@@ -76,21 +81,21 @@ const SEARCH_FIRST: u64 = 1_000;
 impl Watch {
     pub(super) fn new(data_type: DataType, object: AnyObject) -> Self {
         let positions = vec![Position { state: Object::initial(&object), taken: Vec::new() }];
-        Watch { data_type, object, positions, window: Vec::new(), patience: SHORT }
+        Watch { data_type, object, positions, window: Vec::new(), cut_threshold: SHORT }
     }
 
-    fn place(&self, call: u64) -> Option<usize> {
+    fn index_of(&self, call: u64) -> Option<usize> {
         self.window.binary_search_by_key(&call, |entry| entry.call).ok()
     }
 
     /// Checks whether some order leads from a position through all responses of the window.
-    fn leads_on(&mut self, steps: u64) -> Found {
+    fn check_window(&mut self, steps: u64) -> Found {
         let mut left = steps;
         let mut states = Vec::new();
         let mut is_open = vec![false; self.positions.len()];
         let matters = self.may_matter(Difference::ToAnswers);
         for number in 0..self.positions.len() {
-            match self.leads_on_from(&self.positions[number], &matters, &mut left, &mut states) {
+            match self.check_window_from(&self.positions[number], &matters, &mut left, &mut states) {
                 Outcome::Found => {
                     // The positions before this one are permanently refuted, unless their search ran out of steps.
                     let mut number_of = 0..;
@@ -112,7 +117,7 @@ impl Watch {
         Found::Nothing(states)
     }
 
-    fn leads_on_from(
+    fn check_window_from(
         &self,
         position: &Position,
         matters: &[u64],
@@ -124,7 +129,7 @@ impl Watch {
         let mut search = task.search(&since);
         let mut outcome = search.run((*left).min(SEARCH_FIRST));
         if outcome == Outcome::OutOfSteps {
-            outcome = match self.judged_by_lives(position) {
+            outcome = match self.check_by_fast_path(position) {
                 Some(true) => Outcome::Found,
                 // Only a search can show where it gets stuck, and that may take long.
                 Some(false) => Outcome::Exhausted,
@@ -145,8 +150,8 @@ impl Watch {
 
     /// Checks the window by the polynomial path for containers, if there is one. The content of the position is put in by extra operations
     /// before it.
-    fn judged_by_lives(&self, position: &Position) -> Option<bool> {
-        let content = self.object.refilled(&position.state)?;
+    fn check_by_fast_path(&self, position: &Position) -> Option<bool> {
+        let content = self.object.ops_to_rebuild(&position.state)?;
         let before = content.len() as u64;
         let mut builder = HistoryBuilder::default().data_type(self.data_type);
         for (at, op) in (0..).zip(content) {
@@ -167,7 +172,7 @@ impl Watch {
         }
         let history = builder.finish().ok()?;
         match &objects::split(&history)[..] {
-            [object] => match fast::judge(&history, object) {
+            [object] => match fast::try_decide(&history, object) {
                 Shortcut::Order(_) => Some(true),
                 Shortcut::Core(_) => Some(false),
                 Shortcut::DoesNotApply => None,
@@ -181,16 +186,16 @@ impl Watch {
         let oldest = self.window.iter().find(|entry| matches!(entry.end, End::Open));
         let limit = oldest.map_or(u64::MAX, |entry| entry.call);
         let has_ended = |entry: &&Entry| entry.returned().is_some_and(|at| at < limit);
-        if self.window.iter().filter(has_ended).count() < self.patience {
+        if self.window.iter().filter(has_ended).count() < self.cut_threshold {
             return;
         }
         let until = self.quietest(limit);
         let matters = self.may_matter(Difference::ToPositionsAt(until));
         let ends = advanced(&self.object, &self.window, &self.positions, until, &matters);
-        let positions = ends.and_then(|ends| self.that_lead_on(ends, until));
+        let positions = ends.and_then(|ends| self.viable_positions(ends, until));
         let Some(positions) = positions else {
             // Too many paths lead there; later responses will refute some of them.
-            self.patience += SHORT;
+            self.cut_threshold += SHORT;
             return;
         };
         // An operation that took effect in every position is settled, whether it was answered or not.
@@ -205,7 +210,7 @@ impl Watch {
         for position in &mut self.positions {
             position.taken.retain(|call| window.binary_search_by_key(call, |entry| entry.call).is_ok());
         }
-        self.patience = SHORT;
+        self.cut_threshold = SHORT;
     }
 
     /// Returns the call with the fewest open operations that is neither very early nor late, and not after `limit`. Fewer open operations
@@ -225,7 +230,7 @@ impl Watch {
     }
 
     /// Returns the positions that may explain all responses since `until`, or `None` if there are too many.
-    fn that_lead_on(&self, ends: Vec<Position>, until: u64) -> Option<Vec<Position>> {
+    fn viable_positions(&self, ends: Vec<Position>, until: u64) -> Option<Vec<Position>> {
         let rest = self.window.iter().filter(|entry| entry.returned().is_none_or(|at| at > until));
         let rest = rest.cloned().collect::<Vec<_>>();
         let mut kept = Vec::new();
@@ -248,9 +253,9 @@ impl Watch {
     }
 
     pub(super) fn returned(&mut self, call: u64, event: u64, output: Output, steps: u64) -> Found {
-        let Some(index) = self.place(call) else { return Found::Order };
+        let Some(index) = self.index_of(call) else { return Found::Order };
         self.window[index].end = End::Returned(event, output);
-        let found = self.leads_on(steps);
+        let found = self.check_window(steps);
         if matches!(found, Found::Order) {
             self.cut();
         }
@@ -258,7 +263,7 @@ impl Watch {
     }
 
     pub(super) fn gave_up(&mut self, call: u64) {
-        let Some(index) = self.place(call) else { return };
+        let Some(index) = self.index_of(call) else { return };
         if Object::is_read_only(&self.object, &self.window[index].op, None) {
             self.window.remove(index);
         } else {
@@ -267,7 +272,7 @@ impl Watch {
     }
 
     pub(super) fn op(&self, call: u64) -> Option<&Op> {
-        self.place(call).map(|index| &self.window[index].op)
+        self.index_of(call).map(|index| &self.window[index].op)
     }
 
     pub(super) fn held(&self) -> usize {

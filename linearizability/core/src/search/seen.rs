@@ -1,4 +1,8 @@
 //! The configurations that a search entered so far.
+//!
+//! This is the memo of the linearizability search. An unanswered operation may take effect at any time after its call, or never. Those
+//! with the same request are interchangeable, and form a *kind*. A visit that used fewer of each kind is *better*, because it has more
+//! choices left. `K` is a bit mask of open operations.
 use std::collections::hash_map::Entry;
 
 use crate::{
@@ -17,8 +21,11 @@ pub(crate) type Configuration<K> = (u32, u32, K);
 /// The information about unanswered operations that distinguishes two configurations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Memory {
+    /// Nothing.
     Alike,
+    /// How many of each kind remain.
     Left,
+    /// How many of each kind were used. A visit that used no fewer than an earlier one is skipped.
     Fewest,
     /// Like `Fewest`, where the set of them fits a word.
     Within,

@@ -1,5 +1,8 @@
 //! Plants two reductions that look sound and are not. The tests' histories must expose them, or the tests would not catch the same mistake
 //! in the real search.
+//!
+//! `Eager` says which operations the search linearizes without branching; only read-only ones are safe. `Representative` says which of
+//! several equal open operations it tries; only the one that returns first is safe. `Exhausted` means that it found no linearization.
 use crate::{
     DataType, History, Operation, Output,
     generate::{Random, Workload, operations},
@@ -24,7 +27,7 @@ fn outcome(history: &History, sequence: Sequence, eager: Eager, representative: 
 }
 
 /// Counts the linearizable histories that a search wrongly rejects.
-fn denied(clients: u64, length: u64, eager: Eager, representative: Representative) -> usize {
+fn false_rejections(clients: u64, length: u64, eager: Eager, representative: Representative) -> usize {
     let history = |seed| {
         Workload { clients, operations: length, seed, ..Workload::default() }
             .linearizable(DataType::CasRegister, operations(DataType::CasRegister, 5))
@@ -35,20 +38,20 @@ fn denied(clients: u64, length: u64, eager: Eager, representative: Representativ
 
 #[test]
 fn sound_reductions_deny_nothing() {
-    assert_eq!(denied(4, 300, Eager::Reads, Representative::EarliestReturn), 0);
-    assert_eq!(denied(10, 200, Eager::Reads, Representative::EarliestReturn), 0);
+    assert_eq!(false_rejections(4, 300, Eager::Reads, Representative::EarliestReturn), 0);
+    assert_eq!(false_rejections(10, 200, Eager::Reads, Representative::EarliestReturn), 0);
 }
 
-/// M1: "it changes nothing here, so let it go first".
+/// A write of the current value changes nothing now, but may be needed later.
 #[test]
 fn a_search_that_is_eager_about_whatever_changes_nothing_here_is_caught() {
-    assert!(denied(4, 300, Eager::UnchangedHere, Representative::EarliestReturn) > 0);
+    assert!(false_rejections(4, 300, Eager::UnchangedHere, Representative::EarliestReturn) > 0);
 }
 
-/// M2: "the one that has waited longest goes first".
+/// Of two equal operations, the one that was called first may be the only one that can still take effect later.
 #[test]
 fn a_search_that_prefers_the_earliest_call_is_caught() {
-    assert!(denied(10, 200, Eager::Reads, Representative::EarliestCall) > 0);
+    assert!(false_rejections(10, 200, Eager::Reads, Representative::EarliestCall) > 0);
 }
 
 /// The first search to end decides, so all must agree, even with lost or wrong responses.

@@ -1,9 +1,11 @@
 //! Searches many objects in turns, until all have an order or one is refuted.
 //!
-//! Turns get longer and longer, so that an object that is easily refuted is not kept waiting by a hard one, and the response does not
+//! Turns get longer and longer, so that an object that is easily refuted is not kept waiting by a hard one, and the verdict does not
 //! depend on the order of the objects. An object that needs a third turn gets a second search, which tries candidates in another sequence:
 //! no sequence is best for all histories, and the first to come to an end decides. Within a turn objects and searches are spread over the
 //! cores; what one of them does never depends on another, and of two that end in the same turn the first counts.
+//!
+//! An *object* is an independent part of a history, such as one key, and its *order* is a linearization.
 use std::{
     sync::{
         Mutex,
@@ -24,6 +26,7 @@ pub(crate) trait AnySearch: Send {
     /// Returns the operations linearized, by their numbers within the object.
     fn order(&self) -> Vec<u32>;
     fn steps(&self) -> u64;
+    /// Returns the operation at the latest return that the search could not get past.
     fn stuck(&self) -> Option<u32>;
     /// Returns the latest operation that any part of this search has come to.
     fn furthest(&self) -> Option<u32> {
@@ -201,7 +204,7 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
             Progress::Refuted(_) => Err(Halt::Refuted(object)),
             Progress::Found(_) => {
                 for account in &self.bytes[object] {
-                    self.book(account, 0);
+                    self.record_bytes(account, 0);
                 }
                 Ok(())
             }
@@ -260,7 +263,7 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
         let since = search.steps();
         let mut bound = None;
         let outcome = run_while(search, turn.steps, &mut |bytes| {
-            bound = self.options.exceeded(self.book(&self.bytes[object][index], bytes));
+            bound = self.options.exceeded(self.record_bytes(&self.bytes[object][index], bytes));
             bound.is_none() && !turn.is_over(object) && !is_decided.load(Ordering::Relaxed)
         });
         let outcome = Some(outcome).filter(|outcome| *outcome != Outcome::OutOfSteps);
@@ -268,7 +271,7 @@ impl<'a, C: Cases<'a>> Round<'a, '_, C> {
     }
 
     /// Notes how many bytes one search holds, and returns how many all hold together.
-    fn book(&self, account: &AtomicUsize, bytes: usize) -> usize {
+    fn record_bytes(&self, account: &AtomicUsize, bytes: usize) -> usize {
         let change = bytes.wrapping_sub(account.swap(bytes, Ordering::Relaxed));
         self.total_bytes.fetch_add(change, Ordering::Relaxed).wrapping_add(change)
     }

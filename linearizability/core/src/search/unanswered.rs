@@ -1,4 +1,8 @@
 //! Tracks the unanswered operations that can still take effect at one point of a search.
+//!
+//! An unanswered operation may take effect at any time after its call, or never. Those with the same request are interchangeable, and
+//! form a *kind*. The search calls `call` when it passes such a call, and `take` when it linearizes one. `take_back_call` and `put_back`
+//! undo these when it backtracks.
 
 /// Counts by kind: see [`Kinds`](super::window::Kinds).
 #[derive(Clone, Debug)]
@@ -47,6 +51,7 @@ impl Unanswered {
         let index = kind as usize;
         let called = &mut self.called[index];
         let taken = &mut self.taken[index];
+        // The pair says whether some of the kind are left, and whether the kind is used up.
         let state = |called: u32, taken: u32| (called > taken, called > 0 && called <= taken);
         let before = state(*called, *taken);
         change(called, taken);
@@ -100,7 +105,7 @@ impl Unanswered {
         &self.taken
     }
 
-    /// Returns the kinds of which some are left, and how many.
+    /// Returns the kinds of which some are left, each followed by its count.
     pub(crate) fn left(&self) -> impl Iterator<Item = u32> {
         let count = |kind: u32| self.called[kind as usize] - self.taken[kind as usize];
         self.kinds().flat_map(move |kind| [kind, count(kind)])

@@ -1,4 +1,8 @@
 //! The limits of a running check.
+//!
+//! The consistency checks build a precedence *relation* between operations, and store it in tables of vector clocks. Work on these tables
+//! is converted into search steps. Methods return `Some(why)` once the step, time or memory limit is reached; `met(0, 0)` asks without
+//! adding any cost.
 use std::cell::Cell;
 
 use crate::{Options, Why};
@@ -38,7 +42,7 @@ impl Bounds {
         self.spend(entries).or_else(|| self.met(0, entries.saturating_mul(4)))
     }
 
-    /// Yields the items of a long loop until a bound is reached. It asks once forevery 256 items, because reading the clock takes time.
+    /// Yields the items of a long loop until a bound is reached. It asks once for every 256 items, because reading the clock takes time.
     pub(crate) fn in_time<T>(&self, items: impl Iterator<Item = T>) -> impl Iterator<Item = T> {
         let may_go_on = |(count, _): &(usize, T)| count % 256 < 255 || self.met(0, 0).is_none();
         items.enumerate().take_while(may_go_on).map(|(_, item)| item)

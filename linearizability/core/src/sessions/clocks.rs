@@ -1,4 +1,8 @@
 //! Represents the predecessors of each event in a relation as vector clocks.
+//!
+//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's events. `Facts` lists the
+//! events, with the write that each read saw. The relation says which events must precede which. Its node `facts.len()` is the
+//! *beginning*, which stands for the initial state. A `Proof` shows that no order exists.
 use super::{
     contradiction::Proof,
     facts::{Facts, Source},
@@ -28,7 +32,8 @@ impl Clocks {
         let mut clocks = Clocks { clients, counts: vec![0; relation.facts.events.len() * clients] };
         for &event in relation.bounds.in_time(order.iter()) {
             let from = relation.facts.get(event);
-            relation.for_each_successor(event, |to| clocks.follow(event, to, from.client, from.place + 1));
+            relation
+                .for_each_successor(event, |to| clocks.merge_into(event, to, from.client, from.place + 1));
         }
         clocks
     }
@@ -49,7 +54,7 @@ impl Clocks {
         to < facts.len() && self.of(to)[from.client as usize] > from.place
     }
 
-    fn follow(&mut self, from: u32, to: u32, client: u32, count: u32) {
+    fn merge_into(&mut self, from: u32, to: u32, client: u32, count: u32) {
         let (later, earlier) = two_rows(&mut self.counts, self.clients, to, from);
         later.iter_mut().zip(earlier).for_each(|(later, earlier)| *later = (*later).max(*earlier));
         later[client as usize] = later[client as usize].max(count);

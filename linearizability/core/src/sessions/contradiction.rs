@@ -2,6 +2,11 @@
 //!
 //! An operation may be removed together with all operations that read its value. Each remaining read keeps its write, and no further write
 //! has to be visible to it. So the cut cannot create a violation.
+//!
+//! The cycle lies in the relation of which events (operations that took effect) must precede which. Its *beginning* stands for the
+//! initial state. A `Demand` is an edge that a read forces: by `Visible` or `Missed`, a write that precedes the read must precede the
+//! write that was read; by `Overwritten`, the read must precede a later write. `bounds.met(0, 0)` returns the limit that is already
+//! reached, if any.
 use std::collections::BTreeSet;
 
 use super::{

@@ -1,4 +1,7 @@
 //! Extracts the certain facts from a history of registers: the writer of each value, and the write that each read saw.
+//!
+//! An event's *place* is its index among its client's events. An operation's `class` holds its function, its interned arguments and its
+//! answer. A `Symbol` is an interned value.
 use super::order::{Time, in_session_order};
 use crate::{
     History,
@@ -137,11 +140,11 @@ impl Facts {
                 }
             }
         }
-        let mut took_place = vec![false; self.events.len()];
+        let mut took_effect = vec![false; self.events.len()];
         for &event in kept.iter().filter(|&&event| is_kept[event as usize] && !self.get(event).is_open) {
             let mut next = Some(event);
             while let Some(event) =
-                next.filter(|&event| !std::mem::replace(&mut took_place[event as usize], true))
+                next.filter(|&event| !std::mem::replace(&mut took_effect[event as usize], true))
             {
                 next = match self.get(event).source {
                     Some(Source::Event(write)) => Some(write),
@@ -150,7 +153,7 @@ impl Facts {
             }
         }
         let kept = kept.iter().map(|&event| *self.get(event)).zip(kept);
-        let kept = kept.filter(|(_, event)| took_place[**event as usize]).collect::<Vec<_>>();
+        let kept = kept.filter(|(_, event)| took_effect[**event as usize]).collect::<Vec<_>>();
         let renumbered = kept.iter().zip(0..).map(|((_, old), new)| (**old, new)).collect::<FastMap<_, _>>();
         let events = kept.into_iter().map(|(event, _)| Event {
             source: event.source.map(|source| match source {
@@ -231,7 +234,7 @@ impl Writer {
 
 /// Returns the facts of a history of registers or keys, or `None` for other data types.
 pub fn of(history: &History, time: Time) -> Option<Facts> {
-    history.data_type().is_register().then(|| Gathering::new(history).facts(time))
+    history.data_type().is_register().then(|| FactsBuilder::new(history).facts(time))
 }
 
 /// The values that an operation reads and writes, if it took effect.
@@ -258,7 +261,7 @@ impl Effect {
     }
 }
 
-struct Gathering<'a> {
+struct FactsBuilder<'a> {
     packed: &'a [Packed],
     order: Vec<u32>,
     /// The writers of each key and value. `None` stands for the initial state.
@@ -268,7 +271,7 @@ struct Gathering<'a> {
     unclear: Option<(u32, Unclear)>,
 }
 
-impl<'a> Gathering<'a> {
+impl<'a> FactsBuilder<'a> {
     fn new(history: &'a History) -> Self {
         let order = in_session_order(history);
         let packed = history.packed();
@@ -290,7 +293,7 @@ impl<'a> Gathering<'a> {
                 _ => {}
             }
         }
-        Gathering { packed, order, writers, joint, unclear: None }
+        FactsBuilder { packed, order, writers, joint, unclear: None }
     }
 
     /// Returns the source of the value that `number` read, or why that is unclear. A writer has its number in the history here.
@@ -309,13 +312,13 @@ impl<'a> Gathering<'a> {
     }
 
     fn facts(mut self, time: Time) -> Facts {
-        let took_place = self.took_place();
+        let took_effect = self.took_effect();
         let mut keys = FastMap::<u32, u32>::default();
         let mut places = FastMap::<u32, u32>::default();
         let mut events = Vec::new();
         for number in std::mem::take(&mut self.order) {
             let packed @ Packed { client, key, class, .. } = self.packed[number as usize];
-            if !took_place[number as usize] {
+            if !took_effect[number as usize] {
                 continue;
             }
             let effect = Effect::of(class).unwrap_or_else(|why| {
@@ -356,18 +359,18 @@ impl<'a> Gathering<'a> {
     }
 
     /// Marks the operations with a response, and all whose value a marked operation read.
-    fn took_place(&self) -> Vec<bool> {
-        let mut took_place = self.packed.iter().map(|operation| !operation.is_open()).collect::<Vec<_>>();
-        let answered = (0..).zip(&took_place).filter(|(_, took)| **took).map(|(number, _)| number);
+    fn took_effect(&self) -> Vec<bool> {
+        let mut took_effect = self.packed.iter().map(|operation| !operation.is_open()).collect::<Vec<_>>();
+        let answered = (0..).zip(&took_effect).filter(|(_, took)| **took).map(|(number, _)| number);
         let mut left = answered.collect::<Vec<u32>>();
         while let Some(number) = left.pop() {
             if let Ok(Effect { reads: Some(value), .. }) = Effect::of(self.packed[number as usize].class)
                 && let Ok(Source::Event(write)) = self.source(number, value)
-                && !std::mem::replace(&mut took_place[write as usize], true)
+                && !std::mem::replace(&mut took_effect[write as usize], true)
             {
                 left.push(write);
             }
         }
-        took_place
+        took_effect
     }
 }

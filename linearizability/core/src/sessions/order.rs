@@ -18,7 +18,7 @@ pub(crate) fn keeps_sessions(history: &History, order: &[usize]) -> Result<(), O
     for &number in order {
         let client = history.packed()[number].client as usize;
         if let Some(later) = latest[client].replace(number)
-            && turn(history, number as u32) < turn(history, later as u32)
+            && session_key(history, number as u32) < session_key(history, later as u32)
         {
             return Err(OrderError::OutOfTurn { later, earlier: number });
         }
@@ -37,13 +37,13 @@ pub enum Time {
 pub(crate) fn in_session_order(history: &History) -> Vec<u32> {
     let mut order = (0..history.len() as u32).collect::<Vec<_>>();
     let client = |number: u32| history.packed()[number as usize].client;
-    order.sort_by_key(|&number| (client(number), turn(history, number)));
+    order.sort_by_key(|&number| (client(number), session_key(history, number)));
     order
 }
 
 /// Returns a sort key that puts the operations of one client in order. Of two operations at the same moment the first in the file was
 /// first, but one without a response is its client's last.
-fn turn(history: &History, number: u32) -> (u64, u64, bool, u32) {
+fn session_key(history: &History, number: u32) -> (u64, u64, bool, u32) {
     let packed = &history.packed()[number as usize];
     (packed.call, packed.returned, packed.is_open(), number)
 }

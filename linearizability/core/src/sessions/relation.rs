@@ -2,6 +2,9 @@
 //!
 //! A node is an event, or the beginning, which comes before all of them. There is an order that respects the whole relation if and only if
 //! it has no cycle.
+//!
+//! An *event* is an operation that certainly took effect; `Facts` lists them, with the write that each read saw. Derived pairs are
+//! numbered as they are added, so a bound `known` selects the relation as it was at an earlier point.
 use std::collections::VecDeque;
 
 use super::{
@@ -198,27 +201,27 @@ impl<'f> Relation<'f> {
 
     /// Returns a shortest path, of at least one step. Consecutive steps in session order count as one.
     pub fn path(&self, from: u32, to: u32, known: u32) -> Option<Vec<Step>> {
-        self.bounds.spend(NODE * self.outgoing.len() + PAIR * self.derived.len());
+        self.bounds.spend(NODE_COST * self.outgoing.len() + PAIR_COST * self.derived.len());
         // Each node has two places: reached in session order, and reached otherwise.
         let place = |node: u32, link: Link| node as usize * 2 + usize::from(link == Link::Session);
-        let mut came = vec![Came { cost: u32::MAX, before: START, step: None }; self.outgoing.len() * 2];
+        let mut visits = vec![Visit { cost: u32::MAX, before: START, step: None }; self.outgoing.len() * 2];
         let mut queue = VecDeque::from([(0, START, from, Link::Beginning)]);
         while let Some((cost, here, node, link)) = queue.pop_front() {
-            if here != START && cost > came[here].cost {
+            if here != START && cost > visits[here].cost {
                 continue;
             }
             if here != START && node == to {
-                return Some(walk_back(&came, here));
+                return Some(walk_back(&visits, here));
             }
             self.for_each_step(node, known, |next_link, next| {
-                let should_continue = link == Link::Session && next_link == Link::Session;
+                let continues_session = link == Link::Session && next_link == Link::Session;
                 let there = place(next, next_link);
-                let cost = cost + u32::from(!should_continue);
-                if cost < came[there].cost {
+                let cost = cost + u32::from(!continues_session);
+                if cost < visits[there].cost {
                     let step = Some(Step { from: node, to: next, link: next_link });
-                    came[there] = Came { cost, before: here, step };
+                    visits[there] = Visit { cost, before: here, step };
                     let entry = (cost, there, next, next_link);
-                    if should_continue { queue.push_front(entry) } else { queue.push_back(entry) }
+                    if continues_session { queue.push_front(entry) } else { queue.push_back(entry) }
                 }
             });
         }
@@ -227,32 +230,32 @@ impl<'f> Relation<'f> {
 }
 
 /// Visiting a node takes about as long as scanning this many entries of a table.
-const NODE: usize = 40;
+const NODE_COST: usize = 40;
 /// Following a derived pair takes as long as this many.
-const PAIR: usize = 10;
+const PAIR_COST: usize = 10;
 /// How many cycles are compared at most.
 const CYCLES: usize = 30;
 const START: usize = usize::MAX;
 
 /// How a place was reached.
 #[derive(Clone, Copy)]
-struct Came {
+struct Visit {
     cost: u32,
     before: usize,
     step: Option<Step>,
 }
 
-fn walk_back(came: &[Came], mut index: usize) -> Vec<Step> {
+fn walk_back(visits: &[Visit], mut index: usize) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
     while index != START {
-        let step = came[index].step.expect("every place was reached by a step");
+        let step = visits[index].step.expect("every place was reached by a step");
         match steps.last_mut() {
             Some(later) if later.link == Link::Session && step.link == Link::Session => {
                 later.from = step.from;
             }
             _ => steps.push(step),
         }
-        index = came[index].before;
+        index = visits[index].before;
     }
     steps.reverse();
     steps

@@ -4,6 +4,9 @@
 //! comes after `w`, it comes after `r`. This is applied until nothing new follows (Gibbons & Korach 1997; Biswas & Enea 2019, §5). A cycle
 //! refutes the history. The absence of one proves nothing, because the problem is NP-complete, but the relation leaves a search little to
 //! choose.
+//!
+//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's events. `Facts` lists the
+//! events, with the write that each read saw. `bounds.met(0, 0)` returns the limit that is already reached, if any.
 use super::{
     bounds::Bounds,
     clocks::{Clocks, causal_order, two_rows},
@@ -23,8 +26,8 @@ pub(super) struct Known<'a> {
     pub(super) saturated: &'a Saturated,
 }
 
-/// What must come before and after each event. `places` has the difference of the two numbers of events: sorted by it, every event comes
-/// behind all that must come before it.
+/// What must come before (`clocks`) and after (`first`) each event. `places` is each event's number of predecessors minus its number of
+/// successors, so sorting by it gives a topological order.
 pub(super) struct Saturated {
     pub(super) clocks: Clocks,
     pub(super) first: FirstAfter,

@@ -6,6 +6,10 @@
 //! 1. where each read's write is known, `saturate` refutes most of what can be refuted;
 //! 2. there, an `Ordering` of the writes decides the rest;
 //! 3. elsewhere, a `Search` over the clients' positions decides. Both respect the bounds.
+//!
+//! `Facts` say which write each read of a register saw; `unclear` is set if that is ambiguous somewhere. With `Time::Kept` the order must
+//! also respect real time. `near` is an order to try first, or empty. A *part* is a group of clients and objects that shares none with
+//! the rest. `bounds.met(0, 0)` returns the limit that is already reached, if any.
 use super::{
     Judgement,
     bounds::Bounds,

@@ -4,6 +4,9 @@
 //!
 //! Operations without a response take effect only right before an answered one that needs them, and only as many as it needs. That loses no
 //! order: every change of the holder passes through the free lock, so any further unanswered operations can take effect later.
+//!
+//! A *configuration* is one possible state of the lock, with the operations that are linearized so far. The *frontier* is the set of all
+//! possible ones at an event. A *fence* is an increasing fencing token. A *place* is an index into `Calls::open`.
 use std::sync::Arc;
 
 /// The effect or observation of an answered operation on a lock. Owners are numbered from 0.
@@ -115,6 +118,7 @@ pub(super) type Moment = (u32, u32);
 #[derive(Default)]
 pub(super) struct Trails {
     pub(super) now: Moment,
+    /// Each entry is (moment, operation, index of the previous entry).
     entries: Vec<(Moment, u32, Option<u32>)>,
 }
 
@@ -304,8 +308,10 @@ impl Stepper {
         let alike = (0..known.len()).filter(|&number| known[number].is_like(&new));
         let cost = |at: &Configuration| at.used.iter().sum::<u32>();
         let count = alike.clone().count();
-        let Some(dearest) = alike.max_by_key(|&number| cost(&known[number])) else { return known.push(new) };
-        let old = &mut known[dearest];
+        let Some(costliest) = alike.max_by_key(|&number| cost(&known[number])) else {
+            return known.push(new);
+        };
+        let old = &mut known[costliest];
         match self.keep {
             Keep::Cheapest(max) if count < max => return known.push(new),
             Keep::Cheapest(_) if cost(&new) < cost(old) => *old = new,

@@ -3,6 +3,10 @@
 //! The choices of unanswered operations multiply. So the first sweep keeps only the cheapest path to each configuration, which finds most
 //! orders. If it fails, the second sweep counts an unanswered operation as used only if all paths have used it. That over-approximates, so
 //! its refutation is valid, and it refutes most other histories. The remaining histories get sweeps that keep more and more paths.
+//!
+//! An *event* is a call or a return. A *configuration* is a possible state with the operations that are linearized so far, and the
+//! *frontier* is the set of them. `Stepper` advances a frontier, and its `trails` record the order behind each configuration. A *fence*
+//! is a fencing token, which must increase with each acquisition.
 use std::collections::BTreeSet;
 
 use super::{
@@ -84,6 +88,7 @@ impl<'a> Sweep<'a> {
             _ => return None,
         };
         calls.open.push(Open { operation, action, returns: packed.returned });
+        // A configuration tracks the open operations in a 64-bit mask.
         (calls.open.len() <= 64).then(|| stepper.called(frontier, calls))
     }
 

@@ -3,6 +3,11 @@
 //! Only the reads of the whole set connect the elements. Once each of these reads has its moment, every element can be checked by itself.
 //! So the sweep branches only over these moments. A branch that another one subsumes is dropped, and soon after a read has returned there
 //! is one branch again.
+//!
+//! An *event* is a call or a return. A *configuration* is a possible state with the operations that are linearized so far, and the
+//! *frontier* is the set of them. `Stepper` advances a frontier, and its `trails` record the order behind each configuration. Each
+//! element is modelled as a lock with the one owner 0, which is held while the element is present. `trails.now` is (event, rank within
+//! it), by which the elements' orders are merged at the end.
 use std::collections::BTreeMap;
 
 use super::{

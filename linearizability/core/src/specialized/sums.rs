@@ -9,6 +9,9 @@
 //!
 //! To refute a history, a walk has to try all of its past. So when the walk stalls, the last operations are also checked by themselves,
 //! from a read on, as if no unanswered operation had taken effect before. If they have no order, the whole has none.
+//!
+//! The *walk* is this search, and an *excerpt* is such a run of last operations. Each further excerpt is twice as long, and waits for a
+//! stall that is four times as long.
 mod cut;
 mod ledger;
 mod subset;

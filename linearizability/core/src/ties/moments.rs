@@ -1,4 +1,8 @@
 //! Moments at which clients are answered and call again, and a clock on which such a moment has a length.
+//!
+//! Equal timestamps count as concurrent, which would lose the order of a client's own operations. So such a moment is *stretched* into
+//! several ticks. A `Span` is an operation's client, call time and return time; `span.turn` is a sort key that keeps each client's order.
+//! A parameter `places` gives each operation's position in a candidate linearization.
 use crate::{
     distinct,
     generate::Random,

@@ -1,6 +1,8 @@
 //! The accounts of a bank. Jepsen's histories give them arbitrary names and initial balances.
 //!
 //! An account may be opened later: until then, reads do not have it, and it holds nothing.
+//!
+//! A first pass over the file calls `meet` for each event, and then `settle`. Only then is `number` valid.
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{

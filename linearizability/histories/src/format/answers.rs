@@ -11,16 +11,16 @@ pub(crate) enum Meant {
     Value(Value),
 }
 
-/// Interprets a value that was read but never written. `is_put` reports whether another value was written. Counters and banks have numbers,
-/// and no written values.
-pub(crate) fn meant(found: &Value, has_numbers: bool, is_put: impl Fn(&Value) -> bool) -> Option<Meant> {
+/// Interprets a value that was read but never written. `was_written` reports whether another value was written. Counters and banks have
+/// numbers, and no written values.
+pub(crate) fn meant(found: &Value, has_numbers: bool, was_written: impl Fn(&Value) -> bool) -> Option<Meant> {
     match found {
         Value::Number(number) => {
             let texts = [format!("{number}"), format!("{number}.0")].map(Value::from);
-            texts.into_iter().find(|text| is_put(text)).map(Meant::Value)
+            texts.into_iter().find(|text| was_written(text)).map(Meant::Value)
         }
         Value::Text(text) => {
-            let number = number(text).map(Value::Number).filter(|number| has_numbers || is_put(number));
+            let number = number(text).map(Value::Number).filter(|number| has_numbers || was_written(number));
             number.map(Meant::Value).or_else(|| is_nothing(text).then_some(Meant::Nothing))
         }
     }

@@ -1,4 +1,4 @@
-//! The columns of a table, which are known by their usual names. Names of times may say their unit: `start_ms`.
+//! Recognises the columns of a table of operations, such as a CSV file, by their common names. Names of times may say their unit: `start_ms`.
 use super::edn::brief;
 use crate::HistoryError;
 
@@ -172,6 +172,7 @@ pub(super) struct Meaning {
 }
 
 impl Meaning {
+    /// Interprets a name. An exact synonym ranks highest, then a time with a unit (2), then a latency without one (1).
     pub(super) fn of(name: &str) -> Option<Meaning> {
         if let Some((column, place)) = Column::ranked(name) {
             return Some(Meaning { column, unit: None, rank: u8::MAX - place as u8 });
@@ -240,6 +241,7 @@ impl Header {
         }
     }
 
+    /// Returns the index of a column in the table.
     pub(super) fn place(&self, column: Column) -> Option<usize> {
         self.columns.iter().position(|known| *known == Some(column))
     }

@@ -32,7 +32,7 @@ impl<'a> Csv<'a> {
             return None;
         }
         let mut first = None;
-        let mut is_above = true;
+        let mut is_blank_above = true;
         let mut rest = text;
         for line in 1..=LINES {
             let (row, rows) = rest.split_once('\n').unwrap_or((rest, ""));
@@ -43,9 +43,9 @@ impl<'a> Csv<'a> {
                 if is_of_operations {
                     return Some(csv);
                 }
-                first = first.or(Some(csv).filter(|_| is_above));
+                first = first.or(Some(csv).filter(|_| is_blank_above));
             }
-            is_above &= row.trim().is_empty();
+            is_blank_above &= row.trim().is_empty();
             rest = rows;
         }
         first
@@ -66,7 +66,7 @@ impl<'a> Csv<'a> {
                 let name = |cell: &Option<String>| cell.clone().unwrap_or_default();
                 cells.iter().map(name).eq(self.names.iter().take(cells.len()).cloned())
             };
-            if !cells.is_empty() && !is_header() && !is_drawn(&cells) {
+            if !cells.is_empty() && !is_header() && !is_decoration(&cells) {
                 records.push((line, cells));
             }
         }
@@ -121,7 +121,7 @@ fn names(row: &str) -> Option<(char, Vec<String>)> {
 }
 
 /// Returns whether a row is no data, but a line under the header, or the count of rows that a database writes below them.
-fn is_drawn(cells: &[Option<String>]) -> bool {
+fn is_decoration(cells: &[Option<String>]) -> bool {
     let is_line = |cell: &String| cell.chars().all(|letter| "-=+:".contains(letter));
     let is_count =
         |cell: &String| cell.starts_with('(') && (cell.ends_with(" row)") || cell.ends_with(" rows)"));

@@ -1,4 +1,8 @@
 //! Resolves the meaning of columns that only the whole table reveals.
+//!
+//! Each row of the table is one operation of a history. A *lookup* takes no argument and returns a value, as `read` and `deq` do. The
+//! *glossary* has the meanings that the user gives to status words, such as `ACK=ok`. `is_acknowledgement`, `is_failure`, `is_not_found`
+//! and `is_nothing` recognise words such as `ok`, `timeout`, `NoSuchKey` and `null`. `is_blank` accepts an empty, zero or false cell.
 use super::{
     answers::is_nothing,
     columns::Column,
@@ -37,8 +41,8 @@ pub(super) fn is_answered(word: &str) -> bool {
     ANSWERED.contains(&word.replace([' ', '-'], "_").as_str())
 }
 
-/// A column such as `result` may have the responses, or words like `success`. It has no responses if the values that reads found stand in
-/// another column.
+/// Reclassifies the output column as a status column if it has only words such as `success`, and the results of reads stand in the value
+/// column.
 pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, Cells)], glossary: &Glossary) {
     let index = |column| columns.iter().position(|known| *known == Some(column));
     let (Some(output), Some(value), Some(op), None) =
@@ -50,7 +54,7 @@ pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, C
     let function = |cells: &Cells| Function::named(&cell(cells, op));
     let values = |of_reads: bool| {
         let rows = rows.iter().filter(move |(_, cells)| {
-            function(cells).is_some_and(|it| it.is_read() || Row::only_finds(it)) == of_reads
+            function(cells).is_some_and(|it| it.is_read() || Row::is_lookup(it)) == of_reads
         });
         rows.map(move |(_, cells)| cell(cells, value)).filter(|value| !value.is_empty())
     };
@@ -88,7 +92,7 @@ pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, C
 
 /// Returns the column with the results of reads. A table may have a response column, and use it only for status.
 pub(super) fn found_in(rows: &[Row<'_>]) -> Column {
-    let reads = || rows.iter().filter(|row| row.named().is_some_and(Row::only_finds));
+    let reads = || rows.iter().filter(|row| row.named().is_some_and(Row::is_lookup));
     let is_word = |cell| is_acknowledgement(cell) || is_no(cell) || is_failure(cell) || is_not_found(cell);
     let has_values = reads().filter_map(|row| row.get(Column::Value)).any(|cell| !is_blank(cell));
     let has_answers = reads().filter_map(|row| row.get(Column::Output)).any(|cell| !is_word(cell));
@@ -101,7 +105,7 @@ pub(super) fn found_in(rows: &[Row<'_>]) -> Column {
 
 /// Returns the failure words that were written as values. A read that finds one has not failed.
 pub(super) fn written_failures<'a>(rows: &'a [Row<'_>]) -> FastSet<&'a str> {
-    let writes = rows.iter().filter(|row| !row.named().is_some_and(Row::only_finds));
+    let writes = rows.iter().filter(|row| !row.named().is_some_and(Row::is_lookup));
     let like_failures = |row: &'a Row<'_>, columns: [Column; 2]| {
         let cells = columns.into_iter().filter_map(move |column| row.get(column));
         cells.filter(|cell| cell.contains(char::is_alphabetic) && is_failure(cell))
@@ -141,10 +145,10 @@ pub(super) fn refuse_other_codes(
     }
     let is_success = |code: &str| is(code, 0) && glossary.exact("1") != Some(Meaning::Ok);
     let other = codes.find(|(row, code)| !is_success(code) && status::failures(row).next().is_none());
-    other.map_or(Ok(()), |(row, _)| Err(row.unjudged(column)))
+    other.map_or(Ok(()), |(row, _)| Err(row.unsupported_field(column)))
 }
 
-/// Infers the kind of values in these rows.
+/// Infers whether values are written whole, are strings that appends extend, or are read as lists.
 pub(super) fn values(rows: &[Row<'_>]) -> Values {
     let has = |functions: &[Function]| {
         rows.iter().filter_map(Row::named).any(|function| functions.contains(&function))
@@ -165,12 +169,12 @@ pub(super) fn values(rows: &[Row<'_>]) -> Values {
 /// Refuses an ambiguous `value` of increments. It is the amount if some operation reads the sum. Otherwise it may also be the response, and
 /// only a response could be wrong.
 pub(super) fn refuse_doubtful_sums(rows: &[Row<'_>]) -> Result<(), HistoryError> {
-    let is_said = |row: &Row<'_>| row.get(Column::Amount).or(row.get(Column::Output)).is_some();
+    let has_amount_or_output = |row: &Row<'_>| row.get(Column::Amount).or(row.get(Column::Output)).is_some();
     let mut valued = rows.iter().filter(|row| row.get(Column::Value).is_some());
     let Some(first) = valued.clone().find(|row| row.named().is_some_and(Function::counts)) else {
         return Ok(());
     };
-    if rows.iter().any(is_said) || valued.any(|row| row.named().is_some_and(Function::is_read)) {
+    if rows.iter().any(has_amount_or_output) || valued.any(|row| row.named().is_some_and(Function::is_read)) {
         return Ok(());
     }
     let reason = format!(

@@ -10,6 +10,9 @@
 //! Other tools record such events, too, and have a `client` for the process, or an `op` for the function.
 //!
 //! Real time is the order of the lines. Where `:index` says otherwise, that counts; without one, `:time` does.
+//!
+//! The *nemesis* is Jepsen's fault injector. `Unread` checks the members that this reader does not use, and refuses those that may change
+//! the verdict. A *silent* function, such as a write, normally returns nothing.
 use super::{
     columns::Column,
     edn::{Edn, Reader, brief},
@@ -33,7 +36,7 @@ pub(crate) struct Event {
     pub(crate) key: Option<Edn>,
     pub(crate) value: Edn,
     /// The response of a write, if it has a member of its own, and the name of that.
-    pub(crate) told: Option<Box<(String, Edn)>>,
+    pub(crate) write_response: Option<Box<(String, Edn)>>,
     /// The members that may name the object: those that are not read, and those of declared keys.
     others: Vec<(String, Edn)>,
 }
@@ -76,7 +79,7 @@ pub(crate) struct Events<'a> {
     reader: Reader<'a>,
     is_vector: bool,
     /// The events in their order, where lines do not give it.
-    sorted: Option<std::vec::IntoIter<Place<'a>>>,
+    sorted: Option<std::vec::IntoIter<EventPosition<'a>>>,
     /// Whether the last row of a table ended with an error, whose text may go on in the next lines.
     is_in_error: bool,
     pub(crate) unread: Unread,
@@ -92,7 +95,7 @@ enum Syntax {
 }
 
 /// The position of an event in the text, with its index and time.
-struct Place<'a> {
+struct EventPosition<'a> {
     index: Option<i64>,
     time: Option<i64>,
     rest: &'a str,
@@ -133,7 +136,7 @@ impl<'a> Events<'a> {
         let Some(sorted) = &mut self.sorted else {
             return Ok(self.next_form()?.map(|(line, form)| (None, line, form)));
         };
-        let Some(Place { time, rest, line, .. }) = sorted.next() else { return Ok(None) };
+        let Some(EventPosition { time, rest, line, .. }) = sorted.next() else { return Ok(None) };
         self.reader = self.reader.moved_to(rest, line);
         self.is_vector = false;
         let at = time.and_then(|time| u64::try_from(time).ok());
@@ -188,8 +191,8 @@ impl<'a> Events<'a> {
     }
 
     /// Returns all events in the order of their indices, or else of their times, or none if lines have that order.
-    fn sort(mut self) -> Result<Option<Vec<Place<'a>>>, HistoryError> {
-        let mut places = Vec::new();
+    fn sort(mut self) -> Result<Option<Vec<EventPosition<'a>>>, HistoryError> {
+        let mut positions = Vec::new();
         loop {
             // Blanks before it do no harm, and in a table there are none.
             let rest = self.reader.rest();
@@ -199,35 +202,41 @@ impl<'a> Events<'a> {
                 Some(Edn::Scalar(Value::Number(number))) => Some(*number),
                 _ => None,
             };
-            places.push(Place { index: number("index"), time: number("time"), rest, line: before });
+            positions.push(EventPosition {
+                index: number("index"),
+                time: number("time"),
+                rest,
+                line: before,
+            });
         }
-        let is_in_order = |key: fn(&Place<'a>) -> Option<i64>, may_be_equal: bool| {
-            let keys = places.iter().filter_map(key);
+        let is_in_order = |key: fn(&EventPosition<'a>) -> Option<i64>, may_be_equal: bool| {
+            let keys = positions.iter().filter_map(key);
             keys.clone().zip(keys.skip(1)).all(|(one, next)| one < next || may_be_equal && one == next)
         };
-        let index: fn(&Place<'a>) -> Option<i64> = |place| place.index;
-        let time: fn(&Place<'a>) -> Option<i64> = |place| place.time;
-        let has_all = |key: fn(&Place<'a>) -> Option<i64>| places.iter().all(|place| key(place).is_some());
-        let has_index = places.iter().any(|place| place.index.is_some());
+        let index: fn(&EventPosition<'a>) -> Option<i64> = |place| place.index;
+        let time: fn(&EventPosition<'a>) -> Option<i64> = |place| place.time;
+        let has_all =
+            |key: fn(&EventPosition<'a>) -> Option<i64>| positions.iter().all(|place| key(place).is_some());
+        let has_index = positions.iter().any(|place| place.index.is_some());
         if has_index && is_in_order(index, false) || !has_index && is_in_order(time, true) {
             return Ok(None);
         }
         if has_all(index) {
-            let mut indices: Vec<Option<i64>> = places.iter().map(index).collect();
+            let mut indices: Vec<Option<i64>> = positions.iter().map(index).collect();
             sort::by(&mut indices, Ord::cmp);
             if indices.windows(2).all(|pair| pair[0] != pair[1]) {
-                sort::by_key(&mut places, |place| place.index);
+                sort::by_key(&mut positions, |place| place.index);
                 // The order of the indices counts, so times that disagree are left out.
-                places.iter_mut().for_each(|place| place.time = None);
-                return Ok(Some(places));
+                positions.iter_mut().for_each(|place| place.time = None);
+                return Ok(Some(positions));
             }
         }
-        if has_all(time) && places.iter().all(|place| place.time >= Some(0)) {
-            sort::by_key(&mut places, |place| place.time);
-            return Ok(Some(places));
+        if has_all(time) && positions.iter().all(|place| place.time >= Some(0)) {
+            sort::by_key(&mut positions, |place| place.time);
+            return Ok(Some(positions));
         }
         let key = if has_index { index } else { time };
-        let backwards = places.windows(2).find(|pair| key(&pair[1]) <= key(&pair[0]));
+        let backwards = positions.windows(2).find(|pair| key(&pair[1]) <= key(&pair[0]));
         Err(HistoryError::Log {
             line: backwards.map_or(1, |pair| pair[1].line),
             reason: "the order of the events is in doubt: `:index` and `:time` run backwards here, or occur twice, \
@@ -302,7 +311,8 @@ impl Event {
         let key = key.filter(|key| *key != Edn::Nil);
         let has_value = value.is_some();
         let value = value.unwrap_or(Edn::Nil);
-        let mut event = Event { line, at, process, kind, function, key, value, told: None, others: keys };
+        let mut event =
+            Event { line, at, process, kind, function, key, value, write_response: None, others: keys };
         if let Some((name, output)) = output.filter(|_| kind == Kind::Ok) {
             event.answer(name, output, has_value)?;
         }
@@ -324,17 +334,18 @@ impl Event {
         let text = output.text();
         let is_done = is_acknowledgement(&text);
         match self.function.as_deref().and_then(Function::named) {
-            Some(function) if function.is_silent() => self.told = Some(Box::new((name, output))),
+            Some(function) if function.is_silent() => self.write_response = Some(Box::new((name, output))),
             Some(function) if function.finds_values() && (has_value || is_flag(&name)) => {
                 let is_unset = is_blank(&self.value.text());
-                let is_beside = is_done && has_value && (output.word().is_some() || self.value != Edn::Nil)
-                    || matches!(output, Edn::Map(_)) && self.value != Edn::Nil;
+                let is_only_status =
+                    is_done && has_value && (output.word().is_some() || self.value != Edn::Nil)
+                        || matches!(output, Edn::Map(_)) && self.value != Edn::Nil;
                 if is_flag(&name) && is_no(&text) && is_unset {
                     self.value = Edn::Nil;
-                } else if !is_beside && text != self.value.text() {
+                } else if !is_only_status && text != self.value.text() {
                     // The value of a `get-and-set` is what it wrote.
                     if is_failure(&text) || !is_unset && function != Function::GetAndSet {
-                        return Err(HistoryError::unjudged(self.line, &name, text, self.name()));
+                        return Err(HistoryError::unsupported_field(self.line, &name, text, self.name()));
                     }
                     self.value = output;
                 }
@@ -342,7 +353,7 @@ impl Event {
             Some(function) if is_done && function.finds_values() => self.value = output,
             known if is_done && (known.is_none() || output.word().is_some()) => {}
             Some(_) if !is_failure(&text) => self.value = output,
-            _ => return Err(HistoryError::unjudged(self.line, &name, text, self.name())),
+            _ => return Err(HistoryError::unsupported_field(self.line, &name, text, self.name())),
         }
         Ok(())
     }

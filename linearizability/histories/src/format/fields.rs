@@ -2,6 +2,9 @@
 //!
 //! Files have many fields that make no difference, such as the host. Those are ignored and listed. A field is refused if its name and what
 //! it holds suggest a condition, an expiry, an outcome, a response, or a part of the key.
+//!
+//! `letters` lowercases a text and drops its punctuation. `is_nothing` recognises the spellings of an absent value, such as `null` and
+//! `not found`. `is_answered` recognises statuses such as `ok` and `done`.
 use super::{
     answers::is_nothing,
     columns::{Column, letters},
@@ -189,7 +192,11 @@ impl Unread {
                 self.homes.entry((name.to_owned(), key.to_owned())).or_insert_with(|| text.to_owned()) != text
             }
         };
-        if may_change_verdict { Err(HistoryError::unjudged(line, name, text, function)) } else { Ok(()) }
+        if may_change_verdict {
+            Err(HistoryError::unsupported_field(line, name, text, function))
+        } else {
+            Ok(())
+        }
     }
 
     /// Returns the names of all fields that were seen and that the user has not declared, in their order.

@@ -2,6 +2,10 @@
 //! a `:key`. [`events`](super::events) parses their syntax.
 //!
 //! The value that comes with the response counts, also of a write: a client may choose it after the call.
+//!
+//! `Survey` is a first pass that finds out whether values are plain, `[key value]` or `[key [version value]]`. `Recorder` pairs calls
+//! with completions. `End` is an operation's outcome, and `Evidence` is the word that decided it. A *swap* is a compare-and-set. A
+//! *lookup* takes no argument and returns a value, as `read` and `deq` do. `function.counts()` is true for increments.
 use std::ops::ControlFlow;
 
 use super::{
@@ -9,7 +13,7 @@ use super::{
     columns::Column,
     drain,
     edn::{Edn, brief},
-    events::{Event, Events, Kind as Happened},
+    events::{Event, Events, Kind as EventKind},
     fields::{Unread, is_acknowledgement, is_failure, is_no},
     http::Outcome,
     outcomes::Evidence,
@@ -26,24 +30,24 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
     let survey = Survey::of(text, builder.chosen)?;
     let mut builder = survey.start(builder, format)?;
     let is_versioned = survey.shape == Shape::Versioned;
-    let judges_versions = is_versioned && !builder.chosen.is_some_and(DataType::is_register);
-    if is_versioned && !judges_versions {
+    let checks_versions = is_versioned && !builder.chosen.is_some_and(DataType::is_register);
+    if is_versioned && !checks_versions {
         builder.remark("versions are not checked, because the data type that was named has none".to_owned());
     }
-    let reader = Reader { survey, format, judges_versions };
+    let reader = Reader { survey, format, checks_versions };
     let mut events = Events::new(text)?;
     events.unread = Unread::new(builder.declared());
     let mut recorder = Recorder::new(builder);
     let mut is_choice_known = false;
     let mut empty = None;
     while let Some(event) = events.next_event()? {
-        if event.kind == Happened::Invoke {
+        if event.kind == EventKind::Invoke {
             reader.function(&event)?;
             recorder.call(event)?;
         } else if let Some(called) = recorder.called(&event) {
             let mut end = reader.end(&called.event, Some(&event))?;
             if let End::Answered { key, op, output } = &mut end {
-                if let Some((name, reported)) = event.told.as_deref() {
+                if let Some((name, reported)) = event.write_response.as_deref() {
                     recorder.builder.answers_in(name);
                     *output = Output::from(reported.value());
                 } else if !is_choice_known && reader.is_changed(&called.event, op) {
@@ -67,7 +71,7 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
             }
             reader.pass_unread(&called.event, Some(&event), &mut recorder.builder);
             recorder.end(called, end, evidence)?;
-        } else if event.kind != Happened::Info {
+        } else if event.kind != EventKind::Info {
             let error = |client| HistoryError::ReturnWithoutCall { line: event.line, client };
             return Err(HistoryError::of_client(brief(&event.process), error));
         }
@@ -103,7 +107,7 @@ pub(super) fn for_each_event(
 struct Reader {
     survey: Survey,
     format: Format,
-    judges_versions: bool,
+    checks_versions: bool,
 }
 
 impl Reader {
@@ -137,9 +141,9 @@ impl Reader {
         if drain::is_drain(called.name()) {
             return self.drained(called, ended);
         }
-        let (key, asked) = self.parts(called);
-        let unknown = |key| Ok(End::Unknown { key, op: self.op(function, called, &asked)? });
-        let Some(ended) = ended.filter(|ended| ended.kind != Happened::Info) else { return unknown(key) };
+        let (key, argument_value) = self.parts(called);
+        let unknown = |key| Ok(End::Unknown { key, op: self.op(function, called, &argument_value)? });
+        let Some(ended) = ended.filter(|ended| ended.kind != EventKind::Info) else { return unknown(key) };
         if self.function(ended)? != function {
             let reason = format!(
                 "`{}` ends the `{}` that its process called",
@@ -148,11 +152,11 @@ impl Reader {
             );
             return Err(HistoryError::Log { line: ended.line, reason });
         }
-        if ended.kind == Happened::Fail {
+        if ended.kind == EventKind::Fail {
             // The operation did nothing, so it does not matter if its arguments cannot be read. A client may have chosen them after the
             // call.
             let failed = || self.op(function, called, &self.parts(ended).1);
-            let op = self.op(function, called, &asked).or_else(|_| failed()).ok();
+            let op = self.op(function, called, &argument_value).or_else(|_| failed()).ok();
             // The logs of etcd say this of a swap that found something else.
             return Ok(match op {
                 Some(op) if self.format == Format::Etcd && function == Function::Cas => {
@@ -162,8 +166,8 @@ impl Reader {
             });
         }
         let (own_key, answer) = self.parts(ended);
-        let unjudged =
-            |field, found: &Edn| Err(HistoryError::unjudged(ended.line, field, found, ended.name()));
+        let unsupported_field =
+            |field, found: &Edn| Err(HistoryError::unsupported_field(ended.line, field, found, ended.name()));
         if let (Some(key), Some(other)) = (&key, &own_key)
             && key != other
         {
@@ -176,28 +180,30 @@ impl Reader {
         }
         let key = key.or(own_key);
         let is_answer = matches!(answer, Edn::Bool(_)) && function.admits(&Output::Bool(true)).is_ok();
-        if let Some(sum) = sum(function, &asked, &answer) {
-            let op = self.op(function, called, &asked)?;
-            return Ok(End::Counted { key, op, sum, is_repeated: asked == answer });
+        if let Some(sum) = sum(function, &argument_value, &answer) {
+            let op = self.op(function, called, &argument_value)?;
+            return Ok(End::Counted { key, op, sum, is_repeated: argument_value == answer });
         }
-        let says_more = !is_answer && !says_done(&asked, &answer);
-        let is_news =
-            says_more && answer != asked && !Row::only_finds(function) && function != Function::GetAndSet;
-        let is_no_value = asked != Edn::Nil && (is_no(&answer.text()) || is_failure(&answer.text()));
+        let has_payload = !is_answer && !is_bare_ack(&argument_value, &answer);
+        let differs_from_call = has_payload
+            && answer != argument_value
+            && !Row::is_lookup(function)
+            && function != Function::GetAndSet;
+        let is_no_value = argument_value != Edn::Nil && (is_no(&answer.text()) || is_failure(&answer.text()));
         let takes_none = function.counts() || function == Function::Delete;
-        if is_news
-            && (is_no_value && !matches!(asked, Edn::Bool(_))
+        if differs_from_call
+            && (is_no_value && !matches!(argument_value, Edn::Bool(_))
                 || takes_none && !is_acknowledgement(&answer.text()))
         {
-            return unjudged("value", &answer);
+            return unsupported_field("value", &answer);
         }
-        let chooses = says_more && !function.counts() && function != Function::GetAndSet;
+        let chooses = has_payload && !function.counts() && function != Function::GetAndSet;
         let chosen = chooses.then(|| self.op(function, called, &answer));
-        let op = match (chosen, self.op(function, called, &asked)) {
+        let op = match (chosen, self.op(function, called, &argument_value)) {
             // A swap may be answered with what it wrote, or with what it found.
             (Some(Err(_)), Ok(op)) if op.arguments().contains(&answer.value()) => op,
-            (Some(Err(_)), Ok(_)) => return unjudged("value", &answer),
-            (chosen, asked) => chosen.unwrap_or(asked)?,
+            (Some(Err(_)), Ok(_)) => return unsupported_field("value", &answer),
+            (chosen, argument_value) => chosen.unwrap_or(argument_value)?,
         };
         if function == Function::Read && answer == Edn::Nil && self.survey.is_collection() {
             return Ok(End::ReadNil { key });
@@ -217,16 +223,16 @@ impl Reader {
                 (Op::Cas { from, to }, output) => {
                     (Op::CasIfVersion { from, to, version: version - 1 }, output)
                 }
-                _ => return unjudged("version", &ended.value),
+                _ => return unsupported_field("version", &ended.value),
             },
-            (Some(other), ..) => return unjudged("version", other),
+            (Some(other), ..) => return unsupported_field("version", other),
         };
         Ok(End::Answered { key, op, output })
     }
 
     /// Returns the version in a value such as `[key [version value]]`, if it has one that is checked.
     fn version<'a>(&self, event: &'a Event) -> Option<&'a Edn> {
-        let [_, pair] = event.value.elements().filter(|_| self.judges_versions)? else { return None };
+        let [_, pair] = event.value.elements().filter(|_| self.checks_versions)? else { return None };
         let [version, _] = pair.elements()? else { return None };
         Some(version).filter(|version| **version != Edn::Nil)
     }
@@ -234,7 +240,7 @@ impl Reader {
     /// Returns whether a write ended with another value than it was called with.
     fn is_changed(&self, called: &Event, op: &Op) -> bool {
         let (Op::Write(written) | Op::Put(written)) = op else { return false };
-        self.parts(called).1.value().is_some_and(|asked| asked != *written)
+        self.parts(called).1.value().is_some_and(|argument_value| argument_value != *written)
     }
 
     /// A client may change its mind about what it writes. But if it ends with the value of another write, it may as well have
@@ -247,19 +253,19 @@ impl Reader {
         op: &Op,
     ) -> Result<(), HistoryError> {
         for_each_event(text, |other| {
-            let (other_key, asked) = self.parts(&other);
+            let (other_key, argument_value) = self.parts(&other);
             let is_same = self
                 .function(&other)
-                .and_then(|function| self.op(function, &other, &asked))
+                .and_then(|function| self.op(function, &other, &argument_value))
                 .is_ok_and(|other| other == *op);
-            if other.kind != Happened::Invoke || other_key.as_ref() != key || !is_same {
+            if other.kind != EventKind::Invoke || other_key.as_ref() != key || !is_same {
                 return Ok(ControlFlow::Continue(()));
             }
             let reason = format!(
                 "the `value` of this `{}` is {}, which line {} writes, and not what it was called with; if that is the value that \
                  was there before, call the operation `get-and-set`; if it is what was written, write it in the call, too",
                 brief(ended.name()),
-                brief(asked),
+                brief(argument_value),
                 other.line
             );
             Err(HistoryError::NoOperation { line: ended.line, reason })
@@ -269,9 +275,9 @@ impl Reader {
     /// Returns the outcome of a queue's `drain`. Its response lists the values that it took.
     fn drained(&self, called: &Event, ended: Option<&Event>) -> Result<End, HistoryError> {
         let ended = ended
-            .filter(|ended| ended.kind != Happened::Info)
+            .filter(|ended| ended.kind != EventKind::Info)
             .ok_or_else(|| drain::unfinished(called.line))?;
-        if ended.kind == Happened::Fail {
+        if ended.kind == EventKind::Fail {
             let is_value = |form: &Edn| matches!(form, Edn::Scalar(_));
             if self.parts(ended).1.elements().and_then(<[_]>::first).is_some_and(is_value) {
                 return Err(drain::unfinished(called.line));
@@ -405,21 +411,23 @@ impl Reader {
 
 /// Returns the sum that an increment was answered with. Where it is the same as the argument, it may be a repetition of that. An addition
 /// may be answered with another number than it added: with a sum, or of a set with how many elements are new.
-fn sum(function: Function, asked: &Edn, answer: &Edn) -> Option<i64> {
+fn sum(function: Function, argument_value: &Edn, answer: &Edn) -> Option<i64> {
     let &Edn::Scalar(Value::Number(sum)) = answer else { return None };
     let adds_up = function.counts()
-        || function == Function::Add && matches!(asked, Edn::Scalar(Value::Number(amount)) if *amount != sum);
+        || function == Function::Add
+            && matches!(argument_value, Edn::Scalar(Value::Number(amount)) if *amount != sum);
     adds_up.then_some(sum)
 }
 
 /// Returns whether a response is a bare acknowledgement.
-fn says_done(asked: &Edn, answer: &Edn) -> bool {
+fn is_bare_ack(argument_value: &Edn, answer: &Edn) -> bool {
     match answer {
         Edn::Nil => true,
-        _ if *asked == Edn::Nil => false,
-        Edn::Bool(done) => *done && !matches!(asked, Edn::Bool(_)),
+        _ if *argument_value == Edn::Nil => false,
+        Edn::Bool(done) => *done && !matches!(argument_value, Edn::Bool(_)),
         answer => {
-            answer != asked && answer.word().is_some_and(|word| !word.is_empty() && is_acknowledgement(word))
+            answer != argument_value
+                && answer.word().is_some_and(|word| !word.is_empty() && is_acknowledgement(word))
         }
     }
 }

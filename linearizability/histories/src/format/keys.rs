@@ -2,6 +2,9 @@
 //!
 //! A reader passes the unread columns of each operation to [`Columns`]. The caller can then split the history by a column and check it
 //! again, without reading the file twice. Members of events and of JSON objects count as columns.
+//!
+//! An *unread* column is one whose name the reader does not know, such as `path`. If it is really a key, ignoring it merges separate
+//! objects and may produce a false violation.
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use super::{
@@ -53,7 +56,7 @@ pub struct Columns {
     key_cells: Vec<Option<String>>,
     /// The declared keys that some operation has.
     found: FastSet<usize>,
-    places: FastMap<String, usize>,
+    indices: FastMap<String, usize>,
     unread: Vec<UnreadColumn>,
     /// How many rows were begun.
     rows: u32,
@@ -114,8 +117,8 @@ impl Columns {
             self.key_cells[part].get_or_insert_with(|| text.to_owned());
             return;
         }
-        let index = self.places.get(name).copied().unwrap_or_else(|| {
-            self.places.insert(name.to_owned(), self.unread.len());
+        let index = self.indices.get(name).copied().unwrap_or_else(|| {
+            self.indices.insert(name.to_owned(), self.unread.len());
             self.unread.push(UnreadColumn { name: name.to_owned(), ..UnreadColumn::default() });
             self.unread.len() - 1
         });
@@ -149,7 +152,7 @@ impl Columns {
         self.operations.push(self.rows);
     }
 
-    /// Follows a stable sort of the operations by these calls.
+    /// Reorders the rows as a stable sort by these call times reorders the operations.
     pub(crate) fn sort_by(&mut self, calls: impl Iterator<Item = u64>) {
         let mut rows: Vec<(u64, u32)> = calls.zip(self.operations.iter().copied()).collect();
         sort::by_number(&mut rows, |(call, _)| *call);
@@ -200,7 +203,7 @@ impl Columns {
     /// Returns a number for each operation, which is the same for operations that agree in these columns.
     pub fn parts(&self, names: &[&str]) -> Vec<u64> {
         let mut parts = vec![0; self.operations.len()];
-        for index in names.iter().filter_map(|name| self.places.get(*name)) {
+        for index in names.iter().filter_map(|name| self.indices.get(*name)) {
             let cells = self.cells(&self.unread[*index]);
             parts.iter_mut().zip(cells).for_each(|(part, cell)| *part = hash((*part, cell)));
         }

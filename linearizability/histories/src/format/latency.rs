@@ -1,8 +1,10 @@
 //! Computes end times for a table that has latencies instead, by adding them to the starts.
 //!
 //! Both numbers are rounded. A start of 100 ms may be 100.9, and a latency of 10 ms may be 10.9, so that the operation ended at 111.8. If
-//! it were taken to have ended at 110, a correct store could be accused. So each end is later by one unit of the last digits, but not
-//! later than the next call of its client, which is answered before it goes on.
+//! it were taken to have ended at 110, a correct store could be reported as faulty. So each end is later by one unit of the last digits,
+//! but not later than the next call of its client, which is answered before it goes on.
+//!
+//! The pairs `units`, `digits` and `indices` are all `[start, latency]`: nanoseconds per unit, digits after the point, and column index.
 use super::{
     columns::{Column, Header},
     date,
@@ -91,11 +93,11 @@ fn no_latency(line: usize, text: &str) -> HistoryError {
 /// Returns the units of starts and latencies, in nanoseconds.
 fn units(
     header: &Header,
-    places: [usize; 2],
+    indices: [usize; 2],
     calls: &[Call],
     digits: [u32; 2],
 ) -> Result<[u64; 2], HistoryError> {
-    let latency_unit = header.units[places[1]];
+    let latency_unit = header.units[indices[1]];
     // Latencies of an unknown unit cannot confirm the unit of the starts.
     let is_certain =
         |unit: &u64| latency_unit.is_none_or(|latency| is_certain([*unit, latency], calls, digits));
@@ -104,13 +106,13 @@ fn units(
         None => Some(1),
         Some(Start::Date(_)) => Some(SECOND),
         Some(Start::Number(_)) => {
-            header.units[places[0]].or_else(|| unit_since_1970(calls).filter(is_certain))
+            header.units[indices[0]].or_else(|| unit_since_1970(calls).filter(is_certain))
         }
     };
     if let (Some(start), Some(latency)) = (start_unit, latency_unit) {
         return Ok([start, latency]);
     }
-    let doubtful = places.into_iter().zip([start_unit, latency_unit]).filter(|(_, unit)| unit.is_none());
+    let doubtful = indices.into_iter().zip([start_unit, latency_unit]).filter(|(_, unit)| unit.is_none());
     let names = doubtful.map(|(index, _)| brief(&header.names[index])).collect::<Vec<_>>();
     let what = match &names[..] {
         [name] => format!("the column `{name}` does not say its unit"),

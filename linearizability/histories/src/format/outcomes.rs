@@ -23,7 +23,7 @@ pub enum Meaning {
 impl Meaning {
     pub(super) fn outcome(self, function: Function) -> Outcome {
         let may_find_nothing =
-            Row::only_finds(function) || matches!(function, Function::Delete | Function::GetAndSet);
+            Row::is_lookup(function) || matches!(function, Function::Delete | Function::GetAndSet);
         match self {
             Meaning::Ok => Outcome::Answered,
             Meaning::Unknown => Outcome::Unknown,

@@ -9,9 +9,12 @@
 //!
 //! Input and output are types of the program that recorded them: see [`members`]. An operation that returns at the end of time, or never,
 //! got no response.
+//!
+//! Porcupine is a linearizability checker in Go. A first pass learns the file's `Conventions`, such as which flags it ever sets. `Unread`
+//! refuses unknown members that may change the verdict.
 mod members;
 
-use self::members::Habits;
+use self::members::Conventions;
 use super::{
     drain,
     edn::{Edn, Reader, brief},
@@ -29,10 +32,10 @@ pub(super) fn is_recognised(text: &str) -> bool {
 }
 
 pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, HistoryError> {
-    let mut habits = Habits::default();
-    if Habits::may_be_in(text) {
+    let mut conventions = Conventions::default();
+    if Conventions::may_be_in(text) {
         for_each_call(text, Unread::lenient(), |call| {
-            habits.learn(&call);
+            conventions.learn(&call);
             Ok(())
         })?;
     }
@@ -46,7 +49,7 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
             call.others.iter().for_each(|(name, text)| columns.cell(name, text));
         }
         has_clients |= *first_client.get_or_insert_with(|| call.client.clone()) != call.client;
-        let (key, op, outcome) = habits.operation(&call, &mut builder)?;
+        let (key, op, outcome) = conventions.operation(&call, &mut builder)?;
         let output = match outcome {
             Outcome::AnsweredWith(output) => Some(output),
             Outcome::NoEffect => {
@@ -77,8 +80,10 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
     }
     builder.name_clients(&clients);
     if !has_clients {
+        // Operations that share one `ClientId` may overlap, so they need separate clients.
         builder.part_clients();
     }
+    // In Go, an absent key reads as the empty string.
     builder.absent(Value::from("")).finish()
 }
 
@@ -163,6 +168,7 @@ fn needed<'a>(line: usize, form: &'a Edn, names: &[&str]) -> Result<&'a Edn, His
     })
 }
 
+/// Returns the member with the first of these names that is present, unless it is null.
 fn any<'a>(form: &'a Edn, names: &[&str]) -> Option<&'a Edn> {
     names.iter().find_map(|name| form.get(name)).filter(|form| **form != Edn::Nil)
 }

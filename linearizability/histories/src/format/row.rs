@@ -1,4 +1,8 @@
 //! Converts a table row to an operation: its request and response.
+//!
+//! The table is a recorded history, such as a CSV file. `Outcome` says whether the row's operation was answered, had no effect, or is
+//! unknown. `Unread` refuses unused cells that may change the verdict. A *swap* is a compare-and-set, and `function.counts()` is true for
+//! increments.
 use super::{
     columns::{Column, Header},
     csv::is_nothing,
@@ -87,13 +91,13 @@ impl Row<'_> {
     }
 
     /// Returns whether an operation finds a value, and is given none.
-    pub(super) fn only_finds(function: Function) -> bool {
+    pub(super) fn is_lookup(function: Function) -> bool {
         function.arguments().is_empty() && function != Function::Delete
     }
 
-    pub(super) fn unjudged(&self, column: Column) -> HistoryError {
+    pub(super) fn unsupported_field(&self, column: Column) -> HistoryError {
         let cell = |column| self.get(column).unwrap_or_default();
-        HistoryError::unjudged(self.line, self.header.name(column), cell(column), cell(Column::Op))
+        HistoryError::unsupported_field(self.line, self.header.name(column), cell(column), cell(Column::Op))
     }
 
     /// Refuses a row in which something that may change the verdict would not be read.
@@ -114,7 +118,7 @@ impl Row<'_> {
             None => self.header.names[index].is_empty(),
         };
         // A field cannot cast more doubt on an operation of unknown outcome, and a failed read changed nothing.
-        let is_moot = |name: &str| {
+        let is_irrelevant = |name: &str| {
             *outcome == Outcome::Unknown && (function.is_read() || !fields::qualifies_write(name))
         };
         let places = (0..self.header.columns.len()).filter(|index| !is_read(*index));
@@ -122,7 +126,7 @@ impl Row<'_> {
         let operation = [Column::Op, Column::Key].map(|column| self.get(column).unwrap_or_default());
         for (name, text) in cells.chain(self.others.iter().map(|(name, text)| (&**name, &**text))) {
             let is_copy = |column| self.get(column) == Some(text) && Column::named(name) == Some(column);
-            if !(is_moot(name)
+            if !(is_irrelevant(name)
                 || is_copy(Column::Output)
                 || is_copy(Column::Value) && function != Function::Delete)
             {
@@ -131,7 +135,7 @@ impl Row<'_> {
         }
         let has_only_value =
             self.get(Column::Output).is_none() && self.get(Column::Value).is_some_and(|it| !is_blank(it));
-        if Self::only_finds(function)
+        if Self::is_lookup(function)
             && self.found_in == Column::Output
             && has_only_value
             && *outcome == Outcome::Answered
@@ -259,17 +263,17 @@ impl Row<'_> {
             || function.counts()
             || function == Function::Cas && self.get(Column::To).is_none();
         let answer = match () {
-            () if Self::only_finds(function) => self.found_in,
+            () if Self::is_lookup(function) => self.found_in,
             () if has_column || takes_value || function == Function::Delete => Column::Output,
             () => Column::Value,
         };
         // A swap succeeded if its row says only that it went well, and so did a call on a lock.
         let succeeded = |cell| http::number(cell).is_some_and(|code| (200..=299).contains(&code));
-        let says_so = || {
+        let has_success_status = || {
             let word = self.get(Column::Ok).or(self.get(Column::Status));
             word.or(self.get(Column::Code).filter(|cell| succeeded(cell))).is_some()
         };
-        let is_told = matches!(
+        let returns_bool = matches!(
             function,
             Function::Cas
                 | Function::Acquire
@@ -277,7 +281,7 @@ impl Row<'_> {
                 | Function::CasIfVersion
                 | Function::PutIfVersion
         );
-        let went_well = || (is_told && says_so()).then_some("true");
+        let went_well = || (returns_bool && has_success_status()).then_some("true");
         let answer = self.get(answer).or_else(went_well);
         if function == Function::GetVersioned
             && let Some(found) = answer
@@ -289,11 +293,11 @@ impl Row<'_> {
         // The number of a lock is its fence, and that of an addition may be the sum.
         let has_number = matches!(function, Function::Acquire | Function::Add);
         let whether = |answer: &str| {
-            let is_told = function.admits(&Output::Bool(true)).is_ok();
+            let returns_bool = function.admits(&Output::Bool(true)).is_ok();
             let is_done = (function == Function::PutIfVersion && is_acknowledgement(answer)).then_some(true);
             yes_or_no(answer)
                 .or(is_done)
-                .filter(|_| is_told && !(has_number && value(answer) != answer.into()))
+                .filter(|_| returns_bool && !(has_number && value(answer) != answer.into()))
         };
         let list = |answer: &str| {
             let is_list = function == Function::Read && self.values == Values::Listed;

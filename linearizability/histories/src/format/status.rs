@@ -1,4 +1,9 @@
 //! Decides how the operation in a table's row ended, and which cell says so.
+//!
+//! Each decision is a pair: the `Outcome`, and as `Evidence` the word that decided it. The *glossary* has the meanings that the user
+//! gives to status words, such as `ACK=ok`. A *bare* failure, such as `error`, gives no cause, and an *indefinite* one is a timeout or a
+//! lost connection; both leave the outcome unknown. A *lack* is a word such as `missing`. A *lookup* takes no argument and returns a
+//! value, as `read` and `deq` do. A *silent* function, such as a put, normally returns nothing.
 use super::{
     columns::{Column, letters},
     doubts::is_answered,
@@ -52,7 +57,7 @@ impl Statuses<'_> {
         }
         let (outcome, evidence) = self.inferred(row, function);
         Some(match outcome {
-            Outcome::Answered if response == Some(word) && !Row::only_finds(function) => {
+            Outcome::Answered if response == Some(word) && !Row::is_lookup(function) => {
                 let has_none = function.admits(&Output::Null).is_ok();
                 (
                     Outcome::AnsweredWith(if has_none { Output::Null } else { Output::Bool(true) }),
@@ -71,7 +76,7 @@ impl Statuses<'_> {
         }
         let is_undefined = |word: &&str| self.glossary.exact(word).is_none();
         let absence = absence(row, function).filter(is_undefined);
-        if let Some(word) = absence.filter(|_| Row::only_finds(function)) {
+        if let Some(word) = absence.filter(|_| Row::is_lookup(function)) {
             return (Outcome::AnsweredWith(Output::Null), Evidence::Word(word));
         }
         let code = self.codes.iter().find_map(|column| {
@@ -82,7 +87,7 @@ impl Statuses<'_> {
         let lack = lack.filter(|_| function.is_silent() && function != Function::Delete);
         let failed_response =
             response(row, function).filter(|cell| is_failure(cell) && !self.written.contains(cell));
-        let denial = row.get(Column::Output).filter(|cell| has_word(row, function) && is_no(cell));
+        let denial = row.get(Column::Output).filter(|cell| output_is_status(row, function) && is_no(cell));
         let words = failures(row).chain(failed_response).chain(denial).chain(lack).filter(is_undefined);
         match (&words.collect::<Vec<_>>()[..], code) {
             ([], Some((outcome, code))) | (_, Some((outcome @ Outcome::Unknown, code))) => {
@@ -146,23 +151,24 @@ pub(super) fn failures<'r>(row: &'r Row<'_>) -> impl Iterator<Item = &'r str> {
     })
 }
 
+/// Returns whether a cell is neither a number nor an HTTP status such as `404 Not Found`.
 pub(super) fn is_word(cell: &str) -> bool {
     http::number(cell).is_none() && cell.parse::<f64>().is_err()
 }
 
 /// Returns whether the column for responses says what happened to a read, whose value is in another column.
-fn has_word(row: &Row<'_>, function: Function) -> bool {
-    Row::only_finds(function) && row.found_in == Column::Value
+fn output_is_status(row: &Row<'_>, function: Function) -> bool {
+    Row::is_lookup(function) && row.found_in == Column::Value
 }
 
 fn response<'r>(row: &'r Row<'_>, function: Function) -> Option<&'r str> {
-    row.get(Column::Output).or(row.get(Column::Value).filter(|_| has_word(row, function)))
+    row.get(Column::Output).or(row.get(Column::Value).filter(|_| output_is_status(row, function)))
 }
 
 /// Returns the cell that says that the key does not exist.
 fn absence<'r>(row: &'r Row<'_>, function: Function) -> Option<&'r str> {
     let is_flag = fields::is_flag(row.header.name(Column::Output));
-    let output = row.get(Column::Output).filter(|_| has_word(row, function));
+    let output = row.get(Column::Output).filter(|_| output_is_status(row, function));
     let output = output.filter(|cell| is_not_found(cell) || is_flag && (is_no(cell) || *cell == "0"));
     COLUMNS.into_iter().filter_map(|column| row.get(column)).find(|cell| is_not_found(cell)).or(output)
 }

@@ -30,10 +30,12 @@ pub(super) struct Survey {
     /// Whether an absent key is read as nil. Porcupine's logs have the empty string there.
     pub(super) reads_nil: bool,
     /// The first operation that is not a read.
-    changes_by: Option<Function>,
+    first_update: Option<Function>,
 }
 
 impl Survey {
+    /// Reads events until all facts are known. A bank is read to the end, to collect and number all its accounts. `chosen` is the data
+    /// type that the user named.
     pub(super) fn of(text: &str, chosen: Option<DataType>) -> Result<Survey, HistoryError> {
         let mut survey = Survey::default();
         // A write of a pair may be one of a value that is a pair; the call of a read, or of anything else that takes no value,
@@ -46,7 +48,7 @@ impl Survey {
             };
             if !function.is_read() {
                 survey.has_changes = true;
-                survey.changes_by.get_or_insert(function);
+                survey.first_update.get_or_insert(function);
             }
             // A failed or indeterminate operation may complete with any value, such as an error.
             if matches!(event.kind, Kind::Fail | Kind::Info) {
@@ -77,20 +79,20 @@ impl Survey {
 
     /// Returns whether what is read was written as a whole.
     pub(super) fn is_register(&self) -> bool {
-        matches!(self.changes_by, Some(Function::Write | Function::Cas | Function::Put))
+        matches!(self.first_update, Some(Function::Write | Function::Cas | Function::Put))
     }
 
     /// Returns whether reads sum up what was added.
     pub(super) fn is_collection(&self) -> bool {
         let sums_up =
             |function: Function| function.counts() || matches!(function, Function::Add | Function::Transfer);
-        self.changes_by.is_some_and(sums_up)
+        self.first_update.is_some_and(sums_up)
     }
 
     /// Returns what a read finds in an empty set, counter or bank. Only the other reads tell a counter with `add` from a set.
     pub(super) fn empty(&self, text: &str, chosen: Option<DataType>) -> Output {
         let mut is_counter =
-            chosen == Some(DataType::Counter) || self.changes_by.is_some_and(Function::counts);
+            chosen == Some(DataType::Counter) || self.first_update.is_some_and(Function::counts);
         // The reader reports a malformed event when it gets there.
         let _ = for_each_event(text, |event| {
             let is_read = event.kind == Kind::Ok && Function::named(event.name()) == Some(Function::Read);
@@ -113,19 +115,19 @@ impl Survey {
     }
 
     fn has_transfers(&self) -> bool {
-        self.changes_by == Some(Function::Transfer)
+        self.first_update == Some(Function::Transfer)
     }
 }
 
 /// Returns the shape of all values, if this event shows it, or `None` if several are possible.
 fn shape(event: &Event, function: Function) -> Option<Shape> {
-    let asks_nothing = function.arguments().is_empty();
+    let has_no_arguments = function.arguments().is_empty();
     let pair = |form: &Edn| matches!(form, Edn::Vector(elements) if elements.len() == 2);
     if event.key.is_some() {
         return Some(Shape::Plain);
     }
     let value = match &event.value {
-        Edn::Nil if asks_nothing && event.kind == Kind::Invoke => return Some(Shape::Plain),
+        Edn::Nil if has_no_arguments && event.kind == Kind::Invoke => return Some(Shape::Plain),
         Edn::Nil => return None,
         Edn::Vector(elements) => match &elements[..] {
             [_, value] => value,
@@ -133,13 +135,13 @@ fn shape(event: &Event, function: Function) -> Option<Shape> {
             [_, _, _] if function == Function::Cas => return Some(Shape::Independent),
             _ => return Some(Shape::Plain),
         },
-        _ => return (!asks_nothing).then_some(Shape::Plain),
+        _ => return (!has_no_arguments).then_some(Shape::Plain),
     };
     let versioned = |is_versioned| if is_versioned { Shape::Versioned } else { Shape::Independent };
     match (function, event.kind) {
         // A read may return a pair, but it is only called with one if that names a key.
-        (_, Kind::Invoke) if asks_nothing => Some(versioned(pair(value))),
-        _ if asks_nothing => None,
+        (_, Kind::Invoke) if has_no_arguments => Some(versioned(pair(value))),
+        _ if has_no_arguments => None,
         (Function::Transfer, _) if matches!(value, Edn::Map(_)) => Some(Shape::Independent),
         (Function::Cas, _) => match value {
             Edn::Vector(inner) => Some(versioned(inner.last().is_some_and(pair))),

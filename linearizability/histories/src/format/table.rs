@@ -196,6 +196,8 @@ fn read_rows(mut builder: HistoryBuilder, text: &str) -> Result<History, History
     history(builder, Header::new(Some(table.line), table.names), rows, Vec::new())
 }
 
+/// Builds the history in three passes: it infers what the columns mean, decides each row's outcome, and adds the operations. Each row
+/// comes with its line number. `others` has each row's JSON members that are not columns, as (name, text).
 fn history(
     mut builder: HistoryBuilder,
     mut header: Header,

@@ -1,4 +1,8 @@
 //! Handles responses whose values were never written in that spelling, and the values of failed writes.
+//!
+//! For example, a read of `"5"` counts as the number 5 if only the number was written, and `(nil)` counts as no value. The function
+//! `meant` proposes such an interpretation. A `Symbol` is an interned value, and `Symbol::NONE` is null. A pair of symbols is (key,
+//! value).
 use std::sync::Arc;
 
 use super::{Answer, HistoryBuilder, Packed, put};
@@ -51,7 +55,7 @@ impl HistoryBuilder {
     }
 
     /// Reinterprets the responses whose values were never written in that spelling.
-    pub(super) fn understand_answers(&mut self) {
+    pub(super) fn interpret_answers(&mut self) {
         let interner = &self.history.interner;
         if !self.is_from_file || !interner.texts().any(answers::is_doubtful) {
             return;
@@ -137,19 +141,19 @@ impl Answers {
         line: u32,
         may_be_nothing: bool,
     ) -> Symbol {
-        if self.is_put(key, found) {
+        if self.was_written(key, found) {
             return found;
         }
         if let Some(&known) = self.known.get(&(key, found)) {
             return known;
         }
         let value = interner.value(found).expect("it is a value");
-        let is_put = |value: &Value| {
-            let is_known = interner.known(value).is_some_and(|symbol| self.is_put(key, symbol));
+        let was_written = |value: &Value| {
+            let is_known = interner.known(value).is_some_and(|symbol| self.was_written(key, symbol));
             is_known && self.kind != Kind::Texts
         };
         let kind = |value: &Value| if matches!(value, Value::Number(_)) { "number" } else { "text" };
-        let (symbol, said) = match meant(&value, self.kind == Kind::Numbers, is_put) {
+        let (symbol, meaning) = match meant(&value, self.kind == Kind::Numbers, was_written) {
             Some(Meant::Nothing) if may_be_nothing => {
                 let is_usual = matches!(&value, Value::Text(text) if answers::is_usual(text));
                 (self.nothing, (!is_usual).then(|| "no value".to_owned()))
@@ -159,17 +163,17 @@ impl Answers {
                 (interner.symbol(&meant), Some(format!("the {} {meant}", kind(&meant))))
             }
         };
-        if let Some(said) = said.filter(|_| self.remarks.len() < REMARKS) {
+        if let Some(meaning) = meaning.filter(|_| self.remarks.len() < REMARKS) {
             let kind = kind(&value);
             self.remarks.push(format!(
-                "line {line}: {value} counts as {said}, because no operation wrote that {kind}"
+                "line {line}: {value} counts as {meaning}, because no operation wrote that {kind}"
             ));
         }
         self.known.insert((key, found), symbol);
         symbol
     }
 
-    fn is_put(&self, key: Symbol, value: Symbol) -> bool {
+    fn was_written(&self, key: Symbol, value: Symbol) -> bool {
         self.initial == Some(value) || self.put.contains(&(key, value))
     }
 }

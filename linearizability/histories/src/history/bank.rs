@@ -23,7 +23,8 @@ struct Transfer {
     amount: i64,
 }
 
-/// Returns the balances that the accounts may have started with, according to a read that was called then, after these transfers had begun.
+/// Returns the possible initial balances, by undoing transfers from the `values` of a read that was called at `call`. `begun` are the
+/// transfers called before the read returned. Returns `None` if too many of them are uncertain.
 fn starts<'t>(
     accounts: usize,
     values: &[Value],
@@ -78,8 +79,8 @@ impl HistoryBuilder {
     pub(super) fn find_balances(&mut self) {
         let packed = &self.history.operations;
         // Each of several banks has its own initial balances.
-        let is_one = packed.windows(2).all(|pair| pair[0].key == pair[1].key);
-        if self.history.start != Start::Open || !is_one {
+        let is_single_bank = packed.windows(2).all(|pair| pair[0].key == pair[1].key);
+        if self.history.start != Start::Open || !is_single_bank {
             return;
         }
         let mut reads = Vec::new();
@@ -120,15 +121,18 @@ impl HistoryBuilder {
         }
     }
 
+    /// Returns the number of accounts. Fails if reads disagree on it, or a transfer names an account beyond it.
     pub(super) fn count_accounts(&self) -> Result<usize, HistoryError> {
         let history = &self.history;
         let mut read: Option<(usize, usize)> = None;
-        let mut paid = 0;
+        let mut named_in_transfers = 0;
         for number in 0..history.len() {
             let line = history.line(number);
             let operation = history.operation(number);
             match (operation.op, operation.returned) {
-                (Op::Transfer { from, to, .. }, _) => paid = paid.max(from.max(to) as usize + 1),
+                (Op::Transfer { from, to, .. }, _) => {
+                    named_in_transfers = named_in_transfers.max(from.max(to) as usize + 1)
+                }
                 (_, Some(Return { output: Output::Array(balances), .. })) => match read {
                     Some((other, accounts)) if accounts != balances.len() => {
                         let found = format!("{} balances", balances.len());
@@ -139,15 +143,14 @@ impl HistoryBuilder {
                 _ => {}
             }
         }
-        let Some((other, accounts)) = read else { return Ok(paid) };
-        if paid > accounts {
-            let names =
-                |op: Op| matches!(op, Op::Transfer { from, to, .. } if from.max(to) as usize + 1 == paid);
+        let Some((other, accounts)) = read else { return Ok(named_in_transfers) };
+        if named_in_transfers > accounts {
+            let names = |op: Op| matches!(op, Op::Transfer { from, to, .. } if from.max(to) as usize + 1 == named_in_transfers);
             let number = (0..history.len()).find(|&number| names(history.operation(number).op));
             let line = history.line(number.expect("the maximum stands somewhere"));
             return Err(HistoryError::Accounts {
                 line,
-                found: format!("account {}", paid - 1),
+                found: format!("account {}", named_in_transfers - 1),
                 other,
                 accounts,
             });

@@ -1,4 +1,8 @@
 //! Builds a history from single operations.
+//!
+//! The builder interns values as symbols, and narrows down the data type with each operation. The crate-private methods serve the file
+//! readers. *Unread* columns are those that a reader does not know, and *declared* ones are those that the user has marked as part of the
+//! key, or not.
 use std::sync::Arc;
 
 use super::{Answer, Class, History, Packed, Start};
@@ -24,7 +28,9 @@ use crate::{
 pub struct HistoryBuilder {
     #[doc(hidden)]
     pub history: History,
+    /// Each client's index in `history.clients`.
     numbers: FastMap<u64, u32>,
+    /// The data type that the caller named, if any.
     pub(crate) chosen: Option<DataType>,
     /// The data types that support all operations so far.
     #[doc(hidden)]
@@ -37,6 +43,7 @@ pub struct HistoryBuilder {
     pub(super) absent: Option<Value>,
     /// The file's name for the field with the responses, if writes may have more than null there.
     pub(super) answer_field: Option<String>,
+    /// The user's meanings for status words, such as `ACK=ok`.
     pub(crate) glossary: Glossary,
 }
 
@@ -99,8 +106,10 @@ impl HistoryBuilder {
         if function.needs_key() && key.is_none() {
             return Err(HistoryError::MissingField { line, function: function.name(), field: "key" });
         }
-        let reported =
-            returned.as_mut().map(|end| self.take_told(line, function, &mut end.output)).transpose()?;
+        let reported = returned
+            .as_mut()
+            .map(|end| self.take_write_response(line, function, &mut end.output))
+            .transpose()?;
         if let Some(Return { at, output }) = &returned {
             function.admits(output).map_err(|expected| HistoryError::WrongOutput {
                 line,
@@ -253,7 +262,7 @@ impl HistoryBuilder {
     pub fn finish(mut self) -> Result<History, HistoryError> {
         let has_ties = self.check_clients();
         self.history.has_ties = has_ties.map_err(|error| error.dated(&self.history.names.times))?;
-        self.understand_writes()?;
+        self.interpret_writes()?;
         self.history.data_type = match self.chosen {
             Some(chosen) => chosen,
             None => self.guess()?,
@@ -262,7 +271,7 @@ impl HistoryBuilder {
             self.history.initial = self.history.initial.or_else(|| self.absent.clone());
         }
         self.check_initial()?;
-        self.understand_answers();
+        self.interpret_answers();
         match self.history.data_type {
             DataType::Bank => {
                 self.history.accounts = self.count_accounts()?;

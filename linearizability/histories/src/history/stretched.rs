@@ -1,4 +1,7 @@
 //! A clock on which some moments of a history have a length, so that what a client did within one of them keeps its order.
+//!
+//! Equal timestamps count as concurrent. If a client gets a response and calls again at time 5, that moment is stretched into two ticks,
+//! and all later times move up by one.
 
 /// The client and times of an operation. `u64::MAX` means that there was no response.
 #[derive(Clone, Copy, Debug)]
@@ -18,32 +21,34 @@ impl Span {
 /// Stretched time, and how to get back to the time of the history.
 #[derive(Clone, Debug)]
 pub struct Clock {
-    least: u64,
+    origin: u64,
     /// A moment of the history, where it begins in stretched time, and how long it is there.
     moments: Vec<(u64, u64, u64)>,
 }
 
 impl Clock {
+    /// Creates the clock from `lengths`: (time, extra ticks) pairs in ascending order of time. Returns `None` if stretched times would
+    /// overflow.
     pub fn new(spans: &[Span], lengths: &[(u64, u64)]) -> Option<Clock> {
-        let least = spans.iter().map(|span| span.call).min().unwrap_or(0);
+        let origin = spans.iter().map(|span| span.call).min().unwrap_or(0);
         let returns = spans.iter().map(|span| span.returned).filter(|&at| at < u64::MAX);
-        let greatest = returns.chain(spans.iter().map(|span| span.call)).max().unwrap_or(least);
+        let greatest = returns.chain(spans.iter().map(|span| span.call)).max().unwrap_or(origin);
         let longer = lengths.iter().map(|(_, length)| length).sum::<u64>();
-        (greatest - least).checked_add(longer).filter(|&end| end < u64::MAX)?;
+        (greatest - origin).checked_add(longer).filter(|&end| end < u64::MAX)?;
         let mut before = 0;
         let moment = |&(at, length): &(u64, u64)| {
-            let start = at - least + before;
+            let start = at - origin + before;
             before += length;
             (at, start, length)
         };
-        Some(Clock { least, moments: lengths.iter().map(moment).collect() })
+        Some(Clock { origin, moments: lengths.iter().map(moment).collect() })
     }
 
-    /// Returns a place within a moment, or its end if it is not that long.
+    /// Returns the stretched time of tick `index` within the moment `at`, or of its last tick if it has fewer.
     pub fn stretched(&self, at: u64, index: u64) -> u64 {
         let later = self.moments.partition_point(|&(moment, ..)| moment <= at);
         match later.checked_sub(1).map(|last| self.moments[last]) {
-            None => at - self.least,
+            None => at - self.origin,
             Some((moment, start, length)) if moment == at => start + index.min(length),
             Some((moment, start, length)) => start + length + (at - moment),
         }
@@ -53,7 +58,7 @@ impl Clock {
     pub(crate) fn original(&self, stretched: u64) -> u64 {
         let later = self.moments.partition_point(|&(_, start, _)| start <= stretched);
         match later.checked_sub(1).map(|last| self.moments[last]) {
-            None => self.least + stretched,
+            None => self.origin + stretched,
             Some((at, start, length)) => at + (stretched - start).saturating_sub(length),
         }
     }

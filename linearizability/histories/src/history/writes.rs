@@ -1,6 +1,9 @@
 //! Interprets the response of a write: an acknowledgement, the value that was written, or the value that was there before.
 //!
 //! One write alone does not tell these apart, so the responses of all writes are looked at together.
+//!
+//! A `Symbol` is an interned value, and `Symbol::NONE` is null. `class.put()` is the value that an operation stores. `is_acknowledgement`
+//! and `is_nothing` recognise words such as `ok` and `nil`, and `meant` finds another spelling of a written value, such as 5 for `"5"`.
 use std::sync::Arc;
 
 use super::{Answer, HistoryBuilder, Packed};
@@ -24,9 +27,9 @@ impl HistoryBuilder {
         }
     }
 
-    /// Replaces by null a response that the operation does not have, if it may mean that. Returns the response of a write, which
-    /// [`Self::understand_writes`] looks at later.
-    pub(super) fn take_told(
+    /// Sets `output` to null if the operation may return null but not this output. Returns the original response of a write, which
+    /// [`Self::interpret_writes`] looks at later.
+    pub(super) fn take_write_response(
         &self,
         line: usize,
         function: Function,
@@ -43,12 +46,12 @@ impl HistoryBuilder {
         } else if !function.is_read() && is_acknowledgement(&reported.characters()) {
             Ok(None)
         } else {
-            Err(HistoryError::unjudged(line, field, &reported, function.name()))
+            Err(HistoryError::unsupported_field(line, field, &reported, function.name()))
         }
     }
 
     /// Makes each write a `get-and-set` if writes answer with the old value, and forgets their responses if these say nothing.
-    pub(super) fn understand_writes(&mut self) -> Result<(), HistoryError> {
+    pub(super) fn interpret_writes(&mut self) -> Result<(), HistoryError> {
         let is_write = |operation: &Packed| {
             matches!(operation.class.function, Function::Write | Function::Put) && !operation.is_open()
         };
@@ -64,15 +67,15 @@ impl HistoryBuilder {
             });
         let reported =
             || answers.clone().filter_map(|(write, reported, text)| Some((write, reported, text?)));
-        let Some((first, first_told, first_text)) = reported().next() else { return Ok(()) };
+        let Some((first, first_response, first_text)) = reported().next() else { return Ok(()) };
         let is_echo = |write: &Packed, reported: Symbol| write.class.arguments[0] == reported;
         // Return codes, and counts of rows.
         let is_code = is_zero(&first_text) || ["1", "200", "201", "204"].contains(&&*first_text);
-        let says_nothing = reported().all(|(.., text)| is_acknowledgement(&text))
+        let is_uninformative = reported().all(|(.., text)| is_acknowledgement(&text))
             || answers.clone().all(|(write, reported, _)| is_echo(write, reported))
-            || is_code && answers.clone().all(|(_, reported, _)| reported == first_told);
+            || is_code && answers.clone().all(|(_, reported, _)| reported == first_response);
         let initial = self.history.initial.clone().or_else(|| self.absent.clone());
-        if !says_nothing {
+        if !is_uninformative {
             let written = operations.iter().filter_map(|it| Some((it.key, it.class.put()?)));
             let written = written.collect::<FastSet<_>>();
             let is_written = |key: Symbol, reported: Symbol| {
@@ -84,14 +87,14 @@ impl HistoryBuilder {
             };
             let is_start =
                 |text: &str| is_nothing(text) || initial.as_ref().is_some_and(|it| it.characters() == text);
-            let strange = reported()
+            let unexplained = reported()
                 .filter(|(write, reported, text)| !is_written(write.key, *reported) && !is_start(text));
-            let strange = strange.min_by_key(|(.., text)| is_acknowledgement(text));
+            let unexplained = unexplained.min_by_key(|(.., text)| is_acknowledgement(text));
             // Some write must have been the first, and echoes alone prove nothing.
             let is_plausible = answers.clone().any(|(.., text)| text.is_none_or(|text| is_start(&text)))
                 && reported().any(|(write, reported, _)| !is_echo(write, reported));
             if let Some((write, _, text)) =
-                strange.or((!is_plausible).then_some((first, first_told, first_text)))
+                unexplained.or((!is_plausible).then_some((first, first_response, first_text)))
             {
                 let name = write.class.function.name();
                 let text = brief(text);
@@ -108,12 +111,12 @@ impl HistoryBuilder {
             self.remark(format!("`{field}` of each write is {first_text}, which counts as a return code, and not as the old value"));
         }
         let symbol = |absent: &Value| Arc::make_mut(&mut self.history.interner).symbol(absent);
-        let nothing = self.absent.as_ref().filter(|_| !says_nothing).map_or(Symbol::NONE, symbol);
+        let nothing = self.absent.as_ref().filter(|_| !is_uninformative).map_or(Symbol::NONE, symbol);
         for Packed { class, .. } in self.history.operations.iter_mut().filter(|it| is_write(it)) {
-            if says_nothing || class.answer == Answer::Value(Symbol::NONE) {
+            if is_uninformative || class.answer == Answer::Value(Symbol::NONE) {
                 class.answer = Answer::Value(nothing);
             }
-            if !says_nothing {
+            if !is_uninformative {
                 class.function = Function::GetAndSet;
             }
         }

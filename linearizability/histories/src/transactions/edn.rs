@@ -8,6 +8,9 @@
 //! `:f` may be missing, or say `:read` or `:write`. With `jepsen.independent` the transactions stand beside the name of the group of keys
 //! that they are on; and several registers may be read or written as a map. Real time is the order of events. `:fail` did not take effect,
 //! `:info` may have, and its process then continues as a new client.
+//!
+//! `Columns` collects the members of each call that the reader does not use. Those that the user has *declared* as keys become a prefix
+//! of the transaction's keys.
 use super::{
     Operation, Status, Transaction, TransactionError, TransactionHistory,
     access::{Access, Found, Stores},

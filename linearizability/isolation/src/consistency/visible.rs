@@ -2,6 +2,13 @@
 //!
 //! For each client and key, only the latest write that must be visible gets a pair. The client's earlier writes come before
 //! that one by session order, so pairs for them would add nothing.
+//!
+//! As in Biswas & Enea (2019), `so` is session order, `wr` is reads-from, `·` composes relations, and `?` makes one optional. If a write
+//! must be visible to a read that saw another write, it precedes that other write: this is a *pair*. The model holds if the pairs, `so`
+//! and `wr` fit one total order, `co`.
+//!
+//! An *event* is an operation that certainly took effect, its `place` is its index among its client's events, and its `source` is the
+//! write that it read.
 use std::{collections::BTreeMap, rc::Rc};
 
 use super::{Consistency, Judgement};

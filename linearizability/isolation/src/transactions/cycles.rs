@@ -2,6 +2,11 @@
 //!
 //! Whether there is a cycle at all, and one that rules out a level, is decided by components, in linear time. Only
 //! then are cycles searched for, to be shown: from each transaction on a cycle, never deeper than the best so far.
+//!
+//! The edges between transactions are Adya's dependencies: `ww` (overwrites), `wr` (reads from) and `rw` (overwrites what was read).
+//! `kind_of` defines the classes, G0 to G2. An `Order` adds session or real-time edges. A cycle is *sparse* if it has no two `rw` in a
+//! row; snapshot isolation forbids exactly those. A `Walk` lists each transaction with the kind of its outgoing edge. `joins` takes
+//! (node, reached by an `rw`) pairs, and says whether they share a strongly connected component.
 use std::mem::discriminant;
 
 use super::{
@@ -74,8 +79,8 @@ fn find(graph: &Graph, order: Order, search: &mut Search<'_>, best: &mut Best) {
         best.sparse_from = best.sparse_from.or(Some(order));
     }
     // There is a cycle through each member of a component. It shows that at least one class is found.
-    let hunt = Hunt { graph, kinds: full(order).kinds, within: &all, starts: &all };
-    hunt.class(Class::Any, 1, search, best);
+    let area = SearchArea { graph, kinds: full(order).kinds, within: &all, starts: &all };
+    area.class(Class::Any, 1, search, best);
     for class in CLASSES {
         if best.cycles.iter().any(|&(kind, ..)| is_of(class, kind) && kind.order() < Some(order)) {
             continue;
@@ -86,13 +91,13 @@ fn find(graph: &Graph, order: Order, search: &mut Search<'_>, best: &mut Best) {
             Class::GSingle | Class::GNonadjacent => (&all, &sparse),
             Class::G2 | Class::Any => (&all, &all),
         };
-        Hunt { within, starts, ..hunt }.class(class, usize::MAX, search, best);
+        SearchArea { within, starts, ..area }.class(class, usize::MAX, search, best);
     }
 }
 
 /// The part of the graph in which to search for a class.
 #[derive(Clone, Copy)]
-struct Hunt<'a> {
+struct SearchArea<'a> {
     graph: &'a Graph,
     kinds: Kinds,
     /// A cycle stays within one of these components …
@@ -101,7 +106,8 @@ struct Hunt<'a> {
     starts: &'a Components,
 }
 
-impl Hunt<'_> {
+impl SearchArea<'_> {
+    /// Searches for a shortest cycle of the class from at most `tries` transactions, and records it in `best`.
     fn class(self, class: Class, tries: usize, search: &mut Search<'_>, best: &mut Best) {
         let begun = search.work;
         let mut bound = u32::MAX;

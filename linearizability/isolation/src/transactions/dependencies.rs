@@ -1,4 +1,9 @@
 //! Builds the graph of Adya's dependencies, sessions, and real time.
+//!
+//! Transactions append to lists and read them. For each `List`, `order` is the longest read, `writers` has the transaction behind each of
+//! its elements, and `unread` has the transactions with appends that no read saw. A *broken* list has contradictory reads, and gives no
+//! edges. A *live* transaction is known to have taken effect. A *junction* is an auxiliary node that joins many transactions to many
+//! others; the edge into it carries the kind, and the edges out of it are `FREE`.
 use std::fmt;
 
 use super::{
@@ -240,17 +245,17 @@ impl Versions<'_> {
     /// Returns the live append before this one, if that transaction made it.
     fn append_before(&self, list: &List<'_>, from: u32, after: &Value) -> Option<Dependency> {
         let position = list.append_of(after)?.position.map_or(list.writers.len(), |at| at as usize);
-        let is_live = |place: &usize| self.is_live[list.writers[*place] as usize];
-        let place = (0..position).rev().find(is_live).filter(|&place| list.writers[place] == from)?;
-        let before = list.order[place].clone();
+        let is_live = |index: &usize| self.is_live[list.writers[*index] as usize];
+        let index = (0..position).rev().find(is_live).filter(|&index| list.writers[index] == from)?;
+        let before = list.order[index].clone();
         Some(Dependency::WriteWrite { key: list.key.clone(), before, after: after.clone() })
     }
 
     /// Returns the live append that comes after what was read, if that transaction made it.
     fn append_after(&self, list: &List<'_>, to: u32, read: &[Value]) -> Option<Dependency> {
-        let is_live = |place: &usize| self.is_live[list.writers[*place] as usize];
+        let is_live = |index: &usize| self.is_live[list.writers[*index] as usize];
         let value = match (read.len()..list.writers.len()).find(is_live) {
-            Some(place) => (list.writers[place] == to).then(|| &list.order[place])?,
+            Some(index) => (list.writers[index] == to).then(|| &list.order[index])?,
             None => self.appends(to).find_map(|(other, value)| {
                 let is_unread = list.append_of(value)?.position.is_none();
                 (std::ptr::eq(other, list) && is_unread).then_some(value)

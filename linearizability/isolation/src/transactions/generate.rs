@@ -69,6 +69,7 @@ impl TransactionLoad {
     /// Generates the history that the clients of such a store see.
     pub fn history(&self, store: Store) -> TransactionHistory {
         let mut random = Random::new(self.seed);
+        // Each list has its committed elements, and the number of values that were handed out for it.
         let mut lists: Vec<(Vec<i64>, u64)> = vec![(Vec::new(), 0); self.keys.max(1) as usize];
         let mut in_use: Vec<usize> = (0..lists.len()).collect();
         let mut running: Vec<Option<Running>> = Vec::new();

@@ -4,6 +4,9 @@
 //! Which write a read saw is known as long as no value is written twice; then most of the order follows
 //! ([`order`]), and the rest is searched for. Where values repeat, only a search for an order of the transactions themselves is left
 //! ([`search`]), so that models weaker than serializability may stay undecided.
+//!
+//! A *model* is an isolation level, with or without session or real-time order. `Found::Order` means that a valid order exists, and
+//! `Verdict::NoAnomalyFound` that the model is undecided. `is_ambiguous` is set if a value was written twice.
 mod order;
 mod reads;
 mod search;
@@ -65,9 +68,10 @@ impl RegisterAnalysis {
         }
     }
 
+    /// Decides the models by searching for a serial order. `strict` is the result of that search under real-time order.
     fn by_search(&mut self, history: &TransactionHistory, strict: search::Found, options: &Options) {
-        let some = search::in_any_order(history, options);
-        for (order, found) in [(Order::Data, &some), (Order::RealTime, &strict)] {
+        let any_order = search::in_any_order(history, options);
+        for (order, found) in [(Order::Data, &any_order), (Order::RealTime, &strict)] {
             if let search::Found::None(transactions) = found
                 && self.against(Model { level: Level::Serializable, order }).is_none()
             {
@@ -79,7 +83,7 @@ impl RegisterAnalysis {
         for model in Model::all() {
             let holds = |found: &search::Found| *found == search::Found::Order;
             let verdict = self.against(model).unwrap_or_else(|| {
-                if holds(&strict) || holds(&some) && model.order == Order::Data {
+                if holds(&strict) || holds(&any_order) && model.order == Order::Data {
                     Verdict::Holds
                 } else {
                     Verdict::NoAnomalyFound

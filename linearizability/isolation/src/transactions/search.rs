@@ -1,4 +1,8 @@
 //! Finds the shortest cycle of a class through one transaction: breadth first, with junctions at no cost.
+//!
+//! The edges between transactions are Adya's dependencies: `ww` (overwrites), `wr` (reads from) and `rw` (overwrites what was read). A
+//! *junction* is an auxiliary node that joins many transactions to many others; the edge into it carries the kind, and the edges out of
+//! it are `FREE`. A search *state* is `node * PHASES + phase`.
 use std::collections::VecDeque;
 
 use super::graph::{Graph, Kinds};
@@ -30,6 +34,7 @@ const AFTER_RW: Phase = 1;
 const PHASES: u32 = 4;
 
 impl Class {
+    /// Returns the initial phase, if a cycle of this class may begin with this kind of edge.
     pub(super) fn begins(self, kind: Kinds) -> Option<Phase> {
         let wanted = match self {
             Class::G0 => Kinds::WW,
@@ -41,7 +46,7 @@ impl Class {
         (kind == wanted).then_some(phase)
     }
 
-    fn goes_on(self, phase: Phase, kind: Kinds) -> Option<Phase> {
+    fn next_phase(self, phase: Phase, kind: Kinds) -> Option<Phase> {
         let is_rw = kind == Kinds::RW;
         match self {
             Class::G0 => (!is_rw && kind != Kinds::WR).then_some(0),
@@ -56,8 +61,8 @@ impl Class {
     fn ends(self, phase: Phase, kind: Kinds) -> bool {
         match self {
             Class::G2 => kind == Kinds::RW,
-            Class::GNonadjacent => self.goes_on(phase, kind) == Some(SECOND),
-            _ => self.goes_on(phase, kind).is_some(),
+            Class::GNonadjacent => self.next_phase(phase, kind) == Some(SECOND),
+            _ => self.next_phase(phase, kind).is_some(),
         }
     }
 }
@@ -156,7 +161,7 @@ impl<'g> Search<'g> {
                 }
                 if arc.to != start
                     && within(arc.to)
-                    && let Some(next) = class.goes_on(phase, arc.kind)
+                    && let Some(next) = class.next_phase(phase, arc.kind)
                 {
                     self.reach(arc.to * PHASES + next, length + 1, state, arc.kind);
                 }

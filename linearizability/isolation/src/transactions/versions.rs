@@ -2,6 +2,9 @@
 //!
 //! Of all reads of a list, the longest has the order of its elements, and every other one must be a prefix of it. So only the longest is
 //! looked up element by element; the others are compared with it.
+//!
+//! Transactions append unique values to lists, and read whole lists, as in Elle. *Garbage* is an element that no transaction appended.
+//! `Name` and `Shown` format a key and a list.
 mod reads;
 
 use super::{Anomaly, AnomalyKind, List as Shown, Name, Operation, Status, TransactionHistory};
@@ -62,7 +65,7 @@ impl<'h> Versions<'h> {
             first_operation: Vec::with_capacity(history.len()),
         };
         versions.collect_appends();
-        versions.find_who_took_place();
+        versions.mark_live();
         for list in &mut versions.lists {
             list.number_elements();
         }
@@ -101,7 +104,7 @@ impl<'h> Versions<'h> {
     }
 
     /// Marks the committed transactions, and those of unknown outcome whose appends a marked transaction read.
-    fn find_who_took_place(&mut self) {
+    fn mark_live(&mut self) {
         let statuses = self.history.transactions().iter().map(|each| each.status);
         self.is_live = statuses.map(|status| status == Status::Committed).collect();
         let mut new: Vec<u32> = self.live().collect();

@@ -1,4 +1,8 @@
 //! Tests one history for each anomaly of the literature: its name, its explanation, and the models that it rules out.
+//!
+//! Transactions append to lists and read them, and `T0` is the first one given. The names G0 to G2 are Adya's (1999). A model's prefix
+//! `strong-session-` adds each client's order, and `strong-` or `strict-` adds real time. A transaction is built as
+//! `Transaction::called(client, time, operations).committed(time)`.
 use synod_linearizability::transactions::{
     Level, Operation, Transaction, TransactionHistory, Verdict, check,
 };
@@ -254,7 +258,7 @@ fn what_was_not_seen_is_not_vouched_for() {
     assert!(report.verdict(Level::ReadCommitted.into()).holds());
 }
 
-/// Two reads of one length hide each other from the order, and not from this.
+/// The version order comes from the first longest read. A future read in another read of that length must still be found.
 #[test]
 fn a_read_of_what_is_appended_later_shows_whatever_else_was_read() {
     let text = r#"{"client":1,"call":4,"return":7,"txn":[["r",0,[3]],["r",0,[1]],["append",0,1]],"ok":true}

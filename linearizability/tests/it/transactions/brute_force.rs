@@ -1,4 +1,8 @@
 //! Serializability and snapshot isolation by their definitions: try every order.
+//!
+//! Transactions append to lists and read them. `begun` and `done` are bit sets of the transactions that have started and committed so
+//! far, and `open` has each running transaction with its snapshot. A transaction of unknown outcome may be left out. `Order` says whether
+//! session order and real time must be kept.
 use synod_linearizability::{
     Value,
     transactions::{Operation, Order, Status, Transaction},
@@ -53,8 +57,8 @@ impl BruteForce<'_> {
         (0..self.transactions.len()).filter(committed).fold(0, |all, number| all | 1 << number)
     }
 
-    /// Returns those that may come next: not aborted, not there yet, and all that precede them are.
-    fn next(&self, there: u32, done: u32) -> impl Iterator<Item = usize> + '_ {
+    /// Returns those that may come next: not aborted, not yet started, and with all committed predecessors done.
+    fn next(&self, started: u32, done: u32) -> impl Iterator<Item = usize> + '_ {
         let is_waiting = move |number: usize| {
             let before = |other: usize| {
                 other != number
@@ -65,7 +69,7 @@ impl BruteForce<'_> {
             (0..self.transactions.len()).any(before)
         };
         (0..self.transactions.len()).filter(move |&number| {
-            there & 1 << number == 0
+            started & 1 << number == 0
                 && self.transactions[number].status != Status::Aborted
                 && !is_waiting(number)
         })

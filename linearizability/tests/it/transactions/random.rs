@@ -1,4 +1,8 @@
 //! Random small histories: the analysis against brute force, and its cycles against all cycles.
+//!
+//! Transactions append to two lists and read them. The three `Order`s require nothing, session order, and real-time order; `Tally` counts
+//! for each, and its bounds ensure that both verdicts occur. `reads::agree` and `naive::agrees` compare the reported anomalies with their
+//! definitions. `Store::Careless` is snapshot isolation without the check for write conflicts.
 use synod_linearizability::{
     Value,
     generate::Random,
@@ -60,7 +64,7 @@ fn history(random: &mut Random) -> Vec<Transaction> {
     let reads = [Reads::Serial, Reads::Snapshots, Reads::Anywhere][random.below(3) as usize];
     let finals = fill(&mut transactions, reads, random);
     if random.below(4) == 0 {
-        spoil(&mut transactions, random);
+        corrupt(&mut transactions, random);
     }
     if random.below(3) > 0 {
         let reads =
@@ -120,7 +124,7 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
 }
 
 /// Makes one read say something else.
-fn spoil(transactions: &mut [Transaction], random: &mut Random) {
+fn corrupt(transactions: &mut [Transaction], random: &mut Random) {
     let number = random.below(transactions.len() as u64) as usize;
     for operation in &mut transactions[number].operations {
         let Operation::Read { list: Some(list), .. } = operation else { continue };
@@ -143,7 +147,7 @@ struct Tally {
     cycles_compared: u64,
 }
 
-fn judge(transactions: &[Transaction], tally: &mut Tally) {
+fn analyse(transactions: &[Transaction], tally: &mut Tally) {
     let history = TransactionHistory::new(transactions.to_vec()).expect("a valid history");
     let report = check(&history);
     let text = || format!("{}{report:#?}", history.to_jsonl());
@@ -172,7 +176,7 @@ fn brute_force_agrees() {
     let count = if cfg!(debug_assertions) { 2_000 } else { 100_000 };
     let mut tally = Tally::default();
     let mut random = Random::new(1);
-    (0..count).for_each(|_| judge(&history(&mut random), &mut tally));
+    (0..count).for_each(|_| analyse(&history(&mut random), &mut tally));
     println!("{tally:?}");
     let is_fair = |part: u64| (count / 10..count * 9 / 10).contains(&part);
     assert!(tally.serializable.into_iter().chain(tally.snapshot_isolated).all(is_fair), "{tally:?}");
@@ -204,7 +208,7 @@ fn what_a_store_promises_is_never_denied() {
 #[test]
 #[ignore = "slow"]
 fn what_is_denied_is_denied_however_open_transactions_ended() {
-    let judge = |transactions: &[Transaction]| {
+    let analyse = |transactions: &[Transaction]| {
         check(&TransactionHistory::new(transactions.to_vec()).expect("a valid history"))
     };
     let mut random = Random::new(22);
@@ -224,9 +228,9 @@ fn what_is_denied_is_denied_however_open_transactions_ended() {
                 all[number] =
                     if has_committed { transaction.committed(1_000) } else { transaction.aborted(1_000) };
             }
-            judge(&all)
+            analyse(&all)
         };
-        let report = judge(&transactions);
+        let report = analyse(&transactions);
         let ends = (0..1 << open.len()).map(ended).collect::<Vec<_>>();
         for model in Model::all().filter(|model| !open.is_empty() && report.verdict(*model).is_violated()) {
             let is_denied = ends.iter().all(|end| end.verdict(model).is_violated());

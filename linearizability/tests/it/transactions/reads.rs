@@ -1,4 +1,8 @@
 //! The anomalies of reads, by their definitions, one read after the other.
+//!
+//! This is an oracle for transactions that append to lists and read them. A *garbage* read finds a value that nobody appended, and a
+//! *future* read one that its own transaction appends later. G1a is a read of an aborted append, and G1b a read of an intermediate state
+//! (Adya 1999).
 use std::collections::BTreeSet;
 
 use synod_linearizability::{
@@ -19,15 +23,17 @@ fn appends<'t>(
     })
 }
 
-/// All reads of those that took effect: who, where, of which list, and what.
+/// A read: (transaction, index of the operation in it, key, list that was read).
 type Read<'t> = (usize, usize, &'t Value, &'t [Value]);
 
+/// Returns the reads of the committed transactions, and of those of unknown outcome whose appends such a read saw.
 fn reads(transactions: &[Transaction]) -> Vec<Read<'_>> {
-    let mut took_place: Vec<bool> =
+    let mut took_effect: Vec<bool> =
         transactions.iter().map(|each| each.status == Status::Committed).collect();
     loop {
         let mut reads: Vec<Read<'_>> = Vec::new();
-        for (number, transaction) in transactions.iter().enumerate().filter(|(number, _)| took_place[*number])
+        for (number, transaction) in
+            transactions.iter().enumerate().filter(|(number, _)| took_effect[*number])
         {
             for (index, operation) in transaction.operations.iter().enumerate() {
                 if let Operation::Read { key, list: Some(list) } = operation {
@@ -40,9 +46,9 @@ fn reads(transactions: &[Transaction]) -> Vec<Read<'_>> {
             for (writer, _, value) in appends(transactions, key) {
                 if transactions[writer].status == Status::Unknown
                     && list.contains(value)
-                    && !took_place[writer]
+                    && !took_effect[writer]
                 {
-                    took_place[writer] = true;
+                    took_effect[writer] = true;
                     is_done = false;
                 }
             }
@@ -53,7 +59,7 @@ fn reads(transactions: &[Transaction]) -> Vec<Read<'_>> {
     }
 }
 
-/// Compares which of these there are.
+/// Asserts that the report has exactly the read anomalies that the definitions give. `text` describes a failure.
 pub(crate) fn agree(transactions: &[Transaction], report: &Report, text: impl Fn() -> String) {
     let reads = reads(transactions);
     let mut expected = BTreeSet::new();
@@ -74,12 +80,9 @@ pub(crate) fn agree(transactions: &[Transaction], report: &Report, text: impl Fn
                 expected.insert(AnomalyKind::FutureRead);
             }
             let is_last = position + 1 == list.len();
-            let should_continue =
+            let appends_again =
                 appends(transactions, key).any(|(other, later, _)| other == writer && later > index);
-            if is_last
-                && should_continue
-                && writer != reader
-                && transactions[writer].status != Status::Aborted
+            if is_last && appends_again && writer != reader && transactions[writer].status != Status::Aborted
             {
                 expected.insert(AnomalyKind::G1b);
             }

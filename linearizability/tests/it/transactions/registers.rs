@@ -1,5 +1,7 @@
-//! Transactions on registers. A model holds if the writes of each register can be put into some order in which lists, to which the same
-//! values were appended, would have it: so all orders are tried, and checked as lists.
+//! Checks the verdicts for transactions on registers against an oracle. For each possible order of the writes, the oracle turns the
+//! registers into lists with that order, and runs the checker for lists. A model holds if it holds for some order.
+//!
+//! On a register, `Operation::append` is a write. Each random transaction writes its own index, so a value identifies its writer.
 use synod_linearizability::{
     Value,
     generate::Random,
@@ -14,8 +16,8 @@ fn history(random: &mut Random) -> Vec<Transaction> {
     let writes: Vec<Vec<i64>> =
         (0..count).map(|_| (0..KEYS).filter(|_| random.below(2) == 0).collect()).collect();
     let mut clocks = vec![0; 2 + random.below(2) as usize];
-    let mut lost = clocks.len() as u64;
-    let mut ids: Vec<u64> = (0..lost).collect();
+    let mut next_client = clocks.len() as u64;
+    let mut ids: Vec<u64> = (0..next_client).collect();
     let mut transactions = Vec::new();
     for (number, written) in (0..).zip(&writes) {
         let mut operations = Vec::new();
@@ -36,8 +38,8 @@ fn history(random: &mut Random) -> Vec<Transaction> {
         clocks[client] = end + 1;
         let transaction = Transaction::called(ids[client], call, operations);
         transactions.push(if random.below(8) == 0 {
-            ids[client] = lost;
-            lost = lost + 1;
+            ids[client] = next_client;
+            next_client = next_client + 1;
             transaction
         } else {
             transaction.committed(end)
@@ -68,14 +70,14 @@ fn live(transactions: &[Transaction]) -> Vec<bool> {
     }
 }
 
-fn orders(writers: &[i64]) -> Vec<Vec<i64>> {
+fn permutations(writers: &[i64]) -> Vec<Vec<i64>> {
     if writers.is_empty() {
         return vec![Vec::new()];
     }
     let mut all = Vec::new();
     for (place, &first) in writers.iter().enumerate() {
         let rest = [&writers[..place], &writers[place + 1..]].concat();
-        all.extend(orders(&rest).into_iter().map(|rest| [vec![first], rest].concat()));
+        all.extend(permutations(&rest).into_iter().map(|rest| [vec![first], rest].concat()));
     }
     all
 }
@@ -127,7 +129,7 @@ fn every_model_agrees_with_all_orders_of_the_writes() {
             };
             (0..transactions.len() as i64).filter(writes).collect::<Vec<_>>()
         };
-        let [one, other] = [orders(&writers(0)), orders(&writers(1))];
+        let [one, other] = [permutations(&writers(0)), permutations(&writers(1))];
         let both = one.iter().flat_map(|one| other.iter().map(move |other| vec![one.clone(), other.clone()]));
         let reports: Vec<_> = both.map(|order| check(&on_lists(&known, &order))).collect();
         let history = TransactionHistory::of_registers(transactions).expect("a history");
@@ -146,6 +148,7 @@ fn every_model_agrees_with_all_orders_of_the_writes() {
         }
     }
     println!("{tally:?} of {count}");
+    // Both verdicts must occur for each model but the first three, which are the variants of read uncommitted.
     assert!(
         tally.iter().skip(3).all(|&holding| (count / 10..count).contains(&holding)),
         "{tally:?} of {count}"
@@ -162,16 +165,16 @@ fn values_may_repeat() {
     let read = |x: i64, y: i64| {
         Transaction::called(9, 20, [Operation::read("x", [x]), Operation::read("y", [y])]).committed(21)
     };
-    let judged = |last: Transaction| {
+    let verdicts = |last: Transaction| {
         let history =
             TransactionHistory::of_registers([write(1, 0, 1), write(2, 4, 2), write(3, 8, 1), last]);
         let report = check(&history.expect("a history"));
         let verdict = |name: &str| report.verdict(name.parse().expect("a model"));
         (verdict("serializable"), verdict("strict-serializable"))
     };
-    assert_eq!(judged(read(1, 1)), (Verdict::Holds, Verdict::Holds));
-    let (some, strict) = judged(read(2, 2));
+    assert_eq!(verdicts(read(1, 1)), (Verdict::Holds, Verdict::Holds));
+    let (some, strict) = verdicts(read(2, 2));
     assert!(some.holds() && strict.is_violated(), "{some:?} {strict:?}");
-    let (some, strict) = judged(read(1, 2));
+    let (some, strict) = verdicts(read(1, 2));
     assert!(some.is_violated() && strict.is_violated(), "{some:?} {strict:?}");
 }

@@ -1,4 +1,8 @@
 //! Cycles through very many transactions: found as they are, and in time.
+//!
+//! In a `wr` dependency the later transaction reads the earlier one's append. In an `rw` dependency it appends what the earlier one
+//! missed. A cycle is G1c without an `rw`, G-single with one, G-nonadjacent with several that are apart, and G2 with two in a row.
+//! `report` runs the checker.
 use synod_linearizability::transactions::{Operation, Transaction};
 
 use super::report;

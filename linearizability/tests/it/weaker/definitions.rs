@@ -1,13 +1,17 @@
 //! The models by their definitions: all orders are tried, and all ways in which reads may have seen writes.
+//!
+//! This is the oracle for the weaker consistency models, after Biswas & Enea (2019). `so` is session order, and `wr` is reads-from. An
+//! *arbitration* is a total order that contains both, and in which every other write of the key that must be visible to a read precedes
+//! the write that it saw.
 use synod_linearizability::{Consistency, History, Op, Operation, Output, Value};
 
 use crate::brute_force::{self, Objects};
 
-pub(super) fn keeps(history: &History, model: Consistency) -> bool {
+pub(super) fn satisfies(history: &History, model: Consistency) -> bool {
     match model {
         Consistency::Linearizable => brute_force::is_linearizable(history),
         Consistency::Sequential => is_sequential(history),
-        _ => some_took_place(history)
+        _ => completions(history)
             .any(|operations| readings(&operations).iter().any(|reading| arbitration_exists(reading, model))),
     }
 }
@@ -25,7 +29,7 @@ fn is_before(operations: &[Operation], one: usize, other: usize) -> bool {
 }
 
 /// Returns all ways in which operations without a response may have taken effect or not.
-fn some_took_place(history: &History) -> impl Iterator<Item = Vec<Operation>> {
+fn completions(history: &History) -> impl Iterator<Item = Vec<Operation>> {
     let all = history.operations().collect::<Vec<_>>();
     let open = (0..all.len()).filter(|&number| all[number].returned.is_none()).collect::<Vec<_>>();
     (0..1_u32 << open.len()).map(move |mask| {
@@ -37,7 +41,8 @@ fn some_took_place(history: &History) -> impl Iterator<Item = Vec<Operation>> {
     })
 }
 
-/// Operations, and which write each read saw: none of them stands for the beginning.
+/// Operations, with the write that each one saw. `source` is `None` if the operation reads nothing, and `Some(None)` if it saw the
+/// initial value.
 struct Reading {
     operations: Vec<Operation>,
     source: Vec<Option<Option<usize>>>,
@@ -200,7 +205,7 @@ fn permutations(
     })
 }
 
-/// Returns whether the order that a verdict gives is one, where it is certain which write each read saw.
+/// Returns whether `order` has every answered operation, and is an arbitration for some choice of the writes that the reads saw.
 pub(super) fn is_arbitration(history: &History, model: Consistency, order: &[usize]) -> bool {
     let operations = order.iter().map(|&number| history.operation(number)).collect::<Vec<_>>();
     let straight = (0..order.len()).collect::<Vec<_>>();
@@ -210,7 +215,7 @@ pub(super) fn is_arbitration(history: &History, model: Consistency, order: &[usi
     is_complete && readings.iter().any(|reading| reading.is_arbitration(&reading.visible(model), &straight))
 }
 
-/// Returns whether no key holds one value twice, nor nothing once it held something.
+/// Returns whether no value is written twice to a key, and no key is deleted.
 pub(super) fn is_unambiguous(history: &History) -> bool {
     let writes = history.operations().filter_map(|operation| Some((written(&operation)?, operation.key)));
     let writes = writes.collect::<Vec<_>>();

@@ -1,7 +1,10 @@
 //! Random histories against the definitions, and which model implies which.
+//!
+//! `satisfies` runs the checker and verifies its evidence; it returns `None` if the model does not apply. `definitions::satisfies` is the
+//! brute-force oracle. `Recipe` generates short random histories. The bounds on the counts ensure that both verdicts occur.
 use synod_linearizability::{Consistency, DataType, History, Op, Operation, Output, Value, generate::Random};
 
-use super::{definitions, keeps};
+use super::{definitions, satisfies};
 use crate::{of_type, random::Recipe};
 
 /// Returns a few clients' operations on registers; a read sees some write of its key, or nothing.
@@ -11,7 +14,7 @@ fn registers(random: &mut Random, unique: bool) -> History {
     let clients = 2 + random.below(2);
     let with_cas = random.below(3) == 0;
     let with_delete = random.below(6) == 0;
-    let mut lost = clients;
+    let mut next_client = clients;
     let mut ids = (0..clients).collect::<Vec<_>>();
     let mut clocks = vec![0; clients as usize];
     let operations = (0..count).map(|number| {
@@ -30,8 +33,8 @@ fn registers(random: &mut Random, unique: bool) -> History {
         clocks[client] = end + 1;
         let operation = Operation::called(ids[client], call, op).on(random.below(keys) as i64);
         if random.below(10) == 0 {
-            ids[client] = lost;
-            lost += 1;
+            ids[client] = next_client;
+            next_client += 1;
             operation
         } else {
             operation.returned(end, output)
@@ -47,8 +50,8 @@ fn agree(seed: u64, count: u64, unique: bool) -> Vec<(Consistency, [u64; 3])> {
     for _ in 0..count {
         let history = registers(&mut random, unique);
         let result = Consistency::ALL.map(|model| {
-            let found = keeps(&history, model);
-            let expected = definitions::keeps(&history, model);
+            let found = satisfies(&history, model);
+            let expected = definitions::satisfies(&history, model);
             let text = || format!("{model}, by definition {expected}:\n{}", history.to_jsonl());
             assert!(found.is_none_or(|found| found == expected), "{}", text());
             let is_weak = !matches!(model, Consistency::Linearizable | Consistency::Sequential);
@@ -93,14 +96,14 @@ fn dealt(recipe: Recipe, random: &mut Random) -> History {
     operations.truncate(7);
     let clients = 2 + random.below(2);
     let mut ids = (0..clients).collect::<Vec<_>>();
-    let mut lost = clients;
+    let mut next_client = clients;
     for (operation, time) in operations.iter_mut().zip((0..).step_by(10)) {
         let id = &mut ids[random.below(clients) as usize];
         operation.client = *id;
         operation.call = time;
         match &mut operation.returned {
             Some(end) => end.at = time + 5,
-            None => (*id, lost) = (lost, lost + 1),
+            None => (*id, next_client) = (next_client, next_client + 1),
         }
     }
     of_type(recipe.data_type, operations)
@@ -118,9 +121,9 @@ fn all_types_agree_with_the_definition_of_sequential_consistency() {
                 let mut sequential = 0;
                 for _ in 0..count {
                     let history = dealt(recipe, &mut random);
-                    let expected = definitions::keeps(&history, Consistency::Sequential);
+                    let expected = definitions::satisfies(&history, Consistency::Sequential);
                     sequential += u64::from(expected);
-                    let found = keeps(&history, Consistency::Sequential);
+                    let found = satisfies(&history, Consistency::Sequential);
                     let text = || format!("{recipe:?}, by definition {expected}:\n{}", history.to_jsonl());
                     assert_eq!(found, Some(expected), "{}", text());
                 }

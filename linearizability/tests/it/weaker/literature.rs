@@ -1,4 +1,6 @@
-//! The examples that the models are explained with, each with what it keeps.
+//! Textbook examples of the consistency models, each with the models that it violates.
+//!
+//! `satisfies` runs the checker and verifies its evidence; it returns `None` if the model does not apply.
 use insta::assert_snapshot;
 use synod_linearizability::{
     Consistency::{self, *},
@@ -6,7 +8,7 @@ use synod_linearizability::{
     consistency::Judgement,
 };
 
-use super::keeps;
+use super::satisfies;
 
 /// `1: x=1; 2: x?1`: client 1 writes 1 to x, and then client 2 reads it; `?-` reads nothing. Each operation ends
 /// before the next one begins.
@@ -31,7 +33,7 @@ fn history(text: &str) -> History {
 fn violates(text: &str, violated: &[Consistency]) {
     let history = history(text);
     for model in Consistency::ALL {
-        assert_eq!(keeps(&history, model), Some(!violated.contains(&model)), "{model}: {text}");
+        assert_eq!(satisfies(&history, model), Some(!violated.contains(&model)), "{model}: {text}");
     }
 }
 
@@ -154,14 +156,14 @@ const TWO_AFTER_ONE: &str = "6: z=4; 6: x?2; 7: x?1; 7: z?3; 8: z=3; 8: x?2; 9: 
 
 #[test]
 fn wrong_guesses_are_taken_back() {
-    // With much behind it, 1 looks as if it were early.
+    // The search first tries writes with many successors, so these make it try `x=1` too early.
     let misleading = format!("{ONE_AFTER_TWO}; 5: a=1; 5: b=1; 5: c=1; 5: d=1; 5: e=1");
     for text in [ONE_AFTER_TWO, &misleading] {
-        assert_eq!(keeps(&history(text), Sequential), Some(true), "{text}");
+        assert_eq!(satisfies(&history(text), Sequential), Some(true), "{text}");
     }
     let both = history(&format!("{ONE_AFTER_TWO}; {TWO_AFTER_ONE}"));
-    assert_eq!(keeps(&both, Sequential), Some(false));
-    assert_eq!(keeps(&both, Causal), Some(true));
+    assert_eq!(satisfies(&both, Sequential), Some(false));
+    assert_eq!(satisfies(&both, Causal), Some(true));
 }
 
 /// The checker reports an ambiguous read, and does not guess.

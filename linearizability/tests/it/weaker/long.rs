@@ -1,4 +1,7 @@
 //! Histories that are too long for brute force, and keep or violate a model by construction.
+//!
+//! `satisfies` runs the checker and verifies its evidence; it returns `None` if the model does not apply. `Consistency::ALL` lists
+//! linearizable, sequential, causal, read-your-writes, monotonic reads, monotonic writes and writes-follow-reads, in this order.
 use std::collections::BTreeMap;
 
 use synod_linearizability::{
@@ -8,13 +11,14 @@ use synod_linearizability::{
     generate::{Random, Workload, operations, unique_operations},
 };
 
-use super::keeps;
+use super::satisfies;
 
 const CLIENTS: usize = 8;
 
 /// A write on its way: its timestamp, its key, and how many writes of each client its own had seen.
 #[derive(Clone)]
 struct Message {
+    /// The Lamport time and the writer.
     stamp: (i64, usize),
     key: i64,
     seen: [usize; CLIENTS],
@@ -88,7 +92,7 @@ fn replicated(length: i64, delivery: Delivery, seed: u64) -> History {
 fn replicas_that_deliver_causally_are_causal_and_not_sequential() {
     for seed in 0..3 {
         let history = replicated(1000, Delivery::Causal, seed);
-        let found = Consistency::ALL.map(|model| keeps(&history, model));
+        let found = Consistency::ALL.map(|model| satisfies(&history, model));
         assert_eq!(found, [false, false, true, true, true, true, true].map(Some));
     }
 }
@@ -97,7 +101,7 @@ fn replicas_that_deliver_causally_are_causal_and_not_sequential() {
 fn replicas_that_deliver_as_it_comes_keep_what_each_has() {
     for seed in 0..3 {
         let history = replicated(1000, Delivery::Any, seed);
-        let found = Consistency::ALL.map(|model| keeps(&history, model));
+        let found = Consistency::ALL.map(|model| satisfies(&history, model));
         assert_eq!(found, [false, false, false, true, true, false, false].map(Some));
     }
 }
@@ -121,13 +125,13 @@ fn skewed_clocks_are_no_matter_to_a_sequential_order() {
                 Workload { clients: 6, operations: 500, keys: 3, unanswered: 5, seed, ..Workload::default() };
             let unique = load.linearizable(DataType::Register, unique_operations(DataType::Register));
             let skewed = with_skewed_clocks(&unique, by);
-            assert_eq!(keeps(&skewed, Linearizable), Some(false));
-            assert_eq!(keeps(&skewed, Sequential), Some(true), "{}", skewed.to_jsonl());
-            assert_eq!(keeps(&skewed, Causal), Some(true));
+            assert_eq!(satisfies(&skewed, Linearizable), Some(false));
+            assert_eq!(satisfies(&skewed, Sequential), Some(true), "{}", skewed.to_jsonl());
+            assert_eq!(satisfies(&skewed, Causal), Some(true));
             let load = Workload { operations: 24, clients: 3, keys: 1, ..load };
             let few_values = load.linearizable(DataType::CasRegister, operations(DataType::CasRegister, 3));
             let skewed = with_skewed_clocks(&few_values, by);
-            assert_eq!(keeps(&skewed, Sequential), Some(true), "{}", skewed.to_jsonl());
+            assert_eq!(satisfies(&skewed, Sequential), Some(true), "{}", skewed.to_jsonl());
         }
     }
 }

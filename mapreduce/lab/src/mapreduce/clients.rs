@@ -29,11 +29,12 @@ fn line(draws: &mut Draws) -> String {
     words.join(" ")
 }
 
+/// Returns the guarantee to clients that the simulator checks against a run's history of calls.
 pub(super) fn promise() -> Promise<MapReduceNode> {
-    Promise::own("results", "Results Are Those of a Sequential Run", judge, line_of)
+    Promise::own("results", "Results Are Those of a Sequential Run", check_results, line_of)
 }
 
-fn judge(calls: &[&ClientCall<MapReduceNode>]) -> Judged {
+fn check_results(calls: &[&ClientCall<MapReduceNode>]) -> Judged {
     let mut finished = 0;
     for call in calls {
         let Some((_, Response::Finished(result))) = &call.returned else { continue };
@@ -66,6 +67,7 @@ pub(super) fn describe(job: &TextJob) -> String {
     format!("{does} words: {} splits, {} partitions", job.maps(), job.reduces())
 }
 
+/// Formats a response as `12 words`.
 pub(super) fn said(response: &Response<Output>) -> String {
     match response {
         Response::Finished(finished) => {

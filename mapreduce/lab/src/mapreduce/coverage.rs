@@ -1,4 +1,7 @@
 //! The coverage goals of MapReduce. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+//!
+//! A *region* is the output of one map task for one reduce task. A reduce task *gives way* when it is cancelled so that lost map tasks
+//! can run again. An attempt is *fenced off* when the coordinator ignores its result.
 use synod_mapreduce::{MapReduceEvent, Phase};
 use synod_protocol::{Effect, Node as _, NodeId, Nodes, Place, Step, StepKind};
 use synod_simulator::{Predicates, Sometimes, Tally};
@@ -73,8 +76,9 @@ fn on_event(event: &MapReduceEvent, nodes: Nodes<'_, MapReduceNode>, tally: &mut
     }
 }
 
+/// Returns the conditions that a scenario can name. Each finds a worker for which it holds.
 pub(super) fn predicates() -> Predicates<MapReduceNode> {
-    fn keeper(nodes: Nodes<'_, MapReduceNode>) -> Option<NodeId> {
+    fn worker_with_regions(nodes: Nodes<'_, MapReduceNode>) -> Option<NodeId> {
         nodes.iter().find(|(_, node)| node.view().keeps > 0).map(|(id, _)| id)
     }
     /// Returns the worker that has the first task of this kind.
@@ -83,7 +87,7 @@ pub(super) fn predicates() -> Predicates<MapReduceNode> {
         ledger.in_progress().find(|(_, it)| it.task.phase == phase).map(|(_, it)| it.worker.node)
     }
     Predicates::default()
-        .with("worker_keeps_regions", keeper)
+        .with("worker_keeps_regions", worker_with_regions)
         .with("worker_maps", |nodes| busy_with(nodes, Phase::Map))
         .with("worker_reduces", |nodes| busy_with(nodes, Phase::Reduce))
 }

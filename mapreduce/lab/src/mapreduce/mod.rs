@@ -10,6 +10,8 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec |
+//!
+//! A *region* is the output of one map task for one reduce task. It stays on the worker that wrote it.
 use std::time::Duration;
 
 use synod_mapreduce::{Config, MapReduceEvent, Response, View, Watch, text::TextJob};
@@ -67,6 +69,8 @@ impl Algorithm for MapReduce {
 }
 
 impl Simulated for MapReduce {
+    // Each entry implements the `Simulated` method of that name. `promise` checks the clients' results, and `sometimes` detects coverage
+    // goals. `label`, `describe`, `ask` and `say` format a message, an event, a request and a response. `holds` shows a node's state.
     crate::forward! {
         promise: clients::promise(),
         invariants: Watch::<TextJob>::default(),
@@ -98,6 +102,7 @@ impl Simulated for MapReduce {
         }))
     }
 
+    /// The scenario that demonstrates the algorithm in a lecture.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
     fn roles() -> Option<Box<dyn Roles<MapReduceNode>>> {
@@ -112,7 +117,7 @@ impl Simulated for MapReduce {
         matches!(response, Response::Finished(_))
     }
 
-    /// When all jobs are over, nothing temporary is left.
+    /// Describes what a node has left to do at the end of a run: an open job, or regions to delete.
     fn unsettled(node: &MapReduceNode) -> Option<String> {
         match node {
             MapReduceNode::Coordinator(coordinator) => {
@@ -125,7 +130,7 @@ impl Simulated for MapReduce {
         }
     }
 
-    /// One worker is enough.
+    /// Two nodes must be up: the coordinator and one worker.
     fn tolerance(_: u32) -> Tolerance {
         Tolerance { needed: Some(2), ..Tolerance::default() }
     }
@@ -159,7 +164,7 @@ impl Simulated for MapReduce {
         }
     }
 
-    /// The run has few jobs at a time, so it is easy to follow.
+    /// The default run has few jobs at a time, so it is easy to follow.
     fn usual() -> RunDefaults {
         RunDefaults {
             clients: 2,

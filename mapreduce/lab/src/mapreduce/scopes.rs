@@ -1,4 +1,8 @@
 //! The model checker's scopes for MapReduce, and the invariants that it checks at each step.
+//!
+//! A scope is a small cluster that is explored exhaustively. Its `Budget` limits the timer firings and crashes on a path, `scripts` has
+//! the requests of each client, and `opening` has the fixed steps before the search. `ALWAYS` names the invariants, and `SOMETIMES` the
+//! coverage goals. A *region* is the output of one map task for one reduce task.
 use synod_mapreduce::{
     Books, Config, MapReduceEvent, invariants,
     text::{CRASHES_MAP, Program, TextJob},
@@ -58,7 +62,8 @@ const FENCED: &str = "somebody for whom nobody waits says how it went";
 const SKIPPED: &str = "a record has killed an attempt";
 const READ: &str = "a reduce task has all its regions";
 
-/// The history of the coordinator's records. It follows from the ledger as long as that is correct, so it adds no states.
+/// The checker's own account of the coordinator's records, which rejects a record that breaks a rule. It follows from the coordinator's
+/// durable state as long as that is correct, so it adds no states to the search.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory(Books);
 
@@ -68,6 +73,7 @@ impl Watch<MapReduceNode> for Memory {
 
     fn watch(&mut self, moment: &Moment<'_, MapReduceNode>, seen: &mut Seen) -> Result<(), Violation> {
         if let Some(coordinator) = moment.after.coordinator() {
+            // The coordinator has just booted.
             if moment.before.is_none() {
                 self.0 = Books::recovered(coordinator.ledger());
             }

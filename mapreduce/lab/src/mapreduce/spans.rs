@@ -1,5 +1,8 @@
 //! Assigns the steps and messages of MapReduce to Jaeger traces. There is a trace for each job: that of the call which asked for it. The
 //! heartbeats of each node have one of their own.
+//!
+//! A `Story` identifies one trace. `Task::Begins` and `Task::Ends` open and close a span in it, here one for each attempt (execution of a
+//! task). A `Milestone` adds an event to a trace, and `question` and `answer` mark a request and its reply.
 use std::collections::{BTreeMap, BTreeSet};
 
 use synod_mapreduce::{
@@ -17,12 +20,12 @@ pub struct MapReduceNarrator {
     attempts: BTreeMap<Attempt, JobId>,
     /// The tasks that were assigned, at least once.
     assigned: BTreeSet<TaskId>,
-    under_way: BTreeMap<Attempt, Busy>,
+    under_way: BTreeMap<Attempt, RunningAttempt>,
 }
 
 /// An attempt that the coordinator waits for.
 #[derive(Debug)]
-struct Busy {
+struct RunningAttempt {
     task: TaskId,
     worker: WorkerId,
     /// The name of its span.
@@ -30,6 +33,7 @@ struct Busy {
 }
 
 impl MapReduceNarrator {
+    /// Returns the trace of an attempt's job.
     fn of(&self, attempt: Attempt) -> Option<Story> {
         self.jobs.get(self.attempts.get(&attempt)?).cloned()
     }
@@ -42,13 +46,14 @@ impl MapReduceNarrator {
         };
         let title = format!("{which} {}, attempt {}", task.number, attempt.0);
         let part_of = self.jobs.get(&task.job)?.clone();
-        self.under_way.insert(attempt, Busy { task, worker, title: title.clone() });
+        self.under_way.insert(attempt, RunningAttempt { task, worker, title: title.clone() });
         Some(Task::Begins { title, node: worker.node, part_of })
     }
 
+    /// Closes the spans of the attempts that `ends` selects, with the outcome `how`.
     fn end(
         &mut self,
-        ends: impl Fn(Attempt, &Busy) -> bool,
+        ends: impl Fn(Attempt, &RunningAttempt) -> bool,
         how: &'static str,
         is_failure: bool,
     ) -> Vec<Task> {

@@ -16,14 +16,16 @@ pub struct MapReduceSummary {
     committed: u64,
     backups: u64,
     lost_workers: u64,
+    /// How many results of stale attempts the coordinator ignored.
     fenced_off: u64,
 }
 
 impl Summary<MapReduceNode> for MapReduceSummary {
+    /// Counts an event, and returns its line in the summary, if it has one.
     fn tell(&mut self, _: Time, node: NodeId, event: &MapReduceEvent) -> Option<Line> {
         let mut note = event.describe();
         self.attempts += u64::from(matches!(event, MapReduceEvent::Assigned { .. }));
-        let (count, most_told) = match event {
+        let (count, report_limit) = match event {
             MapReduceEvent::Accepted { .. } => (&mut self.jobs, 1),
             MapReduceEvent::Finished { .. } => (&mut self.finished, 1),
             MapReduceEvent::Assigned { backup: true, .. } => (&mut self.backups, MAX_REPORTED),
@@ -33,7 +35,7 @@ impl Summary<MapReduceNode> for MapReduceSummary {
             _ => return Line::of(node, note),
         };
         *count += 1;
-        if *count > most_told {
+        if *count > report_limit {
             note = note.detail();
         }
         Line::of(node, note)

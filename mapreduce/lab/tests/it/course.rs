@@ -1,4 +1,7 @@
 //! The tests of the lab course MIT 6.5840, "MapReduce", in virtual time.
+//!
+//! Quoted names are those of the course's tests. The cluster has a coordinator and three workers. An *attempt* is one execution of a
+//! task. The paper is Dean & Ghemawat (2004).
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -16,13 +19,13 @@ use synod_mapreduce_lab::mapreduce::{MapReduce, MapReduceNode};
 
 /// The observations of one run.
 #[derive(Default)]
-struct Seen {
+struct Observations {
     /// The task, worker, start and end of each attempt.
     attempts: BTreeMap<Attempt, (TaskId, NodeId, Time, Option<Time>)>,
     committed: Vec<(Time, TaskId)>,
 }
 
-impl Observer<MapReduceNode> for Seen {
+impl Observer<MapReduceNode> for Observations {
     fn observe(
         &mut self,
         step: &Step<'_, MapReduceNode>,
@@ -46,7 +49,7 @@ impl Observer<MapReduceNode> for Seen {
     }
 }
 
-impl Seen {
+impl Observations {
     fn begun(&self, phase: Phase) -> usize {
         self.attempts.values().filter(|(task, ..)| task.phase == phase).count()
     }
@@ -70,7 +73,12 @@ fn eight_files(program: Program) -> TextJob {
 }
 
 /// One client asks once, and the workers carry the job out under these faults.
-fn one_job(job: &TextJob, seed: u64, faults: &[Fault], settings: impl FnOnce(Settings) -> Settings) -> Seen {
+fn one_job(
+    job: &TextJob,
+    seed: u64,
+    faults: &[Fault],
+    settings: impl FnOnce(Settings) -> Settings,
+) -> Observations {
     let config = Config {
         nodes: 4,
         clients: 1,
@@ -82,10 +90,10 @@ fn one_job(job: &TextJob, seed: u64, faults: &[Fault], settings: impl FnOnce(Set
     let mut config = config.with_faults(faults);
     config.client.give_up_after = Duration::from_secs(120);
     config.safety = Duration::from_secs(120);
-    let seen = std::cell::RefCell::new((Seen::default(), MapReduce::invariants()));
+    let observed = std::cell::RefCell::new((Observations::default(), MapReduce::invariants()));
     let asked = job.clone();
     let load = Load::new(move |_, _, _| asked.clone());
-    let simulation = simulation_of::<MapReduce>(&config, settings(MapReduce::config(4)), load, &seen);
+    let simulation = simulation_of::<MapReduce>(&config, settings(MapReduce::config(4)), load, &observed);
     let outcome = simulation.expect("the configuration makes sense").run();
     assert_eq!(outcome.violation, None, "seed {seed}");
     let answer = outcome.calls.iter().find_map(|call| call.returned.clone());
@@ -93,12 +101,12 @@ fn one_job(job: &TextJob, seed: u64, faults: &[Fault], settings: impl FnOnce(Set
         panic!("seed {seed}: no answer in two minutes")
     };
     assert_eq!(*finished, sequential(job), "seed {seed}");
-    let seen = seen.into_inner().0;
+    let observed = observed.into_inner().0;
     // "No process may exit before the job has finished": the whole output exists when the client gets its response.
     let reduces: BTreeSet<_> =
-        seen.committed.iter().filter(|(_, task)| task.phase == Phase::Reduce).collect();
+        observed.committed.iter().filter(|(_, task)| task.phase == Phase::Reduce).collect();
     assert!(reduces.len() == 10 && reduces.iter().all(|(committed, _)| *committed <= at), "seed {seed}");
-    seen
+    observed
 }
 
 /// Tests "wc" and "indexer".
@@ -116,16 +124,16 @@ fn output_is_that_of_a_sequential_run() {
 /// Tests "map parallelism" and "reduce parallelism".
 #[test]
 fn workers_work_at_the_same_time() {
-    let seen = one_job(&eight_files(Program::WordCount), 2, &[], |settings| settings);
-    assert_eq!([seen.parallel(Phase::Map), seen.parallel(Phase::Reduce)], [3, 3]);
+    let observed = one_job(&eight_files(Program::WordCount), 2, &[], |settings| settings);
+    assert_eq!([observed.parallel(Phase::Map), observed.parallel(Phase::Reduce)], [3, 3]);
 }
 
 /// Test "job count": "map tasks ran incorrect number of times".
 #[test]
 fn no_task_runs_twice_without_a_reason() {
     for seed in 0..20 {
-        let seen = one_job(&eight_files(Program::WordCount), seed, &[], |settings| settings);
-        assert_eq!([seen.begun(Phase::Map), seen.begun(Phase::Reduce)], [8, 10], "seed {seed}");
+        let observed = one_job(&eight_files(Program::WordCount), seed, &[], |settings| settings);
+        assert_eq!([observed.begun(Phase::Map), observed.begun(Phase::Reduce)], [8, 10], "seed {seed}");
     }
 }
 
@@ -139,11 +147,12 @@ fn workers_that_crash_and_hang_change_nothing() {
     for seed in 0..30 {
         let faults =
             [Fault::Crash, Fault::Pause, Fault::SlowNode, Fault::Loss, Fault::Delay, Fault::Duplication];
-        let seen = one_job(&eight_files(Program::WordCount), seed, &faults, |settings| Settings {
+        let observed = one_job(&eight_files(Program::WordCount), seed, &faults, |settings| Settings {
             work: ms(200)..ms(2_000),
             ..settings
         });
-        again += seen.attempts.len() - 18;
+        // Without faults, the 8 map tasks and 10 reduce tasks take 18 attempts.
+        again += observed.attempts.len() - 18;
     }
     assert!(again > 60, "only {again} attempts were in vain: the test sees little");
 }
@@ -153,7 +162,9 @@ fn workers_that_crash_and_hang_change_nothing() {
 #[ignore = "slow"]
 fn stragglers_cost_little_with_backup_tasks() {
     let ms = Duration::from_millis;
-    let last = |seen: &Seen| seen.committed.iter().map(|(at, _)| *at).max().expect("something was committed");
+    let last = |observed: &Observations| {
+        observed.committed.iter().map(|(at, _)| *at).max().expect("something was committed")
+    };
     let [mut with, mut without] = [Duration::ZERO; 2];
     for seed in 0..20 {
         let run = |backup_after| {

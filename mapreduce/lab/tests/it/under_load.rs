@@ -12,10 +12,12 @@ const SECOND: Duration = Duration::from_secs(1);
 #[test]
 #[ignore = "slow"]
 fn clients_of_mapreduce_are_answered_soon_after_a_crash() {
+    // Seed 1 runs 4 nodes for 20 s, with more calls than it can use up. Workers 3 and 4 are down from 1 s to 13 s.
     let mut config = down(config::<MapReduce>(1, &size(4, 1_000_000, 20), &[]), &[3, 4], SECOND * 12);
     config.clients = 44;
     let outcome = run::<MapReduce>(&config, &mut ());
     assert_eq!(outcome.violation, None);
+    // The percentage of the calls made between these two seconds that got a response.
     let answered = |from: u64, to: u64| {
         let span = Time(from * 1_000_000_000)..Time(to * 1_000_000_000);
         let calls: Vec<_> = outcome.calls.iter().filter(|call| span.contains(&call.called)).collect();

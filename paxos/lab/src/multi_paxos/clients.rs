@@ -12,6 +12,7 @@ use crate::{
     promise::Promise,
 };
 
+/// Returns the consistency model that the clients' history is checked against.
 pub(super) fn promise() -> Promise<MultiPaxosNode> {
     Promise::objects(DataType::KeyValue, operation_of)
 }
@@ -30,22 +31,27 @@ fn operation_of(call: &ClientCall<MultiPaxosNode>) -> Option<Operation> {
 /// With `load.churn = 5`, clients occasionally ask for three to five of the first five servers as acceptors; with `0`, never.
 const CHURN: &str = "churn";
 /// One in this many calls is a reconfiguration.
-const ONE_IN: u64 = 15;
+const RECONFIGURE_ONE_IN: u64 = 15;
 /// The smallest number of acceptors that a client requests. Three tolerate one failure.
-const LEAST: u32 = 3;
+const MIN_ACCEPTORS: u32 = 3;
 
 /// Returns the number of servers from which acceptors are drawn. With 0, there are no reconfigurations.
-fn churn(words: &WorkloadParams) -> Result<u32, KnobError> {
-    let Some(value) = words.get(CHURN) else { return Ok(0) };
+fn churn(params: &WorkloadParams) -> Result<u32, KnobError> {
+    let Some(value) = params.get(CHURN) else { return Ok(0) };
     let due = "the number of servers to draw acceptors from, from 3 to 9, or 0";
     let wrong = || KnobError::Value { name: format!("load.{CHURN}"), value: value.clone(), due };
-    value.parse().ok().filter(|servers| *servers == 0 || (LEAST..=9).contains(servers)).ok_or_else(wrong)
+    value
+        .parse()
+        .ok()
+        .filter(|servers| *servers == 0 || (MIN_ACCEPTORS..=9).contains(servers))
+        .ok_or_else(wrong)
 }
 
-pub(super) fn load(words: &WorkloadParams) -> Result<Load<MultiPaxosNode>, KnobError> {
-    let servers = churn(words)?;
+/// Builds the workload from a run's `load.*` parameters.
+pub(super) fn load(params: &WorkloadParams) -> Result<Load<MultiPaxosNode>, KnobError> {
+    let servers = churn(params)?;
     let others: WorkloadParams =
-        words.iter().filter(|(name, _)| *name != CHURN).map(|(a, b)| (a.clone(), b.clone())).collect();
+        params.iter().filter(|(name, _)| *name != CHURN).map(|(a, b)| (a.clone(), b.clone())).collect();
     let workload = key_value::read(&others).map_err(|error| match error {
         KnobError::Load { name, .. } => {
             KnobError::Load { name, known: "keys, skew, reads, values and churn" }
@@ -53,7 +59,7 @@ pub(super) fn load(words: &WorkloadParams) -> Result<Load<MultiPaxosNode>, KnobE
         other => other,
     })?;
     Ok(Load::new(move |client, nth, draws| {
-        if servers > 0 && draws.below(ONE_IN) == 0 {
+        if servers > 0 && draws.below(RECONFIGURE_ONE_IN) == 0 {
             return wish(servers, draws);
         }
         workload.command(client, nth, || draws.bits()).into()
@@ -62,19 +68,19 @@ pub(super) fn load(words: &WorkloadParams) -> Result<Load<MultiPaxosNode>, KnobE
 
 /// Half of the workloads have reconfigurations, if there are enough servers to choose from.
 pub(super) fn drawn_load(nodes: u32, draws: &mut Draws) -> WorkloadParams {
-    let mut words = key_value::drawn(draws);
-    if nodes >= LEAST && draws.chance(0.5) {
-        words.insert(CHURN.to_owned(), nodes.to_string());
+    let mut params = key_value::drawn(draws);
+    if nodes >= MIN_ACCEPTORS && draws.chance(0.5) {
+        params.insert(CHURN.to_owned(), nodes.to_string());
     }
-    words
+    params
 }
 
 /// A majority of all servers may lack a majority of the acceptors, so no more than one server may be lost.
-pub(super) fn tolerance(words: &WorkloadParams, nodes: u32) -> Tolerance {
-    let needed = churn(words)
+pub(super) fn tolerance(params: &WorkloadParams, nodes: u32) -> Tolerance {
+    let needed = churn(params)
         .ok()
         .filter(|servers| *servers > 0)
-        .map(|_| nodes.saturating_sub(1).max(nodes.min(LEAST)));
+        .map(|_| nodes.saturating_sub(1).max(nodes.min(MIN_ACCEPTORS)));
     Tolerance { needed, ..Tolerance::default() }
 }
 
@@ -83,7 +89,8 @@ pub(super) fn tolerance(words: &WorkloadParams, nodes: u32) -> Tolerance {
 pub fn wish(servers: u32, draws: &mut Draws) -> Request {
     let mut members: Vec<NodeId> = (1..=servers).map(NodeId).collect();
     draws.shuffle(&mut members);
-    members.truncate((u64::from(LEAST) + draws.below(u64::from(servers - LEAST) + 1)) as usize);
+    members
+        .truncate((u64::from(MIN_ACCEPTORS) + draws.below(u64::from(servers - MIN_ACCEPTORS) + 1)) as usize);
     let mut wish = Reconfiguration::to(members);
     if draws.chance(0.5) {
         wish.quorums.phase_2 = wish.members.len() + 1 - wish.quorums.phase_1;

@@ -1,4 +1,11 @@
 //! Turns the steps of Multi-Paxos into actions of its spec, as `tla/paxos/MultiPaxosTrace.tla` reads them.
+//!
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `post` gives the part of a node's state that the spec compares after a step.
+//! * `on_disk` derives such fields from the durable state, as a cross-check.
+//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
+//! * `judge` supplies a checker for the records and replies, whose contents the spec does not model.
+//! * `arranged` post-processes all actions of a run, each paired with its step number.
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
@@ -49,9 +56,9 @@ impl Conforms for MultiPaxos {
             Some(Input::Message(from, message)) => message_of(*from, message),
             _ => None,
         };
-        let mut actions: Vec<_> = executed_again(done)
-            .or_else(|| asked(done))
-            .or_else(|| answered(done, message.as_ref()))
+        let mut actions: Vec<_> = reexecute_action(done)
+            .or_else(|| read_action(done))
+            .or_else(|| accepted_action(done, message.as_ref()))
             .into_iter()
             .collect();
         let mut sent = Json::Null;
@@ -69,7 +76,7 @@ impl Conforms for MultiPaxos {
                 }),
                 Effect::Send(_, message) => {
                     // In the spec a message has no recipient, so sending it to several followers is one action.
-                    let action = sends(message, &done.effects[..at]);
+                    let action = send_action(message, &done.effects[..at]);
                     action.filter(|action| *action != sent).inspect(|action| sent = action.clone())
                 }
                 _ => None,
@@ -113,13 +120,13 @@ impl Conforms for MultiPaxos {
         let mut later = BTreeMap::<String, (u64, u64)>::new();
         for (_, action) in actions.iter_mut().rev() {
             let node = action["node"].as_str().unwrap_or_default().to_owned();
-            let (needed, told_at) = later.entry(node).or_insert((u64::MAX, u64::MAX));
+            let (needed, annotate_below) = later.entry(node).or_insert((u64::MAX, u64::MAX));
             *needed = first_slot_needed(action).map_or(*needed, |slot| slot.min(*needed));
             if let Some(through) =
-                action["through"].as_u64().filter(|through| (EVERY..*told_at).contains(through))
+                action["through"].as_u64().filter(|through| (EVERY..*annotate_below).contains(through))
             {
                 action["needed"] = json!(through.min(*needed));
-                *told_at = through - EVERY;
+                *annotate_below = through - EVERY;
             }
         }
         actions
@@ -139,12 +146,12 @@ fn first_slot_needed(action: &Json) -> Option<u64> {
 }
 
 /// A server that boots executes its log again and emits no event for it, so the action is recognised by the boot.
-fn executed_again(done: &Done<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
+fn reexecute_action(done: &Done<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
     done.input.is_none().then(|| (0, with_execution(json!({ "action": "Reexecute" }), done.effects)))
 }
 
 /// A leader that takes a read emits no event, so the action is recognised by the request.
-fn asked(done: &Done<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
+fn read_action(done: &Done<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
     let Some(Input::Request(caller, Request::Command(command))) = done.input else { return None };
     let led = done.before.is_some_and(|view| view.role == RoleName::Leader);
     let was_seen = done.effects.iter().any(|it| matches!(it, Effect::Event(Event::SawCallAgain { .. })));
@@ -153,7 +160,7 @@ fn asked(done: &Done<'_, MultiPaxosNode>) -> Option<(usize, Json)> {
 }
 
 /// A leader that counts a vote emits no event either, so the action is recognised by the message.
-fn answered(done: &Done<'_, MultiPaxosNode>, message: Option<&Json>) -> Option<(usize, Json)> {
+fn accepted_action(done: &Done<'_, MultiPaxosNode>, message: Option<&Json>) -> Option<(usize, Json)> {
     let Some(Input::Message(_, Message::Accepted(accepted))) = done.input else { return None };
     let led = |view: &&View| view.role == RoleName::Leader && view.promised == accepted.ballot;
     done.before.filter(led)?;
@@ -251,7 +258,7 @@ fn nodes(nodes: &[NodeId]) -> Vec<String> {
 }
 
 /// Returns the action that sends this message, or `None` for a proposal, which the spec sends as part of `Propose`.
-fn sends(message: &Message<Store>, before: &[Effect<MultiPaxosNode>]) -> Option<Json> {
+fn send_action(message: &Message<Store>, before: &[Effect<MultiPaxosNode>]) -> Option<Json> {
     match message {
         Message::Accept(Accept { first, values, round, .. }) => {
             let was_proposed = before.iter().any(|effect| match effect {
@@ -317,16 +324,16 @@ fn value_of(value: &Value<Command>) -> Json {
         Value::NoOp => json!([]),
         Value::Command { client, number, command } => match &**command {
             Request::Command(_) => json!([client.0, number]),
-            Request::Reconfigure(wish) => json!([client.0, number, wish_of(wish)]),
+            Request::Reconfigure(change) => json!([client.0, number, reconfiguration_of(change)]),
         },
     }
 }
 
-fn wish_of(wish: &Reconfiguration) -> Json {
+fn reconfiguration_of(change: &Reconfiguration) -> Json {
     json!({
-        "after": { "$set": wish.after.into_iter().collect::<Vec<_>>() },
-        "members": nodes(&wish.members),
-        "phase1": wish.quorums.phase_1,
-        "phase2": wish.quorums.phase_2,
+        "after": { "$set": change.after.into_iter().collect::<Vec<_>>() },
+        "members": nodes(&change.members),
+        "phase1": change.quorums.phase_1,
+        "phase2": change.quorums.phase_2,
     })
 }

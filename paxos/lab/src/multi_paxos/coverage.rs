@@ -88,11 +88,11 @@ impl Sometimes<MultiPaxosNode> for MultiPaxosCoverage {
                     tally.reach("later_slot_was_chosen_before_an_earlier_one");
                 }
                 if before.is_some_and(|before| before.role != view.role) {
-                    let stand = |role| self.views.values().filter(|view| view.role == role).count();
-                    if stand(RoleName::Leader) > 1 {
+                    let count_in_role = |role| self.views.values().filter(|view| view.role == role).count();
+                    if count_in_role(RoleName::Leader) > 1 {
                         tally.reach("two_servers_led_at_once");
                     }
-                    if stand(RoleName::Candidate) > 1 {
+                    if count_in_role(RoleName::Candidate) > 1 {
                         tally.reach("two_candidates_stood");
                     }
                 }
@@ -113,6 +113,7 @@ impl Sometimes<MultiPaxosNode> for MultiPaxosCoverage {
 }
 
 impl MultiPaxosCoverage {
+    /// Detects the goals of reconfiguration. `before` is the node's view before the step, and an era is one configuration of acceptors.
     fn members(&self, node: &MultiPaxosNode, before: Option<View>, tally: &mut Tally) {
         let was = |role| before.is_some_and(|view| view.role == role);
         let is_acceptor = node.schedule().eras().any(|era| era.members().contains(&node.id()));

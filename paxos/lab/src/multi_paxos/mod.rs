@@ -10,6 +10,17 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the spec `tla/paxos/MultiPaxos.tla` |
+//!
+//! `forward!` implements members of `Simulated` by delegation.
+//!
+//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals.
+//! * `typed` parses a request that a user types.
+//! * `label`, `ask` and `say` format a message, a request and a response.
+//! * `holds` draws a node's state, and `narrator` groups steps into traces.
+//! * `is_favourite` picks the nodes that fault injection prefers.
+//! * `drawn_config` picks random settings for each seed of a sweep.
+//! * `LECTURE` is the fault script of `synod run --lecture`.
+//! * In `deployment`, `free` settings may change when a real node restarts, and `fixed` ones may not.
 use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};

@@ -1,4 +1,11 @@
 //! The model checker's scopes for Multi-Paxos, and the invariants that it checks at each step.
+//!
+//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and requests.
+//! * `scripts` lists the requests of each client.
+//! * `fires` selects the timers that may fire.
+//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of script `i`.
+//! * `Settle` delivers messages until none is in flight.
+//! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_paxos::{

@@ -24,8 +24,9 @@ impl fmt::Display for Proposal {
     }
 }
 
+/// Returns the consistency model that the clients' history is checked against.
 pub(super) fn promise() -> Promise<PaxosNode> {
-    Promise::own("consensus", "Consensus", judge, line)
+    Promise::own("consensus", "Consensus", check_consensus, line)
 }
 
 /// Converts a call to a line of the history file.
@@ -35,7 +36,7 @@ fn line(call: &ClientCall<PaxosNode>) -> Json {
 
 /// Checks that all responses name one value, which was proposed before the first response. This is the linearizability of an object that
 /// keeps the first value it is offered.
-fn judge(calls: &[&ClientCall<PaxosNode>]) -> Judged {
+fn check_consensus(calls: &[&ClientCall<PaxosNode>]) -> Judged {
     let mut answers = calls.iter().filter_map(|call| call.returned);
     let Some((first_answer, chosen)) = answers.clone().min_by_key(|(at, _)| *at) else {
         return Judged::Kept("no call returned".into());

@@ -1,4 +1,12 @@
 //! Turns the steps of Paxos into actions of its spec, as `tla/paxos/PaxosTrace.tla` reads them.
+//!
+//! The spec writes -1 for "no ballot".
+//!
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `post` gives the part of a node's state that the spec compares after a step.
+//! * `on_disk` derives such fields from the durable state, as a cross-check.
+//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
+//! * `judge` supplies a checker for the records and replies, whose contents the spec does not model.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
@@ -113,7 +121,7 @@ impl Judge<PaxosNode> for Proposals {
     }
 }
 
-/// Encodes a ballot as an integer for the spec, preserving the order.
+/// Encodes a ballot as an integer for the spec. The order is preserved for node ids below 128.
 pub(crate) fn number(ballot: Ballot) -> i64 {
     i64::try_from(ballot.round).unwrap_or(i64::MAX >> 8) * 128 + i64::from(ballot.proposer.0)
 }

@@ -1,4 +1,9 @@
 //! The model checker's scopes for Paxos, and the invariants that it checks at each step.
+//!
+//! * A scope is a small cluster that is explored exhaustively, within a `Budget` of faults, timeouts and requests.
+//! * `scripts` lists the requests of each client.
+//! * `opening` is a fixed sequence of steps before the search. `Call(i, node)` sends the next request of script `i`.
+//! * `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_paxos::{
     Tally,
@@ -44,6 +49,7 @@ fn overtaken(name: &'static str) -> Scope<PaxosNode> {
 fn known() -> Scope<PaxosNode> {
     let mut scope = overtaken("small");
     let votes = [2, 3].map(|node| Opening::Deliver("Accepted", NodeId(node)));
+    // The votes arrive just before the second call.
     scope.opening.splice(4..4, votes);
     scope.opening.push(Opening::Deliver("Prepare", NodeId(1)));
     scope

@@ -1,5 +1,7 @@
 //! Assigns the steps and messages of Paxos to Jaeger traces. There is a trace for each call of a client, and for each ballot that begins
 //! because an earlier one failed.
+//!
+//! A `Story` identifies one trace. A `Milestone` records an event on a trace's root span. `question` names the span of a request message.
 use synod_paxos::single::{PaxosEvent, PaxosMessage, Timer, View};
 use synod_protocol::{Effect, NodeId, Place, Step, StepKind};
 use synod_telemetry::{Milestone, Narrator, Story};

@@ -1,4 +1,6 @@
 //! The run summary of Paxos: who proposes what, why a later ballot proposes the same value, and who learns that it is chosen.
+//!
+//! `tell` turns an event into a line of the summary, and `watch` sees the whole step first. Lines that are `major` are always printed.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,

@@ -1,4 +1,7 @@
 //! Tests the workload of Multi-Paxos.
+//!
+//! With the parameter `churn`, clients sometimes request a reconfiguration to some of that many servers. `wish` generates such a request,
+//! `drawn_load` generates random workload parameters, and `load` parses them. `Draws` is a seeded random source.
 use insta::assert_snapshot;
 use synod_lab_core::{Simulated, load::WorkloadParams};
 use synod_paxos_lab::multi_paxos::{MultiPaxos, Request, wish};
@@ -11,8 +14,8 @@ fn what_is_drawn_is_known() {
         assert!(MultiPaxos::load(&MultiPaxos::drawn_load(nodes, &mut draws)).is_ok());
     }
     let refused = |name: &str, value: &str| {
-        let words = WorkloadParams::from([(name.to_owned(), value.to_owned())]);
-        MultiPaxos::load(&words).expect_err("it makes no sense").to_string()
+        let params = WorkloadParams::from([(name.to_owned(), value.to_owned())]);
+        MultiPaxos::load(&params).expect_err("it makes no sense").to_string()
     };
     assert!(refused("churn", "2").contains("from 3 to 9"));
     assert_snapshot!(refused("chrn", "3"), @"there is no load.chrn; this algorithm has keys, skew, reads, values and churn");
@@ -25,9 +28,9 @@ fn a_wish_leaves_what_may_be_lost() {
         let mut draws = Draws::new(seed, Site::Swarm, 0, 0);
         let servers = 3 + (seed % 5) as u32;
         let Request::Reconfigure(wish) = wish(servers, &mut draws) else { panic!("it is a wish") };
-        let words = WorkloadParams::from([("churn".to_owned(), servers.to_string())]);
+        let params = WorkloadParams::from([("churn".to_owned(), servers.to_string())]);
         let lost =
-            servers - MultiPaxos::tolerance_under(&words, servers).needed.expect("more than a majority");
+            servers - MultiPaxos::tolerance_under(&params, servers).needed.expect("more than a majority");
         let left = wish.members.len() - lost as usize;
         assert!(left >= wish.quorums.phase_1 && left >= wish.quorums.phase_2, "{wish:?}");
     }

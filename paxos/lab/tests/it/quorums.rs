@@ -1,4 +1,7 @@
 //! Tests Multi-Paxos with settings that no sweep draws: quorums larger than a majority, and acceptors that come and go.
+//!
+//! A sweep simulates many seeds with random settings. `load.churn` makes clients request reconfigurations, each of which takes effect
+//! `window` slots after it is chosen. `size(nodes, calls, seconds)` gives the size of a run.
 use synod_lab_checks::{complaint, config, size, without_reports};
 use synod_lab_core::{
     draw::{Overrides, draw},
@@ -23,7 +26,7 @@ fn cut_often() -> multi::Config {
     multi::Config { snapshot_every: 20, kept_behind_snapshot: 3, ..multi::Config::new((1..=5).map(NodeId)) }
 }
 
-/// Every run has churn, with a window small enough to run ahead of it.
+/// Every run has reconfigurations, with a window small enough that they take effect during the run.
 #[test]
 #[ignore = "slow"]
 fn acceptors_change_under_all_faults() {

@@ -1,9 +1,13 @@
 //! Clients, with their calls and further tries.
+//!
+//! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the checker must catch, and at most
+//! one is enabled. `post` puts a packet in flight, and `emit` reports a step to the checker. A client's `put` is the value that its call
+//! writes, or 0 for a read.
 use std::borrow::Cow;
 
 use synod_protocol::*;
 
-use super::{CLIENTS, Cargo, Done, Harness, NODES};
+use super::{CLIENTS, Done, Harness, NODES, Payload};
 use crate::{
     toy::{Request, Toy},
     wrong::Wrong,
@@ -12,11 +16,11 @@ use crate::{
 impl<O: Observer<Toy>> Harness<O> {
     /// Makes a new call, or retries or abandons the open one.
     pub(super) fn ask(&mut self) -> Done {
-        let i = self.draw(CLIENTS) as usize;
+        let i = self.random_below(CLIENTS) as usize;
         let id = ClientId(i as u32 + 1);
-        let give_up = self.draw(8) == 0;
-        let via = NodeId(self.draw(NODES) as u32 + 1);
-        let value = self.draw(3);
+        let give_up = self.random_below(8) == 0;
+        let via = NodeId(self.random_below(NODES) as u32 + 1);
+        let value = self.random_below(3);
         let client = &mut self.clients[i];
         let was_open = client.open;
         if client.number > 0 && give_up && (was_open || self.wrong == Some(Wrong::GivesUpTwice)) {
@@ -45,7 +49,7 @@ impl<O: Observer<Toy>> Harness<O> {
         }
         let request = if put == 0 { Request::Read } else { Request::Put(put) };
         let caller = Caller { client: id, number, via };
-        let packet = self.post(Place::Node(via), Cargo::Input(Input::Request(caller, request.clone())));
+        let packet = self.post(Place::Node(via), Payload::Input(Input::Request(caller, request.clone())));
         self.emit(Place::Client(id), StepKind::Called { packet, caller, request: Cow::Owned(request) })
     }
 }

@@ -1,63 +1,68 @@
 //! Links between nodes and clients.
+//!
+//! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the checker must catch, and at most
+//! one is enabled. `emit` reports a step to the checker. The numbers 77, 77,777 and 1000 are arbitrary corruptions.
 use std::borrow::Cow;
 
 use synod_protocol::*;
 
-use super::{Cargo, Done, Harness, NODES};
+use super::{Done, Harness, NODES, Payload};
 use crate::{
     toy::{Request, Toy, ToyMessage},
     wrong::Wrong,
 };
 
 impl<O: Observer<Toy>> Harness<O> {
-    pub(super) fn post(&mut self, to: Place, cargo: Cargo) -> PacketId {
-        if self.newest_packet == 0 || !self.once_in(9, Wrong::ReusesPacketNumber) {
+    /// Puts a packet in flight.
+    pub(super) fn post(&mut self, to: Place, payload: Payload) -> PacketId {
+        if self.newest_packet == 0 || !self.has_bug_once_in(9, Wrong::ReusesPacketNumber) {
             self.newest_packet += 1;
         }
         let packet = PacketId(self.newest_packet);
-        self.on_their_way.push((packet, to, cargo));
+        self.in_flight.push((packet, to, payload));
         packet
     }
 
+    /// Delivers a random packet, or drops it if its receiver is down or no longer waits for it.
     pub(super) fn deliver(&mut self) -> Done {
-        if self.once_in(9, Wrong::InventsMessage) {
+        if self.has_bug_once_in(9, Wrong::InventsMessage) {
             let invented = Input::Message(NodeId(1), ToyMessage::Probe);
             let packet = PacketId(self.newest_packet + 1);
             return if self.nodes[1].is_some() { self.step(1, Some(packet), invented) } else { Ok(()) };
         }
         let Some(nth) = self.pick() else { return Ok(()) };
-        let (packet, mut to, mut cargo) = self.on_their_way[nth].clone();
-        if !self.is(Wrong::DeliversTwice) {
-            self.on_their_way.swap_remove(nth);
+        let (packet, mut to, mut payload) = self.in_flight[nth].clone();
+        if !self.has_bug(Wrong::DeliversTwice) {
+            self.in_flight.swap_remove(nth);
         }
-        match (&mut cargo, self.wrong) {
-            (Cargo::Input(Input::Message(_, message)), Some(Wrong::AltersMessage)) => {
+        match (&mut payload, self.wrong) {
+            (Payload::Input(Input::Message(_, message)), Some(Wrong::AltersMessage)) => {
                 *message = ToyMessage::Copy(77);
             }
-            (Cargo::Input(Input::Message(from, _)), Some(Wrong::AltersSender)) => from.0 += 1,
-            (Cargo::Input(Input::Request(_, request)), Some(Wrong::AltersRequest)) => {
+            (Payload::Input(Input::Message(from, _)), Some(Wrong::AltersSender)) => from.0 += 1,
+            (Payload::Input(Input::Request(_, request)), Some(Wrong::AltersRequest)) => {
                 *request = Request::Put(77);
             }
-            (Cargo::Answer(_, answer), Some(Wrong::AltersAnswer)) => *answer = Answer::Done(77_777),
+            (Payload::Answer(_, answer), Some(Wrong::AltersAnswer)) => *answer = Answer::Done(77_777),
             _ => {}
         }
         if let (Place::Node(NodeId(id)), Some(Wrong::MisroutesPacket)) = (to, self.wrong) {
             to = Place::Node(NodeId(id % NODES as u32 + 1));
         }
-        match (to, cargo) {
-            (Place::Node(NodeId(id)), Cargo::Input(input)) => {
+        match (to, payload) {
+            (Place::Node(NodeId(id)), Payload::Input(input)) => {
                 let i = id as usize - 1;
-                if self.nodes[i].is_some() || self.is(Wrong::DeliversToDown) {
+                if self.nodes[i].is_some() || self.has_bug(Wrong::DeliversToDown) {
                     return self.step(i, Some(packet), input);
                 }
             }
-            (_, Cargo::Answer(caller, answer)) => {
+            (_, Payload::Answer(caller, answer)) => {
                 let client = &mut self.clients[caller.client.0 as usize - 1];
                 let waits = client.open && client.number == caller.number;
                 if waits || self.wrong == Some(Wrong::AnswersClosedCall) {
                     client.open &= matches!(answer, Answer::Elsewhere(_));
                     let mut client = caller.client;
-                    if self.is(Wrong::ReturnsToAnotherClient) {
+                    if self.has_bug(Wrong::ReturnsToAnotherClient) {
                         client.0 += 1;
                     }
                     let what = StepKind::Returned { packet, caller, answer: Cow::Owned(answer) };
@@ -71,26 +76,26 @@ impl<O: Observer<Toy>> Harness<O> {
 
     pub(super) fn lose(&mut self) -> Done {
         let Some(nth) = self.pick() else { return Ok(()) };
-        let mut packet = self.on_their_way.swap_remove(nth).0;
-        if self.is(Wrong::DropsWhatArrived) {
+        let mut packet = self.in_flight.swap_remove(nth).0;
+        if self.has_bug(Wrong::DropsWhatArrived) {
             packet.0 += 1000;
         }
-        let place = if self.is(Wrong::DropsAtANode) { Place::Node(NodeId(1)) } else { Place::Network };
+        let place = if self.has_bug(Wrong::DropsAtANode) { Place::Node(NodeId(1)) } else { Place::Network };
         self.emit(place, StepKind::Dropped { packet, why: Loss::Lost })
     }
 
     pub(super) fn repeat(&mut self) -> Done {
         let Some(nth) = self.pick() else { return Ok(()) };
-        let (mut packet, to, cargo) = self.on_their_way[nth].clone();
-        if self.is(Wrong::DuplicatesWhatArrived) {
+        let (mut packet, to, payload) = self.in_flight[nth].clone();
+        if self.has_bug(Wrong::DuplicatesWhatArrived) {
             packet.0 += 1000;
         }
-        let twin = self.post(to, cargo);
+        let twin = self.post(to, payload);
         self.emit(Place::Network, StepKind::Duplicated { packet, twin })
     }
 
     fn pick(&mut self) -> Option<usize> {
-        let packets = self.on_their_way.len() as u64;
-        (packets > 0).then(|| self.draw(packets) as usize)
+        let packets = self.in_flight.len() as u64;
+        (packets > 0).then(|| self.random_below(packets) as usize)
     }
 }

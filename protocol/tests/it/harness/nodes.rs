@@ -1,9 +1,13 @@
-//! Nodes, their disks and what waits for those.
+//! Boots, steps, fsyncs and crashes of nodes, and the outputs that wait for an fsync.
+//!
+//! This is part of the harness that tests the contract checker. Each `Wrong` is a deliberate bug that the checker must catch, and at most
+//! one is enabled. `emit` reports a step to the checker, and `i` is a node's index from 0. `keep_stale_timer` lets a disarmed timer fire
+//! later, if the given bug is enabled.
 use std::{borrow::Cow, time::Duration};
 
 use synod_protocol::*;
 
-use super::{Cargo, Done, Harness, Output, Server, node_id};
+use super::{Done, Harness, Output, Payload, Server, node_id};
 use crate::{
     toy::{Tally, Toy, ToyMessage},
     wrong::Wrong,
@@ -11,17 +15,17 @@ use crate::{
 
 impl<O: Observer<Toy>> Harness<O> {
     pub(super) fn boot(&mut self, i: usize) -> Done {
-        let may = self.nodes[i].is_none() || self.once_in(9, Wrong::BootsWhileUp);
-        if !may || self.servers[i].ended && !self.is(Wrong::BootsAfterDiskFailed) {
+        let may = self.nodes[i].is_none() || self.has_bug_once_in(9, Wrong::BootsWhileUp);
+        if !may || self.servers[i].ended && !self.has_bug(Wrong::BootsAfterDiskFailed) {
             return Ok(());
         }
         let server = &self.servers[i];
         let mut loaded = server.durable;
         let mut config = self.config;
-        if self.is(Wrong::BootsFromOlder) || self.is(Wrong::HidesOlderBoot) {
+        if self.has_bug(Wrong::BootsFromOlder) || self.has_bug(Wrong::HidesOlderBoot) {
             loaded = loaded.saturating_sub(1);
         }
-        if self.is(Wrong::BootsWithAnotherConfig) {
+        if self.has_bug(Wrong::BootsWithAnotherConfig) {
             config.nodes += 1;
         }
         let mut durable = Tally::default();
@@ -32,14 +36,14 @@ impl<O: Observer<Toy>> Harness<O> {
             _ => loaded,
         } as u64;
 
-        let clock = self.at.after(Duration::from_millis(self.draw(50)));
+        let clock = self.at.after(Duration::from_millis(self.random_below(50)));
         let mut out = Effects::default();
         let node: Toy = out.boot(clock, node_id(i), &config, durable.clone());
         let view = node.view();
         let effects = out.drain().collect::<Vec<_>>();
         self.servers[i].clock = clock;
         self.nodes[i] = Some(node);
-        self.absorb(i, &effects);
+        self.apply_effects(i, &effects);
         let what =
             StepKind::Booted { clock, records, effects: Cow::Owned(effects), view, durable: Some(&durable) };
         self.emit(Place::Node(node_id(i)), what)
@@ -47,7 +51,7 @@ impl<O: Observer<Toy>> Harness<O> {
 
     pub(super) fn step(&mut self, i: usize, packet: Option<PacketId>, input: Input<Toy>) -> Done {
         let clock = self.clock(i);
-        if self.once_in(9, Wrong::TouchesMemory) {
+        if self.has_bug_once_in(9, Wrong::TouchesMemory) {
             let value = ToyMessage::Copy(7);
             self.nodes[i]
                 .iter_mut()
@@ -68,29 +72,29 @@ impl<O: Observer<Toy>> Harness<O> {
             view = node.view();
         }
         let mut effects = out.drain().collect::<Vec<_>>();
-        if self.once_in(9, Wrong::DropsEffect) {
+        if self.has_bug_once_in(9, Wrong::DropsEffect) {
             effects.pop();
         }
-        if self.once_in(9, Wrong::ReordersEffects) {
+        if self.has_bug_once_in(9, Wrong::ReordersEffects) {
             effects.reverse();
         }
         self.servers[i].clock = clock;
-        self.absorb(i, &effects);
+        self.apply_effects(i, &effects);
         let input = Cow::Owned(input);
         let effects = Cow::Owned(effects);
         self.emit(Place::Node(node_id(i)), StepKind::Handled { clock, packet, input, effects, view })
     }
 
     /// Applies timers and records at once, and queues outputs.
-    pub(super) fn absorb(&mut self, i: usize, effects: &[Effect<Toy>]) {
+    pub(super) fn apply_effects(&mut self, i: usize, effects: &[Effect<Toy>]) {
         let own_records = effects.iter().any(|effect| matches!(effect, Effect::Persist(_)));
         for (effect, number) in effects.iter().cloned().zip(0..) {
             let clock = self.servers[i].clock;
-            let (to, cargo) = match effect {
+            let (to, payload) = match effect {
                 Effect::Send(to, message) => {
-                    (Place::Node(to), Cargo::Input(Input::Message(node_id(i), message)))
+                    (Place::Node(to), Payload::Input(Input::Message(node_id(i), message)))
                 }
-                Effect::Reply(to, answer) => (Place::Client(to.client), Cargo::Answer(to, answer)),
+                Effect::Reply(to, answer) => (Place::Client(to.client), Payload::Answer(to, answer)),
                 Effect::Persist(record) => {
                     self.servers[i].records.push(record);
                     continue;
@@ -98,16 +102,16 @@ impl<O: Observer<Toy>> Harness<O> {
                 Effect::SetTimer(timer, after) => {
                     let width = (after.end - after.start).as_nanos() as u64;
                     let start = clock.after(after.start);
-                    let fires = Time(start.0 + self.draw(width));
+                    let fires = Time(start.0 + self.random_below(width));
                     let old = self.servers[i].timers.insert(timer, (start, fires));
                     // Once the timer is armed again, a stale firing is indistinguishable from a valid one.
-                    self.servers[i].ghosts.retain(|(ghost, _)| *ghost != timer);
-                    self.haunt(Wrong::FiresOldSetting, i, timer, old);
+                    self.servers[i].stale_timers.retain(|(stale, _)| *stale != timer);
+                    self.keep_stale_timer(Wrong::FiresOldSetting, i, timer, old);
                     continue;
                 }
                 Effect::CancelTimer(timer) => {
                     let old = self.servers[i].timers.remove(&timer);
-                    self.haunt(Wrong::FiresCancelled, i, timer, old);
+                    self.keep_stale_timer(Wrong::FiresCancelled, i, timer, old);
                     continue;
                 }
                 Effect::Event(_) => continue,
@@ -119,24 +123,31 @@ impl<O: Observer<Toy>> Harness<O> {
             };
             let server = &mut self.servers[i];
             let after_records = if waits { server.records.len() } else { 0 };
-            server.outputs.push_back(Output { cause: self.number, effect: number, after_records, to, cargo });
+            server.outputs.push_back(Output {
+                cause: self.number,
+                effect: number,
+                after_records,
+                to,
+                payload,
+            });
         }
     }
 
     pub(super) fn sync(&mut self, i: usize) -> Done {
         let durable = self.servers[i].durable;
         let written = self.servers[i].records.len();
-        let fails = i == 0 && !self.servers[i].ended && self.draw(15) == 0;
-        if fails || self.servers[i].ended && self.is(Wrong::EndsTwice) {
+        // A failed fsync stops a node for good, so only the first node's disk fails.
+        let fails = i == 0 && !self.servers[i].ended && self.random_below(15) == 0;
+        if fails || self.servers[i].ended && self.has_bug(Wrong::EndsTwice) {
             self.servers[i].ended = true;
             self.go_down(i);
             return self.emit(Place::Node(node_id(i)), StepKind::Ended { why: "sync failed".into() });
         }
-        let mut records = durable + self.draw((written - durable) as u64 + 1) as usize;
-        if self.is(Wrong::SyncsUnwritten) {
+        let mut records = durable + self.random_below((written - durable) as u64 + 1) as usize;
+        if self.has_bug(Wrong::SyncsUnwritten) {
             records = written + 1;
         }
-        if self.nodes[i].is_none() || records == durable && !self.is(Wrong::SyncsNothing) {
+        if self.nodes[i].is_none() || records == durable && !self.has_bug(Wrong::SyncsNothing) {
             return Ok(());
         }
         self.servers[i].durable = records;
@@ -144,33 +155,33 @@ impl<O: Observer<Toy>> Harness<O> {
     }
 
     /// Sends the outputs that no longer wait for a record.
-    pub(super) fn let_out(&mut self, i: usize) -> Done {
+    pub(super) fn release_outputs(&mut self, i: usize) -> Done {
         let may_go = |server: &Server| {
             server.outputs.front().is_some_and(|output| output.after_records <= server.durable)
         };
         while may_go(&self.servers[i]) {
-            self.let_out_first(i)?;
+            self.release_first_output(i)?;
         }
         Ok(())
     }
 
-    fn let_out_first(&mut self, i: usize) -> Done {
+    fn release_first_output(&mut self, i: usize) -> Done {
         let last = self.servers[i].outputs.len().saturating_sub(1);
-        if self.is(Wrong::ReordersOutputs) {
+        if self.has_bug(Wrong::ReordersOutputs) {
             self.servers[i].outputs.swap(0, last);
         }
-        let Some(Output { cause, mut effect, mut to, cargo, .. }) = self.servers[i].outputs.pop_front()
+        let Some(Output { cause, mut effect, mut to, payload, .. }) = self.servers[i].outputs.pop_front()
         else {
             return Ok(());
         };
-        if self.is(Wrong::MisroutesOutput) {
+        if self.has_bug(Wrong::MisroutesOutput) {
             to = Place::Node(NodeId(9));
         }
-        if self.is(Wrong::InventsOutput) {
+        if self.has_bug(Wrong::InventsOutput) {
             effect += 100;
         }
-        for _ in 0..if self.is(Wrong::LetsOutTwice) { 2 } else { 1 } {
-            let packet = self.post(to, cargo.clone());
+        for _ in 0..if self.has_bug(Wrong::LetsOutTwice) { 2 } else { 1 } {
+            let packet = self.post(to, payload.clone());
             self.emit(Place::Node(node_id(i)), StepKind::Sent { packet, to, cause, effect })?;
         }
         Ok(())
@@ -178,15 +189,15 @@ impl<O: Observer<Toy>> Harness<O> {
 
     /// Crashes a node. Some unsynced records survive, and the outputs before the first lost one may still be sent.
     pub(super) fn crash(&mut self, i: usize) -> Done {
-        if self.nodes[i].is_none() && !self.is(Wrong::CrashesWhileDown) {
+        if self.nodes[i].is_none() && !self.has_bug(Wrong::CrashesWhileDown) {
             return Ok(());
         }
         let durable = self.servers[i].durable;
         let written = self.servers[i].records.len();
-        let mut kept = durable + self.draw((written - durable) as u64 + 1) as usize;
-        if self.is(Wrong::OutputPastLostRecord) {
+        let mut kept = durable + self.random_below((written - durable) as u64 + 1) as usize;
+        if self.has_bug(Wrong::OutputPastLostRecord) {
             while self.servers[i].outputs.front().is_some_and(|output| output.after_records <= kept + 1) {
-                self.let_out_first(i)?;
+                self.release_first_output(i)?;
             }
         }
         match self.wrong {
@@ -207,15 +218,15 @@ impl<O: Observer<Toy>> Harness<O> {
     }
 
     fn go_down(&mut self, i: usize) {
-        if !self.is(Wrong::MemorySurvives) {
+        if !self.has_bug(Wrong::MemorySurvives) {
             self.nodes[i] = None;
         }
         self.servers[i].outputs.clear();
-        self.servers[i].ghosts.clear();
+        self.servers[i].stale_timers.clear();
         let armed = std::mem::take(&mut self.servers[i].timers);
         for (timer, setting) in armed {
-            self.haunt(Wrong::FiresAcrossCrash, i, timer, Some(setting));
-            self.haunt(Wrong::FiresWhileDown, i, timer, Some(setting));
+            self.keep_stale_timer(Wrong::FiresAcrossCrash, i, timer, Some(setting));
+            self.keep_stale_timer(Wrong::FiresWhileDown, i, timer, Some(setting));
         }
     }
 }

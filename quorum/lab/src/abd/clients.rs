@@ -56,6 +56,7 @@ pub(crate) fn percent(name: &str, value: &str) -> Result<u64, KnobError> {
     number(name, value.trim_end_matches('%'), 0..=100, "a percentage from 0 to 100")
 }
 
+/// Parses a numeric parameter. `due` describes the valid values for the error message.
 fn number(name: &str, value: &str, range: RangeInclusive<u64>, due: &'static str) -> Result<u64, KnobError> {
     let number = value.parse().ok().filter(|number| range.contains(number));
     number.ok_or_else(|| KnobError::Value { name: format!("load.{name}"), value: value.to_owned(), due })
@@ -76,6 +77,7 @@ pub(crate) fn unique(client: ClientId, nth: u64) -> i64 {
     (client + nth).wrapping_mul(client + nth + 1) / 2 + nth + 1
 }
 
+/// Returns the consistency check: the calls must form a linearizable key–value history.
 pub(super) fn promise() -> Promise<AbdNode> {
     Promise::objects(DataType::KeyValue, |call| {
         let output = call.returned.map(|(at, value)| match call.request {
@@ -99,6 +101,7 @@ pub(super) fn written(request: &Request<i64>) -> String {
     short::written(&command(request))
 }
 
+/// Parses a request from the debugger or a scenario. The error lists valid examples.
 pub(super) fn typed(text: &str) -> Result<Request<i64>, String> {
     match short::typed(text) {
         Ok(Command::Get { key }) => Ok(Request::Read { key }),

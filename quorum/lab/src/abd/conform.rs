@@ -1,5 +1,8 @@
 //! Turns the steps of a server into actions of its spec, as `tla/quorum/AbdTrace.tla` reads them. Each action includes all that it wrote,
 //! sent and answered.
+//!
+//! A copy is a register's value with its tag (logical timestamp). `Seats` numbers the servers from 0, `m` is the handled message, and
+//! `{"$set": [...]}` encodes a TLA+ set. Outputs that no event announces are a retransmission (`AskAgain`) or a `Redirect`.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Answer, Effect, Input, Node, NodeId};
 use synod_quorum::{
@@ -13,6 +16,7 @@ use crate::conform::{Conforms, Done, are_all, names};
 impl Conforms for Abd {
     const SPEC: &'static str = "quorum/Abd";
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
         (!are_all(&config.members, nodes)).then_some("its members are not the nodes in their order")
     }
@@ -28,6 +32,7 @@ impl Conforms for Abd {
         ]
     }
 
+    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, AbdNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
         for (at, opened, effects) in parts(done) {
@@ -67,6 +72,7 @@ impl Conforms for Abd {
         actions
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!({ "registers": view.registers, "running": view.running })
     }

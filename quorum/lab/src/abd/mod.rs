@@ -61,6 +61,9 @@ impl Algorithm for Abd {
 }
 
 impl Simulated for Abd {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
+    // `narrator` Jaeger traces, `promise` the check of the clients' history, `typed` the parser of requests, and `ask` the text of
+    // requests.
     crate::forward! {
         drawn_load: clients::drawn,
         typed: clients::typed,
@@ -91,11 +94,13 @@ impl Simulated for Abd {
         Some(ConfirmedReads::new(is_read, |node| Some(node.read_quorum().clone())))
     }
 
+    /// Describes work that a node must finish once faults and requests have ended.
     fn unsettled(node: &AbdNode) -> Option<String> {
         node.running().next().map(|running| format!("still runs a call of {}", running.caller.client))
     }
 
-    /// A client whose server stays down abandons its write. So may the next clients, until one has a live server.
+    /// The time limit of the liveness check. Each client writes through one fixed server, so several clients in a row may time out before
+    /// one has a live server.
     const SERVES_WITHIN: Duration = Duration::from_secs(30);
 
     fn needed(config: &Config) -> Option<u32> {
@@ -116,6 +121,7 @@ impl Simulated for Abd {
         config
     }
 
+    /// Formats a response for diagrams.
     fn say(value: &Option<i64>) -> String {
         value.map_or("nothing".into(), |value| value.to_string())
     }
@@ -128,13 +134,15 @@ impl Simulated for Abd {
         }))
     }
 
+    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// Each call takes two rounds of messages to all servers, so a minute of them makes a large trace.
+    /// The default size of `synod run`. Each call takes two rounds of messages to all servers, so a minute of them makes a large trace.
     fn usual() -> RunDefaults {
         RunDefaults { operations: 600, sim_time: Duration::from_secs(15), ..RunDefaults::default() }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new().fixed("members read_quorum write_quorum").free("retry").report(
             |_, config| {

@@ -1,4 +1,11 @@
 //! The model checker's scopes for the registers, and the invariants that it checks at each step.
+//!
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. Its `opening` is a
+//! fixed sequence of steps before the search. `scripts` lists each client's requests, and `Opening::Call(i, node)` sends the next one of
+//! script `i`. `ALWAYS` names the invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//!
+//! An ABD call has two phases: `Query`, answered by `Value`, and `Store`, answered by `Stored`. A tag is the logical timestamp of a
+//! write: a number, with the client as a tie-breaker.
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{Algorithm as _, NodeId, Violation};
 use synod_quorum::abd::{self, AbdEvent, Request, one_value_per_tag, quorum_has_the_answer};
@@ -21,12 +28,12 @@ impl Explored for Abd {
 }
 
 /// Returns a scope in which clients make `requests` calls after the opening, and nothing fails.
-fn calm(name: &'static str, about: &'static str, nodes: u32, requests: u8) -> Scope<AbdNode> {
+fn fault_free(name: &'static str, about: &'static str, nodes: u32, requests: u8) -> Scope<AbdNode> {
     Scope::new(name, about, nodes, Abd::config(nodes), Budget { requests, ..Budget::default() })
 }
 
 /// The client with this script index calls, and the other two of three servers answer the query.
-fn queried(client: u8, at: u32) -> impl Iterator<Item = Opening<AbdNode>> {
+fn call_and_query(client: u8, at: u32) -> impl Iterator<Item = Opening<AbdNode>> {
     let others = (1..=3).filter(move |node| *node != at).map(|node| Opening::Deliver("Query", NodeId(node)));
     [Opening::Call(client, NodeId(at))].into_iter().chain(others)
 }
@@ -34,9 +41,12 @@ fn queried(client: u8, at: u32) -> impl Iterator<Item = Opening<AbdNode>> {
 /// The write has its tag, and only its own server has the value. A read at n2 may find it, and the next one must then, too.
 fn half_written() -> Scope<AbdNode> {
     Scope {
-        opening: queried(0, 1).chain([Opening::Deliver("Value", NodeId(1))]).chain(queried(1, 2)).collect(),
+        opening: call_and_query(0, 1)
+            .chain([Opening::Deliver("Value", NodeId(1))])
+            .chain(call_and_query(1, 2))
+            .collect(),
         scripts: vec![vec![write(1)], vec![READ, READ]],
-        ..calm("small", "a write that one server has, and two reads", 3, 1)
+        ..fault_free("small", "a write that one server has, and two reads", 3, 1)
     }
 }
 
@@ -46,14 +56,15 @@ fn overtaken() -> Scope<AbdNode> {
     let stored =
         [("Value", 2), ("Store", 1), ("Stored", 2)].map(|(kind, at)| Opening::Deliver(kind, NodeId(at)));
     Scope {
-        opening: queried(1, 1).chain(queried(0, 2)).chain(stored).collect(),
+        opening: call_and_query(1, 1).chain(call_and_query(0, 2)).chain(stored).collect(),
         scripts: vec![vec![write(1), READ], vec![READ]],
-        ..calm("overtaken", "a write overtakes a read at its server", 3, 1)
+        ..fault_free("overtaken", "a write overtakes a read at its server", 3, 1)
     }
 }
 
 fn retried() -> Scope<AbdNode> {
-    let scope = calm("retried", "a write and a read; a server crashes, and a call is tried again", 2, 2);
+    let scope =
+        fault_free("retried", "a write and a read; a server crashes, and a call is tried again", 2, 2);
     Scope {
         scripts: vec![vec![write(1)], vec![READ]],
         budget: Budget { crashes: 1, retries: 1, ..scope.budget },
@@ -65,7 +76,7 @@ fn retried() -> Scope<AbdNode> {
 fn two_servers() -> Scope<AbdNode> {
     Scope {
         scripts: vec![vec![write(1), READ], vec![write(2), READ]],
-        ..calm("two", "two servers; two clients write and then read", 2, 4)
+        ..fault_free("two", "two servers; two clients write and then read", 2, 4)
     }
 }
 

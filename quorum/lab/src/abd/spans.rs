@@ -1,4 +1,6 @@
 //! The spans of ABD. A call is one trace, with a fan-out of requests for each of its two phases.
+//!
+//! A `Story` identifies one trace. `question` names the span of a request between servers.
 use synod_protocol::{Effect, NodeId};
 use synod_quorum::abd::{AbdMessage, Request, Timer, View};
 use synod_telemetry::{Narrator, Story};

@@ -1,4 +1,7 @@
 //! The summary of a run: a write that is stuck, the read that finishes it, and the reads that still see it when its server is down.
+//!
+//! A tag is the logical timestamp of a write: a number, with the client as a tie-breaker. A write is stuck if it is unanswered after
+//! `STUCK_AFTER`, and only one server has it. An ABD read writes back the value that it finds, which completes such a write.
 use std::{collections::BTreeMap, time::Duration};
 
 use serde_json::{Map, Value, json};
@@ -37,7 +40,7 @@ struct Stuck {
     /// The register with its value: `x=1`.
     value: String,
     was_read: bool,
-    is_told: bool,
+    is_fully_reported: bool,
 }
 
 /// Returns the servers that are up and have this tag, and the register that has it there.
@@ -75,12 +78,14 @@ impl Summary<AbdNode> for AbdSummary {
                 "{} writes {value} under tag {tag}, and is stuck: only {server} has stored it",
                 write.client
             );
-            self.stuck = Some(Stuck { write, tag, server, value, was_read: false, is_told: false });
+            self.stuck = Some(Stuck { write, tag, server, value, was_read: false, is_fully_reported: false });
             return Some(Line::new(line));
         };
         let Place::Node(node) = step.place else { return None };
         let (call, tag) = step.what.effects().iter().find_map(|effect| match effect {
-            Effect::Event(AbdEvent::Answered { call, tag }) if *tag == stuck.tag && !stuck.is_told => {
+            Effect::Event(AbdEvent::Answered { call, tag })
+                if *tag == stuck.tag && !stuck.is_fully_reported =>
+            {
                 Some((*call, *tag))
             }
             _ => None,
@@ -89,14 +94,14 @@ impl Summary<AbdNode> for AbdSummary {
         let client = call.client;
         let holders = names(&holders(tag, nodes).0);
         if call == stuck.write {
-            stuck.is_told = true;
+            stuck.is_fully_reported = true;
             None
         } else if !std::mem::replace(&mut stuck.was_read, true) {
             Some(Line::new(format!(
                 "{node} answers {client} with {value}, now that a quorum has it: {holders}"
             )))
         } else if nodes.get(server).is_none() {
-            stuck.is_told = true;
+            stuck.is_fully_reported = true;
             Some(Line::new(format!(
                 "{client} still reads {value}, although {server} is down and the write never finished"
             )))
@@ -105,6 +110,7 @@ impl Summary<AbdNode> for AbdSummary {
         }
     }
 
+    /// Updates the totals, and returns the event's line in the summary, if it gets one.
     fn tell(&mut self, at: Time, node: NodeId, event: &AbdEvent) -> Option<Line> {
         let mut note = event.describe();
         match *event {

@@ -1,4 +1,6 @@
 //! Clients get, put and delete (`--set load.deletes=50`). A put or delete carries the context of an earlier get of its key.
+//!
+//! A context is a version vector of what the get saw, and siblings are concurrent values of one key.
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
@@ -72,15 +74,15 @@ pub(super) fn with_context(request: &Request<i64>, earlier: &ClientCall<DynamoNo
 
 /// A history alone shows little, because any get may be stale. The invariants see the disks, and check the rest.
 pub(super) fn promise() -> Promise<DynamoNode> {
-    Promise::own("values", "Only What Was Put Is Read", judge, line)
+    Promise::own("values", "Only What Was Put Is Read", check_history, history_line)
 }
 
-fn line(call: &ClientCall<DynamoNode>) -> Json {
+fn history_line(call: &ClientCall<DynamoNode>) -> Json {
     json!({ "client": call.client, "call": call.called, "asks": call.request, "returned": call.returned })
 }
 
 /// Checks that each sibling in a response appears once, and that the call which it names had put it into that key.
-fn judge(calls: &[&ClientCall<DynamoNode>]) -> Judged {
+fn check_history(calls: &[&ClientCall<DynamoNode>]) -> Judged {
     let id = |call: &ClientCall<DynamoNode>| CallId { client: call.client, number: call.number };
     let by_id: BTreeMap<_, _> = calls.iter().map(|call| (id(call), *call)).collect();
     let mut read = 0;
@@ -90,7 +92,7 @@ fn judge(calls: &[&ClientCall<DynamoNode>]) -> Judged {
         else {
             continue;
         };
-        for (place, Sibling { by, value }) in siblings.iter().enumerate() {
+        for (index, Sibling { by, value }) in siblings.iter().enumerate() {
             let is_put = by_id.get(by).is_some_and(|put| {
                 put.called <= *at && matches!(put.request, Request::Put { key: into, value: Some(it), .. } if (into, it) == (*key, *value))
             });
@@ -100,7 +102,7 @@ fn judge(calls: &[&ClientCall<DynamoNode>]) -> Judged {
                     id(get)
                 ));
             }
-            if siblings[..place].iter().any(|before| before.by == *by) {
+            if siblings[..index].iter().any(|before| before.by == *by) {
                 return Judged::Broken(format!("{} read the one put {by} as two siblings", id(get)));
             }
             read += 1;
@@ -116,17 +118,18 @@ pub(super) fn written(request: &Request<i64>) -> String {
         Request::Put { key, value, context } => {
             let name = short::name(*key);
             let put = value.map_or(format!("delete {name}"), |value| format!("{name}={value}"));
-            put + &context.as_ref().map_or(String::new(), |context| after(" after", context))
+            put + &context.as_ref().map_or(String::new(), |context| format_context(" after", context))
         }
     }
 }
 
+/// Formats a response, with `|` between siblings.
 pub(super) fn said(response: &Response<i64>) -> String {
     match response {
         Response::Found { siblings, context } => {
             let values: Vec<_> = siblings.iter().map(|sibling| sibling.value.to_string()).collect();
             let values = if values.is_empty() { "nothing".to_owned() } else { values.join(" | ") };
-            values + &after(", context", context)
+            values + &format_context(", context", context)
         }
         Response::Written => "written".to_owned(),
         Response::Refused(refusal) => format!("refused: {refusal}"),
@@ -134,7 +137,7 @@ pub(super) fn said(response: &Response<i64>) -> String {
 }
 
 /// Formats `word`, and then each writer's latest write as `server.disk.epoch:counter`. For an empty context, the word is omitted.
-fn after(word: &str, context: &Context) -> String {
+fn format_context(word: &str, context: &Context) -> String {
     let dots = context.seen.iter().map(|(writer, counter)| {
         let Writer { server, disk, epoch } = writer.into();
         format!(" {server}.{disk}.{epoch}:{counter}")
@@ -143,6 +146,7 @@ fn after(word: &str, context: &Context) -> String {
     if dots.is_empty() { dots } else { format!("{word}{dots}") }
 }
 
+/// Parses a request from the debugger or a scenario. The error lists valid examples.
 pub(super) fn typed(text: &str) -> Result<Request<i64>, String> {
     request(text).ok_or_else(|| "x=1, get x, x=2 after n1.0.1:1, delete x after n1.0.1:1".to_owned())
 }

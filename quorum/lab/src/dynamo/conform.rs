@@ -1,5 +1,10 @@
 //! Turns the steps of a server into actions of its spec, as `tla/quorum/DynamoTrace.tla` reads them. Each action includes all that it
 //! wrote, sent and answered. A message that answers nothing is an action of its own, `Send`.
+//!
+//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for an unresponsive home, and
+//! keeps its writes as a hint to hand off later. Before tombstones are collected, a census asks all servers whether they still have a
+//! value of those keys. Each census starts a numbered era, and versions sent in earlier eras are rejected. A dot identifies one version,
+//! and `seen` is a version vector. `parts` splits a step's effects at the events that start actions; `set` and `maybe` encode TLA+ sets.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value as Json, json};
@@ -19,6 +24,7 @@ use crate::{
 impl Conforms for Dynamo {
     const SPEC: &'static str = "quorum/Dynamo";
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
         (!are_all(&config.members, nodes)).then_some("its members are not the nodes in their order")
     }
@@ -27,11 +33,13 @@ impl Conforms for Dynamo {
         constants(config, nodes, 0..100)
     }
 
+    /// The constants cover the first 100 keys, and any other key that the run uses.
     fn constants_of_run(config: &Config, nodes: u32, actions: &[(u64, Json)]) -> Vec<(&'static str, Json)> {
         let called = actions.iter().filter_map(|(_, action)| action["call"]["key"].as_u64());
         constants(config, nodes, (0..100).chain(called).collect::<BTreeSet<_>>())
     }
 
+    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, DynamoNode>) -> Vec<(usize, Json)> {
         let mut actions = Vec::new();
         for (start, opened, effects) in parts(done) {
@@ -57,6 +65,7 @@ impl Conforms for Dynamo {
         actions
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!({ "keys": view.keys, "hints": view.hints, "calls": view.calls, "era": view.era })
     }
@@ -83,6 +92,7 @@ fn constants(config: &Config, nodes: u32, keys: impl IntoIterator<Item = Key>) -
     ]
 }
 
+/// Adds the action's input: the client's `call`, the handled message `m`, or the `id` of an open call.
 fn arguments(
     action: &mut Json,
     done: &Done<'_, DynamoNode>,

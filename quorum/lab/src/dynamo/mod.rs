@@ -10,6 +10,9 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes and invariants |
 //! | `conform.rs` | steps as actions of the spec `tla/quorum/Dynamo.tla` |
+//!
+//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for an unresponsive home, and
+//! keeps its writes as a hint to hand off later.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -72,6 +75,9 @@ impl Algorithm for Dynamo {
 }
 
 impl Simulated for Dynamo {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
+    // `narrator` Jaeger traces, `promise` the check of the clients' history, `typed` the parser of requests, `ask` the text of requests,
+    // and `say` the text of responses.
     crate::forward! {
         typed: clients::typed,
         promise: clients::promise(),
@@ -90,6 +96,7 @@ impl Simulated for Dynamo {
         clients::Mix::USUAL.request(client, nth, draws)
     }
 
+    /// Copies the context from an earlier response into a request.
     fn repeats() -> Option<Repeat<DynamoNode>> {
         Some(clients::with_context)
     }
@@ -111,6 +118,7 @@ impl Simulated for Dynamo {
         &PROPERTIES[..if config.reads_are_fresh() { 4 } else { 3 }]
     }
 
+    /// Checks convergence once faults and requests have ended.
     fn disagreement() -> Option<Disagreement<DynamoNode>> {
         Some(invariants::disagreement)
     }
@@ -121,6 +129,7 @@ impl Simulated for Dynamo {
 
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
 
+    /// Turns off the collection of tombstones in runs that wipe disks, because it relies on durable state.
     fn losing_disks(config: Config) -> Config {
         Config { collects: false, ..config }
     }
@@ -177,13 +186,15 @@ impl Simulated for Dynamo {
         }))
     }
 
+    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// Stand-ins, repairs and siblings occur within seconds, and a longer summary only repeats them.
+    /// The default size of `synod run`. Stand-ins, repairs and siblings occur within seconds, and a longer summary only repeats them.
     fn usual() -> RunDefaults {
         RunDefaults { operations: 400, sim_time: Duration::from_secs(10), ..RunDefaults::default() }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new()
             .fixed("members points replicas read_quorum write_quorum")

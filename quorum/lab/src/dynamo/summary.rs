@@ -1,4 +1,7 @@
 //! The run summary: stand-ins, hinted handoffs, siblings, and the collection of tombstones.
+//!
+//! The homes of a key are its N replicas on the hash ring. A stand-in is another server that substitutes for an unresponsive home, and
+//! keeps its writes as a hint to hand off later. Siblings are concurrent values of one key.
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Map, Value, json};
@@ -27,13 +30,13 @@ pub(super) struct DynamoSummary {
     /// The keys that a stand-in keeps for a home. Only the first and the last of them are worth a line.
     hints: BTreeMap<(NodeId, NodeId), BTreeSet<Key>>,
     /// The greatest number of siblings that a get has returned.
-    most_siblings: usize,
+    max_siblings: usize,
     /// Counts the gets that miss an acknowledged put.
     watch: Watch<i64>,
     /// The summary reports the first put, the first that makes a sibling, and the first that replaces those siblings.
-    has_told_put: bool,
+    has_reported_put: bool,
     siblings: Option<(Key, Vec<i64>)>,
-    has_told_merge: bool,
+    has_reported_merge: bool,
 }
 
 /// Returns whether a stand-in takes a put. The lecture is about such a step.
@@ -44,6 +47,7 @@ pub(super) fn stands_in(step: &Step<'_, DynamoNode>) -> bool {
 }
 
 impl DynamoSummary {
+    /// Describes this step's put, if it is the first one, the first to make siblings, or the first to merge them.
     fn put(&mut self, step: &Step<'_, DynamoNode>, nodes: Nodes<'_, DynamoNode>) -> Option<String> {
         let (Place::Node(id), StepKind::Handled { input, effects, .. }) = (step.place, &step.what) else {
             return None;
@@ -54,14 +58,14 @@ impl DynamoSummary {
         effects.iter().find(|effect| matches!(effect, Effect::Event(DynamoEvent::Wrote { .. })))?;
         let node = nodes.get(id)?;
         let client = caller.client;
-        let held: Vec<i64> =
+        let stored: Vec<i64> =
             node.disk().entries.get(&key)?.versions.values().filter_map(|sibling| sibling.value).collect();
         let listed = |values: &[i64]| {
             values.iter().map(|it| format!("{}={it}", name(key))).collect::<Vec<_>>().join(" and ")
         };
         let put = format!("{client} puts {} at {id}", listed(&[value]));
         match &self.siblings {
-            _ if !std::mem::replace(&mut self.has_told_put, true) => {
+            _ if !std::mem::replace(&mut self.has_reported_put, true) => {
                 let config = node.config();
                 let ring = node.config().ring().ok()?;
                 let homes: Vec<_> =
@@ -75,13 +79,13 @@ impl DynamoSummary {
                     homes.join(" ")
                 ))
             }
-            None if held.len() > 1 => {
-                let others = listed(&Vec::from_iter(held.iter().copied().filter(|other| *other != value)));
-                self.siblings = Some((key, held));
+            None if stored.len() > 1 => {
+                let others = listed(&Vec::from_iter(stored.iter().copied().filter(|other| *other != value)));
+                self.siblings = Some((key, stored));
                 Some(format!("{put} without having read {others}, so they stay as siblings"))
             }
-            Some((of, siblings)) if *of == key && !self.has_told_merge && held == [value] => {
-                self.has_told_merge = true;
+            Some((of, siblings)) if *of == key && !self.has_reported_merge && stored == [value] => {
+                self.has_reported_merge = true;
                 Some(format!("{put} after reading {}, and so replaces them", listed(siblings)))
             }
             _ => None,
@@ -102,8 +106,9 @@ impl Summary<DynamoNode> for DynamoSummary {
         }
     }
 
+    /// Updates the totals, and returns the event's line in the summary, if it gets one.
     fn tell(&mut self, _: Time, node: NodeId, event: &DynamoEvent) -> Option<Line> {
-        let is_news = match *event {
+        let is_major = match *event {
             DynamoEvent::Stored { key, stands_in_for: Some(home), .. } => {
                 let keys = self.hints.entry((node, home)).or_default();
                 keys.insert(key) && keys.len() == 1
@@ -120,9 +125,9 @@ impl Summary<DynamoNode> for DynamoSummary {
             DynamoEvent::Answered { siblings, .. } => {
                 self.gets += 1;
                 self.conflicts += u64::from(siblings > 1);
-                let is_most = siblings > self.most_siblings.max(1);
-                self.most_siblings = self.most_siblings.max(siblings);
-                is_most
+                let is_new_max = siblings > self.max_siblings.max(1);
+                self.max_siblings = self.max_siblings.max(siblings);
+                is_new_max
             }
             DynamoEvent::Repaired { .. } => {
                 self.repairs += 1;
@@ -135,7 +140,7 @@ impl Summary<DynamoNode> for DynamoSummary {
             _ => false,
         };
         let note = event.describe(name);
-        Line::of(node, if is_news { note.major() } else { note })
+        Line::of(node, if is_major { note.major() } else { note })
     }
 
     fn summary(&self) -> Map<String, Value> {

@@ -1,4 +1,6 @@
 //! ABD and Dynamo in runs that are larger than those of sweeps.
+//!
+//! `config` takes a seed, a `size(nodes, calls, seconds)` and the faults to inject.
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use synod_lab_checks::{config, run, size};
@@ -23,20 +25,21 @@ fn registers_and_dynamo_take_ten_thousand_keys() {
     check::<Dynamo>();
 }
 
-/// A get takes no context, so no earlier call ends the search for one.
+/// `repeating` searches earlier calls for a response to reuse in a request, such as a get's context. Here none ever matches, which is the
+/// worst case. The search must still stop after two passes over the latest 1,024 calls.
 #[test]
 fn a_client_looks_at_no_more_earlier_calls_in_a_run_that_is_ten_times_as_long() {
-    static LOOKS: AtomicUsize = AtomicUsize::new(0);
-    let never: Repeat<DynamoNode> = |_, _| {
-        LOOKS.fetch_add(1, Ordering::Relaxed);
+    static CALLS_EXAMINED: AtomicUsize = AtomicUsize::new(0);
+    let never_matches: Repeat<DynamoNode> = |_, _| {
+        CALLS_EXAMINED.fetch_add(1, Ordering::Relaxed);
         None
     };
     let outcome = run::<Dynamo>(&config::<Dynamo>(1, &size(3, 1, 1), &[]), &mut ());
     let call = outcome.calls.iter().find(|call| call.returned.is_some()).expect("a call is answered");
     let looks = [3_000, 30_000].map(|calls| {
         let mut draws = Draws::new(1, Site::Workload, 0, 0);
-        repeating(never, call.request.clone(), call.client, &vec![call.clone(); calls], &mut draws);
-        LOOKS.swap(0, Ordering::Relaxed)
+        repeating(never_matches, call.request.clone(), call.client, &vec![call.clone(); calls], &mut draws);
+        CALLS_EXAMINED.swap(0, Ordering::Relaxed)
     });
     assert_eq!(looks, [2 * 1_024; 2]);
 }

@@ -13,6 +13,7 @@ use crate::{
     promise::Promise,
 };
 
+/// Returns the consistency model that the clients' history is checked against.
 pub(super) fn promise() -> Promise<FullNode> {
     Promise::objects(DataType::KeyValue, operation_of)
 }
@@ -36,8 +37,9 @@ const TRANSFERS: &str = "transfers";
 /// This many voters tolerate one failure.
 const TOLERANT: u32 = 3;
 
-fn servers(words: &WorkloadParams, name: &str) -> Result<Option<u32>, KnobError> {
-    let Some(value) = words.get(name) else { return Ok(None) };
+/// Parses the parameter `load.NAME` as a number of servers. Returns `None` if it is absent or 0.
+fn servers(params: &WorkloadParams, name: &str) -> Result<Option<u32>, KnobError> {
+    let Some(value) = params.get(name) else { return Ok(None) };
     match value.parse() {
         Ok(0) => Ok(None),
         Ok(servers @ ..=99) => Ok(Some(servers)),
@@ -50,15 +52,15 @@ fn servers(words: &WorkloadParams, name: &str) -> Result<Option<u32>, KnobError>
 }
 
 /// Returns the number of servers from which members are drawn, and the minimum number of voters.
-fn churn(words: &WorkloadParams) -> Result<Option<(u32, u32)>, KnobError> {
-    let fewest = servers(words, FEWEST)?.unwrap_or(TOLERANT);
-    Ok(servers(words, CHURN)?.map(|servers| (servers, fewest.min(servers))))
+fn churn(params: &WorkloadParams) -> Result<Option<(u32, u32)>, KnobError> {
+    let fewest = servers(params, FEWEST)?.unwrap_or(TOLERANT);
+    Ok(servers(params, CHURN)?.map(|servers| (servers, fewest.min(servers))))
 }
 
-pub(super) fn load(words: &WorkloadParams) -> Result<Load<FullNode>, KnobError> {
-    let churn = churn(words)?;
-    let transfers = servers(words, TRANSFERS)?;
-    let mut others = words.clone();
+pub(super) fn load(params: &WorkloadParams) -> Result<Load<FullNode>, KnobError> {
+    let churn = churn(params)?;
+    let transfers = servers(params, TRANSFERS)?;
+    let mut others = params.clone();
     others.retain(|name, _| ![CHURN, FEWEST, TRANSFERS].contains(&name.as_str()));
     let known = "keys, skew, reads, values, churn, fewest_voters and transfers";
     let workload = key_value::read(&others).map_err(|error| match error {
@@ -74,6 +76,7 @@ pub(super) fn load(words: &WorkloadParams) -> Result<Load<FullNode>, KnobError> 
     }))
 }
 
+/// Returns a random membership change, to at least `fewest` voters and at most one learner.
 fn change(servers: u32, fewest: u32, draws: &mut Draws) -> Request<Command> {
     let mut voters: Vec<NodeId> = (1..=servers).map(NodeId).collect();
     draws.shuffle(&mut voters);
@@ -83,23 +86,24 @@ fn change(servers: u32, fewest: u32, draws: &mut Draws) -> Request<Command> {
     Request::ChangeMembers { voters, learners }
 }
 
+/// Picks random workload parameters for one seed of a sweep.
 pub(super) fn drawn_load(nodes: u32, draws: &mut Draws) -> WorkloadParams {
-    let mut words = key_value::drawn(draws);
+    let mut params = key_value::drawn(draws);
     if draws.chance(0.5) {
-        words.insert(CHURN.to_owned(), nodes.to_string());
+        params.insert(CHURN.to_owned(), nodes.to_string());
         if nodes <= TOLERANT || draws.chance(0.25) {
-            words.insert(FEWEST.to_owned(), "1".to_owned());
+            params.insert(FEWEST.to_owned(), "1".to_owned());
         }
     }
     if draws.chance(0.3) {
-        words.insert(TRANSFERS.to_owned(), nodes.to_string());
+        params.insert(TRANSFERS.to_owned(), nodes.to_string());
     }
-    words
+    params
 }
 
 /// A majority of all servers may lack a majority of the voters. So only as many may fail as the smallest set of voters tolerates.
-pub(super) fn tolerance(words: &WorkloadParams, nodes: u32) -> Tolerance {
+pub(super) fn tolerance(params: &WorkloadParams, nodes: u32) -> Tolerance {
     let needed =
-        churn(words).ok().flatten().map(|(_, fewest)| nodes - fewest.min(nodes).saturating_sub(1) / 2);
+        churn(params).ok().flatten().map(|(_, fewest)| nodes - fewest.min(nodes).saturating_sub(1) / 2);
     Tolerance { needed, ..Tolerance::default() }
 }

@@ -1,4 +1,13 @@
 //! Turns the steps of Figure 2's Raft into actions of its spec, as `tla/raft/RaftTrace.tla` reads them.
+//!
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `post` gives the part of a node's state that the spec compares after a step.
+//! * `on_disk` derives such fields from the durable state, as a cross-check.
+//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
+//! * `judge` supplies a checker for the records and replies, whose contents the spec does not model.
+//! * `arranged` post-processes all actions of a run, each paired with its step number.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use serde_json::{Value as Json, json};
 use synod_kv::{Output, Store};
 use synod_protocol::{Effect, Event, Input, NodeId, StateMachine};

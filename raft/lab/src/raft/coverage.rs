@@ -1,4 +1,9 @@
 //! The coverage goals of Raft. A sweep counts the seeds that reach each goal, and reports unreached goals as untested.
+//!
+//! `Sometimes` is the simulator's hook for such goals, and `tally.reach` marks one as reached. `RaftNode` is Raft with fixed members and
+//! no snapshots, `FullNode` has all extensions, and `EitherNode` covers both.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::collections::BTreeMap;
 
 use synod_kv::Store;
@@ -37,7 +42,7 @@ const NAMES: &[&str] = &[
     "snapshot_was_older_than_the_log",
 ];
 
-/// This many of the goals are also reachable with fixed members and no snapshots.
+/// The first this many goals of `NAMES` are also reachable with fixed members and no snapshots.
 const OF_FIGURE_2: usize = 12;
 
 /// Detects the coverage goals, and keeps the history that they need.

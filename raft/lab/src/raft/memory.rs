@@ -1,4 +1,9 @@
 //! The invariants and coverage goals that the model checker evaluates at each step of Raft.
+//!
+//! A `Moment` is one step: the server before and after it, and the other servers. `ALWAYS` names the invariants, and `SOMETIMES` the
+//! goals, which `seen.see` marks as reached. `Renamed` permutes server ids, for the model checker's symmetry reduction.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::{hash::Hash, marker::PhantomData};
 
 use synod_kv::Command;
@@ -168,7 +173,7 @@ impl<N> MemoryOf<N> {
 fn digest_of(entry: &Entry<Command>) -> u64 {
     let mut digest = Digest::new(3);
     match entry.payload {
-        // A digest cannot be renamed. Members are compared wherever two logs hold them.
+        // Server ids inside a digest could not be permuted, so they are left out. Log Matching compares the members.
         Payload::Members(_) => entry.term.hash(&mut digest),
         _ => entry.hash(&mut digest),
     }

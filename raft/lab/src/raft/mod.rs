@@ -11,6 +11,18 @@
 //! | `scopes.rs` | the model checker's scopes |
 //! | `memory.rs` | the invariants that it checks |
 //! | `conform.rs` | steps as actions of the specs `tla/raft/Raft.tla` and `FullRaft.tla` |
+//!
+//! `forward!` implements members of `Simulated` by delegation.
+//!
+//! * `promise` is the consistency model that the clients' history is checked against, and `sometimes` the coverage goals.
+//! * `typed` parses a request that a user types.
+//! * `label` and `ask` format a message and a request.
+//! * `holds` draws a node's state, and `narrator` groups steps into traces.
+//! * `is_favourite` picks the nodes that fault injection prefers.
+//! * `drawn_config` picks random settings for each seed of a sweep.
+//! * `LECTURE` is the fault script of `synod run --lecture`.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::{fmt::Display, time::Duration};
 
 use synod_kv::Store;
@@ -159,6 +171,7 @@ impl Simulated for Raft {
     const LECTURE: &'static str = crate::lecture::LEADER;
 }
 
+/// Returns the events of this step that the timeline relabels, as pairs of the old and the new name.
 fn renamed_in(what: &StepKind<'_, impl EitherNode>) -> &'static [(&'static str, &'static str)] {
     match what {
         StepKind::Handled { input, .. } => match &**input {

@@ -3,6 +3,12 @@
 //! A scope is a small cluster with a scripted opening, the calls that clients make after it, and a budget of faults. The checker explores
 //! everything that can happen within the budget. The opening leads to the state of interest. Without it, the budget would have to be so
 //! large that the search would not finish.
+//!
+//! In an opening, `Call(i, node)` sends the next request of client script `i`, `Deliver(kind, node)` delivers the messages of that kind
+//! to the node, and `Settle` delivers everything. `RaftNode` is Raft with fixed members and no snapshots, `FullNode` has all extensions,
+//! and `EitherNode` covers both.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use synod_kv::{Command, Value};
 use synod_model_check::{Budget, Opening, Scope, Symmetry};
 use synod_protocol::{Algorithm as _, NodeId};
@@ -44,7 +50,7 @@ fn of_figure_2<N: EitherNode>() -> Vec<Scope<N>> {
         boot("boot", Budget { crashes: 1, timers: 1, ..none }),
         replication("replication", Budget { requests: 2, ..each }),
         sessions("sessions", answered_late(), Budget { requests: 1, retries: 1, ..none }),
-        reads("reads", [leader(), usurper()].concat(), Budget { requests: 2, ..none }),
+        reads("reads", [leader(), n2_replaces_n1()].concat(), Budget { requests: 2, ..none }),
         late_refusal("late-refusal", Budget { requests: 1, ..none }),
         takeover("takeover", Budget { timers: 1, requests: 1, ..none }),
         conflict("conflict", Budget { crashes: 1, requests: 1, ..none }),
@@ -98,11 +104,11 @@ fn leader<N: EitherNode>() -> Vec<Opening<N>> {
 
 /// n1 leads, and the others would vote for another server: the next election timeout makes a candidate.
 fn doubted<N: EitherNode>() -> Vec<Opening<N>> {
-    [leader(), impatience().into()].concat()
+    [leader(), leader_contact_expires().into()].concat()
 }
 
 /// n2 and n3 have not heard their leader for an election timeout.
-fn impatience<N: EitherNode>() -> [Opening<N>; 2] {
+fn leader_contact_expires<N: EitherNode>() -> [Opening<N>; 2] {
     [N2, N3].map(|node| Opening::Fire(node, Timer::LeaderContact))
 }
 
@@ -122,8 +128,8 @@ fn round_trip<N: EitherNode>(leader: NodeId, follower: NodeId) -> [Opening<N>; 2
 }
 
 /// n2 is elected by n3. n1 has not heard of it, and believes that it still leads.
-fn usurper<N: EitherNode>() -> Vec<Opening<N>> {
-    let mut opening = Vec::from(impatience());
+fn n2_replaces_n1<N: EitherNode>() -> Vec<Opening<N>> {
+    let mut opening = Vec::from(leader_contact_expires());
     opening.extend(election(N2, &[N1, N3], &[N3]));
     opening.extend(round_trip(N2, N3));
     opening
@@ -138,7 +144,7 @@ fn replication<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
 fn replaced<N: EitherNode>() -> Vec<Opening<N>> {
     let mut opening = leader();
     opening.push(Opening::Call(0, N1));
-    opening.extend(impatience());
+    opening.extend(leader_contact_expires());
     opening.extend(election(N2, &[N1, N3], &[N1, N3]));
     opening
 }
@@ -169,7 +175,7 @@ fn figure_8<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
 fn repeated<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
     let mut opening = leader();
     opening.extend([Opening::Call(0, N1), Opening::Deliver("AppendEntries", N3), Opening::Call(1, N1)]);
-    opening.extend(impatience());
+    opening.extend(leader_contact_expires());
     opening.extend([
         Opening::Deliver("AppendEntriesReply", N1),
         Opening::Fire(N3, Timer::Election),
@@ -194,7 +200,7 @@ fn answered_late<N: EitherNode>() -> Vec<Opening<N>> {
         Opening::Deliver("AppendEntries", N3),
         Opening::Deliver("AppendEntriesReply", N1),
     ];
-    [leader(), call, usurper()].concat()
+    [leader(), call, n2_replaces_n1()].concat()
 }
 
 /// The call appends to a text: if it took effect twice, a read would show it.
@@ -221,11 +227,11 @@ fn late_refusal<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
     // The first check still sees the answers from before.
     opening.push(Opening::Fire(N1, Timer::CheckQuorum));
     opening.push(Opening::Fire(N1, Timer::CheckQuorum));
-    opening.extend(impatience());
+    opening.extend(leader_contact_expires());
     opening.extend(election(N1, &[N2, N3], &[N2, N3]));
     opening.extend(round_trip(N1, N3));
     opening.push(Opening::Deliver("AppendEntries", N2));
-    opening.extend(impatience());
+    opening.extend(leader_contact_expires());
     opening.extend(election(N3, &[N2], &[N2]));
     opening.push(Opening::Call(0, N3));
     opening.extend(round_trip(N3, N2));

@@ -1,4 +1,7 @@
 //! The totals of a run of Raft: elections, changes of members, snapshots and reads.
+//!
+//! `tell` turns an event into a line of the run summary, and `watch` sees the whole step first. `Leaders` tracks the elections, and
+//! `Waits` the longest wait of a client across a change of leader.
 use std::collections::BTreeSet;
 
 use serde_json::{Map, Value, json};
@@ -76,6 +79,7 @@ impl<N: EitherNode> Summary<N> for SummaryOf<N> {
     }
 
     fn watch(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Option<Line> {
+        // Only the reply to a pre-vote has its events relabelled.
         self.totals.is_pre_vote = !super::renamed_in(&step.what).is_empty();
         self.totals.leaders.watch(step);
         self.waits.watch(step);

@@ -1,4 +1,7 @@
 //! Runs of Raft as newcomers see them: `synod run raft --seed N`.
+//!
+//! `size(nodes, calls, seconds)` gives the size of a run, and `complaint` returns what is wrong with its outcome, if anything. `seeds()`
+//! is the value of `SYNOD_SEEDS`.
 use synod_lab_core::RunDefaults;
 use synod_raft_lab::raft::Raft;
 use synod_simulator::Fault;
@@ -10,7 +13,7 @@ use synod_lab_checks::{complaint, complaints, config, run, seeds, size};
 #[ignore = "slow"]
 fn raft_holds_under_all_faults() {
     let size = if seeds().is_some() { RunDefaults::default() } else { size(5, 1_000, 25) };
-    holds(seeds().unwrap_or(60), |seed| {
+    check_seeds(seeds().unwrap_or(60), |seed| {
         complaint::<Raft>(&run::<Raft>(&config::<Raft>(seed, &size, &Fault::DEFAULT), &mut ()))
     });
 }
@@ -19,16 +22,16 @@ fn raft_holds_under_all_faults() {
 #[test]
 #[ignore = "slow"]
 fn without_checksums_a_violation_is_found() {
-    let judge = |seed, checksums| {
+    let violation_of = |seed, checksums| {
         let faults = [Fault::BitRot, Fault::Misdirection, Fault::Crash];
         let mut config = config::<Raft>(seed, &size(5, 1_000, 60), &faults);
         config.disk.checksums = checksums;
         complaint::<Raft>(&run::<Raft>(&config, &mut ()))
     };
-    let found = (0..200).find_map(|seed| Some((seed, judge(seed, false)?)));
+    let found = (0..200).find_map(|seed| Some((seed, violation_of(seed, false)?)));
     let (seed, what) = found.expect("a violation");
     assert!(what.contains("violated") || what.contains("NotLinearizable"), "{what}");
-    assert_eq!(judge(seed, true), None, "with checksums, the same seed holds");
+    assert_eq!(violation_of(seed, true), None, "with checksums, the same seed holds");
 }
 
 /// Most calls succeed, and there are crashes that lose records, and partitions.
@@ -48,7 +51,7 @@ fn a_first_run_shows_something() {
 }
 
 /// Runs all seeds below `count` on all cores, and fails if `complaint` returns a message for any.
-fn holds(count: u64, complaint: impl Fn(u64) -> Option<String> + Sync) {
+fn check_seeds(count: u64, complaint: impl Fn(u64) -> Option<String> + Sync) {
     let wrong = complaints(count, &|seed| complaint(seed).map(|what| format!("seed {seed}: {what}")));
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

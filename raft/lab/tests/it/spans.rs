@@ -1,4 +1,7 @@
 //! The spans of a Raft run match the run: they include every message, and show the elections.
+//!
+//! `spans(seed, &size(nodes, calls, seconds), faults)` simulates a run, and returns its Jaeger spans and its outcome. `is_story` selects
+//! the summary traces, as opposed to those that hold the single messages.
 use std::collections::BTreeSet;
 
 use synod_lab_checks::{size, spans};

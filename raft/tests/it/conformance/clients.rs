@@ -1,4 +1,7 @@
 //! Clients that try each call until it is answered, and the history of what they saw.
+//!
+//! `World` is a simulated Raft cluster whose times are in milliseconds. Its `agenda` is the queue of future events, to which `plan` adds
+//! one. A side is one part of a partitioned network, and all servers begin on side 0.
 use std::collections::VecDeque;
 
 use synod_kv::{Command, Output, Value, operation};
@@ -26,6 +29,7 @@ pub(super) struct Client {
     pub(super) calls: Vec<Call>,
     /// The server that answered last gets the first try of the next call.
     server: Option<u32>,
+    /// The agenda's key for this client's next attempt.
     alarm: Ticket,
 }
 
@@ -133,6 +137,7 @@ pub(super) fn check_linearizable(operations: Vec<synod_linearizability::Operatio
 
 /// What clients do by themselves.
 impl World {
+    /// Schedules the client's next attempt, in place of the one that was planned.
     pub(super) fn wake(&mut self, client: usize, after_ms: u64) {
         self.agenda.remove(&self.clients[client].alarm);
         self.clients[client].alarm = self.plan(after_ms, Due::Client(client));

@@ -1,4 +1,7 @@
 //! The steps that scripts are made of: partitions, looking for the leader, and entries that all must apply.
+//!
+//! A script is the body of a test, and `World` its simulated Raft cluster, whose times are in milliseconds. A side is one part of a
+//! partitioned network. Side 0 is the main one, and an isolated server has a side of its own.
 use synod_protocol::{ClientId, Seen};
 
 use super::world::World;
@@ -109,6 +112,7 @@ impl World {
         panic!("no agreement within 10 s");
     }
 
+    /// Asserts that no server has applied a put to this key.
     #[track_caller]
     pub(super) fn check_nobody_holds(&self, key: u64) {
         assert_eq!(

@@ -1,4 +1,7 @@
 //! DSLabs' random searches: walks without a clock, in which any message may come next and any armed timer may fire.
+//!
+//! DSLabs is the University of Washington's framework for distributed systems labs. `Dice` is a seeded random source. In the history, a
+//! response in step s has the time 2s, and its client's next call 2s + 1, so that the two do not overlap.
 use synod_kv::operation;
 use synod_protocol::{Answer, ClientId, Time};
 use synod_raft::{Response, Timer};
@@ -43,10 +46,10 @@ fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
             );
             cluster.fire(id, *armed[dice.below(armed.len() as u64) as usize]);
         }
-        for (caller, expected) in cluster.answers.drain(..) {
+        for (caller, answer) in cluster.answers.drain(..) {
             let client = caller.client.0 as usize;
             let (number, called) = open[client];
-            if let Answer::Done(Response::Output(output)) = expected
+            if let Answer::Done(Response::Output(output)) = answer
                 && caller.number == number
             {
                 history.push(operation(

@@ -1,4 +1,6 @@
 //! A scripted cluster with a clock, disks that take time, and a seeded network. Times are in milliseconds.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::{collections::BTreeMap, mem, ops::Range};
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
@@ -24,6 +26,7 @@ pub(super) enum Network {
     VeryLossy,
 }
 
+/// A future event of the simulation. `Sync` ends a server's fsync, and `Client` lets a client send or retry a call.
 pub(super) enum Due {
     Message(Envelope),
     Timer(u32, Timer),
@@ -33,7 +36,7 @@ pub(super) enum Due {
     Client(usize),
 }
 
-/// When something is due, and its place among all that was planned.
+/// The key of a planned event: its time, and a sequence number that breaks ties.
 pub(super) type Ticket = (u64, u64);
 
 pub(super) struct Dice(Xoshiro256PlusPlus);
@@ -79,7 +82,9 @@ pub(super) struct World {
     pub(super) traffic: Traffic,
     /// How often each event was noted, by name.
     pub(super) noted: BTreeMap<&'static str, u64>,
+    /// How many puts the test has submitted directly, without a client.
     pub(super) proposals: u64,
+    /// The queue of future events.
     pub(super) agenda: BTreeMap<Ticket, Due>,
     planned: u64,
     timers: BTreeMap<(u32, Timer), Ticket>,
@@ -131,7 +136,7 @@ impl World {
             let ((now, _), due) = next.remove_entry();
             self.now = now;
             self.servers.now = Time(now * 1_000_000);
-            self.execute_effects(due);
+            self.dispatch(due);
             self.take_effects();
         }
         true
@@ -162,6 +167,7 @@ impl World {
         ticket
     }
 
+    /// Schedules a delivery after a random delay, unless the network loses it.
     pub(super) fn transmit(&mut self, is_reply: bool, due: Due) {
         let (loss, delay) = match self.network {
             Network::Reliable => (0, 0..0),
@@ -178,7 +184,7 @@ impl World {
         }
     }
 
-    fn execute_effects(&mut self, due: Due) {
+    fn dispatch(&mut self, due: Due) {
         match due {
             Due::Message(Envelope { from, to, message }) => {
                 if self.servers.is_up(to.0) && self.sides[&from.0] == self.sides[&to.0] {
@@ -196,7 +202,7 @@ impl World {
         }
     }
 
-    /// Plans what the latest steps have asked for.
+    /// Schedules the timers, fsyncs, messages and responses of the servers' latest steps, which the cluster logs in `told`.
     pub(super) fn take_effects(&mut self) {
         for done in mem::take(&mut self.servers.told) {
             let id = done.node.0;
@@ -230,8 +236,8 @@ impl World {
         for envelope in mem::take(&mut self.servers.network) {
             self.send(envelope);
         }
-        for (caller, expected) in mem::take(&mut self.servers.answers) {
-            self.transmit(true, Due::Answer(caller, expected));
+        for (caller, answer) in mem::take(&mut self.servers.answers) {
+            self.transmit(true, Due::Answer(caller, answer));
         }
     }
 

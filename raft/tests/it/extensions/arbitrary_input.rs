@@ -1,6 +1,11 @@
 //! On any input, a server panics only by an assert that names its invariant.
 //!
 //! Random messages alone hardly ever make a leader that sends a snapshot. So they are mixed into the real traffic of a cluster.
+//!
+//! `says_why` catches a panic and returns its message, and `FOUND_OUT` lists the allowed beginnings of such a message.
+//! `bad_input::number(false)` generates mostly small numbers, and `bad_input::body(false)` the basic messages of Raft with such numbers.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::{cell::RefCell, collections::BTreeSet, sync::Arc, time::Duration};
 
 use proptest::{
@@ -25,7 +30,7 @@ type Unwatched = by_hand::Cluster<Server<Store>, ()>;
 #[derive(Clone, Debug)]
 enum Action {
     /// Without a term, the message has that of its receiver.
-    Hand {
+    Inject {
         from: u32,
         term: Option<u64>,
         body: Body<Command>,
@@ -47,7 +52,8 @@ fn number() -> BoxedStrategy<u64> {
     prop_oneof![3 => bad_input::number(false), 1 => 0..70u64].boxed()
 }
 
-/// One message of each kind that Figure 2 lacks, made of these parts.
+/// Returns one message of each kind that Figure 2 lacks. `a`, `b` and `c` are arbitrary numbers for indexes, terms, rounds and offsets,
+/// and `real` is a valid snapshot from which forged ones are derived.
 fn bodies([a, b, c]: [u64; 3], ids: &[u32], command: Command, real: &Chunk) -> Vec<Body<Command>> {
     let index = Index(a);
     let committed = last(b, a);
@@ -103,7 +109,7 @@ fn action() -> BoxedStrategy<Action> {
     ];
     prop_oneof![
         4 => (0..=4u32, prop::option::weighted(0.1, number()), body)
-            .prop_map(|(from, term, body)| Action::Hand { from, term, body }),
+            .prop_map(|(from, term, body)| Action::Inject { from, term, body }),
         5 => (select(&[0, 1, 2, u32::MAX]), number(), request.boxed())
             .prop_map(|(client, number, request)| Action::Call { client, number, request }),
         4 => Just(Action::FireAll(&[Timer::Heartbeat, Timer::Apply, Timer::Snapshot, Timer::Election])),
@@ -115,10 +121,11 @@ fn action() -> BoxedStrategy<Action> {
     .boxed()
 }
 
+/// Applies an action at server `id`. Then checks that each server's memory matches its disk, and that its indexes are in order.
 fn act(cluster: &mut Unwatched, id: u32, action: Action) {
     cluster.now = cluster.now.after(Duration::from_millis(20));
     match action {
-        Action::Hand { from, term, body } => {
+        Action::Inject { from, term, body } => {
             let term = term.map_or(cluster.node(id).current_term(), Term);
             cluster.hand(from, id, RaftMessage { term, body });
         }
@@ -170,6 +177,7 @@ fn act(cluster: &mut Unwatched, id: u32, action: Action) {
     }
 }
 
+/// Returns four servers that n1 leads. With `sends_snapshot`, n1 has compacted its log and is adding n4, which needs the snapshot.
 fn start(voters: u32, [send_early, has_leases, sends_snapshot]: [bool; 3]) -> Unwatched {
     let mut settings = settings(voters, small_snapshots);
     settings.spares = (voters + 1..=4).map(n).collect();
@@ -195,7 +203,7 @@ fn start(voters: u32, [send_early, has_leases, sends_snapshot]: [bool; 3]) -> Un
 fn servers_survive_whatever_comes() {
     let config = Config { rng_seed: RngSeed::Fixed(1), failure_persistence: None, ..Config::default() };
     let mut runner = TestRunner::new(Config { cases: config.cases * 4, ..config });
-    let noted = RefCell::new(BTreeSet::new());
+    let events_seen = RefCell::new(BTreeSet::new());
     let cases = (1..=3u32, any::<[bool; 3]>(), vec((1..=6u32, action()), 0..150));
     let outcome = runner.run(&cases, |(voters, switches, actions)| {
         let mut cluster = start(voters, switches);
@@ -206,7 +214,7 @@ fn servers_survive_whatever_comes() {
                 act(&mut cluster, if id > 4 { leader } else { id }, action);
             }
         });
-        noted.borrow_mut().extend(cluster.events().iter().map(|(_, event)| event.name()));
+        events_seen.borrow_mut().extend(cluster.events().iter().map(|(_, event)| event.name()));
         prop_assert!(
             error.iter().all(|error| FOUND_OUT.iter().any(|name| error.starts_with(name))),
             "{error:?}"
@@ -214,9 +222,9 @@ fn servers_survive_whatever_comes() {
         Ok(())
     });
     outcome.unwrap_or_else(|failure| panic!("{failure}"));
-    let deep = "offered_snapshot installed_snapshot ignored_snapshot was_removed admitted read_by_lease answered_follower_read \
+    let required_events = "offered_snapshot installed_snapshot ignored_snapshot was_removed admitted read_by_lease answered_follower_read \
                 expired_sessions out_of_terms";
-    for event in deep.split(' ') {
-        assert!(noted.borrow().contains(event), "no case came as far as {event}");
+    for event in required_events.split(' ') {
+        assert!(events_seen.borrow().contains(event), "no case came as far as {event}");
     }
 }

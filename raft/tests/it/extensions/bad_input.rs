@@ -1,4 +1,24 @@
-//! Messages, requests and settings that make no sense are refused, or ignored with a note.
+//! Messages, requests and settings that make no sense are refused, or ignored with an event.
+//!
+//! In `with_n3_behind()`, n3 needs the snapshot of the leader n1. A project name with a number cites an issue or pull request of that
+//! project.
+//!
+//! * `with_leader(voters, change_settings)` is a scripted cluster with two spare servers, in which n1 leads term 1 and has committed
+//!   entry 1.
+//! * `ask(node, request)` makes a new call, and delivers nothing.
+//! * `check(node, request, expected)` makes a call, delivers all messages, and asserts the response.
+//! * `write(leader, value)` commits a put to key 0.
+//! * `members(voters, learners)` is a request to change the members.
+//! * `compact(leader)` writes until a snapshot is due, and takes it.
+//! * `call(node, client, number, request)` makes a client's call at a node.
+//! * `hand(from, to, term, body)` injects a message.
+//! * `last(term, index)` names the end of a log.
+//! * `hold_back(from, to)` takes a message off the network, and returns it.
+//! * `terms(node)` lists the terms of a log's entries.
+//! * `count(node, name)` counts a node's events.
+//! * `told` logs the steps so far.
+//!
+//! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
 use std::{sync::Arc, time::Duration};
 
 use synod_kv::Command;
@@ -14,9 +34,9 @@ use super::{
 };
 use crate::cluster::{append_entries, get, n, put};
 
-/// Checks that the message leaves its receiver as it was, and returns the receiver's note.
+/// Checks that the message leaves its receiver as it was, and returns the event that the receiver emits.
 #[track_caller]
-fn note_on(cluster: &mut Servers, from: u32, to: u32, term: u64, body: Body<Command>) -> RaftEvent {
+fn event_on(cluster: &mut Servers, from: u32, to: u32, term: u64, body: Body<Command>) -> RaftEvent {
     let before = cluster.node(to).clone();
     cluster.told.clear();
     cluster.hand(from, to, term, body);
@@ -27,7 +47,7 @@ fn note_on(cluster: &mut Servers, from: u32, to: u32, term: u64, body: Body<Comm
 #[track_caller]
 fn check_nonsense(cluster: &mut Servers, from: u32, to: u32, term: u64, body: Body<Command>) {
     cluster.network.clear();
-    assert_eq!(note_on(cluster, from, to, term, body), RaftEvent::IgnoredNonsense { from: n(from) });
+    assert_eq!(event_on(cluster, from, to, term, body), RaftEvent::IgnoredNonsense { from: n(from) });
     assert_eq!(cluster.kinds_on_the_way(), []);
 }
 
@@ -76,8 +96,8 @@ fn a_successor_can_lead_the_last_term_and_has_no_successor() {
 fn a_snapshot_of_another_cluster_is_ignored_with_its_term() {
     let mut cluster = with_n3_behind();
     let foreign = altered_snapshot(&cluster, |head| head.cluster = 7);
-    let note = note_on(&mut cluster, 1, 3, 9, foreign);
-    assert!(matches!(note, RaftEvent::IgnoredSnapshot { why: SnapshotRefusal::OtherCluster, .. }));
+    let event = event_on(&mut cluster, 1, 3, 9, foreign);
+    assert!(matches!(event, RaftEvent::IgnoredSnapshot { why: SnapshotRefusal::OtherCluster, .. }));
 }
 
 /// Rule 6 of Figure 13; camunda 6092 cut the log. At first n2 does not know that the snapshot's last entry is committed.
@@ -87,8 +107,8 @@ fn a_snapshot_older_than_the_log_is_ignored() {
     cluster.compact(1);
     let old = Body::InstallSnapshot(cluster.snapshot_of(1));
     for number in 0..3 {
-        let note = note_on(&mut cluster, 1, 2, 1, old.clone());
-        assert!(matches!(note, RaftEvent::IgnoredSnapshot { why: SnapshotRefusal::OlderThanTheLog, .. }));
+        let event = event_on(&mut cluster, 1, 2, 1, old.clone());
+        assert!(matches!(event, RaftEvent::IgnoredSnapshot { why: SnapshotRefusal::OlderThanTheLog, .. }));
         cluster.write(1, number);
         if number == 1 {
             cluster.fire(2, Timer::Snapshot);
@@ -118,7 +138,7 @@ fn a_chunk_behind_a_hole_is_not_kept() {
     let head = cluster.snapshot_of(1).head;
     for offset in [1, head.bytes - 1] {
         let chunk = Chunk { head: head.clone(), offset, data: Shared::new("}".into()) };
-        note_on(&mut cluster, 1, 3, 1, Body::InstallSnapshot(chunk));
+        event_on(&mut cluster, 1, 3, 1, Body::InstallSnapshot(chunk));
         assert!(matches!(cluster.hold_back(3, 1).body, Body::InstallSnapshotReply { received: 0, .. }));
     }
 }

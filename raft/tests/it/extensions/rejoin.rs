@@ -1,4 +1,24 @@
 //! A server whose disk was replaced joins again, and makes up for what it forgot.
+//!
+//! Such a server is *blank*, and sends only `Join`. The leader then commits a new entry, the server's *floor*, and sends `Admit`. From
+//! then on the server votes as if its log reached the floor.
+//!
+//! * `with_leader(voters, change_settings)` is a scripted cluster with two spare servers, in which n1 leads term 1 and has committed
+//!   entry 1.
+//! * `ask(node, request)` makes a new call, and delivers nothing.
+//! * `check(node, request, expected)` makes a call, delivers all messages, and asserts the response.
+//! * `write(leader, value)` commits a put to key 0.
+//! * `read(node)` begins a read of key 0.
+//! * `members(voters, learners)` is a request to change the members.
+//! * `compact(leader)` writes until a snapshot is due, and takes it.
+//! * `votes_for(voter, candidate, term, log_end)` returns whether a vote is granted.
+//! * `last(term, index)` names the end of a log.
+//! * `hold_back(from, to)` takes a message off the network, and returns it.
+//! * `cluster.0.hand(from, to, message)` delivers it late.
+//! * `settle(leader)` runs three heartbeat rounds.
+//! * `terms(node)` lists the terms of a log's entries.
+//! * `count(node, name)` counts a node's events.
+//! * After `slow_disk(node)`, the node's records become durable only on `sync`.
 use synod_protocol::Message;
 use synod_raft::{Body, Index, Request, RoleName, Term, Timer};
 
@@ -131,13 +151,13 @@ fn a_removed_server_with_a_new_disk_revives_no_old_members() {
 }
 
 /// Delivers the messages among these servers, and loses all others.
-fn among(cluster: &mut Servers, ids: &[u32]) {
+fn deliver_among(cluster: &mut Servers, ids: &[u32]) {
     cluster.deliver_if(|it| ids.contains(&it.from.0) && ids.contains(&it.to.0));
     cluster.network.clear();
 }
 
 /// The server wins its pre-vote, and its requests for votes are in flight.
-fn stand(cluster: &mut Servers, id: u32) {
+fn win_pre_vote(cluster: &mut Servers, id: u32) {
     cluster.campaign(id);
     cluster.deliver_if(|it| it.message.kind().starts_with("PreVote"));
 }
@@ -145,7 +165,7 @@ fn stand(cluster: &mut Servers, id: u32) {
 /// n2 has stood in term 2, has lost its disk, and is back in term 1. Returns n3's vote for it, which is late. n3 is cut off.
 fn with_a_vote_for_a_lost_disk() -> (Servers, Wire) {
     let mut cluster = with_leader(5, defaults);
-    stand(&mut cluster, 2);
+    win_pre_vote(&mut cluster, 2);
     cluster.deliver_link(2, 3);
     let late = cluster.hold_back(3, 2);
     assert_eq!((late.term, &late.body), (Term(2), &Body::RequestVoteReply { granted: true }));
@@ -164,13 +184,13 @@ fn a_vote_for_a_lost_disk_does_not_count_for_the_new_one() {
     cluster.replace_disk(3);
     cluster.heal();
     check_n3_rejoins(&mut cluster, 1);
-    stand(&mut cluster, 5);
+    win_pre_vote(&mut cluster, 5);
     let requests_of_n5 = std::mem::take(&mut cluster.network);
-    stand(&mut cluster, 2);
+    win_pre_vote(&mut cluster, 2);
     cluster.0.hand(3, 2, late);
-    among(&mut cluster, &[2, 4]);
+    deliver_among(&mut cluster, &[2, 4]);
     cluster.network = requests_of_n5;
-    among(&mut cluster, &[1, 3, 5]);
+    deliver_among(&mut cluster, &[1, 3, 5]);
     let roles = [2, 5].map(|id| (cluster.node(id).role_name(), cluster.node(id).current_term()));
     assert_eq!(roles, [(RoleName::Candidate, Term(2)), (RoleName::Leader, Term(2))]);
 }
@@ -187,7 +207,7 @@ fn a_vote_for_a_lost_disk_lets_no_entry_leave_before_its_term_is_durable() {
     cluster.ask(1, Request::TransferLeadership(n(2)));
     cluster.deliver_link(1, 2);
     cluster.0.hand(3, 2, late);
-    among(&mut cluster, &[2, 3]);
+    deliver_among(&mut cluster, &[2, 3]);
 
     cluster.reboot(2);
     cluster.isolate(3);
@@ -227,7 +247,7 @@ fn each_request_of_a_new_disk_names_it() {
 
     cluster.resign(3);
     cluster.pass_ms(150);
-    stand(&mut cluster, 3);
+    win_pre_vote(&mut cluster, 3);
     cluster.network.clear();
     cluster.fire(3, Timer::AskAgain);
     cluster.deliver();

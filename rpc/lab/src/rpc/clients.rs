@@ -9,13 +9,13 @@ use crate::{Promise, promise::Judged};
 
 /// Clients cannot see how often a call was executed. They can see a server that forgot an execution, which then repeats a receipt.
 pub(super) fn promise() -> Promise<Rpc> {
-    Promise::own("receipts", "Unique Receipts", judge, |call| {
+    Promise::own("receipts", "Unique Receipts", check_unique_receipts, |call| {
         let outcome = call.returned.map(|(_, outcome)| outcome);
         json!({ "client": call.client, "number": call.number, "called": call.called, "outcome": outcome })
     })
 }
 
-fn judge(calls: &[&ClientCall<Rpc>]) -> Judged {
+fn check_unique_receipts(calls: &[&ClientCall<Rpc>]) -> Judged {
     let mut owners = BTreeMap::new();
     let mut failed = 0;
     for call in calls {

@@ -1,4 +1,7 @@
 //! Turns the steps of a run into actions of the specs `Retry` and `Breaker`, as `tla/rpc/RetryTrace.tla` reads them.
+//!
+//! Nodes form layers of callers, followed by servers. A serial is a node's own number for a call or a job, `nth` counts a call's
+//! attempts, and a receipt identifies one execution at a server. `is` is a circuit breaker's state after the event.
 use serde_json::{Map, Value as Json, json};
 use synod_protocol::{Answer, Effect, NodeId};
 use synod_rpc::{Config, Ledger, Message, Receipt, Rpc, RpcEvent, View};
@@ -13,6 +16,7 @@ impl Conforms for RemoteCalls {
         if ["Admit", "Reject", "Report", "Tick"].contains(&action) { "Breaker" } else { "Retry" }
     }
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config, _: u32) -> Option<&'static str> {
         (config.breaker_probes > i32::MAX as u32).then_some("its number of probes is too large for TLC")
     }
@@ -33,6 +37,7 @@ impl Conforms for RemoteCalls {
         ]
     }
 
+    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, Rpc>) -> Vec<(usize, Json)> {
         let describe = |(at, action, event): (usize, &str, &RpcEvent)| {
             let mut describe = arguments(*event);
@@ -45,6 +50,7 @@ impl Conforms for RemoteCalls {
         done.events().map(describe).collect()
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!({ "calls": view.calls, "tripped": view.tripped, "running": view.running, "executed": view.executed })
     }
@@ -96,7 +102,7 @@ impl Judge<Rpc> for Outputs {
             }
             _ => None,
         };
-        let is_told = match *effect {
+        let is_explained = match *effect {
             Effect::Send(to, Message::Try { call, attempt, .. }) => {
                 at.action == Some(&RpcEvent::Attempted { call, attempt, to })
             }
@@ -108,7 +114,7 @@ impl Judge<Rpc> for Outputs {
             }),
             _ => true,
         };
-        if is_told {
+        if is_explained {
             Ok(())
         } else {
             Err(format!("sends {}, which its action does not explain", shown(effect)))

@@ -1,4 +1,7 @@
 //! The settings that a sweep draws, and the coverage goals that it should reach.
+//!
+//! A sweep simulates many seeds, each with random settings. A coverage goal is a rare situation that some seed should reach. A system
+//! collapses when retries keep it overloaded. The ledger is a server's durable record of executed calls.
 use std::time::Duration;
 
 use synod_protocol::{Effect, Input, Nodes, Observer, Step, StepKind};
@@ -53,7 +56,7 @@ fn maybe<T: Copy>(draws: &mut Draws, among: &[T]) -> Option<T> {
     draws.chance(0.5).then(|| one_of(draws, among))
 }
 
-/// The first three coverage goals tell the semantics apart.
+/// Detects the goals. It wraps the invariant monitor, whose history counts how often each call was executed.
 #[derive(Debug, Default)]
 pub(super) struct CoverageGoals(Watch);
 

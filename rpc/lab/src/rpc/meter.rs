@@ -1,4 +1,5 @@
-//! The columns that `synod measure rpc` adds. `rpc/README.md` explains each.
+//! The columns that `synod measure rpc` adds: the share of calls that succeed, attempts per call, repeated executions, calls lost in a
+//! crash, tail latency, and the time to recover after the last fault.
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -21,7 +22,7 @@ pub(super) struct Figures {
     newest: BTreeMap<ClientId, (u64, Time)>,
     calls: u64,
     /// The latencies of the calls that succeeded.
-    waits: Vec<Duration>,
+    latencies: Vec<Duration>,
     /// For each second, how many calls succeeded in it and how many failed.
     seconds: Vec<[u64; 2]>,
     /// When the latest fault began or ended.
@@ -34,13 +35,14 @@ pub(super) struct Figures {
 
 impl Figures {
     pub(super) fn new(config: &Config) -> Figures {
-        let (watch, newest, calls, waits, seconds, last_fault, attempts, repeated, lost) = Default::default();
+        let (watch, newest, calls, latencies, seconds, last_fault, attempts, repeated, lost) =
+            Default::default();
         Figures {
             config: config.clone(),
             watch,
             newest,
             calls,
-            waits,
+            latencies,
             seconds,
             last_fault,
             attempts,
@@ -49,7 +51,8 @@ impl Figures {
         }
     }
 
-    /// Returns the 99th percentile of one service time.
+    /// Returns the 99th percentile of one service time. As a multiple of the mean, it is ln 100 for the exponential distribution, and
+    /// 100^(2/3) / 3 for the Pareto distribution with shape 1.5.
     fn slow(&self) -> Duration {
         self.config.service_time.mul_f64(match self.config.service {
             Service::Constant => 1.0,
@@ -76,7 +79,7 @@ impl Observer<Rpc> for Figures {
                 let second = (step.at - Time::ZERO).as_secs() as usize;
                 self.seconds.resize(self.seconds.len().max(second + 1), [0; 2]);
                 self.seconds[second][usize::from(outcome.is_err())] += 1;
-                self.waits.extend(outcome.ok().map(|_| step.at - self.newest[&caller.client].1));
+                self.latencies.extend(outcome.ok().map(|_| step.at - self.newest[&caller.client].1));
             }
             _ if step.fault_event(nodes).is_some_and(|event| !matches!(*event, FaultEvent::Phase(_))) => {
                 self.last_fault = Some(step.at)
@@ -102,7 +105,7 @@ impl Observer<Rpc> for Figures {
 impl Meter<Rpc> for Figures {
     fn report(&mut self, _: Time, readings: &mut Readings) {
         let calls = self.calls as f64;
-        let succeeded = self.waits.len();
+        let succeeded = self.latencies.len();
         let slow = self.slow();
         readings.ratio("succeeded", succeeded as f64, calls);
         readings.ratio("attempts", self.attempts as f64, calls * f64::from(self.config.fan_out));
@@ -110,11 +113,11 @@ impl Meter<Rpc> for Figures {
         readings.sample("lost", self.lost.len() as f64);
         readings.ratio(
             "slow",
-            self.waits.iter().filter(|wait| **wait > slow).count() as f64,
+            self.latencies.iter().filter(|wait| **wait > slow).count() as f64,
             succeeded as f64,
         );
-        self.waits.sort_unstable();
-        if let Some(wait) = self.waits.get(succeeded * 999 / 1_000) {
+        self.latencies.sort_unstable();
+        if let Some(wait) = self.latencies.get(succeeded * 999 / 1_000) {
             readings.time("p999_ms", *wait);
         }
         let Some(fault) = self.last_fault else { return };

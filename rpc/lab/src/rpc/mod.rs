@@ -8,6 +8,9 @@
 //! | `spans.rs` | a span for each attempt |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the specs in `tla/rpc` |
+//!
+//! A node is a caller, which retries, or a server, which queues and executes work. Each attempt in flight holds one permit of the
+//! bulkhead, the concurrency limit for its callee.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -63,6 +66,8 @@ impl Algorithm for RemoteCalls {
 }
 
 impl Simulated for RemoteCalls {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `narrator` Jaeger traces, and `promise`
+    // the check of the clients' history.
     crate::forward! {
         promise: clients::promise(),
         invariants: Watch::default(),
@@ -101,11 +106,12 @@ impl Simulated for RemoteCalls {
         node.view().running > 0
     }
 
+    /// Picks random settings for one seed.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         coverage::drawn_config(nodes, draws)
     }
 
-    /// The default settings are designed to collapse, so real nodes get the remedies.
+    /// The default settings demonstrate a retry storm, so real nodes get deadlines, backoff, a retry budget and bounded queues.
     fn real_config(nodes: u32) -> Config {
         Config {
             semantics: Semantics::ExactlyOnce,
@@ -138,14 +144,17 @@ impl Simulated for RemoteCalls {
         Predicates::default().with("server_works", works)
     }
 
+    /// Formats a request for diagrams.
     fn ask(_: &Work) -> String {
         "work".into()
     }
 
+    /// Formats a response for diagrams.
     fn say(outcome: &Outcome) -> String {
         outcome.map_or_else(|why| why.as_str().into(), |receipt| receipt.to_string())
     }
 
+    /// Parses a request from the debugger or a scenario. The error lists valid examples.
     fn typed(_: ClientId, text: &str) -> Result<Work, String> {
         if text.trim() == "work" { Ok(Work) } else { Err("work".into()) }
     }
@@ -167,6 +176,7 @@ impl Simulated for RemoteCalls {
         }))
     }
 
+    /// Lays out a node's state as rows for the timeline and the debugger.
     fn holds() -> Option<Box<dyn Holds<Rpc>>> {
         Some(Box::new(|node: &Rpc| {
             let View { is_server, calls, queued, .. } = node.view();
@@ -177,8 +187,10 @@ impl Simulated for RemoteCalls {
         }))
     }
 
+    /// The demonstration scenario of `--lecture`.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
+    /// The default size of `synod run`.
     fn usual() -> RunDefaults {
         RunDefaults {
             nodes: 3,
@@ -188,6 +200,7 @@ impl Simulated for RemoteCalls {
         }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         let free = "checked_as fan_out timeout attempts deadline backoff backoff_waits budget budget_per_mille budget_ceiling \
                     hedge_after breaker breaker_open_for breaker_probes bulkhead workers service service_time queue order \

@@ -1,4 +1,7 @@
 //! The breaker under all orders of calls, outcomes, lost calls and timers.
+//!
+//! The circuit is the breaker's state: closed, open or half open. A period is the time between two changes of that state. An outcome
+//! counts only if its call was admitted in the current period.
 use proptest::{collection::vec, prelude::*};
 use synod_rpc_policies::{Breaker, BreakerSettings, Circuit, Ticket, Time};
 
@@ -53,7 +56,8 @@ impl Caller {
     }
 }
 
-/// Checks a law after each step of random histories.
+/// Checks a law after each step of random histories. The law gets the settings, the caller after the step, the step, the circuit before
+/// it, and the outcome that counted, if any.
 fn check(law: impl Fn(BreakerSettings, &Caller, Step, Circuit, Option<bool>) -> bool) {
     let settings = (1..4u32, 0..3u32, 1..4u32).prop_map(|(failures, more, probes)| BreakerSettings {
         failures,

@@ -33,9 +33,9 @@ proptest! {
         for pause in pauses {
             now += pause;
             let fits = |(then, calls): (&u64, u64)| calls * period <= burst * period + tokens * (now - then);
-            let is_due = admitted.iter().rev().zip(2..).all(fits);
-            prop_assert_eq!(bucket.try_take(Time(now)), is_due);
-            admitted.extend(is_due.then_some(now));
+            let should_admit = admitted.iter().rev().zip(2..).all(fits);
+            prop_assert_eq!(bucket.try_take(Time(now)), should_admit);
+            admitted.extend(should_admit.then_some(now));
         }
     }
 

@@ -1,4 +1,8 @@
 //! How many retries each budget allows.
+//!
+//! A budget starts full, with `ceiling` tokens. Each success (with `per_call`, each call) earns `share` thousandths of a token, and a
+//! retry costs one. `throttle` charges failures instead, and allows retries while more than half of its tokens are left. A `WindowBudget`
+//! takes a window, a reserve of retries per second, and a share; its tokens expire in ten slots.
 use proptest::{collection::vec, prelude::*};
 use synod_rpc_policies::{Budget, Time, WindowBudget};
 
@@ -35,9 +39,9 @@ proptest! {
         };
         prop_assert_eq!(retries(Budget::per_success(share, ceiling).unwrap()), ceiling);
         prop_assert_eq!(retries(Budget::throttle(share, ceiling).unwrap()), (ceiling - 1) / 2);
-        // The first call of the outage finds the budget full, and earns nothing.
+        // The first call of the outage finds the budget full. The other 200 earn `share / 5` tokens together.
         prop_assert_eq!(retries(Budget::per_call(share, ceiling).unwrap()), ceiling + share / 5);
-        prop_assert_eq!(retries(Budget::UNLIMITED), 804);
+        prop_assert_eq!(retries(Budget::UNLIMITED), 4 * 201);
     }
 
     #[test]

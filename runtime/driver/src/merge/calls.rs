@@ -3,6 +3,8 @@
 //! A node records an attempt when it receives it, and a response when it sends it. A paused node may thus receive an attempt long after the
 //! call was answered, and two nodes may answer one call. The merge moves such an attempt before the end of its call, and counts a second
 //! response as lost.
+//!
+//! Steps are JSON, and `what(step)` returns the name of its kind and its fields.
 use std::collections::HashMap;
 
 use serde_json::{Value as Json, json};
@@ -17,7 +19,8 @@ pub(super) struct Calls {
     open: HashMap<u64, Json>,
 }
 
-fn numbers(fields: &Json) -> ((u64, u64), (u64, u64)) {
+/// Returns the call as (client, number), and the attempt as (packet, node that took it).
+fn call_and_attempt(fields: &Json) -> ((u64, u64), (u64, u64)) {
     let of_caller = |name| fields["caller"][name].as_u64().unwrap_or(0);
     ((of_caller("client"), of_caller("number")), (fields["packet"].as_u64().unwrap_or(0), of_caller("via")))
 }
@@ -26,7 +29,7 @@ impl Calls {
     /// Sees every step once before any is arranged.
     pub(super) fn survey(&mut self, step: &Json) {
         if let ("called", fields) = what(step) {
-            let (call, attempt) = numbers(fields);
+            let (call, attempt) = call_and_attempt(fields);
             self.tries.entry(call).or_default().push(attempt);
         }
     }
@@ -34,14 +37,16 @@ impl Calls {
     /// Returns the steps that stand for this one in the trace.
     pub(super) fn arrange(&mut self, step: Json) -> Vec<Json> {
         let (name @ ("called" | "returned"), fields) = what(&step) else { return vec![step] };
-        let (call, attempt) = numbers(fields);
-        let is_open = self.open.get(&call.0).is_some_and(|open| numbers(what(open).1).0 == call);
+        let (call, attempt) = call_and_attempt(fields);
+        let is_open = self.open.get(&call.0).is_some_and(|open| call_and_attempt(what(open).1).0 == call);
         let mut steps = Vec::new();
         if name == "called" {
             let tries = self.tries.get_mut(&call);
+            // `late_tries` has already moved this attempt forward.
             if tries.and_then(|tries| tries.extract_if(.., |it| *it == attempt).next()).is_none() {
                 return steps;
             }
+            // A client that begins another call has given up on the open one.
             if let Some(open) = self.open.insert(call.0, step.clone()).filter(|_| !is_open) {
                 steps = self.late_tries(&open);
                 steps.push(json!({ "place": open["place"], "what": { "gave_up": { "caller": what(&open).1["caller"] } } }));
@@ -57,6 +62,7 @@ impl Calls {
         steps
     }
 
+    /// Returns a `called` step for each attempt of this call that the trace still lacks.
     fn late_tries(&mut self, open: &Json) -> Vec<Json> {
         let again = |(packet, via): (u64, u64)| {
             let mut step = open.clone();
@@ -64,6 +70,6 @@ impl Calls {
             step["what"]["called"]["caller"]["via"] = json!(via);
             step
         };
-        self.tries.remove(&numbers(what(open).1).0).into_iter().flatten().map(again).collect()
+        self.tries.remove(&call_and_attempt(what(open).1).0).into_iter().flatten().map(again).collect()
     }
 }

@@ -1,5 +1,8 @@
 //! The deserializer. Although values are self-describing, each method accepts only what its caller can use, because every other case would
 //! be compiled for every type.
+//!
+//! Each value is a tag byte and its content. Numbers and lengths are LEB128, except that a tag from `SMALL` on is itself the number `tag
+//! - SMALL`. An *open* list or map has no length, and ends with `END`.
 use std::ops::Range;
 
 use serde::de::{
@@ -70,7 +73,7 @@ enum Number {
 
 /// The name of a field or of a variant, or its index.
 enum Name<'de> {
-    Place(u64),
+    Index(u64),
     Text(&'de str),
     Bytes(&'de [u8]),
 }
@@ -152,7 +155,7 @@ impl<'de> Reader<'de> {
             TEXT => self.text().map(Name::Text),
             BYTES => self.take().map(Name::Bytes),
             tag => match self.number(tag)? {
-                Number::Positive(place) => Ok(Name::Place(place)),
+                Number::Positive(index) => Ok(Name::Index(index)),
                 _ => unexpected(tag),
             },
         }
@@ -220,6 +223,7 @@ struct Elements<'a, 'de> {
 }
 
 impl Elements<'_, '_> {
+    /// Returns whether no element is left. Otherwise it counts the next one as read.
     fn is_over(&mut self) -> Result<bool, CodecError> {
         match &mut self.left {
             Some(0) => return Ok(true),
@@ -300,7 +304,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
             // serde keeps an enum that it does not know yet as a map with one key.
             VARIANT => {
                 self.deeper()?;
-                let value = visitor.visit_map(Variant { reader: self, is_left: true })?;
+                let value = visitor.visit_map(Variant { reader: self, is_unread: true })?;
                 self.depth -= 1;
                 Ok(value)
             }
@@ -427,7 +431,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         visitor: V,
     ) -> Result<V::Value, CodecError> {
         let (name, content) = match self.byte()? {
-            VARIANT => (Name::Place(self.length()? as u64), true),
+            VARIANT => (Name::Index(self.length()? as u64), true),
             // A type that writes its variants as texts.
             TEXT => (Name::Text(self.text()?), false),
             MAP if self.is_json => match self.length()? {
@@ -463,7 +467,7 @@ impl<'de> MapAccess<'de> for &mut Elements<'_, 'de> {
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, CodecError> {
         if let Some(fields) = &mut self.fields {
             return match fields.next() {
-                Some(place) if !self.is_over()? => seed.deserialize(Name::Place(place)).map(Some),
+                Some(index) if !self.is_over()? => seed.deserialize(Name::Index(index)).map(Some),
                 _ => Ok(None),
             };
         }
@@ -484,7 +488,7 @@ impl<'de> Deserializer<'de> for Name<'de> {
     type Error = CodecError;
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         match self {
-            Name::Place(place) => visitor.visit_u64(place),
+            Name::Index(index) => visitor.visit_u64(index),
             Name::Text(text) => visitor.visit_borrowed_str(text),
             Name::Bytes(bytes) => visitor.visit_borrowed_bytes(bytes),
         }
@@ -540,17 +544,17 @@ impl<'de> VariantAccess<'de> for Content<'_, 'de> {
 /// A variant as a map: its number is the key, and what it holds is the value.
 struct Variant<'a, 'de> {
     reader: &'a mut Reader<'de>,
-    is_left: bool,
+    is_unread: bool,
 }
 
 impl<'de> MapAccess<'de> for Variant<'_, 'de> {
     type Error = CodecError;
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, CodecError> {
-        if !std::mem::take(&mut self.is_left) {
+        if !std::mem::take(&mut self.is_unread) {
             return Ok(None);
         }
-        let place = Name::Place(self.reader.length()? as u64);
-        seed.deserialize(place).map(Some)
+        let index = Name::Index(self.reader.length()? as u64);
+        seed.deserialize(index).map(Some)
     }
     fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, CodecError> {
         seed.deserialize(&mut *self.reader)

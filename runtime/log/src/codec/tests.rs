@@ -1,4 +1,7 @@
 //! Every serde value round-trips, and corrupt bytes cause no panic.
+//!
+//! The constants in capitals are tag bytes, and each encoding begins with `RECORD`. A struct is a `LIST` of its fields, or, if it skips
+//! any, an `OPEN_MAP` of names and values up to `END`. 191 is the largest number that takes one byte.
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 
@@ -46,7 +49,7 @@ enum Tagged {
     Point { x: i32, y: Kind },
 }
 
-fn there_and_back<T: Serialize + DeserializeOwned + PartialEq + Debug>(value: &T) -> Vec<u8> {
+fn assert_round_trip<T: Serialize + DeserializeOwned + PartialEq + Debug>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::new();
     write(&mut bytes, value);
     assert_eq!(read::<T>(&bytes).as_ref(), Ok(value), "{bytes:02x?}");
@@ -91,7 +94,7 @@ fn everything() -> impl Strategy<Value = Everything> {
 proptest! {
     #[test]
     fn what_is_written_is_read_back(value in everything()) {
-        prop_assert_eq!(there_and_back(&value)[0], RECORD);
+        prop_assert_eq!(assert_round_trip(&value)[0], RECORD);
     }
 
     /// A flipped bit or a truncation gives an error or another value, but never a panic.
@@ -131,19 +134,19 @@ struct Flat {
 /// A field that is left out would move the others to wrong places.
 #[test]
 fn a_record_that_leaves_out_fields_is_written_with_names() {
-    let bytes = there_and_back(&Gaps { a: None, b: 0.5 });
+    let bytes = assert_round_trip(&Gaps { a: None, b: 0.5 });
     assert_eq!(bytes[..5], [RECORD, OPEN_MAP, TEXT, 1, b'b']);
     assert_eq!(bytes.last(), Some(&END));
-    assert_eq!(there_and_back(&Gaps { a: Some(1), b: 0.5 })[..2], [RECORD, LIST]);
+    assert_eq!(assert_round_trip(&Gaps { a: Some(1), b: 0.5 })[..2], [RECORD, LIST]);
     // The length of a flattened struct is not known beforehand.
     let kinds = vec![Kind::Unit, Kind::Two(true, "two".into()), Kind::Named { from: -1, to: None }];
-    there_and_back(&Flat { kinds, gaps: Gaps { a: None, b: -1.5 } });
+    assert_round_trip(&Flat { kinds, gaps: Gaps { a: None, b: -1.5 } });
 }
 
 #[test]
 fn extremes_are_read_back() {
-    there_and_back(&(u128::MAX, i128::MIN, i64::MIN, u64::MAX, 191u8, 192u8, f64::MIN_POSITIVE, f32::MAX));
-    there_and_back(&(vec![(); 3], "\u{10ffff}", '\0').0);
+    assert_round_trip(&(u128::MAX, i128::MIN, i64::MIN, u64::MAX, 191u8, 192u8, f64::MIN_POSITIVE, f32::MAX));
+    assert_round_trip(&(vec![(); 3], "\u{10ffff}", '\0').0);
 }
 
 /// The inputs are a list with a huge declared length, and deeply nested lists.

@@ -1,4 +1,8 @@
 //! The serializer: writes a value, or adds up its length as JSON.
+//!
+//! Each value is a tag byte and its content. Numbers and lengths are LEB128, except that a small number is the single byte `SMALL +
+//! number`. An *open* list or map has no length, and ends with `END`. One serializer does both jobs, because serde compiles each
+//! serializer again for every type.
 use serde::ser::{self, Serialize};
 
 use super::{

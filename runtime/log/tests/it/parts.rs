@@ -1,4 +1,7 @@
 //! A snapshot of several parts is read back whole, or the folder is refused.
+//!
+//! `Disk` is a folder in memory. It fails after `left` more operations, and `lose_power(seed)` drops a random part of what was not
+//! synced. Segments end at 3,000 bytes here.
 use std::sync::Arc;
 
 use synod_runtime_log::{FORMAT, Folder, Log, LogError, Opened, Owner, Replay, frame};
@@ -8,9 +11,9 @@ use crate::disk::Disk;
 const SNAPSHOT: &str = "snapshot-00000000000000000001";
 
 #[derive(Default)]
-struct Seen(Vec<String>);
+struct Replayed(Vec<String>);
 
-impl Replay for Seen {
+impl Replay for Replayed {
     fn snapshot(&mut self, content: &[u8]) -> Result<(), String> {
         self.0.push(format!("state {}", String::from_utf8_lossy(content)));
         Ok(())
@@ -24,7 +27,7 @@ impl Replay for Seen {
 
 fn open(disk: &Disk) -> Result<(Opened, Vec<String>), LogError> {
     let owner = Owner { cluster: "test".into(), algorithm: "parts".into(), node: 1, replaced_disk: None };
-    let mut seen = Seen::default();
+    let mut seen = Replayed::default();
     Ok((Log::open(Arc::new(disk.clone()), &owner, 3_000, &mut seen)?, seen.0))
 }
 

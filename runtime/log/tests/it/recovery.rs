@@ -1,4 +1,7 @@
 //! A log recovers everything that it has committed, or refuses to open.
+//!
+//! `Disk` is a folder in memory. It fails after `left` more operations, and `lose_power(seed)` drops a random part of what was not
+//! synced. Segments end at 3,000 bytes here.
 use std::{fs, path::PathBuf, sync::Arc, time::Duration};
 
 use proptest::{prelude::*, test_runner::RngSeed};
@@ -46,7 +49,7 @@ fn commit(log: &mut Log) -> Result<(), LogError> {
     log.commit(&frames, first + 2)
 }
 
-/// Writes up to 24 words or more, over several segments and with a snapshot. `committed` counts those that were acknowledged.
+/// Appends 24 words over several segments, with a snapshot after 8 of them. `committed` counts all words that were acknowledged.
 fn fill(folder: impl Folder + 'static, committed: &mut usize) -> Result<(), LogError> {
     let mut log = open(folder)?.0.log;
     for round in 0..12 {
@@ -145,6 +148,7 @@ fn a_damaged_middle_is_refused_with_file_and_offset() {
     fill(OsFolder::open(&path).expect("a folder"), &mut 0).expect("the disk works");
     let segment = path.join(format!("log-{:020}", 8));
     let mut bytes = fs::read(&segment).expect("it is there");
+    // The segment's first record begins at offset 1024.
     bytes[1_030] ^= 1;
     fs::write(&segment, bytes).expect("it is written");
     let error = open(OsFolder::open(&path).expect("a folder")).err().expect("it is damaged").to_string();

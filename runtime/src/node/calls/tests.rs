@@ -1,12 +1,15 @@
 //! Admission control in virtual time, in front of an algorithm that answers 200 writes a second, in order.
+//!
+//! `Calls` is under test: it refuses a call that would probably miss its deadline. `run(millis, rate, reads, timeout)` applies a load,
+//! and `in_time` and `late` count the writes answered before and after their deadlines.
 use std::collections::VecDeque;
 
 use super::*;
 
 const MS: Duration = Duration::from_millis(1);
-const PACE: u32 = 5;
+const MILLIS_PER_WRITE: u32 = 5;
 
-type Heard = oneshot::Receiver<Result<(Session, Option<Answer<String>>), Status>>;
+type ReplyReceiver = oneshot::Receiver<Result<(Session, Option<Answer<String>>), Status>>;
 
 struct Node {
     calls: Calls,
@@ -17,7 +20,7 @@ struct Node {
     batch: u32,
     log: VecDeque<(Caller, Instant)>,
     /// The clients that still wait, with their deadlines.
-    clients: Vec<(Heard, Instant)>,
+    clients: Vec<(ReplyReceiver, Instant)>,
     in_time: u32,
     late: u32,
 }
@@ -41,14 +44,14 @@ impl Node {
     }
 
     fn offer(&mut self, session: Option<Session>, timeout: Duration) -> Result<Caller, Option<Reason>> {
-        let (reply, mut heard) = oneshot::channel();
+        let (reply, mut receiver) = oneshot::channel();
         let deadline = self.now + timeout;
         let Some(caller) = self.calls.take(session, Some(deadline), reply, self.now) else {
             return Err(Reason::of(
-                &heard.try_recv().expect("it is told at once").expect_err("it is refused"),
+                &receiver.try_recv().expect("it is told at once").expect_err("it is refused"),
             ));
         };
-        self.clients.push((heard, deadline));
+        self.clients.push((receiver, deadline));
         Ok(caller)
     }
 
@@ -68,7 +71,7 @@ impl Node {
         for _ in 0..millis {
             self.now = self.now + MS;
             self.millis = self.millis + 1;
-            let is_due = self.millis.is_multiple_of(PACE * self.batch) && !self.is_stalled;
+            let is_due = self.millis.is_multiple_of(MILLIS_PER_WRITE * self.batch) && !self.is_stalled;
             for _ in 0..self.batch * u32::from(is_due) {
                 let Some((caller, deadline)) = self.log.pop_front() else { break };
                 self.answer(caller);
@@ -128,7 +131,7 @@ fn calls_that_can_be_answered_in_time_are_not_refused() {
     node.run(5_000, 190, 0, 1_000 * MS);
     node.run(100, 8_000, 0, CALL_TIMEOUT);
     node.run(5_000, 10, 0, CALL_TIMEOUT);
-    node.run(PACE, 0, 0, CALL_TIMEOUT);
+    node.run(MILLIS_PER_WRITE, 0, 0, CALL_TIMEOUT);
     assert_eq!((node.calls.refused, node.late, node.in_time), (0, 0, 1_800));
 }
 

@@ -42,7 +42,8 @@ fn code<T>(response: &http::Response<T>) -> Code {
     response.headers().get("grpc-status").map_or(Code::Ok, |code| Code::from_bytes(code.as_bytes()))
 }
 
-/// `Codes((), _)` is a layer for the whole server. There it starts its timer before tonic does, and is polled first, so it always wins.
+/// Wraps a service, and holds the shared measurements. `Codes((), _)` is the tower layer for the whole server. Its deadline timer starts
+/// before tonic's and is polled first, so it always fires first.
 #[derive(Clone)]
 pub(in crate::node) struct Codes<S>(pub(in crate::node) S, pub(in crate::node) Arc<Mutex<Measured>>);
 

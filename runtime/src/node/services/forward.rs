@@ -33,7 +33,7 @@ pub(super) struct Forwarder {
     id: NodeId,
     /// The channels, by their addresses.
     channels: Mutex<HashMap<String, Channel>>,
-    places: Semaphore,
+    permits: Semaphore,
 }
 
 pub(super) fn is_wanted<T>(request: &Request<T>) -> bool {
@@ -42,7 +42,7 @@ pub(super) fn is_wanted<T>(request: &Request<T>) -> bool {
 
 impl Forwarder {
     pub(super) fn new(id: NodeId) -> Forwarder {
-        Forwarder { id, channels: Mutex::default(), places: Semaphore::new(MAX_CALLS) }
+        Forwarder { id, channels: Mutex::default(), permits: Semaphore::new(MAX_CALLS) }
     }
 
     /// Returns the leader's answer, or why there is none.
@@ -53,7 +53,7 @@ impl Forwarder {
         path: &'static str,
         request: Request<In>,
     ) -> Result<Result<Response<Out>, Status>, String> {
-        let _place = self.places.try_acquire().map_err(|_| format!("{MAX_CALLS} forwarded calls wait"))?;
+        let _permit = self.permits.try_acquire().map_err(|_| format!("{MAX_CALLS} forwarded calls wait"))?;
         let route = config.member(self.id).and_then(|own| own.routes.get(&leader));
         let address = route.or(config.member(leader).map(|it| &it.address)).ok_or("it has no address")?;
         let mut grpc =

@@ -2,6 +2,10 @@
 //!
 //! These nodes are third-party libraries. Their checks see little of their state, so a run must lead all the way to two leaders or to a
 //! stale read.
+//!
+//! An episode is a scripted part of a random run. `sent` has the messages that may be delivered next. `hop(group)` delivers those within
+//! the group once and drops the rest, and `exchange` repeats that. `fire_timers(group, n)` fires the next n timers, and `calls(at, group,
+//! max)` makes up to `max` calls at nodes of `at`, while only `group` communicates.
 use std::mem;
 
 use synod_protocol::majority;
@@ -12,8 +16,9 @@ impl Schedule<'_> {
     /// The leader is cut off, and the others elect a new one and serve calls. Then clients call the old leader.
     pub(super) fn depose(&mut self) {
         let all = self.all.clone();
-        self.time_passes(&all, 4);
+        self.fire_timers(&all, 4);
         self.calls(&all, &all, 2);
+        // Picks a leader, if there is one.
         let old = [self.node(&all, 1.0)];
         let rest = without(&all, &old);
         self.timeouts(&rest);
@@ -24,8 +29,8 @@ impl Schedule<'_> {
     /// Two nodes time out together. A bare majority hears the first one and may restart, and only then hears the second one.
     pub(super) fn split_vote(&mut self) {
         let all = self.all.clone();
-        self.time_passes(&all, 4);
-        let mut nodes = without(&all, &self.cluster.favourites());
+        self.fire_timers(&all, 4);
+        let mut nodes = without(&all, &self.cluster.preferred_targets());
         self.draws.shuffle(&mut nodes);
         let [first, second, ..] = nodes[..] else { return };
         self.sent.clear();
@@ -52,6 +57,7 @@ impl Schedule<'_> {
         }
         for voter in voters {
             if self.draws.chance(0.6) {
+                // The voter keeps its disk.
                 self.restart(voter, false);
             }
         }

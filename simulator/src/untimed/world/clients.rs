@@ -1,4 +1,8 @@
 //! The clients of a world: their calls, tries and answers.
+//!
+//! A `World` is a cluster that is driven by explicit actions (deliver, fire a timer, crash) instead of a clock. Actions refer to a client
+//! by a fixed `name`, while nodes see its `id`, which changes whenever it abandons a call. `open` has the index of its unanswered call
+//! and the node that it asked last. With `arrives`, a request is handled at once instead of being put in flight.
 use std::borrow::Cow;
 
 use synod_protocol::{

@@ -4,6 +4,9 @@
 //! - Dropping a message breaks its connection.
 //! - A break replaces all messages in both directions by a notice for each end. Delivering a notice that is not in flight breaks the
 //!   connection first, so a break needs no action of its own.
+//!
+//! A notice is the message that tells a node of a new connection to its peer. A flight is a message that has not arrived. It has no
+//! `packet` while it waits for its sender's disk records to be synced, which an early send need not do.
 use synod_protocol::{Input, Loss, Message, Node, NodeId, Observer, Place, StepKind};
 
 use super::World;
@@ -32,7 +35,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     }
 
     /// Returns whether the connection broke, and `to` has not been notified.
-    fn is_untold(&self, from: NodeId, to: NodeId) -> bool {
+    fn has_pending_notice(&self, from: NodeId, to: NodeId) -> bool {
         let first = self.flights.list.on((Place::Node(from), Place::Node(to))).first();
         first.zip(self.notice.as_ref()).is_some_and(|(first, notice)| first.kind == notice.kind())
     }
@@ -50,7 +53,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     #[cold]
     pub(super) fn deliver_in_order(&mut self, address: &Address) {
         let Some((from, to)) = self.connection(address) else { return };
-        if self.is_notice(address) && !self.is_untold(from, to) {
+        if self.is_notice(address) && !self.has_pending_notice(from, to) {
             self.disconnect(from, to);
         }
         let link = (address.from, address.to);
@@ -58,7 +61,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             let Some(oldest) = self.flights.list.oldest(link).filter(|_| self.violation.is_none()) else {
                 return;
             };
-            if !self.is_untold(from, to) {
+            if !self.has_pending_notice(from, to) {
                 self.deliver(&oldest);
             } else if let Some((_, Content::Input(notice))) =
                 self.flights.take(link, self.flights.list.on(link)[0].ticket)
@@ -96,10 +99,10 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     #[cold]
     pub(super) fn lose_unsendable(&mut self, node: NodeId, crashes: bool) {
         for peer in self.peers(node) {
-            let notices = usize::from(self.is_untold(node, peer));
+            let notices = usize::from(self.has_pending_notice(node, peer));
             let messages = &self.flights.list.on((Place::Node(node), Place::Node(peer)))[notices..];
             let waiting = messages.iter().position(|flight| crashes && flight.packet.is_none());
-            if let Some(kept) = if self.is_untold(peer, node) { Some(0) } else { waiting } {
+            if let Some(kept) = if self.has_pending_notice(peer, node) { Some(0) } else { waiting } {
                 self.discard(node, peer, notices + kept);
             }
         }

@@ -1,4 +1,9 @@
 //! The nodes of a world: their steps, disks, crashes and outputs.
+//!
+//! A `World` is a cluster that is driven by explicit actions (deliver, fire a timer, crash) instead of a clock. An output (message or
+//! reply) joins `flights` at once, under an ascending ticket, but gets its packet id only when it leaves its node. It leaves after the
+//! disk records before it are synced, and the world syncs lazily, such as when the output is delivered. An early send waits for no
+//! record. A client's name in the list of actions can differ from the id that nodes see.
 use std::borrow::Cow;
 
 use synod_protocol::{
@@ -17,7 +22,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         let Flight { ticket, packet, .. } = self.flights.list.find(address)?;
         let ticket = *ticket;
         if let (None, Place::Node(sender)) = (packet, address.from) {
-            self.let_out(sender, &|waiting| waiting.ticket <= ticket);
+            self.release_outputs(sender, &|waiting| waiting.ticket <= ticket);
         }
         self.flights.take((address.from, address.to), ticket)
     }
@@ -171,7 +176,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         }
         // Outputs that wait for no record leave now.
         let synced = self.hosts[node_index(id)].synced;
-        self.let_out(id, &|waiting| waiting.after_records <= synced);
+        self.release_outputs(id, &|waiting| waiting.after_records <= synced);
     }
 
     fn output(
@@ -192,7 +197,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
 
     /// Lets outputs of a node leave, oldest first, as long as `leaves` says so, and syncs the records that they wait for. Outputs
     /// keep their order, so that one can only leave after those before it.
-    fn let_out(&mut self, id: NodeId, leaves: &dyn Fn(&Waiting) -> bool) {
+    fn release_outputs(&mut self, id: NodeId, leaves: &dyn Fn(&Waiting) -> bool) {
         while let Some(output) = self.hosts[node_index(id)].waiting.pop_front_if(|waiting| leaves(waiting)) {
             self.sync(id, output.after_records);
             let packet = self.new_packet();
@@ -233,7 +238,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     pub(super) fn crash(&mut self, id: NodeId, lose: u64) {
         let host = &self.hosts[node_index(id)];
         let records = host.written() - lose.min(host.unsynced.len() as u64);
-        self.let_out(id, &|waiting| waiting.after_records <= records);
+        self.release_outputs(id, &|waiting| waiting.after_records <= records);
         self.sync(id, records);
         if self.notice.is_some() {
             self.lose_unsendable(id, true);
@@ -255,7 +260,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             let host = &self.hosts[node_index(other)];
             if host.wipes > 0 {
                 self.sync(other, host.written());
-                self.let_out(other, &|_| true);
+                self.release_outputs(other, &|_| true);
             }
         }
         let host = &mut self.hosts[node_index(id)];

@@ -1,6 +1,11 @@
 //! Turns the steps of a process into actions of its spec, as `tla/snapshot/ChandyLamportTrace.tla` reads them.
 //!
-//! An action includes its record and with all that it sends and answers. The spec has only money, so the token counts as 1.
+//! An action includes its record, and all that it sends and answers. The processes pass money or a token around. The spec has only
+//! money, so the token is `worth` 1.
+//!
+//! `puts`, `takes` and `forgets` are the changes of the reliable channels: messages that are queued, delivered, and dropped once
+//! acknowledged. A message's `colour` is the number of its sender's latest snapshot, and a marker's `white` counts the messages sent
+//! before it. A part is one process's share of a snapshot.
 use serde_json::{Map, Value as Json, json};
 use synod_protocol::{Answer, Effect, Event as _, Input, NodeId, link};
 use synod_snapshot::{Application, Body, Change, Config, Marks, Part, Record, Request, Response, View};
@@ -18,6 +23,7 @@ impl Conforms for Snapshot {
         if matches!(action, TELL | "Restart") { "ChandyLamportTrace" } else { "ChandyLamport" }
     }
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config<Kind>, nodes: u32) -> Option<&'static str> {
         match config.marks {
             _ if !are_all(&config.members, nodes) => Some("its members are not its nodes in their order"),
@@ -46,6 +52,7 @@ impl Conforms for Snapshot {
         ]
     }
 
+    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, SnapshotNode>) -> Vec<(usize, Json)> {
         let mut starts: Vec<usize> = [0].into_iter().chain(done.events().map(|(at, ..)| at)).collect();
         starts.push(done.effects.len());
@@ -82,6 +89,7 @@ impl Conforms for Snapshot {
         actions
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View<Example>) -> Json {
         json!({ "balance": view.application.worth(), "recorded": view.recorded, "open": view.open, "complete": view.complete })
     }

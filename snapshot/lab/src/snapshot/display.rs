@@ -1,4 +1,9 @@
 //! Formats messages, events, requests and responses, and places the line of each cut in the timeline.
+//!
+//! A part is the state and the incoming channels that one process records. The collector, which is the first member, assembles the parts
+//! into a cut (a global snapshot). The colour of a process is the number of its latest snapshot. A message is white for a snapshot if its
+//! sender sent it before recording that snapshot, and red otherwise. A `Note` is the text of an event: `major` puts it into the run
+//! summary, `routine` keeps it out of timelines, and `answers` labels a reply in traces.
 use synod_protocol::{Effect, Input, NodeId, Note, Step, StepKind, link::LinkEvent, note};
 use synod_snapshot::{Body, Cut, Pay, Request, Response};
 
@@ -8,11 +13,11 @@ use crate::film::{InSnapshot, Look};
 pub(super) fn label(packet: &Packet) -> String {
     match packet {
         Packet::Ack { number } => format!("ack #{number}"),
-        Packet::Data { number, body } => format!("#{number} {}", named(body)),
+        Packet::Data { number, body } => format!("#{number} {}", format_body(body)),
     }
 }
 
-fn named(body: &Body<Example>) -> String {
+fn format_body(body: &Body<Example>) -> String {
     match body {
         Body::Application { message, colour: None } => message.to_string(),
         Body::Application { message, colour: Some(colour) } => format!("{message}, colour {colour}"),
@@ -83,6 +88,7 @@ pub(super) fn ask(request: &Request<Pay>) -> String {
     }
 }
 
+/// Parses a request from the debugger or a scenario.
 pub(super) fn typed(text: &str) -> Option<Request<Pay>> {
     let (amount, neighbour) = match text.split_whitespace().collect::<Vec<_>>()[..] {
         ["snapshot"] => return Some(Request::Snapshot),
@@ -94,6 +100,7 @@ pub(super) fn typed(text: &str) -> Option<Request<Pay>> {
     Some(Request::Application(Pay { neighbour: neighbour.checked_sub(1)?, amount: amount.parse().ok()? }))
 }
 
+/// Formats a response.
 pub(super) fn say(response: &Response<Example>) -> String {
     match response {
         Response::Done => "sent".to_owned(),
@@ -109,8 +116,8 @@ pub(super) fn say(response: &Response<Example>) -> String {
 pub(super) fn arrow(packet: &Packet) -> Option<(String, Look)> {
     Some(match packet {
         Packet::Ack { .. } => ("ack".to_owned(), Look::Faint),
-        Packet::Data { body: body @ Body::Marker { .. }, .. } => (named(body), Look::Marker),
-        Packet::Data { body, .. } => (named(body), Look::Plain),
+        Packet::Data { body: body @ Body::Marker { .. }, .. } => (format_body(body), Look::Marker),
+        Packet::Data { body, .. } => (format_body(body), Look::Plain),
     })
 }
 

@@ -11,6 +11,9 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/ChandyLamport.tla` |
+//!
+//! A part is the state and the incoming channels that one process records. The collector, which is the first member, assembles the parts
+//! into a cut (a global snapshot).
 use std::time::Duration;
 
 use synod_protocol::{
@@ -67,6 +70,8 @@ impl Algorithm for Snapshot {
 }
 
 impl Simulated for Snapshot {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
+    // `narrator` Jaeger traces, `ask` the text of requests, and `say` the text of responses.
     crate::forward! {
         properties: Watch::<Example>::PROPERTIES,
         sometimes: coverage::SnapshotCoverage::default(),
@@ -97,6 +102,7 @@ impl Simulated for Snapshot {
     }
 
     fn invariants() -> Box<dyn Invariants<SnapshotNode>> {
+        // All properties but the first, exactly-once delivery, count as unchecked until a snapshot is complete.
         let of_snapshots = &Watch::<Example>::PROPERTIES[1..];
         let none_is_complete =
             Exemption::<SnapshotNode>::until(of_snapshots, "no snapshot was completed", |event| {
@@ -126,11 +132,13 @@ impl Simulated for Snapshot {
         Tolerance { needed: Some(nodes), ..Tolerance::default() }
     }
 
+    /// Selects the nodes that fault injection prefers.
     fn is_favourite(node: &SnapshotNode) -> bool {
         !node.recorder().open.is_empty()
     }
 
-    /// Markers get FIFO channels. Colours mostly get unordered ones.
+    /// Picks random settings for one seed. Markers (Chandy and Lamport) need FIFO channels. Coloured messages (Lai and Yang) do not, and
+    /// mostly get unordered ones.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config<Kind> {
         let marks = if draws.chance(0.5) { Marks::Markers } else { Marks::Colours };
         Config {
@@ -158,13 +166,15 @@ impl Simulated for Snapshot {
         }))
     }
 
+    /// Parses a request from the debugger or a scenario. The error lists valid examples.
     fn typed(_: ClientId, text: &str) -> Result<Request<Pay>, String> {
         display::typed(text).ok_or_else(|| "send 10, send 5 to neighbour 2, snapshot, last".to_owned())
     }
 
+    /// The demonstration scenario of `--lecture`.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// The run has few messages, so that one can follow them.
+    /// The default size of `synod run`. The run has few messages, so that one can follow them.
     fn usual() -> RunDefaults {
         RunDefaults {
             nodes: 4,
@@ -175,6 +185,7 @@ impl Simulated for Snapshot {
         }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new()
             .fixed("members channels marks ordered application")

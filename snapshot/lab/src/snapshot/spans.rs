@@ -1,5 +1,9 @@
 //! Assigns the steps and messages of snapshots to Jaeger traces. Each snapshot is a trace, with a span for each channel from the recording
 //! at its sender to the arrival of its marker. A message of the application belongs to the call that sent it.
+//!
+//! A `Story` identifies one trace. A `Milestone` records an event on its root span. A part is the state and the incoming channels that
+//! one process records. The collector, which is the first member, assembles the parts into a cut (a global snapshot). `kept_by` lists the
+//! snapshots in which a message was in flight.
 use synod_protocol::NodeId;
 use synod_snapshot::{Body, Pay, Request, Response};
 use synod_telemetry::{Milestone, Narrator, Story};
@@ -37,6 +41,7 @@ impl Narrator<SnapshotNode> for SnapshotNarrator {
         }
     }
 
+    /// Names the span of a request between nodes. `None` omits the span.
     fn question(&self, packet: &Packet) -> Option<&'static str> {
         let Packet::Data { body, .. } = packet else { return None };
         Some(match body {

@@ -21,6 +21,7 @@ pub(super) struct SnapshotSummary {
 const MAX_REPORTED: u64 = 2;
 
 impl Summary<SnapshotNode> for SnapshotSummary {
+    /// Updates the totals, and returns the event's line in the summary, if it gets one.
     fn tell(&mut self, _: Time, node: NodeId, event: &Event) -> Option<Line> {
         let mut note = display::describe(event);
         match event {

@@ -1,6 +1,11 @@
 //! Turns the steps of a stream into actions of its spec, as `tla/snapshot/StreamTrace.tla` reads them.
 //!
-//! An action includes its record and with all that it sends and answers, except the acknowledgements of its link.
+//! An action includes its record and all that it sends and answers, except the acknowledgements of its link.
+//!
+//! Log entries flow as items from the source through mappers to a join, which pairs left and right entries by key, and on to a sink,
+//! which counts the pairs. An epoch is the number of a checkpoint, and a copy is the state that one operator saves for it. An attempt is
+//! one run of the pipeline, from a checkpoint (its `base`) to the next crash. The constant `Turn` gives each mapper's position in the
+//! source's round robin.
 use serde_json::{Map, Value as Json, json};
 use synod_protocol::{Answer, Effect, Event, Input, NodeId, link::Packet};
 use synod_snapshot::stream::{
@@ -21,6 +26,7 @@ impl Conforms for Stream {
         if action == TELL { "StreamTrace" } else { "Stream" }
     }
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
         (!are_all(&config.members, nodes)).then_some("its members are not its nodes in their order")
     }
@@ -38,6 +44,7 @@ impl Conforms for Stream {
         ]
     }
 
+    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, StreamNode>) -> Vec<(usize, Json)> {
         let mut starts: Vec<usize> = [0].into_iter().chain(done.events().map(|(at, ..)| at)).collect();
         starts.push(done.effects.len());
@@ -74,6 +81,7 @@ impl Conforms for Stream {
         actions
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         let View { attempt, is_running, epoch, items, queued, blocked, .. } = view;
         json!({ "attempt": attempt, "running": is_running, "epoch": epoch, "items": items, "queued": queued, "blocked": blocked })

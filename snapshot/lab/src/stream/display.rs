@@ -1,4 +1,9 @@
 //! Formats messages, events, requests and responses, and places the line of each checkpoint in the timeline.
+//!
+//! Log entries flow as items from the source through mappers to a join, which pairs left and right entries by key, and on to a sink,
+//! which counts the pairs. An epoch is the number of a checkpoint, and a copy is the state that one operator saves for it. An attempt is
+//! one run of the pipeline, from a checkpoint (its `base`) to the next crash. A `Note` is the text of an event: `major` puts it into the
+//! run summary, `routine` keeps it out of timelines, and `answers` labels a reply in traces.
 use synod_protocol::{Effect, Input, Note, Step, StepKind, link::Packet, note};
 use synod_snapshot::stream::{
     Body, Checkpoint, Counts, Entry, Request, Response, Side, StreamEvent, StreamMessage,
@@ -52,7 +57,7 @@ pub(super) fn describe(event: &StreamEvent) -> Note {
         Stored { epoch, in_flight: in_flight @ 1.., .. } => {
             note!("writes copy {epoch} with {} in flight", entries(*in_flight))
         }
-        Complete(it) => Note::fact(format!("checkpoint {} is COMPLETE: {}", it.epoch, counted(it))),
+        Complete(it) => Note::fact(format!("checkpoint {} is COMPLETE: {}", it.epoch, format_checkpoint(it))),
         Began { attempt, offset, .. } if attempt.number > 1 => {
             let base = attempt.base;
             let next = offset + 1;
@@ -82,7 +87,7 @@ pub(super) fn counts(counts: &Counts) -> Vec<String> {
 }
 
 /// Formats a checkpoint as `12 entries, pairs k0=2 k1=6`.
-fn counted(Checkpoint { offset, stored, pairs, .. }: &Checkpoint) -> String {
+fn format_checkpoint(Checkpoint { offset, stored, pairs, .. }: &Checkpoint) -> String {
     let stored = if *stored > 0 { format!(" ({stored} of them in flight)") } else { String::new() };
     let pairs =
         if pairs.is_empty() { "no pairs".to_owned() } else { format!("pairs {}", counts(pairs).join(" ")) };
@@ -98,6 +103,7 @@ pub(super) fn ask(request: &Request) -> String {
     }
 }
 
+/// Parses a request from the debugger or a scenario.
 pub(super) fn typed(text: &str) -> Option<Request> {
     let (side, value) = match text.split_whitespace().collect::<Vec<_>>()[..] {
         ["read"] => return Some(Request::Read),
@@ -108,10 +114,11 @@ pub(super) fn typed(text: &str) -> Option<Request> {
     Some(Request::Append(Entry { side, value: value.parse().ok()? }))
 }
 
+/// Formats a response.
 pub(super) fn say(response: &Response) -> String {
     match response {
         Response::Appended { offset } => format!("entry {offset}"),
-        Response::Read(checkpoint) => counted(checkpoint),
+        Response::Read(checkpoint) => format_checkpoint(checkpoint),
     }
 }
 

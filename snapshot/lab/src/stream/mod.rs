@@ -10,6 +10,10 @@
 //! | `spans.rs` | the grouping of messages into Jaeger traces |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of the spec `tla/snapshot/Stream.tla` |
+//!
+//! Log entries flow as items from the source through mappers to a join, which pairs left and right entries by key, and on to a sink,
+//! which counts the pairs. A copy is the state that one operator saves for a checkpoint. `skew` is the time that the one slow mapper
+//! takes for an entry.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -62,6 +66,8 @@ impl Algorithm for Stream {
 }
 
 impl Simulated for Stream {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
+    // `narrator` Jaeger traces, `ask` the text of requests, and `say` the text of responses.
     crate::forward! {
         properties: Watch::PROPERTIES,
         sometimes: coverage::StreamCoverage,
@@ -115,6 +121,7 @@ impl Simulated for Stream {
         node.disk().copies.len() > 1
     }
 
+    /// Picks random settings for one seed.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut millis = |among: &[u64]| Duration::from_millis(draws.pick(among).copied().unwrap_or(1));
         let interval = millis(&[10, 50, 200]);
@@ -149,12 +156,15 @@ impl Simulated for Stream {
         }))
     }
 
+    /// Parses a request from the debugger or a scenario. The error lists valid examples.
     fn typed(_: ClientId, text: &str) -> Result<Request, String> {
         display::typed(text).ok_or_else(|| "left 4, right 7, read".to_owned())
     }
 
+    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
+    /// The default size of `synod run`.
     fn usual() -> RunDefaults {
         RunDefaults {
             clients: 4,
@@ -164,6 +174,7 @@ impl Simulated for Stream {
         }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new().fixed("members barriers keys").free("interval skew link").report(
             |node, config| Report::new().voters(&config.members).term(synod_protocol::Node::view(node).epoch),

@@ -1,5 +1,9 @@
 //! Assigns the steps and messages of a stream to Jaeger traces. Each checkpoint is a trace, with a span for each barrier and each copy, and
 //! so is each recovery. An entry belongs to the call that appended it, until a queue delays it.
+//!
+//! A `Story` identifies one trace. A `Milestone` records an event on its root span. An epoch is the number of a checkpoint, and a copy is
+//! the state that one operator saves for it. An attempt is one run of the pipeline, from a checkpoint (its `base`) to the next crash. n1
+//! is the source.
 use synod_protocol::{Effect, NodeId, link::Packet};
 use synod_snapshot::stream::{Body, Request, StreamEvent, StreamMessage, Timer, View};
 use synod_telemetry::{Milestone, Narrator, Story};
@@ -76,6 +80,7 @@ impl Narrator<StreamNode> for StreamNarrator {
         }
     }
 
+    /// Names the span of a request between nodes. `None` omits the span.
     fn question(&self, message: &StreamMessage) -> Option<&'static str> {
         Some(match message {
             StreamMessage::Link(_, Packet::Ack { .. }) | StreamMessage::Lost { .. } => return None,

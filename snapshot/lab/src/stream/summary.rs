@@ -42,6 +42,7 @@ impl Summary<StreamNode> for StreamSummary {
         )))
     }
 
+    /// Updates the totals, and returns the event's line in the summary, if it gets one.
     fn tell(&mut self, at: Time, node: NodeId, event: &StreamEvent) -> Option<Line> {
         let note = display::describe(event);
         let is_first = self.complete == 0 && self.recoveries == 0 && note.shown == Shown::Everywhere;

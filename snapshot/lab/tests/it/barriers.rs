@@ -1,4 +1,8 @@
 //! The figures of `snapshot/README.md` keep their shape: a slow mapper makes aligned barriers block, and unaligned ones store.
+//!
+//! The skew is the time that the slow mapper takes for an entry. An aligned checkpoint barrier blocks an input until the others have
+//! theirs. An unaligned one overtakes queued entries, which the checkpoint must store. `Storyteller` collects the run's summary, which
+//! has the means.
 use std::{cell::RefCell, time::Duration};
 
 use synod_lab_checks::config;
@@ -16,25 +20,32 @@ fn cost(barriers: &str, skew_ms: u64) -> [f64; 3] {
     let mut node = Stream::config(size.nodes);
     node.barriers = serde_json::from_value(barriers.into()).expect("there are such barriers");
     node.skew = Duration::from_millis(skew_ms);
-    let teller = RefCell::new(Storyteller::new(Stream::summary(), false));
-    let run =
-        simulation::<Stream>(&config::<Stream>(1, &size, &[]), node, &teller).expect("the knobs make sense");
+    let collector = RefCell::new(Storyteller::new(Stream::summary(), false));
+    let run = simulation::<Stream>(&config::<Stream>(1, &size, &[]), node, &collector)
+        .expect("the knobs make sense");
     assert_eq!(run.run().violation, None);
-    let summary = teller.into_inner().algorithm.summary();
+    let summary = collector.into_inner().algorithm.summary();
     ["mean_ms", "mean_blocked_ms", "mean_stored"]
         .map(|mean| summary["checkpoints"][mean].as_f64().expect("a number"))
 }
 
 #[test]
 fn aligned_barriers_block_for_longer_as_the_skew_grows_and_store_nothing() {
-    let [[_, even, stored], [took, skewed, still_stored]] = [0, 25].map(|skew| cost("aligned", skew));
-    assert!(even < 5.0 && skewed > 200.0 && took > skewed, "{even} {skewed} {took}");
+    let [[_, blocked_without_skew, stored], [took, blocked_with_skew, still_stored]] =
+        [0, 25].map(|skew| cost("aligned", skew));
+    assert!(
+        blocked_without_skew < 5.0 && blocked_with_skew > 200.0 && took > blocked_with_skew,
+        "{blocked_without_skew} {blocked_with_skew} {took}"
+    );
     assert_eq!([stored, still_stored], [0.0; 2]);
 }
 
 #[test]
 fn unaligned_barriers_store_more_as_the_skew_grows_and_take_no_longer() {
-    let [[quick, _, few], [took, blocked, many]] = [0, 25].map(|skew| cost("unaligned", skew));
-    assert!(few < 1.0 && many > 10.0 && took < quick + 2.0, "{few} {many} {quick} {took}");
+    let [[took_without_skew, _, few], [took, blocked, many]] = [0, 25].map(|skew| cost("unaligned", skew));
+    assert!(
+        few < 1.0 && many > 10.0 && took < took_without_skew + 2.0,
+        "{few} {many} {took_without_skew} {took}"
+    );
     assert_eq!(blocked, 0.0);
 }

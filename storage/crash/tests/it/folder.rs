@@ -1,10 +1,12 @@
 //! A power failure can leave each state that the README allows, and no other.
+//!
+//! `inject(fault, n, seed)` fails a later file operation, where 0 is the next one.
 use std::{collections::BTreeSet, io};
 
 use synod_storage_crash::{Fault, Folder, SimFolder};
 
 /// Shows each file as its name and the first byte of each sector: `a:12`.
-fn shown(folder: &SimFolder) -> String {
+fn describe(folder: &SimFolder) -> String {
     let file = |name: String| {
         let file = folder.open(&name).expect("it opens");
         let bytes = file.read(0..usize::MAX).expect("it can be read");
@@ -17,8 +19,9 @@ fn shown(folder: &SimFolder) -> String {
     folder.names().expect("it lists").into_iter().map(file).collect::<Vec<_>>().join(" ")
 }
 
+/// Returns the distinct states that 500 random power failures leave.
 fn outcomes(folder: &SimFolder) -> Vec<String> {
-    Vec::from_iter((0..500).map(|seed| shown(&folder.after_power_failure(seed))).collect::<BTreeSet<_>>())
+    Vec::from_iter((0..500).map(|seed| describe(&folder.after_power_failure(seed))).collect::<BTreeSet<_>>())
 }
 
 /// Makes a durable file `a` of one sector of ones.
@@ -90,7 +93,7 @@ fn a_second_sync_does_not_make_up_for_a_failed_one() -> io::Result<()> {
         file.write(0, &[2; 512])?;
         folder.inject(Fault::IoError, 0, seed);
         assert!(file.sync().is_err() && file.sync().is_ok());
-        found.insert(format!("{} then {}", shown(&folder), shown(&folder.after_power_failure(seed))));
+        found.insert(format!("{} then {}", describe(&folder), describe(&folder.after_power_failure(seed))));
         // Only a new write makes the sector dirty again.
         file.write(0, &[2; 512])?;
         file.sync()?;
@@ -108,6 +111,6 @@ fn a_missing_name_and_a_huge_file_are_refused() -> io::Result<()> {
         folder.open("a")?.write(usize::MAX, &[1]).map_err(|error| error.kind()),
         Err(io::ErrorKind::FileTooLarge)
     );
-    assert_eq!(shown(&folder), "a:1");
+    assert_eq!(describe(&folder), "a:1");
     Ok(())
 }

@@ -1,4 +1,8 @@
 //! The parts of `open-broadcast`.
+//!
+//! Each part is one graded check of the student's program. `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets
+//! up a run, and `trial.play` executes a plan of requests and faults, checks the history, and then applies the closure's further check.
+//! `with_faults(.., n)` ends the faults n seconds before the requests. `traffic` limits the messages and the bytes per operation.
 use std::{ops::Range, time::Duration};
 
 use serde_json::json;
@@ -10,7 +14,7 @@ use synod_lab_maelstrom::{
 use crate::trial::{Parts, Result, Trial, at_most, kill, traffic, with_faults};
 
 pub(crate) const PARTS: Parts = &[
-    ("values_spread", |trial| under(trial, &[], 1)),
+    ("values_spread", |trial| run_with_faults(trial, &[], 1)),
     ("partitions", partitions),
     ("bad_links", bad_links),
     ("crashes", crashes),
@@ -24,7 +28,7 @@ fn test(trial: &Trial, nodes: usize, seconds: u64, rate: f64, nth: u64) -> Test 
     test
 }
 
-fn under(trial: &Trial, nemeses: &[Nemesis], seeds: u64) -> Result {
+fn run_with_faults(trial: &Trial, nemeses: &[Nemesis], seeds: u64) -> Result {
     (0..seeds).try_for_each(|nth| {
         let mut test = test(trial, 5, 10, 20.0, nth);
         let plan = with_faults(&mut test, nemeses, 0);
@@ -64,13 +68,13 @@ fn all_apart(ms: Range<u64>) -> Vec<(Fault, Range<u64>)> {
 fn partitions(trial: &Trial) -> Result {
     // A node that gives up after some attempts loses these values, and no later value can carry them along.
     scripted(trial, 100..105, &all_apart(0..20_000))?;
-    under(trial, &[Nemesis::Partition, Nemesis::OneWay], 3)
+    run_with_faults(trial, &[Nemesis::Partition, Nemesis::OneWay], 3)
 }
 
 fn bad_links(trial: &Trial) -> Result {
     // The first copy of each value is lost, and all later messages arrive twice.
     scripted(trial, 100..110, &[(Fault::Loss(100), 0..1000), (Fault::Duplicate(100), 0..4000)])?;
-    under(trial, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay], 3)
+    run_with_faults(trial, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay], 3)
 }
 
 fn crashes(trial: &Trial) -> Result {
@@ -82,7 +86,7 @@ fn crashes(trial: &Trial) -> Result {
     for nodes in [vec![0], vec![4], all] {
         scripted(trial, (500..=1000).step_by(10), &[down(nodes)])?;
     }
-    under(trial, &[Nemesis::Kill, Nemesis::Partition], 3)
+    run_with_faults(trial, &[Nemesis::Kill, Nemesis::Partition], 3)
 }
 
 fn efficient(trial: &Trial) -> Result {

@@ -3,6 +3,8 @@
 //! No timer fires and no message arrives unless a move says so. A move only delays timers, delays, loses or duplicates messages, restarts
 //! nodes and makes requests, and only the clients' history decides the verdict. So a wrong guess about the program can hide a bug, but it
 //! cannot make a correct program show one.
+//!
+//! A `Held` is a message that the simulated network holds until a move delivers or loses it.
 use std::{collections::BTreeSet, mem, time::Duration};
 
 use serde_json::{Value, json};
@@ -23,7 +25,7 @@ const FIRST_VALUE: u64 = 777_000;
 
 /// The judge learns these facts about a program from a run without faults.
 #[derive(Default)]
-pub(crate) struct Habits {
+pub(crate) struct Profile {
     /// The type of the message with which a node begins an election.
     asks: String,
     /// The types of the messages that a settled leader sends.
@@ -35,7 +37,7 @@ pub(crate) struct Habits {
 
 pub(crate) struct Cluster<'a, 'b> {
     run: &'a mut Scripted<'b>,
-    habits: &'a Habits,
+    profile: &'a Profile,
     pub(crate) size: usize,
     /// The messages that are due. The next election or `connect` loses those that it does not deliver.
     due: Vec<Held>,
@@ -64,7 +66,7 @@ fn names(nodes: &[usize]) -> String {
 
 /// These moves handle time and messages.
 impl<'a, 'b> Cluster<'a, 'b> {
-    pub(crate) fn new(run: &'a mut Scripted<'b>, habits: &'a Habits, size: usize) -> Self {
+    pub(crate) fn new(run: &'a mut Scripted<'b>, profile: &'a Profile, size: usize) -> Self {
         // A run without any note would count as free of faults, and then a second reply to a request would be an error.
         run.note(format!(
             "{size} nodes start. A message is lost and a timer is late, unless a line below needs it"
@@ -76,7 +78,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
         let keys = BTreeSet::new();
         Cluster {
             run,
-            habits,
+            profile,
             size,
             due,
             seen,
@@ -97,6 +99,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
         self.run.note(what.into());
     }
 
+    /// Advances virtual time, and collects the messages that become due. Only the timers of the `awake` nodes fire.
     pub(crate) fn pass(&mut self, time: Duration, awake: &[usize]) {
         let due = self.run.pass(time, awake);
         self.seen.extend(due.iter().map(|held| (held.from, held.to, kind(held))));
@@ -164,7 +167,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
     pub(crate) fn connect(&mut self, node: usize, peers: &[usize], backlog: u32) {
         let but = self.withheld.map(|value| format!(", except for those with the value {value}"));
         self.note(&format!("n{node} exchanges messages with {}{}", names(peers), but.unwrap_or_default()));
-        self.talk(node, peers, self.habits.election_timeout + (10 + 2 * backlog) * HOP, &|_| false);
+        self.talk(node, peers, self.profile.election_timeout + (10 + 2 * backlog) * HOP, &|_| false);
     }
 
     /// Returns a copy of each message that a node gets during these moves.
@@ -185,7 +188,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
 /// These moves handle elections. They return `None` if the node does not lead afterwards.
 impl Cluster<'_, '_> {
     /// Watches an election and two writes without faults. Returns `None` unless the types of the messages tell who leads.
-    pub(crate) fn learn(&mut self) -> Option<Habits> {
+    pub(crate) fn learn(&mut self) -> Option<Profile> {
         let peers = self.others(0);
         let asks = kind(self.wait_for(0, LONGEST_SILENCE, &|_| true)?);
         let election_timeout = self.run.now();
@@ -197,17 +200,17 @@ impl Cluster<'_, '_> {
             self.seen[settled..].iter().filter(|(from, ..)| *from == 0).map(|it| it.2.clone()).collect();
         let election = self.seen.iter().take_while(|(from, _, kind)| *from != 0 || !leads.contains(kind));
         let pre_votes = election.filter(|(from, to, _)| (*from, *to) == (1, 0)).count().checked_sub(1)?;
-        Some(Habits { asks, leads, pre_votes, election_timeout })
+        Some(Profile { asks, leads, pre_votes, election_timeout })
     }
 
     /// Runs the timers of a node until it begins an election. A node that still leads is restarted first.
     fn time_out(&mut self, node: usize) {
-        let habits = self.habits;
+        let profile = self.profile;
         let before = self.asked[node].clone();
         // A candidate may send a request again in the same term, whereas two pre-votes can be equal.
         let is_new =
-            |held: &Held| kind(held) == habits.asks && (habits.pre_votes > 0 || *held.body != before);
-        let is_leading = |held: &Held| habits.leads.contains(&kind(held));
+            |held: &Held| kind(held) == profile.asks && (profile.pre_votes > 0 || *held.body != before);
+        let is_leading = |held: &Held| profile.leads.contains(&kind(held));
         self.lose_all();
         if self
             .wait_for(node, LONGEST_SILENCE, &|held| is_new(held) || is_leading(held))
@@ -222,14 +225,14 @@ impl Cluster<'_, '_> {
 
     /// Lets voters forget their leader. With a pre-vote they may refuse until they time out, and a timeout changes no term.
     pub(crate) fn forget_leader(&mut self, voters: &[usize]) {
-        voters.iter().filter(|_| self.habits.pre_votes > 0).for_each(|voter| self.time_out(*voter));
+        voters.iter().filter(|_| self.profile.pre_votes > 0).for_each(|voter| self.time_out(*voter));
     }
 
     /// Takes a node through its timeout and its pre-vote, and returns its requests for the real votes.
     fn campaign(&mut self, node: usize, voters: &[usize]) -> Vec<Held> {
         self.forget_leader(voters);
         self.time_out(node);
-        for _ in 0..self.habits.pre_votes {
+        for _ in 0..self.profile.pre_votes {
             self.relay(&[node], voters);
             self.relay(voters, &[node]);
         }
@@ -255,8 +258,8 @@ impl Cluster<'_, '_> {
     pub(crate) fn count(&mut self, node: usize, replies: Vec<Held>) -> Option<()> {
         self.deliver(replies);
         // A new leader may be silent until its first heartbeat, which comes well before the next election.
-        let habits = self.habits;
-        self.wait_for(node, habits.election_timeout * 2 / 5, &|held| habits.leads.contains(&kind(held)))?;
+        let profile = self.profile;
+        self.wait_for(node, profile.election_timeout * 2 / 5, &|held| profile.leads.contains(&kind(held)))?;
         self.leader = node;
         self.note(&format!("n{node} acts as the leader"));
         Some(())
@@ -302,7 +305,7 @@ impl Cluster<'_, '_> {
             _ => format!("clients ask n{node} for {count} writes, from key {} to key {key}", writes[0].0),
         });
         self.pass(HOP, &[]);
-        self.wait_for(node, self.habits.election_timeout * 2 / 5, &|held| {
+        self.wait_for(node, self.profile.election_timeout * 2 / 5, &|held| {
             held.body.contains(&value.to_string())
         });
         value

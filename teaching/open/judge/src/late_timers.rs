@@ -1,6 +1,9 @@
 //! A stepped program whose timers fire only when a schedule wakes it, while its clock stays right.
 //!
 //! The usual driver fires all overdue timers before it delivers a message. A voter would then stand for election itself.
+//!
+//! A *stepped* program is a student's node in a child process, which handles one JSON line at a time in virtual time. `step` delivers a
+//! line, or fires the earliest timer if there is none.
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -23,6 +26,7 @@ struct LateTimers {
 }
 
 pub(crate) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
+    // The seed is cut to 53 bits, which a JSON number holds exactly in any language.
     let boot = format!(",\"seed\":{},\"records\":{}", launch.seed >> 11, live_records(&launch.records));
     let session = Session::start(launch)?;
     let random = Random::new(launch.seed, &[]);

@@ -1,4 +1,10 @@
 //! The parts of `open-raft`.
+//!
+//! Each part is one graded check of the student's program. `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets
+//! up a run, and `trial.play` executes a plan of requests and faults, checks the history, and then applies the closure's further check.
+//! `with_faults(.., n)` ends the faults n seconds before the requests. `served` requires that 90 % of the selected calls in a range of
+//! seconds are served. `traffic` limits the messages and the bytes per operation. `Store::with(n, 0)` is a key-value workload on n keys,
+//! and the free function `play` runs scripted schedules for classic Raft bugs.
 use std::time::Duration;
 
 use synod_lab_maelstrom::{Nemesis, Plan};
@@ -10,9 +16,9 @@ use crate::{
 };
 
 pub(crate) const PARTS: Parts = &[
-    ("serves", |trial| under(trial, &[], 1)),
+    ("serves", |trial| run_with_faults(trial, &[], 1)),
     ("a_majority_is_enough", a_majority_is_enough),
-    ("partitions", |trial| under(trial, &[Nemesis::Partition, Nemesis::OneWay], 3)),
+    ("partitions", |trial| run_with_faults(trial, &[Nemesis::Partition, Nemesis::OneWay], 3)),
     ("crashes", crashes),
     ("bad_links", bad_links),
     ("safe_elections", |trial| play(trial, ELECTIONS, None)),
@@ -21,7 +27,7 @@ pub(crate) const PARTS: Parts = &[
     ("efficient", efficient),
 ];
 
-fn under(trial: &Trial, nemeses: &[Nemesis], seeds: u64) -> Result {
+fn run_with_faults(trial: &Trial, nemeses: &[Nemesis], seeds: u64) -> Result {
     (0..seeds).try_for_each(|nth| {
         let seconds = if nemeses.is_empty() { 6 } else { 20 };
         let mut test = trial.test(Store::with(3, 0), if nth % 2 == 0 { 3 } else { 5 }, seconds, 30.0, nth);
@@ -51,7 +57,7 @@ fn crashes(trial: &Trial) -> Result {
     let mut plan = Plan::draw(&test);
     plan.items.push(kill(vec![0, 1, 2], 4..5));
     trial.play(&test, &plan, &|result| served(result, 8..10, "without faults", &|_| true))?;
-    under(trial, &[Nemesis::Kill, Nemesis::Partition], 3)
+    run_with_faults(trial, &[Nemesis::Kill, Nemesis::Partition], 3)
 }
 
 fn efficient(trial: &Trial) -> Result {
@@ -67,5 +73,5 @@ fn efficient(trial: &Trial) -> Result {
 fn bad_links(trial: &Trial) -> Result {
     let test = trial.test(Store::with(1, 0), 3, 12, 50.0, 0);
     trial.play(&test, &with_late_copies(&test), &|_| Ok(()))?;
-    under(trial, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay, Nemesis::Pause], 3)
+    run_with_faults(trial, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay, Nemesis::Pause], 3)
 }

@@ -2,12 +2,22 @@
 //!
 //! A schedule leads the nodes to the point where a rule of the paper matters, and ends early if they do not follow. Then every node is
 //! asked for all keys.
+//!
+//! The paper is Ongaro and Ousterhout (2014), and the nodes A to E are n0 to n4. Nothing arrives unless one of these moves delivers it:
+//!
+//! * `elect(node, voters)` runs an election. Its stages are `stand` (returns the vote requests), `ask` (delivers them, and returns the
+//!   replies) and `count` (delivers those). `win` does the last two.
+//! * `propose(node, n)` submits n writes and replicates none. `commit(leader, peers)` replicates one until it is acknowledged.
+//! * `connect(leader, peers, backlog)` lets nodes talk, but loses the messages with the value `withheld`.
+//! * `relay(from, to)` delivers the pending messages of these links, and `take` removes them for later.
+//!
+//! Error 11 is Maelstrom's `temporarily-unavailable`, which promises that a request had no effect.
 use std::path::Path;
 
 use synod_lab_maelstrom::{CheckedRun, Scripted, Verdict};
 
 use crate::{
-    cluster::{Cluster, Habits, RECOVERY_SECONDS, TIMEOUT},
+    cluster::{Cluster, Profile, RECOVERY_SECONDS, TIMEOUT},
     late_timers,
     store::Store,
     trial::{Result, Trial, files_in},
@@ -82,13 +92,13 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
     }
     // The moves return whether the nodes still serve in the end.
     let run = |size,
-               habits: &Habits,
+               profile: &Profile,
                folder: Option<&Path>,
                moves: &mut dyn FnMut(&mut Cluster<'_, '_>) -> bool| {
         let mut test = trial.test(Store::with(1, 0), nodes.unwrap_or(size), 0, 0.0, 0);
         let mut serves = true;
         test.clients = test.nodes.len() * (MANY as usize + 20);
-        let script = &mut |run: &mut Scripted<'_>| serves = moves(&mut Cluster::new(run, habits, size));
+        let script = &mut |run: &mut Scripted<'_>| serves = moves(&mut Cluster::new(run, profile, size));
         let mut result =
             test.play_script(&late_timers::start, size, folder, script).map_err(|it| it.to_string())?;
         // The notes are about late replies, which every schedule causes.
@@ -100,17 +110,17 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
                 format!("✗ none of these nodes serves a read within {RECOVERY_SECONDS} s. {question}\n")
             }),
         };
-        Ok::<_, String>(why.map(|why| story(&result) + &why))
+        Ok::<_, String>(why.map(|why| list_moves(&result) + &why))
     };
-    let mut habits = None;
+    let mut profile = None;
     let mut follows = false;
-    let broken = run(3, &Habits::default(), None, &mut |cluster| {
-        habits = cluster.learn();
+    let broken = run(3, &Profile::default(), None, &mut |cluster| {
+        profile = cluster.learn();
         true
     })?;
-    let habits = habits.ok_or_else(|| broken.unwrap_or_else(|| UNTESTED.into()))?;
+    let profile = profile.ok_or_else(|| broken.unwrap_or_else(|| UNTESTED.into()))?;
     // Nodes that do not follow the two simplest moves would end every schedule early, and pass it untested.
-    let broken = run(3, &habits, None, &mut |cluster| {
+    let broken = run(3, &profile, None, &mut |cluster| {
         follows = begin(cluster).and_then(|()| replace_leader(cluster, &[B])).is_some();
         true
     })?;
@@ -122,9 +132,9 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
             schedule(cluster);
             cluster.read_everywhere()
         };
-        let Some(mut feedback) = run(*size, &habits, None, moves)? else { continue };
+        let Some(mut feedback) = run(*size, &profile, None, moves)? else { continue };
         if let Some(folder) = &trial.folder {
-            feedback = run(*size, &habits, Some(folder), moves)?.unwrap_or(feedback) + &files_in(folder);
+            feedback = run(*size, &profile, Some(folder), moves)?.unwrap_or(feedback) + &files_in(folder);
         }
         let caveat = "(Another bug can fail a schedule too, so follow its steps.)";
         return Err(format!(
@@ -136,7 +146,7 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
 }
 
 /// Lists the moves up to the last call that shows the violation.
-fn story(result: &CheckedRun) -> String {
+fn list_moves(result: &CheckedRun) -> String {
     let calls = result.findings.violations.iter().flat_map(|finding| &finding.calls);
     let end = calls.map(|call| result.run.calls[*call].ended).max().unwrap_or(result.run.length);
     let moves = result.run.faults.iter().filter(|(at, _)| *at <= end);

@@ -1,4 +1,10 @@
 //! The parts of `open-shards`. Nine nodes form three groups, and key `k` belongs to shard `k % 12`.
+//!
+//! Each part is one graded check of the student's program. `trial.test(workload, nodes, seconds, requests per second, seed offset)` sets
+//! up a run, and `trial.play` executes a plan of requests and faults, checks the history, and then applies the closure's further check.
+//! `with_faults(.., n)` ends the faults n seconds before the requests. `served` requires that 90 % of the selected calls in a range of
+//! seconds are served. One request in `moves` moves a shard, or none for 0. The free function `play` runs scripted schedules for classic
+//! Raft bugs.
 use serde_json::json;
 use synod_lab_maelstrom::{Action, Call, Nemesis, Plan, Planned, Test};
 
@@ -9,24 +15,24 @@ use crate::{
 };
 
 pub(crate) const PARTS: Parts = &[
-    ("serves", |trial| under(trial, 0, &[], 1)),
+    ("serves", |trial| run_with_faults(trial, 0, &[], 1)),
     ("groups_are_independent", groups_are_independent),
     ("a_group_is_safe", |trial| play(trial, &[ELECTIONS, COMMITS, REQUESTS].concat(), Some(9))),
     ("the_new_owner_is_enough", the_new_owner_is_enough),
-    ("shards_move", |trial| under(trial, 5, &[], 1)),
+    ("shards_move", |trial| run_with_faults(trial, 5, &[], 1)),
     ("a_majority_of_each_group", a_majority_of_each_group),
-    ("moves_with_crashes", |trial| under(trial, 5, &[Nemesis::Kill, Nemesis::Partition], 3)),
+    ("moves_with_crashes", |trial| run_with_faults(trial, 5, &[Nemesis::Kill, Nemesis::Partition], 3)),
     ("moves_with_bad_links", bad_links),
 ];
 
 /// The first part gives the nodes this many seconds to start, so no part may need them to be ready earlier.
-const WARM: u64 = 6;
+const WARM_UP_SECONDS: u64 = 6;
 
 fn test(trial: &Trial, keys: usize, moves: usize, seconds: u64, nth: u64) -> Test {
     trial.test(Store::with(keys, moves), 9, seconds, 40.0, nth)
 }
 
-fn under(trial: &Trial, moves: usize, nemeses: &[Nemesis], seeds: u64) -> Result {
+fn run_with_faults(trial: &Trial, moves: usize, nemeses: &[Nemesis], seeds: u64) -> Result {
     (0..seeds).try_for_each(|nth| {
         let seconds = if nemeses.is_empty() { 8 } else { 18 };
         let mut test = test(trial, if moves == 0 { 24 } else { 4 }, moves, seconds, nth);
@@ -55,8 +61,8 @@ fn groups_are_independent(trial: &Trial) -> Result {
         let test = test(trial, 24, 0, 11, group as u64);
         let mut plan = Plan::draw(&test);
         let owns = |key: u64| key as usize % 3 == group;
-        ask_only(&mut plan, WARM, group, &owns);
-        plan.items.push(kill(outside(group), WARM..11));
+        ask_only(&mut plan, WARM_UP_SECONDS, group, &owns);
+        plan.items.push(kill(outside(group), WARM_UP_SECONDS..11));
         let is_chosen = |call: &Call| call.node / 3 == group;
         trial.play(&test, &plan, &|result| served(result, 8..11, "to the only group that is up", &is_chosen))
     })
@@ -69,7 +75,7 @@ fn the_new_owner_is_enough(trial: &Trial) -> Result {
     let mut plan = Plan::draw(&test);
     ask_only(&mut plan, 9, group, &|_| true);
     let moves = (0..12).map(|shard| Planned {
-        at: WARM * SECOND + shard as u64 * SECOND / 6,
+        at: WARM_UP_SECONDS * SECOND + shard as u64 * SECOND / 6,
         action: Action::Request(shard, json!({"type": "move", "shard": shard, "to": group})),
     });
     plan.items.extend(moves.chain([kill(outside(group), 9..14)]));
@@ -100,5 +106,5 @@ fn a_majority_of_each_group(trial: &Trial) -> Result {
 fn bad_links(trial: &Trial) -> Result {
     let test = test(trial, 1, 8, 20, 0);
     trial.play(&test, &with_late_copies(&test), &|_| Ok(()))?;
-    under(trial, 5, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay], 3)
+    run_with_faults(trial, 5, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay], 3)
 }

@@ -1,4 +1,7 @@
 //! The workload of the two labs with a store.
+//!
+//! `lin-kv` is Maelstrom's workload for a linearizable key-value store. Half of the requests here are reads, a third writes, and a sixth
+//! compare-and-sets. A `move` gives a shard to one of the three groups of `open-shards`.
 use std::{rc::Rc, time::Duration};
 
 use serde_json::json;

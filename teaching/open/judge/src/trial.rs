@@ -1,4 +1,6 @@
 //! Runs a plan for a part, and checks limits on its figures.
+//!
+//! A *part* is one graded check of a student's program, and a `Plan` lists the requests and faults of one run.
 use std::{
     ffi::OsString,
     ops::Range,
@@ -15,11 +17,13 @@ use synod_lab_maelstrom::{
 pub(crate) type Result<T = ()> = std::result::Result<T, String>;
 pub(crate) type Parts = &'static [(&'static str, fn(&Trial) -> Result)];
 
+/// The times of a plan are in microseconds.
 pub(crate) const SECOND: u64 = 1_000_000;
 
 pub(crate) struct Trial {
     pub(crate) command: Vec<OsString>,
     pub(crate) first_seed: u64,
+    /// The folder for the files of a failure. Only a student's own runs have one, and only they are shrunk.
     pub(crate) folder: Option<PathBuf>,
 }
 
@@ -49,8 +53,13 @@ impl Trial {
         test
     }
 
-    /// Plays the plan, and fails unless the run is valid and `more` has no objection either.
-    pub(crate) fn play(&self, test: &Test, plan: &Plan, more: &dyn Fn(&CheckedRun) -> Result) -> Result {
+    /// Plays the plan, and fails unless the run is valid and `extra_check` has no objection either.
+    pub(crate) fn play(
+        &self,
+        test: &Test,
+        plan: &Plan,
+        extra_check: &dyn Fn(&CheckedRun) -> Result,
+    ) -> Result {
         let (result, shrunk) = match &self.folder {
             Some(folder) => test.investigate(plan, Some(folder), &|_| {}).map(|it| (it.first, it.shrunk)),
             None => test.play(plan, Mode::Stepped.driver(), None, &|_| {}).map(|it| (it, None)),
@@ -60,7 +69,7 @@ impl Trial {
             _ if result.run.traffic.services > 0 => {
                 "the nodes use a service, which this lab does not allow".into()
             }
-            Verdict::Valid => match more(&result) {
+            Verdict::Valid => match extra_check(&result) {
                 Ok(()) => return Ok(()),
                 Err(why) => why,
             },

@@ -1,4 +1,8 @@
 //! A student works in an exported repository: its workflow's commands, and the debugger.
+//!
+//! `solution(code)` is the reference solution of the lab `ping` with this code inserted. Its last check, a *sweep* of random simulations,
+//! gives 25 of 100 points. `variant` is a stored solution with a known bug. `lab` runs `cargo lab`, and like `run_to_end` it returns the
+//! exit code, stdout and stderr.
 use std::{
     fs,
     io::{Read, Write},
@@ -9,7 +13,7 @@ use std::{
 use synod_tests_child::Program;
 
 use super::{grade, in_project, solution, solutions::variant};
-use crate::{ended, folder, lab};
+use crate::{folder, lab, run_to_end};
 
 #[test]
 #[ignore = "slow"]
@@ -27,7 +31,7 @@ fn a_moved_repository_reports_its_points_and_is_graded_in_any_encoding() {
     let workflow = fs::read_to_string(dir.join("ada/.github/workflows/classroom.yml")).unwrap();
     let values = |key: &'static str| workflow.lines().filter_map(move |line| line.trim().strip_prefix(key));
     let test = values("run: ").find(|line| line.contains("ping")).unwrap();
-    let (_, printed, error) = ended(in_project(&mut Program::shell(test), &dir.join("ada/ping")));
+    let (_, printed, error) = run_to_end(in_project(&mut Program::shell(test), &dir.join("ada/ping")));
     let passes =
         |command: &str| Program::shell(command).current_dir(dir.join("ada")).output().status.success();
     let passed = values("command: ").zip(values("max-score: ")).filter(|(command, _)| passes(command));
@@ -40,7 +44,7 @@ fn the_debugger_and_the_timeline_show_the_students_code() {
     let dir = folder("play");
     assert_eq!(lab(&dir, "start swim .").0, Some(0));
     fs::write(dir.join("src/solution.rs"), variant("swim-2", "never lets a failed member return")).unwrap();
-    let cargo = |line: &str| ended(in_project(Program::new(env!("CARGO")).args(line.split(' ')), &dir));
+    let cargo = |line: &str| run_to_end(in_project(Program::new(env!("CARGO")).args(line.split(' ')), &dir));
     let (_, printed, error) = cargo("test a_suspect_refutes");
     assert!(printed.contains("debug: cargo lab play a_suspect_refutes"), "{printed}{error}");
     let film = fs::read_to_string(dir.join("synod-failures/a_suspect_refutes.html")).unwrap();

@@ -1,4 +1,7 @@
 //! Grades the solutions in `tests/solutions`, whose README explains them. `cargo lab check` has built their labs already.
+//!
+//! Each folder is named after its lab, with `-2` for a second solution. It has a correct `base.rs`, and `cases.toml` lists variants of
+//! that as text edits. Only `Right` variants may get all points, and each `Unsafe` one must score below each `Harmless` one.
 use std::{fs, path::Path};
 
 use serde::Deserialize;

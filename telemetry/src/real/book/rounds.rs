@@ -1,4 +1,9 @@
-//! Rounds as rows of their calls. Each replica sends its vote to all others, so these messages have a trace of their own.
+//! Writes the spans of a voting round, as in PBFT, into the traces of the client calls that it decides.
+//!
+//! In a round, a node waits for a quorum of votes that the replicas broadcast. It gets one summary span (a row), with a child for each
+//! voter. A round without voters is a proposal, whose messages get a separate `batch` trace, and a round without calls is an election.
+//! `Book` holds the node's open traces (`stories`), and a `Scope` is a span with what its children inherit. `epoch` converts the node's
+//! clock to Unix time.
 use super::{Book, Context, Round, Scope, Service, Sort, Story};
 
 impl Book {

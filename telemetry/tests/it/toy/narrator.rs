@@ -1,4 +1,8 @@
-//! The toy's narrator.
+//! Tells the span builder how to group and name the steps of the toy, `Ballot`, which elects a leader and replicates a sum.
+//!
+//! A `Story` identifies a trace, and a `Milestone` is an event on its root span, which may end it. For the summary traces, `question`
+//! names what a message requests, `verdict` gives the reply, and `turn` reports a change of role. `reign` is the trace of a leader's
+//! heartbeats.
 use std::collections::BTreeMap;
 
 use synod_protocol::{Effect, NodeId};
@@ -10,7 +14,7 @@ use super::node::{Add, Ballot, Event, Message, Role, Timer, View};
 #[derive(Debug, Default)]
 pub(crate) struct Teller {
     /// The term of each node's latest candidacy.
-    stood: BTreeMap<NodeId, u64>,
+    candidacy_term: BTreeMap<NodeId, u64>,
 }
 
 fn election(node: NodeId, term: u64) -> Story {
@@ -52,7 +56,7 @@ impl Narrator<Ballot> for Teller {
     fn milestones(&mut self, node: NodeId, event: &Event) -> Vec<Milestone> {
         match *event {
             Event::BecameCandidate { term } => {
-                let before = self.stood.insert(node, term);
+                let before = self.candidacy_term.insert(node, term);
                 let timed_out = before.map(|term| Milestone::end(election(node, term), "timed out"));
                 timed_out.into_iter().chain([Milestone::of(election(node, term))]).collect()
             }
@@ -60,7 +64,7 @@ impl Narrator<Ballot> for Teller {
             Event::Refused { .. } => Vec::new(),
             Event::BecameLeader { term } => vec![Milestone::end(election(node, term), "won")],
             Event::SteppedDown { role, .. } => {
-                let term = self.stood.get(&node).copied().unwrap_or_default();
+                let term = self.candidacy_term.get(&node).copied().unwrap_or_default();
                 match role {
                     Role::Leader => vec![Milestone::end(heartbeats(node, term), "stepped down")],
                     _ => vec![Milestone::end(election(node, term), "lost")],

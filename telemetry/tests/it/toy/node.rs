@@ -13,6 +13,7 @@ use synod_protocol::{
 const ELECTION_TIMEOUT: Range<Duration> = Duration::from_millis(150)..Duration::from_millis(300);
 const HEARTBEAT: Range<Duration> = Duration::from_millis(50)..Duration::from_millis(50);
 
+/// One node of the toy algorithm.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Ballot {
     me: NodeId,
@@ -117,7 +118,7 @@ impl synod_protocol::Node for Ballot {
 
     fn on_timer(&mut self, timer: Timer, out: &mut Effects<Self>) {
         match timer {
-            Timer::Election => self.stand(out),
+            Timer::Election => self.start_election(out),
             Timer::Heartbeat => {
                 self.store(out);
                 out.set_timer(Timer::Heartbeat, HEARTBEAT);
@@ -127,10 +128,10 @@ impl synod_protocol::Node for Ballot {
 
     fn on_message(&mut self, from: NodeId, message: &Message, out: &mut Effects<Self>) {
         match message {
-            Message::RequestVote { term } => self.asked_for_vote(from, *term, out),
-            Message::Vote { term, granted } => self.took_vote(from, *term, *granted, out),
-            Message::Store { term, entries } => self.told_to_store(from, *term, entries, out),
-            Message::Stored { term, callers } => self.heard_of_stored(from, *term, callers, out),
+            Message::RequestVote { term } => self.on_request_vote(from, *term, out),
+            Message::Vote { term, granted } => self.on_vote(from, *term, *granted, out),
+            Message::Store { term, entries } => self.on_store(from, *term, entries, out),
+            Message::Stored { term, callers } => self.on_stored(from, *term, callers, out),
         }
     }
 
@@ -162,7 +163,7 @@ impl Ballot {
         members.len() >= majority(self.nodes as usize)
     }
 
-    fn stand(&mut self, out: &mut Effects<Self>) {
+    fn start_election(&mut self, out: &mut Effects<Self>) {
         let term = self.disk.term + 1;
         out.note(Event::BecameCandidate { term });
         self.disk.write(Disk { term, voted_for: Some(self.me), ..*self.disk }, out);
@@ -186,7 +187,7 @@ impl Ballot {
         out.set_timer(Timer::Election, ELECTION_TIMEOUT);
     }
 
-    fn asked_for_vote(&mut self, from: NodeId, term: u64, out: &mut Effects<Self>) {
+    fn on_request_vote(&mut self, from: NodeId, term: u64, out: &mut Effects<Self>) {
         let free = self.disk.voted_for.is_none_or(|candidate| candidate == from);
         let granted = term > self.disk.term || term == self.disk.term && free;
         if granted {
@@ -200,7 +201,7 @@ impl Ballot {
         out.send(from, Message::Vote { term: self.disk.term, granted });
     }
 
-    fn took_vote(&mut self, from: NodeId, term: u64, granted: bool, out: &mut Effects<Self>) {
+    fn on_vote(&mut self, from: NodeId, term: u64, granted: bool, out: &mut Effects<Self>) {
         if self.role != Role::Candidate || term != self.disk.term || !granted {
             return;
         }
@@ -223,7 +224,7 @@ impl Ballot {
         }
     }
 
-    fn told_to_store(&mut self, from: NodeId, term: u64, entries: &[Entry], out: &mut Effects<Self>) {
+    fn on_store(&mut self, from: NodeId, term: u64, entries: &[Entry], out: &mut Effects<Self>) {
         if term < self.disk.term || term == self.disk.term && self.role == Role::Leader {
             return;
         }
@@ -238,7 +239,7 @@ impl Ballot {
         out.send(from, Message::Stored { term, callers: entries.iter().map(|entry| entry.caller).collect() });
     }
 
-    fn heard_of_stored(&mut self, from: NodeId, term: u64, callers: &[Caller], out: &mut Effects<Self>) {
+    fn on_stored(&mut self, from: NodeId, term: u64, callers: &[Caller], out: &mut Effects<Self>) {
         if self.role != Role::Leader || term != self.disk.term {
             return;
         }

@@ -1,7 +1,11 @@
 //! The mutants that change a value which an action assigns, directly or through a definition.
+//!
+//! A state here is an enum-like value, such as `"leader"`, and not a state of the model. It is replaced by other values that the spec
+//! uses for the same target. Spans are ranges of token indices, and `add(shown, replaced, text)` records a mutant whose name quotes the
+//! tokens `shown`.
 use std::ops::Range;
 
-use super::{Finder, Form, Modules, Node, What, definitions};
+use super::{Finder, Form, Modules, Node, UnitKind, definitions};
 
 /// A state is replaced by at most this many others, so that the mutants of a long PlusCal program do not grow quadratically.
 const MAX_OTHER_STATES: usize = 3;
@@ -79,8 +83,8 @@ pub(super) struct States<'a> {
 impl<'a> States<'a> {
     pub(super) fn of(modules: &'a Modules, module: &str) -> Self {
         let names = modules.values().flat_map(|it| &it.units).filter_map(|unit| match &unit.what {
-            What::Constant(it) => Some(&*it.name),
-            What::Definition(it) if matches!(it.body.form, Form::Text(_)) => Some(&*it.name),
+            UnitKind::Constant(it) => Some(&*it.name),
+            UnitKind::Definition(it) if matches!(it.body.form, Form::Text(_)) => Some(&*it.name),
             _ => None,
         });
         let mut states = States { names: names.collect(), uses: Vec::new() };
@@ -102,7 +106,7 @@ impl<'a> States<'a> {
         self.uses.extend(found);
         if let Form::Let(units, _) = &node.form {
             for unit in units {
-                let What::Definition(it) = &unit.what else { continue };
+                let UnitKind::Definition(it) = &unit.what else { continue };
                 self.collect(&it.body, &it.name);
             }
         }
@@ -136,7 +140,7 @@ impl<'a> Finder<'a, '_> {
                     ("+", [Node { form: Form::Number(_), .. }, right]) => {
                         self.add(&span, span.start..right.span.start, "")
                     }
-                    ("+" | "-", [left, _]) => self.stop_counting(node, left, &shown),
+                    ("+" | "-", [left, _]) => self.drop_second_operand(node, left, &shown),
                     _ => {}
                 },
                 Form::Except(_, updates) => {
@@ -154,7 +158,7 @@ impl<'a> Finder<'a, '_> {
     }
 
     /// Drops the second operand of a sum or difference, unless another mutant drops the same assignment or update.
-    fn stop_counting(&mut self, sum: &Node, left: &Node, shown: &Range<usize>) {
+    fn drop_second_operand(&mut self, sum: &Node, left: &Node, shown: &Range<usize>) {
         let before = self.written(shown.start..sum.span.start);
         let old = self.written(left.span.clone());
         if !(old == "@" && before.ends_with('=') || before == format!("{old}' =")) {

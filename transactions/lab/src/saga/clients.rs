@@ -1,4 +1,7 @@
 //! The workload. Its appends and reads are drawn like those of two-phase commit, so that the anomalies can be compared.
+//!
+//! Each key has a list, for appends and reads, and a stock, a quantity that steps take from or give to. The pivot is the step after whose
+//! success nothing is compensated.
 use synod_linearizability::transactions::{Model, Operation, Transaction};
 use synod_protocol::ClientId;
 use synod_simulator::{ClientCall, Draws, KnobError};
@@ -12,7 +15,8 @@ use crate::{
 
 pub(super) const EXAMPLE: &str = "take x 1, append y 7, read z; give y 1";
 
-/// Sagas give no isolation. A value that was never appended, a duplicate value, and a read of the future still fail a run.
+/// Sagas give no isolation, so these anomalies (named as by Adya and Elle) are only counted. A value that was never appended, a duplicate
+/// value, and a read of the future still fail a run.
 const EXPECTED: &[&str] = &[
     "G0",
     "G1a",
@@ -64,10 +68,10 @@ pub(super) fn load(words: &WorkloadParams) -> Result<Load<Server>, KnobError> {
     if let Some(name) = words.keys().find(|name| !["saga", "first"].contains(&name.as_str())) {
         return Err(KnobError::Load { name: name.clone(), known: "saga, first" });
     }
-    let is_fit =
+    let is_valid_and_balanced =
         |plan: &Plan| plan.validate().is_ok() && plan.steps.iter().map(|step| step.gain()).sum::<i64>() == 0;
     let read = |name: &str| {
-        let plan = words.get(name).map(|text| typed(text).filter(is_fit).ok_or(text));
+        let plan = words.get(name).map(|text| typed(text).filter(is_valid_and_balanced).ok_or(text));
         plan.transpose().map_err(|text| KnobError::Value {
             name: format!("load.{name}"),
             value: text.clone(),

@@ -1,4 +1,7 @@
 //! Turns the steps of a node into actions of `tla/saga/SagaTrace.tla`. The spec numbers the steps of a saga from 1.
+//!
+//! A task says which step of a saga to do, undo or release. Orchestration sends tasks as commands, and choreography passes them on in
+//! tokens; the spec has one message for both. `m` is the handled message. Outputs before a step's first event form the action `Resend`.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Answer, Effect, Input, NodeId, link};
 use synod_transactions::saga::{
@@ -11,6 +14,7 @@ use crate::conform::{Conforms, Done};
 impl Conforms for Saga {
     const SPEC: &'static str = "saga/Saga";
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
@@ -25,6 +29,7 @@ impl Conforms for Saga {
         ]
     }
 
+    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, Server>) -> Vec<(usize, Json)> {
         let mut actions = vec![(0, json!({ "action": "Resend" }))];
         actions.extend(done.events().map(|(at, name, event)| (at, action(done, name, event))));
@@ -40,6 +45,7 @@ impl Conforms for Saga {
         actions
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!({ "running": view.running })
     }

@@ -7,6 +7,9 @@
 //! | `pictures.rs` | rows for timelines, and traces for Jaeger |
 //! | `scopes.rs` | the model checker's scopes |
 //! | `conform.rs` | steps as actions of `tla/saga/Saga.tla` |
+//!
+//! A mark is a semantic lock that a step holds on its key until its saga ends. A stock is a quantity at each key that steps take from or
+//! give to.
 use std::time::Duration;
 
 use synod_protocol::{
@@ -55,6 +58,8 @@ impl Algorithm for Saga {
 }
 
 impl Simulated for Saga {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
+    // `narrator` Jaeger traces, `promise` the check of the clients' history, `ask` the text of requests, and `say` the text of responses.
     crate::forward! {
         request: clients::request,
         load: clients::load,
@@ -80,6 +85,7 @@ impl Simulated for Saga {
         Some(format!("still has the mark of {id}"))
     }
 
+    /// Checks convergence once faults and requests have ended.
     fn disagreement() -> Option<Disagreement<Server>> {
         Some(stocks_add_up)
     }
@@ -96,6 +102,7 @@ impl Simulated for Saga {
         Tolerance { needed: Some(nodes), ..Tolerance::default() }
     }
 
+    /// Selects the nodes that fault injection prefers.
     fn is_favourite(server: &Server) -> bool {
         server.sagas().next().is_some()
     }
@@ -127,17 +134,20 @@ impl Simulated for Saga {
         }))
     }
 
+    /// Parses a request from the debugger or a scenario. The error lists valid examples.
     fn typed(_: ClientId, text: &str) -> Result<Plan, String> {
         clients::typed(text).ok_or_else(|| clients::EXAMPLE.to_owned())
     }
 
+    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// Sagas overlap only if clients call often.
+    /// The default size of `synod run`. Sagas overlap only if clients call often.
     fn usual() -> RunDefaults {
         RunDefaults { operations: 1_000, sim_time: Duration::from_secs(10), ..RunDefaults::default() }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new()
             .fixed("nodes style marks stock")

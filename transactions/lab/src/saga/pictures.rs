@@ -1,4 +1,7 @@
 //! The rows of a node in the timeline, and the traces in Jaeger. A saga is one trace: that of the call which asked for it.
+//!
+//! A `Story` identifies one trace. A `Token` is a saga with its progress. Its task says which step to do, undo or release next, and has
+//! no `index` once the saga has ended. A mark is a semantic lock that a step holds on its key until its saga ends.
 use synod_protocol::{Effect, Message as _, NodeId, link::Packet};
 use synod_telemetry::{Milestone, Narrator, Story, Verdict};
 use synod_transactions::saga::{
@@ -78,6 +81,7 @@ impl Narrator<Server> for Traces {
         saga.map(|saga| Milestone::of(story(saga))).into_iter().collect()
     }
 
+    /// Names the span of a request between nodes. `None` omits the span.
     fn question(&self, message: &SagaMessage) -> Option<&'static str> {
         match message.kind() {
             "Do" => Some("step"),

@@ -1,4 +1,11 @@
 //! The model checker's scopes.
+//!
+//! A scope is a small cluster whose executions are all explored, within a `Budget` of faults, timers and requests. `ALWAYS` names the
+//! invariants, and `SOMETIMES` the coverage goals, which `seen.see` marks as reached.
+//!
+//! A saga is written as its steps. Its pivot, after which nothing is compensated, is the step before the semicolon, or else the last.
+//! Each key starts with a stock of 10, so `take y 11` is refused. A mark is a semantic lock that a step holds on its key until its saga
+//! ends. The home of a client is the node that logs its sagas and answers it.
 use synod_model_check::{Budget, Moment, Opening, Scope, Seen, Watch};
 use synod_protocol::{NodeId, Violation};
 use synod_transactions::saga::{Config, Marks, SagaEvent, Server, Style, invariants};
@@ -61,7 +68,7 @@ fn scope(
     budget: Budget,
     sagas: &[&str],
 ) -> Scope<Server> {
-    let call = |place: u8| Opening::Call(place, config.owner(u64::from(place) + 1));
+    let call = |script: u8| Opening::Call(script, config.owner(u64::from(script) + 1));
     Scope {
         scripts: sagas
             .iter()

@@ -1,4 +1,6 @@
 //! The workload: calls of the key–value store, and an occasional join, leave or move.
+//!
+//! A change is a reconfiguration: a replica group joins or leaves, or a shard moves.
 use std::sync::LazyLock;
 
 use synod_kv::{Command, operation};
@@ -14,11 +16,11 @@ use crate::{
     promise::Promise,
 };
 
-static USUAL: LazyLock<Load<ShardedNode>> =
+static DEFAULT_LOAD: LazyLock<Load<ShardedNode>> =
     LazyLock::new(|| load(&WorkloadParams::new()).expect("the default parameters are valid"));
 
 pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request<Command> {
-    synod_simulator::Workload::next(&mut USUAL.clone(), client, nth, draws)
+    synod_simulator::Workload::next(&mut DEFAULT_LOAD.clone(), client, nth, draws)
 }
 
 /// Parses the store's workload parameters and two more: `changes` percent of the calls request a change, which names one of the first
@@ -55,6 +57,7 @@ pub(super) fn load(words: &WorkloadParams) -> Result<Load<ShardedNode>, KnobErro
     }))
 }
 
+/// Picks random workload parameters for one seed.
 pub(super) fn drawn(draws: &mut Draws) -> WorkloadParams {
     let mut words = key_value::drawn(draws);
     for (name, values) in [("changes", ["10", "25", "50"]), ("groups", ["2", "2", "3"])] {
@@ -69,13 +72,14 @@ pub(super) fn promise() -> Promise<ShardedNode> {
         let Request::Command(command) = &call.request else { return None };
         let returned = match &call.returned {
             Some((at, Response::Output(output))) => Some((*at, output)),
-            // A listing is denied. Any other command with such an answer must count as one that may have taken effect.
+            // A command without an output, such as a denied listing, counts as one that may have taken effect.
             _ => None,
         };
         Some(operation(call.client, command, call.called, returned))
     })
 }
 
+/// Formats a request for diagrams.
 pub(super) fn written(request: &Request<Command>) -> String {
     match request {
         Request::Command(command) => short::written(command),

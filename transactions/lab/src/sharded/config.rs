@@ -1,4 +1,6 @@
 //! The settings of a cluster: which nodes form which group, how many shards there are, and the timeouts.
+//!
+//! The leader of group 0 is the controller, which sends the other groups orders to move shards.
 use std::{ops::Range, time::Duration};
 
 use serde::{Deserialize, Serialize};
@@ -72,7 +74,8 @@ impl Config {
         settings.heartbeat_interval = self.heartbeat_interval;
         settings.snapshot_after_bytes = self.snapshot_after_bytes;
         settings.max_entries_per_apply = Some(OUTCOMES as usize);
-        // A nested node cannot send early, and Raft's sessions only hold the latest outcomes here.
+        // Raft is nested in another node here, so it cannot send before its records are durable. Its sessions need no expiry, because
+        // they only hold the outcomes of the latest entries.
         settings.send_early = false;
         settings.session_timeout = None;
         settings

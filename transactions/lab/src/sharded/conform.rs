@@ -1,6 +1,9 @@
 //! Turns the steps of servers into actions of `tla/sharded/Sharded.tla`, in which a group is one atomic server.
 //!
 //! An entry takes effect when the first server of its group applies it. The other servers must apply it with the same outcome.
+//!
+//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A
+//! group answers each with a report. `number` is that of a configuration, or beside a client that of its call.
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
@@ -13,6 +16,7 @@ use crate::conform::{Conforms, Done};
 impl Conforms for Sharded {
     const SPEC: &'static str = "sharded/Sharded";
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(_: &Config, _: u32) -> Option<&'static str> {
         None
     }
@@ -26,6 +30,7 @@ impl Conforms for Sharded {
         ]
     }
 
+    /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, ShardedNode>) -> Vec<(usize, Json)> {
         let action = |effect: &Effect<ShardedNode>| match effect {
             Effect::Event(Event::Applied { group, index, event, .. }) => {
@@ -42,6 +47,7 @@ impl Conforms for Sharded {
         done.effects.iter().enumerate().filter_map(|(at, effect)| Some((at, action(effect)?))).collect()
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         let set = |bits: u64| json!({ "$set": Vec::from_iter((0..MOST_SHARDS).filter(|shard| bits >> shard & 1 == 1)) });
         json!({ "serving": set(view.serving), "frozen": set(view.frozen) })
@@ -67,7 +73,8 @@ impl Conforms for Sharded {
     }
 }
 
-/// An event that changes nothing has no action in the spec. The trace spec checks under its own name that it was due.
+/// Converts an event. One that changes nothing has no spec action, so it keeps its own name, and the trace spec checks that it was
+/// justified.
 fn action(event: &ShardEvent) -> Json {
     use ShardEvent::*;
     let mut action = match event {

@@ -1,4 +1,8 @@
 //! The leader of group 0 runs the controller. A deposed leader may go on for a while beside its successor, which does no harm.
+//!
+//! Group 0 stores the numbered configurations, which assign shards to groups. A change leads from the `current` one to the `next`. The
+//! controller moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group
+//! answers each with a report.
 use std::time::Duration;
 
 use synod_transactions::sharded::{Controller, Entry, GroupId, Machine, Orders, Report, Stamped};
@@ -58,8 +62,8 @@ impl ShardedNode {
         for (group, order) in orders.to_groups {
             self.config.members(group).for_each(|server| out.send(server, Message::Order(order.clone())));
         }
-        let patience = self.config.retry_interval.saturating_mul(1 << backoffs);
-        out.set_timer(Timer::Retry, patience..patience);
+        let timeout = self.config.retry_interval.saturating_mul(1 << backoffs);
+        out.set_timer(Timer::Retry, timeout..timeout);
         if controller.is_done() {
             self.propose(Entry::Finish { number: controller.number() }, out);
         }

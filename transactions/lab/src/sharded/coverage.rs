@@ -1,4 +1,8 @@
 //! The coverage goals, the predicates for scenarios, and the columns of `synod measure`.
+//!
+//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A
+//! group answers each with a report. A change is a numbered reconfiguration. `Recognised` reports a duplicate call, and `TurnedAway` a
+//! call for a shard that the group does not serve. `holdings()` returns bit sets of the served and the frozen shards.
 use std::collections::BTreeMap;
 
 use synod_protocol::{ClientId, Effect, NodeId, Nodes, Observer, Place, Step, Time, Violation};
@@ -8,8 +12,8 @@ use synod_transactions::sharded::{GroupId, Holding, Machine, ShardEvent, ShardId
 use super::{Event, ShardedNode};
 use crate::meter::{Meter, Readings};
 
-/// Lists the events of a step that are not repetitions, each with its group.
-fn news<'a>(step: &'a Step<'_, ShardedNode>) -> impl Iterator<Item = (GroupId, &'a ShardEvent)> {
+/// Lists a step's events with their groups. An applied entry counts only at the leader that appended it.
+fn original_events<'a>(step: &'a Step<'_, ShardedNode>) -> impl Iterator<Item = (GroupId, &'a ShardEvent)> {
     step.what.effects().iter().filter_map(|effect| match effect {
         Effect::Event(Event::Applied { group, is_own: true, event, .. }) => Some((*group, event)),
         Effect::Event(Event::Controller(event)) => Some((GroupId::CONTROLLERS, event)),
@@ -23,7 +27,7 @@ pub(super) struct CoverageGoals {
     executed: BTreeMap<(ClientId, ShardId), GroupId>,
     /// The latest change for which a shard was frozen.
     frozen_for: u64,
-    /// The shards that each group has given away.
+    /// The shards that each group has given away, as a bit set.
     given: BTreeMap<GroupId, u64>,
 }
 
@@ -39,7 +43,7 @@ impl Sometimes<ShardedNode> for CoverageGoals {
     }
 
     fn watch(&mut self, step: &Step<'_, ShardedNode>, _: Nodes<'_, ShardedNode>, tally: &mut Tally) {
-        for (group, event) in news(step) {
+        for (group, event) in original_events(step) {
             match *event {
                 ShardEvent::Executed { shard, client, .. } => {
                     _ = self.executed.insert((client, shard), group)
@@ -94,7 +98,7 @@ impl Observer<ShardedNode> for Pauses {
         nodes: Nodes<'_, ShardedNode>,
     ) -> Result<(), Violation> {
         let Place::Node(id) = step.place else { return Ok(()) };
-        for (_, event) in news(step) {
+        for (_, event) in original_events(step) {
             match (event, nodes.get(id).map(ShardedNode::machine)) {
                 (&ShardEvent::Froze { shard, number }, _) => _ = self.frozen.insert(shard, (number, step.at)),
                 (&ShardEvent::Installed { shard, number }, Some(Machine::Shards(shards))) => {

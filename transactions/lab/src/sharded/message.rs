@@ -1,4 +1,7 @@
 //! The messages, timers, events and view of a node: those of Raft, and those of the sharded store.
+//!
+//! The controller moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A
+//! group answers each with a report. `Stamped` adds the shard and the number of the configuration.
 use serde::{Deserialize, Serialize};
 use synod_protocol::{NodeId, Note, macros::Event, note::Importance};
 use synod_raft::{self as raft, Index, RaftEvent, RaftMessage, RoleName, Term};
@@ -65,8 +68,8 @@ impl Event {
             Event::Raft(_, event) => {
                 // The terms of different groups have nothing to do with each other, so the note keeps only its text.
                 let note = event.describe();
-                let is_told = note.importance != Importance::Minor;
-                note.explained().filter(|_| is_told).map_or_else(Note::silent, Note::new)
+                let is_important = note.importance != Importance::Minor;
+                note.explained().filter(|_| is_important).map_or_else(Note::silent, Note::new)
             }
         }
     }

@@ -8,6 +8,9 @@
 //! | `clients.rs` | the workload, and the guarantee to clients |
 //! | `watch.rs`, `scopes.rs`, `conform.rs` | the invariants, the model checker's scopes, and the mapping to the spec |
 //! | `coverage.rs`, `pictures.rs` | coverage goals and measurements; rows of timelines, and spans |
+//!
+//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard with three orders: freeze it
+//! at the old group, install it at the new one, and delete the old copy. A group answers each with a report.
 use std::time::Duration;
 
 use synod_kv::Output;
@@ -66,6 +69,9 @@ impl Algorithm for Sharded {
 }
 
 impl Simulated for Sharded {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
+    // `narrator` Jaeger traces, `promise` the check of the clients' history, `typed` the parser of requests, and `ask` the text of
+    // requests.
     crate::forward! {
         request: clients::request,
         load: clients::load,
@@ -86,6 +92,7 @@ impl Simulated for Sharded {
         matches!(response, Response::Output(_))
     }
 
+    /// Describes work that a node must finish once faults and requests have ended.
     fn unsettled(node: &ShardedNode) -> Option<String> {
         let Machine::Configurations(all) = node.machine() else { return None };
         all.next.as_ref().map(|next| format!("has not finished configuration {}", next.number))
@@ -93,6 +100,7 @@ impl Simulated for Sharded {
 
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
 
+    /// `groups` requires a majority of each group, so the cluster as a whole needs no limit of its own.
     fn tolerance(_: u32) -> Tolerance {
         Tolerance { needed: Some(1), ..Tolerance::default() }
     }
@@ -101,14 +109,17 @@ impl Simulated for Sharded {
         (0..=config.groups()).map(|group| Group::majority_of(config.members(GroupId(group)))).collect()
     }
 
+    /// Selects the nodes that fault injection prefers.
     fn is_favourite(node: &ShardedNode) -> bool {
         node.raft().is_leader()
     }
 
+    /// Says whether a node with a wiped disk has rejoined its Raft group.
     fn is_whole(node: &ShardedNode) -> bool {
         node.raft().has_joined()
     }
 
+    /// Picks random settings for one seed.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut config = Config::new(nodes);
         draws.shuffle(&mut config.group_sizes);
@@ -154,6 +165,7 @@ impl Simulated for Sharded {
         }
     }
 
+    /// Formats a response for diagrams.
     fn say(response: &Response<Output>) -> String {
         match response {
             Response::Output(output) => readable(output),
@@ -163,12 +175,15 @@ impl Simulated for Sharded {
         }
     }
 
+    /// The demonstration scenario of `--lecture`.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
+    /// The default size of `synod run`.
     fn usual() -> RunDefaults {
         RunDefaults { nodes: 9, ..RunDefaults::default() }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         let free =
             "retry_interval announce_interval election_timeout heartbeat_interval snapshot_after_bytes";

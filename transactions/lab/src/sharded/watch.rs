@@ -1,5 +1,8 @@
 //! The invariants, for the simulator and the model checker. They are about groups, and a group's state is that of its server that has
 //! applied most.
+//!
+//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard with three orders: freeze it
+//! at the old group, install it at the new one, and delete the old copy. A group answers each with a report.
 use std::collections::BTreeMap;
 
 use synod_model_check::{self as model_check, Moment, Seen};
@@ -31,16 +34,17 @@ struct Latest {
 impl Watch {
     pub(super) const PROPERTIES: &[&str] = &[ONE_OWNER, NOT_LOST, AS_CONFIGURED];
 
-    fn stepped(&mut self, node: &ShardedNode, has_booted: bool) -> Result<(), Violation> {
+    fn on_step(&mut self, node: &ShardedNode, has_booted: bool) -> Result<(), Violation> {
         let raft = node.raft();
         let latest = self.groups.entry(node.group()).or_default();
         // A group of one applies entries before they are durable. A crash may undo them, but then no other node has seen them.
         if has_booted && raft.members().voters().len() == 1 && raft.log().last_index() <= latest.index {
             *latest = Latest { index: raft.log().last_index(), ..Latest::default() };
         }
-        let is_news = (raft.last_applied(), true) > (latest.index, latest.holdings.is_some());
+        // The node's state counts if it has applied more, or as much while the group's state is unknown.
+        let is_newer = (raft.last_applied(), true) > (latest.index, latest.holdings.is_some());
         let owners = match node.machine() {
-            _ if !is_news => return Ok(()),
+            _ if !is_newer => return Ok(()),
             Machine::Blank => return Ok(()),
             Machine::Configurations(all) if all.next.is_none() => all.current.owners.clone(),
             _ => Vec::new(),
@@ -58,6 +62,7 @@ impl Watch {
         if let [one, other, ..] = servers[..] {
             return Err(Violation::new(ONE_OWNER, format!("{one} and {other} both serve s{shard}")));
         }
+        // The other checks need the states of all groups. `groups()` does not count group 0.
         if known().count() <= node.config.groups() as usize {
             return Ok(());
         }
@@ -82,7 +87,7 @@ impl Observer<ShardedNode> for Watch {
         nodes: Nodes<'_, ShardedNode>,
     ) -> Result<(), Violation> {
         let Place::Node(id) = step.place else { return Ok(()) };
-        nodes.get(id).map_or(Ok(()), |node| self.stepped(node, matches!(step.what, StepKind::Booted { .. })))
+        nodes.get(id).map_or(Ok(()), |node| self.on_step(node, matches!(step.what, StepKind::Booted { .. })))
     }
 
     fn not_checked(&self, property: &str) -> Option<String> {
@@ -113,6 +118,6 @@ impl model_check::Watch<ShardedNode> for Watch {
                 _ => {}
             }
         }
-        self.stepped(moment.after, moment.input.is_none())
+        self.on_step(moment.after, moment.input.is_none())
     }
 }

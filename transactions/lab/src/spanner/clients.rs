@@ -62,14 +62,15 @@ impl Mix {
             keys.dedup();
             keys
         };
-        let few = some_keys(1);
-        let others = some_keys(0);
+        let nonempty_keys = some_keys(1);
+        let extra_keys = some_keys(0);
         let (reads, appends) = match u64::from(client.0) {
             client if client <= self.writers => (Vec::new(), vec![first + nth.saturating_sub(1) % self.keys]),
             _ if self.writers > 0 => ((first..first + self.keys.min(100)).collect(), Vec::new()),
-            _ if draws.below(100) >= self.reads => (others, few),
-            _ if draws.chance(0.1) => return Request::Snapshot { reads: few, at: Timestamp(0) },
-            _ => (few, Vec::new()),
+            _ if draws.below(100) >= self.reads => (extra_keys, nonempty_keys),
+            // The timestamp is a placeholder, which the lab replaces with that of an earlier answer.
+            _ if draws.chance(0.1) => return Request::Snapshot { reads: nonempty_keys, at: Timestamp(0) },
+            _ => (nonempty_keys, Vec::new()),
         };
         Request::Transaction { reads, appends: appends.into_iter().map(|key| (key, value)).collect() }
     }

@@ -1,4 +1,8 @@
 //! Turns the steps of a server into actions of its spec, as `tla/spanner/SpannerTrace.tla` reads them.
+//!
+//! Only groups of one server are validated, so node n is group n − 1. A fact is the spec's form of a sent message. The driver is the
+//! server that runs a call for its client, in one or more attempts (`TxnId`). Its `life` counts its boots. The floor of a group is the
+//! greatest timestamp that it has assigned, applied or served a read at.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Answer, Effect, NodeId};
 use synod_transactions::spanner::{
@@ -11,6 +15,7 @@ use crate::conform::{Conforms, Done};
 impl Conforms for Spanner {
     const SPEC: &'static str = "spanner/Spanner";
 
+    /// Returns why runs with these settings cannot be validated, or `None` if they can.
     fn unknown(config: &Config, _: u32) -> Option<&'static str> {
         (config.replicas > 1).then_some("its groups have more than one server")
     }
@@ -41,6 +46,7 @@ impl Conforms for Spanner {
         actions
     }
 
+    /// Returns the state that is compared with the spec's after each step.
     fn post(view: &View) -> Json {
         json!({ "group": view.group, "floor": view.floor, "prepared": view.prepared, "ended": view.ended })
     }

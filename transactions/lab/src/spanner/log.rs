@@ -7,6 +7,8 @@
 //!    unfinished commit waits of all leaders before it.
 //! 2. A deposed leader commits no record, so it sends nothing that follows one. Its other outputs rest on committed records alone.
 //! 3. A leader that steps down drops its waiting outputs and its state, as in a crash, and learns the log again.
+//!
+//! The floor of a group is the greatest timestamp that it has assigned, applied or served a read at.
 use std::collections::VecDeque;
 
 use serde::{Deserialize, Serialize};
@@ -54,12 +56,12 @@ impl Log {
         disk: raft::Persistent<spanner::Record>,
         out: &mut Effects<SpannerNode>,
     ) -> Log {
-        let raft = out.nest(|inner| Raft::boot(id, config, disk, inner), of_raft);
+        let raft = out.nest(|inner| Raft::boot(id, config, disk, inner), translate_raft_effect);
         Log { raft, reign: None, learned: Index::ZERO, held: VecDeque::new() }
     }
 
     pub(super) fn run_raft(&mut self, out: &mut Effects<SpannerNode>, step: Inner<'_, Raft<Entries>>) {
-        out.nest(|inner| step(&mut self.raft, inner), of_raft);
+        out.nest(|inner| step(&mut self.raft, inner), translate_raft_effect);
     }
 
     /// Runs a step of the server, proposes its records, and holds back the outputs that follow an uncommitted one.
@@ -129,7 +131,7 @@ fn record_of(entry: &raft::Entry<spanner::Record>) -> Option<&spanner::Record> {
     if let Payload::Command { command, .. } = &entry.payload { Some(command) } else { None }
 }
 
-fn of_raft(effect: Effect<Raft<Entries>>, out: &mut Effects<SpannerNode>) {
+fn translate_raft_effect(effect: Effect<Raft<Entries>>, out: &mut Effects<SpannerNode>) {
     // The reply to a proposal is dropped, because the commit index has the same information.
     out.push_mapped(effect, Message::Raft, Timer::Raft, Record::Raft, Event::Raft);
 }

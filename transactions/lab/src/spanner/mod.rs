@@ -71,6 +71,8 @@ const WITHIN_THE_BOUND: [Fault; Fault::DEFAULT.len() - 2] = {
 };
 
 impl Simulated for Spanner {
+    // Each line implements the trait method of that name. `sometimes` supplies coverage goals, `holds` a node's rows in the timeline,
+    // `narrator` Jaeger traces, `promise` the check of the clients' history, `ask` the text of requests, and `say` the text of responses.
     crate::forward! {
         drawn_load: clients::drawn,
         promise: clients::promise(),
@@ -112,7 +114,7 @@ impl Simulated for Spanner {
         }
     }
 
-    /// A server that does not lead may be cut off permanently, and then never finishes the calls that it drives.
+    /// After faults end, no leader may keep a prepared transaction. Other servers are exempt, because they may stay cut off.
     fn unsettled(node: &SpannerNode) -> Option<String> {
         let server = node.as_ref();
         let txn = server.group().prepared.keys().next().filter(|_| server.leads())?;
@@ -127,7 +129,7 @@ impl Simulated for Spanner {
 
     const FAULTS: &'static [Fault] = &WITHIN_THE_BOUND;
 
-    /// Only the groups count.
+    /// `groups` requires a majority of each group, so the cluster as a whole needs no limit of its own.
     fn tolerance(_: u32) -> Tolerance {
         Tolerance { needed: Some(1), ..Tolerance::default() }
     }
@@ -136,6 +138,7 @@ impl Simulated for Spanner {
         config.groups().map(|group| Group::majority_of(config.members(group))).collect()
     }
 
+    /// Selects the nodes that fault injection prefers.
     fn is_favourite(node: &SpannerNode) -> bool {
         node.as_ref().leads()
     }
@@ -147,7 +150,7 @@ impl Simulated for Spanner {
         Config { replicas, uncertainty, ..Self::config(nodes) }
     }
 
-    /// Machines without a time service of their own are further apart than those of the paper.
+    /// Machines without a time service of their own are further apart than those of Corbett et al. (2012).
     fn real_config(nodes: u32) -> Config {
         Config { uncertainty: Duration::from_millis(50), ..Self::config(nodes) }
     }
@@ -195,17 +198,20 @@ impl Simulated for Spanner {
         }))
     }
 
+    /// Parses a request from the debugger or a scenario. The error lists valid examples.
     fn typed(_: ClientId, text: &str) -> Result<Request, String> {
         clients::typed(text).ok_or_else(|| "x+=1, x y, x y+=2, x @12.5".to_owned())
     }
 
+    /// The demonstration scenario of `--lecture`. `opens_lecture` picks the step at which its timeline opens.
     const LECTURE: &'static str = include_str!("lecture.toml");
 
-    /// Each group of one server is needed for most calls, so a minute of faults would be mostly silence.
+    /// The default run is short: most calls need every single-server group, so long faults would leave little to see.
     fn usual() -> RunDefaults {
         RunDefaults { nodes: 3, operations: 600, sim_time: Duration::from_secs(15), ..RunDefaults::default() }
     }
 
+    /// For real nodes: `fixed` settings must never change, and `free` ones may change at a restart.
     fn deployment() -> Deployment<Self::Node> {
         Deployment::<Self::Node>::new()
             .fixed("servers replicas keys clock")

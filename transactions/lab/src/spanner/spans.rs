@@ -1,4 +1,6 @@
 //! The spans of Spanner. A transaction is one trace with all its attempts, and its commit wait is a span of its own.
+//!
+//! A `Story` identifies one trace. A `Task` begins or ends a span, matched by its title. The timer `Again` retransmits a call's requests.
 use synod_protocol::{Effect, NodeId};
 use synod_raft::Timer as RaftTimer;
 use synod_telemetry::{Narrator, Story, Task};
@@ -45,6 +47,7 @@ impl Narrator<SpannerNode> for Transactions {
         }
     }
 
+    /// Names the span of a request between nodes. `None` omits the span.
     fn question(&self, message: &Message) -> Option<&'static str> {
         match message {
             Message::Spanner(SpannerMessage::Read { .. }) => Some("lock and read"),

@@ -1,4 +1,7 @@
 //! No sequence of inputs makes a node panic, and its memory always equals the fold of its records.
+//!
+//! `Whatever` is an arbitrary input or a restart. `survives` feeds a list of them to one node, and runs the given check on the node and
+//! its disk after each.
 use proptest::{
     collection::vec,
     prelude::*,
@@ -14,6 +17,8 @@ use synod_transactions::saga::{
     Config, Marks, Outcome, Plan, SagaId, SagaMessage, Server, Step, Task, Token,
 };
 
+/// Builds an input from random numbers. `kind` selects the task, the step and the type of input, by coprime moduli, so that all
+/// combinations occur. Few inputs are restarts, so that state builds up.
 fn input((kind, [from, client, number, index, key, amount]): (u8, [u64; 6])) -> Whatever<SagaMessage, Plan> {
     let saga = SagaId { client: ClientId(client as u32), number };
     let index = index as u8;

@@ -1,4 +1,8 @@
 //! The sharded store without a log: one test for each claim about configurations, groups and controllers.
+//!
+//! Group 0 stores the numbered configurations, which assign shards to groups. The controller moves a shard with three orders: freeze it
+//! at the old group, install it at the new one, and delete the old copy. A group answers each with a report. The helpers' `number` is the
+//! client's call number, so the same number again is a retry.
 use std::sync::Arc;
 
 use proptest::{collection::vec, prelude::*, sample::select};
@@ -32,6 +36,7 @@ impl Groups {
         }
     }
 
+    /// Appends to key 0, and returns whether the group served the call.
     fn append(&mut self, group: GroupId, number: u64, text: &str) -> bool {
         let command = Command::Append { key: 0, text: text.into() };
         self.answer(group, Entry::Call { caller: caller(number), key: 0, command }).is_some()
@@ -55,7 +60,7 @@ impl Groups {
     }
 
     /// Runs a new controller until it has sent this many orders, or has finished. Returns the orders that the groups got.
-    fn control(&mut self, max: usize) -> Vec<(GroupId, Stamped<Order<Store>>)> {
+    fn run_controller(&mut self, max: usize) -> Vec<(GroupId, Stamped<Order<Store>>)> {
         let all = self.configurations();
         let mut out = Orders::default();
         let mut sent = Vec::new();
@@ -83,7 +88,7 @@ impl Groups {
 
     fn execute(&mut self, number: u64, change: Change) -> Vec<(GroupId, Stamped<Order<Store>>)> {
         assert!(matches!(self.change(number, change), Some(Response::Accepted { .. })), "{change}");
-        self.control(usize::MAX)
+        self.run_controller(usize::MAX)
     }
 }
 
@@ -91,8 +96,8 @@ fn caller(number: u64) -> Caller {
     Caller { client: ClientId(1), number, via: NodeId(1) }
 }
 
-/// This change moves shard 0, and leaves shard 1 where it is.
-fn to_g2(groups: &mut Groups) {
+/// Lets G2 join without shards, and then proposes configuration 3, which moves shard 0 there. No controller has begun that move.
+fn propose_move_to_g2(groups: &mut Groups) {
     groups.execute(1, Change::Join(G2));
     groups.execute(2, Change::Move { shard: 1, to: G1 });
     assert_eq!(groups.change(3, Change::Move { shard: 0, to: G2 }), Some(Response::Accepted { number: 3 }));
@@ -103,12 +108,12 @@ fn a_new_controller_finishes_what_the_last_one_began_and_other_shards_are_served
     for orders in 0..=3 {
         let mut groups = Groups::new();
         groups.append(G1, 1, "a");
-        to_g2(&mut groups);
-        groups.control(orders);
+        propose_move_to_g2(&mut groups);
+        groups.run_controller(orders);
         let servers = [G1, G2].map(|group| groups.get(group, 0).is_some());
         assert_eq!(servers, [orders == 0, orders >= 2], "after {orders} orders");
         assert!(groups.get(G1, 1).is_some());
-        groups.control(usize::MAX);
+        groups.run_controller(usize::MAX);
         assert_eq!(groups.configurations().next, None, "after {orders} orders");
         assert_eq!([groups.get(G1, 0), groups.get(G2, 0)], [None, Some("a".into())]);
     }
@@ -119,8 +124,8 @@ fn a_call_takes_effect_once_across_a_move_and_a_wrong_group_is_not_remembered() 
     let mut groups = Groups::new();
     assert!(groups.append(G1, 1, "a"));
     assert!(!groups.append(G2, 2, "b"));
-    to_g2(&mut groups);
-    groups.control(usize::MAX);
+    propose_move_to_g2(&mut groups);
+    groups.run_controller(usize::MAX);
     assert!(groups.append(G2, 1, "a") && groups.append(G2, 2, "b"));
     assert_eq!(groups.get(G2, 0), Some("ab".into()));
 }
@@ -128,8 +133,8 @@ fn a_call_takes_effect_once_across_a_move_and_a_wrong_group_is_not_remembered() 
 #[test]
 fn an_old_order_changes_nothing_even_when_the_shard_has_come_back() {
     let mut groups = Groups::new();
-    to_g2(&mut groups);
-    let mut old = groups.control(usize::MAX);
+    propose_move_to_g2(&mut groups);
+    let mut old = groups.run_controller(usize::MAX);
     groups.append(G2, 1, "a");
     old.extend(groups.execute(4, Change::Move { shard: 0, to: G1 }));
     groups.append(G1, 2, "b");
@@ -144,7 +149,7 @@ fn an_old_order_changes_nothing_even_when_the_shard_has_come_back() {
 #[test]
 fn a_late_report_or_finish_does_not_count_for_a_later_change() {
     let mut groups = Groups::new();
-    to_g2(&mut groups);
+    propose_move_to_g2(&mut groups);
     let all = groups.configurations().clone();
     let mut out = Orders::<Store>::default();
     let mut controller = Controller::begin(&all.current, all.next.as_ref().expect("a change"), &mut out);

@@ -1,4 +1,4 @@
-//! Spanner by hand: two groups of one server. n1 holds x and z, and n2 holds y. All clocks show the true time.
+//! Helpers for Spanner's tests, with two groups of one server. n1 holds x and z, and n2 holds y. All clocks show the true time.
 use std::time::Duration;
 
 use synod_protocol::{Answer, Caller, Time, by_hand};
@@ -14,7 +14,7 @@ const X: Key = 0;
 const Y: Key = 1;
 const Z: Key = 2;
 
-/// The clocks start at 100 ms, and ε is 7 ms.
+/// The clocks start at 100 ms, and their uncertainty ε is 7 ms.
 fn cluster(config: Config) -> Cluster {
     let servers = config.servers;
     let mut cluster = Cluster::with(config, servers, |_| Ok(()));
@@ -30,7 +30,7 @@ fn txn(reads: &[Key], appends: &[(Key, Value)]) -> Request {
     Request::Transaction { reads: reads.to_vec(), appends: appends.to_vec() }
 }
 
-fn pass(cluster: &mut Cluster, micros: u64) {
+fn advance_micros(cluster: &mut Cluster, micros: u64) {
     cluster.now = cluster.now.after(Duration::from_micros(micros));
 }
 
@@ -43,7 +43,7 @@ fn prepared(cluster: &Cluster, id: u32) -> TxnId {
 fn settle(cluster: &mut Cluster) {
     for _ in 0..10 {
         cluster.deliver();
-        pass(cluster, 20_000);
+        advance_micros(cluster, 20_000);
         for id in cluster.ids() {
             for txn in cluster.node(id).group().prepared.keys().copied().collect::<Vec<_>>() {
                 if cluster.is_armed(id, Timer::CommitWait(txn)) {

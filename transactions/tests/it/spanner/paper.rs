@@ -1,10 +1,18 @@
-//! One test for each claim of the paper, and for each bug of its successors that two servers can show.
+//! One test for each claim of Corbett et al. (2012), and for each bug of its successors that two servers can show.
+//!
+//! Each server is a group: n1 holds the lists `X` and `Z`, and n2 holds `Y`. Clocks start at 100 ms with an uncertainty of 7 ms, so
+//! `latest` starts at 107 ms. The driver is the server that a client calls, and the coordinator is the group of the first appended key.
+//! The floor of a group is the greatest timestamp that it has assigned, applied or served a read at.
+//!
+//! `call` takes the receiving node, the client, the number of its call, and the request. `txn` takes reads and appends. `done` returns a
+//! call's timestamp and the lists that it read, `prepared` returns the transaction that is prepared at a server, and `settle` delivers
+//! all messages and ends all commit waits.
 use synod_protocol::{Answer, Caller, ClientId, Effect, Message as _, NodeId};
 use synod_transactions::spanner::{
     Clock, Config, Refusal, Request, Response, Snapshot, SpannerEvent, SpannerMessage, Timer, Timestamp,
 };
 
-use super::{Cluster, X, Y, Z, cluster, done, ms, pass, prepared, settle, txn};
+use super::{Cluster, X, Y, Z, advance_micros, cluster, done, ms, prepared, settle, txn};
 
 fn lists(cluster: &Cluster, caller: Caller) -> Option<Vec<Vec<i64>>> {
     done(cluster, caller).map(|(_, lists)| lists)
@@ -17,7 +25,7 @@ fn a_commit_is_hidden_until_its_timestamp_has_passed() {
     let write = cluster.call(1, 1, 1, txn(&[], &[(X, 1), (Y, 2)]));
     cluster.deliver();
     let waiting = prepared(&cluster, 1);
-    pass(&mut cluster, 14_000);
+    advance_micros(&mut cluster, 14_000);
     cluster.fire(1, Timer::CommitWait(waiting));
     cluster.fire(2, Timer::Vote(waiting));
     let read = cluster.call(2, 2, 1, txn(&[X, Y], &[]));
@@ -25,7 +33,7 @@ fn a_commit_is_hidden_until_its_timestamp_has_passed() {
     assert_eq!((done(&cluster, write), done(&cluster, read)), (None, None), "earliest equals the timestamp");
     assert_eq!(prepared(&cluster, 2), waiting, "the participant is not told either");
 
-    pass(&mut cluster, 1);
+    advance_micros(&mut cluster, 1);
     cluster.fire(1, Timer::CommitWait(waiting));
     cluster.deliver();
     assert_eq!(done(&cluster, write), Some((ms(107), vec![])));
@@ -51,7 +59,7 @@ fn nothing_commits_below_a_read_that_was_served() {
     let mut cluster = cluster(Config::new(2));
     let write = cluster.call(1, 1, 1, txn(&[], &[(X, 1), (Y, 2)]));
     cluster.deliver_link(1, 1);
-    pass(&mut cluster, 5_000);
+    advance_micros(&mut cluster, 5_000);
     let read = cluster.call(2, 2, 1, txn(&[Y], &[]));
     cluster.deliver_link(2, 2);
     assert_eq!(done(&cluster, read), Some((ms(112), vec![vec![]])));
@@ -92,7 +100,7 @@ fn a_snapshot_reads_the_past() {
 fn wound_wait_resolves_a_deadlock_of_prepared_transactions() {
     let mut cluster = cluster(Config::new(2));
     let older = cluster.call(1, 1, 1, txn(&[], &[(X, 1), (Y, 1)]));
-    pass(&mut cluster, 1);
+    advance_micros(&mut cluster, 1);
     let younger = cluster.call(2, 2, 1, txn(&[X], &[(Y, 2), (X, 2)]));
     cluster.deliver_one(|it| it.message.kind() == "Read");
     cluster.deliver_one(|it| it.message.kind() == "Values");
@@ -108,7 +116,7 @@ fn a_younger_writer_waits_for_a_read_lock() {
     let mut cluster = cluster(Config::new(2));
     let older = cluster.call(2, 1, 1, txn(&[X], &[(Y, 1)]));
     cluster.deliver_link(2, 1);
-    pass(&mut cluster, 1);
+    advance_micros(&mut cluster, 1);
     cluster.call(1, 2, 1, txn(&[], &[(X, 2)]));
     cluster.deliver_link(1, 1);
     assert!(cluster.node(1).group().prepared.is_empty());
@@ -168,6 +176,7 @@ fn a_driver_that_is_stuck_cannot_renew_its_locks_for_ever() {
         cluster.fire(2, Timer::Again(ClientId(1)));
     }
     let effects = cluster.told.iter().flat_map(|done| &done.effects);
+    // The lock's timer is set once, and renewed at most eight times.
     assert_eq!(effects.filter(|it| matches!(it, Effect::SetTimer(Timer::Abandon(_), _))).count(), 1 + 8);
 }
 
@@ -182,13 +191,13 @@ fn the_lock_timeout_must_outlast_the_longest_pause_of_a_driver() {
 #[test]
 fn with_hybrid_clocks_a_read_restarts_for_an_uncertain_version_below_a_prepared_one() {
     let mut cluster = cluster(Config { clock: Clock::Hybrid, ..Config::new(2) });
-    pass(&mut cluster, 5_000);
+    advance_micros(&mut cluster, 5_000);
     let read = cluster.call(1, 1, 1, txn(&[Y], &[]));
-    pass(&mut cluster, 5_000);
+    advance_micros(&mut cluster, 5_000);
     let write = cluster.call(2, 2, 1, txn(&[], &[(Y, 1)]));
     cluster.deliver_link(2, 2);
     assert_eq!(done(&cluster, write), Some((ms(110), vec![])), "a writer does not wait");
-    pass(&mut cluster, 15_000);
+    advance_micros(&mut cluster, 15_000);
     cluster.call(2, 2, 2, txn(&[], &[(X, 2), (Y, 2)]));
     cluster.deliver_link(2, 2);
     cluster.deliver_if(|it| it.message.txn().call.client == ClientId(1));
@@ -204,7 +213,7 @@ fn with_hybrid_clocks_a_read_restarts_for_an_uncertain_version_below_a_prepared_
 fn with_hybrid_clocks_a_read_waits_for_an_uncertain_writer() {
     let mut cluster = cluster(Config { clock: Clock::Hybrid, ..Config::new(2) });
     let read = cluster.call(2, 1, 1, txn(&[Y], &[]));
-    pass(&mut cluster, 5_000);
+    advance_micros(&mut cluster, 5_000);
     let write = cluster.call(1, 2, 1, txn(&[], &[(X, 1), (Y, 1)]));
     cluster.deliver_if(|it| {
         (it.to, it.message.kind()) != (NodeId(2), "Outcome") && it.message.kind() != "ReadAt"
@@ -215,7 +224,7 @@ fn with_hybrid_clocks_a_read_waits_for_an_uncertain_writer() {
     assert_eq!(lists(&cluster, read), Some(vec![vec![1]]));
 }
 
-/// YugabyteDB 10614
+/// No clock within the bound can give a timestamp above 100 + 3 × 7 = 121 ms (YugabyteDB 10614).
 #[test]
 fn a_clock_that_is_far_ahead_does_not_raise_the_floor() {
     let mut cluster = cluster(Config::new(2));
@@ -251,7 +260,7 @@ fn a_call_that_its_driver_has_forgotten_takes_effect_once() {
     let write = cluster.call(2, 1, 1, request.clone());
     cluster.deliver();
     for (micros, calls) in [(1_000_001, 1), (9_000_000, 0)] {
-        pass(&mut cluster, micros);
+        advance_micros(&mut cluster, micros);
         cluster.fire(2, Timer::Again(write.client));
         assert_eq!((cluster.network.len(), cluster.node(2).calls().count()), (0, calls));
     }

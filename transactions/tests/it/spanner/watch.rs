@@ -1,4 +1,5 @@
-//! The invariant Snapshots Are Final is the only check of snapshot reads, so these tests show it wrong answers.
+//! Feeds wrong answers to `Watch`, whose invariant Snapshots Are Final is the only check of snapshot reads. It says that a read has
+//! exactly the appends up to its timestamp. All calls use one key, and timestamps are in milliseconds.
 use std::borrow::Cow;
 
 use synod_protocol::{
@@ -26,12 +27,12 @@ fn read(at: u64, list: &[Value]) -> Call {
 fn holds(calls: &[Call]) -> bool {
     let client = ClientId(1);
     let packet = PacketId(0);
-    let mut whats: Vec<StepKind<'_, Spanner>> = Vec::new();
+    let mut step_kinds: Vec<StepKind<'_, Spanner>> = Vec::new();
     for ((request, response), number) in calls.iter().zip(1..) {
         let caller = Caller { client, number, via: NodeId(1) };
-        whats.insert(0, StepKind::Called { packet, caller, request: Cow::Borrowed(request) });
+        step_kinds.insert(0, StepKind::Called { packet, caller, request: Cow::Borrowed(request) });
         if let Some(response) = response {
-            whats.push(StepKind::Returned {
+            step_kinds.push(StepKind::Returned {
                 packet,
                 caller,
                 answer: Cow::Owned(Answer::Done(response.clone())),
@@ -39,7 +40,7 @@ fn holds(calls: &[Call]) -> bool {
         }
     }
     let mut watch = Watch::default();
-    whats.into_iter().zip(0..).all(|(what, number)| {
+    step_kinds.into_iter().zip(0..).all(|(what, number)| {
         let step = Step { number, at: Time::ZERO, place: Place::Client(client), what };
         watch.observe(&step, Nodes::<Spanner>::new(&[])).is_ok()
     })
@@ -56,6 +57,7 @@ fn a_snapshot_has_exactly_the_appends_up_to_its_timestamp() {
         vec![read(4, &[9])],
         vec![append(1, None), read(4, &[1]), read(5, &[])],
         vec![append(1, None), read(5, &[]), read(4, &[1])],
+        // The last two cases pair a request with the response to another one.
         vec![(read(4, &[]).0, read(5, &[]).1)],
         vec![(read(4, &[]).0, append(1, Some(4)).1)],
     ];

@@ -1,4 +1,8 @@
 //! Checks the records of participants, and the responses to the clients of transactions.
+//!
+//! A branch is one participant's part of a transaction. Trace validation runs this checker beside the TLA+ spec, which does not model
+//! these contents. `at` describes the node at the effect being checked, and `at.asked(client, number)` returns the requests made under
+//! that call number.
 use std::collections::BTreeMap;
 
 use synod_atomic_commit::{
@@ -18,7 +22,7 @@ pub(super) struct CommitJudge<P: Protocol> {
     branch_record: fn(&P::Record) -> Option<&BranchRecord>,
     decisions: BTreeMap<(ClientId, u64), Vec<Decided>>,
     /// The calls that each node has decided since its last loss of records.
-    lately: BTreeMap<NodeId, Vec<(ClientId, u64)>>,
+    decided_since_crash: BTreeMap<NodeId, Vec<(ClientId, u64)>>,
     /// The values that the reads of each transaction saw of each key, in their order.
     reads: BTreeMap<(TxnId, Key), Vec<List>>,
 }
@@ -36,10 +40,11 @@ impl<P: Protocol> CommitJudge<P> {
         branches: fn(&P::Durable) -> &Branches,
         branch_record: fn(&P::Record) -> Option<&BranchRecord>,
     ) -> Self {
-        let (decisions, lately, reads) = Default::default();
-        CommitJudge { branches, branch_record, decisions, lately, reads }
+        let (decisions, decided_since_crash, reads) = Default::default();
+        CommitJudge { branches, branch_record, decisions, decided_since_crash, reads }
     }
 
+    /// Checks that a prepared branch is part of a requested transaction, and remembers what its reads must return.
     fn prepared(&mut self, at: &Context<'_, P>, txn: TxnId, branch: &Branch) -> Result<(), String> {
         let is_here = |op: &&MicroOp| branch.ops.iter().any(|own| own.key() == op.key());
         let is_part_of = |asked: &Transaction| asked.0.iter().filter(is_here).eq(&branch.ops);
@@ -54,6 +59,7 @@ impl<P: Protocol> CommitJudge<P> {
         Ok(())
     }
 
+    /// Checks that a response matches a decision on its call, and that a commit reports the remembered reads.
     fn reply(&self, at: &Context<'_, P>, caller: Caller, reported: &Response) -> Result<(), String> {
         let asked = at.asked(caller.client, caller.number);
         let decisions = self.decisions.get(&(caller.client, caller.number)).map_or(&[][..], Vec::as_slice);
@@ -82,6 +88,7 @@ impl<P: Protocol> CommitJudge<P> {
         }
     }
 
+    /// Returns the expected results of the transaction's reads, in the order of its operations.
     fn reads_of(&self, txn: TxnId, transaction: &Transaction) -> Vec<List> {
         let mut taken = BTreeMap::<Key, usize>::new();
         let reads = transaction.0.iter().filter(|op| op.is_read()).filter_map(|read| {
@@ -98,7 +105,7 @@ impl<P: Protocol> Judge<P> for CommitJudge<P> {
             (Effect::Event(CommitEvent::Decided { txn, decision }), _) => {
                 let decided = Decided { txn: *txn, decision: *decision, by: at.node, records: at.records };
                 self.decisions.entry((txn.client, txn.number)).or_default().push(decided);
-                self.lately.entry(at.node).or_default().push((txn.client, txn.number));
+                self.decided_since_crash.entry(at.node).or_default().push((txn.client, txn.number));
             }
             (Effect::Persist(_), Some(CommitEvent::Decided { txn, .. })) => {
                 let decided =
@@ -117,7 +124,7 @@ impl<P: Protocol> Judge<P> for CommitJudge<P> {
     }
 
     fn crashed(&mut self, node: NodeId, survived: u64) {
-        for call in self.lately.remove(&node).unwrap_or_default() {
+        for call in self.decided_since_crash.remove(&node).unwrap_or_default() {
             self.decisions.entry(call).or_default().retain(|it| it.by != node || it.records <= survived);
         }
     }

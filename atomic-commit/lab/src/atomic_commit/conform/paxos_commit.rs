@@ -1,4 +1,8 @@
 //! Paxos Commit, as actions that `PaxosCommitTrace.tla` reads.
+//!
+//! The spec covers one client call, so `by_call` groups a run's actions by call, behind an action that lists the call's ballots. The
+//! state is compared through the records that each action writes, so `post` takes nothing from the node's view. `CommitJudge` checks the
+//! responses to clients, which the spec does not model.
 use std::collections::BTreeSet;
 
 use serde_json::{Map, Value as Json, json};
@@ -46,6 +50,8 @@ impl Conforms for Commit<PaxosCommit> {
     }
 }
 
+/// Adds the spec's arguments to the action of `event`: `bal` is the ballot, and `m` the handled message. `done` is the whole step, and
+/// `rest` the effects between this event and the next.
 fn add_arguments(
     done: &Done<'_, PaxosCommit>,
     event: &CommitEvent,
@@ -97,6 +103,7 @@ fn add_arguments(
     }
 }
 
+/// Sets the expected spec variables after `record`. `rm` is the state of the participant (resource manager).
 fn add_state(record: &Record, post: &mut Json) {
     match record {
         Record::Branch(record) => post["rm"] = json!(rm_state(record)),
@@ -107,7 +114,7 @@ fn add_state(record: &Record, post: &mut Json) {
     }
 }
 
-/// Encodes a ballot as an integer for the spec, preserving the order.
+/// Encodes a ballot as an integer for the spec. The order is preserved for node ids below 128.
 fn number(ballot: Ballot) -> Json {
     let leader = ballot.leader.map_or(0, |leader| i64::from(leader.0));
     json!(i64::try_from(ballot.round).unwrap_or(i64::MAX >> 8) * 128 + leader)

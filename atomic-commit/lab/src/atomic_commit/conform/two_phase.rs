@@ -1,4 +1,8 @@
 //! Two-phase commit, as actions that `PresumedAbortTrace.tla` reads.
+//!
+//! The spec covers one client call, so `by_call` groups the actions by call. An action's `run` is the coordinator's incarnation (`life`),
+//! and `m` the handled message. The state is compared through the records that each action writes, so `post` takes nothing from the
+//! node's view. `CommitJudge` checks the responses to clients.
 use serde_json::{Value as Json, json};
 use synod_atomic_commit::{
     BranchRecord, CommitEvent, Config, Decision, View,
@@ -24,13 +28,14 @@ impl Conforms for Commit<TwoPhase> {
             Some(Input::Message(from, message)) => Some(message_of(*from, message)),
             _ => None,
         };
-        let tell = |event: &CommitEvent, rest: &[Effect<TwoPhase>], action: &mut Json| {
-            add_arguments(event, rest, action);
-            if let Some(message) = message.as_ref().filter(|_| takes_message(event)) {
-                action["m"] = message.clone();
-            }
-        };
-        actions_of(done, tell, add_state)
+        let add_arguments_and_message =
+            |event: &CommitEvent, rest: &[Effect<TwoPhase>], action: &mut Json| {
+                add_arguments(event, rest, action);
+                if let Some(message) = message.as_ref().filter(|_| takes_message(event)) {
+                    action["m"] = message.clone();
+                }
+            };
+        actions_of(done, add_arguments_and_message, add_state)
     }
 
     fn post(_: &View) -> Json {
@@ -64,6 +69,7 @@ impl Conforms for Commit<TwoPhase> {
     }
 }
 
+/// Adds the spec's arguments to the action of `event`. `rest` holds the effects between this event and the next.
 fn add_arguments(event: &CommitEvent, rest: &[Effect<TwoPhase>], action: &mut Json) {
     match event {
         CommitEvent::Prepared { .. } => {
@@ -99,6 +105,8 @@ fn takes_message(event: &CommitEvent) -> bool {
     )
 }
 
+/// Sets the expected spec variables after `record`: `rm` is the participant's state, `told` the outcome stored for the client, and
+/// `remembered` whether the coordinator still has the commit record.
 fn add_state(record: &Record, post: &mut Json) {
     match record {
         Record::Branch(record) => post["rm"] = json!(rm_state(record)),

@@ -1,4 +1,10 @@
 //! `synod admin backup` and `synod admin restore`.
+//!
+//! The last node of a chain is its master, which stores no keys.
+//!
+//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)` waits for a line in a node's
+//! log. `is_refused(id, flags)` starts a node that must exit with a usage error, and returns its log. `holds(key, value)` asserts a read.
+//! `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement. `fails(command, code)` returns stderr.
 use std::{
     collections::BTreeMap,
     fs,
@@ -10,7 +16,7 @@ use std::{
 use serde_json::{Value as Json, json};
 use synod_runtime::{CallError, Client, Operation, Outcome};
 
-use super::{CALM_CHAIN, Nodes, PATIENCE, has, until};
+use super::{Nodes, SLOW_FAILURE_DETECTION, TIMEOUT, has, until};
 use crate::{copy, own};
 
 /// Makes a command of the store, and returns its output.
@@ -18,7 +24,7 @@ fn command(client: &mut Client, algorithm: &str, command: Json) -> Json {
     let is_wrapped = algorithm == "multipaxos";
     let request = if is_wrapped { json!({ "Command": command }) } else { command };
     // A call that has reached no node was not made, so another try cannot append twice.
-    let mut tries = (0..30).map(|_| client.call(&Operation::Call(request.to_string()), PATIENCE));
+    let mut tries = (0..30).map(|_| client.call(&Operation::Call(request.to_string()), TIMEOUT));
     let outcome = tries.find(|outcome| !matches!(outcome, Err(CallError::Unreachable(_))));
     let Some(Ok(Outcome::Json(json))) = outcome else { panic!("{request}: {outcome:?}") };
     let response: Json = serde_json::from_str(&json).expect("it is JSON");
@@ -96,8 +102,8 @@ fn a_backup_of_multi_paxos_makes_a_smaller_cluster() {
 #[test]
 #[ignore = "slow"]
 fn a_backup_of_each_kind_of_chain_makes_another_chain() {
-    check("chain", (4, 3), CALM_CHAIN);
-    check("craq", (3, 4), CALM_CHAIN);
+    check("chain", (4, 3), SLOW_FAILURE_DETECTION);
+    check("craq", (3, 4), SLOW_FAILURE_DETECTION);
     check("chain-raft", (3, 2), "");
 }
 
@@ -108,16 +114,16 @@ fn the_last_folder_of_a_cluster_makes_a_new_one_that_takes_no_survivor_in() {
     old.start(&[1, 2, 3], "");
     old.put("colour", "blue");
     old.call(&Operation::Transfer { to: 3 });
-    [1, 2].into_iter().for_each(|id| old.is_met(id));
-    [1, 2].into_iter().for_each(|id| old.lose(id));
+    [1, 2].into_iter().for_each(|id| old.wait_until_admitted(id));
+    [1, 2].into_iter().for_each(|id| old.lose_folder(id));
     has(&old.is_refused(1, ""), "with `synod admin restore`");
     has(&old.fails("admin restore n3", 2), "this folder's node is running");
-    old.configure_other("cluster.toml", "name =", "algorithm = \"raft\"\nname =");
+    old.write_edited_config("cluster.toml", "name =", "algorithm = \"raft\"\nname =");
     let refusal = old.fails("admin backup last.backup --timeout 100ms", 10);
     has(&refusal, "takes the data folder of a stopped node");
     old.kill(&[3]);
     has(&old.fails("admin restore n3", 2), "the name of the old cluster");
-    old.configure_other("same-folders.toml", "majority", "second");
+    old.write_edited_config("same-folders.toml", "majority", "second");
     has(&old.fails("admin restore n3 --config same-folders.toml", 2), "n1 is not empty");
 
     let mut new = Nodes::new("second", "raft", 3, "");
@@ -171,17 +177,17 @@ fn nodes_that_began_with_other_data_refuse_each_other() {
 #[ignore = "slow"]
 fn a_bad_source_is_refused_and_a_failed_backup_leaves_the_last_one() {
     let mut nodes = Nodes::new("bad-backups", "raft", 1, "");
-    nodes.configure_other("cluster.toml", "name =", "algorithm = \"raft\"\nname =");
+    nodes.write_edited_config("cluster.toml", "name =", "algorithm = \"raft\"\nname =");
     nodes.start(&[1], "");
     nodes.put("colour", "blue");
     nodes.prints("admin backup good --timeout 90s");
     has(&nodes.prints("admin restore good --check"), "keys: 1;");
     has(&nodes.fails("admin backup cluster.toml", 2), "is not a backup");
-    nodes.configure_other("other.toml", "bad-backups", "theirs");
+    nodes.write_edited_config("other.toml", "bad-backups", "theirs");
     let is_refused =
         || crate::synod(&nodes.folder, "admin backup good --config other.toml").status.code() == Some(2);
     until(|| "a stranger is not refused".into(), is_refused);
-    nodes.configure_other("other.toml", "raft", "abd");
+    nodes.write_edited_config("other.toml", "raft", "abd");
     has(&nodes.fails("admin backup good --config other.toml", 2), "abd cannot be backed up or restored");
 
     let good = fs::read(nodes.path("good")).expect("it is there");
@@ -198,7 +204,7 @@ fn a_bad_source_is_refused_and_a_failed_backup_leaves_the_last_one() {
     }
     has(&nodes.fails("admin restore . --check", 2), "name the data folder of one node");
 
-    nodes.damage(1);
+    nodes.empty_log(1);
     has(&nodes.fails("admin backup good --timeout 90s", 10), "failed verification, and is discarded");
     assert!(fs::read(nodes.path("good")).expect("it is there") == good);
     let names = fs::read_dir(&nodes.folder).expect("it is there").flatten().map(|entry| entry.file_name());
@@ -220,7 +226,7 @@ fn single_folders_of_the_first_release_are_restored_and_a_master_is_refused() {
             assert_eq!(command(client, algorithm, named(&key, json!("get")))["value"], value, "{key}");
         }
     }
-    let mut new = Nodes::new("from-format-1-chain", "chain", 4, CALM_CHAIN);
+    let mut new = Nodes::new("from-format-1-chain", "chain", 4, SLOW_FAILURE_DETECTION);
     copy(&own("tests/data-folders/chain"), &new.path("old"));
     has(&new.fails("admin restore old/n4", 2), "it belongs to a master");
     // The first tail has lost its folder before its first start, so it must not answer before it has rejoined.

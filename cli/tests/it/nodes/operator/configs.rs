@@ -1,4 +1,11 @@
 //! Configs with further nodes, `begin_with_all`, and the config of another cluster.
+//!
+//! With `begin_with_all`, a node with an empty folder waits for the other nodes before it takes part. That prevents added nodes from
+//! forming a second cluster.
+//!
+//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)` waits for a line in a node's
+//! log. `is_refused(id, flags)` starts a node that must exit with a usage error, and returns its log. `ends(id, code)` waits for a node's
+//! exit code. `holds(key, value)` asserts a read. `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement.
 use synod_runtime::Operation;
 
 use super::{Nodes, has, until};
@@ -12,12 +19,12 @@ fn added_nodes_start_no_second_cluster_and_the_advice_grows_the_first() {
     nodes.put("colour", "blue");
     nodes.configure(3, "");
     // On another machine, n2 does not see the folder of n1, and hears it from n1 itself.
-    nodes.configure_other("apart.toml", "id = 1\n", "id = 1\ndata = \"elsewhere\"\n");
+    nodes.write_edited_config("apart.toml", "id = 1\n", "id = 1\ndata = \"elsewhere\"\n");
     // On a busy machine n1 may answer too late. Then n2 starts, and is tried again.
     let is_refused = || {
         let has_started = nodes.spawn(2, "--config apart.toml").says("listens on");
         if has_started {
-            nodes.lose(2);
+            nodes.lose_folder(2);
         }
         !has_started
     };
@@ -44,7 +51,7 @@ fn a_client_with_the_config_of_another_cluster_is_refused() {
     let mut nodes = Nodes::new("ours", "raft", 1, "");
     nodes.start(&[1], "");
     nodes.put("colour", "blue");
-    nodes.configure_other("other.toml", "ours", "theirs");
+    nodes.write_edited_config("other.toml", "ours", "theirs");
     for line in ["kv put colour red", "admin status --json"] {
         // A node that is slow counts as not reached.
         let is_refused = || {
@@ -61,7 +68,7 @@ fn a_client_with_the_config_of_another_cluster_is_refused() {
 #[ignore = "slow"]
 fn nodes_that_begin_with_all_wait_for_the_last_one_and_never_again() {
     let mut nodes = Nodes::new("with-all", "raft", 3, "");
-    nodes.configure_other("cluster.toml", "name =", "begin_with_all = true\ncerts = \"certs\"\nname =");
+    nodes.write_edited_config("cluster.toml", "name =", "begin_with_all = true\ncerts = \"certs\"\nname =");
     nodes.prints("certs");
     for id in [1, 2] {
         nodes.spawn(id, "");
@@ -91,8 +98,8 @@ fn added_nodes_that_begin_with_all_start_no_second_cluster_while_the_first_is_do
     nodes.put("colour", "blue");
     nodes.kill(&[1]);
     nodes.configure(3, "");
-    nodes.configure_other("cluster.toml", "name =", "begin_with_all = true\nname =");
-    nodes.configure_other("apart.toml", "id = 1\n", "id = 1\ndata = \"elsewhere\"\n");
+    nodes.write_edited_config("cluster.toml", "name =", "begin_with_all = true\nname =");
+    nodes.write_edited_config("apart.toml", "id = 1\n", "id = 1\ndata = \"elsewhere\"\n");
     for id in [2, 3] {
         nodes.spawn(id, "--config apart.toml");
     }
@@ -110,11 +117,11 @@ fn added_nodes_that_begin_with_all_start_no_second_cluster_while_the_first_is_do
 #[ignore = "slow"]
 fn the_only_first_member_of_a_grown_cluster_begins_no_second_one_without_its_folder() {
     let mut nodes = Nodes::new("grown-with-all", "raft", 2, "members = [1]\nspares = [2]");
-    nodes.configure_other("cluster.toml", "name =", "begin_with_all = true\nname =");
+    nodes.write_edited_config("cluster.toml", "name =", "begin_with_all = true\nname =");
     nodes.start(&[1, 2], "");
-    nodes.is_met(1);
+    nodes.wait_until_admitted(1);
     nodes.kill(&[2]);
-    nodes.lose(1);
+    nodes.lose_folder(1);
     nodes.spawn(1, "");
     nodes.says(1, "waits for n2:");
     nodes.start(&[2], "");
@@ -125,7 +132,7 @@ fn the_only_first_member_of_a_grown_cluster_begins_no_second_one_without_its_fol
 #[ignore = "slow"]
 fn a_node_that_waits_forgets_the_answer_of_a_peer_that_has_gone() {
     let mut nodes = Nodes::new("one-round", "raft", 3, "");
-    nodes.configure_other("cluster.toml", "name =", "begin_with_all = true\nname =");
+    nodes.write_edited_config("cluster.toml", "name =", "begin_with_all = true\nname =");
     for id in [1, 2] {
         nodes.spawn(id, "");
     }

@@ -1,4 +1,11 @@
 //! Empty folders and old copies in the place of a node's folder.
+//!
+//! Such a node has forgotten its votes and entries. Its peers detect that from what they remember of its folder in their `peers` file.
+//! `--replaced-disk N` declares that a node has lost its data and rejoins with its Nth replacement disk.
+//!
+//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `is_refused(id, flags)` starts a node that must
+//! exit with a usage error, and returns its log. `ends(id, code)` waits for a node's exit code. `holds(key, value)` asserts a read.
+//! `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement.
 use std::{
     fs,
     net::TcpListener,
@@ -21,13 +28,13 @@ fn a_node_with_a_lost_or_restored_folder_repeats_no_session() {
     let silent = TcpListener::bind("127.0.0.1:0").expect("there is a port");
     let address = silent.local_addr().expect("it has one");
     let routes = format!("id = 1\nroutes.2 = \"{address}\"\nroutes.3 = \"{address}\"\n");
-    nodes.configure_other("cut.toml", "id = 1\n", &routes);
-    nodes.lose(1);
+    nodes.write_edited_config("cut.toml", "id = 1\n", &routes);
+    nodes.lose_folder(1);
     nodes.start(&[1], "--config cut.toml");
     nodes.put("lost", "y");
     copy(&nodes.path("n1"), &nodes.path("copy"));
     for key in ["restored", "restored-again"] {
-        nodes.lose(1);
+        nodes.lose_folder(1);
         copy(&nodes.path("copy"), &nodes.path("n1"));
         nodes.start(&[1], "--config cut.toml");
         nodes.put(key, "y");
@@ -45,9 +52,9 @@ fn a_restored_copy_is_refused_also_by_peers_that_have_restarted() {
     nodes.kill(&[1]);
     copy(&nodes.path("n1"), &nodes.path("copy"));
     nodes.start(&[1], "");
-    nodes.is_met(1);
+    nodes.wait_until_admitted(1);
     nodes.kill(&[1, 2, 3]);
-    nodes.lose(1);
+    nodes.lose_folder(1);
     copy(&nodes.path("copy"), &nodes.path("n1"));
     // The copy boots more often than the right folder did before a peer sees it.
     for _ in 0..2 {
@@ -86,7 +93,7 @@ fn a_copy_of_a_running_node_is_refused() {
             nodes.file("n2/peers")["1"]["records"].as_u64() > Some(copied + 1)
         },
     );
-    nodes.lose(1);
+    nodes.lose_folder(1);
     copy(&nodes.path("copy"), &nodes.path("n1"));
     has(&nodes.is_refused(1, ""), "another or a newer data folder");
 }
@@ -96,11 +103,11 @@ fn a_copy_of_a_running_node_is_refused() {
 fn a_peer_does_not_remember_a_folder_that_only_greets_it() {
     let mut nodes = Nodes::new("probe", "raft", 3, "");
     nodes.start(&[1, 2], "");
-    nodes.is_met(1);
+    nodes.wait_until_admitted(1);
     nodes.kill(&[1]);
     fs::rename(nodes.path("n1"), nodes.path("right")).expect("it is there");
     nodes.start(&[3], "");
-    nodes.is_met(2);
+    nodes.wait_until_admitted(2);
     // n2 refuses the empty folder, and n3, which has never met n1, admits it. If n2 answers too late, the folder for the recording
     // ends n1 before it opens a stream.
     nodes.is_refused(1, "--record cluster.toml/nowhere");
@@ -109,7 +116,7 @@ fn a_peer_does_not_remember_a_folder_that_only_greets_it() {
     fs::remove_dir_all(nodes.path("n1")).expect("it is there");
     fs::rename(nodes.path("right"), nodes.path("n1")).expect("it is there");
     nodes.start(&[1], "");
-    nodes.is_met(1);
+    nodes.wait_until_admitted(1);
 }
 
 #[test]
@@ -117,8 +124,8 @@ fn a_peer_does_not_remember_a_folder_that_only_greets_it() {
 fn a_refusal_outlives_the_peer_until_the_operator_lifts_it() {
     let mut nodes = Nodes::new("refusal", "raft", 2, "");
     nodes.start(&[1, 2], "");
-    nodes.is_met(1);
-    nodes.lose(1);
+    nodes.wait_until_admitted(1);
+    nodes.lose_folder(1);
     nodes.is_refused(1, "");
     nodes.kill(&[2]);
     let log = nodes.is_refused(1, "");

@@ -1,4 +1,10 @@
 //! Real nodes follow what their algorithm declares: its fixed settings, its readiness and its status.
+//!
+//! A fixed setting must be the same on all nodes and across restarts, and a free one may change.
+//!
+//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)` waits for a line in a node's
+//! log. `is_refused(id, flags)` starts a node that must exit with a usage error, and returns its log. `write_edited_config(file, old,
+//! new)` copies `cluster.toml` with one replacement. `fails(command, code)` returns stderr.
 use super::{Nodes, has, until};
 use crate::{report, stdout, synod, write_file};
 
@@ -46,7 +52,7 @@ impl Nodes {
 #[ignore = "slow"]
 fn pbft_and_spanner_are_not_ready_without_a_quorum() {
     let mut pbft = Nodes::new("pbft-quorum", "pbft", 5, "");
-    pbft.configure_other("cluster.toml", "name =", "algorithm = \"pbft\"\nname =");
+    pbft.write_edited_config("cluster.toml", "name =", "algorithm = \"pbft\"\nname =");
     pbft.prints("certs");
     pbft.start(&[1, 2, 5], "");
     pbft.shows(5, "is not ready: it reaches 2 replicas, and needs 3");
@@ -82,7 +88,7 @@ fn the_status_shows_shards_members_and_the_ring() {
 #[ignore = "slow"]
 fn a_spanner_node_with_a_wrong_clock_serves_nobody_and_spoils_nothing() {
     let mut nodes = Nodes::new("wrong-clock", "spanner", 3, "");
-    nodes.configure_other("cluster.toml", "name =", "algorithm = \"spanner\"\nname =");
+    nodes.write_edited_config("cluster.toml", "name =", "algorithm = \"spanner\"\nname =");
     std::fs::create_dir(nodes.path("n3")).expect("it is made");
     write_file(&nodes.folder, "n3/wrong-clock", "");
     nodes.start(&[1, 2, 3], "--tortured");
@@ -99,8 +105,8 @@ fn a_spanner_node_with_a_wrong_clock_serves_nobody_and_spoils_nothing() {
 #[test]
 #[ignore = "slow"]
 fn the_master_of_a_chain_keeps_to_the_store_limit() {
-    let mut nodes = Nodes::new("chain-limit", "chain", 3, super::CALM_CHAIN);
-    nodes.configure_other("cluster.toml", "name =", "store_limit = \"2KiB\"\nname =");
+    let mut nodes = Nodes::new("chain-limit", "chain", 3, super::SLOW_FAILURE_DETECTION);
+    nodes.write_edited_config("cluster.toml", "name =", "store_limit = \"2KiB\"\nname =");
     nodes.start(&[1, 2, 3], "");
     nodes.put("a", &"v".repeat(1_500));
     let put = || crate::stderr(&synod(&nodes.folder, &format!("kv put a {} --node 3", "w".repeat(1_500))));

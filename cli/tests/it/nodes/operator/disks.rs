@@ -1,9 +1,16 @@
 //! Lost disks, and `--replaced-disk`.
+//!
+//! `--replaced-disk N` declares that a node has lost its data and rejoins with its Nth replacement disk. In a chain of four nodes, n4 is
+//! the master.
+//!
+//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)` waits for a line in a node's
+//! log. `is_refused(id, flags)` starts a node that must exit with a usage error, and returns its log. `ends(id, code)` waits for a node's
+//! exit code. `holds(key, value)` asserts a read.
 use std::{fs, time::Duration};
 
 use synod_runtime::Operation;
 
-use super::{CALM_CHAIN, Nodes, has, is_whole, until};
+use super::{Nodes, SLOW_FAILURE_DETECTION, has, is_chain_complete, until};
 
 #[test]
 #[ignore = "slow"]
@@ -11,10 +18,10 @@ fn the_option_for_a_replaced_disk_harms_no_other_node() {
     let mut nodes = Nodes::new("replaced", "raft", 3, "");
     nodes.start(&[1, 2, 3], "");
     nodes.put("colour", "blue");
-    nodes.is_met(1);
+    nodes.wait_until_admitted(1);
     let have_it = || nodes.client().statuses().iter().all(|it| it.as_ref().is_ok_and(|it| it.records > 1));
     until(|| "a node has no records".into(), have_it);
-    nodes.lose(1);
+    nodes.lose_folder(1);
     has(&nodes.is_refused(1, ""), "start the node with --replaced-disk 1");
     for id in [3, 2, 1] {
         nodes.kill(&[id]);
@@ -28,7 +35,7 @@ fn the_option_for_a_replaced_disk_harms_no_other_node() {
     // n1 has to have joined before another disk is lost.
     nodes.call(&Operation::Transfer { to: 1 });
     nodes.kill(&[2]);
-    nodes.damage(2);
+    nodes.empty_log(2);
     nodes.spawn(2, "--replaced-disk n3:1");
     has(&nodes.ends(2, 10), "start it with --replaced-disk 1");
     has(&nodes.is_refused(2, "--replaced-disk n4:1"), "the cluster has no n4");
@@ -41,26 +48,26 @@ fn the_option_for_a_replaced_disk_harms_no_other_node() {
 #[test]
 #[ignore = "slow"]
 fn each_server_of_a_chain_survives_a_lost_disk_and_the_master_refuses() {
-    let mut nodes = Nodes::new("chain", "chain", 4, CALM_CHAIN);
+    let mut nodes = Nodes::new("chain", "chain", 4, SLOW_FAILURE_DETECTION);
     nodes.start(&[1, 2, 3, 4], "");
     nodes.put("colour", "blue");
     // On a busy machine the master may exclude a server that is only slow.
-    until(|| "the chain is not whole".to_owned(), || is_whole(&nodes));
+    until(|| "the chain is not whole".to_owned(), || is_chain_complete(&nodes));
     // Each joins as the new tail, so these are the tail, the head and the middle.
     for id in [3, 1, 3] {
         let disk = nodes.file(&format!("n{id}/identity"))["disk"].as_u64().expect("a number");
-        nodes.lose(id);
+        nodes.lose_folder(id);
         nodes.start(&[id], &format!("--replaced-disk {}", disk + 1));
         let has_joined = || {
             nodes.put(&format!("after-{id}"), "x");
             nodes.holds("colour", "blue");
-            is_whole(&nodes)
+            is_chain_complete(&nodes)
         };
         until(|| format!("n{id} does not join"), has_joined);
         nodes.holds("colour", "blue");
     }
-    nodes.is_met(4);
-    nodes.lose(4);
+    nodes.wait_until_admitted(4);
+    nodes.lose_folder(4);
     has(&nodes.is_refused(4, "--replaced-disk 1"), "n4 is a master");
     let log = nodes.is_refused(4, "");
     assert!(log.contains("Bring that folder back; n4 is a master") && !log.contains("--replaced"), "{log}");
@@ -89,12 +96,12 @@ fn the_option_for_a_replaced_disk_is_refused_where_it_cannot_work() {
 fn multi_paxos_is_not_advised_an_option_that_it_refuses() {
     let mut nodes = Nodes::new("advice", "multipaxos", 3, "");
     nodes.start(&[1, 2, 3], "");
-    nodes.is_met(1);
+    nodes.wait_until_admitted(1);
     nodes.kill(&[1]);
-    nodes.damage(1);
+    nodes.empty_log(1);
     nodes.spawn(1, "");
     let damaged = nodes.ends(1, 10);
-    nodes.lose(1);
+    nodes.lose_folder(1);
     for log in [damaged, nodes.is_refused(1, "")] {
         assert!(log.contains("continue without n1") && !log.contains("--replaced"), "{log}");
     }

@@ -1,8 +1,11 @@
-//! The data folders of the first release.
+//! Current nodes open the data folders of the first release, whose on-disk format is 1.
+//!
+//! `Nodes::of_format_1(algorithm, count, settings)` copies such a cluster from `tests/data-folders`, and `keys` lists the keys and values
+//! that it must have. `holds(key, value)` asserts a read.
 use serde_json::json;
 use synod_runtime::{Operation, Outcome};
 
-use super::{CALM_CHAIN, Nodes, is_whole, until};
+use super::{Nodes, SLOW_FAILURE_DETECTION, is_chain_complete, until};
 
 /// Each node has a snapshot and records after it. n3 was down for a while, and the members were changed twice.
 #[test]
@@ -31,20 +34,21 @@ fn a_multi_paxos_cluster_of_format_1_has_all_its_keys() {
     }
 }
 
-/// The chain ran without `rejoins`, so its master knows no names of disks.
+/// The chain ran without the setting `rejoins`, so its master (n4) does not know the servers' disks. A disk can be replaced once each
+/// node has recorded every peer's `stamp`, which identifies that peer's data folder.
 #[test]
 #[ignore = "slow"]
 fn a_chain_of_format_1_has_its_keys_and_takes_a_replaced_disk_once_all_are_upgraded() {
-    let mut nodes = Nodes::of_format_1("chain", 4, CALM_CHAIN);
+    let mut nodes = Nodes::of_format_1("chain", 4, SLOW_FAILURE_DETECTION);
     nodes.start(&[1, 2, 3, 4], "");
     nodes.holds("colour", "blue");
     let has_stamp = |at: u32, of: u32| {
         at == of || !nodes.file(&format!("n{at}/peers"))[of.to_string()]["stamp"].is_null()
     };
-    let is_ready = || (1..=4).all(|at| (1..=4).all(|of| has_stamp(at, of))) && is_whole(&nodes);
+    let is_ready = || (1..=4).all(|at| (1..=4).all(|of| has_stamp(at, of))) && is_chain_complete(&nodes);
     until(|| "the nodes have not met".to_owned(), is_ready);
-    nodes.lose(3);
+    nodes.lose_folder(3);
     nodes.start(&[3], "--replaced-disk 1");
-    until(|| "n3 does not join".to_owned(), || is_whole(&nodes));
+    until(|| "n3 does not join".to_owned(), || is_chain_complete(&nodes));
     nodes.holds("colour", "blue");
 }

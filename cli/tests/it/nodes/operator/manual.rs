@@ -1,15 +1,19 @@
 //! An operator follows docs/recovery.md with TLS, and makes the mistakes that the commands guard against.
+//!
+//! `Nodes::new(name, algorithm, count, settings)` configures a cluster of real processes. `says(id, words)` waits for a line in a node's
+//! log. `is_refused(id, flags)` starts a node that must exit with a usage error, and returns its log. `holds(key, value)` asserts a read.
+//! `write_edited_config(file, old, new)` copies `cluster.toml` with one replacement. `fails(command, code)` returns stderr.
 use std::fs;
 
 use super::{Nodes, has, until};
 use crate::{stderr, synod};
 
-const CALM: &str = "election_timeout = \"1s..2s\"";
+const LONG_ELECTION_TIMEOUT: &str = "election_timeout = \"1s..2s\"";
 
 impl Nodes {
     fn configure_tls(&self, nodes: u16, settings: &str, certs: &str) {
-        self.configure(nodes, &format!("{CALM}\n{settings}"));
-        self.configure_other("cluster.toml", "name =", &format!("certs = \"{certs}\"\nname ="));
+        self.configure(nodes, &format!("{LONG_ELECTION_TIMEOUT}\n{settings}"));
+        self.write_edited_config("cluster.toml", "name =", &format!("certs = \"{certs}\"\nname ="));
     }
 
     /// A busy machine may let a change time out, or make a peer look down.
@@ -37,8 +41,8 @@ fn the_steps_of_the_manual_work_with_tls() {
     nodes.says(1, "to n1 n2 n3\n");
 
     // Replacing a disk.
-    nodes.is_met(3);
-    nodes.lose(3);
+    nodes.wait_until_admitted(3);
+    nodes.lose_folder(3);
     has(&nodes.is_refused(3, ""), "--replaced-disk 1");
     nodes.start(&[3], "--replaced-disk 1");
     nodes.says(3, "n3 is ready");
@@ -46,9 +50,9 @@ fn the_steps_of_the_manual_work_with_tls() {
     // Backups, and restoring.
     nodes.prints("admin backup monday.backup --timeout 60s");
     nodes.put("colour", "red");
-    nodes.lose(1);
-    nodes.lose(2);
-    nodes.lose(3);
+    nodes.lose_folder(1);
+    nodes.lose_folder(2);
+    nodes.lose_folder(3);
     nodes.name = "manual-2".into();
     nodes.configure_tls(2, "", "certs");
     let old = fs::read(nodes.path("certs/n1.pem")).expect("it is there");
@@ -68,7 +72,7 @@ fn the_steps_of_the_manual_work_with_tls() {
 #[test]
 #[ignore = "slow"]
 fn a_change_of_members_that_leaves_no_live_majority_needs_force() {
-    let mut nodes = Nodes::new("live-majority", "raft", 3, CALM);
+    let mut nodes = Nodes::new("live-majority", "raft", 3, LONG_ELECTION_TIMEOUT);
     nodes.start(&[1, 2], "");
     nodes.put("colour", "blue");
     for line in ["admin members 1,3", "admin members remove 2"] {
@@ -89,7 +93,7 @@ fn a_change_of_members_that_leaves_no_live_majority_needs_force() {
 #[ignore = "slow"]
 fn a_local_cluster_keeps_its_store_limit_when_an_option_rewrites_the_config() {
     let nodes = Nodes::new("keeps-limit", "raft", 1, "");
-    nodes.configure_other("cluster.toml", "name =", "store_limit = \"1MiB\"\nname =");
+    nodes.write_edited_config("cluster.toml", "name =", "store_limit = \"1MiB\"\nname =");
     synod(&nodes.folder, &format!("cluster raft --dir . --port {} --for 0s", nodes.port));
     let file = synod_runtime::ConfigFile::read(&nodes.path("cluster.toml")).expect("it is a config");
     assert_eq!((file.begin_with_all, file.store_limit), (true, Some(1 << 20)));

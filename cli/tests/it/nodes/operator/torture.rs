@@ -1,6 +1,7 @@
-//! `synod torture` makes the mistakes of an operator, and breaks machines.
+//! `synod torture` runs a cluster of real processes under faults. These tests cover its operator mistakes and machine failures.
 use crate::{folder, prints, stderr, synod};
 
+/// Asserts that the run passes, that it injected `fault`, and that its report contains `message`.
 #[track_caller]
 fn check(algorithm: &str, fault: &str, message: &str) {
     // A busy machine may use the time up before the first mistake.

@@ -1,4 +1,8 @@
 //! Reports a check, as text for people and as JSON for programs.
+//!
+//! A scope is a named model-checking configuration: a cluster, a start state, and a budget that limits the crashes, drops, timers and
+//! requests of one path. `always` lists the invariants, and `sometimes` the coverage goals, where `did` means reached. `found` is the
+//! path to a violation, and `shown` the path to the event of `--show`. What a scope omits is left to sweeps, the random simulations.
 use std::{path::PathBuf, time::Duration};
 
 use serde_json::{Value, json};
@@ -25,6 +29,7 @@ pub(super) struct Report {
     pub(super) engine: Engine,
     /// The event that `--show` names.
     pub(super) show: Option<String>,
+    /// Pairs of a replay file and its HTML timeline: first for the violation, then for `--show`.
     pub(super) files: Vec<PathBuf>,
     pub(super) elapsed: Duration,
     pub(super) was_interrupted: bool,
@@ -124,14 +129,14 @@ impl Report {
             lines.extend(shown.headline(None));
             lines.push(String::new());
             lines.extend(shown.diagram(subject, MOST_ROWS).0);
-            self.name_file(self.files.len().saturating_sub(2), &mut lines);
+            self.add_replay_hint(self.files.len().saturating_sub(2), &mut lines);
             lines.push(String::new());
         } else if let Some(event) = &self.show {
             lines.push(format!("  no path is shown: {event} did not occur"));
             lines.push(String::new());
         }
         match &self.exploration.found {
-            Some(found) => self.tell(subject, found, &mut lines),
+            Some(found) => self.describe_violation(subject, found, &mut lines),
             None if self.is_exhausted() => {
                 let verdicts = explored.verdicts();
                 let skipped = verdicts.not_checked();
@@ -160,7 +165,7 @@ impl Report {
         lines.join("\n") + "\n"
     }
 
-    fn tell(&self, subject: &Subject, found: &Found, lines: &mut Vec<String>) {
+    fn describe_violation(&self, subject: &Subject, found: &Found, lines: &mut Vec<String>) {
         let Found { counterexample, depth, can_be_replayed } = found;
         let property = &counterexample.violation.property;
         let message = &counterexample.violation.story;
@@ -178,12 +183,12 @@ impl Report {
                     .into(),
             );
         }
-        self.name_file(0, lines);
+        self.add_replay_hint(0, lines);
     }
 
     /// Adds the command that plays this one of the files, and the timeline that lies beside it.
-    fn name_file(&self, place: usize, lines: &mut Vec<String>) {
-        if let Some([file, film]) = self.files.get(place..place + 2) {
+    fn add_replay_hint(&self, index: usize, lines: &mut Vec<String>) {
+        if let Some([file, film]) = self.files.get(index..index + 2) {
             lines.push(String::new());
             lines.push(format!("  {} replay {}", program(), word(&file.display().to_string())));
             lines.push(format!("  film: {}", film.display()));

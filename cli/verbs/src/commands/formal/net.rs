@@ -1,4 +1,7 @@
 //! `synod net`: analyses and draws a Petri net, or replays a run of two-phase commit on one.
+//!
+//! `Watch` enforces the limits of a search, and `Report` collects the text, the JSON and the verdict. A misfit is the first event of a
+//! trace whose transition cannot fire.
 use std::{
     fs,
     path::{Path, PathBuf},

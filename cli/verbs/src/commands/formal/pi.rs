@@ -1,4 +1,7 @@
 //! `synod pi`: steps a process of the π-calculus, searches it for a deadlock, or compares it with another.
+//!
+//! `Watch` enforces the limits of a search, and `Report` collects the text, the JSON and the verdict. A `Walk` is the moves taken, with
+//! those possible next.
 use std::path::PathBuf;
 
 use anyhow::anyhow;
@@ -96,7 +99,7 @@ pub(crate) fn pi(args: &PiArgs) -> Result<Exit, Failure> {
                 watch.goes_on(states, bytes)
             });
         report.stop = comparison.as_ref().err().map(ToString::to_string);
-        compared(comparison.ok(), equivalence, &mut report);
+        report_comparison(comparison.ok(), equivalence, &mut report);
     } else if let Some(choices) = &args.step {
         step(&program, process, choices, &mut report)?;
     } else {
@@ -151,7 +154,8 @@ fn explore(program: &Program, process: Process, watch: &mut Watch<'_>, report: &
     }
 }
 
-/// Returns whether the absence of deadlocks depends on the environment.
+/// Reports that there is no deadlock, and whether that still holds with the open channels restricted, so that no environment can use
+/// them.
 fn deadlock_free(restricted: Option<Restricted>, report: &mut Report) {
     let Some(Restricted { open_channels, deadlock: walk, .. }) = restricted else {
         return report.check("deadlock-free", Some(true), "yes");
@@ -211,7 +215,7 @@ fn step(program: &Program, process: Process, choices: &[usize], report: &mut Rep
     Ok(())
 }
 
-fn compared(comparison: Option<Comparison>, equivalence: Equivalence, report: &mut Report) {
+fn report_comparison(comparison: Option<Comparison>, equivalence: Equivalence, report: &mut Report) {
     let kind = if equivalence == Equivalence::Weak { "weak" } else { "strong" };
     report.json["equivalence"] = json!(kind);
     report.json["bisimilar"] = json!(comparison.as_ref().map(|comparison| comparison.difference.is_none()));

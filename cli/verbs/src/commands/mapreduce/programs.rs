@@ -6,7 +6,7 @@ use synod_mapreduce_files::{Error, Options, Splits, Streaming};
 
 use super::{
     paths::{inputs, local},
-    properties::{Others, set, simple, variables},
+    properties::{Extras, class_name, set, variables},
 };
 use crate::args::whole;
 
@@ -97,11 +97,13 @@ impl ProgramArgs {
         let mut job = Streaming::new(&self.command("mapper", self.mapper.as_deref().unwrap_or_default())?)?;
         job.marks_success = true;
         if self.as_hadoop {
+            // This is Hadoop's default number of attempts.
             job.tries = 4;
             job.splits = Splits::HADOOP;
         }
         self.format(&mut job)?;
-        let Others { reducers, idle } = set(&mut job, &self.property, self.partitioner.as_deref())?;
+        // `set` applies the `-D` properties. `idle` has warnings about those without an effect.
+        let Extras { reducers, idle } = set(&mut job, &self.property, self.partitioner.as_deref())?;
         idle.iter().for_each(|idle| eprintln!("warning: {idle}"));
         options.reducers = options.reducers.or(reducers).or(self.as_hadoop.then_some(1));
         options.inputs.extend(inputs(&self.input)?);
@@ -116,7 +118,7 @@ impl ProgramArgs {
                     "--reducer is missing; with `--reducers 0`, the output is what the mapper prints",
                 );
             }
-            Some(class) if simple(class) == "IdentityReducer" => {}
+            Some(class) if class_name(class) == "IdentityReducer" => {}
             Some(reducer) => job = job.reducer(&self.command("reducer", reducer)?)?,
         }
         if let Some(combiner) = &self.combiner {
@@ -137,7 +139,7 @@ impl ProgramArgs {
     }
 
     fn format(&self, job: &mut Streaming) -> Result<(), Error> {
-        let format = self.inputformat.as_deref().map_or("TextInputFormat", simple);
+        let format = self.inputformat.as_deref().map_or("TextInputFormat", class_name);
         // Any other format passes the offset of each line as well, unless a property says otherwise.
         job.gives_places = format != "TextInputFormat";
         match format {
@@ -150,7 +152,7 @@ impl ProgramArgs {
                 )));
             }
         }
-        match self.outputformat.as_deref().map(simple) {
+        match self.outputformat.as_deref().map(class_name) {
             None | Some("TextOutputFormat") => Ok(()),
             Some(other) => {
                 Err(Error::Usage(format!("-outputformat {other} is not supported; TextOutputFormat is")))

@@ -7,7 +7,7 @@ use std::str::FromStr;
 use synod_mapreduce_files::{Error, KeyPart, Streaming};
 
 /// Earlier names, and what they are called today.
-const EARLIER: [(&str, &str); 25] = [
+const LEGACY_NAMES: [(&str, &str); 25] = [
     ("mapred.reduce.tasks", "mapreduce.job.reduces"),
     ("mapred.map.tasks", "mapreduce.job.maps"),
     ("mapred.job.name", "mapreduce.job.name"),
@@ -36,7 +36,7 @@ const EARLIER: [(&str, &str); 25] = [
 ];
 
 /// Properties that say how fast or where a cluster works, by the beginnings of their names. The output is the same without them.
-const OF_CLUSTERS: [&str; 51] = [
+const TUNING_PREFIXES: [&str; 51] = [
     "mapreduce.job.name",
     "mapreduce.job.queuename",
     "mapreduce.job.priority",
@@ -92,27 +92,32 @@ const OF_CLUSTERS: [&str; 51] = [
 
 /// The values of `-D` that are not settings of the programs.
 #[derive(Debug, Default)]
-pub(crate) struct Others {
+pub(crate) struct Extras {
     pub(crate) reducers: Option<u32>,
     /// Warnings about properties that have no effect without another one. Hadoop is silent about these.
     pub(crate) idle: Vec<String>,
 }
 
 /// Returns the class's name without its package. Hadoop has most of them twice.
-pub(crate) fn simple(class: &str) -> &str {
+pub(crate) fn class_name(class: &str) -> &str {
     class.rsplit('.').next().unwrap_or(class)
 }
 
+/// Applies the properties and `-partitioner` to the job, and returns what the job itself does not store.
+///
 /// # Errors
 /// A value cannot be read, or the property is not supported.
 pub(crate) fn set(
     streaming: &mut Streaming,
     properties: &[(String, String)],
     partitioner: Option<&str>,
-) -> Result<Others, Error> {
-    let mut others = Others::default();
+) -> Result<Extras, Error> {
+    let mut others = Extras::default();
     let named = |name: &str| {
-        EARLIER.iter().find(|(earlier, _)| *earlier == name).map_or(name.to_owned(), |(_, now)| (*now).into())
+        LEGACY_NAMES
+            .iter()
+            .find(|(earlier, _)| *earlier == name)
+            .map_or(name.to_owned(), |(_, now)| (*now).into())
     };
     let named: Vec<(String, &str)> =
         properties.iter().map(|(name, value)| (named(name), &value[..])).collect();
@@ -123,7 +128,7 @@ pub(crate) fn set(
 
     let parts = |name: &str| value(name).map_or(Ok(Vec::new()), KeyPart::parse);
     let partition = "mapreduce.partition.keypartitioner.options";
-    match partitioner.or(value("mapreduce.job.partitioner.class")).map(simple) {
+    match partitioner.or(value("mapreduce.job.partitioner.class")).map(class_name) {
         Some("KeyFieldBasedPartitioner") => {
             // The number of fields takes precedence, as in Hadoop.
             streaming.keys.partition = match value("num.key.fields.for.partition") {
@@ -135,24 +140,25 @@ pub(crate) fn set(
             "{partition} changes nothing without -partitioner org.apache.hadoop.mapred.lib.KeyFieldBasedPartitioner"
         )),
         None | Some("HashPartitioner") => {}
-        Some(other) => return Err(not_built("-partitioner", other, "KeyFieldBasedPartitioner and HashPartitioner are")),
+        Some(other) => return Err(unsupported("-partitioner", other, "KeyFieldBasedPartitioner and HashPartitioner are")),
     }
     let class = "mapreduce.job.output.key.comparator.class";
     let options = "mapreduce.partition.keycomparator.options";
-    match value(class).map(simple) {
+    match value(class).map(class_name) {
         Some("KeyFieldBasedComparator") => streaming.keys.order = parts(options)?,
         None if value(options).is_some() => others.idle.push(format!(
             "{options} changes nothing without -D {class}=org.apache.hadoop.mapreduce.lib.partition.KeyFieldBasedComparator"
         )),
         None => {}
-        Some(other) => return Err(not_built(class, other, "KeyFieldBasedComparator is")),
+        Some(other) => return Err(unsupported(class, other, "KeyFieldBasedComparator is")),
     }
     Ok(others)
 }
 
+/// Applies one property. `name` is its current name, and `typed` the spelling that the user gave, for error messages.
 fn set_one(
     streaming: &mut Streaming,
-    others: &mut Others,
+    others: &mut Extras,
     name: &str,
     value: &str,
     typed: &str,
@@ -175,9 +181,9 @@ fn set_one(
         }
         "mapreduce.output.textoutputformat.separator" => streaming.output.separator = Some(value.into()),
         "mapreduce.output.fileoutputformat.compress" => streaming.output.gzip = is_true()?,
-        "mapreduce.output.fileoutputformat.compress.codec" if simple(value) == "GzipCodec" => {}
+        "mapreduce.output.fileoutputformat.compress.codec" if class_name(value) == "GzipCodec" => {}
         "mapreduce.output.fileoutputformat.compress.codec" => {
-            return Err(not_built(typed, value, "GzipCodec is"));
+            return Err(unsupported(typed, value, "GzipCodec is"));
         }
         "mapreduce.fileoutputcommitter.marksuccessfuljobs" => streaming.marks_success = is_true()?,
         "mapreduce.map.output.key.field.separator" => keys.part_separator = value.into(),
@@ -200,7 +206,7 @@ fn set_one(
         | "mapreduce.partition.keycomparator.options"
         | "mapreduce.job.partitioner.class"
         | "mapreduce.job.output.key.comparator.class" => {}
-        _ if OF_CLUSTERS.iter().any(|start| name.starts_with(start)) => {}
+        _ if TUNING_PREFIXES.iter().any(|start| name.starts_with(start)) => {}
         _ if ["mapreduce.", "mapred.", "stream."].iter().any(|start| name.starts_with(start)) => {
             return Err(Error::Usage(format!(
                 "-D {typed} is not supported; docs/mapreduce.md lists the properties that are. Programs find any other name among their \
@@ -219,13 +225,13 @@ fn number<T: FromStr>(name: &str, value: &str) -> Result<T, Error> {
         .map_err(|_| Error::Usage(format!("-D {name}={value}: write a whole number that is not negative")))
 }
 
-fn not_built(what: &str, class: &str, built: &str) -> Error {
+fn unsupported(what: &str, class: &str, built: &str) -> Error {
     Error::Usage(format!("{what} {class} is not supported; {built}"))
 }
 
 /// Returns a property as an environment variable: `mapreduce.job.name` is `mapreduce_job_name`. Each has both of its names.
 pub(crate) fn variables((name, value): &(String, String)) -> impl Iterator<Item = (String, String)> {
-    let other = EARLIER.iter().find_map(|(earlier, now)| match &name[..] {
+    let other = LEGACY_NAMES.iter().find_map(|(earlier, now)| match &name[..] {
         name if name == *earlier => Some(*now),
         name if name == *now => Some(*earlier),
         _ => None,

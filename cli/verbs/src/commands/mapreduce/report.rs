@@ -9,11 +9,13 @@ use synod_mapreduce_files::{Progress, Report, part_of};
 
 use super::super::grouped;
 
+/// Redraws the progress line.
 pub(super) fn show(Progress { phase, completed, of }: Progress) {
     eprint!("\r\x1b[K{phase}: {completed} of {of} tasks");
     let _ = std::io::stderr().flush();
 }
 
+/// Prints the summary of a finished job, with the paths of its first three output files (parts). Runs are the sorted intermediate files.
 pub(super) fn tell(job: &str, out: &Path, extension: &str, reduces: usize, report: &Report) {
     let Report { maps, finished, attempts, lost_workers, input_bytes, took } = report;
     let count = |name: &str| grouped(finished.counters.get(name).copied().unwrap_or_default());

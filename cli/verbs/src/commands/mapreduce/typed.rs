@@ -6,14 +6,14 @@ use clap::{Command, CommandFactory};
 use crate::{args::Cli, suggestions::nearest};
 
 /// The translation of a Hadoop option.
-enum Here {
+enum Translation {
     Takes(&'static str),
     Flag(&'static str),
     /// The option has no visible effect here.
     Nothing,
     Refused(&'static str),
 }
-use Here::{Flag, Nothing, Refused, Takes};
+use Translation::{Flag, Nothing, Refused, Takes};
 
 const ONE_MACHINE: &str = "jobs run on this machine, and read its files: leave it out";
 const NO_ARCHIVES: &str = "archives are not unpacked: unpack it, and give the folder with -files FOLDER#NAME";
@@ -21,7 +21,7 @@ const NO_CONF: &str = "configuration files are not read: set the properties with
 const NO_JAVA: &str = "no Java classes run here: leave it out";
 
 /// The options of Hadoop Streaming, and those that all programs of Hadoop take.
-const OPTIONS: [(&str, Here); 33] = [
+const OPTIONS: [(&str, Translation); 33] = [
     ("input", Takes("--input")),
     ("output", Takes("--out")),
     ("mapper", Takes("--mapper")),
@@ -79,7 +79,7 @@ pub(crate) fn typed(words: impl Iterator<Item = OsString>) -> Result<Vec<OsStrin
     }
     let mut is_value = false;
     let mut is_for_hadoop = false;
-    let mut here = Vec::new();
+    let mut translated = Vec::new();
     for word in words.split_off(3) {
         let may_be_value = std::mem::take(&mut is_value);
         let typed = word.to_str().and_then(|word| word.strip_prefix('-')).filter(|_| !may_be_value);
@@ -94,16 +94,16 @@ pub(crate) fn typed(words: impl Iterator<Item = OsString>) -> Result<Vec<OsStrin
             }
             // An option of this program may take a value that looks like one of Hadoop's.
             is_value = typed.is_some_and(takes_value);
-            here.push(word);
+            translated.push(word);
             continue;
         };
         is_for_hadoop = true;
         match meant {
             Takes(option) => {
-                here.push(option.into());
+                translated.push(option.into());
                 is_value = true;
             }
-            Flag(option) => here.push(option.into()),
+            Flag(option) => translated.push(option.into()),
             Nothing => {}
             Refused(why) => return Err(format!("-{name} is not supported: {why}")),
         }
@@ -111,7 +111,7 @@ pub(crate) fn typed(words: impl Iterator<Item = OsString>) -> Result<Vec<OsStrin
     if is_for_hadoop {
         words.push("--as-hadoop".into());
     }
-    words.extend(here);
+    words.extend(translated);
     Ok(words)
 }
 
@@ -133,7 +133,7 @@ fn is_misspelt(name: &str) -> bool {
 mod tests {
     use super::*;
 
-    fn here(line: &str) -> Result<String, String> {
+    fn translated(line: &str) -> Result<String, String> {
         let words = typed(line.split(' ').map(OsString::from))?;
         Ok(words.iter().map(|word| word.to_string_lossy()).collect::<Vec<_>>().join(" "))
     }
@@ -141,7 +141,7 @@ mod tests {
     #[test]
     fn options_of_hadoop_become_those_of_this_program() {
         assert_eq!(
-            here("synod mapreduce streaming -D a=b -input in -output out -mapper -input -numReduceTasks 2 --json -verbose").as_deref(),
+            translated("synod mapreduce streaming -D a=b -input in -output out -mapper -input -numReduceTasks 2 --json -verbose").as_deref(),
             Ok("synod mapreduce streaming --as-hadoop -D a=b --input in --out out --mapper -input --reducers 2 --json")
         );
         for same in [
@@ -149,9 +149,9 @@ mod tests {
             "synod run raft -input",
             "synod mapreduce sort -input",
         ] {
-            assert_eq!(here(same).as_deref(), Ok(same));
+            assert_eq!(translated(same).as_deref(), Ok(same));
         }
-        let error = here("synod mapreduce streaming -libjars a.jar").expect_err("no Java");
+        let error = translated("synod mapreduce streaming -libjars a.jar").expect_err("no Java");
         assert!(error.starts_with("-libjars is not supported: "), "{error}");
     }
 }

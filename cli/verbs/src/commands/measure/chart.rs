@@ -7,12 +7,13 @@ use crate::plot::{BLUE, Panel, Plot};
 pub(super) fn svg(table: &Table) -> anyhow::Result<String> {
     const ACROSS: usize = 3;
     let values: Vec<&str> = table.rows.iter().map(|row| row.value.as_str()).collect();
-    let (places, scale) = axis(&values);
-    let mut names: Vec<(f64, &str)> = places.iter().copied().zip(values).collect();
+    let (positions, scale) = axis(&values);
+    let mut names: Vec<(f64, &str)> = positions.iter().copied().zip(values).collect();
     names.sort_by(|a, b| a.0.total_cmp(&b.0));
     let labels = labels(&names);
     let panel = |title: &str, numbers: &mut dyn Iterator<Item = Option<f64>>| {
-        let points = places.iter().zip(numbers).filter_map(|(x, y)| Some((*x, y.filter(|y| y.is_finite())?)));
+        let points =
+            positions.iter().zip(numbers).filter_map(|(x, y)| Some((*x, y.filter(|y| y.is_finite())?)));
         let mut line: Vec<(f64, f64)> = points.collect();
         line.sort_by(|a, b| a.0.total_cmp(&b.0));
         let top = line.iter().map(|(_, y)| *y).fold(0.0, f64::max);
@@ -33,7 +34,7 @@ pub(super) fn svg(table: &Table) -> anyhow::Result<String> {
     Plot { title: &title, x: &x, names: &names, kinds: &[("all seeds", BLUE)], columns }.svg()
 }
 
-/// Returns the place of each value, and the scale's name if the reader needs it. Values are evenly spaced unless all are numbers,
+/// Returns the x position of each value, and the scale's name if the reader needs it. Values are evenly spaced unless all are numbers,
 /// all durations or all percentages.
 fn axis(values: &[&str]) -> (Vec<f64>, &'static str) {
     let units: [fn(&str) -> Option<f64>; 3] = [
@@ -59,7 +60,7 @@ fn axis(values: &[&str]) -> (Vec<f64>, &'static str) {
     }
 }
 
-/// Chooses the places that get a label: both ends, and those between them whose texts have room.
+/// Chooses the x positions that get a label: both ends, and those between them whose texts have room.
 fn labels(names: &[(f64, &str)]) -> Vec<f64> {
     /// An axis has room for about this many digits.
     const DIGITS: f64 = 21.0;

@@ -10,9 +10,11 @@ use crate::{
     args::{MeasureArgs, TableFormat},
     commands::{interruptible, run::Options, sweep::progress},
     exit::Exit,
-    failure::{Failure, told},
+    failure::{Failure, error_chain},
 };
 
+/// Simulates every seed with the same options, and writes one row for each virtual second. It first warns of settings that change nothing
+/// in the first few seeds. The exit code reports runs that violated a property or could not be checked.
 pub(super) fn measure(args: &MeasureArgs, plan: &Plan, format: TableFormat) -> Result<Exit, Failure> {
     let entry = args.algorithm;
     let first = Options::new(&run_args(args), args.seeds.from)?;
@@ -20,7 +22,8 @@ pub(super) fn measure(args: &MeasureArgs, plan: &Plan, format: TableFormat) -> R
     first.warn(&first.configured()?.0, &first.without_effect(&seeds), seeds.len());
     let options = |seed| first.with_seed(seed);
     let run = |seed| {
-        let (config, node) = options(seed).configured().map_err(|it| told(&it.error))?;
+        let (config, node) = options(seed).configured().map_err(|it| error_chain(&it.error))?;
+        // The run needs neither a verbose summary nor a progress callback.
         (entry.run)(&config, &node, false, &mut |_| {}).map_err(|error| error.to_string())
     };
     let interrupted = interruptible("measurement");

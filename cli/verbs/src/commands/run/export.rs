@@ -50,7 +50,7 @@ impl Exported {
         let mut longest = None;
         let outcome = Exporter::to(target).and_then(|mut exporter| {
             let delivery = exporter.deliver(spans, SystemTime::now())?;
-            let reported_wait = spans.waits().find(|wait| tells_of(summary, wait.title, wait.lasted));
+            let reported_wait = spans.waits().find(|wait| mentions_wait(summary, wait.title, wait.lasted));
             longest = reported_wait.or_else(|| spans.longest_wait()).and_then(|wait| {
                 let title = wait.title.to_owned();
                 let trace = exporter.trace(wait.trace)?.to_string();
@@ -88,18 +88,20 @@ impl Exported {
         }
     }
 
-    /// Returns the trace at the receiver that shows the change of leader, or the longest wait, in this line of the report.
+    /// Returns the id of the exported trace for a line of the printed report, if the line is about a change of leader or the longest
+    /// wait. The line is recognised by its text.
     pub(super) fn trace_of(&self, line: &str) -> Option<String> {
-        if let Some(wait) = self.longest.as_ref().filter(|wait| tells_of(line, &wait.title, wait.lasted)) {
+        if let Some(wait) = self.longest.as_ref().filter(|wait| mentions_wait(line, &wait.title, wait.lasted))
+        {
             return Some(wait.trace.clone());
         }
         let Delivery { leaders, .. } = self.outcome.as_ref().ok()?;
-        let tells = |change: &&Change| {
+        let matches_line = |change: &&Change| {
             let leads = change.title.split(' ').find(|word| word.starts_with('n'));
             leads
                 .is_some_and(|node| line.starts_with(&format!("{:>8}  {node} leads ", change.at.to_string())))
         };
-        leaders.iter().find(tells).map(|change| change.trace.to_string())
+        leaders.iter().find(matches_line).map(|change| change.trace.to_string())
     }
 
     /// Says how many spans the receiver accepted, and how to find them in Jaeger.
@@ -113,7 +115,7 @@ impl Exported {
     /// Describes the longest wait and its trace. Returns `None` if the summary already has it.
     pub(super) fn longest_wait(&self, summary: &str) -> Option<String> {
         let LongestWait { title, began, lasted, trace } = self.longest.as_ref()?;
-        if tells_of(summary, title, *lasted) {
+        if mentions_wait(summary, title, *lasted) {
             return None;
         }
         Some(format!("{:.3} s, {title}, from {began} on {DIM}· trace {trace}{DIM:#}", lasted.as_secs_f64()))
@@ -143,7 +145,7 @@ impl Exported {
 }
 
 /// Returns whether a text says how long a client waited for this call, whose title ends with its client and its number: `put 6 60 c6#185`.
-fn tells_of(text: &str, title: &str, lasted: Duration) -> bool {
+fn mentions_wait(text: &str, title: &str, lasted: Duration) -> bool {
     let call = title.rsplit_once(' ').and_then(|(asked, call)| Some((asked, call.split_once('#')?.0)));
     let lasted = format!(" {:.3} s", lasted.as_secs_f64());
     call.is_some_and(|(asked, client)| {

@@ -1,4 +1,7 @@
 //! Turns the command line into the configuration of a run.
+//!
+//! An `Override` is one setting's name and value; `safety` is the duration of the phase with faults. A lecture is an algorithm's small
+//! demonstration run, and liars are Byzantine nodes. The module `again` formats values back into command-line arguments.
 use std::path::PathBuf;
 
 use anstream::eprintln;
@@ -12,7 +15,7 @@ use synod_lab_core::{
 };
 use synod_simulator::{Config, Fault, Override, Scenario};
 
-use super::warn_of_idle_damage;
+use super::warn_of_skipped_disk_faults;
 use crate::{args::RunArgs, commands::read_scenario, failure::Failure};
 
 /// The settings that also have a flag.
@@ -119,8 +122,8 @@ impl Options {
         settings::without_effect(&self.entry.subject, (self.scenario(), &self.set), seeds, &configure)
     }
 
-    /// Warns of settings that have another effect than one may expect. `idle` has those that have none in this number of seeds.
-    pub(crate) fn warn(&self, config: &Config, idle: &[Override], seeds: usize) {
+    /// Warns of settings that have another effect than one may expect. `ineffective` has those that have none in this number of seeds.
+    pub(crate) fn warn(&self, config: &Config, ineffective: &[Override], seeds: usize) {
         let subject = &self.entry.subject;
         let name = self.entry.name();
         let nodes = config.nodes;
@@ -139,10 +142,10 @@ impl Options {
                 "warning: {name} may not tolerate this many Byzantine nodes ({liars}), so this run checks only safety"
             );
         }
-        warn_of_idle_damage(name, config, &|fault| {
+        warn_of_skipped_disk_faults(name, config, &|fault| {
             self.faults.is_some() || self.scenario.is_some() || is_given(&format!("nemesis.{}", fault.name()))
         });
-        warn_of_settings(config, &self.set, idle, seeds);
+        warn_of_settings(config, &self.set, ineffective, seeds);
     }
 
     /// Returns the command that repeats this run. It leaves out the flags without which the run is the same.
@@ -177,14 +180,14 @@ impl Options {
     }
 }
 
-/// Prints the warnings that all subcommands share. `idle` has the settings that changed nothing in this number of seeds.
-pub(crate) fn warn_of_settings(config: &Config, set: &[Override], idle: &[Override], seeds: usize) {
+/// Prints the warnings that all subcommands share. `ineffective` has the settings that changed nothing in this number of seeds.
+pub(crate) fn warn_of_settings(config: &Config, set: &[Override], ineffective: &[Override], seeds: usize) {
     settings::warnings(config, set).iter().for_each(|warning| eprintln!("warning: {warning}"));
     let runs = match seeds {
         1 => "the run is".to_owned(),
         seeds => format!("the first {seeds} seeds are"),
     };
-    for (name, value) in idle {
+    for (name, value) in ineffective {
         eprintln!(
             "warning: {name}={value} has no effect: {runs} the same without it; it may need a fault, another setting or a longer run"
         );

@@ -1,4 +1,8 @@
 //! Reports a run, as text for people and as JSON for programs.
+//!
+//! `run.promise` is the name and the verdict of the guarantee to clients, such as linearizability, which is checked on their history:
+//! `Kept` means that it holds. `run.story` is the list of main events, and `run.sometimes` counts the coverage goals. A lecture is an
+//! algorithm's small demonstration run.
 use std::{fmt::Write as _, path::PathBuf, time::Duration};
 
 use bytesize::ByteSize;
@@ -76,7 +80,7 @@ impl Report {
         let Config { seed, nodes, clients, .. } = self.config;
         let faults = self.config.fault_kinds();
         let names = || faults.iter().map(|fault| fault.name()).collect::<Vec<_>>().join(", ");
-        let strikes = match &self.config.scenario {
+        let fault_text = match &self.config.scenario {
             Some(scenario) if scenario.name.is_empty() => "a scenario".to_owned(),
             Some(scenario) => format!("the scenario \"{}\"", scenario.name),
             None if faults.is_empty() => "no faults".to_owned(),
@@ -91,7 +95,7 @@ impl Report {
             false => count(clients.into(), "client"),
         };
         let nodes = count(nodes.into(), "node");
-        format!("{}, seed {seed}: {nodes}, {clients}, {strikes}", self.entry.name())
+        format!("{}, seed {seed}: {nodes}, {clients}, {fault_text}", self.entry.name())
     }
 
     /// Returns the report as text.
@@ -106,7 +110,7 @@ impl Report {
         let command = self.options.command();
         writeln!(out, "{BOLD}{}{BOLD:#}", self.headline())?;
         if verbose {
-            self.write_knobs(out)?;
+            self.write_settings(out)?;
         }
         writeln!(out)?;
         for line in self.story(verbose) {
@@ -178,10 +182,10 @@ impl Report {
         }
     }
 
-    fn write_knobs(&self, out: &mut String) -> std::fmt::Result {
+    fn write_settings(&self, out: &mut String) -> std::fmt::Result {
         let mut rules = self.config.scenario.iter().flat_map(rules::describe);
-        for knob in self.config.to_string().lines() {
-            let (name, value) = knob.split_once(" = ").unwrap_or((knob, ""));
+        for setting in self.config.to_string().lines() {
+            let (name, value) = setting.split_once(" = ").unwrap_or((setting, ""));
             // The simulator formats rules as Rust values, so they are replaced with descriptions.
             let rule = if name.starts_with("scenario.rule.") { rules.next() } else { None };
             // The simulator represents an unlimited number of calls as `u64::MAX`.
@@ -209,9 +213,9 @@ impl Report {
         let [ok, failed, unknown] = [ok, failed, unknown].map(grouped);
         writeln!(out, "operations   {ok} ok, {failed} failed, {unknown} unknown")?;
         if let Some(Waits { half_ns, most_ns, all_ns }) = self.run.waits {
-            let [half, max, all] =
+            let [median, p99, all] =
                 [half_ns, most_ns, all_ns].map(|ns| Duration::from_nanos(ns).as_secs_f64());
-            writeln!(out, "answers      median {half:.3} s, p99 {max:.3} s, max {all:.3} s")?;
+            writeln!(out, "answers      median {median:.3} s, p99 {p99:.3} s, max {all:.3} s")?;
         }
         let sometimes = &self.run.sometimes;
         for (name, count) in sometimes.reached() {
@@ -228,8 +232,8 @@ impl Report {
         let written = self.written.iter().flatten();
         let size = |bytes| ByteSize::b(bytes).display().si();
         let all: u64 = written.clone().map(|file| file.bytes).sum();
-        for (file, place) in written.zip(0..) {
-            let name = if place == 0 { "files" } else { "" };
+        for (file, index) in written.zip(0..) {
+            let name = if index == 0 { "files" } else { "" };
             writeln!(out, "{name:<12} {} ({:.1})", file.path.display(), size(file.bytes))?;
         }
         if let Some((kept, of)) = self.recorded.filter(|(kept, of)| kept < of) {

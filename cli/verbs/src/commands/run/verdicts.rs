@@ -1,4 +1,8 @@
 //! Groups the verdicts on the properties of a run into the lines of its report.
+//!
+//! `run.promise` is the name and the verdict of the guarantee to clients, such as linearizability, which is checked on their history:
+//! `Kept` means that it holds. `run.property` is that guarantee's key among the verdicts. `run.after_the_heal` describes the progress
+//! after the faults ended.
 use synod_lab_core::{
     promise::{History, Judged},
     protocol::verdicts::{Verdict, Verdicts},
@@ -44,14 +48,15 @@ pub(super) fn lines(run: &Run) -> Vec<Line> {
         (name, Judged::Kept(how)) => line(name, run.property, how),
     };
     let convergence = line("convergence", CONVERGENCE, "all nodes converged after the faults ended");
-    // The lab adds the check of reads to the algorithm's invariants, and a run without reads says nothing against those.
+    // Confirmed Reads counts as an invariant.
+    // If it was not checked, it gets its own line, so that the other invariants still show as holding.
     let reads = line("confirmed reads", CONFIRMED_READS, "")
         .filter(|it| it.holds.is_none() && run.violation.is_none());
-    let is_apart = |name: &str| {
+    let has_own_line = |name: &str| {
         [LIVENESS, TERMINATION, CONVERGENCE, run.property].contains(&name)
             || name == CONFIRMED_READS && reads.is_some()
     };
-    let invariants = of_invariants(&verdicts.only(&|name| !is_apart(name)));
+    let invariants = of_invariants(&verdicts.only(&|name| !has_own_line(name)));
     [Some(invariants), liveness, convergence, promise, reads].into_iter().flatten().collect()
 }
 

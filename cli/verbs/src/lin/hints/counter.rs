@@ -1,4 +1,7 @@
 //! Tries other interpretations of a counter's numbers.
+//!
+//! When a counter's history is not linearizable, the file may have been misread: increments may return the old value, their numbers may
+//! be results and not amounts, or the counter may not start at 0. `has_initial` means that the user gave `--initial`.
 use std::collections::BTreeSet;
 
 use synod_linearizability::{
@@ -13,10 +16,10 @@ pub(super) fn of(
     has_initial: bool,
     options: &Options,
 ) -> Option<String> {
-    if holds(history, options, told_before) {
+    if holds(history, options, as_fetch_add) {
         return Some("; if increments return the previous value, call them `fetch-add`".to_owned());
     }
-    if holds(history, options, told_amount) {
+    if holds(history, options, amount_as_result) {
         let hint = "; if the numbers of the increments are their results, name their column `output`";
         return Some(hint.to_owned());
     }
@@ -40,7 +43,7 @@ fn is_linearizable(history: &History, options: &Options) -> bool {
 }
 
 /// Reinterprets an increment as one that returned the previous value.
-fn told_before(operation: Operation) -> Option<Operation> {
+fn as_fetch_add(operation: Operation) -> Option<Operation> {
     let op = match operation.op {
         Op::Inc(amount) => Op::FetchAdd(amount),
         other => other,
@@ -49,7 +52,7 @@ fn told_before(operation: Operation) -> Option<Operation> {
 }
 
 /// Reinterprets an increment as one by 1, with its amount as the result.
-fn told_amount(operation: Operation) -> Option<Operation> {
+fn amount_as_result(operation: Operation) -> Option<Operation> {
     match (&operation.op, &operation.returned) {
         (Op::Inc(amount), Some(Return { at, output: Output::Null })) => {
             let reply = Return { at: *at, output: Output::Value((*amount).into()) };

@@ -1,6 +1,9 @@
 //! Checks logs, in time that is nearly linear in the size of the history. Offsets may have gaps.
 //!
 //! The first pass learns what stands at each offset from all sends and polls. The second one checks each poll against that.
+//!
+//! The logs are those of Maelstrom's `kafka` workload. Calls are named by their index, and only a `send` has a `key`. Final polls come
+//! after all faults are healed. `violate` fails the test, `doubt` and `refused` warn, and `unknown` says why there is no verdict.
 use std::{
     collections::{BTreeMap, HashMap},
     time::Duration,
@@ -28,7 +31,7 @@ struct Log {
 
 struct Entry {
     message: String,
-    shown_by: usize,
+    reported_by: usize,
     is_polled: bool,
 }
 
@@ -114,7 +117,7 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     for (key, (offset, entry)) in entries().filter(|(_, (_, entry))| !entry.is_polled) {
         if logs[key].is_drained {
             let text = || format!("no poll returned offset {offset} of log {key}, not even at the end");
-            findings.violate("unseen message", &[entry.shown_by], &text);
+            findings.violate("unseen message", &[entry.reported_by], &text);
         } else {
             unread = unread.or(Some(key));
         }
@@ -173,12 +176,12 @@ impl Log {
         findings: &mut Findings,
     ) {
         let message = text(message);
-        let new = || Entry { message: message.clone(), shown_by: call, is_polled: false };
+        let new = || Entry { message: message.clone(), reported_by: call, is_polled: false };
         let entry = self.entries.entry(offset).or_insert_with(new);
         entry.is_polled |= calls[call].kind() == "poll";
         if entry.message != message {
             let text = || format!("offset {offset} of log {key} holds both {} and {message}", entry.message);
-            findings.violate("two messages at one offset", &[entry.shown_by, call], &text);
+            findings.violate("two messages at one offset", &[entry.reported_by, call], &text);
         }
         let sent = self.sends.get_mut(&message).filter(|(send, _)| calls[*send].began < calls[call].ended);
         let Some((send, shown)) = sent else {
@@ -210,7 +213,7 @@ fn check_poll(Polled { call, key, from, offsets }: &Polled, log: &Log, findings:
             let kind = if entry.is_polled { "skipped message" } else { "lost write" };
             let text =
                 || format!("a poll of log {key} passes over offset {skipped}, which holds {}", entry.message);
-            findings.violate(kind, &[entry.shown_by, *call], &text);
+            findings.violate(kind, &[entry.reported_by, *call], &text);
         }
         next = offset.saturating_add(1);
     }

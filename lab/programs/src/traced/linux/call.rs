@@ -1,6 +1,6 @@
 //! One system call of a stopped thread, and the ways to steer it.
 //!
-//! The filter stops a thread before the kernel carries out its call. The registers then hold the call's number and arguments, and the
+//! The seccomp filter stops a thread before the kernel carries out its call. The registers then hold the call's number and arguments, and the
 //! driver can change them to skip the call, to make another call in its place, or to make the same call again later.
 use std::rc::Rc;
 
@@ -29,11 +29,13 @@ pub(super) struct Call {
 #[derive(Clone, Copy, Default)]
 pub(super) struct Progress {
     /// The instruction and stack pointers tell this call from the calls of a signal handler that runs between two attempts.
-    place: (u64, u64),
+    call_site: (u64, u64),
     pub(super) deadline: Option<u64>,
+    /// The bytes that a write in several pieces has written so far.
     pub(super) written: u64,
     /// Whether the call's file was ready, and no other thread has run since.
     pub(super) is_ready: bool,
+    /// Whether this polling call has already been delayed in virtual time.
     pub(super) has_rested: bool,
 }
 
@@ -41,7 +43,7 @@ pub(super) struct Progress {
 pub(super) enum Next {
     /// The kernel carries out the call, which cannot block.
     Pass,
-    /// The same, but the call only looks whether something has happened. A thread that keeps looking has to rest.
+    /// Like `Pass`, for a non-blocking check. A thread that keeps polling is delayed, so that virtual time advances.
     Poll,
     /// The call returns this value, which is a negated `errno` for an error.
     Answer(i64),
@@ -80,9 +82,9 @@ impl Traced {
         let registers = ptrace::getregs(thread)?;
         let user_regs_struct { rdi, rsi, rdx, r10, r8, r9, rip, rsp, orig_rax, .. } = registers;
         let state = self.thread(thread)?;
-        let progress = match state.attempts.iter().position(|attempt| attempt.place == (rip, rsp)) {
+        let progress = match state.attempts.iter().position(|attempt| attempt.call_site == (rip, rsp)) {
             Some(index) => state.attempts.swap_remove(index),
-            None => Progress { place: (rip, rsp), ..Progress::default() },
+            None => Progress { call_site: (rip, rsp), ..Progress::default() },
         };
         let process = state.process;
         let memory = self.process(process)?.memory.clone();

@@ -1,4 +1,8 @@
 //! The table of the system calls at which a program stops. All other calls go straight to the kernel.
+//!
+//! The driver intercepts these with seccomp and ptrace, to run the program deterministically in virtual time. A handler returns `Pass` to
+//! let the kernel execute the call, `Poll` to do so but delay a thread that busy-waits, or `Answer` to return a value itself.
+//! `files_change` wakes the threads that wait on files, and `alias` is a process id that is the same in every run.
 use nix::{errno::Errno, libc};
 
 use super::{
@@ -52,6 +56,7 @@ fn handler(number: i64) -> Option<Handler> {
         SYS_getpid => |traced, call| Ok(Next::Answer(traced.process(call.process)?.alias.into())),
         SYS_getppid => Traced::tell_parent,
         SYS_getpgid | SYS_getsid | SYS_prlimit64 => Traced::call_with_real_id,
+        // These only pretend to succeed: the driver needs all processes in one group, and chooses their core itself.
         SYS_setpgid | SYS_setsid | SYS_sched_setaffinity => |_, _| Ok(Next::Answer(0)),
 
         // The machine has seeded random numbers and one CPU. With one CPU, runtimes start few threads and do not spin on locks.

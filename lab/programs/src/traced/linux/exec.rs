@@ -1,4 +1,4 @@
-//! Takes the real clock and real randomness from a process that has just called `exec`.
+//! Replaces the real clock and real randomness of a process that has just called `exec`.
 //!
 //! The kernel hands both over without a system call, in the auxiliary vector on the new stack. `AT_RANDOM` points to 16 random bytes, and
 //! `AT_SYSINFO_EHDR` to the vDSO, a small library that reads the clock. The driver overwrites the bytes, and patches the process's private
@@ -68,6 +68,8 @@ fn patch(memory: &Memory, vdso: Range<u64>) -> nix::Result<()> {
 /// Lists the names and addresses in the table of dynamic symbols of the ELF file at `base`.
 fn symbols(memory: &Memory, base: u64) -> nix::Result<Vec<(Vec<u8>, u64)>> {
     const DYNAMIC_SYMBOLS: u32 = 11;
+    // The ELF64 offsets are those of `e_shoff` (0x28) and `e_shnum` (0x3c), and in a 64-byte section header those of `sh_type` (4),
+    // `sh_offset` (24), `sh_size` (32) and `sh_link` (40). A 24-byte symbol has `st_name` at 0 and `st_value` at 8.
     let sections = base + memory.u64(base, 0x28)?;
     let count = memory.u32(base, 0x3c)? & 0xffff;
     let section = |index: u32| sections + 64 * u64::from(index);

@@ -2,6 +2,10 @@
 //!
 //! Before a call that may block, the thread therefore makes a `poll` in its place. If the file is ready, the thread repeats its call, which
 //! now goes to the kernel. Otherwise the thread is parked until some file changes.
+//!
+//! Each handler decides about an intercepted system call: `Pass` lets the kernel execute it, `Poll` does so but delays a thread that
+//! busy-waits, `Answer` returns a value, `Again` repeats the call, and `Park` suspends the thread. `files_change` wakes the threads that
+//! are parked on files.
 use std::{
     fs,
     io::Read,

@@ -109,7 +109,8 @@ impl Watchdog {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// A step that begins during a nap ends its time after that nap, so steps need not wake this thread.
+    /// Kills the group if a step exceeds `limit`. A step that begins while this thread sleeps has its deadline after that sleep ends, so
+    /// `begin_step` need not wake it.
     fn watch(&self, group: Pid, limit: Duration) {
         let mut state = self.state();
         while !state.is_over {

@@ -2,6 +2,9 @@
 //!
 //! The kernel still decides which files are ready, but with a timeout of zero. If none is, the driver parks the thread and keeps the real
 //! timeout itself.
+//!
+//! `execute` has the traced thread make a call, and `call.with(index, value)` replaces one argument. `execute_with` also puts bytes, here
+//! a zero timeout, at the `scratch` address. A parked thread repeats its call when a file changes or its deadline passes.
 use nix::{errno::Errno, libc};
 
 use super::{

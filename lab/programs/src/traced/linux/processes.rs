@@ -1,6 +1,9 @@
 //! Follows the threads and processes of a program from their creation to their end.
 //!
 //! The kernel ends threads in an order of its own. The driver therefore waits until a death is complete before it runs another thread.
+//!
+//! The driver traces them with ptrace, and runs one at a time. A parked thread waits for the event in its `Wait`. `newborn` holds threads
+//! that stopped before their parent reported their creation.
 use std::rc::Rc;
 
 use nix::{
@@ -42,6 +45,7 @@ pub(super) struct Thread {
 /// Real ids are below this one, so an alias never names another process of the machine.
 const ALIAS_OF_TRACER: i32 = 1 << 22;
 
+/// Draws an alias from 29 random bits, which leaves room in an `i32` for later processes.
 pub(super) fn first_alias(random: &mut Random) -> i32 {
     ALIAS_OF_TRACER + 1 + (random.draw() >> 35) as i32
 }
@@ -193,6 +197,7 @@ impl Traced {
         Ok(())
     }
 
+    /// Handles `getppid`, which returns the parent's alias.
     pub(super) fn tell_parent(&mut self, call: &mut Call) -> Tracing<Next> {
         let parent = Pid::from_raw(self.execute(call, call.number, call.arguments)? as i32);
         Ok(Next::Answer(self.process(parent).map_or(ALIAS_OF_TRACER, |parent| parent.alias).into()))

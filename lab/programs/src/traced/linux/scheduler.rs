@@ -1,4 +1,8 @@
 //! Runs one thread at a time, in the order in which the threads became ready.
+//!
+//! The threads are those of a program under ptrace, which stop at intercepted system calls. A thread that would block is parked instead.
+//! Times are virtual nanoseconds. Each process has a copy of the clock: `show_clock` writes it, and `read_clock` reads it back. The `Pin`
+//! keeps tracer and thread on one core for speed.
 use std::mem;
 
 use nix::{

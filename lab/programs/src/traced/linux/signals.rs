@@ -2,6 +2,9 @@
 //!
 //! The kernel queues and delivers them as usual. It cannot interrupt a parked thread, though, so the driver does that: after each `kill`
 //! and each end of a process, it looks in `/proc` for a parked thread that has a signal to handle.
+//!
+//! A parked thread is one that the driver keeps stopped under ptrace in place of a blocking call. `alias` is the deterministic id that
+//! `getpid` returns. Sets of signals are bit masks.
 use std::fs;
 
 use nix::{errno::Errno, libc, unistd::Pid};

@@ -1,4 +1,6 @@
 //! The program's stdin, stdout and stderr. All three are pipes, as under Maelstrom, but bytes pass only through the first.
+//!
+//! The ptrace driver intercepts writes to stdout and stderr, and hands their bytes to `print`.
 use std::{
     collections::VecDeque,
     fs::{File, Metadata},

@@ -1,4 +1,7 @@
 //! The virtual clock, and the calls that read it or wait for it. All clocks of the kernel show this one time.
+//!
+//! Times are nanoseconds since 1970. The handlers answer system calls that ptrace has intercepted; `Park` suspends the thread until it is
+//! woken or its deadline passes. Each process has a copy of the clock, which its patched vDSO reads and advances without a system call.
 use std::time::Duration;
 
 use nix::{errno::Errno, libc};
@@ -115,9 +118,9 @@ impl Traced {
         };
         let woken = self.wake(max, false, &|Parked { call: waiter, wait }| {
             // Memory that `fork` has shared is at the same address in both processes.
-            let is_near =
+            let shares_memory =
                 waiter.process == call.process || is_shared(operation) && is_shared(waiter.arguments[1]);
-            *wait == Wait::Futex && waiter.arguments[0] == address && is_near
+            *wait == Wait::Futex && waiter.arguments[0] == address && shares_memory
         });
         Ok(Next::Answer(woken as i64))
     }

@@ -1,9 +1,13 @@
 //! A tree over values in the order in which their pushes returned.
-use super::super::lives::Life;
+//!
+//! The linearizability check of a stack uses it to split a history where the stack can be empty, and to find a value that can lie at the
+//! bottom. In a `Lifetime`, `put` is the push and `take` is the pop. A value's *interval* runs from the return of its push to the call of
+//! its pop: it is certainly in the stack then.
+use super::super::lives::Lifetime;
 
 /// Segment tree; leaf `i` is value `i`, and values can be removed.
 pub(super) struct Tree<'a> {
-    lives: &'a [Life],
+    lives: &'a [Lifetime],
     size: usize,
     nodes: Vec<Node>,
 }
@@ -32,17 +36,17 @@ const GONE: Node = Node {
 };
 
 impl<'a> Tree<'a> {
-    pub(super) fn new(lives: &'a [Life]) -> Self {
+    pub(super) fn new(lives: &'a [Lifetime]) -> Self {
         let size = lives.len().next_power_of_two();
         let mut tree = Tree { lives, size, nodes: vec![GONE; 2 * size] };
-        for (index, incarnation) in lives.iter().enumerate() {
+        for (index, lifetime) in lives.iter().enumerate() {
             tree.nodes[size + index] = Node {
                 any: true,
                 covers: 0,
                 added: 0,
-                first_push_call: incarnation.put_call,
-                last_pop_call: incarnation.take_call,
-                last_pop_return: incarnation.take_return,
+                first_push_call: lifetime.put_call,
+                last_pop_call: lifetime.take_call,
+                last_pop_return: lifetime.take_return,
             };
         }
         for node in (1..size).rev() {
@@ -152,7 +156,7 @@ impl<'a> Tree<'a> {
     /// one moment, the earlier ones cover the later ones: nothing can be split between them.
     fn cover(&mut self, index: usize, add: bool) {
         let pop_call = self.lives[index].take_call;
-        let end = self.lives.partition_point(|incarnation| incarnation.put_return < pop_call);
+        let end = self.lives.partition_point(|lifetime| lifetime.put_return < pop_call);
         self.change(1, (0, self.size), (index + 1, end), add);
     }
 

@@ -2,6 +2,8 @@
 //!
 //! A group may be removed if every order of the whole history gives an order of the rest. Such groups are all operations on one object, a
 //! read-only operation, and all operations on one value of a register, queue, stack or priority queue.
+//!
+//! An operation's `class` holds its function, its interned arguments and its answer.
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Bounds, Decision, Time, decide, facts};
@@ -20,6 +22,8 @@ const STEPS: u64 = 5_000;
 /// Checking an operation takes about as long as scanning this many entries of a table.
 const COST: usize = 100;
 
+/// Returns the indices of a few operations that still have no order, sorted by call. It removes groups in ever smaller chunks, as delta
+/// debugging does. `time` says whether the order must respect real time.
 pub(super) fn few(history: &History, time: Time, bounds: &Bounds) -> Vec<usize> {
     let mut kept = (0..history.len()).collect::<Vec<_>>();
     let mut checks = 0;
@@ -69,7 +73,7 @@ fn removable(history: &History, kept: &[usize]) -> Vec<Vec<usize>> {
     let mut values = BTreeMap::<(Symbol, Symbol), Vec<usize>>::new();
     let mut alone = Vec::new();
     // Collect the keys on which an operation involves more than one value.
-    let mut tangled = BTreeSet::new();
+    let mut multi_value_keys = BTreeSet::new();
     for &number in kept {
         let packed = &history.packed()[number];
         let key = packed.key;
@@ -79,13 +83,13 @@ fn removable(history: &History, kept: &[usize]) -> Vec<Vec<usize>> {
         objects.entry((key, element)).or_default().push(number);
         match value_of(class) {
             Some(value) => values.entry((key, value)).or_default().push(number),
-            None => drop(tangled.insert(key)),
+            None => drop(multi_value_keys.insert(key)),
         }
         if class.only_reads() {
             alone.push(vec![number]);
         }
     }
-    let values = values.into_iter().filter(|((key, _), _)| !tangled.contains(key));
+    let values = values.into_iter().filter(|((key, _), _)| !multi_value_keys.contains(key));
     objects.into_values().chain(values.map(|(_, operations)| operations)).chain(alone).collect()
 }
 

@@ -1,4 +1,8 @@
 //! The search's input: each client's operations with their objects, and the known facts.
+//!
+//! The search looks for a sequentially consistent order. For registers, `Known` has the *facts*: the operations that certainly took
+//! effect (*events*), the write that each read saw, and a topological rank for each event in `saturated.places`. A *class* is a distinct
+//! pair of request and response.
 use super::{
     super::{
         facts::{Facts, Source},
@@ -98,7 +102,7 @@ impl<'a> Layout<'a> {
     pub(super) fn of(operations: &[CustomOp], near: &[usize], objects: usize) -> Layout<'static> {
         let hints = places_in(near);
         let mut in_turn = operations.to_vec();
-        sort::by_key(&mut in_turn, |asked| asked.span.turn(asked.number as usize));
+        sort::by_key(&mut in_turn, |operation| operation.span.turn(operation.number as usize));
         let mut places = FastMap::<u64, usize>::default();
         let mut clients: Vec<Vec<Call>> = Vec::new();
         for CustomOp { number, span, object, class } in in_turn {
@@ -165,6 +169,7 @@ fn places_in(order: &[usize]) -> FastMap<usize, i64> {
     order.iter().copied().zip(0..).collect()
 }
 
+/// Returns the root of a node in a union-find forest, with path halving.
 fn find(leader: &mut [u32], mut node: u32) -> u32 {
     while leader[node as usize] != node {
         leader[node as usize] = leader[leader[node as usize] as usize];

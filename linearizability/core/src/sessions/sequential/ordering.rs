@@ -7,6 +7,9 @@
 //! The relation stays transitively closed. For each event, it stores how many events of each client precede it, and the first event of each
 //! client that follows it. A new pair changes a prefix or a suffix of each client's events, up to the first event whose row already implies
 //! it.
+//!
+//! An *event* is an operation that certainly took effect, and its `place` is its index among its client's events. `Facts` lists the
+//! events, with the write that each read saw. A *writer* is one client's list of writes to a key.
 use super::{super::saturate::Known, Bounds, Outcome};
 use crate::{
     sessions::facts::{Facts, Source},
@@ -25,6 +28,7 @@ pub(super) struct Ordering<'a> {
     pairs: Vec<(u32, u32)>,
     /// For each key and each of its writers how many of its writes are placed.
     placed: Vec<Vec<usize>>,
+    /// A topological rank for each event. Writes with a lower rank are tried first.
     places: &'a [i64],
     steps: u64,
 }
@@ -75,13 +79,13 @@ impl<'a> Ordering<'a> {
         }
     }
 
-    /// Returns an order of all events, if there is one; an error is the bound that was reached.
+    /// Searches for an order of all events, which `order` then returns. An error is the bound that was reached.
     pub(super) fn search(&mut self, bounds: &Bounds) -> Result<Outcome, crate::Why> {
         for event in 0..self.facts.len() {
-            self.follow_past(event);
-            self.follow_future(event);
+            self.derive_from_past(event);
+            self.derive_from_future(event);
         }
-        match self.take_in(bounds) {
+        match self.propagate(bounds) {
             Err(Stop::Contradiction) => return Ok(Outcome::Exhausted),
             Err(Stop::Bound(why)) => return Err(why),
             Ok(()) => {}
@@ -107,7 +111,7 @@ impl<'a> Ordering<'a> {
                 placed[writer] += 1;
             }
             frame.next += 1;
-            self.take_back(changed);
+            self.undo_to(changed);
             let Some(writer) = writer else {
                 frames.pop();
                 continue;
@@ -141,7 +145,7 @@ impl<'a> Ordering<'a> {
         let next = |writer: &usize| self.next_write(key, *writer);
         let writers = || 0..self.facts.writers[key as usize].len();
         let comes_first =
-            |write: u32| !writers().filter_map(|other| next(&other)).any(|other| self.has(other, write));
+            |write: u32| !writers().filter_map(|other| next(&other)).any(|other| self.precedes(other, write));
         let mut candidates =
             writers().filter(|writer| next(writer).is_some_and(comes_first)).collect::<Vec<_>>();
         sort::by_key(&mut candidates, |writer| next(writer).map(|write| self.places[write as usize]));
@@ -171,7 +175,7 @@ impl<'a> Ordering<'a> {
                 self.pairs.push((write, later));
             }
         }
-        self.take_in(bounds)
+        self.propagate(bounds)
     }
 
     fn row(&self, side: Side, event: u32) -> &[u32] {
@@ -179,22 +183,22 @@ impl<'a> Ordering<'a> {
         &self.rows[side as usize][start..start + self.clients]
     }
 
-    fn has(&self, one: u32, other: u32) -> bool {
+    fn precedes(&self, one: u32, other: u32) -> bool {
         let event = self.facts.get(one);
         self.row(Past, other)[event.client as usize] > event.place
     }
 
     /// Adds the waiting pairs to the relation, and all that follows from them.
-    fn take_in(&mut self, bounds: &Bounds) -> Result<(), Stop> {
+    fn propagate(&mut self, bounds: &Bounds) -> Result<(), Stop> {
         while let Some((from, to)) = self.pairs.pop() {
             self.steps += 1;
-            if self.has(from, to) {
+            if self.precedes(from, to) {
                 continue;
             }
             if let Some(why) = bounds.met(self.steps, self.old.len() * 4) {
                 return Err(Stop::Bound(why));
             }
-            if from == to || self.has(to, from) {
+            if from == to || self.precedes(to, from) {
                 self.pairs.clear();
                 return Err(Stop::Contradiction);
             }
@@ -211,13 +215,13 @@ impl<'a> Ordering<'a> {
                     if !self.change(Past, event, &past) {
                         break;
                     }
-                    self.follow_past(event);
+                    self.derive_from_past(event);
                 }
                 for event in (events.start..events.start + past[client as usize]).rev() {
                     if !self.change(Future, event, &future) {
                         break;
                     }
-                    self.follow_future(event);
+                    self.derive_from_future(event);
                 }
             }
         }
@@ -241,7 +245,7 @@ impl<'a> Ordering<'a> {
         true
     }
 
-    fn take_back(&mut self, changed: usize) {
+    fn undo_to(&mut self, changed: usize) {
         while self.changed.len() > changed {
             let Some((side, event)) = self.changed.pop() else { return };
             let old = self.old.len() - self.clients;
@@ -252,7 +256,7 @@ impl<'a> Ordering<'a> {
     }
 
     /// Any other write of the same key that comes before a read also comes before the write that was read.
-    fn follow_past(&mut self, reader: u32) {
+    fn derive_from_past(&mut self, reader: u32) {
         let read = self.facts.get(reader);
         let Some(source) = read.source else { return };
         for writer in &self.facts.writers[read.key as usize] {
@@ -269,7 +273,7 @@ impl<'a> Ordering<'a> {
     }
 
     /// A write of the same key that comes after another write comes after the readers of that one.
-    fn follow_future(&mut self, write: u32) {
+    fn derive_from_future(&mut self, write: u32) {
         let event = self.facts.get(write);
         for writer in event.writes.then(|| &self.facts.writers[event.key as usize]).into_iter().flatten() {
             let after = self.row(Future, write)[writer.client as usize];

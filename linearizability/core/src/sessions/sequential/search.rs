@@ -5,6 +5,9 @@
 //! if it is moved to here. Where it is known who reads which write, two rules leave out what cannot work: an operation waits for all that
 //! [`saturate`](super::saturate) puts before it, and a write waits for the readers of what it overwrites. If real time counts, an operation
 //! waits for all that returned before it was called.
+//!
+//! A *part* is a group of clients and objects that shares none with the rest, and is searched by itself. The *facts* list the operations
+//! that certainly took effect (*events*), with the write that each read saw. Node `facts.len() + key` stands for a key's initial value.
 use super::layout::{Call, Layout, NONE, Part};
 use crate::{
     hash::FastSet,
@@ -20,7 +23,7 @@ pub(super) struct Search<'a> {
     part: &'a Part,
     /// The transitions of each object of the part, and where each object of the layout stands among them.
     transitions: Vec<Transitions<'a>>,
-    place_of: Vec<u32>,
+    object_index: Vec<u32>,
     /// How far each of the part's clients has come, and then the state of each of its objects.
     configuration: Vec<u32>,
     /// Operations that must still take effect.
@@ -28,7 +31,7 @@ pub(super) struct Search<'a> {
     known: Option<Progress>,
     done: Vec<Done>,
     frames: Vec<Frame>,
-    /// Places of clients to try, of all frames, one after the other.
+    /// Indices of clients to try, of all frames, one after the other.
     candidates: Vec<u32>,
     seen: FastSet<Box<[u32]>>,
     steps: u64,
@@ -63,8 +66,8 @@ struct Frame {
 impl<'a> Search<'a> {
     /// Creates a search with the transitions of the part's objects.
     pub(super) fn new(layout: &'a Layout<'a>, part: &'a Part, transitions: Vec<Transitions<'a>>) -> Self {
-        let mut place_of = vec![NONE; layout.objects.len()];
-        (0..).zip(&part.objects).for_each(|(place, &object)| place_of[object as usize] = place);
+        let mut object_index = vec![NONE; layout.objects.len()];
+        (0..).zip(&part.objects).for_each(|(position, &object)| object_index[object as usize] = position);
         let calls = part.clients.iter().flat_map(|&client| &layout.clients[client as usize]);
         let known = layout.known.map(|known| {
             let facts = known.facts;
@@ -83,7 +86,7 @@ impl<'a> Search<'a> {
             layout,
             part,
             transitions,
-            place_of,
+            object_index,
             configuration: vec![0; part.clients.len() + part.objects.len()],
             required: calls.filter(|call| !call.is_optional).count(),
             known,
@@ -105,12 +108,12 @@ impl<'a> Search<'a> {
         while self.steps < end {
             let Some(frame) = self.frames.last_mut() else { return Outcome::Exhausted };
             let done = frame.done;
-            let place = frame.next;
+            let position = frame.next;
             let branch = frame.branch;
-            frame.next = place + 1;
+            frame.next = position + 1;
             frame.branch = 0;
             self.steps += 1;
-            match self.candidates.get(place) {
+            match self.candidates.get(position) {
                 None => {
                     let frame = self.frames.pop().expect("it was looked at");
                     self.candidates.truncate(frame.first);
@@ -123,10 +126,10 @@ impl<'a> Search<'a> {
                     if let Some((state, more)) = self.step(&call, branch) {
                         if more == More::Yes {
                             let frame = self.frames.last_mut().expect("it has a candidate");
-                            frame.next = place;
+                            frame.next = position;
                             frame.branch = branch + 1;
                         }
-                        self.go(client, &call, state);
+                        self.apply(client, &call, state);
                         if self.enter() {
                             return Outcome::Found;
                         }
@@ -139,12 +142,12 @@ impl<'a> Search<'a> {
 
     /// Returns the operations that took effect, by their numbers in the history.
     pub(super) fn order(&self) -> Vec<u32> {
-        let mut places = vec![0; self.part.clients.len()];
+        let mut positions = vec![0; self.part.clients.len()];
         let number = |done: &Done| {
             let calls = &self.layout.clients[self.part.clients[done.client as usize] as usize];
-            let place: &mut usize = &mut places[done.client as usize];
-            *place += 1;
-            calls[*place - 1].number
+            let position: &mut usize = &mut positions[done.client as usize];
+            *position += 1;
+            calls[*position - 1].number
         };
         self.done.iter().map(number).collect()
     }
@@ -177,7 +180,7 @@ impl<'a> Search<'a> {
                 if let Some(call) = self.next(client)
                     && !self.is_read_only(&call)
                     && call.call <= first_return
-                    && self.may_go(&call)
+                    && self.is_ready(&call)
                 {
                     self.candidates.push(client);
                 }
@@ -200,7 +203,7 @@ impl<'a> Search<'a> {
             {
                 self.steps += 1;
                 let Some((state, _)) = self.step(&call, 0) else { break };
-                self.go(client, &call, state);
+                self.apply(client, &call, state);
             }
         }
         self.done.len() > before
@@ -218,7 +221,7 @@ impl<'a> Search<'a> {
     }
 
     fn is_read_only(&self, call: &Call) -> bool {
-        self.transitions[self.place_of[call.object as usize] as usize].is_read_only(call.class)
+        self.transitions[self.object_index[call.object as usize] as usize].is_read_only(call.class)
     }
 
     fn state_of(&self, object: u32) -> usize {
@@ -227,18 +230,19 @@ impl<'a> Search<'a> {
 
     /// Returns the state that follows, and whether there are others.
     fn step(&mut self, call: &Call, branch: u32) -> Option<(u32, More)> {
-        let object = self.place_of[call.object as usize];
+        let object = self.object_index[call.object as usize];
         let state = self.configuration[self.state_of(object)];
         self.transitions[object as usize].step(state, call.class, branch)
     }
 
     /// Returns whether a write has nothing to wait for.
-    fn may_go(&self, call: &Call) -> bool {
+    fn is_ready(&self, call: &Call) -> bool {
         let (Some(progress), Some(known)) = (&self.known, self.layout.known) else { return true };
-        let holds = progress.current[self.place_of[call.object as usize] as usize];
-        let mut unread = if holds == NONE { 0 } else { progress.unread[holds as usize] };
+        let last_write = progress.current[self.object_index[call.object as usize] as usize];
+        let mut unread = if last_write == NONE { 0 } else { progress.unread[last_write as usize] };
         if call.event != NONE {
-            unread -= u32::from(holds != NONE && Layout::source(known.facts, call.event) == Some(holds));
+            unread -=
+                u32::from(last_write != NONE && Layout::source(known.facts, call.event) == Some(last_write));
             let waits_for = known.saturated.clocks.of(call.event);
             if progress.events.iter().zip(waits_for).any(|(done, waits_for)| done < waits_for) {
                 return false;
@@ -247,8 +251,8 @@ impl<'a> Search<'a> {
         unread == 0
     }
 
-    fn go(&mut self, client: u32, call: &Call, next: u32) {
-        let object = self.place_of[call.object as usize];
+    fn apply(&mut self, client: u32, call: &Call, next: u32) {
+        let object = self.object_index[call.object as usize];
         let writes = !self.is_read_only(call);
         let index = self.state_of(object);
         let state = std::mem::replace(&mut self.configuration[index], next);
@@ -273,7 +277,7 @@ impl<'a> Search<'a> {
         let Some(Done { client, state, current }) = self.done.pop() else { return };
         self.configuration[client as usize] -= 1;
         let call = self.next(client).expect("it took place");
-        let object = self.place_of[call.object as usize];
+        let object = self.object_index[call.object as usize];
         let index = self.state_of(object);
         self.configuration[index] = state;
         self.required += usize::from(!call.is_optional);

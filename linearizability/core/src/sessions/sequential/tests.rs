@@ -1,4 +1,7 @@
 //! The ordering of writes and the search over positions agree, even if the ordering tries unlikely writes first.
+//!
+//! Both decide sequential consistency. `Ordering` knows which write each read saw, and orders the writes of each key; it tries them by
+//! the rank in `saturated.places`. The other search interleaves the clients' operations.
 use super::*;
 use crate::{
     DataType, Op, Operation,
@@ -37,10 +40,10 @@ fn history(seed: u64) -> History {
 }
 
 /// Decides by ordering the writes, with the likely ones first or last.
-fn by_ordering(history: &History, bounds: &Bounds, led_astray: bool) -> bool {
+fn by_ordering(history: &History, bounds: &Bounds, unlikely_first: bool) -> bool {
     let facts = facts::of(history, Time::Ignored).expect("a register");
     let Ok(mut saturated) = saturate(&facts, bounds) else { return false };
-    if led_astray {
+    if unlikely_first {
         saturated.places.iter_mut().for_each(|place| *place = -*place);
     }
     let mut ordering = Ordering::new(Known { facts: &facts, saturated: &saturated });
@@ -71,5 +74,6 @@ fn orderings_and_searches_agree() {
         assert_eq!(by_search(&history, &bounds), found, "{}", text());
         sequential += u32::from(found);
     }
+    // Both verdicts must occur.
     assert!((200..390).contains(&sequential), "{sequential}");
 }

@@ -1,5 +1,9 @@
 //! A cut says which entries of a ledger have taken effect. This file finds the orders in which the changes of a leap can follow a cut. The
-//! terms are defined in [`walk`](super::walk).
+//! search that uses them is in [`walk`](super::walk).
+//!
+//! A *ledger* lists the operations of a bank or counter as *entries*, in call order. A *change* moves an amount, a *read* shows all
+//! balances, and a *test* is a transfer that moved nothing and only shows whether the account *covered* (had) the amount. Unanswered
+//! entries return at `NEVER`, and equal ones form a *kind*. `Fuel` is a work budget.
 use std::sync::Arc;
 
 use super::{

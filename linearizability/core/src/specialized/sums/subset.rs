@@ -1,6 +1,9 @@
 //! Finds the subsets of changes that add up to a given difference of balances.
 //!
 //! The changes are decided account by account, so that a wrong choice shows as soon as all changes of one account are decided.
+//!
+//! A *change* is a transfer or an increment, and `parts()` yields its (account, signed amount) pairs. The search uses this to explain the
+//! difference between two reads of a bank or counter.
 use std::ops::RangeInclusive;
 
 use super::ledger::Change;
@@ -127,6 +130,7 @@ impl Solver<'_> {
         Some(())
     }
 
+    /// Updates `room` after `taken` copies of a change are chosen and `left` copies are not. Negative counts undo that.
     fn narrow(&mut self, change: Change, taken: i64, left: i64) {
         for (account, amount) in change.parts() {
             if let Some((above, below)) = self.room.get_mut(account) {

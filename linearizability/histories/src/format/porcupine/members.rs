@@ -4,6 +4,10 @@
 //!
 //! The labs of MIT 6.5840 number their operations, and give each put a `Version`. An `Err` of `ErrMaybe` says that the put was tried, and
 //! took effect if the version was right.
+//!
+//! The input and the output are JSON objects in a history of Porcupine, a linearizability checker in Go. `any` looks up a member under
+//! several names. The *glossary* has the meanings that the user gives to status words, such as `ACK=ok`. `Evidence` is the word that
+//! decided an outcome. A *silent* function, such as a put, normally returns nothing.
 use super::{Call, any};
 use crate::{
     HistoryBuilder, HistoryError, Op, Output, Value,
@@ -33,14 +37,14 @@ const LABELS: [&str; 10] =
 
 /// The meaning of the members in this file, as all of its operations show.
 #[derive(Default)]
-pub(super) struct Habits {
+pub(super) struct Conventions {
     has_versions: bool,
     has_errors: bool,
     /// The flags that are true for some operation of this function, so that false says something, too.
     flags: FastSet<(Function, &'static str)>,
 }
 
-impl Habits {
+impl Conventions {
     /// Returns whether there may be anything to learn from this text.
     pub(super) fn may_be_in(text: &str) -> bool {
         ["true", "ersion\""].iter().any(|word| text.contains(word))
@@ -60,10 +64,10 @@ impl Habits {
         call: &Call,
         builder: &mut HistoryBuilder,
     ) -> Result<(Option<Value>, Op, Outcome), HistoryError> {
-        let is_lab = self.has_versions && self.has_errors;
+        let is_mit_lab = self.has_versions && self.has_errors;
         let mut input =
             Members { form: &call.input, read: Vec::new(), line: call.line, function: Function::Read };
-        let (key, op) = input.op(is_lab)?;
+        let (key, op) = input.op(is_mit_lab)?;
         input.refuse_others(builder)?;
         if let Some(columns) = builder.columns() {
             input.others().for_each(|(name, member)| columns.cell(&name.text(), &member.text()));
@@ -76,9 +80,10 @@ impl Habits {
         let error = output.take(ERROR).or_else(|| output.take(STATUS));
         let word = error.map(Edn::text).unwrap_or_default();
         let is_defined = builder.glossary.exact(&word).is_some();
-        let is_of_lab = is_lab && !is_defined && LAB_ERRORS.contains(&&*word);
-        if let Some(error) = error.filter(|_| !is_of_lab && !is_defined && letters(&word) == "errversion") {
-            return Err(output.unjudged(error));
+        let is_lab_error = is_mit_lab && !is_defined && LAB_ERRORS.contains(&&*word);
+        if let Some(error) = error.filter(|_| !is_lab_error && !is_defined && letters(&word) == "errversion")
+        {
+            return Err(output.unsupported_field(error));
         }
         // A status may be `error` or `false` for a missing key, with the details in a member that is not read.
         let is_bare_status = any(&call.output, ERROR).is_none() && is_bare_failure(&word) && word != "0";
@@ -87,14 +92,14 @@ impl Habits {
             || is_error(&word)
             || is_bare_status
             || is_lack(&word) && output.function.is_silent();
-        let (outcome, mut evidence) = match (has_error || is_defined) && !is_of_lab {
+        let (outcome, mut evidence) = match (has_error || is_defined) && !is_lab_error {
             true if is_bare_status => builder.glossary.unfamiliar(&word, op.function()),
             true => of_error(&word, op.function(), &builder.glossary),
             false => (Outcome::Answered, Evidence::Word(&word)),
         };
         let (op, outcome) = match outcome {
-            Outcome::Answered if is_lab => {
-                let (op, answer) = output.of_lab(op, if is_of_lab { &word } else { "OK" })?;
+            Outcome::Answered if is_mit_lab => {
+                let (op, answer) = output.lab_response(op, if is_lab_error { &word } else { "OK" })?;
                 (op, answer.map_or(Outcome::Unknown, Outcome::AnsweredWith))
             }
             Outcome::Answered if output.take(&["Unknown", "unknown"]) == Some(&Edn::Bool(true)) => {
@@ -110,7 +115,7 @@ impl Habits {
         if outcome.ending() == Ending::Succeeded {
             output.refuse_others(builder)?;
         }
-        let ending = if is_of_lab && word == "ErrMaybe" { Ending::Unknown } else { outcome.ending() };
+        let ending = if is_lab_error && word == "ErrMaybe" { Ending::Unknown } else { outcome.ending() };
         builder.count(call.line, ending, evidence);
         Ok((key, op, outcome))
     }
@@ -149,8 +154,8 @@ impl<'a> Members<'a> {
         found.and_then(|(name, _)| name.word()).unwrap_or("Output")
     }
 
-    fn unjudged(&self, member: &Edn) -> HistoryError {
-        HistoryError::unjudged(self.line, self.name(member), member, self.function.name())
+    fn unsupported_field(&self, member: &Edn) -> HistoryError {
+        HistoryError::unsupported_field(self.line, self.name(member), member, self.function.name())
     }
 
     /// Returns the members that were not read.
@@ -171,16 +176,16 @@ impl<'a> Members<'a> {
                 })
         };
         let other = self.others().find(|entry| !is_harmless(entry));
-        other.map_or(Ok(()), |(_, member)| Err(self.unjudged(member)))
+        other.map_or(Ok(()), |(_, member)| Err(self.unsupported_field(member)))
     }
 
-    fn op(&mut self, is_lab: bool) -> Result<(Option<Value>, Op), HistoryError> {
+    fn op(&mut self, is_mit_lab: bool) -> Result<(Option<Value>, Op), HistoryError> {
         let line = self.line;
         let input = self.form;
         let bad = |reason| HistoryError::Log { line, reason };
         let word = match self.take(NAME) {
-            Some(Edn::Scalar(Value::Number(0))) | None if is_lab => Some("get"),
-            Some(Edn::Scalar(Value::Number(1))) if is_lab => Some("put"),
+            Some(Edn::Scalar(Value::Number(0))) | None if is_mit_lab => Some("get"),
+            Some(Edn::Scalar(Value::Number(1))) if is_mit_lab => Some("put"),
             name => name.and_then(Edn::word),
         };
         let word = word.ok_or_else(|| {
@@ -194,7 +199,7 @@ impl<'a> Members<'a> {
             || bad(format!("unknown operation `{}`; use one of {}", brief(word), crate::function::names()));
         self.function = Function::named(word).ok_or_else(unknown)?;
         let function = match self.function {
-            Function::Put | Function::Write if is_lab => Function::PutIfVersion,
+            Function::Put | Function::Write if is_mit_lab => Function::PutIfVersion,
             function => function,
         };
         let mut arguments: Arguments = [None, None, None];
@@ -230,7 +235,7 @@ impl<'a> Members<'a> {
     /// Returns the response. `is_absent` says that the operation's error is one for a missing key.
     fn answer(
         &mut self,
-        habits: &Habits,
+        conventions: &Conventions,
         builder: &mut HistoryBuilder,
         is_absent: bool,
     ) -> Result<Output, HistoryError> {
@@ -241,11 +246,11 @@ impl<'a> Members<'a> {
             other => Some(other),
         };
         if let Some(other) = [ok, found].into_iter().flatten().find(|flag| !matches!(flag, Edn::Bool(_))) {
-            return Err(self.unjudged(other));
+            return Err(self.unsupported_field(other));
         }
         let word = value.filter(|value| !is_blank(&value.text()));
         let is_denied = |flag: &&Edn, names: &[&'static str]| {
-            **flag == Edn::Bool(false) && habits.flags.contains(&(function, names[0]))
+            **flag == Edn::Bool(false) && conventions.flags.contains(&(function, names[0]))
         };
         let denied = ok.filter(|flag| is_denied(flag, OK)).or(found.filter(|flag| is_denied(flag, FOUND)));
         if function.admits(&Output::Bool(true)).is_ok() {
@@ -264,13 +269,15 @@ impl<'a> Members<'a> {
                 (_, Some(Edn::Scalar(number @ Value::Number(_))), None | Some(true)) if has_number => {
                     Output::Value(number.clone())
                 }
-                (_, Some(other), _) if !is_acknowledgement(&other.text()) => return Err(self.unjudged(other)),
+                (_, Some(other), _) if !is_acknowledgement(&other.text()) => {
+                    return Err(self.unsupported_field(other));
+                }
                 (.., is_done) => is_done.map_or(Output::Null, Output::Bool),
             });
         }
         if let Some(flag) = denied {
             if !function.finds_values() || word.is_some() {
-                return Err(self.unjudged(flag));
+                return Err(self.unsupported_field(flag));
             }
             builder
                 .remark(format!("`{}` of false counts as no value, and not as a failure", self.name(flag)));
@@ -304,7 +311,7 @@ impl<'a> Members<'a> {
     }
 
     /// Returns the response of a get or a put of the labs.
-    fn of_lab(&mut self, op: Op, word: &str) -> Result<(Op, Option<Output>), HistoryError> {
+    fn lab_response(&mut self, op: Op, word: &str) -> Result<(Op, Option<Output>), HistoryError> {
         let version = any(self.form, VERSION);
         let output = match op {
             Op::PutIfVersion { version: asked, .. } => match word {

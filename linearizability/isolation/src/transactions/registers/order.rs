@@ -6,6 +6,10 @@
 //!
 //! Snapshot isolation allows a cycle in which two `rw` follow each other (Cerone & Gotsman 2016). For it, each transaction has a
 //! second node, where an `rw` ends and from which none goes on.
+//!
+//! `rw` leads from a reader to the transaction that overwrote what it read. A *junction* is an auxiliary node that joins many
+//! transactions to many others; the edge into it carries the kind, and the edges out of it are `FREE`. `registers.moments` has three
+//! estimates of when each transaction took effect, which break ties in topological orders.
 use std::{cmp::Reverse, collections::BinaryHeap};
 
 use super::{has_snapshots, reads::Registers};
@@ -55,7 +59,7 @@ const TRIES: usize = 200;
 const WORK: usize = 12_000_000;
 
 /// The bounds of a search, and how much of them is left.
-struct Patience<'a> {
+struct Budget<'a> {
     tries: usize,
     options: &'a Options,
 }
@@ -65,7 +69,7 @@ pub(super) fn find(registers: &Registers<'_>, model: Model, options: &Options) -
         return Found::Unknown;
     }
     let graph = Precedence::new(registers, model);
-    if graph.in_turn(&registers.moments[0]).is_none() {
+    if graph.sorted_nodes(&registers.moments[0]).is_none() {
         return Found::Cycle(graph.cycle());
     }
     if !has_snapshots(model.level) {
@@ -82,7 +86,7 @@ pub(super) fn find(registers: &Registers<'_>, model: Model, options: &Options) -
         (0..versions)
             .flat_map(move |one| (one + 1..versions).map(move |other| Pair { key, versions: [one, other] }))
     });
-    match graph.decide(pairs.collect(), &mut Patience { tries: TRIES.min(WORK / count.max(1)), options }) {
+    match graph.decide(pairs.collect(), &mut Budget { tries: TRIES.min(WORK / count.max(1)), options }) {
         Found::Cycle(anomaly) => Found::Cycle(named_for(anomaly, model)),
         found => found,
     }
@@ -187,9 +191,9 @@ impl<'a> Precedence<'a> {
 
     fn add_sessions(&mut self) {
         let client = |number: u32| self.registers.history.transactions()[number as usize].client;
-        let mut in_turn = self.registers.history.by_client();
-        in_turn.retain(|&number| self.registers.is_live[number as usize]);
-        for pair in in_turn.windows(2).filter(|pair| client(pair[0]) == client(pair[1])) {
+        let mut sorted_nodes = self.registers.history.by_client();
+        sorted_nodes.retain(|&number| self.registers.is_live[number as usize]);
+        for pair in sorted_nodes.windows(2).filter(|pair| client(pair[0]) == client(pair[1])) {
             self.add(pair[0], pair[1], Kinds::SESSION, 0);
         }
     }
@@ -212,7 +216,7 @@ impl<'a> Precedence<'a> {
 
     /// Returns all nodes, each after those that lead to it, and otherwise in the order in which transactions took effect, or `None` if
     /// there is a cycle.
-    fn in_turn(&self, moments: &[u64]) -> Option<Vec<u32>> {
+    fn sorted_nodes(&self, moments: &[u64]) -> Option<Vec<u32>> {
         let mut entries = vec![0_u32; self.arcs.len()];
         self.arcs.iter().flatten().for_each(|arc| entries[arc.to as usize] += 1);
         // Second nodes and junctions are not transactions, and come as early as possible.
@@ -220,9 +224,9 @@ impl<'a> Precedence<'a> {
         let mut free: BinaryHeap<Reverse<(u64, u32)>> = BinaryHeap::new();
         let is_free = |&node: &u32| entries[node as usize] == 0;
         free.extend((0..self.arcs.len() as u32).filter(is_free).map(|node| Reverse((moment(node), node))));
-        let mut in_turn = Vec::with_capacity(self.arcs.len());
+        let mut sorted_nodes = Vec::with_capacity(self.arcs.len());
         while let Some(Reverse((_, node))) = free.pop() {
-            in_turn.push(node);
+            sorted_nodes.push(node);
             for arc in &self.arcs[node as usize] {
                 let entries = &mut entries[arc.to as usize];
                 *entries -= 1;
@@ -231,7 +235,7 @@ impl<'a> Precedence<'a> {
                 }
             }
         }
-        (in_turn.len() == self.arcs.len()).then_some(in_turn)
+        (sorted_nodes.len() == self.arcs.len()).then_some(sorted_nodes)
     }
 
     /// Puts the first version of a pair before the second, or the other way round.
@@ -246,17 +250,18 @@ impl<'a> Precedence<'a> {
         }
     }
 
-    fn decide(mut self, mut open: Vec<Pair>, patience: &mut Patience<'_>) -> Found {
-        let mut is_looked_at = true;
+    /// Orders the `open` pairs: first those that a cycle forces, then all by guessing, and finally by branching on one pair.
+    fn decide(mut self, mut open: Vec<Pair>, budget: &mut Budget<'_>) -> Found {
+        let mut has_reach_table = true;
         loop {
-            if !patience.options.has_time() {
+            if !budget.options.has_time() {
                 return Found::Unknown;
             }
-            let Some(in_turn) = self.in_turn(&self.registers.moments[0]) else {
+            let Some(sorted_nodes) = self.sorted_nodes(&self.registers.moments[0]) else {
                 return Found::Cycle(self.cycle());
             };
-            let Some(reach) = Reach::new(&self, &in_turn) else {
-                is_looked_at = false;
+            let Some(reach) = Reach::new(&self, &sorted_nodes) else {
+                has_reach_table = false;
                 break;
             };
             let before = open.len();
@@ -293,24 +298,24 @@ impl<'a> Precedence<'a> {
             guesses = self.guessed(&open, moments);
             let mut guessed = self.clone();
             guesses.iter().for_each(|&(pair, is_first)| guessed.put(pair, is_first));
-            if guessed.in_turn(moments).is_some() {
+            if guessed.sorted_nodes(moments).is_some() {
                 return Found::Order;
             }
         }
-        let Some(left) = patience.tries.checked_sub(1).filter(|_| is_looked_at) else {
+        let Some(left) = budget.tries.checked_sub(1).filter(|_| has_reach_table) else {
             return Found::Unknown;
         };
-        patience.tries = left;
+        budget.tries = left;
         let (pair, is_first) = guesses[0];
         let rest = open.split_off(1);
         let mut one = self.clone();
         one.put(pair, is_first);
-        let found = match one.decide(rest.clone(), patience) {
+        let found = match one.decide(rest.clone(), budget) {
             Found::Cycle(found) => found,
             found => return found,
         };
         self.put(pair, !is_first);
-        match self.decide(rest, patience) {
+        match self.decide(rest, budget) {
             Found::Cycle(other) => Found::Cycle(milder(found, other)),
             other => other,
         }
@@ -319,8 +324,8 @@ impl<'a> Precedence<'a> {
     /// Orders each pair as its transactions can follow one another, by these moments.
     fn guessed(&self, open: &[Pair], moments: &[u64]) -> Vec<(Pair, bool)> {
         let mut places = vec![0_u32; self.arcs.len()];
-        let in_turn = self.in_turn(moments).unwrap_or_default();
-        (0..).zip(in_turn).for_each(|(place, node)| places[node as usize] = place);
+        let sorted_nodes = self.sorted_nodes(moments).unwrap_or_default();
+        (0..).zip(sorted_nodes).for_each(|(place, node)| places[node as usize] = place);
         let is_first = |pair: &Pair| {
             let versions = &self.registers.keys[pair.key as usize].versions;
             let [one, other] =
@@ -360,7 +365,7 @@ impl<'a> Precedence<'a> {
                 shortest = Some(walk);
             }
         }
-        self.told(&shortest.expect("some nodes could not be put in turn"), starts < STARTS)
+        self.to_anomaly(&shortest.expect("some nodes could not be put in turn"), starts < STARTS)
     }
 
     /// Returns the shortest path from a transaction back to it, if it is shorter than another; without the junctions.
@@ -397,7 +402,7 @@ impl<'a> Precedence<'a> {
         None
     }
 
-    fn told(&self, walk: &[(u32, Arc)], is_shortest: bool) -> Anomaly {
+    fn to_anomaly(&self, walk: &[(u32, Arc)], is_shortest: bool) -> Anomaly {
         let kinds = walk.iter().map(|(from, arc)| (*from, arc.kind)).collect();
         let next = |index: usize| walk[(index + 1) % walk.len()].0;
         let steps = walk.iter().enumerate().map(|(index, (from, arc))| self.edge(*from, next(index), *arc));
@@ -468,14 +473,14 @@ struct Reach {
 
 impl Reach {
     /// Returns `None` if the table would be too large.
-    fn new(graph: &Precedence<'_>, in_turn: &[u32]) -> Option<Reach> {
+    fn new(graph: &Precedence<'_>, sorted_nodes: &[u32]) -> Option<Reach> {
         let columns = graph.second(graph.transactions.saturating_sub(1)) as usize + 1;
         let words = columns.div_ceil(64);
         if (words * 64 * graph.arcs.len()) as u64 > BITS {
             return None;
         }
         let mut reach = Reach { words, rows: vec![0; words * graph.arcs.len()] };
-        for &node in in_turn.iter().rev() {
+        for &node in sorted_nodes.iter().rev() {
             let mut row = vec![0; words];
             for arc in &graph.arcs[node as usize] {
                 let to = arc.to as usize;

@@ -1,4 +1,7 @@
 //! Finds the writer of each value that was read, and the anomalies of single reads.
+//!
+//! Histories store a register as a list: `Append` is a write, and a read finds at most one value. A *live* transaction is known to have
+//! taken effect. G1a is a read of an aborted write, and G1b one of an intermediate write. `Held` and `Name` format a value and a key.
 use crate::{
     Value,
     hash::FastMap,
@@ -54,7 +57,7 @@ impl<'h> Registers<'h> {
             anomalies: Vec::new(),
         };
         let numbers = registers.collect_writes();
-        registers.find_who_took_place(&numbers);
+        registers.mark_live(&numbers);
         registers.find_versions(&numbers);
         registers.read(&numbers);
         registers.find_moments();
@@ -120,7 +123,7 @@ impl<'h> Registers<'h> {
     }
 
     /// Marks the committed transactions, and those of unknown outcome whose writes a marked transaction read.
-    fn find_who_took_place(&mut self, numbers: &FastMap<&'h Value, u32>) {
+    fn mark_live(&mut self, numbers: &FastMap<&'h Value, u32>) {
         let statuses = self.history.transactions().iter().map(|each| each.status);
         self.is_live = statuses.map(|status| status == Status::Committed).collect();
         let mut new: Vec<u32> = self.live().collect();

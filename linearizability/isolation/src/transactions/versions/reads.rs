@@ -1,4 +1,8 @@
 //! The anomalies that one read shows, or two: each is sought before any cycle, since cycles rest on the order.
+//!
+//! Transactions append to lists and read them. A list's `order` is its longest read, and `writers` has the transaction behind each
+//! element. An append's `place` grows with its position in its own transaction. G1a is a read of an aborted append, and G1b a read of an
+//! intermediate state (Adya 1999). `Name` and `Shown` format a key and a list.
 use super::{List, Versions};
 use crate::{
     Value,
@@ -64,7 +68,7 @@ impl<'h> Versions<'h> {
                     }
                     Operation::Read { list: Some(read), .. } => {
                         if list.order.starts_with(read) && read.len() <= list.writers.len() {
-                            self.check_beginning(list, reader, read, marks[number as usize], &mut found);
+                            self.check_prefix(list, reader, read, marks[number as usize], &mut found);
                         } else {
                             broken.push(number);
                             self.check_elements(list, reader, read, &mut found);
@@ -109,9 +113,9 @@ impl<'h> Versions<'h> {
     }
 
     /// Checks a read that is a prefix of the order.
-    fn check_beginning(&self, list: &List<'h>, reader: u32, read: &[Value], marks: Marks, found: &mut Found) {
+    fn check_prefix(&self, list: &List<'h>, reader: u32, read: &[Value], marks: Marks, found: &mut Found) {
         if read.len() > marks.aborted {
-            self.tell_aborted(list, reader, &read[marks.aborted], found);
+            self.report_aborted_read(list, reader, &read[marks.aborted], found);
         }
         if read.len() > marks.reversed {
             let value = &read[marks.reversed];
@@ -146,7 +150,7 @@ impl<'h> Versions<'h> {
                 });
             }
             if self.is_aborted(append.transaction) {
-                self.tell_aborted(list, reader, value, found);
+                self.report_aborted_read(list, reader, value, found);
             }
         }
         self.check_intermediate(list, reader, read, found);
@@ -170,7 +174,7 @@ impl<'h> Versions<'h> {
         }
     }
 
-    fn tell_aborted(&self, list: &List<'h>, reader: u32, value: &Value, found: &mut Found) {
+    fn report_aborted_read(&self, list: &List<'h>, reader: u32, value: &Value, found: &mut Found) {
         let key = Name(list.key);
         let writer = list.append_of(value).expect("it was appended").transaction;
         found.add(AnomalyKind::G1a, &[reader, writer], || {

@@ -1,4 +1,13 @@
 //! Turns the steps of the whole Raft into actions of its spec, as `tla/raft/FullRaftTrace.tla` reads them.
+//!
+//! A server's `disk` number counts how often its disk was replaced. `TELLS_SYNCS` says that the spec models fsyncs.
+//!
+//! * `Done` is one step of a node. `actions` pairs each spec action with the index of the effect that reports it.
+//! * `post` gives the part of a node's state that the spec compares after a step.
+//! * `on_disk` derives such fields from the durable state, as a cross-check.
+//! * `unknown` returns the reason why runs with a configuration cannot be validated, if there is one.
+//! * `judge` supplies a checker for the records and replies, whose contents the spec does not model.
+//! * `arranged` post-processes all actions of a run, each paired with its step number.
 use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
@@ -131,11 +140,11 @@ fn with_unnamed_disks(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         if action["action"] == "Wipe" {
             is_unnamed.insert(action["node"].to_string(), false);
         }
-        let stands = action["action"] == "StartElection" || action["action"] == "HandleTimeoutNow";
-        if (stands || action["action"] == "HandleVoteReply")
+        let starts_election = action["action"] == "StartElection" || action["action"] == "HandleTimeoutNow";
+        if (starts_election || action["action"] == "HandleVoteReply")
             && let Some(is_unnamed) = is_unnamed.get_mut(&action["node"].to_string())
         {
-            if stands {
+            if starts_election {
                 *is_unnamed = action.get("disk").is_none();
             }
             if *is_unnamed {

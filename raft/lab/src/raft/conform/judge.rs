@@ -1,4 +1,8 @@
 //! Checks Raft's records, and its responses to clients.
+//!
+//! Trace validation runs this checker beside the TLA+ spec, which does not model these contents. `at` describes the node at the effect
+//! being checked, and `at.asked(client, number)` returns the requests made under that call number. `Executed` holds the committed log and
+//! a reference store, from which the correct responses follow.
 use synod_kv::{Output, Store};
 use synod_protocol::{Answer, Caller, Effect, NodeId};
 use synod_raft::{AsServer, Denial, Payload, RaftEvent, Record, Response};
@@ -12,7 +16,7 @@ use crate::{
     raft::{FullNode, RaftNode},
 };
 
-/// Figure 2's node and the whole one have the same records and events, and other responses.
+/// Lets one checker serve both the plain `RaftNode` and the `FullNode`, which differ in the type of their responses.
 pub(super) trait Server: AsServer<Store> {
     fn response(response: &Self::Response) -> Response<Output>;
 }

@@ -1,11 +1,14 @@
 //! Raft's messages and their parts, as the specs have them in `msgs`.
+//!
+//! Trace validation compares this JSON with the messages of `Raft.tla` and `FullRaft.tla`. An object with the key `$set` becomes a TLA+
+//! set.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Caller, Message, NodeId};
 use synod_raft::{Body, Chunk, Entry, Members, Outcome, RaftMessage, SnapshotHead, SnapshotPiece};
 
 use super::Command;
 
-/// The two specs have the same messages, but for their entries, which `entry_of` translates.
+/// Converts a message. The two specs differ only in the form of log entries, which `entry_of` supplies.
 pub(super) fn message_of(
     from: NodeId,
     to: NodeId,
@@ -94,7 +97,7 @@ fn install_of(head: &SnapshotHead, part: &Json) -> Json {
     })
 }
 
-/// The spec does not tell a piece from a chunk.
+/// Returns the range that a piece of a large snapshot covers. The spec treats it like a chunk of a small one.
 pub(super) fn part_of_piece<C>(piece: &SnapshotPiece<C>) -> Json {
     json!({ "offset": piece.offset, "end": piece.end, "size": piece.head.bytes })
 }

@@ -1,4 +1,8 @@
 //! The history checker counts the anomalies that it expects, and fails on all others.
+//!
+//! A `Promise` is a consistency model, and `expecting` sets the anomalies that it tolerates. The verdict is `Kept` or `Broken`. G0 is a
+//! write cycle, G1a a read of an aborted write, and `internal` a read that contradicts its own transaction. T2 and T3 are the calls with
+//! those indices.
 use synod_lab_core::{Op, Output, Promise, Simulated, promise::Judged};
 use synod_protocol::{ClientCall, ClientId, Time};
 use synod_transactions::saga::{Plan, Response, Server, Step};
@@ -8,7 +12,7 @@ use synod_transactions_lab::saga::Saga;
 type Call = (Vec<Step>, Option<Vec<Vec<i64>>>);
 
 /// All calls are concurrent.
-fn judged(promise: Promise<Server>, calls: Vec<Call>) -> Judged {
+fn check_history(promise: Promise<Server>, calls: Vec<Call>) -> Judged {
     let call = |((steps, reads), client): (Call, u32)| {
         let completed =
             |reads: Vec<Vec<i64>>| Response::Completed { reads: reads.into_iter().map(Into::into).collect() };
@@ -45,18 +49,20 @@ fn write_cycle() -> Vec<Call> {
 fn each_expected_anomaly_is_counted() {
     let calls = (2..22).flat_map(dirty_read).chain(write_cycle()).collect();
     assert!(
-        matches!(judged(Saga::promise(), calls), Judged::Kept(how) if how.ends_with(": 1 × G0, 20 × G1a"))
+        matches!(check_history(Saga::promise(), calls), Judged::Kept(how) if how.ends_with(": 1 × G0, 20 × G1a"))
     );
 }
 
 #[test]
 fn any_other_anomaly_fails_also_behind_an_expected_one() {
     let garbage = [dirty_read(0), vec![read(1, &[7])]].concat();
-    assert!(matches!(judged(Saga::promise(), garbage), Judged::Broken(why) if why.contains("garbage-read")));
+    assert!(
+        matches!(check_history(Saga::promise(), garbage), Judged::Broken(why) if why.contains("garbage-read"))
+    );
     // The dirty read contradicts the other read of key 0, so the checker at first knows no order of that key.
     let hidden = [dirty_read(0), write_cycle()].concat();
     let promise = Saga::promise().expecting(&["G1a", "incompatible-order"]);
-    assert!(matches!(judged(promise, hidden), Judged::Broken(why) if why.contains("G0 among T2, T3")));
+    assert!(matches!(check_history(promise, hidden), Judged::Broken(why) if why.contains("G0 among T2, T3")));
 }
 
 /// Counting the `internal` anomaly removes T2, which the hidden write cycle needs.
@@ -66,7 +72,7 @@ fn a_hidden_anomaly_fails_although_its_transaction_has_an_expected_one() {
     calls[2].0.extend([Step::Append { key: 5, value: 1 }, Step::Read { key: 5 }]);
     calls[2].1 = Some(vec![Vec::new()]);
     let promise = Saga::promise().expecting(&["G1a", "incompatible-order", "internal"]);
-    assert!(matches!(judged(promise, calls), Judged::Broken(why) if why.contains("G0 among T2, T3")));
+    assert!(matches!(check_history(promise, calls), Judged::Broken(why) if why.contains("G0 among T2, T3")));
 }
 
 #[test]
@@ -75,7 +81,7 @@ fn another_promise_has_its_property_as_its_anomaly() {
         Step::Read { .. } => (Op::Read, Some(Output::Value(7.into()))),
         _ => (Op::Write(9.into()), Some(Output::Null)),
     });
-    assert!(matches!(judged(promise.expecting(&["G1a"]), dirty_read(0)), Judged::Broken(_)));
+    assert!(matches!(check_history(promise.expecting(&["G1a"]), dirty_read(0)), Judged::Broken(_)));
     let kept = Judged::Kept("only expected anomalies: 1 × Linearizability".into());
-    assert_eq!(judged(promise.expecting(&["Linearizability"]), dirty_read(0)), kept);
+    assert_eq!(check_history(promise.expecting(&["Linearizability"]), dirty_read(0)), kept);
 }

@@ -1,4 +1,11 @@
 //! The sharded store with Raft: sweeps, scopes, bad input, and messages that no correct node sends.
+//!
+//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
+//! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts.
+//!
+//! n1 to n3 are group 0, whose leader is the controller; n4 to n6 are g1, and n7 to n9 are g2. The key x is in shard 0. The controller
+//! moves a shard with three orders: freeze it at the old group, install it at the new one, and delete the old copy. A group answers each
+//! with a report. `call` takes the receiving node, the client, the number of its call, and the request.
 use std::sync::Arc;
 
 use synod_kv::{Command, Output, Refusal, Value};
@@ -44,6 +51,7 @@ fn nine<W: Observer<ShardedNode> + Default>() -> Cluster<ShardedNode, W> {
     cluster
 }
 
+/// Sends call `number` of client 1 to node `via`, and returns the last answer. The same number again is a retry.
 fn ask<W: Observer<ShardedNode> + Default>(
     cluster: &mut Cluster<ShardedNode, W>,
     via: u32,
@@ -135,7 +143,7 @@ fn settings_that_leave_a_key_or_a_node_without_a_group_are_refused() {
     }
 }
 
-/// Forged orders may break the invariants, so these are not checked. The cluster still checks the contract after each step.
+/// Forged orders may break the invariants, so these are not checked. The cluster still checks that actions write before they send.
 #[test]
 fn no_order_report_or_route_makes_a_node_panic() {
     for seed in 0..20 {

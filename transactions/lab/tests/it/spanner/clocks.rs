@@ -1,4 +1,8 @@
 //! Tests the guarantees of each kind of clock, and what clients see when a clock exceeds its bound.
+//!
+//! With TrueTime, writers wait out the clock uncertainty `EPSILON`. With hybrid clocks, readers restart instead, and plain clocks ignore
+//! it. `Fault::Clock` makes clocks drift within the bound, and `Fault::ClockJump` breaks it. `config` takes a seed, a `size(nodes, calls,
+//! seconds)` and the faults to inject.
 use std::time::Duration;
 
 use synod_lab_checks as checks;
@@ -16,24 +20,25 @@ const EPSILON: Duration = Duration::from_millis(50);
 
 /// The least and the greatest error of all readings, in nanoseconds.
 #[derive(Default)]
-struct Errors(i64, i64);
+struct ClockErrors(i64, i64);
 
-impl Observer<SpannerNode> for Errors {
+impl Observer<SpannerNode> for ClockErrors {
     fn observe(&mut self, step: &Step<'_, SpannerNode>, _: Nodes<'_, SpannerNode>) -> Result<(), Violation> {
         if let StepKind::Handled { clock, .. } | StepKind::Booted { clock, .. } = step.what {
             let error = clock.0 as i64 - step.at.0 as i64;
-            *self = Errors(self.0.min(error), self.1.max(error));
+            *self = ClockErrors(self.0.min(error), self.1.max(error));
         }
         Ok(())
     }
 }
 
 /// Counts the runs of eight seeds that are not strictly serializable. Each must be serializable, and keep its invariants.
-fn stale_runs(node: &Config, faults: &[Fault], errors: &mut Errors) -> usize {
+fn stale_runs(node: &Config, faults: &[Fault], errors: &mut ClockErrors) -> usize {
     let is_stale = |seed: &u64| {
         let mut config = checks::config::<Spanner>(*seed, &checks::size(node.servers, 100, 2), faults);
         config.clock.drift_ppm = 400_000;
         config.clock.jump = 10 * EPSILON;
+        // This sets the pause between two injected jumps.
         config.nemesis.strikes.entry(Fault::ClockJump).and_modify(|it| it.pause = EPSILON..10 * EPSILON);
         config.load.insert("keys".into(), "4".into());
         let outcome = simulate::<Spanner>(&config, Config { uncertainty: EPSILON, ..node.clone() }, errors)
@@ -51,7 +56,7 @@ fn stale_runs(node: &Config, faults: &[Fault], errors: &mut Errors) -> usize {
 
 #[test]
 fn the_simulator_keeps_clocks_within_their_bound_across_reboots_and_uses_all_of_it() {
-    let mut errors = Errors::default();
+    let mut errors = ClockErrors::default();
     assert_eq!(stale_runs(&Config::new(3), &[Fault::Clock, Fault::Crash], &mut errors), 0);
     let bound = EPSILON.as_nanos() as i64;
     assert_eq!((errors.0, errors.1), (-bound, bound));
@@ -66,7 +71,7 @@ fn the_check_of_histories_finds_a_stale_read_without_the_wait_or_outside_the_bou
         (Config { commit_wait: false, ..defaults.clone() }, Fault::Clock),
         (defaults, Fault::ClockJump),
     ] {
-        assert!(stale_runs(&node, &[fault], &mut Errors::default()) > 0, "{node:?} under {fault:?}");
+        assert!(stale_runs(&node, &[fault], &mut ClockErrors::default()) > 0, "{node:?} under {fault:?}");
     }
 }
 
@@ -76,6 +81,6 @@ fn the_check_of_histories_finds_a_stale_read_without_the_wait_or_outside_the_bou
 fn hybrid_clocks_are_serializable_and_never_stale() {
     for (servers, replicas) in [(3, 1), (6, 3)] {
         let node = Config { clock: Clock::Hybrid, replicas, ..Config::new(servers) };
-        stale_runs(&node, &[Fault::Clock, Fault::Crash, Fault::Partition], &mut Errors::default());
+        stale_runs(&node, &[Fault::Clock, Fault::Crash, Fault::Partition], &mut ClockErrors::default());
     }
 }

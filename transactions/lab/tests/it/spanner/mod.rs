@@ -1,4 +1,8 @@
 //! Spanner under the simulator and the model checker.
+//!
+//! A sweep simulates many seeds with random faults. Its goals are rare situations that some seed must reach. A scope is a small cluster
+//! that the model checker explores exhaustively; `scopes/` records (pins) the expected state counts. `size` takes nodes, calls and
+//! seconds, and `covered` takes a number of seeds. `is_story` selects the summary traces.
 use synod_lab_checks as checks;
 use synod_lab_core::{Fault, Simulated};
 use synod_transactions_lab::spanner::Spanner;

@@ -1,4 +1,8 @@
 //! Reports what the search has found out about a net.
+//!
+//! A pump proves a Petri net unbounded: after its `prefix`, each firing of its `cycle` adds tokens to some places. `dies` names a
+//! transition with a firing sequence after which it can never fire. `report.row` adds a line, and `report.check` adds one that decides
+//! the exit code.
 use serde_json::{Value, json};
 use synod_concurrency_nets::{Analysis, Bound, End, ExtendedNet, Net, Reachability, Witness};
 
@@ -106,12 +110,12 @@ fn bounded(net: &Net, analysis: &Analysis, report: &mut Report) -> Finding {
     report.json["pump"] = json!({ "prefix": prefix, "cycle": cycle, "places": pumped });
     let mut lines = vec![format!(
         "{} can grow without end",
-        some(&places(net, analysis, |bound| bound == Bound::Unbounded))
+        abbreviated_list(&places(net, analysis, |bound| bound == Bound::Unbounded))
     )];
     if !prefix.is_empty() {
         lines.push(format!("fire    {}", prefix.join(", ")));
     }
-    lines.extend([format!("repeat  {}", cycle.join(", ")), format!("to pump {}", some(&pumped))]);
+    lines.extend([format!("repeat  {}", cycle.join(", ")), format!("to pump {}", abbreviated_list(&pumped))]);
     (Some(false), lines)
 }
 
@@ -124,14 +128,16 @@ fn safe(net: &Net, analysis: &Analysis) -> Finding {
             vec![],
         );
     }
-    (Some(false), vec![format!("{} can have more than one token", some(&above))])
+    (Some(false), vec![format!("{} can have more than one token", abbreviated_list(&above))])
 }
 
 fn quasi_live(net: &Net, analysis: &Analysis, report: &mut Report) -> Finding {
     let dead = analysis.dead_transitions.as_ref().map(|dead| transitions(net, dead));
     report.json["dead_transitions"] = json!(dead);
-    let lines =
-        dead.iter().filter(|dead| !dead.is_empty()).map(|dead| format!("{} can never fire", some(dead)));
+    let lines = dead
+        .iter()
+        .filter(|dead| !dead.is_empty())
+        .map(|dead| format!("{} can never fire", abbreviated_list(dead)));
     (dead.as_ref().map(Vec::is_empty), lines.collect())
 }
 
@@ -204,7 +210,7 @@ fn transitions<'a>(net: &'a Net, transitions: &[usize]) -> Vec<&'a str> {
     transitions.iter().map(|transition| &*net.transitions[*transition].name).collect()
 }
 
-fn some(names: &[&str]) -> String {
+fn abbreviated_list(names: &[&str]) -> String {
     match names.len().checked_sub(MAX_NAMES) {
         Some(more @ 1..) => format!("{} and {more} more", names[..MAX_NAMES].join(", ")),
         _ => names.join(", "),
