@@ -242,10 +242,20 @@ impl<N: Node, W: Watch<N>> HasProperties for Cluster<N, W> {
     }
 }
 
+/// The number of invariants that stateright knows by their own names.
+const INVARIANT_FUNCTIONS: usize = 16;
+
 fn holds<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool {
     let Some(violation) = M::violation(state) else { return true };
-    // A violation whose name is not in the list counts as one of the first property.
-    model.property_names().always.iter().position(|name| *name == violation.property).unwrap_or(0) != I
+    // A violation whose name is not in the list, or lies beyond the table of functions, counts as one of the first property.
+    model
+        .property_names()
+        .always
+        .iter()
+        .take(INVARIANT_FUNCTIONS)
+        .position(|name| *name == violation.property)
+        .unwrap_or(0)
+        != I
 }
 
 fn reaches_goal<M: HasProperties, const I: usize>(model: &M, state: &M::State) -> bool {
@@ -260,7 +270,7 @@ macro_rules! table {
 /// Converts the properties to stateright's form: one function without captures for each name.
 fn as_functions<M: HasProperties>(model: &M) -> Vec<Property<M>> {
     // The index of a property is a const parameter, so the tables cover 16 invariants and 32 coverage goals.
-    let holds = table!(holds, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15);
+    let holds: [_; INVARIANT_FUNCTIONS] = table!(holds, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15);
     let reaches_goal = table!(reaches_goal, M, 0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31);
     let Properties { always, sometimes } = model.property_names();
     let always = always.iter().zip(holds).map(|(name, holds)| Property::always(name, holds));

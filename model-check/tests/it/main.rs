@@ -16,8 +16,8 @@ mod toys;
 #[cfg(feature = "stateright")]
 use std::time::Duration;
 
-#[cfg(feature = "stateright")]
 use insta::assert_snapshot;
+#[cfg(feature = "stateright")]
 use synod_model_check::Symmetry;
 use synod_model_check::{
     ASSERTION, Action, Budget, CheckError, Checked, Cluster, Cursors, Engine, Limits, Moment, Opening,
@@ -268,6 +268,29 @@ impl Watch<Hasty> for NeverDone {
             _ => Ok(()),
         }
     }
+}
+
+/// Each property of stateright is a function of its own, and there are 16 of those.
+#[cfg(feature = "stateright")]
+#[test]
+fn a_depth_first_search_checks_more_invariants_than_it_has_functions_for() {
+    #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+    struct BreaksTheLast;
+
+    impl Watch<Hasty> for BreaksTheLast {
+        const ALWAYS: &'static [&'static str] =
+            &["a", "b", "c", "d", "e", "f", "g", "h", "i", "j", "k", "l", "m", "n", "o", "p", "q"];
+        const SOMETIMES: &'static [&'static str] = &[];
+
+        fn watch(&mut self, moment: &Moment<'_, Hasty>, _: &mut Seen) -> Result<(), Violation> {
+            if moment.input.is_some() { Err(Violation::new("q", "a node got an input")) } else { Ok(()) }
+        }
+    }
+
+    let scope =
+        Scope::<Hasty> { scripts: vec![vec![()]], ..Scope::new("many", "", 2, (), budget("requests=1")) };
+    let checked = explored(Cluster::<_, BreaksTheLast>::new(scope, None), Engine::Dfs { symmetry: false });
+    assert_eq!(property(&checked), "q");
 }
 
 #[test]
