@@ -119,8 +119,8 @@ fn climb(node: Hash, mut index: u64, mut last: u64, path: &[Hash]) -> Option<(Ha
         } else if index < last {
             whole = node_hash(whole, *path.next()?);
         }
-        index = index / 2;
-        last = last / 2;
+        index /= 2;
+        last /= 2;
     }
     path.next().is_none().then_some((prefix, whole))
 }

@@ -7,7 +7,7 @@ use std::collections::HashMap;
 
 use serde_json::Value;
 
-use synod_protocol::fault::{FaultEvent, FaultKind};
+use synod_protocol::fault::{FaultEvent, FaultKind, InjectedFault, Partition};
 
 use crate::{
     interpreter::Rank,
@@ -82,9 +82,11 @@ fn cause(recording: &Recording) -> Option<Opening> {
         let what = match step.kind {
             Kind::Crashed => format!("{} crashes", recording.lanes[step.lane? as usize]),
             Kind::Fault => match &recording.faults[&index] {
-                FaultEvent::Began(fault) if fault.kind == FaultKind::Partition => {
-                    recording.names.texts[step.detail as usize].to_string()
-                }
+                FaultEvent::Began(InjectedFault {
+                    kind: FaultKind::Partition,
+                    partition: Some(Partition::TwoWay { .. }),
+                    ..
+                }) => recording.names.texts[step.detail as usize].to_string(),
                 _ => return None,
             },
             _ => return None,

@@ -19,9 +19,9 @@ const OUTAGE: u32 = 10;
 /// assert!(synod_gossip::phi(second, &[second; 5], 19 * second) > 8.0);
 /// ```
 pub fn phi(expected: Duration, intervals: &[Duration], silence: Duration) -> f64 {
-    let default = intervals.iter().filter(|interval| **interval <= expected.saturating_mul(OUTAGE));
+    let regular = intervals.iter().filter(|interval| **interval <= expected.saturating_mul(OUTAGE));
     let (sum, count) =
-        default.fold((expected.as_secs_f64(), 1.0), |(sum, count), it| (sum + it.as_secs_f64(), count + 1.0));
+        regular.fold((expected.as_secs_f64(), 1.0), |(sum, count), it| (sum + it.as_secs_f64(), count + 1.0));
     // The floor of one nanosecond keeps the result a number if all intervals are zero.
     silence.as_secs_f64() / f64::max(sum / count, 1e-9) * LOG10_E
 }

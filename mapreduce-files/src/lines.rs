@@ -67,7 +67,7 @@ pub(crate) fn each_line(
                 return Ok(false);
             }
             at += next as u64;
-            from = from + next;
+            from += next;
             searched = 0;
             continue;
         }

@@ -51,5 +51,5 @@ pub struct WorkerId {
     pub life: u64,
 }
 
-/// "The counter facility" (§4.7): named sums that the user's functions add to.
+/// "The counter facility" (§4.9): named sums that the user's functions add to.
 pub type Counters = BTreeMap<String, u64>;

@@ -95,7 +95,8 @@ impl Host {
                 Effect::Send(to, message) => network.inputs.push_back((to, Input::Message(id, message))),
                 Effect::Reply(caller, answer) => _ = network.answers.insert(caller, answer),
                 Effect::SetTimer(timer, range) => {
-                    // A real program draws the delay at random (§5.2). Here each server has its own point in the range.
+                    // A real program draws the delay at random (§5.2), and takes the start of an empty range. Here each
+                    // server has its own point in the range.
                     let delay = range.start + (range.end - range.start) * id.0 / 4;
                     self.deadlines.insert(timer, now.after(delay));
                 }

@@ -159,6 +159,8 @@ pub use watch::Watch;
 pub use synod_protocol::{
     Answer, Caller, ClientId, Durable, Effect, Effects, Input, Node, NodeId, StateMachine, Time, by_hand,
 };
+// The types in the signatures of snapshots and invariants.
+pub use synod_protocol::{Data, Nodes, Observer, Replicated, Shared, Step, Violation};
 
 /// The example of the README is compiled and run.
 #[cfg(doctest)]

@@ -34,7 +34,7 @@ pub enum Body<C> {
     /// The term and the campaign tie this to its request. Both can repeat after a crash or a lost disk. A late yes can then start an
     /// election, which is never unsafe.
     PreVoteReply {
-        /// Whether the answer is yes: voteGranted in Figure 2.
+        /// Whether the voter would grant its vote (dissertation §9.6).
         granted: bool,
     },
     /// Invoked by candidates to gather votes (§5.2).
@@ -74,7 +74,7 @@ pub enum Body<C> {
     PreVoteAgainReply {
         /// Echoes the campaign of the request.
         campaign: u64,
-        /// Whether the answer is yes: voteGranted in Figure 2.
+        /// Whether the voter would grant its vote (dissertation §9.6).
         granted: bool,
     },
     /// A heartbeat that asks nothing about the log. A follower that has the entry `committed` may apply it.

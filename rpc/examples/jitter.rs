@@ -39,8 +39,8 @@ fn mean(backoff: Backoff, runs: u32) -> (f64, f64) {
     let mut time = Duration::ZERO;
     for _ in 0..runs {
         let (its_writes, its_time) = run(backoff, &mut random);
-        writes = writes + its_writes;
-        time = time + its_time;
+        writes += its_writes;
+        time += its_time;
     }
     (f64::from(writes) / f64::from(runs), (time / runs).as_secs_f64())
 }

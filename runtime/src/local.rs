@@ -158,8 +158,8 @@ impl Local {
     /// Returns the error or panic at the end of a node's log, or else a pointer to the log.
     pub fn last_words(&self, id: NodeId) -> String {
         let log = fs::read_to_string(self.log(id)).unwrap_or_default();
-        let incarnation = log.rsplit(" listens on ").next().unwrap_or_default();
-        let reason = incarnation.rsplit_once("error: ").or_else(|| incarnation.rsplit_once("panicked at "));
+        let last_run = log.rsplit(" listens on ").next().unwrap_or_default();
+        let reason = last_run.rsplit_once("error: ").or_else(|| last_run.rsplit_once("panicked at "));
         let hint = match reason.is_some_and(|(_, words)| words.contains("--replaced-disk")) {
             true => format!(". For `synod cluster`, that is --replace-disk-of {}", id.0),
             false => String::new(),

@@ -54,7 +54,7 @@ pub struct Config {
     /// Scripted faults, in addition to those of the nemesis.
     pub scenario: Option<Scenario>,
     /// The workload parameters. The simulator only stores them for the caller, which builds the [`Workload`](crate::Workload) from
-    /// [`Config::workload`]. The one exception is the setting `client.rate`, which is kept here.
+    /// [`Config::workload`]. Settings of the simulator that have no field, such as `client.rate`, are kept here too.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub load: BTreeMap<String, String>,
     /// If present, the run is a shrunk one: each random decision has its fault-free default, except those listed here

@@ -230,7 +230,9 @@ impl Nemesis {
         let any_target = |draws: &mut Draws| draws.pick(&config.targets()).copied();
         let cut = match fault {
             FaultKind::Crash => return Some(crash(config, target, lasts, draws)),
-            FaultKind::PowerFailure => return Some(crash_together(config, config.targets(), lasts, draws)),
+            FaultKind::PowerFailure => {
+                return Some(crash_together(FaultKind::PowerFailure, config.targets(), lasts, draws));
+            }
             FaultKind::Wipe => {
                 let victim = target.or_else(|| any_target(&mut draws));
                 return Some(Strike::Wipe { victim, down_for: nanos(draws.within(lasts)) });
@@ -271,18 +273,18 @@ fn crash(config: &Config, target: Option<NodeId>, lasts: &Range<Duration>, mut d
         let point = if draws.chance(0.5) { CrashPoint::InAStep } else { CrashPoint::InARelease };
         return Strike::CrashSoon { victims, down_for, point };
     }
-    crash_together(config, victims, lasts, draws)
+    let kind =
+        if victims.len() == config.nodes as usize { FaultKind::PowerFailure } else { FaultKind::Crash };
+    crash_together(kind, victims, lasts, draws)
 }
 
 /// Crashes the victims now. Each stays down for a time of its own.
 fn crash_together(
-    config: &Config,
+    kind: FaultKind,
     victims: Vec<NodeId>,
     lasts: &Range<Duration>,
     mut draws: Draws,
 ) -> Strike {
-    let kind =
-        if victims.len() == config.nodes as usize { FaultKind::PowerFailure } else { FaultKind::Crash };
     let announcement = (victims.len() > 1).then(|| InjectedFault::new(kind, &victims));
     let victims = victims.into_iter().map(|victim| (victim, nanos(draws.within(lasts)))).collect();
     Strike::Crash { victims, announcement }

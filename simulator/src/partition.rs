@@ -8,7 +8,7 @@ use crate::draw::Draws;
 
 /// A partition with the directed links that it cuts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(into = "StoredCut", try_from = "StoredCut")]
+#[serde(into = "StoredCut", from = "StoredCut")]
 pub(crate) struct Cut {
     pub(crate) links: Vec<(NodeId, NodeId)>,
     pub(crate) partition: Partition,
@@ -39,14 +39,21 @@ impl From<Cut> for StoredCut {
     }
 }
 
-impl TryFrom<StoredCut> for Cut {
-    type Error = String;
+impl From<StoredCut> for Cut {
+    fn from(StoredCut { links, text, is_one_way }: StoredCut) -> Cut {
+        let stored = compat::parse_partition(&text, compat::Members::default());
+        Cut { partition: stored.unwrap_or_else(|| around_first_link(&links, is_one_way)), links }
+    }
+}
 
-    fn try_from(StoredCut { links, text, .. }: StoredCut) -> Result<Cut, String> {
-        match compat::parse_partition(&text, compat::Members::default()) {
-            Some(partition) => Ok(Cut { links, partition }),
-            None => Err(format!("\"{text}\" is not a partition; write its sides, as in \"cut n1 | n2 n3\"")),
-        }
+/// Guesses the sides of a cut whose text was edited by hand. Only reports show them; the links decide what is cut.
+fn around_first_link(links: &[(NodeId, NodeId)], is_one_way: bool) -> Partition {
+    let from = links.iter().filter(|link| link.1 == links[0].1).map(|link| link.0).collect();
+    let to = links.iter().filter(|link| link.0 == links[0].0).map(|link| link.1).collect();
+    if is_one_way {
+        Partition::OneWay { from, to }
+    } else {
+        Partition::TwoWay { sides: [from, to], bridge: None }
     }
 }
 
@@ -176,4 +183,16 @@ fn sorted(ids: &[NodeId]) -> Vec<NodeId> {
     let mut sorted = ids.to_vec();
     sorted.sort_unstable();
     sorted
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_stored_cut_may_have_any_text() {
+        let cut = directed(&[NodeId(1)], &[NodeId(2), NodeId(3)]);
+        let edited = StoredCut { text: "my cut".to_owned(), ..cut.clone().into() };
+        assert_eq!(Cut::from(edited), cut);
+    }
 }

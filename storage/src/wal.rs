@@ -98,7 +98,7 @@ pub(crate) fn replay(file: &NamedFile, id: LogId, required: u64, memtable: &mut 
         memtable
             .apply(sequence, frame.payload)
             .ok_or_else(|| file.damaged(offset, "a batch is malformed"))?;
-        sequence = sequence + 1;
+        sequence += 1;
         offset = frame.end;
     }
     if sequence < synced.max(required) {

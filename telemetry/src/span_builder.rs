@@ -29,7 +29,6 @@ mod nodes;
 use nodes::Output;
 mod packets;
 use packets::Packet;
-#[cfg(feature = "real")]
 pub(crate) use packets::loss_name;
 
 /// Turns a recorded run into spans.

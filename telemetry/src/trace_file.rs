@@ -36,7 +36,8 @@
 //!
 //! The file of a long run may keep only stretches of it. Where steps are missing on purpose, a line says how many, which nodes are up
 //! after them with which view, and which faults were announced meanwhile:
-//! `{"left_out":4711,"up":[[1,{…}],[3,{…}]],"faults":["cut n1 | n2 n3"],"fault_events":[{…}]}`. Older files lack the later keys.
+//! `{"left_out":4711,"up":[[1,{…}],[3,{…}]],"faults":["cut n1 | n2 n3"],"fault_events":[{…}],"fault_times":[…]}`.
+//! Older files lack the later keys.
 //!
 //! The format belongs to this crate and not to the simulator, because all harnesses emit steps, and no harness
 //! knows another.
@@ -47,7 +48,7 @@ use std::{
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
-use synod_protocol::{Node, NodeId, Nodes, Step, compat, fault::FaultEvent, liars::Liars};
+use synod_protocol::{Node, NodeId, Nodes, Step, Time, compat, fault::FaultEvent, liars::Liars};
 use thiserror::Error;
 
 /// The version of the format. A reader rejects any other.
@@ -145,6 +146,9 @@ struct LeftOut<'a, V> {
     faults: &'a [String],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     fault_events: &'a [FaultEvent],
+    /// The time of each of these events.
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    fault_times: &'a [Time],
 }
 
 /// The key of a step's fault event, which is the last in its line.
@@ -230,19 +234,26 @@ impl<W: Write> Writer<W> {
         faults: &[String],
     ) -> Result<(), TraceFileError> {
         let up = nodes.iter().map(|(id, node)| (id, node.view())).collect();
-        self.line(&LeftOut { left_out: steps, up, faults, fault_events: &[] })
+        self.line(&LeftOut { left_out: steps, up, faults, fault_events: &[], fault_times: &[] })
     }
 
-    /// Does the same as [`leave_out_until`](Writer::leave_out_until), and stores the faults as events too.
+    /// Does the same as [`leave_out_until`](Writer::leave_out_until), and stores the faults as events with their times too.
     pub fn leave_out_with_faults<N: Node>(
         &mut self,
         steps: u64,
         nodes: Nodes<'_, N>,
-        fault_events: &[FaultEvent],
+        events: &[(Time, FaultEvent)],
     ) -> Result<(), TraceFileError> {
         let up = nodes.iter().map(|(id, node)| (id, node.view())).collect();
+        let (fault_times, fault_events): (Vec<_>, Vec<_>) = events.iter().cloned().unzip();
         let faults: Vec<String> = fault_events.iter().map(compat::fault_text).collect();
-        self.line(&LeftOut { left_out: steps, up, faults: &faults, fault_events })
+        self.line(&LeftOut {
+            left_out: steps,
+            up,
+            faults: &faults,
+            fault_events: &fault_events,
+            fault_times: &fault_times,
+        })
     }
 
     /// Returns the number of bytes written.

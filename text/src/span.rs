@@ -107,7 +107,7 @@ pub(crate) fn delete_part(spans: &mut Vec<Span>, span: usize, offset: u32, len: 
     {
         this.len = offset;
         next.first = this.end();
-        next.len = next.len + len;
+        next.len += len;
         return;
     }
     if offset == 0
@@ -119,7 +119,7 @@ pub(crate) fn delete_part(spans: &mut Vec<Span>, span: usize, offset: u32, len: 
     {
         before.len += len;
         this.first = before.end();
-        this.len = this.len - len;
+        this.len -= len;
         return;
     }
     let mut index = span;

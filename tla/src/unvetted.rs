@@ -42,16 +42,20 @@ pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
             distinct: stats.states_explored as u64,
             depth: stats.max_depth_reached as u64,
         },
-        CheckResult::InvariantViolation(states, stats) => {
-            let property = spec.invariant_names.get(states.violated_invariant).cloned().flatten();
-            violated(spec, property, &states.trace, &states.actions, &stats)
+        CheckResult::InvariantViolation(violation, stats) => {
+            let property = spec.invariant_names.get(violation.violated_invariant).cloned().flatten();
+            violated(spec, property, &violation.trace, &violation.actions, &stats)
         }
-        CheckResult::PropertyViolation(states, stats) => {
-            violated(spec, Some(states.property), &states.trace, &states.actions, &stats)
+        CheckResult::PropertyViolation(violation, stats) => {
+            violated(spec, Some(violation.property), &violation.trace, &violation.actions, &stats)
         }
-        CheckResult::LivenessViolation(states, stats) => {
-            violated(spec, Some(states.property.into()), &[states.prefix, states.cycle].concat(), &[], &stats)
-        }
+        CheckResult::LivenessViolation(violation, stats) => violated(
+            spec,
+            Some(violation.property.into()),
+            &[violation.prefix, violation.cycle].concat(),
+            &[],
+            &stats,
+        ),
         CheckResult::Deadlock(trace, actions, stats) => {
             violated(spec, Some(Violation::DEADLOCK.into()), &trace, &actions, &stats)
         }

@@ -38,7 +38,7 @@ fn lines(trace: &str) -> Vec<Value> {
     trace.lines().map(|line| serde_json::from_str(line).unwrap()).collect()
 }
 
-fn fault_events(trace: &str) -> Vec<FaultEvent> {
+pub(crate) fn fault_events(trace: &str) -> Vec<FaultEvent> {
     let faults = lines(trace).into_iter().filter(|step| step["what"].get("fault").is_some());
     faults.map(|step| serde_json::from_value(step["fault_event"].clone()).unwrap()).collect()
 }
@@ -102,4 +102,42 @@ fn a_timeline_has_the_same_faults_from_events_alone_and_from_text_alone() {
     assert_eq!(from_events, from_text);
     assert!(from_events.iter().any(|row| row["ends"].is_u64()));
     assert!(from_events.iter().any(|row| row["isolated"] != json!([])));
+}
+
+#[test]
+fn a_sweep_injects_such_a_kind_in_runs_of_a_few_seconds() {
+    let sweep = report(&folder("power-failure-sweep"), "sweep raft --seeds 0..2 --faults power-failure");
+    assert!(sweep["counts"]["crashes"].as_u64().unwrap() >= 3, "{sweep}");
+}
+
+#[test]
+fn such_a_kind_is_refused_with_a_remedy_where_it_cannot_be_named() {
+    let dir = folder("power-failure-refused");
+    for options in ["--faults none,power-failure", "--faults power-failure,", "--set load.nemesis.quake=none"]
+    {
+        exits(&dir, &format!("run raft {options}"), 2);
+    }
+    write_file(&dir, "s.toml", r#"faults = ["power-failure"]"#);
+    insta::assert_snapshot!(crate::usage_error(&dir, "run raft --scenario s.toml"), @r#"error: --scenario s.toml, line 1: power-failure cannot be named here; write nemesis.power-failure = "every 2000ms..10000ms for 500ms..3000ms" under [config]"#);
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_excerpt_of_a_long_run_has_the_time_of_each_fault() {
+    let dir = folder("fault-times");
+    let times = |options: &str| {
+        exits(&dir, &format!("run raft --seed 7 --files trace --out o {options}"), 0);
+        let mut times = Vec::new();
+        let mut from_gaps = 0;
+        for line in lines(&read_file(&dir, "o/trace.jsonl")) {
+            let omitted = line["fault_times"].as_array().cloned().unwrap_or_default();
+            from_gaps += omitted.len();
+            times.extend(omitted);
+            times.extend(line.get("fault_event").map(|_| line["at"].clone()));
+        }
+        (times, from_gaps)
+    };
+    let (of_excerpt, from_gaps) = times("");
+    assert!(from_gaps > 0);
+    assert_eq!(of_excerpt, times("--whole").0);
 }

@@ -101,10 +101,10 @@ fn captions(name: &str) -> Vec<String> {
 }
 
 /// Checks that captions which begin with these words come in this order.
-fn check(name: &str, message: &[&str]) {
+fn check(name: &str, expected: &[&str]) {
     let captions = captions(name);
     let mut rest = captions.iter();
-    for words in message {
+    for words in expected {
         assert!(rest.any(|caption| caption.starts_with(words)), "{name}: {words} is missing: {captions:#?}");
     }
 }
@@ -156,7 +156,7 @@ fn the_captions_of_a_lecture_tell_its_idea() {
 fn the_printed_story_of_each_lecture_tells_its_algorithm() {
     let dir = folder("lecture-stories");
     let story = |name: &str| -> Vec<String> {
-        let json = report(&dir, &format!("run {name} --lecture --files none"));
+        let json = report(&dir, &format!("run {name} --lecture --files trace --whole --out {name}"));
         serde_json::from_value(json["story"].clone()).expect("it is a list of lines")
     };
     for (name, expected) in [
@@ -166,11 +166,15 @@ fn the_printed_story_of_each_lecture_tells_its_algorithm() {
         let story = story(name).join("\n");
         assert!(expected.iter().all(|words| story.contains(words)), "{expected:?} is not in\n{story}");
     }
-    let of_faults =
-        [" crashes", " restarts with", "healed", "cut ", "from or to", "clogged", "paused", "twin"];
     for name in ALGORITHMS.iter().map(|entry| entry.name()) {
         let story = story(name);
-        let own = story.iter().filter(|line| !of_faults.iter().any(|words| line.contains(words)));
+        // The algorithm's lines are what remains without the crashes, the restarts, and one line for each other fault.
+        let trace = crate::read_file(&dir, format!("{name}/trace.jsonl"));
+        let faults = crate::faults::fault_events(&trace).iter().filter(|event| !event.is_crash()).count();
+        let own = story
+            .iter()
+            .filter(|line| !line.contains(" crashes") && !line.contains(" restarts with"))
+            .skip(faults);
         assert!(own.count() >= 2 && story.len() <= 50, "{name}: {story:#?}");
     }
 }

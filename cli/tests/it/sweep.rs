@@ -70,13 +70,13 @@ fn the_merged_parts_are_the_whole() {
     write_file(&dir, "index.json", part.replace("\"index\": 0", "\"index\": 9"));
     write_file(&dir, "of.json", part.replace("\"of\": 3", "\"of\": 0"));
     write_file(&dir, "cut.json", &whole[..whole.len() / 2]);
+    has(&stderr_of(&dir, "sweep --merge cut.json", 2), "cut.json: it is not a sweep report");
     write_file(&dir, "other.json", whole.replace("synod.sweep/1", "synod.sweep/9"));
     let mut messages = Vec::new();
-    for file in ["cut.json", "other.json", "runs.json", "index.json", "of.json"] {
+    for file in ["other.json", "runs.json", "index.json", "of.json"] {
         messages.push(stderr_of(&dir, &format!("sweep --merge {file}"), 2));
     }
     assert_snapshot!(messages.concat(), @"
-    error: cut.json: it is not a sweep report, or it was cut short (EOF while parsing a list at line 102 column 56)
     error: other.json: it has synod.sweep/9, and this program reads synod.sweep/1: sweep again
     error: runs.json: 0 seeds run and 0 skipped do not add up to 12; was it edited? Sweep this shard again
     error: index.json: there is no part 9 of 3; was it edited? Sweep this shard again
@@ -135,7 +135,7 @@ fn what_makes_no_sense_is_refused() {
     Usage: synod sweep --merge <FILE>... [ALGORITHM]
 
     For more information, try '--help'.
-    error: invalid value 'crash,earthquake' for '--faults <LIST>': there is no fault class "earthquake"; there are loss, duplication, delay, partition, one-way, crash, disk, clock, torn, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe, disconnect
+    error: invalid value 'crash,earthquake' for '--faults <LIST>': there is no fault class "earthquake"; there are loss, duplication, delay, partition, one-way, crash, disk, clock, torn, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe, disconnect, power-failure
 
     For more information, try '--help'.
     error: invalid value '0' for '--jobs <N>': 0 is not in 1..=1024

@@ -191,7 +191,7 @@ impl Graph {
                 fired.push(self.parents[at].1 as usize);
             }
             at = self.parents[at].0 as usize;
-            length = length + 1;
+            length += 1;
             *comparisons -= 1;
             self.markings.unpack(at, &mut earlier);
             if later.iter().zip(&earlier).all(|(later, earlier)| later >= earlier) {

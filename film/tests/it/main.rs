@@ -355,7 +355,7 @@ fn after_a_gap_the_nodes_stand_as_the_trace_says() {
     assert_eq!(roles, [None, Some("leader".to_owned())]);
     let data = document(&page(&film));
     assert_eq!(data[0]["of"], 2, "only steps count");
-    assert!(data[1].as_array().expect("names").contains(&json!("cut n1 | n2")));
+    assert_eq!(data[0]["fault_rows"][0]["sides"], json!([[0], [1]]));
 }
 
 #[test]

@@ -12,7 +12,7 @@ use std::{
 
 use serde::Deserialize;
 use serde_json::Value as Json;
-use synod_protocol::{Caller, Loss, PacketId, Place, Time};
+use synod_protocol::{Caller, Loss, PacketId, Place, Time, fault::FaultEvent};
 use synod_telemetry::trace_file::{Reader, TraceFileError};
 use synod_vector_clock::{ProcessId, VectorClock};
 
@@ -244,6 +244,8 @@ struct UntypedStep {
     at: Time,
     place: Place,
     what: UntypedKind,
+    #[serde(default)]
+    fault_event: Json,
 }
 
 #[derive(Deserialize)]
@@ -293,7 +295,7 @@ impl Packet {
 }
 
 impl EventBuilder {
-    fn add(&mut self, UntypedStep { number, at, place, what }: UntypedStep) {
+    fn add(&mut self, UntypedStep { number, at, place, what, fault_event }: UntypedStep) {
         let arrived = match &what {
             UntypedKind::Handled { packet, .. } => *packet,
             UntypedKind::Returned { packet, .. }
@@ -352,7 +354,9 @@ impl EventBuilder {
             UntypedKind::Crashed { records } => format!("crashes with {} on disk", count(records, "record")),
             UntypedKind::Ended { why } => format!("fails permanently: {why}"),
             UntypedKind::Wiped => "gets an empty disk".to_owned(),
-            UntypedKind::Fault { what } => what,
+            UntypedKind::Fault { what } => {
+                serde_json::from_value(fault_event).map_or(what, |event: FaultEvent| event.to_string())
+            }
             UntypedKind::Chose { choices } => {
                 format!("chooses {}", choices.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))
             }

@@ -8,7 +8,7 @@ use std::{
 };
 
 use serde_json::Value;
-use synod_protocol::{Node, Nodes, Observer, Step, Violation, fault::FaultEvent};
+use synod_protocol::{Node, Nodes, Observer, Step, Time, Violation, fault::FaultEvent};
 use synod_simulator::{Config, ConfigError};
 use synod_telemetry::{
     Narrator, Spans, TellError, Teller,
@@ -152,7 +152,7 @@ struct Recorder<'a, N: Node> {
     /// How many steps were left out since the last one that was kept.
     left_out: u64,
     /// The faults that were announced in these steps.
-    faults: Vec<FaultEvent>,
+    faults: Vec<(Time, FaultEvent)>,
     /// How many steps were kept.
     steps: u64,
     error: Option<RecordError>,
@@ -165,7 +165,7 @@ impl<N: Node> Recorder<'_, N> {
             && !excerpt.keeps(step.number)
         {
             self.left_out += 1;
-            self.faults.extend(fault_event.as_deref().cloned());
+            self.faults.extend(fault_event.as_deref().map(|event| (step.at, event.clone())));
             if excerpt.keeps(step.number + 1) {
                 let left_out = std::mem::take(&mut self.left_out);
                 self.writer.leave_out_with_faults(left_out, nodes, &std::mem::take(&mut self.faults))?;

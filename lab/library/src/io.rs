@@ -139,7 +139,7 @@ impl Io {
     }
 
     pub(crate) fn count_tick(&mut self) {
-        self.ticks = self.ticks + 1;
+        self.ticks += 1;
         self.sent = (0, 0);
     }
 

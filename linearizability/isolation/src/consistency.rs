@@ -162,9 +162,9 @@ pub fn check_consistency(history: &History, model: Consistency, options: &Option
 pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, Judgement)> {
     let options = &options.started();
     let facts = facts::of(history, Time::Ignored);
-    let mut result: Vec<(Consistency, Judgement)> = Vec::new();
+    let mut judgements: Vec<(Consistency, Judgement)> = Vec::new();
     for model in &Consistency::ALL[1..] {
-        let implied = result.iter().find(|(stronger, found)| stronger.implies(*model) && found.holds());
+        let implied = judgements.iter().find(|(stronger, found)| stronger.implies(*model) && found.holds());
         let judgement = match implied {
             Some((_, found)) => found.clone(),
             None => {
@@ -177,18 +177,18 @@ pub fn weaker_models(history: &History, options: &Options) -> Vec<(Consistency, 
                 }
             }
         };
-        result.push((*model, judgement));
+        judgements.push((*model, judgement));
     }
-    for index in 0..result.len() {
-        let (model, Judgement::Unknown(_)) = result[index] else { continue };
+    for index in 0..judgements.len() {
+        let (model, Judgement::Unknown(_)) = judgements[index] else { continue };
         let refutes = |(weaker, found): &&(Consistency, Judgement)| {
             model.implies(*weaker) && matches!(found, Judgement::Violated(_))
         };
-        if let Some((_, found)) = result.iter().find(refutes) {
-            result[index].1 = found.clone();
+        if let Some((_, found)) = judgements.iter().find(refutes) {
+            judgements[index].1 = found.clone();
         }
     }
-    result
+    judgements
 }
 
 /// Steps that the attempt to find a linearization may take.

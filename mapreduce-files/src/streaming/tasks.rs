@@ -159,7 +159,7 @@ impl Task<'_> {
             let (combined, more) = pairs.buffer.finish()?;
             std::fs::remove_file(&printed).map_err(Error::file(printed))?;
             run = combined;
-            spills = spills + more;
+            spills += more;
         }
         counts.extend(counters([("lines", lines), ("spills", spills), ("run_bytes", run.bytes)]));
         Ok((None, counts))

@@ -87,7 +87,7 @@ pub(crate) fn unpromised(file: &dyn File, first: u64) -> Result<(usize, Vec<u8>)
     let mut number = first;
     while let Some(frame) = frame::read(&bytes, end, number, true) {
         end = frame.end;
-        number = number + 1;
+        number += 1;
         if number <= promised {
             start = end;
         }
@@ -117,7 +117,7 @@ pub fn scan(
             Err(error) if verified => return damage(end, format!("record {number} is no record: {error}")),
             Err(_) => break,
         }
-        number = number + 1;
+        number += 1;
         end = frame.end;
     }
     if number < promised {

@@ -38,8 +38,8 @@ pub(crate) fn write(
     for part in std::iter::once(Ok(first)).chain(parts) {
         let part = part?;
         end = write_frame(file, end, count, &part)?;
-        count = count + 1;
-        bytes = bytes + part.len() as u64;
+        count += 1;
+        bytes += part.len() as u64;
         if end - synced >= SYNC_BYTES {
             file.sync()?;
             synced = end;

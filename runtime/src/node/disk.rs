@@ -107,7 +107,7 @@ impl Disk {
         match report {
             Report::Synced { records, bytes, took } => {
                 self.records = records;
-                self.unsynced_bytes = self.unsynced_bytes - bytes;
+                self.unsynced_bytes -= bytes;
                 self.syncs.add(took);
                 return Ok(Some(records));
             }

@@ -194,7 +194,7 @@ impl Drop for Unread {
     fn drop(&mut self) {
         let Unread(place, bytes) = self;
         let mut state = lock(&place.state);
-        state.unread = state.unread - *bytes;
+        state.unread -= *bytes;
         state.read_at = Instant::now();
         place.places.unread.fetch_sub(*bytes, Relaxed);
     }

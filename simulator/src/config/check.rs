@@ -99,7 +99,7 @@ impl Config {
         Ok(())
     }
 
-    fn schedules(&self) -> impl Iterator<Item = Strikes> {
+    pub(super) fn schedules(&self) -> impl Iterator<Item = Strikes> {
         let newer = crate::fault::newer_kinds().filter_map(|kind| self.schedule(kind));
         self.nemesis.strikes.values().cloned().chain(newer)
     }

@@ -92,7 +92,7 @@ impl fmt::Display for Config {
         for (fault, Strikes { pause, lasts }) in &nemesis.strikes {
             writeln!(f, "nemesis.{fault} = pause {pause:?}, lasts {lasts:?}")?;
         }
-        if nemesis.strikes.is_empty() {
+        if self.schedules().next().is_none() {
             writeln!(f, "nemesis.strikes = none")?;
         }
         match tolerance.needed {

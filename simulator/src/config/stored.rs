@@ -6,12 +6,14 @@ use std::collections::BTreeMap;
 use synod_protocol::{ClientId, NodeId, Time};
 
 use super::{Config, ConfigError, KnobError, Strikes};
+use crate::fault::newer_kinds;
 use crate::rate::{self, RATE, Rate};
 use crate::scenario::Moment;
 use crate::step_limit::MAX_STEPS;
 
 pub(crate) const KEEPS_ID: &str = "client.keeps_id";
 pub(crate) const CALL: &str = "client.call.";
+const NEMESIS: &str = "nemesis.";
 const THRESHOLD: &str = "threshold.";
 
 /// The name and syntax of one such setting.
@@ -28,7 +30,7 @@ pub(super) struct Stored {
 
 const STORED: [Stored; 6] = [
     Stored {
-        name: "nemesis.",
+        name: NEMESIS,
         unset: "none",
         due: Strikes::SYNTAX,
         read: |it| Strikes::parse(it).map(|_| it.to_owned()),
@@ -56,6 +58,10 @@ const STORED: [Stored; 6] = [
 ];
 
 pub(super) fn find(name: &str) -> Option<&'static Stored> {
+    // Other kinds of faults have their schedules in `Config::nemesis`.
+    if name.strip_prefix(NEMESIS).is_some_and(|name| newer_kinds().all(|kind| kind.name() != name)) {
+        return None;
+    }
     STORED.iter().find(|it| if it.name.ends_with('.') { name.starts_with(it.name) } else { name == it.name })
 }
 

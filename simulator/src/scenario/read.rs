@@ -8,6 +8,7 @@ use toml::de::{DeTable, DeValue};
 
 use super::{Action, Moment, Rule, Scenario, When, Who};
 use crate::config::{KnobError, Override, span, stored::CALL};
+use crate::fault::newer_kinds;
 use crate::{Config, Fault, Shape};
 
 /// The names that a scenario may use and the simulator does not know.
@@ -176,11 +177,27 @@ impl Reader<'_> {
     }
 
     fn fault(&self, value: Value<'_>) -> Read<Fault> {
+        self.refuse_newer_kind(value)?;
         self.one_of(value, "fault class", Fault::named().map(|fault| (fault.name(), fault)))
     }
 
     fn injectable_fault(&self, value: Value<'_>) -> Read<Fault> {
+        self.refuse_newer_kind(value)?;
         self.one_of(value, "injectable fault", Fault::striking().map(|fault| (fault.name(), fault)))
+    }
+
+    /// A scenario stores its faults as [`Fault`]s, so a kind without such a variant needs its setting.
+    fn refuse_newer_kind(&self, value: Value<'_>) -> Read<()> {
+        let name = self.text_of(value)?;
+        let Some((setting, schedule)) =
+            newer_kinds().find(|kind| kind.name() == name).and_then(Config::fault_setting)
+        else {
+            return Ok(());
+        };
+        Err(self.error(
+            value.span(),
+            format!("{name} cannot be named here; write {setting} = \"{schedule}\" under [config]"),
+        ))
     }
 
     fn shape(&self, value: Value<'_>) -> Read<Shape> {

@@ -68,12 +68,12 @@ impl Device {
         victim: usize,
     ) {
         self.grow_to(at + bytes.len());
-        let index = intended_sector * SECTOR..(intended_sector + 1) * SECTOR;
-        let before = self.bytes[index.clone()].to_vec();
+        let sector = intended_sector * SECTOR..(intended_sector + 1) * SECTOR;
+        let before = self.bytes[sector.clone()].to_vec();
         self.write(at, bytes);
-        let stray = self.bytes[index.clone()].to_vec();
-        self.touch(index.clone());
-        self.bytes[index].copy_from_slice(&before);
+        let stray = self.bytes[sector.clone()].to_vec();
+        self.touch(sector.clone());
+        self.bytes[sector].copy_from_slice(&before);
         self.write(victim * SECTOR, &stray);
     }
 

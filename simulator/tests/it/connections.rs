@@ -91,12 +91,12 @@ impl Node for Counter {
         node
     }
 
-    fn on_message(&mut self, from: NodeId, wanted: &Said, out: &mut Effects<Self>) {
+    fn on_message(&mut self, from: NodeId, message: &Said, out: &mut Effects<Self>) {
         if self.settings.chooses {
             out.choose(1_000);
         }
         let (next, expected) = self.peers.get_mut(&from).expect("a peer");
-        if let Said::Number(number) = wanted {
+        if let Said::Number(number) = message {
             assert_eq!(number, expected, "numbers arrive in order");
             *expected += 1;
         } else {

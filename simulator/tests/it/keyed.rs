@@ -223,8 +223,8 @@ fn deviations_describe_a_run_in_which_faults_overlap() {
             [counts.ok, counts.crashes, counts.restarts, counts.delivered, counts.down, counts.timers]
         };
         assert_eq!(counts(&again), counts(&drawn), "seed {seed}");
-        crashes = crashes + drawn.counts.crashes;
-        pauses = pauses + drawn.counts.pauses;
+        crashes += drawn.counts.crashes;
+        pauses += drawn.counts.pauses;
     }
     assert!(crashes > 400 && pauses > 150, "{crashes} crashes and {pauses} pauses");
 }

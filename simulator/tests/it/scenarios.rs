@@ -396,7 +396,11 @@ fn knobs_are_set_by_name() {
     config.set_knob("network.bandwidth", "20_000").expect("a bandwidth");
     config.set_knob("network.bandwidth", "unlimited").expect("none");
     // Each printed line begins with the name that sets the setting.
-    let printed = Config::new(1).with_faults(&Fault::WITH_WIPE).with_faults(&[Fault::Disconnect]).to_string();
+    let mut with_all_faults = Config::new(1).with_faults(&Fault::DEFAULT);
+    for (name, value) in synod_protocol::fault::FaultKind::scheduled().filter_map(Config::fault_setting) {
+        with_all_faults.set_knob(&name, &value).expect("a schedule");
+    }
+    let printed = with_all_faults.to_string();
     for name in Config::knobs().iter().filter(|name| !name.ends_with("priorities") && *name != "client.rate")
     {
         assert!(

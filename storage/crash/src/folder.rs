@@ -243,7 +243,7 @@ impl Handle {
         if free < end - length {
             state.hit.get_or_insert_with(|| what.to_string());
             state.is_full = true;
-            state.refusals = state.refusals + 1;
+            state.refusals += 1;
             state.disk.capacity.take_if(|_| state.budget.is_some() && state.refusals >= MAX_REFUSALS);
         }
         length + free.min(end - length)

@@ -52,9 +52,11 @@ fn the_step_in_which_an_assertion_fails_is_drawn() {
 fn who_is_cut_off_and_what_is_owed_is_drawn() {
     let found = read::<Fenced<NO_LEASE>>(include_str!("fenced/no_lease.replay.jsonl"));
     let text = render::<Fenced<NO_LEASE>>(&found);
+    let [n1, n2, n3] = [1, 2, 3].map(synod::NodeId);
+    let phase = synod::fault::Phase::liveness(vec![n1, n2], vec![n3], false);
     crate::assert_says(
         &text,
-        &["Granted(token=1)", "n1 n2 healed, n3 cut off", "n1 has given the lock to n3", "c1 still waits: "],
+        &["Granted(token=1)", &phase.to_string(), "n1 has given the lock to n3", "c1 still waits: "],
     );
 }
 

@@ -218,9 +218,10 @@ fn faults_have_a_row_of_their_own() {
     let what = StepKind::Fault { what: "the clock of n2 jumps".into() };
     let step = Step { number: 0, at: Time::ZERO, place: Place::Network, what };
     diagram.observe(&step, Nodes::new(&[])).expect("a diagram judges nothing");
+    let event = step.fault_event(Nodes::new(&[])).expect("it is a fault");
     let lines = diagram.rows.telling(10);
     assert_eq!(lines.len(), 2, "{lines:?}");
-    assert!(lines[1].contains("·           ·") && lines[1].contains(" the clock of n2 jumps"), "{lines:?}");
+    assert!(lines[1].contains("·           ·") && lines[1].contains(&event.to_string()), "{lines:?}");
 }
 
 #[test]

@@ -28,8 +28,8 @@ impl Sources {
                 if name.starts_with('.') || ignored.contains(&&*name) {
                     continue;
                 }
-                entries = entries + 1;
-                bytes = bytes + about.len();
+                entries += 1;
+                bytes += about.len();
                 if entries > MAX_FILES || bytes > MAX_BYTES {
                     return Err(format!(
                         "it has more than {MAX_FILES} files or {} MiB: hand in the sources alone",

@@ -163,7 +163,7 @@ impl Fields<'_> {
         let mut length = self.0.len() - start;
         for byte in &mut self.0[start - ROOM..start] {
             *byte = length as u8 | 0x80;
-            length = length >> 7;
+            length >>= 7;
         }
         if length == 0 {
             self.0[start - 1] &= 0x7f;

@@ -131,7 +131,7 @@ fn attempt(recorded: &Recorded<'_>, at: At, events: &[Event], next: Time) -> Row
             let (why, is_lost) = match (step, lost_answer()) {
                 (None, _) => (recorded.missing(request), lost(request).is_some()),
                 (_, Some(why)) => (format!("answer {why}"), true),
-                (Some(Span { error: Some(error), .. }), _) => (unanswered(error), false),
+                (Some(step @ Span { error: Some(_), .. }), _) => (unanswered(step), false),
                 _ => ("no answer in time".to_owned(), false),
             };
             match is_lost {

@@ -3,12 +3,13 @@
 //! These spans are the `Row`s of summary traces. They are derived from `Recorded`, the detailed traces with a span for each packet and
 //! step: `At` is a `(trace, span)` index, `below` lists a span's children, and `taken` finds the step that received a packet. A question
 //! is the kind of a request, such as `vote`, and a verdict is the receiver's reply. A round is a wait for a quorum of broadcast votes.
-use synod_protocol::Time;
+use synod_protocol::{Loss, Time};
 
 use super::{At, Recorded, Row, text};
 use crate::{
     attribute::{Attribute, key},
     span::{Kind, Span},
+    span_builder::loss_name,
 };
 
 /// A request and its outcome.
@@ -103,7 +104,7 @@ impl<'a> Recorded<'a> {
             };
             row.lost(format!("the answer ({answer}) was {why}"));
         } else if let Some(error) = &step.error {
-            row.name = unanswered(error);
+            row.name = unanswered(step);
             row.error = Some(error.clone());
         }
         exchange
@@ -167,16 +168,18 @@ impl<'a> Recorded<'a> {
     }
 }
 
-/// Rewords a step's error from the requester's point of view: `crashed before it answered`.
-pub(super) fn unanswered(error: &str) -> String {
-    format!("{} before it answered", error.split(" before ").next().unwrap_or(error))
+/// Describes a step whose node went down, from the requester's point of view: `crashed before it answered`. The step's last event says
+/// how the node went down.
+pub(super) fn unanswered(step: &Span) -> String {
+    format!("{} before it answered", step.events.last().map_or("failed", |event| &event.name))
 }
 
 /// Returns why a packet did not arrive: `lost by the link`, `lost: receiver down`.
 pub(super) fn lost(packet: &Span) -> Option<String> {
-    let why = packet.error.as_deref().filter(|_| packet.kind == Kind::Producer)?;
-    let why = why.strip_prefix("dropped: ").unwrap_or(why);
-    Some(if why.starts_with("lost") { why.to_owned() } else { format!("lost: {why}") })
+    let name = text(packet, key::ERROR_TYPE).filter(|_| packet.kind == Kind::Producer)?;
+    let loss =
+        [Loss::Lost, Loss::Partitioned, Loss::Down].into_iter().find(|loss| loss_name(*loss) == name)?;
+    Some(if loss == Loss::Lost { loss.to_string() } else { format!("lost: {loss}") })
 }
 
 impl Exchange<'_> {

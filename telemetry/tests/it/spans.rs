@@ -333,11 +333,11 @@ fn a_step_that_cannot_be_is_refused() {
     if let StepKind::Handled { packet, .. } = &mut step.what {
         *packet = None;
     }
-    let expected = tell(&header(1), &steps, toy::Teller::default());
-    assert_eq!(expected, Err(TellError::NoPacket { step: number }));
+    let result = tell(&header(1), &steps, toy::Teller::default());
+    assert_eq!(result, Err(TellError::NoPacket { step: number }));
 
     let step = &mut steps[0];
     step.place = synod_protocol::Place::Network;
-    let expected = tell(&header(1), &steps, toy::Teller::default());
-    assert!(matches!(expected, Err(TellError::NotANode { step: 0, .. })), "{expected:?}");
+    let result = tell(&header(1), &steps, toy::Teller::default());
+    assert!(matches!(result, Err(TellError::NotANode { step: 0, .. })), "{result:?}");
 }

@@ -221,8 +221,8 @@ fn faults_are_told_in_order() {
             _ => None,
         })
         .collect();
-    let lines = titled(&spans, "faults").next().expect("there were faults");
-    let lines: Vec<String> = lines.spans[0]
+    let trace = titled(&spans, "faults").next().expect("there were faults");
+    let lines: Vec<String> = trace.spans[0]
         .events
         .iter()
         .map(|event| format!("{} {}", event.at.0, event.attributes[0].value))

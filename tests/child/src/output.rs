@@ -8,6 +8,10 @@ pub fn labelled(text: &str, label: &str) -> String {
 
 /// Replaces the directory of each absolute path by `[dir]`, and each line number in a Rust file by `[line]`.
 pub fn redacted(text: &str) -> String {
+    // The checkout and the temporary directory may have separators in their names, so they are replaced first.
+    let checkout = env!("CARGO_MANIFEST_DIR").trim_end_matches("tests/child");
+    let temporary = std::env::temp_dir().join("");
+    let text = text.replace(checkout, "/dir/").replace(&*temporary.to_string_lossy(), "/dir/");
     let is_separator = |letter: char| letter.is_whitespace() || "\"`()".contains(letter);
     let mut redacted = String::new();
     for piece in text.split_inclusive(is_separator) {

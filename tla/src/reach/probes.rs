@@ -243,7 +243,7 @@ impl<'a> Writer<'a> {
         let Lexeme { text: sign, column, .. } = &self.tokens[self.at];
         let mut items = Vec::new();
         while self.tokens.get(self.at).is_some_and(|next| next.text == *sign && next.column == *column) {
-            self.at = self.at + 1;
+            self.at += 1;
             self.bullet = *column;
             let item = self.piece(Self::expression);
             items.push(if sign == "\\/" { self.disjunct(&item) } else { format!(" ({})", item.text) });

@@ -148,8 +148,8 @@ impl<'a> Lowering<'a> {
     }
 
     pub(super) fn lower(&mut self, node: &'a Node, cx: Context) -> Result<Term, SpecError> {
-        self.size = self.size + 1;
-        self.depth = self.depth + 1;
+        self.size += 1;
+        self.depth += 1;
         if self.size > MAX_NODES || self.depth > MAX_DEPTH {
             return Err(node.at.refuse("definitions that grow this large when they are expanded"));
         }
@@ -177,7 +177,7 @@ impl<'a> Lowering<'a> {
         self.is_in_action = was_in_action;
         self.level = level.max(outer.0);
         self.at = outer.1;
-        self.depth = self.depth - 1;
+        self.depth -= 1;
         Ok(Term { expr, kind, level })
     }
 

@@ -8,7 +8,7 @@ use synod_atomic_commit_lab::atomic_commit::Commit;
 use synod_lab_checks as checks;
 
 mod one_is_down;
-mod state_view;
+mod span_names;
 mod spans;
 
 #[test]

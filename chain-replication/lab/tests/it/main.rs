@@ -6,7 +6,7 @@
 use synod_chain_replication_lab::chain::{Chain, Craq};
 use synod_lab_checks as checks;
 
-mod state_view;
+mod span_names;
 mod settings;
 mod spans;
 

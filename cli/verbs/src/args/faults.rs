@@ -15,17 +15,26 @@ pub(crate) struct Faults {
 
 impl Faults {
     pub(super) fn parse(list: &str) -> Result<Faults, String> {
-        let mut classes = Vec::new();
-        let mut settings = Vec::new();
-        for name in list.split(',') {
-            let newer = FaultKind::named(name.trim()).filter(|kind| Fault::of_kind(*kind).is_none());
-            match newer.and_then(Config::fault_setting) {
-                Some(setting) => settings.push(setting),
-                None => classes.push(name),
+        if let Ok(classes) = Fault::list(list) {
+            return Ok(Faults { classes, settings: Vec::new() });
+        }
+        let mut faults = Faults::default();
+        for name in list.split(',').map(str::trim) {
+            match (name.parse::<Fault>(), FaultKind::named(name).and_then(Config::fault_setting)) {
+                (Ok(class), _) => faults.classes.push(class),
+                (_, Some(setting)) => faults.settings.push(setting),
+                _ if name == "all" || name == "none" => {
+                    return Err(format!("`{name}` cannot be part of a list; give it alone"));
+                }
+                (Err(unknown), None) => return Err(unknown.to_string()),
             }
         }
-        let classes = Fault::list(&classes.join(",")).map_err(|error| error.to_string())?;
-        Ok(Faults { classes, settings })
+        Ok(faults)
+    }
+
+    /// Returns the settings with a faster schedule, because the runs of a sweep last only seconds.
+    pub(crate) fn sweep_settings(self) -> impl Iterator<Item = (String, String)> {
+        self.settings.into_iter().map(|(name, _)| (name, "every 20ms..1s for 20ms..1s".to_owned()))
     }
 
     /// Returns the text for `-h`, which only names the kinds.

@@ -215,7 +215,7 @@ impl Diagnosis {
             match divergence {
                 Some(Divergence { event, one, other }) => {
                     let describe = |side: &Option<String>| match side {
-                        Some(describe) => describe.chars().take(400).collect(),
+                        Some(text) => text.chars().take(400).collect(),
                         None => "the run is over".to_owned(),
                     };
                     lines.push(format!("  the runs diverge at event {event}:"));

@@ -65,7 +65,7 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
         (None, Some(_)) => Vec::new(),
         (None, None) => entry.subject.faults.to_vec(),
     };
-    let fault_settings = args.faults.unwrap_or_default().settings;
+    let fault_settings = args.faults.unwrap_or_default().sweep_settings();
     let explicit = args.set.into_iter().map(|setting| setting.0);
     let set = node_knobs::named(&entry.subject, args.liars.knobs().chain(fault_settings).chain(explicit));
     let options = Options {
@@ -101,7 +101,12 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
     summary(&outcome.tally, &outcome.coverage);
     if !outcome.tally.violated.is_empty() {
         let counts = serde_json::from_value(outcome.tally.counts.clone().into()).unwrap_or_default();
-        if let Some(note) = fault_model::broken_assumptions(entry, options.faults.iter().copied(), &counts) {
+        // A setting or a scenario may enable further faults, which then are part of every seed.
+        let overridden = synod_lab_core::draw::draw(&entry.subject, 0, &[], &options.overrides);
+        let further = Fault::striking()
+            .filter(|fault| overridden.uses_fault(*fault) && !options.faults.contains(fault));
+        let faults = options.faults.iter().copied().chain(further);
+        if let Some(note) = fault_model::broken_assumptions(entry, faults, &counts) {
             println!("{note}");
         }
     }

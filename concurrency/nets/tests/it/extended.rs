@@ -149,8 +149,8 @@ fn verdicts_agree_with_a_naive_search() {
         };
         assert_eq!(found.dead_transitions, Some(dead_from(naive.tokens)));
         assert_eq!(found.is_live, Some(all.iter().all(|it| dead_from(*it).is_empty())), "{naive:?}");
-        live = live + usize::from(found.is_live == Some(true));
-        bounded = bounded + 1;
+        live += usize::from(found.is_live == Some(true));
+        bounded += 1;
     }
     assert!(live >= 5 && bounded >= 300 && pumps >= 50, "{live} live, {bounded} bounded, {pumps} pumps");
 }

@@ -5,7 +5,7 @@
 use synod_crdt_lab::crdt::Crdt;
 use synod_lab_checks as checks;
 
-mod state_view;
+mod span_names;
 
 #[test]
 fn a_sweep_of_crdt_holds() {

@@ -18,3 +18,9 @@ fn the_load_of_a_member_does_not_grow_with_the_group() {
     let packets = measure::<Swim>("nodes=4,64", 0..2, &set).column("packets_per_period");
     assert!(packets.len() == 2 && packets.iter().all(|it| (1.9..2.1).contains(it)), "{packets:?}");
 }
+
+#[test]
+fn declaring_a_member_failed_is_no_false_alarm_if_the_liveness_phase_has_cut_it_off() {
+    let set = ["clients=1", "safety=3s", "liveness.operations=20", "client.think=500ms..600ms"];
+    assert_eq!(measure::<Swim>("nodes=5", 0..3, &set).column("false_alarms"), [0.0]);
+}

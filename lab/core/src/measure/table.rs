@@ -151,8 +151,8 @@ pub(super) fn rounded(number: f64) -> String {
     let mut decimals = 0;
     let mut scaled = number.abs();
     while scaled > 0.0 && scaled < 1_000.0 && decimals < 12 {
-        decimals = decimals + 1;
-        scaled = scaled * 10.0;
+        decimals += 1;
+        scaled *= 10.0;
     }
     format!("{number:.decimals$}")
 }

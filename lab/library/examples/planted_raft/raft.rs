@@ -224,7 +224,7 @@ impl Library for Raft {
         }
         self.ticks_left -= 1;
         if self.ticks_left == 0 {
-            self.term = self.term + 1;
+            self.term += 1;
             self.vote = self.id;
             self.votes = vec![self.id];
             self.ticks_left = 3 + io.random() % 4;

@@ -244,7 +244,7 @@ impl Engine<'_> {
         match client.waits.as_ref().filter(|_| client.sent == id) {
             Some(&Waiting::Call(call)) => {
                 client.waits = None;
-                client.process = client.process + self.test.clients as u64;
+                client.process += self.test.clients as u64;
                 self.run.calls[call].ended = self.stamp();
                 self.gave_up(index);
             }

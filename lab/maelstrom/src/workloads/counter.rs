@@ -119,7 +119,7 @@ fn subset_sums(counts: &[usize]) -> Vec<bool> {
                 possible[index] |= possible[index - step];
             }
             left = left.saturating_sub(bundle);
-            bundle = 2 * bundle;
+            bundle *= 2;
         }
     }
     possible

@@ -24,7 +24,7 @@ pub(super) fn undoing<'a>(kept: impl Iterator<Item = (u32, &'a Packed)>) -> Vec<
             last_return < Some(one.call) && answered.get(index + 2).is_none_or(|(_, next)| end < next.call);
         if is_alone && undoes(one, other) {
             pairs.push(vec![first, second]);
-            index = index + 2;
+            index += 2;
             last_return = Some(end);
         } else {
             (index, last_return) = (index + 1, last_return.max(Some(one.returned)));

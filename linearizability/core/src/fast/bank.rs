@@ -63,7 +63,7 @@ fn total(history: &History, operation: &Packed) -> Option<i128> {
     while let Some((rest, last)) = history.interner().arrays().pop(node) {
         let Value::Number(balance) = history.interner().value(last)? else { return None };
         node = rest;
-        total = total + i128::from(balance);
+        total += i128::from(balance);
     }
     Some(total)
 }

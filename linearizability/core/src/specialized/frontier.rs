@@ -227,7 +227,7 @@ impl Stepper {
         let Open { operation, action, .. } = calls.open[index];
         if let Some(state) = self.step(at.state, action) {
             at.state = state;
-            at.done = at.done | 1 << index;
+            at.done |= 1 << index;
             self.trails.push(&mut at.last, operation);
             self.read_eagerly(&mut at, calls, 0);
             next.push(at);

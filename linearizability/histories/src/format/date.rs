@@ -39,7 +39,7 @@ fn moment([year, month, day]: [i64; 3], rest: &str) -> Result<Date, &'static str
         if offset.is_some() && seconds % DAY != 0 {
             return Err("there is no such time of day");
         }
-        seconds = seconds - 1;
+        seconds -= 1;
         fraction = SECOND - 1;
     }
     let nanoseconds = seconds.checked_mul(SECOND).and_then(|whole| whole.checked_add(fraction));

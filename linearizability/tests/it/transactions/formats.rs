@@ -147,7 +147,7 @@ fn malformed_events() {
     let with = |rest: &str| format!("{call}{rest}");
     assert_snapshot!(error_of(&with("[1]")), @"line 2: [1] is not an event; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     assert_snapshot!(error_of(&with("{:type :ok}")), @"line 2: the event has no :process; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
-    assert_snapshot!(error_of(&with("{:process -1 :type :ok}")), @"");
+    assert_snapshot!(error_of(&with("{:process -1 :type :ok}")), @"line 2: process -1 has a response without a pending call; add the :invoke, or remove this");
     assert_snapshot!(error_of(&with("{:process 0}")), @"line 2: the event has no :type; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     assert_snapshot!(error_of(&with("{:process 0 :type :okay}")), @"line 2: `:type :okay` is none of :invoke, :ok, :fail, :info; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     assert_snapshot!(error_of(&with("{:process 0 :type :ok :f :add}")), @"line 2: `:f :add` is not :txn; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");

@@ -39,7 +39,7 @@ fn history(random: &mut Random) -> Vec<Transaction> {
         let transaction = Transaction::called(ids[client], call, operations);
         transactions.push(if random.below(8) == 0 {
             ids[client] = next_client;
-            next_client = next_client + 1;
+            next_client += 1;
             transaction
         } else {
             transaction.committed(end)

@@ -7,7 +7,7 @@ use synod_lab_checks as checks;
 use synod_mapreduce_lab::mapreduce::MapReduce;
 
 mod course;
-mod state_view;
+mod span_names;
 mod under_load;
 
 #[test]

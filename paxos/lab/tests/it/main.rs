@@ -12,7 +12,7 @@ use synod_paxos_lab::{multi_paxos::MultiPaxos, paxos::Paxos};
 
 mod clients;
 mod quorums;
-mod state_view;
+mod span_names;
 
 #[test]
 fn a_sweep_of_paxos_holds() {

@@ -6,7 +6,7 @@ use synod_lab_checks as checks;
 use synod_quorum_lab::{abd::Abd, dynamo::Dynamo};
 
 mod large;
-mod state_view;
+mod span_names;
 
 #[test]
 fn a_sweep_of_abd_holds() {

@@ -40,12 +40,12 @@ impl Conforms for RemoteCalls {
     /// Returns a step's spec actions, each with the index of the effect that reports it.
     fn actions(done: &Done<'_, Rpc>) -> Vec<(usize, Json)> {
         let describe = |(at, action, event): (usize, &str, &RpcEvent)| {
-            let mut describe = arguments(*event);
-            describe["action"] = json!(action);
+            let mut json = arguments(*event);
+            json["action"] = json!(action);
             if let Some(call) = event.call() {
-                describe["call"] = json!(call.to_string());
+                json["call"] = json!(call.to_string());
             }
-            (at, describe)
+            (at, json)
         };
         done.events().map(describe).collect()
     }

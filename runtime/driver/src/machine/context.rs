@@ -96,7 +96,7 @@ impl Context {
         {
             for digit in text[digits].iter_mut().rev() {
                 *digit = b"0123456789abcdef"[number as usize & 0xf];
-                number = number >> 4;
+                number >>= 4;
             }
         }
         String::from_utf8(text).unwrap_or_default()

@@ -69,8 +69,8 @@ impl Node {
     /// Offers `rate` writes a second, and before each write `reads` reads, which are answered at once.
     fn run(&mut self, millis: u32, rate: u32, reads: u32, timeout: Duration) {
         for _ in 0..millis {
-            self.now = self.now + MS;
-            self.millis = self.millis + 1;
+            self.now += MS;
+            self.millis += 1;
             let is_due = self.millis.is_multiple_of(MILLIS_PER_WRITE * self.batch) && !self.is_stalled;
             for _ in 0..self.batch * u32::from(is_due) {
                 let Some((caller, deadline)) = self.log.pop_front() else { break };

@@ -107,8 +107,8 @@ impl<'a> Tree<'a> {
                 high -= 1;
                 last_call = last_call.max(self.nodes[high].last_pop_call);
             }
-            low = low / 2;
-            high = high / 2;
+            low /= 2;
+            high /= 2;
         }
         Some((self.lives[first].put_return, last_call))
     }
