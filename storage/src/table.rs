@@ -168,8 +168,8 @@ impl<'a> TableCursor<'a> {
             let start = part.as_ptr().addr() - self.bytes.as_ptr().addr();
             start..start + part.len()
         };
-        self.key = range(key);
         self.value = value.map(range);
+        self.key = range(key);
         self.sequence = sequence;
         self.next = self.bytes.len() - reader.0.len();
         Ok(())

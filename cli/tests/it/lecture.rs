@@ -18,10 +18,12 @@ use crate::{again, folder, has, report, stderr, stderr_of, stdout, synod, write_
 fn every_algorithm_has_a_small_lecture_in_which_something_fails() {
     let dir = folder("lectures");
     for name in ALGORITHMS.iter().map(|entry| entry.name()) {
-        let output = synod(&dir, &format!("run {name} --lecture --files none"));
+        let output = synod(&dir, &format!("run {name} --lecture --files trace"));
         let text = stdout(&output);
         assert_eq!((output.status.code(), &*stderr(&output)), (Some(0), ""), "{text}");
-        assert!([" crashes\n", "  cut n1 ", "  clogged "].iter().any(|fault| text.contains(fault)), "{text}");
+        let trace = crate::read_file(&dir, format!("synod-out/{name}-seed-1/trace.jsonl"));
+        let events = crate::faults::fault_events(&trace);
+        assert!(events.iter().any(|event| event.fault().is_some()), "{text}");
         assert_eq!(again(&text), format!("run {name} --seed 1 --lecture"));
         let film = fs::metadata(dir.join(format!("synod-out/{name}-seed-1/lecture.html")));
         assert!(film.is_ok_and(|film| film.len() < 450_000), "{name} has no small film");
