@@ -135,7 +135,7 @@ fn a_model_check_names_what_it_leaves_out() {
 
     let cut_short = report(&dir, "check raft --max-states 100");
     assert_eq!(with(&cut_short, "holds"), [""; 0]);
-    assert_snapshot!(entry(&cut_short["properties"], "Log Matching")["reason"], @"the search did not visit every state");
+    assert_snapshot!(entry(&cut_short["properties"], "Log Matching")["reason"].as_str().unwrap(), @"the search did not visit every state");
 
     for (line, property) in [
         ("chord --budget crashes=1,timers=0", "Sufficient Principals"),
