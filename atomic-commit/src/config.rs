@@ -114,6 +114,8 @@ impl Config {
     /// Returns how long a participant waits in doubt before it takes over, in 3PC. The timeouts are staggered, so that each has finished or
     /// failed before the next begins.
     pub fn doubt_of_rank(&self, rank: usize) -> Range<Duration> {
+        // `rank` is the node's position among the transaction's participants. A takeover lasts up to two `patience` timeouts, so five
+        // leave a margin.
         let wait = self.doubt.start + self.patience * 5 * (rank as u32);
         wait..wait + self.patience / 10
     }

@@ -29,6 +29,7 @@ use crate::{
 pub struct Watch<N> {
     transactions: BTreeMap<TxnId, Known>,
     disks: BTreeMap<NodeId, Disk>,
+    /// The votes that the acceptors of Paxos Commit have accepted.
     tally: Tally,
     steps: u64,
     of: PhantomData<fn(&N)>,
@@ -38,6 +39,7 @@ pub struct Watch<N> {
 #[derive(Clone, Debug, Default)]
 struct Known {
     participants: Option<Arc<[NodeId]>>,
+    /// The participants that voted yes, each with the number of records that its vote needs.
     yes: BTreeMap<NodeId, u64>,
     decisions: BTreeMap<(NodeId, Role), (u64, Decision)>,
     /// The participants whose yes each coordinator has.
@@ -54,6 +56,7 @@ enum Role {
 #[derive(Clone, Debug, Default)]
 struct Disk {
     written: u64,
+    /// The transaction of each fact that is not durable yet, after the number of records that the fact needs.
     unsynced: VecDeque<(u64, TxnId)>,
     /// The votes that the node accepted and a crash may undo, each with the records that it needs.
     taken: VecDeque<(u64, TxnId, Proposal)>,
@@ -124,7 +127,7 @@ impl<N: Protocol> Watch<N> {
         for effect in effects {
             match *effect {
                 Effect::Event(CommitEvent::Accepted { txn, .. }) => {
-                    // Such a step writes one record.
+                    // A step that accepts votes writes only that record, so `written` is the number that the acceptance needs.
                     let Disk { written, taken, .. } = self.disks.entry(id).or_default();
                     taken.extend(self.tally.count(id, node, txn).into_iter().map(|new| (*written, txn, new)));
                     self.tally.chosen_once(node, txn, &|_| true)?;
@@ -177,6 +180,7 @@ impl<N: Protocol> Watch<N> {
 
     /// At most one run of a call commits. Another command under the same number is not a run of this call.
     fn exactly_once(&self, txn: TxnId) -> Checked {
+        // Only ids with an incarnation number (`life`) are runs of one call. In Paxos Commit, another id means another command.
         let is_run = |(other, _): &(&TxnId, &Known)| **other != txn && other.run.life().is_some();
         for (other, known) in self.transactions.range(txn.of_call()).filter(is_run) {
             if known.decisions.values().any(|(_, decision)| *decision == Decision::Commit) {
@@ -187,6 +191,7 @@ impl<N: Protocol> Watch<N> {
         Ok(())
     }
 
+    /// Retracts the facts that a crash has undone. `records` is the number of the node's records that survived.
     fn crashed(&mut self, id: NodeId, records: u64) {
         let Disk { unsynced, taken, heard, .. } = self.disks.remove(&id).unwrap_or_default();
         for (_, txn, proposal) in taken.into_iter().filter(|(needs, ..)| *needs > records) {

@@ -40,7 +40,8 @@ pub struct Early {
 }
 
 impl<M: Data> History<M> {
-    /// Checks the delivery of `message` by a server that has delivered those in `before`. Returns whether the message came early.
+    /// Checks the delivery of `message` by a server that has delivered those in `before`. `others` are the other servers. Returns an
+    /// `Early` if the message overtook one in its causal past, and the guarantee allows that.
     ///
     /// # Errors
     /// Returns the guarantee that this delivery violates.
@@ -56,6 +57,7 @@ impl<M: Data> History<M> {
         if before.contains(name) {
             return broken(INTEGRITY, format!("{id} delivered {name} twice"));
         }
+        // A server sends a message by delivering it to itself.
         if name.process == process(id) {
             // After a crash, a new message may get the name of one that never left the server.
             if let Some((other, _)) = others.find(|(_, other)| other.log().names.contains(name)) {
@@ -158,7 +160,8 @@ impl<M: Data> Observer<Broadcast<M>> for Watch<M> {
             before.insert(message.dot());
         }
         for effect in step.what.effects() {
-            // Agreement carries the message from here to all others, and the two together are Validity (Hadzilacos and Toueg).
+            // A server that confirms a broadcast must have delivered the message itself. Agreement then brings it to all others, and the
+            // two together give Validity (Hadzilacos and Toueg).
             if let Effect::Reply(_, Answer::Done(name)) = effect
                 && !(before.contains(*name) && self.history.0.get(name).map(|(body, _)| body) == asked)
             {

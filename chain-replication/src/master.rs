@@ -119,6 +119,7 @@ impl Configurations {
             Change::Begin { least, .. } => self.least = *least,
             Change::Name { server, disk, of } => {
                 self.disks.insert(*server, *disk);
+                // A server that has replaced a disk has lost its data, so the master can no longer fall back to it.
                 self.base.retain(|member| of.is_none() || member != server);
             }
             Change::Exclude { .. } | Change::Admit { .. } | Change::Promote { .. } => {}
@@ -134,6 +135,7 @@ impl Configurations {
     /// Spec: ChainReplication!Exclude, ChainReplication!Admit, ChainReplication!Promote, ChainReplication!Name
     pub fn after(&self, change: &Change) -> Option<Configuration> {
         let Configuration { epoch, chain, joining, .. } = &self.current;
+        // `of` becomes the epoch that the change applies to. A change for any other epoch than the current one is ignored.
         let of = match change {
             Change::Begin { servers, least } => {
                 let is_first = epoch.0 == 0 && !servers.is_empty();
@@ -145,6 +147,7 @@ impl Configurations {
                 if known != of.as_ref() || known == Some(disk) {
                     return None;
                 }
+                // The chain loses no data by a first disk, or by the new disk of a server outside it, so the epoch stays.
                 let has_no_part = !chain.contains(server) && *joining != Some(*server);
                 if epoch.0 > 0 && (of.is_none() || has_no_part) {
                     return Some(self.current.clone());
@@ -250,6 +253,7 @@ impl Detector {
                 .then(|| Change::Exclude { epoch: *epoch, dead: BTreeSet::from([joining]) });
         }
         self.joining = None;
+        // Admit the server whose joins have timed out least often.
         waiting.sort_by_key(|server| self.turns_lost.get(server).copied());
         let admit = Change::Admit { epoch: *epoch, server: *waiting.first()? };
         configurations.after(&admit).is_some().then_some(admit)

@@ -117,8 +117,10 @@ impl<S: StateMachine> Node for Chain<S> {
             detector: (id == config.master).then(Detector::default),
         };
         out.note(ChainEvent::Booted { life: node.persistent.life.saturating_add(1) });
+        // A new master stores the first configuration with its boot record. Otherwise this is `None`.
         let begin = node.begin();
         node.persistent.write(Record::Booted { begin, disk: None }, out);
+        // Read confirmations carry the boot count, so that a reply from before the restart does not count.
         node.reads.live(node.persistent.life);
         node.link.sent = node.acked();
         if node.is_server() {

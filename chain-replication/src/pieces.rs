@@ -71,7 +71,8 @@ impl<S: StateMachine> Transfer<S> {
 impl<S: StateMachine> Chain<S> {
     /// Returns whether the state should go in pieces: it is large, the chain serves, and no catch-up is in progress.
     pub(crate) fn sends_pieces(&self, out: &Effects<Self>) -> bool {
-        // A tail that has restarted keeps no updates for the copy that it sent before.
+        // No catch-up is in progress if the joining server has acknowledged nothing, or if this tail has restarted and so lost the
+        // updates that it kept for that server.
         let begins = self.link.has.is_none() || self.link.catch_up.is_none();
         self.configuration.serves
             && begins
@@ -88,6 +89,7 @@ impl<S: StateMachine> Chain<S> {
         let mut transfer = self.transfer.take().unwrap_or_else(|| {
             self.link.has = None;
             self.begin_to_catch_up(joining, out);
+            // This placeholder only carries the index. `cut` replaces it with the first piece.
             let none = StatePiece {
                 index: self.acked(),
                 number: 0,
@@ -119,6 +121,7 @@ impl<S: StateMachine> Chain<S> {
         }
         transfer.cut(wanted, out);
         let piece = transfer.piece.clone();
+        // This counts as progress, so the next resend timer does not repeat the piece.
         self.link.moved = true;
         self.send(from, Body::Piece(piece), out);
     }
@@ -146,6 +149,7 @@ impl<S: StateMachine> Chain<S> {
         if has_state(self) {
             return self.acknowledge(out);
         }
+        // Find how many pieces of this state have arrived. A piece of an older state is ignored, and a newer state starts from 0.
         let mut pieces = match self.received.filter(|_| !self.has_copy()) {
             Some((of, _)) if of > index => return,
             Some((of, pieces)) if of == index => pieces,

@@ -138,6 +138,7 @@ impl<S: StateMachine> Durable for Persistent<S> {
     }
 
     fn apply_without_freeing(&mut self, record: &Record<S>) -> Option<Garbage> {
+        // The first piece of a transfer discards the old state. Freeing that may be slow, so it is left to the caller.
         let begins = matches!(record, Record::Piece(piece) if piece.number == 0);
         let replaced = begins.then(|| Arc::new(core::mem::take(&mut self.replicated)) as Garbage);
         self.apply(record);
@@ -151,6 +152,7 @@ impl<S: StateMachine> Persistent<S> {
         self.acked.plus(self.sent.len())
     }
 
+    /// Applies one piece of a state transfer. The first piece discards the old state, and the last one brings the uncommitted updates.
     fn add(&mut self, piece: &StatePiece<S>) {
         if piece.number == 0 {
             self.replicated = Replicated::default();

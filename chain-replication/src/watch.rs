@@ -42,6 +42,7 @@ pub struct Watch<S: StateMachine> {
 /// A tail's record that commits the updates up to `index`.
 #[derive(Clone, Debug)]
 struct Commit<C> {
+    /// The record's position among the server's records, counted from 1.
     record: u64,
     index: Index,
     /// The history that the record refers to, if the server has since dropped it for a new state.
@@ -134,6 +135,7 @@ impl<S: StateMachine> Observer<Chain<S>> for Watch<S> {
             StepKind::Handled { .. } => {}
             _ => return Ok(()),
         }
+        // Every server writes `Record::Committed`, but only a tail emits the event `Committed` right before it.
         let mut is_tail = false;
         for effect in step.what.effects() {
             match effect {
@@ -193,6 +195,7 @@ impl<S: StateMachine> Watch<S> {
                     self.copied(node.id(), piece.index, entries).and_then(|()| propagated(node, at))
                 }
                 None => {
+                    // Until the last piece of a state transfer arrives, the server has no updates at all.
                     self.begins_with(node.id(), Index::ZERO, [].iter());
                     self.nothing_is_lost()
                 }
@@ -312,6 +315,7 @@ impl<S: StateMachine> Watch<S> {
     ) {
         let end = usize::try_from(acked.0).unwrap_or(usize::MAX).min(self.committed.len());
         let history = self.histories.entry(id).or_default();
+        // A commit that still awaits its fsync refers to the history that is about to be replaced, so it gets a copy.
         for commit in self.unsynced.entry(id).or_default() {
             commit.dropped.get_or_insert_with(|| history.clone());
         }

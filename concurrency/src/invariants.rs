@@ -74,6 +74,7 @@ impl Watch {
                     }
                 }
                 ProcessEvent::Exited { .. } => {
+                    // Every child has a higher place than its parent, so this finds any running child.
                     if let Some(orphan) = running_after(place) {
                         return fail(
                             NO_ORPHAN,

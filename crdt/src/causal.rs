@@ -141,7 +141,9 @@ impl<S: DotStore> Causal<S> {
     /// Returns the delta, after checking that each addition has a fresh dot.
     fn checked(&self, delta: Causal<S>, new: Dot) -> Result<Causal<S>, ClockError> {
         let added = delta.store.dots();
+        // A join discards data whose dot this state has seen and no longer stores.
         let is_lost = |dot: &&Dot| self.context.contains(**dot) && !self.store.has(**dot);
+        // If the delta knows the new dot but stores nothing under it, two additions have shared the dot and cancelled each other.
         let lost = match delta.context.contains(new) && !added.contains(&new) {
             true => Some(new),
             false => added.iter().find(is_lost).copied(),
@@ -157,6 +159,7 @@ impl<S: DotStore> Causal<S> {
         if other.context.up_to().iter().any(is_far_ahead) {
             return other.clone();
         }
+        // Joining into an empty store under this context keeps only the additions that this state has never seen.
         let mut store = S::default();
         store.join(&self.context, &other.store, &other.context);
         let unseen = other.context.runs().flat_map(|(process, counters)| {

@@ -66,6 +66,7 @@ impl<K: Ord, S> DotMap<K, S> {
             return;
         }
         let mut old = mem::take(&mut self.stores);
+        // Maps each old position to the new one.
         let mut moved = alloc::vec![0; old.len()];
         self.positions.retain(|_, position| {
             let store = old[*position as usize].take();
@@ -158,6 +159,7 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
         // A key that the other side lacks has an empty store there.
         let nothing = S::default();
         rest.into_iter().for_each(|index| self.join_at(index, seen, &nothing, seen_by_other));
+        // Drops the index entries of the dots that the join has removed.
         for (dot, index) in known {
             if !self.stores[index as usize].as_ref().is_some_and(|store| store.has(dot)) {
                 self.index.remove(&(dot, index));
@@ -193,6 +195,7 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
 }
 
 impl<K: Clone + Ord, S: DotStore> DotMap<K, S> {
+    /// Joins `theirs` into the store at position `index`, and keeps the count of empty stores up to date.
     fn join_at(&mut self, index: u32, seen: &CausalContext, theirs: &S, seen_by_other: &CausalContext) {
         let store = &mut self.stores[index as usize];
         let was_there = store.is_some();

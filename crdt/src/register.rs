@@ -82,7 +82,8 @@ impl<V: Clone + PartialOrd> LastWriterWins<V> {
         let (Some((our_stamp, ours)), Some((their_stamp, theirs))) = (&self.written, &other.written) else {
             return self.written.is_none() && other.written.is_some();
         };
-        // No two writes should have the same stamp. If two do, the greater value wins, so that replicas are equal nevertheless.
+        // No two writes should have the same stamp. If two do, the greater value wins, so that the replicas still converge. `is_itself`
+        // is false for a value such as NaN, which loses to any ordinary value.
         let is_greater = ours < theirs || !is_itself(ours) && is_itself(theirs);
         our_stamp < their_stamp || our_stamp == their_stamp && is_greater
     }
@@ -115,6 +116,7 @@ impl<V: Clone + PartialOrd> Lattice for LastWriterWins<V> {
     fn latest_by(&self, _: ProcessId) -> u64 {
         0
     }
+    /// Detects two different values with one stamp, which means that a replica ID was used twice.
     fn used_twice(&self, other: &Self) -> Option<Dot> {
         let stamp = self.stamp().filter(|stamp| other.stamp() == Some(*stamp) && self != other)?;
         Some(Dot { process: stamp.process, counter: stamp.time })
@@ -181,6 +183,7 @@ impl<V: Clone + PartialEq> MultiValueRegister<V> {
     /// Returns the delta that replaces all values that this replica has seen. Concurrent writes stay beside the new value.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn write(&self, value: V, dot: Dot) -> Causal<Self> {
+        // The delta stores the value under `dot`, the unique ID of this update, and removes the values under all current dots.
         Causal::delta(MultiValueRegister(DotFun::of(dot, value)), self.dots())
     }
 

@@ -126,7 +126,7 @@ pub struct Sequence<V, R> {
     elements: BTreeMap<ElementId, Element<V>>,
     /// The elements sorted by parent and side, for the in-order traversal.
     hanging: BTreeSet<(Place, ElementId)>,
-    /// The elements that are reachable from the root.
+    /// The elements that are reachable from the root, from left to right. It caches the traversal, so that finding an index is cheap.
     order: Order,
     rule: R,
 }
@@ -298,6 +298,7 @@ impl<V, R> Sequence<V, R> {
             Side::Right => self.hanging.range((place, id)..).nth(1),
         };
         let nearer = nearer.filter(|(other, _)| *other == place).map(|(_, sibling)| *sibling);
+        // Descends to the element of that sibling's subtree that is farthest from the parent.
         let outermost = iter::successors(nearer, |id| {
             let mut outer = self.hanging(Place { parent: Some(*id), side });
             if side == Side::Right { outer.next() } else { outer.next_back() }
@@ -306,7 +307,8 @@ impl<V, R> Sequence<V, R> {
         self.lay_out(beside, self.walk([id]).collect());
     }
 
-    /// Puts these elements into the order, one after the other.
+    /// Inserts these elements into `order`, one after the other. The first goes on the given side of `beside`, or at the front if that is
+    /// `None`.
     fn lay_out(&mut self, mut beside: Option<(ElementId, Side)>, elements: Vec<ElementId>) {
         for id in elements {
             self.order.insert(beside, id, self.elements[&id].value.is_some());

@@ -45,6 +45,7 @@ impl Chord {
         } else if node != self.me {
             return out.redirect(caller, Some(node));
         }
+        // A retry of a call that has taken effect must not undo a later join or leave.
         if !self.disk.has_done(caller) {
             if leaves && !self.disk.has_left {
                 out.note(ChordEvent::Left);
@@ -55,6 +56,7 @@ impl Chord {
             self.disk.write(Record::Membership { caller, has_left: leaves }, out);
         }
         if let Some(ring) = self.ring.take_if(|_| self.disk.has_left) {
+            // The notice spares the predecessor a timeout.
             out.send(ring.predecessor, ChordMessage::Absent);
         }
         if leaves && self.disk.has_left && self.empty_rounds < self.rounds_until_gone() {
@@ -66,7 +68,7 @@ impl Chord {
     }
 
     /// Hands keys to the member that follows this node. The lookup finds that member once the ring has dropped this node.
-    pub(crate) fn bequeath(&mut self, heir: NodeId, out: &mut Out) {
+    pub(crate) fn hand_keys_to_heir(&mut self, heir: NodeId, out: &mut Out) {
         if self.disk.has_left {
             // An arc with equal ends is the whole circle.
             self.give(heir, &Spans::arc(0, 0), out);
@@ -80,8 +82,9 @@ impl Chord {
         }
     }
 
-    /// A node that has left is gone when it has been empty for the longest period and a round trip. By then, a parcel that was lost
-    /// while the node was down has come again, even if the node's own rounds are the shortest.
+    /// Returns how many rounds a node that has left must stay without keys before it counts as gone. Another node may still have an
+    /// unconfirmed parcel for it, and resends that once in each period. So the wait covers the longest period and a round trip, even if
+    /// this node's own rounds are the shortest.
     fn rounds_until_gone(&self) -> u32 {
         let period = &self.config.period;
         let wait = period.end.as_nanos() + self.config.timeout.as_nanos();
@@ -89,7 +92,7 @@ impl Chord {
     }
 
     /// Answers nodes that wrongly believe that this node is a member.
-    pub(crate) fn decline(&self, from: NodeId, message: &ChordMessage, out: &mut Out) {
+    pub(crate) fn answer_as_non_member(&self, from: NodeId, message: &ChordMessage, out: &mut Out) {
         use ChordMessage::{AskState, Find, Ping, Yours};
         if let Find(Lookup { purpose, .. }) | Yours(Lookup { purpose, .. }) = message
             && let Purpose::Call(caller, _) = purpose

@@ -131,11 +131,12 @@ impl Node for Chord {
             return out.note(ChordEvent::Ignored { from });
         }
         match message {
+            // The first three messages move keys, which a node also does while it is not a member. `Taken` confirms a parcel.
             ChordMessage::Handover(parcel) => self.take(from, parcel, out),
             ChordMessage::Taken(number) => self.forget(from, *number, out),
-            ChordMessage::Found(Purpose::Heir) => self.bequeath(from, out),
+            ChordMessage::Found(Purpose::Heir) => self.hand_keys_to_heir(from, out),
             ChordMessage::State { successors, .. } if self.ring.is_none() => self.join(from, successors, out),
-            _ if self.ring.is_none() => self.decline(from, message, out),
+            _ if self.ring.is_none() => self.answer_as_non_member(from, message, out),
             ChordMessage::Find(lookup) => self.route(*lookup, out),
             ChordMessage::Yours(lookup) => self.end_lookup(*lookup, out),
             ChordMessage::Found(Purpose::Finger(bit)) => self.set_finger(*bit, from),
@@ -148,7 +149,7 @@ impl Node for Chord {
             ChordMessage::Ping => out.send(from, ChordMessage::Pong),
             ChordMessage::Pong => self.keep_predecessor(from, out),
             ChordMessage::Hurry => self.begin_round(out),
-            ChordMessage::Absent => self.skip_timeouts(from, out),
+            ChordMessage::Absent => self.on_absent(from, out),
         }
     }
 
@@ -156,6 +157,7 @@ impl Node for Chord {
         match timer {
             Timer::Round => {
                 out.set_timer(timer, self.config.period.clone());
+                // Resends the unconfirmed parcel, if there is one.
                 self.send_parcel(out);
                 self.count_empty_round();
                 if self.ring.is_some() { self.begin_round(out) } else { self.look_for_neighbour(out) }
@@ -171,6 +173,7 @@ impl Node for Chord {
 
     fn on_request(&mut self, caller: Caller, request: &Request, out: &mut Out) {
         match *request {
+            // The flag says whether the node leaves.
             Request::Leave { node } => self.change_membership(caller, node, true, out),
             Request::Join { node } => self.change_membership(caller, node, false, out),
             _ if self.ring.is_none() => out.redirect(caller, Some(self.contact)),

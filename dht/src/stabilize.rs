@@ -103,15 +103,19 @@ impl Chord {
             out.cancel_timer(Timer::PongOverdue);
         }
         if from != ring.predecessor {
+            // The notifier becomes the `rival`, which replaces the predecessor unless that answers a ping. If there was a rival already,
+            // the ping has been sent.
             if ring.rival.replace(from).is_none() {
                 out.send(ring.predecessor, ChordMessage::Ping);
                 out.set_timer(Timer::PongOverdue, self.config.timeout..self.config.timeout);
             }
         } else {
+            // Hands over keys that this node holds, but that do not lie between the predecessor and itself.
             self.give(from, &self.not_mine(), out);
         }
     }
 
+    /// Handles the answer to a ping: the predecessor is alive, so its rival is dropped.
     pub(crate) fn keep_predecessor(&mut self, from: NodeId, out: &mut Out) {
         if let Some(ring) = self.ring.as_mut().filter(|ring| ring.predecessor == from) {
             ring.rival = None;
@@ -120,7 +124,7 @@ impl Chord {
     }
 
     /// Acts as if a node that says it is not a member had been silent. A first successor is asked once more, in case it has joined since.
-    pub(crate) fn skip_timeouts(&mut self, absent: NodeId, out: &mut Out) {
+    pub(crate) fn on_absent(&mut self, absent: NodeId, out: &mut Out) {
         let Some(ring) = &mut self.ring else { return };
         ring.fingers.retain(|_, finger| *finger != absent);
         let asked = ring.asked;

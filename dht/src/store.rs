@@ -96,7 +96,8 @@ impl Chord {
             .unwrap_or_default()
     }
 
-    /// Asks the predecessor for the notification that a handover needs, because a parcel for a dead node would block the outbox.
+    /// If this node holds keys to pass on, asks the predecessor to stabilize now. The resulting `Notify` shows that the predecessor is
+    /// alive, and starts the handover. A parcel is not sent directly, because one for a dead node would block the outbox.
     fn offer_keys(&self, out: &mut Out) {
         if let Some(ring) =
             self.pointers().filter(|_| self.disk.held.first_common(&self.not_mine()).is_some())

@@ -54,6 +54,7 @@ impl Observer<Chord> for Watch {
         }
         if self.ring_excused.is_none() && booted_or_reported(sets_list) {
             for effect in step.what.effects() {
+                // No member of the base has crashed, so dropping one means that a live node has timed out.
                 if let Effect::Event(ChordEvent::Dropped { successor }) = effect
                     && node.config.is_base(*successor)
                 {
@@ -121,6 +122,7 @@ pub fn rings(up: &[&Chord]) -> Vec<Vec<NodeId>> {
         up.iter().filter_map(|node| Some((node.me, (*node, node.pointers()?)))).collect();
     let best_successor = |id: &NodeId| {
         let (node, ring) = members.get(id)?;
+        // A member whose successors are all dead refills its list from the base, so those nodes come next.
         let filling = node.config.base_after(*ring.successors.last()?).take(node.config.base as usize);
         ring.successors.iter().copied().chain(filling).find(|next| members.contains_key(next))
     };
@@ -143,6 +145,7 @@ pub fn one_ring(up: &[&Chord]) -> Result<(), Violation> {
     let rings = rings(up);
     let story = match (&rings[..], up.first()) {
         ([ring], Some(node)) => {
+            // In an ordered ring, the identifiers rise at every link but the one that wraps around.
             let next = ring.iter().cycle().skip(1);
             if ring
                 .iter()

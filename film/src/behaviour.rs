@@ -60,6 +60,7 @@ impl Film {
                 (from != lane).then(|| recording.handled(from, sent, lane, here, &handled.message))
             });
             let name = recording.names.intern(&act.name).into();
+            // `number` counts from 1, so the previous act is at `number - 2`.
             let before = &acts[(number as usize).saturating_sub(2)].states;
             let has_changed = |index: usize| number == 1 || before[index] != act.states[index];
             let at = number * STEP_INTERVAL_NS;

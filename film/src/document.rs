@@ -80,7 +80,9 @@ type SnapshotRows<'a> = (&'a str, Vec<(u32, i64)>, Vec<i64>, i64);
 
 /// The entries of a pool that the document needs, with new numbers from 0.
 struct Renumbered {
+    /// The new index of each old one, or -1 if the entry is unused so far.
     new_indices: Vec<i64>,
+    /// The old index of each new one.
     kept: Vec<u32>,
 }
 
@@ -126,6 +128,7 @@ pub(crate) fn document(
         views: Renumbered::new(recording.views.len()),
         packets: Renumbered::new(recording.packets.len()),
     };
+    // Find each node's last view before the range. `is_end` means that the node went down, and then it has none.
     let mut before = vec![None; recording.nodes as usize];
     for step in &recording.steps[..range.start] {
         match (step.lane.and_then(|lane| before.get_mut(lane as usize)), step.is_end()) {

@@ -21,7 +21,7 @@ const ON_THE_WAY: [&str; 6] = ["candidate", "prepar", "propos", "elect", "recove
 /// Returns the name of a message, timer, request or event: its `type`, or the first name of a variant in it, which begins with a
 /// capital. A message whose variants are renamed has them in its `body`, or is nothing but the variant.
 pub fn kind(value: &Value) -> Option<&str> {
-    value["type"].as_str().or_else(|| capital(value)).or_else(|| match value {
+    value["type"].as_str().or_else(|| variant_name(value)).or_else(|| match value {
         Value::String(name) => Some(name.as_str()),
         Value::Array(ops) => ops.first().and_then(kind),
         Value::Object(fields) => {
@@ -36,13 +36,14 @@ pub fn kind(value: &Value) -> Option<&str> {
     })
 }
 
-fn capital(value: &Value) -> Option<&str> {
+/// Returns the first capitalised string or key, which is how serde writes the name of a variant.
+fn variant_name(value: &Value) -> Option<&str> {
     let is_variant = |name: &str| name.starts_with(|first: char| first.is_ascii_uppercase());
     match value {
         Value::String(name) => is_variant(name).then_some(name),
         Value::Object(fields) => fields.iter().find_map(|(name, value)| match is_variant(name) {
             true => Some(name.as_str()),
-            false => capital(value),
+            false => variant_name(value),
         }),
         _ => None,
     }
@@ -58,7 +59,7 @@ pub(crate) fn role_and_epoch(view: &Value) -> (Option<String>, Option<String>) {
     let role = ROLES.iter().find_map(|name| find(view, name, &role_in)).or_else(|| match view {
         // If the whole state is one variant, its name is the role.
         Value::String(name) => Some(name.clone()),
-        Value::Object(fields) if fields.len() == 1 => capital(view).map(str::to_owned),
+        Value::Object(fields) if fields.len() == 1 => variant_name(view).map(str::to_owned),
         _ => None,
     });
     let epoch = EPOCHS.iter().find_map(|name| {
@@ -94,7 +95,7 @@ fn snake_case(name: &str) -> String {
 fn role_in(value: &Value) -> Option<String> {
     match value {
         Value::String(name) => Some(name.clone()),
-        Value::Object(_) => capital(value).map(str::to_owned),
+        Value::Object(_) => variant_name(value).map(str::to_owned),
         _ => None,
     }
 }

@@ -55,6 +55,7 @@ pub(crate) fn first_election(recording: &Recording) -> Option<usize> {
 /// Returns the first step at which a node takes a role that another node had.
 fn change_of_leader(recording: &Recording) -> Option<Opening> {
     let mut roles = vec![None; recording.nodes as usize];
+    // For each leading role, this has the lane of the last node that took it.
     let mut last: HashMap<u32, u32> = HashMap::new();
     for (index, step) in recording.steps.iter().enumerate() {
         let (Some(lane), Some(view)) = (step.lane, step.view) else { continue };
@@ -100,10 +101,12 @@ fn cause(recording: &Recording) -> Option<Opening> {
 fn takeover(recording: &Recording) -> Option<Opening> {
     let mut is_down = vec![false; recording.lanes.len()];
     let mut ranks = vec![Rank::Plain; recording.lanes.len()];
+    // For each term or transaction, this has the lane of its last leader.
     let mut leaders: HashMap<u32, usize> = HashMap::new();
     let mut first = None;
     for (index, step) in recording.steps.iter().enumerate() {
         let Some(lane) = step.lane.map(|lane| lane as usize) else { continue };
+        // A node is down from a crash or exit until its next step that has a view.
         is_down[lane] = step.is_end() || is_down[lane] && step.view.is_none();
         let Some(view) = step.view.map(|view| recording.views[view as usize]) else { continue };
         let rank_before = std::mem::replace(&mut ranks[lane], view.rank);
@@ -144,6 +147,7 @@ fn first_who_waits(recording: &Recording) -> Option<Opening> {
 /// Returns the first event of the kind that the nodes noted least often. Among equals, one that names a leader is preferred.
 fn rarest_event(recording: &Recording) -> Option<Opening> {
     let mut names: HashMap<u32, Vec<String>> = HashMap::new();
+    // For each event, this has its count and the index of its first step.
     let mut seen: HashMap<String, (usize, usize)> = HashMap::new();
     for (index, step) in recording.steps.iter().enumerate() {
         let Some(did) = step.did else { continue };

@@ -22,6 +22,7 @@ use crate::{
 /// A partly read trace.
 #[derive(Debug, Default)]
 pub(crate) struct Reading {
+    /// The header and the steps so far, or `None` before the first line.
     begun: Option<(Header, Recording)>,
     find_interpreter: Option<FindInterpreter>,
     interpreter: Option<Box<dyn Interpreter>>,
@@ -106,6 +107,7 @@ impl Reading {
                 recording.subject.get_or_insert(place);
             }
         }
+        // The interpreter cannot track a node through missing steps. `add_rows_after_gaps` adds these rows at the end.
         if self.has_rows && self.has_gap {
             return Ok(());
         }
@@ -169,6 +171,7 @@ impl Reading {
     }
 
     fn film(&mut self, header: Header, mut recording: Recording) -> Film {
+        // A trace without a configuration is a list of actions, which have an order but no times.
         recording.is_timeless = header.config.is_null();
         recording.finish();
         if recording.is_timeless {

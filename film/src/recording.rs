@@ -129,6 +129,7 @@ pub(crate) struct Recording {
     /// JSON, as the trace has it.
     pub values: Pool,
     pub names: Pool,
+    /// The history of the nodes' logs and other data that is drawn as cells.
     pub holdings: Holdings,
     /// The fault events, by the index of their step.
     pub faults: BTreeMap<usize, FaultEvent>,
@@ -138,6 +139,7 @@ pub(crate) struct Recording {
     pub captions: BTreeMap<usize, String>,
     /// The index of the first step that shows what a lecture on this algorithm is about.
     pub subject: Option<usize>,
+    /// The algorithm's labels for requests and responses.
     pub calls: Calls,
     pub snapshots: Snapshots,
     pub clocks: Clocks,
@@ -145,7 +147,9 @@ pub(crate) struct Recording {
     places: HashMap<View, u32>,
     view_of: HashMap<u32, View>,
     pub name_of: HashMap<u32, u32>,
+    /// The lane of each client id.
     clients: HashMap<u32, u32>,
+    /// The index in `packets` of each packet in flight.
     underway: HashMap<PacketId, u32>,
     /// How many records each node has ever written, durable or not; `None`: unknown, because a part of the run was left out.
     written: Vec<Option<u64>>,
@@ -232,10 +236,10 @@ impl Recording {
                     }),
                 };
                 if let Some(packet) = packet {
-                    let known = &mut self.packets[packet as usize];
-                    known.from = known.from.or(from);
-                    known.to = lane;
-                    known.value = known.value.or(Some(value));
+                    let arrived = &mut self.packets[packet as usize];
+                    arrived.from = arrived.from.or(from);
+                    arrived.to = lane;
+                    arrived.value = arrived.value.or(Some(value));
                 }
                 let step = Step { packet, detail: value.into(), ..step(kind) };
                 self.node(step, effects, view, interpretation.role, interpretation.renamed)
@@ -259,9 +263,9 @@ impl Recording {
             What::Returned { packet, caller, answer } => {
                 let value = self.values.intern(answer.get());
                 let packet = self.end_packet(*packet, here, Delivery::Arrived);
-                let known = &mut self.packets[packet as usize];
-                known.to = lane;
-                known.value = Some(value);
+                let arrived = &mut self.packets[packet as usize];
+                arrived.to = lane;
+                arrived.value = Some(value);
                 Step { packet: Some(packet), detail: caller.number, ..step(Kind::Returned) }
             }
             What::Dropped { packet, why } => {
@@ -273,7 +277,7 @@ impl Recording {
                 Step { packet: Some(self.end_packet(*packet, here, delivery)), ..step(Kind::Dropped) }
             }
             What::Duplicated { packet, twin } => {
-                let original = self.known(*packet);
+                let original = self.in_flight(*packet);
                 let twin_of = Some(original);
                 let copy = Packet {
                     twin_of,
@@ -436,7 +440,7 @@ impl Recording {
     }
 
     /// Returns the index of a packet in flight. A packet that was sent during a gap gets an empty entry.
-    fn known(&mut self, id: PacketId) -> u32 {
+    fn in_flight(&mut self, id: PacketId) -> u32 {
         match self.underway.get(&id) {
             Some(place) => *place,
             None => self.start_packet(id, Packet::new(None, None)),
@@ -444,7 +448,7 @@ impl Recording {
     }
 
     fn end_packet(&mut self, id: PacketId, here: u32, delivery: Delivery) -> u32 {
-        let index = self.known(id);
+        let index = self.in_flight(id);
         self.underway.remove(&id);
         let packet = &mut self.packets[index as usize];
         packet.end = Some(here);

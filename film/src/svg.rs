@@ -189,6 +189,7 @@ impl<'a> Picture<'a> {
         self.x.get((step? as usize).checked_sub(self.range.start)?).copied()
     }
 
+    /// Labels the time axis, with at least 90 pixels between two labels.
     fn times(&self, out: &mut String) -> fmt::Result {
         let mut free = MARGIN;
         for (step, x) in self.recording.steps[self.range.clone()].iter().zip(&self.x) {

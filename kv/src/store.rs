@@ -24,6 +24,7 @@ pub use snapshot::Snapshot;
 #[derive(Clone, Default)]
 pub struct Store {
     map: Paged<Key, Entry>,
+    /// The stored names in sorted order, for listings.
     names: Paged<Arc<str>, ()>,
     /// How many keys are hashes, with or without a name.
     hashes: usize,
@@ -127,6 +128,7 @@ impl Store {
 
     /// Applies a write, or refuses it and changes nothing. `name` is `None` if the command gave the key's number.
     fn write(&mut self, key: Key, name: Option<&Name>, write: Write<'_>) -> Output {
+        // A log without names is exempt from the limits, as the documentation of `Store` explains.
         let is_limited = name.is_some() || self.names.len() > 0;
         let old = self.map.get(&key);
         if old.zip(name).is_some_and(|(old, name)| collides(old, name)) {
@@ -267,6 +269,7 @@ impl StateMachine for Store {
         Some(usize::try_from(self.bytes).unwrap_or(usize::MAX))
     }
 
+    /// Returns a snapshot in pieces: one `Load` for each key after that of `previous`.
     fn commands_after(&self, previous: Option<&Command>) -> impl Iterator<Item = Command> {
         let previous = previous.map(Command::key);
         self.map.skipping(move |key| Some(*key) <= previous).map(|(key, entry)| {
@@ -278,7 +281,7 @@ impl StateMachine for Store {
         })
     }
 
-    /// No limit applies, because a store from before the limits may be above them.
+    /// Applies one piece of a snapshot. No limit applies, because a store from before the limits may be above them.
     fn rebuild(&mut self, command: &Command) {
         let Command::Load { key, value, name } = command else { return };
         let value = match **value {

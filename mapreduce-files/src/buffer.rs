@@ -35,6 +35,7 @@ pub struct Buffer<'a> {
     spills: u64,
     /// How many runs were given a name.
     runs_named: u64,
+    /// An error that `emit` could not return. The task takes it from here, or else `finish` returns it.
     pub(crate) failed: Option<Error>,
 }
 
@@ -56,6 +57,7 @@ struct Waiting {
 
 /// The maximum number of pairs that are looked up together.
 const MAX_WAITING: usize = 32;
+/// A pair with more bytes than this does not wait for a batch.
 const LONGEST_WAITING: usize = 1 << 10;
 
 /// The two lengths before a key.

@@ -41,9 +41,12 @@ pub(crate) struct Engine<'a> {
     tasks: &'a Tasks,
     timers: BTreeMap<Timer, Instant>,
     processes: BTreeMap<NodeId, Process>,
+    /// The channel on which the reader threads deliver the output of all workers.
     received: (Sender<WorkerEvent>, Receiver<WorkerEvent>),
     messages_received: u64,
+    /// How many of the kills in `Options::kill_at` were carried out.
     killed: usize,
+    /// How many task attempts were assigned.
     pub(crate) attempts: u64,
     pub(crate) lost_workers: u64,
     /// How many processes have died during each task without being killed by the engine.
@@ -131,6 +134,7 @@ impl<'a> Engine<'a> {
                 }
             }
         });
+        // An `Err` means that no message came. It has the timer that is due, if there is one.
         let (node, incarnation, received) = match received {
             Ok(received) => received,
             Err(due) => {
@@ -143,6 +147,7 @@ impl<'a> Engine<'a> {
         match received {
             WorkerOutput::WorkerLine(WorkerLine::Message(message)) => {
                 self.messages_received += 1;
+                // This is fault injection: `kill_at` has the message counts at which a worker is to be killed.
                 let due = self.options.kill_at.range(..=self.messages_received).count();
                 // The sender of this message may have been killed already. Then the next living process to send one is killed.
                 if self.killed < due

@@ -42,7 +42,7 @@ pub(crate) fn files(inputs: &[PathBuf]) -> Result<Listing, Error> {
         } else if metadata.is_file() {
             listing.files.push(InputFile { path: input.clone(), length: metadata.len(), copy: None });
         } else {
-            return Err(neither(input));
+            return Err(neither_file_nor_folder(input));
         }
     }
     Ok(listing)
@@ -52,7 +52,7 @@ pub(crate) fn is_stdin(path: &Path) -> bool {
     path == Path::new(STDIN)
 }
 
-fn neither(path: &Path) -> Error {
+fn neither_file_nor_folder(path: &Path) -> Error {
     Error::Usage(format!("{}: neither a file nor a folder", path.display()))
 }
 
@@ -117,7 +117,7 @@ impl Folder {
                 }
                 self.files.push(InputFile { path, length: metadata.len(), copy: None });
             } else {
-                return Err(neither(&path));
+                return Err(neither_file_nor_folder(&path));
             }
         }
         Ok(())

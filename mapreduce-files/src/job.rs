@@ -35,7 +35,7 @@ pub struct Options {
     pub reducers: Option<u32>,
     /// How many bytes each worker may use for the pairs that it sorts.
     pub memory: usize,
-    /// The executable to start as workers. It must call [`work_if_asked`](crate::work_if_asked) first. `None` means that the current
+    /// The executable to start as workers. It must call [`work_if_asked`](crate::work_if_asked) first. `None` means the current
     /// executable.
     pub program: Option<PathBuf>,
     /// Fault injection for tests: for each n in this set, the worker that sends the job's n-th message is killed. If it is already dead,
@@ -169,6 +169,7 @@ fn run_in(
             (code, program.partition(), splits::by_size(&files, options.workers))
         }
         Work::Programs(streaming) => {
+            // `ship` prepares the job's files, such as its scripts, in the scratch folder.
             let streaming = ship(streaming, &scratch)?;
             // Nothing is merged without reduce tasks, so there may be as many map tasks as there may be parts.
             let max = if reducers == 0 { MAX_PARTS.into() } else { MAX_TASKS };
@@ -188,6 +189,7 @@ fn run_in(
         0 => Tasks { maps: 0, reduces: maps, scratch: scratch.clone() },
         _ => Tasks { maps, reduces: partitions, scratch: scratch.clone() },
     };
+    // Only jobs of Rust functions get backup attempts for slow tasks.
     let mut engine = Engine::new(&tasks, matches!(work, Work::Functions(_)), options, progress);
     let finished = engine.run()?;
     let attempts = engine.attempts;

@@ -50,8 +50,8 @@ pub(crate) fn each_line(
     };
     let mut file = input.open()?;
     // Start one byte before the piece: if that byte ends a line, the piece begins with a new line.
-    let mut skips = start > 0;
-    let mut at = start - u64::from(skips);
+    let mut skips_first_line = start > 0;
+    let mut at = start - u64::from(skips_first_line);
     file.seek(SeekFrom::Start(at)).map_err(Error::file(path))?;
 
     // A small file needs no large buffer.
@@ -60,10 +60,10 @@ pub(crate) fn each_line(
     let mut from = 0;
     let mut to = 0;
     let mut searched = 0;
-    let mut is_over = false;
+    let mut is_at_eof = false;
     while at < end {
-        if let Some((line, next)) = ends.find(&buffer[from..to], searched, is_over) {
-            if !std::mem::take(&mut skips) && !take(&buffer[from..from + line], at)? {
+        if let Some((line, next)) = ends.find(&buffer[from..to], searched, is_at_eof) {
+            if !std::mem::take(&mut skips_first_line) && !take(&buffer[from..from + line], at)? {
                 return Ok(false);
             }
             at += next as u64;
@@ -71,24 +71,24 @@ pub(crate) fn each_line(
             searched = 0;
             continue;
         }
-        if is_over {
+        if is_at_eof {
             let read = at + (to - from) as u64;
             if read < *length {
                 return Err(Error::Cut { path: path.clone(), at: read, expected: *length });
             }
             // The last line may have no terminator.
-            return if to > from && !skips { take(&buffer[from..to], at) } else { Ok(true) };
+            return if to > from && !skips_first_line { take(&buffer[from..to], at) } else { Ok(true) };
         }
         // A carriage return at the end is looked at again, together with what follows it.
-        let is_open = ends == Ends::Any && buffer[from..to].last() == Some(&b'\r');
-        if skips {
+        let ends_in_cr = ends == Ends::Any && buffer[from..to].last() == Some(&b'\r');
+        if skips_first_line {
             // The rest of the previous piece's last line is not needed.
-            at += (to - from - usize::from(is_open)) as u64;
-            from = to - usize::from(is_open);
+            at += (to - from - usize::from(ends_in_cr)) as u64;
+            from = to - usize::from(ends_in_cr);
         }
         buffer.copy_within(from..to, 0);
         (from, to) = (0, to - from);
-        searched = to - usize::from(is_open);
+        searched = to - usize::from(ends_in_cr);
         if to > longest {
             return Err(Error::LongLine { path: path.clone(), offset: at, limit: longest });
         }
@@ -97,7 +97,7 @@ pub(crate) fn each_line(
         }
         let read = file.read(&mut buffer[to..]).map_err(Error::file(path))?;
         to += read;
-        is_over = read == 0;
+        is_at_eof = read == 0;
     }
     Ok(true)
 }

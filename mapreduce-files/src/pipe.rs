@@ -79,6 +79,7 @@ pub(crate) struct Stdin {
     fed: Arc<Fed>,
 }
 
+/// How much input the program was given. The writing thread updates it, and the watchdog reads it.
 #[derive(Default)]
 struct Fed {
     /// How many lines there were so far.
@@ -328,6 +329,8 @@ impl Watchdog<'_> {
         Ok(event)
     }
 
+    /// Fails if the task is cancelled, or the program has been idle for too long. `has_moved` says that the caller has just seen
+    /// progress.
     fn check(&mut self, has_moved: bool) -> Result<(), Ended> {
         if !(self.is_wanted)() {
             return Err(Ended::Cancelled);

@@ -141,6 +141,7 @@ impl Plan {
     /// Returns the reduce task of a key. The hash is the same in every process, on every machine.
     pub(crate) fn partition(&self, key: &[u8], hash: u64) -> u32 {
         match &self.bounds[..] {
+            // This scales the hash to `0..partitions` without a division.
             [] => ((u128::from(hash) * u128::from(self.partitions)) >> 64) as u32,
             bounds => bounds.partition_point(|bound| &bound[..] <= key) as u32,
         }
@@ -184,6 +185,8 @@ pub(crate) fn bounds(files: &[InputFile], partitions: u32, order: Partition) -> 
         return Ok(Vec::new());
     }
     let mut sample = Vec::new();
+    // The files are treated as one text, which is sampled at `LINES` evenly spaced offsets. `begins` is the offset of the current file in
+    // it, and `next` the number of the next sample.
     let mut begins = 0;
     let mut next = 0;
     for input @ InputFile { path, length, .. } in files {

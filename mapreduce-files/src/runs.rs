@@ -178,6 +178,7 @@ impl RunReader {
             let bytes = self.block.get(at..).and_then(|rest| rest.first_chunk());
             bytes.map_or(0, |bytes| u32::from_le_bytes(*bytes) as usize)
         };
+        // A pair begins with the lengths of its key and its value, of four bytes each.
         self.key = self.next + 8;
         self.value = self.key + length(self.next);
         self.next = self.value + length(self.next + 4);

@@ -140,7 +140,8 @@ impl Splits {
     fn ends(&self, input: &InputFile, size: u64) -> Vec<u64> {
         let mut ends = Vec::new();
         let mut from = 0;
-        // A last piece of up to a tenth more is not worth a mapper of its own.
+        // A file has a `copy` if it was compressed or is standard input. The last piece may be a tenth longer than `size`, because so
+        // small a rest is not worth a mapper of its own.
         while (input.copy.is_none() || self.cuts_packed)
             && (input.length - from) * 10 > size.saturating_mul(11)
         {
@@ -157,6 +158,7 @@ impl Splits {
         let all: u64 = pieces.iter().map(weight).sum();
         // Joined files fill a task up to the longest piece.
         let tasks = if self.joins_files { all.div_ceil(size.max(OPEN_COST)) } else { pieces.len() as u64 };
+        // This is the weight that one task takes. With 0, each piece gets a task of its own.
         let per_task = if self.joins_files || tasks > max { all.div_ceil(tasks.clamp(1, max)) } else { 0 };
         let mut grouped: Vec<Vec<Cut>> = Vec::new();
         let mut before = 0;

@@ -73,6 +73,7 @@ fn map(
             if !skipped.contains(&number.get()) {
                 let record = Record { line, path: &input.path, file, offset, argument };
                 program.map(&record, &mut buffer);
+                // The buffer combines pairs in batches. Flushing the batch now blames a panic of the combiner on this record.
                 buffer.look_up();
             }
             number.set(number.get() + 1);

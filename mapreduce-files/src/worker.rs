@@ -186,13 +186,14 @@ fn work(programs: &[&'static dyn Program], incarnation: u64, interval: Duration)
 fn send_heartbeat_or_report(life: u64, state: &Mutex<State>) {
     let state = lock(state);
     let heartbeat = || {
+        // Map output is in shared files, so a worker neither fetches it from others (`is_reading`) nor holds it for them (`keeps`).
         let doing = state.attempt.map(|attempt| Doing { attempt, is_reading: false });
         Message::Heartbeat { life, doing, keeps: None }
     };
     write_line(&WorkerLine::Message(state.report.clone().unwrap_or_else(heartbeat)));
 }
 
-/// The plan of the worker's job. While the worker lives, no other job uses the scratch folder.
+/// The plan of the worker's job, and a lock that keeps other jobs out of the scratch folder while the worker lives.
 type CachedPlan = Option<(Plan, Option<File>)>;
 
 fn plan_of<'a>(order: &Order<Tasks>, job: &'a mut CachedPlan) -> Result<&'a Plan, Error> {

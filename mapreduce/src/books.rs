@@ -18,6 +18,7 @@ pub struct Books {
     last_attempt: Attempt,
     /// The numbers of map tasks and of reduce tasks of each job that is not over.
     jobs: BTreeMap<JobId, (u32, u32)>,
+    /// The attempts in progress. Only these may commit.
     live: BTreeMap<Attempt, (TaskId, WorkerId)>,
     committed: BTreeMap<TaskId, WorkerId>,
 }
@@ -25,6 +26,7 @@ pub struct Books {
 impl Books {
     /// Returns the checker's state for a coordinator that recovered this ledger.
     pub fn recovered<J: Job>(ledger: &Ledger<J>) -> Books {
+        // `progress` returns the committed and the total number of tasks.
         let size = |phase| move |job: &crate::OpenJob<J>| job.progress(phase).1 as u32;
         let sizes = |job| (size(Phase::Map)(job), size(Phase::Reduce)(job));
         Books {
@@ -45,6 +47,7 @@ impl Books {
             Record::Accepted { job, .. } => {
                 self.last_job = JobId(self.last_job.0 + 1);
                 let sizes = (job.maps(), job.reduces());
+                // A job without tasks is over as soon as it is accepted.
                 if sizes != (0, 0) {
                     self.jobs.insert(self.last_job, sizes);
                 }
@@ -58,6 +61,7 @@ impl Books {
             Record::Killed { attempt, .. } | Record::Revoked { attempt } => drop(self.live.remove(attempt)),
             Record::Lost { worker, regions } => {
                 self.live.retain(|_, (_, by)| by != worker);
+                // `regions` means that the worker's map output is lost, so those tasks may be committed again.
                 if *regions {
                     self.committed.retain(|task, by| task.phase == Phase::Reduce || by != worker);
                 }

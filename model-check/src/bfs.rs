@@ -75,18 +75,18 @@ trait Level: Sync {
 pub(crate) fn explore<N: Node, W: Watch<N>>(
     cluster: &Cluster<N, W>,
     threads: usize,
-    known: &Visited<'_>,
+    visited: &Visited<'_>,
 ) -> Found {
-    let frontier = Frontier { cluster, known, now: Mutex::default(), next: Mutex::default() };
+    let frontier = Frontier { cluster, visited, now: Mutex::default(), next: Mutex::default() };
     let mut first = Vec::new();
     frontier.reached(Origin { parent: 0, action: 0, level: 0 }, cluster.start.clone(), &mut first);
     *lock(&frontier.next) = first;
-    known.explore(threads, &frontier)
+    visited.explore(threads, &frontier)
 }
 
 struct Frontier<'a, N: Node, W> {
     cluster: &'a Cluster<N, W>,
-    known: &'a Visited<'a>,
+    visited: &'a Visited<'a>,
     /// The unexpanded states of this level.
     now: Mutex<vec::IntoIter<(u64, State<N, W>)>>,
     next: Mutex<Vec<(u64, State<N, W>)>>,
@@ -107,7 +107,7 @@ impl<N: Node, W: Watch<N>> Frontier<'_, N, W> {
 
     fn reached(&self, origin: Origin, state: State<N, W>, next: &mut Vec<(u64, State<N, W>)>) {
         let fingerprint = state.fingerprint();
-        if self.known.is_to_be_expanded(fingerprint, origin, state.seen, state.broken.is_some()) {
+        if self.visited.is_to_be_expanded(fingerprint, origin, state.seen, state.broken.is_some()) {
             next.push((fingerprint, state));
         }
     }
@@ -117,7 +117,7 @@ impl<N: Node, W: Watch<N>> Level for Frontier<'_, N, W> {
     fn expand(&self, level: u16) {
         let mut next = Vec::new();
         let mut actions: Vec<Action<N>> = Vec::new();
-        while !self.known.stop.load(Ordering::Relaxed) {
+        while !self.visited.stop.load(Ordering::Relaxed) {
             let chunk = self.chunk();
             if chunk.is_empty() {
                 break;
@@ -131,7 +131,7 @@ impl<N: Node, W: Watch<N>> Level for Frontier<'_, N, W> {
                     self.reached(Origin { parent, action: index, level }, after, &mut next);
                 }
             }
-            self.known.count(generated, level);
+            self.visited.count(generated, level);
         }
         let mut all = lock(&self.next);
         // A single thread's states are not copied, because a level may be larger than the free memory.
@@ -229,9 +229,9 @@ impl<'a> Visited<'a> {
                 entry.insert(origin);
             }
             Entry::Occupied(mut entry) => {
-                let known = entry.get_mut();
-                if origin.is_before(known) {
-                    *known = origin;
+                let visited = entry.get_mut();
+                if origin.is_before(visited) {
+                    *visited = origin;
                 }
                 return false;
             }
@@ -247,7 +247,7 @@ impl<'a> Visited<'a> {
     fn record_goals(&self, seen: u64, origin: Origin) {
         let mut goal_paths = lock(&self.goal_paths);
         for bit in (0..u64::BITS).map(|bit| 1 << bit).filter(|bit| seen & bit != 0) {
-            match goal_paths.iter_mut().find(|(known, _)| *known == bit) {
+            match goal_paths.iter_mut().find(|(goal, _)| *goal == bit) {
                 None => goal_paths.push((bit, origin)),
                 // Keep the least transition of a level, so that the number of threads does not matter.
                 Some((_, first)) if origin.is_before(first) => *first = origin,

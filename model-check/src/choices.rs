@@ -33,22 +33,22 @@ pub(crate) enum Choosing {
 /// Lists the combinations of a step's choices in ascending order; `None` if there are too many. `step` takes the step with its first
 /// choices dictated, and returns all that it made. Later choices may depend on earlier ones.
 pub(crate) fn combinations(step: &dyn Fn(&[u32]) -> Vec<Choice>) -> Option<Vec<Vec<u32>>> {
-    let mut whole = Vec::new();
-    let mut begun = vec![Vec::new()];
-    while let Some(values) = begun.pop() {
+    let mut complete = Vec::new();
+    let mut prefixes = vec![Vec::new()];
+    while let Some(values) = prefixes.pop() {
         let Some(&Choice { among, .. }) = step(&values).get(values.len()) else {
-            whole.push(values);
+            complete.push(values);
             continue;
         };
         // For a random duration, try only the shortest and the longest. This covers both sides of one threshold, but not the range between
         // two.
         let (count, stride) = if among == Choice::QUANTILES { (2, among - 1) } else { (among, 1) };
-        if whole.len() + begun.len() + count as usize > MAX_COMBINATIONS {
+        if complete.len() + prefixes.len() + count as usize > MAX_COMBINATIONS {
             return None;
         }
-        begun.extend((0..count).rev().map(|nth| [&values[..], &[nth * stride]].concat()));
+        prefixes.extend((0..count).rev().map(|nth| [&values[..], &[nth * stride]].concat()));
     }
-    Some(whole)
+    Some(complete)
 }
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
@@ -81,6 +81,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         for (chosen, booted) in starts {
             self.start = booted;
+            // `open` runs the opening on `self.start`, and records its actions in `self.opening`.
             self.open();
             if chosen.is_empty() {
                 return;
@@ -94,6 +95,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     /// Returns whether the state comes before the first boots.
     pub(crate) fn is_unbooted(&self, state: &State<N, W>) -> bool {
+        // If all nodes are down although the budget of crashes is untouched, none has booted yet.
         !self.starts.is_empty()
             && state.left.crashes == self.scope.budget.crashes
             && state.servers.iter().all(|server| !server.is_up())
@@ -102,6 +104,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Replaces each action from index `from` on in which a node chooses by one action for each combination.
     #[inline]
     pub(crate) fn branch(&self, state: &State<N, W>, actions: &mut Vec<Action<N>>, from: usize) {
+        // A search leaves this flag off until it meets a choice.
         if !self.branches.load(Ordering::Relaxed) {
             return;
         }

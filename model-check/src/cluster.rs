@@ -185,7 +185,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 Opening::Fire(node, timer) => self.take_opening_action(Action::Fire { node, timer }),
                 Opening::Call(script, via) => self.take_opening_action(Action::Call { script, via }),
                 Opening::Deliver(kind, to) => {
-                    self.round(&|packet| packet.kind() == kind && packet.to == Place::Node(to));
+                    self.deliver_round(&|packet| packet.kind() == kind && packet.to == Place::Node(to));
                 }
                 Opening::Lose(to) => {
                     let flights = self.start.bag.iter().filter(|flight| flight.packet.to == Place::Node(to));
@@ -196,7 +196,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 }
                 Opening::Settle => {
                     while !self.start.bag.is_empty() && self.start.broken.is_none() {
-                        self.round(&|_| true);
+                        self.deliver_round(&|_| true);
                     }
                 }
             }
@@ -206,7 +206,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     /// Delivers the packets for which `is_selected` holds. They are sorted by their addresses and not by their digests, so
     /// that the order stays when the code changes.
-    fn round(&mut self, is_selected: &dyn Fn(&Packet<N>) -> bool) {
+    fn deliver_round(&mut self, is_selected: &dyn Fn(&Packet<N>) -> bool) {
         let mut packets = Vec::new();
         let mut addresses = Vec::new();
         for flight in self.start.bag.iter().filter(|flight| is_selected(&flight.packet)) {
@@ -229,11 +229,13 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         // The opening uses none of the budget.
         before.left.timers = budget.timers.saturating_add(1);
         before.left.requests = 1;
-        // Other actions keep the scope's number, by which `settled` knows that nothing was lost.
+        // Only a drop gets an extra allowance, because `settled` takes any difference from the scope's budget of drops for a lost
+        // message.
         if let Action::Drop { .. } = action {
             before.left.drops = budget.drops.saturating_add(1);
         }
         if let Some(mut after) = self.successor(&before, action.clone()) {
+            // The step needs random choices. An opening must always be the same, so it takes the first combination.
             if let Some(Choosing::Open(node, all)) = after.choosing.as_deref() {
                 return self.take_opening_action(action.choosing(*node, &all[0]));
             }
@@ -324,6 +326,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
                 self.crashes(state, node, server, actions);
             }
         }
+        // An action in which a node makes random choices becomes one action for each combination.
         self.branch(state, actions, from);
     }
 
@@ -352,7 +355,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             Action::Retry { script, via } => {
                 state.left.retries = state.left.retries.checked_sub(1)?;
                 state.seen |= happened::TRIED_AGAIN;
-                self.try_at(&mut state, script, via)
+                self.send_current_request(&mut state, script, via)
             }
             Action::Crash { node, lose, unsent } => self.crash(&mut state, node, lose, unsent),
             Action::Boot { node } => {
@@ -397,6 +400,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     fn take(&self, state: &mut State<N, W>, packet: &Packet<N>) -> Option<Flight<N>> {
         let flight = state.bag.take(packet)?;
         if let Place::Node(sender) = packet.from {
+            // `relies` counts the records that the packet waited for, and `order` is its position among the sender's pending outputs.
             state.bag.left(sender, flight.relies, flight.order);
             if flight.relies > 0 {
                 let server = &mut state.servers[sender.0 as usize - 1];
@@ -413,6 +417,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         Some(flight)
     }
 
+    /// Delivers a packet, and returns whether it was in flight. With `again`, a duplicate stays in the network.
     fn deliver(&self, state: &mut State<N, W>, packet: &Arc<Packet<N>>, again: bool) -> bool {
         let Some(flight) = self.take(state, packet) else { return false };
         if again {
@@ -439,10 +444,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         client.is_open = true;
         state.left.requests -= 1;
         state.history = Shared::new(state.history.called(script));
-        self.try_at(state, script, via)
+        self.send_current_request(state, script, via)
     }
 
-    fn try_at(&self, state: &mut State<N, W>, script: u8, via: NodeId) -> bool {
+    fn send_current_request(&self, state: &mut State<N, W>, script: u8, via: NodeId) -> bool {
         let client = state.clients[usize::from(script)];
         let (Some(id), Some(request)) = (client.id, self.request(script, client.made - 1)) else {
             return false;

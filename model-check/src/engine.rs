@@ -252,7 +252,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let began = Instant::now();
         let should_continue =
             |counts| progress(counts) && limits.time.is_none_or(|max| began.elapsed() < max);
-        // A search without branches is faster. The first choice ends it, and then it is repeated with them.
+        // Branching over the nodes' random choices is slow, so it is off until a node makes one. That ends the first attempt, and the
+        // second one branches.
         cluster.branches.store(cluster.has_met_choice.load(Ordering::Relaxed), Ordering::Relaxed);
         let mut attempt = || {
             Ok::<_, CheckError>(match (engine, judge.as_deref_mut()) {
@@ -274,10 +275,11 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         if cluster.has_met_choice.load(Ordering::Relaxed) && !cluster.branches.swap(true, Ordering::Relaxed) {
             (found, result) = attempt()?;
         }
-        let opened = |path: Vec<Action<N>>| cluster.opening.iter().cloned().chain(path).collect();
+        let with_opening = |path: Vec<Action<N>>| cluster.opening.iter().cloned().chain(path).collect();
         let bit = cluster.properties.sometimes.iter().find(|(name, _)| *name == event).map(|(_, bit)| *bit);
         let shown = found.goal_paths.iter().find(|first| Some(first.bit) == bit);
-        let shown = shown.map(|first| opened(cluster.follow(&first.way).0));
+        // `follow` replays action indices, and returns the actions and the last state.
+        let shown = shown.map(|first| with_opening(cluster.follow(&first.way).0));
         let is_broken = found.path.is_some();
         let (path, last) = cluster.follow(&found.path.unwrap_or_default());
         let violation = last.violation().cloned().or_else(|| is_broken.then(does_not_repeat));
@@ -293,7 +295,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             counts: found.counts,
             is_exhausted: found.is_exhausted && broken.is_none(),
             counterexample: broken
-                .map(|(violation, path)| Counterexample { violation, actions: opened(path) }),
+                .map(|(violation, path)| Counterexample { violation, actions: with_opening(path) }),
             always: cluster.properties.always.clone(),
             sometimes: cluster.properties.came_about(seen, &found.goal_paths),
         };

@@ -73,10 +73,10 @@ impl<N: Node> History<N> {
     /// Appends a mark, and keeps the trailing run of calls, or of returns, sorted by client.
     fn with(&self, mark: Mark<N::Response>) -> Self {
         let mut marks = self.marks.clone();
-        let is_of_another_kind = |other: &Mark<_>| {
+        let stays_before = |other: &Mark<_>| {
             other.returned.is_some() != mark.returned.is_some() || other.script <= mark.script
         };
-        let index = marks.iter().rposition(is_of_another_kind).map_or(0, |before| before + 1);
+        let index = marks.iter().rposition(stays_before).map_or(0, |before| before + 1);
         marks.insert(index, mark);
         History { marks }
     }

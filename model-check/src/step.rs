@@ -72,6 +72,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             if let Some(Choosing::Dictated(values)) = choosing.as_deref() { &values[..] } else { &[] };
         let here = id.0 as usize - 1;
         let before = state.servers[here].clone();
+        // Only a running node handles an input, and only one that is down boots.
         if before.is_up() != input.is_some() {
             return false;
         }
@@ -151,9 +152,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             }
         };
         if effects.clock_was_read() && now.is_none() {
-            let message = format!("{id}, {}, called now()", doing(input));
+            let message = format!("{id}, {}, called now()", describe_step(input));
             return Stepped { effects, ..Stepped::broke(broken(READS_THE_CLOCK, message)) };
         }
+        // Once no crash is left, no node will boot from this disk again. The placeholder `no_disk` then lets more states merge.
         let Some(input) = input else {
             let mut after = Server::down(if may_crash { before.disk.clone() } else { self.no_disk.clone() });
             after.set_node(node);
@@ -198,6 +200,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         id: NodeId,
         outputs: &[(Arc<Packet<N>>, Option<u32>)],
     ) -> bool {
+        // The order of outputs matters only if a crash can still cut them off at any point. With `Cursors::Records`, it cuts only the
+        // records.
         let is_ordered = state.left.crashes > 0 && self.scope.cursors != Cursors::Records;
         let mut has_output = false;
         for (packet, relies) in outputs {
@@ -223,7 +227,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     }
 }
 
-fn doing<N: Node>(input: Option<&Input<N>>) -> String {
+fn describe_step<N: Node>(input: Option<&Input<N>>) -> String {
     input.map_or_else(|| "booting".to_owned(), |input| format!("handling {}", input.summary()))
 }
 
@@ -260,7 +264,7 @@ impl<N: Node> Stepped<N> {
         let counted = if input.is_some() { "" } else { ", counting those of all first boots together" };
         let message = format!(
             "{id}, {}, makes random choices with more than {MAX_COMBINATIONS} combinations{counted}",
-            doing(input)
+            describe_step(input)
         );
         let open = all.map(|all| Arc::new(Choosing::Open(id, all)));
         Stepped { open, ..Stepped::broke(broken(TOO_MANY_CHOICES, message)) }

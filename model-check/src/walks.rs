@@ -24,6 +24,7 @@ struct Walks<'a> {
     seed: u64,
     limits: &'a Limits,
     progress: &'a Progress<'a>,
+    /// The number of walks that all threads have started, which is also the number of the next one.
     begun: AtomicU64,
     generated: AtomicU64,
     deepest: AtomicU64,
@@ -41,7 +42,7 @@ pub(crate) fn search(
     progress: &Progress<'_>,
 ) -> Found {
     let walks = Walks::new(start, seed, limits, progress);
-    on_threads(threads, &|| walks.go(&mut |_| true));
+    on_threads(threads, &|| walks.walk_until_stopped(&mut |_| true));
     walks.end()
 }
 
@@ -54,7 +55,7 @@ pub(crate) fn search_checking_paths(
     should_continue: &mut dyn FnMut(&[usize]) -> bool,
 ) -> Found {
     let walks = Walks::new(start, seed, limits, progress);
-    walks.go(should_continue);
+    walks.walk_until_stopped(should_continue);
     walks.end()
 }
 
@@ -78,7 +79,7 @@ impl<'a> Walks<'a> {
         Found { counts: self.counts(), path, is_exhausted: false, goal_paths: Vec::new() }
     }
 
-    fn go(&self, should_continue: &mut dyn FnMut(&[usize]) -> bool) {
+    fn walk_until_stopped(&self, should_continue: &mut dyn FnMut(&[usize]) -> bool) {
         while !self.stop.load(Ordering::Relaxed) {
             let number = self.begun.fetch_add(1, Ordering::Relaxed);
             if self.has_earlier_failure(number) {
@@ -104,6 +105,8 @@ impl<'a> Walks<'a> {
         // every message. So each walk has slow links, and only rarely picks a slow delivery or an action that uses the budget.
         let unrestricted_one_in = 1 << (random % 4);
         let slow_quarters = random >> 8 & 1;
+        // `link` identifies the link on which an action delivers. Its hash with the walk's number decides whether it is slow in this
+        // walk.
         let is_quick = |state: &AnyState, index: usize| {
             state.0.link(index).is_some_and(|link| mix64(link ^ mix64(number)) % 4 >= slow_quarters)
         };

@@ -76,6 +76,7 @@ pub struct Cluster<N: Node, W> {
     clock_was_read: bool,
     armed: BTreeMap<NodeId, BTreeSet<N::Timer>>,
     isolated: BTreeSet<NodeId>,
+    /// The source of each node's random choices. `effects_for` passes it to a step, and `chose` reports what the step drew.
     choices: BTreeMap<NodeId, choices::Source>,
     watch: W,
     /// The check of all nodes after each step.
@@ -182,6 +183,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         self.deliver_at(position);
     }
 
+    /// Returns how many messages arrived: 1, or 0 if the link is cut or the receiver is down.
     fn deliver_at(&mut self, position: usize) -> usize {
         let Envelope { from, to, message } = self.network.remove(position);
         let cut = from != to && (self.isolated.contains(&from) || self.isolated.contains(&to));
@@ -255,7 +257,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         };
         self.nodes[id as usize - 1] = Some(node);
         let number = self.watch_step(NodeId(id), what);
-        self.take_effects(number, NodeId(id), None, out);
+        self.apply_step_effects(number, NodeId(id), None, out);
     }
 
     /// From now on the node's records become durable only by [`Cluster::sync`]. Until then only its early sends leave.
@@ -294,7 +296,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
     /// Makes all of the node's records durable, and sends the outputs that waited for them.
     pub fn sync(&mut self, id: u32) {
         for (cause, effect_index, effect) in mem::take(&mut self.disks[id as usize - 1].queue) {
-            self.execute_effects(id, cause, effect_index, effect);
+            self.flush_effect(id, cause, effect_index, effect);
         }
     }
 }
@@ -316,11 +318,11 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         };
         self.chose(id, &out);
         let number = self.watch_step(id, what);
-        self.take_effects(number, id, Some(input), out);
+        self.apply_step_effects(number, id, Some(input), out);
     }
 
     /// Makes a record durable, or sends an output.
-    fn execute_effects(&mut self, id: u32, cause: u64, effect_index: u32, effect: Effect<N>) {
+    fn flush_effect(&mut self, id: u32, cause: u64, effect_index: u32, effect: Effect<N>) {
         let disk = &mut self.disks[id as usize - 1];
         let to = match effect {
             Effect::Persist(record) => {
@@ -343,6 +345,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         self.watch_step(NodeId(id), StepKind::Sent { packet: PacketId(0), to, cause, effect: effect_index });
     }
 
+    /// Records a step, checks it with the observer and the invariants, and returns its number.
     fn watch_step(&mut self, id: NodeId, what: StepKind<'_, N>) -> u64 {
         let step = Step { number: self.steps.len() as u64, at: self.now, place: Place::Node(id), what };
         let nodes = Nodes::new(&self.nodes);
@@ -353,7 +356,8 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         number
     }
 
-    fn take_effects(&mut self, number: u64, id: NodeId, input: Option<Input<N>>, mut out: Effects<N>) {
+    /// Applies a step's timers at once, and queues its records and outputs until the next sync.
+    fn apply_step_effects(&mut self, number: u64, id: NodeId, input: Option<Input<N>>, mut out: Effects<N>) {
         self.told.push(Done { node: id, input, effects: out.as_slice().to_vec() });
         let is_slow = self.disks[id.0 as usize - 1].slow;
         let (effects, is_early) = out.drain_with_early();
@@ -368,7 +372,7 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
                 }
                 Effect::Event(_) => {}
                 effect if is_slow && is_early(effect_index) => {
-                    self.execute_effects(id.0, number, effect_index, effect)
+                    self.flush_effect(id.0, number, effect_index, effect)
                 }
                 effect => self.disks[id.0 as usize - 1].queue.push((number, effect_index, effect)),
             }

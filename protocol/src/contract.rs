@@ -95,6 +95,8 @@ impl<N: Node> Observer<N> for Checker<N> {
 }
 
 impl<N: Node> Checker<N> {
+    /// Repeats a node's step on its shadow, `server`. The `may_` methods check that the step is allowed, and `compare` that the harness
+    /// got the same effects and state.
     fn check_node_step(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Checked {
         let Place::Node(id) = step.place else {
             return breach(
@@ -111,6 +113,7 @@ impl<N: Node> Checker<N> {
             }
             StepKind::Handled { clock, packet, input, .. } => {
                 server.may_handle(*clock, input)?;
+                // A notice has no packet. Any other message or request must match a packet in flight.
                 match (&**input, packet, &self.connections) {
                     (Input::Message(from, message), None, Some((notice, _)))
                         if *from != id && message == notice => {}

@@ -206,6 +206,7 @@ impl Liars {
         let is_twinned = |place| self.twins.contains(&self.identity(place));
         let is_heard = |to: &NodeId| {
             let Some(split) = split.filter(|_| is_twinned(from) || is_twinned(*to)) else { return true };
+            // `true` is the twins' side. Their places come after those of the ordinary nodes.
             let side = |place: NodeId| {
                 if is_twinned(place) { place.0 > self.nodes } else { split.side.contains(&place) }
             };

@@ -77,8 +77,9 @@ pub enum Packet<M> {
         /// The message.
         body: M,
     },
-    /// The number ties this to its message. A message leaves after its number is durable, and the acknowledgement after the message
-    /// is taken durably, so no crash gives the number to another message. A lost disk would, and a link does not survive one.
+    /// Acknowledges that the message with this number was taken durably. A delayed acknowledgement cannot be mistaken for that of another
+    /// message, because the sender persists each number before sending it. Only a lost disk would make it reuse a number, and a link does
+    /// not survive that.
     Ack {
         /// The sequence number of the acknowledged message.
         number: u64,

@@ -260,6 +260,7 @@ impl<S: StateMachine> Server<S> {
             self.current_term()
         );
         self.backoffs = 0;
+        // With leases, this message may extend the leader's lease, so this server promises to elect no other leader for a while.
         self.promise_lease(out);
         self.become_follower(Some(leader), out);
     }
@@ -322,6 +323,7 @@ impl<S: StateMachine> Server<S> {
         if self.members.is_quorum(|member| member == me || heard(member)) {
             leadership.followers.iter_mut().for_each(|progress| progress.heard = false);
             self.arm_check_quorum(out);
+            // Two other periodic checks share this timer: whether new voters keep up with the log, and whether this server's disk hangs.
             self.move_catch_up_target();
             self.check_own_disk(out);
         } else {

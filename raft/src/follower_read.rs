@@ -23,6 +23,7 @@ impl<S: StateMachine> Server<S> {
     /// Spec: RaftFollowerReads!ForwardRead · dissertation §6.4
     pub(crate) fn forward_read(&self, caller: Caller, command: &S::Command, out: &mut Effects<Self>) {
         match self.leader() {
+            // `caller.via` is the server that the client asked. A read is forwarded only from there, and so at most once.
             Some(leader) if self.settings.follower_reads && caller.via == self.id => {
                 self.send(leader, Body::ReadIndex { caller, command: Shared::new(command.clone()) }, out);
             }
@@ -80,6 +81,7 @@ impl<S: StateMachine> Server<S> {
             command: command.clone(),
             index: committed.last_log_index,
         });
+        // `committed` is the leader's last committed entry. If this log has it, the read need not wait for the next heartbeat.
         self.commit_if_present(committed, out);
         self.answer_follower_reads(out);
     }

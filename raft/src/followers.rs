@@ -98,7 +98,7 @@ pub(crate) struct Progress {
     pub(crate) round: u64,
     /// The snapshot being sent to the follower, because the leader has dropped entries that it lacks.
     pub(crate) sending: Option<Sending>,
-    /// How it has kept up with the leader's snapshots.
+    /// The follower's backlog at the leader's recent snapshots, which decides whether compaction keeps entries for it.
     pub(crate) lag: Lag,
 }
 
@@ -138,7 +138,8 @@ impl Progress {
             self.sending = None;
         }
         if index >= self.match_index {
-            // The probe has arrived, or is sent again now: `next_index` has not moved past it.
+            // A match ends the probing. The probe no longer counts as in flight: if it was lost, its entries are sent again, because
+            // probing does not advance `next_index`.
             if core::mem::take(&mut self.probing) {
                 self.in_flight.clear();
                 self.stalled = false;

@@ -21,6 +21,7 @@ impl<S: StateMachine> Server<S> {
     pub(crate) fn send_heartbeats(&mut self, out: &mut Effects<Self>) {
         let Role::Leader(leadership) = &self.role else { return };
         let followers = leadership.followers.len();
+        // With leases, the replies to these heartbeats may also renew the leader's lease.
         self.ask_for_lease(out);
         out.note(RaftEvent::SentHeartbeat { term: self.current_term() });
         out.set_timer(Timer::Heartbeat, self.settings.heartbeat_interval..self.settings.heartbeat_interval);
@@ -29,6 +30,7 @@ impl<S: StateMachine> Server<S> {
             let Some((follower, _)) = leadership.followers.at(position) else { return };
             self.heartbeat_to(follower, out);
         }
+        // The leader learns of its own fsyncs by a message to itself, which may need a retry too.
         self.ask_own_disk_again(out);
         // The only voter confirms its round by itself.
         self.answer_reads(out);
@@ -47,6 +49,8 @@ impl<S: StateMachine> Server<S> {
             self.send_heartbeat(follower, matched, out);
             return self.ask_about_snapshot(follower, out);
         }
+        // The leader is in doubt about the follower's log while it probes, or when the follower is `stalled`: a whole heartbeat interval
+        // has passed without an acknowledgement of what was sent.
         let is_in_doubt = progress.probing || progress.stalled;
         let repeats_probe = progress.probing && !progress.stalled && sent < self.persistent.log.last_index();
         progress.stalled = progress.probing || matched < sent;
@@ -58,6 +62,7 @@ impl<S: StateMachine> Server<S> {
             self.send_heartbeat(follower, matched, out);
         }
         if let Some(place) = place {
+            // `None` means that there is no batch of entries to reuse, so they are read from the log.
             self.replicate_to(place, &mut None, out);
         } else if is_in_doubt {
             self.send_append(follower, sent, Arc::default(), out);
@@ -137,6 +142,7 @@ impl<S: StateMachine> Server<S> {
         out.note(RaftEvent::HandledHeartbeatReply { term, follower: from });
         progress.confirmed(round);
         self.answer_reads(out);
+        // A leadership transfer or a membership change may be waiting to hear from this follower.
         self.continue_transfer(from, out);
         self.continue_change(out);
     }

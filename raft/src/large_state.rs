@@ -38,7 +38,7 @@ const PAUSE: Range<Duration> = Duration::ZERO..Duration::from_millis(2);
 pub(crate) struct LargeState<S: StateMachine> {
     /// The snapshot that this server is taking.
     cutter: Option<Box<Cutter<S>>>,
-    /// The state that [`Log::arriving`] builds.
+    /// The state that the pieces received so far from the leader have built.
     arriving: Option<Box<WholeState<S>>>,
     /// Earlier snapshots that are still being sent to followers.
     superseded: Vec<Arc<[SnapshotPiece<S::Command>]>>,
@@ -112,6 +112,7 @@ impl<S: StateMachine> Server<S> {
             out.note(RaftEvent::SnapshotFailed { index });
         } else if cutter.is_done() {
             let pieces = cutter.pieces();
+            // The log is compacted up to `base`. A leader keeps some entries before the snapshot's end for followers that lack them.
             let base = self.first_needed().min(index);
             out.note(RaftEvent::TookSnapshot { index, base, bytes: pieces[0].head.bytes });
             self.keep_what_is_being_sent(out);

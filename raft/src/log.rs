@@ -21,10 +21,13 @@ use compacted::{Compacted, Pieces};
 #[serde(bound = "C: Data")]
 pub struct Log<C> {
     entries: Vec<Entry<C>>,
+    /// The index and term of the last entry that was compacted away.
     #[serde(default)]
     base: LastLog,
+    /// The snapshot, an index of the membership changes, and other state beyond Figure 2.
     #[serde(default)]
     compacted: Compacted,
+    /// The content of snapshots that are too large to handle in one step.
     #[serde(default = "Pieces::default")]
     pieces: Pieces<C>,
 }

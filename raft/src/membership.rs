@@ -74,6 +74,7 @@ impl<S: StateMachine> Server<S> {
             return out.redirect(from, None);
         }
         match &mut leadership.change {
+            // The first three arms handle a retried call: its change is being committed, is complete, or still waits for new voters.
             Some(Change::InLog { caller }) if self.members.stem_from(from) => *caller = Some(from),
             _ if self.members.includes_call(from) => out.reply(from, Response::MembersChanged),
             Some(Change::CatchingUp { caller, .. }) if *caller == from => {}
@@ -106,6 +107,7 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
+    /// Returns the reason why these members are invalid, if they are.
     fn flaw_of(&self, wanted: &Members) -> Option<Denial> {
         let mut listed = BTreeSet::new();
         for &node in wanted.voters().iter().chain(wanted.learners()) {
@@ -176,6 +178,7 @@ impl<S: StateMachine> Server<S> {
         self.announce_commit(out);
         self.end_change();
         if !self.members.votes(self.id) {
+            // Tell a remaining voter to campaign at once, so that the cluster need not wait for an election timeout.
             self.name_successor(out);
             out.note(RaftEvent::WasRemoved { term });
             self.become_follower(None, out);

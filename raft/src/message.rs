@@ -84,11 +84,13 @@ pub enum Body<C> {
         /// Counts the leader's rounds of confirming its leadership.
         round: u64,
     },
-    /// It confirms reads and leases, and is tied to its request as a [`Body::AppendEntriesReply`] is. It may leave before its term is
-    /// durable, because it only says that its sender had voted in no later term. No crash makes that false. A vote that was forgotten
-    /// with a disk can elect its candidate, but then its voter is never admitted in an earlier term (`rejoin.rs`).
+    /// The answer to a heartbeat, which confirms reads and leases. The term and the round tie it to its request.
     ///
-    /// A late one may be from a server that is down by now, so it never shows that a new voter has caught up.
+    /// The reply only says that its sender has voted in no later term. A crash cannot make that false, so the reply may leave before its
+    /// term is durable. A lost disk could hide such a vote. But if that vote has elected a leader, no leader of an earlier term can
+    /// readmit the voter (`rejoin.rs`), so the voter sends it no such reply.
+    ///
+    /// A late reply may be from a server that is down by now, so it never shows that a new voter has caught up.
     HeartbeatReply {
         /// Echoes the round of the request.
         round: u64,

@@ -152,6 +152,7 @@ impl<S: StateMachine> Node for Server<S> {
             server.restore(state.expect("State Machine Safety: a server can read its own snapshot"));
         }
         server.adopt_members();
+        // The server has forgotten whether a leader's lease depends on it, so it assumes that one does.
         server.promise_lease(out);
         server.arm_session_timeout(out);
         server
@@ -187,6 +188,7 @@ impl<S: StateMachine> Node for Server<S> {
             Body::PreVoteAgainReply { campaign, granted } => {
                 self.on_pre_vote_reply(from, term, *campaign, *granted, out);
             }
+            // `false` says that no leader named this candidate as its successor, and 0 that the candidate has its first disk.
             Body::RequestVote(last_log) => self.on_request_vote(from, term, *last_log, false, 0, out),
             Body::RequestVoteReply { granted } => self.on_request_vote_reply(from, term, 0, *granted, out),
             Body::AppendEntries(append) => self.on_append_entries(from, term, append, out),
@@ -359,6 +361,7 @@ impl<S: StateMachine> Server<S> {
     /// Returns why a message is ignored, term and all: it is from an unknown node or from another cluster. Membership does not matter,
     /// because this server's log may lack the change that added the sender (dissertation §4.1).
     fn reason_to_ignore(&self, from: NodeId, body: &Body<S::Command>) -> Option<RaftEvent> {
+        // `Stored` is the only message that a server sends to itself, and it is never sent to another.
         let is_to_itself = matches!(body, Body::Stored { .. });
         match body {
             _ if !self.settings.knows(from) || is_to_itself != (from == self.id) => {

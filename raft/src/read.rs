@@ -123,6 +123,7 @@ impl<S: StateMachine> Server<S> {
     /// Spec: RaftReads!StartRound · dissertation §6.4
     pub(crate) fn start_round(&mut self, out: &mut Effects<Self>) {
         let term = self.current_term();
+        // A lease counts from when its round began. Without leases, the clock is not read and this is `None`.
         let now = self.lease_clock(out);
         let Role::Leader(leadership) = &mut self.role else { return };
         leadership.lease.asked_at = now;

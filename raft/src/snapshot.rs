@@ -122,6 +122,7 @@ impl<S: StateMachine> Server<S> {
 
     /// Spec: RaftSnapshots!TakeSnapshot · §7
     pub(crate) fn take_snapshot(&mut self, out: &mut Effects<Self>) {
+        // The same timer drives the steps of a large snapshot that is already in progress.
         if !self.is_snapshot_due() {
             return self.cut_pieces(out);
         }
@@ -175,9 +176,11 @@ impl<S: StateMachine> Server<S> {
         let mut needed = applied;
         for Progress { sending, match_index, lag, .. } in leadership.followers.iter_mut() {
             let will_have = sending.as_ref().map_or(*match_index, |sending| sending.snapshot.index());
+            // Backlogs compare as pairs, so needing a snapshot is worse than lacking any number of entries.
             let backlog = (sending.is_some(), applied.0.saturating_sub(will_have.0));
             let transfer = sending.as_ref().filter(|it| it.sent > 0).map(|it| it.snapshot.index());
             let is_close = will_have >= last_snapshot;
+            // The follower lacks nothing, or has begun to receive a newer snapshot, so its record starts afresh.
             if backlog == (false, 0) || transfer > lag.transfer {
                 *lag = Lag { best: backlog, snapshots_without_gain: 0, transfer };
             } else if backlog <= lag.best || (is_close && sending.is_none()) {

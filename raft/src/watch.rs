@@ -92,11 +92,13 @@ impl<S: StateMachine> Watch<S> {
     fn booted(&mut self, node: &Server<S>) -> Checked {
         let term = node.current_term();
         let last_index = node.log().last_index();
+        // These are the terms that this server won as the only voter, and that are no longer on its disk.
         let lost: Vec<Term> = self
             .unopposed
             .extract_if(.., |led, by| *led > term && *by == node.id())
             .map(|(led, _)| led)
             .collect();
+        // A server that is rejoining has lost its whole disk. Its terms may have been durable and seen by others, so they still count.
         if !lost.is_empty() && node.has_joined() {
             self.leaders.retain(|led, _| !lost.contains(led));
             self.created
@@ -104,6 +106,7 @@ impl<S: StateMachine> Watch<S> {
                 .for_each(|entries| entries.retain(|(entry, _)| !lost.contains(&entry.term)));
         }
         let last = node.log().last();
+        // Entries beyond the end of the recovered log were lost, and no longer count towards a quorum.
         for (&term, servers) in self.stored.range_mut(last.last_log_term..) {
             servers.retain(|id, (index, _)| *id != node.id() || entry_at(term, *index) <= last);
         }

@@ -82,6 +82,7 @@ impl Rpc {
         if !self.policies.bulkhead.try_acquire(to) {
             return Err(Failure::Overloaded);
         }
+        // Asks the callee's circuit breaker. If it refuses, the bulkhead gets its permit back.
         let ticket = self.admit(to, attempt, out).inspect_err(|_| self.policies.bulkhead.release(&to))?;
         let open = self.call(serial);
         open.made += 1;
@@ -101,7 +102,8 @@ impl Rpc {
         (!left.is_zero()).then_some(left.min(self.config.timeout))
     }
 
-    /// Only the server that saw a call can recognise its duplicates. So a retry goes to another one only if duplicates may happen.
+    /// Picks the receiver of an attempt: the next caller, or one of the servers. Only the server that saw a call can recognise its
+    /// duplicates, so a retry moves to another server only with at-least-once semantics.
     fn callee(&self, call: CallId, made: u32) -> NodeId {
         if self.id.0 < self.config.layers {
             return NodeId(self.id.0 + 1);
@@ -137,6 +139,7 @@ impl Rpc {
         self.release(attempt, to, out);
         let transient = outcome.err().filter(|why| why.is_transient());
         if let Some(ticket) = ticket {
+            // The breaker counts only transient failures against the callee.
             self.report(to, attempt, ticket, transient.is_none(), out);
         }
         if outcome.is_ok() {
@@ -160,6 +163,7 @@ impl Rpc {
             return self.end(serial, Err(why), out);
         }
         let range = self.policies.backoff.wait(made - 1, waited);
+        // `draw` takes a random 64-bit number. Its top 16 bits are enough for the jitter.
         let random = if range.is_empty() { 0 } else { u64::from(out.choose(1 << 16)) << 48 };
         let wait = draw(&range, random);
         if deadline.is_some_and(|deadline| deadline <= out.now().after(wait)) {
@@ -230,6 +234,7 @@ impl Rpc {
             out.cancel_timer(Timer::Hedge(serial));
         }
         match origin {
+            // A client's call may have several parts, and is answered when all of them have ended.
             Origin::Client(client) => self.gather(client, outcome, out),
             Origin::Above(to, attempt) => out.send(to, Message::Answer { call, attempt, outcome }),
         }

@@ -100,6 +100,8 @@ impl Node for Rpc {
     }
 
     fn on_message(&mut self, from: NodeId, message: &Message, out: &mut Effects<Self>) {
+        // The only node that may call this one: the previous caller, or for a server the last caller. It is 0 for n1, which only clients
+        // call.
         let above = (self.id.0 - 1).min(self.config.layers);
         match *message {
             Message::Answer { call, attempt, outcome } => self.on_answer(call, attempt, outcome, out),

@@ -80,6 +80,7 @@ impl Rpc {
             _ if job.call.number > session.number => return false,
             _ if job.call.number < session.number => self.refuse(job, Failure::Stale, out),
             None => return false,
+            // The call was begun, but is neither running nor executed, so a crash has interrupted it.
             Some(None) => self.refuse(job, Failure::Lost, out),
             Some(&Some(number)) => {
                 let receipt = Receipt { server: self.id, number };

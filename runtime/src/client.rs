@@ -34,7 +34,7 @@ const GRACE: Duration = Duration::from_millis(20);
 
 /// A call names its cluster in this metadata.
 pub(crate) const CLUSTER: &str = "synod-cluster";
-/// A call with this metadata is not forwarded, so that its client learns the leader.
+/// A follower does not forward a call in which this metadata is `NEVER`, so that the client learns the leader.
 pub(crate) const FORWARD: &str = "synod-forward";
 pub(crate) const NEVER: &str = "never";
 /// A change of members with this metadata is made even if it leaves no live majority.
@@ -162,6 +162,7 @@ pub(crate) struct Connections {
     next: usize,
     /// Whether the client uses only that node.
     stays: bool,
+    /// The backoff and the retry budget, which decide the pause between two attempts.
     pacing: Pacing,
 }
 
@@ -250,6 +251,7 @@ impl Connections {
     ) -> Result<T, CallError> {
         // Any node can issue a session, so if none does by then, the cluster is unreachable.
         let soon = deadline.min(Instant::now() + ATTEMPT_TIMEOUT * self.channels.len() as u32);
+        // Opening a session writes nothing, so `may_write` is false.
         let opened =
             self.retry(soon, false, |channel, _| open(channel)).await.map_err(|error| match error {
                 CallError::Unknown(failures) => CallError::Unreachable(failures),
@@ -265,7 +267,8 @@ impl Connections {
         let session = &Cell::new(opened.into_inner());
         let attempt = &attempt;
         let attempt = |channel: Channel, may_start_over| async move {
-            // A busy node soon gives the session's client to another call, which would outdate this one while it backs off.
+            // A node reuses a small set of client ids, so a busy one may have outdated this session during the backoff. Nothing has taken
+            // effect yet, so a new session is safe.
             if may_start_over {
                 session.set(open(channel.clone()).await?.into_inner());
             }
@@ -303,7 +306,7 @@ impl Connections {
                     Status::deadline_exceeded("it does not answer")
                 }
             };
-            if let Some(error) = is_final(address, &status, may_have_written) {
+            if let Some(error) = final_error(address, &status, may_have_written) {
                 return Err(error);
             }
             // A single node of another cluster counts as down. An earlier attempt may have reached the right node at its address.
@@ -321,13 +324,15 @@ impl Connections {
             let cause = Reason::of(&status);
             let is_overload = matches!(cause, Some(Reason::Overloaded | Reason::LeaderOverloaded));
             let facts = status.get_details_error_info().map(|info| info.metadata).unwrap_or_default();
-            // An older node passes on the leader's refusal unchanged, although it may have logged the call while it led.
+            // Only an overload refusal by the node that was asked proves that nothing was written. A follower of an earlier release
+            // relays the leader's refusal unchanged, although it may have logged the call itself while it led.
             let was_forwarded = self.stays && facts.get(REFUSED_BY) != Some(&(self.next + 1).to_string());
             may_have_written |= may_write && (cause != Some(Reason::Overloaded) || was_forwarded);
             may_start_over = is_overload && !may_have_written;
             let leader =
                 facts.get("leader_id").and_then(|id| id.parse::<usize>().ok()).filter(|_| !self.stays);
-            // An overloaded node that answers other calls is the right one. One that answers none may have lost its role.
+            // Stay with an overloaded node that reports an expected wait, because it still answers calls. Otherwise try the leader that
+            // it names, or the next node.
             if !self.stays && !facts.contains_key(EXPECTED_WAIT) {
                 self.turn_to(leader.map_or(self.next + 1, |id| id.saturating_sub(1)));
             }
@@ -358,7 +363,7 @@ async fn open(channel: Channel) -> Result<Response<Session>, Status> {
 }
 
 /// Returns an error if no retry can help. `may_have_written` says whether an earlier attempt may have taken effect.
-fn is_final(address: &str, status: &Status, may_have_written: bool) -> Option<CallError> {
+fn final_error(address: &str, status: &Status, may_have_written: bool) -> Option<CallError> {
     use Reason::{
         KeyCollides, NoLiveMajority, NotUpgraded, RequestTooLong, SessionExpired, SessionOutdated, StoreFull,
         StoreLimit, ValueTooLong,
@@ -430,7 +435,7 @@ mod tests {
     #[test]
     fn a_refusal_says_that_nothing_changed_only_if_no_earlier_try_can_have_written() {
         let is_refused = |status: &Status, may_have_written| {
-            matches!(is_final("n1", status, may_have_written).expect("it is final"), CallError::Refused(_))
+            matches!(final_error("n1", status, may_have_written).expect("it is final"), CallError::Refused(_))
         };
         let [old, expired, full] =
             [Reason::NotUpgraded, Reason::SessionExpired, Reason::StoreFull].map(|it| it.status("no", []));

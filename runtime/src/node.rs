@@ -86,7 +86,7 @@ pub struct NodeOptions {
 /// A node of some algorithm, before its log is read.
 pub type Booting = Box<dyn Unbooted>;
 
-/// The facts about a node that never change while it runs.
+/// The state that the event loop and the services share: the node's identity and settings, and a few live counters.
 struct Facts {
     /// The config at the start. `latest` has the current addresses.
     config: Config,
@@ -100,6 +100,7 @@ struct Facts {
     id: NodeId,
     algorithm: String,
     node_config: Json,
+    /// The members that the cluster began with, and the other settings that must not change.
     members: FirstMembers,
     boots: u64,
     log_was_torn: bool,
@@ -107,6 +108,7 @@ struct Facts {
     greeting: outbound::Greeting,
     clock: clock::Clock,
     store_limit: Option<u64>,
+    /// The latencies and status codes of clients' calls, for the metrics.
     calls: Arc<Mutex<services::Measured>>,
 }
 
@@ -121,7 +123,7 @@ fn life(disk: u64, boots: u64) -> u64 {
 /// # Errors
 /// The node cannot start, or its disk fails.
 pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
-    flushed(run(options, booting, None))
+    with_log_flushed(run(options, booting, None))
 }
 
 /// Runs the node as [`serve`] does, for a config that was read from this file. The node follows changes of the file's addresses.
@@ -129,10 +131,10 @@ pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
 /// # Errors
 /// The node cannot start, or its disk fails.
 pub fn serve_file(options: NodeOptions, booting: Booting, file: ConfigFile) -> Result<(), Error> {
-    flushed(run(options, booting, Some(file)))
+    with_log_flushed(run(options, booting, Some(file)))
 }
 
-fn flushed(result: Result<(), Error>) -> Result<(), Error> {
+fn with_log_flushed(result: Result<(), Error>) -> Result<(), Error> {
     crate::flush_log();
     result
 }
@@ -151,6 +153,7 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     let unknown =
         || Error::Setup(format!("the config has no node {}: its ids are 1 to {}", id.0, config.nodes.len()));
     let (id, member) = (*id, config.member(*id).ok_or_else(unknown)?);
+    // A thread rereads the addresses and certificates, and `latest` has the current ones.
     let latest = Latest::watch(id, config, Tls::of_node(config, id)?, file.clone())?;
     places::check_descriptors(config.nodes.len() - 1)?;
     let (control, mut controls) = mpsc::unbounded_channel();
@@ -161,7 +164,8 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         let metrics = member.metrics.as_deref();
         Ok::<_, Error>((listener::bind(&member.listen)?, metrics.map(listener::bind).transpose()?))
     };
-    // The ports are closed again while the node greets its peers, or nodes that start together would wait for each other's answers.
+    // Fail early if a port is taken. The ports are then closed while the node greets its peers, or nodes that start together would wait
+    // for each other's answers.
     drop(bind()?);
 
     let folder = OsFolder::open(&member.data)
@@ -174,6 +178,7 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     let algorithm = algorithm.clone();
     let data = &member.data;
     let members = FirstMembers::new(config, &algorithm, node_config, booting.settings());
+    // The table remembers each peer's data folder, in order to refuse a peer that has lost its data.
     let known = peer_table::PeerTable::read(data)?;
     let greet = &|greeting: &_, time_limit| {
         let now = latest.get();
@@ -183,10 +188,13 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     let start =
         Start { options: &options, data, folder, segment_bytes, members: &members, greet, begins_with_all };
     let mut started = start.open(&mut *booting)?;
+    // With `begin_with_all`, a new node waits here for its peers. `false` means that it was told to stop.
     if !runtime.block_on(start.wait_for_all(&mut started, latest.get().tls.as_ref(), &mut controls))? {
         return Ok(());
     }
+    // `numbers` are the call numbers that this boot has reserved for sessions.
     let Started { opened, meta, greeting, numbers } = started;
+    // From now on, a peer must have begun with the same data as this node: none, or the same backup.
     known.compare_with(&greeting.origin);
     let Opened { log, identity, snapshot_bytes, was_torn } = opened;
     let (listener, metrics_listener) = bind()?;
@@ -247,8 +255,10 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         facts: facts.clone(),
         to_node,
         known: known.clone(),
+        // In a chain that has run without the setting `rejoins`, a master of the first release would mistake a replaced disk for the
+        // server's first one.
         takes_replaced_disks: !meta.ran_without_rejoins,
-        wakers: outputs.peers.wakers(),
+        peer_links: outputs.peers.peer_links(),
     };
     let shared = services::Shared::new(id, known.clone());
     let client_services = services::Services { facts: facts.clone(), asks, control: control.clone(), shared };

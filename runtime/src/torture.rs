@@ -139,6 +139,7 @@ pub fn run_on(
         let time_limit = if report.missing.is_empty() { RECOVERY } else { RECOVERY / 30 };
         let healed = Instant::now();
         let deadline = Instant::now() + time_limit;
+        // `serves` says whether every client got a response after the faults.
         let (calls, serves) = clients.finish(deadline).await;
         report.calls = calls.calls;
         report.serves_after = serves.then(|| healed.elapsed());
@@ -150,6 +151,7 @@ pub fn run_on(
             )
             .await,
         );
+        // Read back each key that the witness has put.
         if let Some(puts) = calls.witnessed {
             report.witness = Some(clients::read_back(&connections, puts, serves).await);
         }

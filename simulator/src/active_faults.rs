@@ -28,7 +28,7 @@ impl ActiveFaults {
 impl Engine<'_> {
     pub(crate) fn add_fault(&mut self, id: NodeId, fault: FaultKind, until: Time) {
         self.servers[node_index(id)].active_faults.add(fault, until);
-        self.apply_faults(id);
+        self.refresh_fault_effects(id);
     }
 
     pub(crate) fn has_fault(&self, id: NodeId, fault: FaultKind) -> bool {
@@ -36,7 +36,7 @@ impl Engine<'_> {
     }
 
     /// Applies the node's active faults to its disk and to its speed.
-    pub(crate) fn apply_faults(&mut self, id: NodeId) {
+    pub(crate) fn refresh_fault_effects(&mut self, id: NodeId) {
         let is_slow = self.has_fault(id, FaultKind::Disk);
         let server = &mut self.servers[node_index(id)];
         server.disk.is_slow = is_slow;

@@ -54,6 +54,7 @@ struct Client {
     alarm: Alarm,
     /// The draws of the newest call. The first one says how long the client thinks before it.
     draws: Draws,
+    /// The random state of the client's link to the nodes, which decides each packet's loss and delay.
     to_nodes: Lane,
     from_nodes: Lane,
 }
@@ -144,17 +145,17 @@ impl Engine<'_> {
         }
         if let Some(arrivals) = &mut self.clients.arrivals {
             arrivals.idle.reverse();
-            self.queue.push(arrivals.next(self.now), Event::Offer);
+            self.queue.push(arrivals.next(self.now), Event::OpenLoopCall);
         }
     }
 
     /// Makes the next call of an open loop, which ends with the safety phase.
     #[inline(never)]
-    pub(crate) fn offer(&mut self) {
+    pub(crate) fn make_open_loop_call(&mut self) {
         if self.phase == Phase::Safety
             && let Some((slot, next)) = self.clients.arrive(&self.config, self.now)
         {
-            self.queue.push(next, Event::Offer);
+            self.queue.push(next, Event::OpenLoopCall);
             self.call(slot);
         }
     }
@@ -206,6 +207,7 @@ impl Engine<'_> {
         }
         let drawn = Call { client: id, number, at: self.now.after(thinks), via: client.via };
         let Some(Call { number, at, via, .. }) = script.call(drawn) else { return };
+        // Shrinking may have removed earlier calls, so skip their numbers. Making the call adds the 1 again.
         client.number = number - 1;
         client.via = via;
         client.draws = Draws::new(self.config.seed, Site::Client, id.0.into(), number);
@@ -218,6 +220,7 @@ impl Engine<'_> {
     #[inline(never)]
     pub(crate) fn client_wakes(&mut self, slot: u32) {
         let client = &mut self.clients.slots[slot as usize];
+        // An alarm that was postponed is not due yet, and queues its event again.
         if !client.alarm.ring(self.now, &mut self.queue, || Event::Client(slot)) {
             return;
         }
@@ -232,7 +235,7 @@ impl Engine<'_> {
             Some(_) => {
                 let next =
                     if is_scripted { client.via } else { NodeId(client.via.0 % self.config.nodes + 1) };
-                self.try_at(slot, next);
+                self.send_attempt(slot, next);
             }
         }
     }
@@ -245,6 +248,7 @@ impl Engine<'_> {
             }
             self.clients.begun += 1;
         }
+        // These phases follow the liveness goal. Clients stop, so that the nodes can finish their work.
         if matches!(self.phase, Phase::Settling { .. } | Phase::Converging { .. }) {
             return;
         }
@@ -268,11 +272,11 @@ impl Engine<'_> {
         });
         let mut draws = Draws::new(self.config.seed, Site::Workload, id.0.into(), number);
         self.cluster.begin_call(id, number, called, &mut draws);
-        self.try_at(slot, via);
+        self.send_attempt(slot, via);
     }
 
     /// Sends the request of the open call to a node.
-    fn try_at(&mut self, slot: u32, via: NodeId) {
+    fn send_attempt(&mut self, slot: u32, via: NodeId) {
         let packet = self.new_packet();
         let client = &mut self.clients.slots[slot as usize];
         let Some(open) = &mut client.open else { return };
@@ -289,6 +293,7 @@ impl Engine<'_> {
         self.counts.sent += 1;
         self.counts.tries += 1;
         let packet = self.cluster.try_call(&mut self.stream, self.now, call, caller, packet);
+        // `carry` queues the arrivals: none if the link loses the request, and two if it duplicates it.
         let copies = self.carry(packet, delivery, || Event::Request(packet, caller));
         if let Some(open) = &mut self.clients.slots[slot as usize].open {
             open.in_flight += copies;
@@ -347,6 +352,7 @@ impl Engine<'_> {
         self.counts.ok += 1;
         self.ended();
         if response.took_effect {
+            // The call may count towards the liveness goal.
             self.succeeded(open.called);
         }
         self.think(slot);
@@ -358,7 +364,7 @@ impl Engine<'_> {
         let client = &mut self.clients.slots[slot as usize];
         match hint {
             Some(hint) if hint != client.via && (1..=self.config.nodes).contains(&hint.0) => {
-                self.try_at(slot, hint)
+                self.send_attempt(slot, hint)
             }
             _ => {
                 let Some(open) = &mut client.open else { return };

@@ -67,7 +67,7 @@ impl Clock {
 
     /// Ends strobing, so that the clock runs at its own drifting rate again.
     pub(crate) fn calm(&mut self, now: Time) {
-        // The heal calls this for every clock, even one that was never strobed and must stay synchronised.
+        // When all faults end, this is called even for clocks that were never strobed. `set_rate` would end their synchronisation.
         if self.rate != self.drift {
             self.set_rate(now, self.drift);
         }

@@ -51,7 +51,7 @@ pub(crate) enum Effect {
 }
 
 /// Says which node takes a step, and when.
-pub(crate) struct Turn<'a> {
+pub(crate) struct StepContext<'a> {
     pub(crate) id: NodeId,
     pub(crate) now: Time,
     /// The reading of the node's own clock.
@@ -77,11 +77,11 @@ pub(crate) struct ReadBack {
 /// The nodes, their records, the clients' calls and the observer. Methods that take the [`Stream`] emit a step.
 pub(crate) trait Cluster {
     /// Lets a node that is up take a step. Returns the number of the step, or `None` if an assertion failed.
-    fn step(&mut self, turn: Turn<'_>, input: Input) -> Option<u64>;
+    fn step(&mut self, context: StepContext<'_>, input: Input) -> Option<u64>;
     /// Boots a node from a disk that was replaced `wipes` times. Returns `false` if an assertion failed.
-    fn boot(&mut self, turn: Turn<'_>, wipes: u64) -> bool;
+    fn boot(&mut self, context: StepContext<'_>, wipes: u64) -> bool;
     /// Adds a booted node to the cluster, and returns the number of that step. Until then, observers see the node as down.
-    fn join(&mut self, turn: Turn<'_>) -> u64;
+    fn join(&mut self, context: StepContext<'_>) -> u64;
     /// Takes the next effect of the last step, and adds it to the hash.
     fn next_effect(&mut self, id: NodeId, stream: &mut Stream) -> Option<Effect>;
     /// Returns whether the effect with this index is a send that waits for no record.

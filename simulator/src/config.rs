@@ -267,14 +267,17 @@ impl Config {
     }
 
     /// Returns how many disks faults may damage.
-    pub(crate) fn expendable(&self) -> usize {
+    pub(crate) fn max_damaged_disks(&self) -> usize {
         let spare = self.nodes as usize - self.needed();
         self.disk.damaged_at_most.map_or(spare, |max| max as usize)
     }
 
     /// Returns the enabled classes of disk damage that have no effect, because no disk may be damaged.
     pub fn idle_damage(&self) -> Vec<Fault> {
-        Fault::DAMAGE.into_iter().filter(|fault| self.expendable() == 0 && self.uses_fault(*fault)).collect()
+        Fault::DAMAGE
+            .into_iter()
+            .filter(|fault| self.max_damaged_disks() == 0 && self.uses_fault(*fault))
+            .collect()
     }
 
     /// Returns whether wipes are enabled but have no effect, because the cluster needs every disk.

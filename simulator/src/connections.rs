@@ -54,7 +54,7 @@ struct End {
     is_broken: bool,
     /// The peer must be notified first. An untimed replay records notices but not breaks, so it would take two notices in a row at one
     /// end for two breaks.
-    is_second: bool,
+    awaits_peer_notice: bool,
     /// The queue has an attempt to connect this end.
     is_planned: bool,
     /// The time and step of the node's last notice.
@@ -69,6 +69,7 @@ impl Ends {
     /// Gives a message its place in the connection, or its packet. Returns `false` if its connection has broken.
     fn enter(&mut self, from: NodeId, to: NodeId, position: Position, packet: Option<PacketId>) -> bool {
         let end = self.at(from, to);
+        // A message from a step before the sender's last notice belongs to the previous connection.
         if end.is_broken || position.0 < end.since.1 {
             return false;
         }
@@ -94,7 +95,8 @@ impl Ends {
             [(one, other, was_broken), (other, one, [was_broken[1], was_broken[0]])]
         {
             let end = self.at(node, peer);
-            end.is_second |= here && !there;
+            // The peer was already notified of the previous break, and this end was not.
+            end.awaits_peer_notice |= here && !there;
             end.is_broken = true;
             lost.extend(end.unhandled.drain(..).filter_map(|(_, packet)| packet));
         }
@@ -105,10 +107,10 @@ impl Ends {
     }
 
     fn connect(&mut self, node: NodeId, peer: NodeId, since: (Time, u64)) {
-        self.at(peer, node).is_second = false;
+        self.at(peer, node).awaits_peer_notice = false;
         let end = self.at(node, peer);
         end.is_broken = false;
-        end.is_second = false;
+        end.awaits_peer_notice = false;
         end.since = since;
     }
 }
@@ -234,6 +236,7 @@ impl Engine<'_> {
     /// Notifies a node that it has a new connection to its peer, or tries again later.
     #[cold]
     pub(crate) fn connect(&mut self, node: NodeId, peer: NodeId) {
+        // A node that is paused or busy gets the notice when it handles its backlog.
         if self.stalls.is_any() && self.must_queue(node) {
             return self.hold(node, Event::Connect(node, peer));
         }
@@ -243,7 +246,7 @@ impl Engine<'_> {
             .into_iter()
             .all(|(from, to)| self.servers[node_index(from)].is_up && !cuts.is_cut(from, to));
         let end = connections.ends.at(node, peer);
-        if end.is_broken && (!is_reachable || end.is_second || self.now - end.since.0 < BACKOFF) {
+        if end.is_broken && (!is_reachable || end.awaits_peer_notice || self.now - end.since.0 < BACKOFF) {
             self.queue.push(self.now.after(RETRIES_AFTER), Event::Connect(node, peer));
             return;
         }

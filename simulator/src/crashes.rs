@@ -37,6 +37,7 @@ pub(crate) enum CrashPoint {
 const CRASHES_WITHIN: Duration = Duration::from_millis(500);
 
 impl Engine<'_> {
+    /// Crashes a node, and schedules its restart `down_for` nanoseconds later.
     pub(crate) fn crash_now(&mut self, source: FaultSource, victim: NodeId, down_for: u64) {
         if let Some(script) = &mut self.script {
             script.note_crash(self.now, victim, down_for, None);
@@ -78,6 +79,7 @@ impl Engine<'_> {
     pub(crate) fn take_down(&mut self, id: NodeId) {
         let pending = self.servers[node_index(id)].pending_crash.take();
         self.crash(id);
+        // A node that is down is not paused or slow, so the events that waited for it are released.
         self.resume(id);
         self.schedule_restart(id, pending);
     }
@@ -102,6 +104,7 @@ impl Engine<'_> {
         let full_until = self.servers[node_index(id)].disk.full_until;
         self.take_down(id);
         if let Some(until) = full_until {
+            // The node restarts when the disk has room. No source is passed, because this restart must not schedule another fault.
             self.stay_down(id, until.0.saturating_sub(self.now.0), None);
         }
     }
@@ -124,6 +127,7 @@ impl Engine<'_> {
             // A crash that was decided on while the node was down belongs to this incarnation.
             let pending = server.pending_crash.map(|_| CRASHES_WITHIN);
             let crash_loop = server.crash_loop.as_mut();
+            // This is the time until the next crash, if there is one.
             let up = crash_loop.map(|draws| draws.within(&self.config.process.loop_up)).or(pending);
             if let Some(up) = up {
                 self.queue.push(self.now.after(up), Event::Crash(id, server.incarnation));
@@ -142,6 +146,7 @@ impl Engine<'_> {
         let Some(draws) = server.crash_loop.as_mut() else { return };
         let down_for = nanos(draws.within(&self.config.process.loop_down));
         self.take_down(id);
+        // No source is passed, because the loop goes on, and this restart must not schedule another fault.
         self.stay_down(id, down_for, None);
     }
 }

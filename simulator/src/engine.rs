@@ -42,14 +42,18 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) counts: Counts,
 
     pub(crate) servers: Vec<Server>,
+    /// The range of an fsync's duration. `slow_sync` replaces it while a disk is slow.
     pub(crate) sync: Span,
     pub(crate) slow_sync: Span,
+    /// The maximum error of a clock, if the nodes ask for synchronised clocks.
     pub(crate) clock_bound: Option<Duration>,
     /// A timer with this id or a greater one makes the engine free the ids that are not in use.
     pub(crate) timer_limit: u32,
 
     pub(crate) links: Links,
+    /// The model of bandwidth, blocked links, filters and delivery by priority, if the run needs it.
     pub(crate) traffic: Option<Box<Traffic>>,
+    /// Present if the nodes ask for links like TCP.
     pub(crate) connections: Option<Box<Connections>>,
     pub(crate) clients: Clients,
 
@@ -86,7 +90,7 @@ pub(crate) enum Event {
     /// The next fault of this source begins.
     Strike(FaultSource),
     /// An intermittent fault toggles.
-    Beat(FaultSource),
+    ToggleFault(FaultSource),
     StrikeEnds(FaultSource),
     /// A slow node finishes a step of the slow phase with this number.
     StepDone(NodeId, u64),
@@ -100,7 +104,7 @@ pub(crate) enum Event {
     /// A node tries to connect to this peer again.
     Connect(NodeId, NodeId),
     /// The next call of an open loop is due.
-    Offer,
+    OpenLoopCall,
 }
 
 impl Event {
@@ -168,6 +172,7 @@ impl Engine<'_> {
         self.start_nemesis();
     }
 
+    /// Moves all events to another kind of queue. Alarms cancel their events by ticket, so each gets its new ticket.
     pub(crate) fn move_to(&mut self, kind: QueueKind) {
         let queue = std::mem::replace(&mut self.queue, Queue::new(QueueKind::Tree));
         self.queue = queue.moved_to(kind, |event, ticket| {
@@ -208,7 +213,7 @@ impl Engine<'_> {
             Event::Boot(id, source) => self.boot_after_fault(id, source),
             Event::Crash(id, incarnation) => self.crash_if_pending(id, incarnation),
             Event::Strike(source) => self.strike(source),
-            Event::Beat(source) => self.beat(source),
+            Event::ToggleFault(source) => self.toggle_fault_of(source),
             Event::StrikeEnds(source) => self.end_fault_of(source),
             Event::StepDone(id, number) => self.step_done(id, number),
             Event::Deliver => self.deliver(),
@@ -217,8 +222,9 @@ impl Engine<'_> {
             Event::LivenessEnds => self.end_liveness(),
             Event::CheckSettled => self.check_settled(),
             Event::Connect(id, peer) => self.connect(id, peer),
-            Event::Offer => self.offer(),
+            Event::OpenLoopCall => self.make_open_loop_call(),
         }
+        // A scenario's rule may wait for a state of the nodes, which any event can bring about.
         if self.nemesis.waiting_rules > 0 {
             self.check_predicates();
         }

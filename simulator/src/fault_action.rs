@@ -225,7 +225,7 @@ impl Engine<'_> {
             victims.clear();
         }
         if action.is_damage() {
-            victims.retain(|&victim| self.can_damage(victim, &action) && self.may_damage(victim));
+            victims.retain(|&victim| self.has_data_to_damage(victim, &action) && self.reserve_damage(victim));
         }
         if let FaultAction::Cut(cut) | FaultAction::Flap { cut, .. } = &action {
             action.count(&mut self.counts);
@@ -237,6 +237,7 @@ impl Engine<'_> {
         }
         for &victim in &victims {
             self.add_fault(victim, action.kind(), until);
+            // No message was sent yet, so there is no kind to filter.
             if matches!(action, FaultAction::Filter(None)) {
                 continue;
             }
@@ -267,6 +268,7 @@ impl Engine<'_> {
             }
             self.announce(FaultEvent::Began(fault));
             if action == FaultAction::Disconnect {
+                // The victim is not booting (`false`), so it is notified of its new connections, like its peers.
                 self.disconnect(victim, false);
             }
             if action == FaultAction::CrashLoop {
@@ -278,7 +280,7 @@ impl Engine<'_> {
     }
 
     /// Toggles an intermittent fault.
-    pub(crate) fn alternate(&mut self, fault: &mut OngoingFault) {
+    pub(crate) fn toggle_fault(&mut self, fault: &mut OngoingFault) {
         match &mut fault.action {
             FaultAction::ClockStrobe { is_fast } => {
                 *is_fast = !*is_fast;
@@ -302,7 +304,8 @@ impl Engine<'_> {
             self.announce(FaultEvent::Ended(action.at(&[])));
         }
         for victim in victims {
-            self.apply_faults(victim);
+            // Recompute the node's state from the faults that are still active. Another one of this kind may outlast this one.
+            self.refresh_fault_effects(victim);
             if action.is_lasting() && self.has_fault(victim, action.kind()) {
                 continue;
             }
@@ -315,6 +318,7 @@ impl Engine<'_> {
                 FaultAction::CrashLoop => self.servers[node_index(victim)].crash_loop = None,
                 FaultAction::ClockStrobe { .. } => self.set_clock(victim, &|clock, now| clock.calm(now)),
                 FaultAction::BitRot | FaultAction::LatentError | FaultAction::Misdirection => {
+                    // A node notices damage only when it reads its disk at boot, so restart it.
                     self.take_down(victim);
                     self.stay_down(victim, nanos(RESTARTS_AFTER), None);
                 }
@@ -349,25 +353,25 @@ impl Engine<'_> {
     }
 
     /// Bits can only rot on a disk that holds some.
-    fn can_damage(&self, id: NodeId, action: &FaultAction) -> bool {
+    fn has_data_to_damage(&self, id: NodeId, action: &FaultAction) -> bool {
         let store = &self.servers[node_index(id)].disk.store;
         let needs_bytes = matches!(action, FaultAction::BitRot | FaultAction::LatentError);
         !needs_bytes || store.as_ref().is_some_and(|store| store.can_be_damaged())
     }
 
-    /// Returns whether the run's limit allows damage to this node. Damage never hits a node that has failed permanently, nor any node while
-    /// a wiped one is still recovering its state.
-    fn may_damage(&mut self, id: NodeId) -> bool {
+    /// Counts this node among the damaged ones if the run's limit allows it, and returns whether it may be damaged. Damage never hits a
+    /// node that has failed permanently, nor any node while a wiped one (`is_new`) is still recovering its state.
+    fn reserve_damage(&mut self, id: NodeId) -> bool {
         if self.servers[node_index(id)].has_failed_for_good || self.servers.iter().any(|server| server.is_new)
         {
             return false;
         }
-        // The algorithm assumes that such a node never fails permanently.
+        // Damage stops a node permanently, so spare the nodes that the algorithm assumes will always restart.
         if (self.comes_back)(id) {
             return false;
         }
-        let max = self.config.expendable();
-        // A run that sets its own limit asks for more damage than the algorithm tolerates.
+        let max = self.config.max_damaged_disks();
+        // Each group of replicas must keep enough disks, unless the run sets its own limit to exceed what the algorithm tolerates.
         let can_spare = self.config.disk.damaged_at_most.is_some() || self.nemesis.groups_can_spare(id);
         let damaged = &mut self.nemesis.damaged;
         if can_spare && !damaged.contains(&id) && damaged.len() < max {

@@ -54,6 +54,7 @@ impl Engine<'_> {
         self.inject(source, strike);
     }
 
+    /// Injects a rule's fault. If the rule waited for a predicate, `matching_node` is the node that satisfies it.
     fn strike_by_rule(&mut self, rule: u16, matching_node: Option<NodeId>) {
         let preferred_targets = self.cluster.preferred_targets();
         let strike =
@@ -61,6 +62,7 @@ impl Engine<'_> {
         self.inject(FaultSource::Rule(rule), strike);
     }
 
+    /// Injects a fault. The source's next one is planned when this one ends, or when all nodes that it took down have restarted.
     fn inject(&mut self, source: FaultSource, strike: Option<Strike>) {
         match strike {
             None => {}
@@ -74,6 +76,7 @@ impl Engine<'_> {
                     self.crash_now(source, victim, down_for);
                 }
             }
+            // These crashes wait for a vulnerable `point`, such as a step that writes to the disk.
             Some(Strike::CrashSoon { victims, down_for, point }) => {
                 self.nemesis.took_down(source, victims.len());
                 for victim in victims {
@@ -86,8 +89,8 @@ impl Engine<'_> {
                     script.note_fault(self.now, until, &action, &victims, &draws);
                 }
                 let mut fault = self.begin_fault(action, victims, until, draws);
-                if let Some(beat) = fault.next_toggle(&self.config, self.now) {
-                    self.queue.push(beat, Event::Beat(source));
+                if let Some(toggles_at) = fault.next_toggle(&self.config, self.now) {
+                    self.queue.push(toggles_at, Event::ToggleFault(source));
                 }
                 self.nemesis.begin(source, fault);
                 self.queue.push(until, Event::StrikeEnds(source));
@@ -96,12 +99,12 @@ impl Engine<'_> {
     }
 
     /// Toggles an intermittent fault: for example, cuts or heals a flapping link.
-    pub(crate) fn beat(&mut self, source: FaultSource) {
+    pub(crate) fn toggle_fault_of(&mut self, source: FaultSource) {
         let Some(mut fault) = self.nemesis.take_ongoing(source) else { return };
         if self.phase == Phase::Safety {
-            self.alternate(&mut fault);
-            if let Some(beat) = fault.next_toggle(&self.config, self.now) {
-                self.queue.push(beat, Event::Beat(source));
+            self.toggle_fault(&mut fault);
+            if let Some(toggles_at) = fault.next_toggle(&self.config, self.now) {
+                self.queue.push(toggles_at, Event::ToggleFault(source));
             }
         }
         self.nemesis.resume(source, fault);
@@ -158,8 +161,9 @@ impl Engine<'_> {
         for fault in self.nemesis.end() {
             self.end_fault(fault);
         }
+        // Links stop losing, duplicating and delaying packets, and release the messages that they hold.
         self.links.model = LinkModel::calm(&self.config);
-        self.end_traffic();
+        self.end_traffic_shaping();
         for id in (1..=self.config.nodes).map(NodeId) {
             self.recover(id);
             self.queue.push(self.now, Event::Boot(id, None));

@@ -56,6 +56,7 @@ pub(crate) enum Strike {
         /// The event that precedes the crashes. A single drawn crash has none.
         announcement: Option<InjectedFault>,
     },
+    /// A crash that waits until its victim reaches `point`, such as a step that writes.
     CrashSoon {
         victims: Vec<NodeId>,
         down_for: u64,
@@ -83,6 +84,7 @@ pub(crate) struct Nemesis {
     is_over: bool,
     /// The nodes whose disks were damaged, or are about to be.
     pub(crate) damaged: Vec<NodeId>,
+    /// The groups of nodes that each need some of their own members to serve.
     pub(crate) groups: Vec<Group>,
 }
 
@@ -226,6 +228,7 @@ impl Nemesis {
         let until = now.after(draws.within(lasts));
         let at_favourite = draws.chance(config.nemesis.at_favourite);
         let favourite = draws.pick(preferred_targets).copied().filter(|_| at_favourite);
+        // Spared nodes never fail, but their links may. So cuts use `favourite`, and faults of nodes use `target`.
         let target = favourite.filter(|id| !config.tolerance.spared.contains(id));
         let any_target = |draws: &mut Draws| draws.pick(&config.targets()).copied();
         let cut = match fault {
@@ -261,7 +264,7 @@ fn crash(config: &Config, target: Option<NodeId>, lasts: &Range<Duration>, mut d
     let victims = match (target, how_many) {
         (Some(target), _) => vec![target],
         (None, 0) => nodes,
-        // An empty list has no majority to spare.
+        // Crash the nodes beyond a majority. `min` is for an empty list, whose majority is 1.
         (None, 1) => nodes.split_off(majority(nodes.len()).min(nodes.len())),
         (None, _) => nodes.split_off(nodes.len().saturating_sub(1)),
     };
@@ -310,6 +313,7 @@ impl Nemesis {
     }
 }
 
+/// Turns a rule's action into a fault. Returns `None` if it has no victim, or needs more nodes.
 fn by_action(
     nodes: u32,
     action: &Action,
@@ -319,6 +323,7 @@ fn by_action(
 ) -> Option<Strike> {
     let first = *victims.first()?;
     let aimed = (action.who != Who::Any).then_some(first);
+    // Several victims, but not all nodes, can form one side of a partition.
     let is_a_side = (2..nodes as usize).contains(&victims.len());
     let cut = match (action.does.kind(), action.shape) {
         (FaultKind::Crash, _) => {

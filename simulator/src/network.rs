@@ -142,6 +142,7 @@ impl LinkModel {
 }
 
 impl Sampler {
+    /// Draws a packet's delay. `copy` is the offset of its draws: 0 for the original, and 2 for its duplicate.
     #[inline(always)]
     fn at(&self, key: Key, packet: u64, copy: u64) -> u64 {
         // Each packet has four draws: two for itself and two for its copy.

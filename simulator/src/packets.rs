@@ -55,9 +55,11 @@ impl Engine<'_> {
             self.queue.push_with(at, || Event::Message(packet, from, to));
             return;
         }
+        // There is no link if the receiver is not a node of this cluster.
         let Some(link) = self.links.cuts.index_of(from, to) else {
             return self.drop_packet(packet, Loss::Down);
         };
+        // `enter_connection` drops the packet if its connection has broken.
         if self.connections.is_some() && !self.enter_connection((from, to), (cause, effect), packet) {
             return;
         }
@@ -66,6 +68,7 @@ impl Engine<'_> {
         }
         let mut delivery = self.links.model.delivery(&mut self.links.lanes[link]);
         if self.connections.is_some() {
+            // A connection never duplicates a packet, and may retransmit a lost one.
             delivery = self.on_connection(from, to, delivery);
         }
         if let Some(traffic) = &mut self.traffic {

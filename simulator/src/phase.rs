@@ -54,13 +54,14 @@ impl Engine<'_> {
             self.phase = Phase::Over;
             return;
         }
-        // A node that lacks some of its state counts as lost, or may soon be.
+        // A node is lost if its disk has failed, is damaged and may fail at the next boot, or is new and the node has not joined yet.
         let is_lost = |id: &NodeId| {
             let has_lost_disk =
                 self.servers[node_index(*id)].has_failed_for_good || self.nemesis.damaged.contains(id);
             has_lost_disk || !self.is_whole(*id)
         };
         let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_lost).collect();
+        // `comes_back` selects the nodes that the algorithm assumes will always restart, so they must be among the healed ones.
         let (healed, mut others) =
             choose_healed_nodes(&self.config, &self.nemesis.groups, self.comes_back, &lost);
         // Liars fall silent in every other run, and go on lying in the rest.
@@ -73,10 +74,11 @@ impl Engine<'_> {
         self.phase = Phase::Liveness { core: healed.clone(), since: self.now, succeeded: 0, first: None };
         self.queue.push(self.now.after(self.config.liveness.within), Event::LivenessEnds);
         self.links.model = LinkModel::calm(&self.config);
-        self.end_traffic();
+        self.end_traffic_shaping();
         self.links.cuts = Cuts::around(&others, self.config.nodes);
         self.servers.iter_mut().for_each(|server| (server.pending_crash, server.crash_loop) = (None, None));
         self.heal_nodes(&healed, fault::Phase::liveness(healed.clone(), others, byzantine_active));
+        // Check again, because a node that has just booted may have found its disk damaged.
         if !self.too_few_are_left(&healed) {
             self.wake_idle_clients();
         }
@@ -135,6 +137,7 @@ impl Engine<'_> {
         let Phase::Settling { core: healed, until } = &mut self.phase else {
             return self.check_convergence();
         };
+        // `unsettled` describes a node's unfinished work, such as a transaction in doubt.
         let owes = |id: &NodeId| Some((*id, self.cluster.unsettled(*id)?));
         if let Some((who, owes)) = healed.iter().find_map(owes) {
             if self.now < *until {

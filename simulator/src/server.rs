@@ -64,7 +64,7 @@ pub(crate) struct Disk {
     /// The disk is full until then, and takes no record.
     pub(crate) full_until: Option<Time>,
     /// How many of the newest records a full disk did not take.
-    pub(crate) unwritten: u64,
+    pub(crate) refused_records: u64,
     /// The encoded records. Present only if a fault can damage bytes.
     pub(crate) store: Option<Box<Store>>,
 }
@@ -137,7 +137,7 @@ impl Server {
         self.is_up = false;
         self.disk.synced = records;
         self.disk.written = records;
-        self.disk.unwritten = 0;
+        self.disk.refused_records = 0;
         self.disk.syncing = None;
         self.outputs.drain(..).for_each(|output| cluster.free(output.payload));
         self.timers.iter_mut().for_each(|(_, alarm)| alarm.cancel(queue));
@@ -184,7 +184,7 @@ impl Disk {
     /// Counts a new record, which is durable after an fsync.
     #[inline]
     pub(crate) fn write(&mut self) {
-        self.unwritten += u64::from(self.full_until.is_some());
+        self.refused_records += u64::from(self.full_until.is_some());
         self.written += 1;
     }
 

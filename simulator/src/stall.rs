@@ -22,6 +22,7 @@ pub(crate) struct Stall {
 struct Pace {
     /// Distinguishes this slow phase from others, whose events may still be queued.
     number: u64,
+    /// The range of a step's duration. `key` seeds the draws from it, and `steps` counts them.
     step: Span,
     key: Key,
     steps: u64,
@@ -61,7 +62,7 @@ impl Engine<'_> {
             self.stalls.now += 1;
             Box::new(Stall { inbox: VecDeque::new(), is_paused, pace: None })
         });
-        let should_continue = stall.is_paused && !is_paused;
+        let pause_has_ended = stall.is_paused && !is_paused;
         stall.is_paused = is_paused;
         if !is_slow {
             stall.pace = None;
@@ -75,7 +76,7 @@ impl Engine<'_> {
         });
         if is_paused {
             pace.takes_next = false;
-        } else if should_continue && !pace.is_busy {
+        } else if pause_has_ended && !pace.is_busy {
             // The node handles one by one what arrived during the pause.
             pace.is_busy = true;
             let number = pace.number;

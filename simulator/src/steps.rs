@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use synod_protocol::{Caller, Loss, NodeId, Time};
 
-use crate::cluster::{Cluster, Effect, Input, Packet, Payload, TimerId, Turn};
+use crate::cluster::{Cluster, Effect, Input, Packet, Payload, StepContext, TimerId};
 use crate::crashes::CrashPoint;
 use crate::draw::{Draws, Site, Span};
 use crate::engine::{Engine, Event, node_index};
@@ -29,6 +29,7 @@ impl<'a> Engine<'a> {
         if !self.is_up(to) {
             return self.drop_packet(packet, Loss::Down);
         }
+        // On links like TCP, a packet is held back until all earlier ones were handled.
         if self.connections.is_none() || self.is_its_turn(packet, from, to) {
             self.counts.delivered += 1;
             self.handle(to, Input::Packet(packet));
@@ -63,17 +64,18 @@ impl<'a> Engine<'a> {
 
     /// Borrows the nodes together with the context for one step of this node.
     #[inline]
-    fn turn(&mut self, id: NodeId, clock: Time) -> (&mut (dyn Cluster + 'a), Turn<'_>) {
+    fn context(&mut self, id: NodeId, clock: Time) -> (&mut (dyn Cluster + 'a), StepContext<'_>) {
         let choice_seed = &mut self.servers[node_index(id)].choice_seed;
-        (&mut self.cluster, Turn { id, now: self.now, clock, choice_seed, stream: &mut self.stream })
+        (&mut self.cluster, StepContext { id, now: self.now, clock, choice_seed, stream: &mut self.stream })
     }
 
     /// Lets a node take one step, if it is up.
     #[inline]
     pub(crate) fn handle(&mut self, id: NodeId, input: Input) {
         let clock = self.servers[node_index(id)].clock.read(self.now);
-        let (cluster, turn) = self.turn(id, clock);
-        let Some(cause) = cluster.step(turn, input) else { return };
+        let (cluster, context) = self.context(id, clock);
+        let Some(cause) = cluster.step(context, input) else { return };
+        // A node with a new disk may have joined the cluster in this step.
         if self.servers[node_index(id)].is_new {
             self.check_joined(id);
         }
@@ -82,6 +84,7 @@ impl<'a> Engine<'a> {
 
     /// Boots a node that is down, from what its disk holds.
     pub(crate) fn boot(&mut self, id: NodeId) {
+        // A node whose disk turns out to be damaged stays down.
         if !self.read_back(id) {
             return;
         }
@@ -95,34 +98,38 @@ impl<'a> Engine<'a> {
         let wipes = server.wipes;
         let incarnation = server.incarnation;
         server.choice_seed = Draws::new(self.config.seed, Site::Choice, id.0.into(), incarnation).bits();
-        let (cluster, turn) = self.turn(id, clock);
-        if !cluster.boot(turn, wipes) {
+        let (cluster, context) = self.context(id, clock);
+        if !cluster.boot(context, wipes) {
             return;
         }
         if self.connections.is_some() && incarnation > 1 {
+            // A restart breaks the node's connections. It is booting (`true`), so only its peers are notified.
             self.disconnect(id, true);
         }
         self.servers[node_index(id)].is_up = true;
-        self.apply_faults(id);
-        let (cluster, turn) = self.turn(id, clock);
-        let cause = cluster.join(turn);
+        self.refresh_fault_effects(id);
+        let (cluster, context) = self.context(id, clock);
+        // Only now do observers see the boot, and the node as up.
+        let cause = cluster.join(context);
         self.check_joined(id);
         self.execute_effects(id, cause, clock);
     }
 
     /// Executes the effects of a step in order.
     fn execute_effects(&mut self, id: NodeId, cause: u64, clock: Time) {
-        let crash = self.crash_within(id);
+        let crash_after_outputs = self.crash_within(id);
+        // Outputs leave in order, so once one waits, all later ones do. Those after a crash point wait too, and the crash discards them.
         let mut waits = self.servers[node_index(id)].must_wait();
         let mut outputs = 0;
         let mut number = 0;
         while let Some(effect) = self.cluster.next_effect(id, &mut self.stream) {
             match effect {
                 Effect::Send(to, message) => {
-                    waits |= crash == Some(outputs);
+                    waits |= crash_after_outputs == Some(outputs);
                     // An early send is withheld only if the node crashes before it gets that far.
                     if waits
-                        && (!self.cluster.is_early(number) || crash.is_some_and(|after| after <= outputs))
+                        && (!self.cluster.is_early(number)
+                            || crash_after_outputs.is_some_and(|after| after <= outputs))
                     {
                         self.wait_for_records(id, cause, number, Receiver::Node(to), message);
                     } else {
@@ -131,7 +138,7 @@ impl<'a> Engine<'a> {
                     outputs += 1;
                 }
                 Effect::Reply(caller, answer) => {
-                    waits |= crash == Some(outputs);
+                    waits |= crash_after_outputs == Some(outputs);
                     if waits {
                         self.wait_for_records(id, cause, number, Receiver::Client(caller), answer);
                     } else {
@@ -156,7 +163,7 @@ impl<'a> Engine<'a> {
             }
             number += 1;
         }
-        match crash {
+        match crash_after_outputs {
             Some(_) => self.crash_in_step(id),
             None => self.begin_sync(id),
         }
@@ -196,6 +203,7 @@ impl<'a> Engine<'a> {
     fn crash_within(&mut self, id: NodeId) -> Option<u64> {
         let server = &self.servers[node_index(id)];
         let is_pending = server.pending_crash.is_some_and(|crash| crash.point == CrashPoint::InAStep);
+        // A full disk also crashes its node at the next write.
         if !is_pending && server.disk.full_until.is_none() {
             return None;
         }

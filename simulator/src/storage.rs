@@ -32,7 +32,8 @@ impl Engine<'_> {
                     }
                 }
                 if !has_checksums {
-                    // The disk may be corrupt, so the node's state before the crash cannot stand in for it.
+                    // A boot normally saves time by reusing the crashed node's memory. That would hide corruption that no checksum
+                    // catches.
                     self.cluster.forget_crashed(id);
                 }
                 true
@@ -55,6 +56,7 @@ impl Engine<'_> {
         let victim = victim.filter(|id| self.nemesis.groups_can_spare(*id));
         // Without a victim, skip this fault and schedule the source's next one.
         let Some(victim) = victim else { return self.plan(source) };
+        // The script records the run's faults for shrinking.
         if let Some(script) = &mut self.script {
             script.note_wipe(self.now, victim, down_for);
         }
@@ -66,6 +68,7 @@ impl Engine<'_> {
         server.wipes += 1;
         self.counts.wipes += 1;
         self.emit(Place::Node(victim), Plain::Wiped);
+        // The source's next fault is planned when this one victim restarts.
         self.nemesis.took_down(source, 1);
         self.stay_down(victim, down_for, Some(source));
     }
@@ -80,6 +83,7 @@ impl Engine<'_> {
         !self.servers[node_index(id)].is_new
     }
 
+    /// Clears `is_new`, which marks a node with a new disk, once the algorithm reports that the node has joined.
     #[cold]
     pub(crate) fn check_joined(&mut self, id: NodeId) {
         self.servers[node_index(id)].is_new &= !self.cluster.is_whole(id);
@@ -99,9 +103,10 @@ impl Engine<'_> {
         self.cluster.forget_crashed(id);
         self.counts.ended += 1;
         self.emit(Place::Node(id), Plain::Ended { why });
+        // Release the events that waited while the node was paused or slow.
         self.resume(id);
-        // A fault is over when all its victims are back. If it was about to crash this node, a restart is planned although the node will
-        // not boot, or no further fault would follow.
+        // The source of a pending crash plans its next fault only at the victim's restart. So the restart is scheduled although this node
+        // will not boot.
         self.schedule_restart(id, pending);
     }
 }

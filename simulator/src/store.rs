@@ -133,6 +133,7 @@ impl Store {
         self.write_frames(records);
         let mut draws = self.draws();
         if was_writing && self.tears.hits(draws.bits()) {
+            // The torn write is the next frame or, if all frames were written, the first mark.
             let (at, whole) = match self.ends.front() {
                 Some(&next) => (self.end, self.cache[..next].to_vec()),
                 None => (0, Mark { records }.to_bytes().to_vec()),
@@ -144,7 +145,8 @@ impl Store {
                 let rest = SECTOR - (at + cut) % SECTOR;
                 part.extend((0..rest).map(|_| draws.bits() as u8));
             }
-            // The bytes behind the part may complete the write by chance, or because it ends with zeros. But the write was lost.
+            // The zeros or noise after the torn part may happen to equal the missing bytes. The write must stay lost, so corrupt a byte
+            // then.
             let there = part[cut..].iter().chain(std::iter::repeat(&0));
             if whole[cut..].iter().zip(there).all(|(lost, found)| lost == found) {
                 part.truncate(cut);
@@ -181,6 +183,7 @@ impl Store {
             segment::recover(&mut self.device, from, verified, &mut take).map_err(|damage| damage.what)?;
         self.end = end.offset;
         self.records = end.records;
+        // Track writes to these bytes, so that `is_untouched` tells the next boot whether it can skip them.
         self.device.guard(LOG..end.offset);
         self.read = Some(Read { end, verified });
         Ok(Recovered { known: from.records, records, was_torn })
@@ -211,7 +214,7 @@ impl Store {
         self.end > LOG && segment::promised(&self.device).is_ok_and(|promised| promised == self.records)
     }
 
-    /// Picks a sector. Never the first mark, because losing both marks takes two faults.
+    /// Picks a sector to damage. Sector 0 with the first mark is spared, so that these faults never destroy both marks.
     fn any_sector(&self, draws: &mut Draws) -> Option<usize> {
         let sectors = self.end.div_ceil(SECTOR);
         self.can_be_damaged().then(|| 1 + draws.below(sectors as u64 - 1) as usize)

@@ -72,9 +72,9 @@ impl Engine<'_> {
         let server = &mut self.servers[node_index(id)];
         let synced = server.disk.synced;
         let written = server.disk.written;
-        // Draw 1 of a crash decides how many records survive. Those that a full disk refused (`unwritten`) cannot.
+        // Draw 1 of a crash decides how many records survive. Those that a full disk refused (`refused_records`) cannot.
         let bits = Key::new(self.config.seed, Site::Crash, id.0.into(), server.incarnation).bits(1);
-        let max = written - server.disk.unwritten;
+        let max = written - server.disk.refused_records;
         let mut records = Span::of(synced, max + 1).at(bits);
         if let Some(script) = &mut self.script {
             records =

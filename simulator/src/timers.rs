@@ -9,8 +9,8 @@ use synod_protocol::{Digest, Time};
 use crate::alarm::Alarm;
 use crate::queue::Queue;
 
-/// Most nodes have a few timers, which are found fastest by looking through them. Some have one for each transaction. Timers that
-/// are not armed any more are removed from time to time.
+/// A map from timers to alarms. Most nodes have a few timers, for which a linear search is fastest. Some have one for each transaction,
+/// so a long list gets a hash index, and disarmed timers are removed from time to time.
 #[derive(Clone)]
 pub(crate) struct Timers<T> {
     /// In the order in which they were first armed.

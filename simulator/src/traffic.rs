@@ -183,6 +183,7 @@ struct Pool {
     change_points: Vec<u64>,
     deliveries: u64,
     waiting: usize,
+    /// The range of the time between two deliveries. `key` seeds the draws from it.
     slot: Span,
     key: Key,
 }
@@ -262,6 +263,7 @@ impl Engine<'_> {
         let is_held = traffic.links[link].clogged_until > now && delivery != Delivery::Lost;
         let is_pooled = traffic.pool.is_some() && delivery != Delivery::Lost;
         if let Some(script) = &mut self.script {
+            // A script identifies a message by its sender, its receiver and its number on the link.
             let at = [from.0.into(), to.0.into(), self.links.lanes[link].sent() - 1];
             match (is_held, is_pooled) {
                 (true, _) => script.hold(packet.id, at, now),
@@ -276,6 +278,7 @@ impl Engine<'_> {
         match (&mut traffic.pool, delivery) {
             (Some(pool), Delivery::Carried { duplicate_after, .. }) => {
                 pool.add(link, event);
+                // Each delivery schedules the next one, so only the first waiting message has to start them.
                 if pool.waiting == 1 {
                     self.queue.push(pool.next_slot(now), Event::Deliver);
                 }
@@ -320,7 +323,7 @@ impl Engine<'_> {
     }
 
     /// Ends clogs, filters, limited bandwidth and priorities, and delivers all messages that waited for them.
-    pub(crate) fn end_traffic(&mut self) {
+    pub(crate) fn end_traffic_shaping(&mut self) {
         let Some(mut traffic) = self.traffic.take() else { return };
         std::mem::take(&mut traffic.held).into_iter().for_each(|held| self.release(held));
         for event in traffic.pool.into_iter().flat_map(|pool| pool.links).flatten() {

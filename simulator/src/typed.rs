@@ -1,7 +1,7 @@
 //! The generic part of a simulation. It stores the values behind the engine's handles, and calls the nodes.
 //!
-//! The engine is not generic, and drives this through the trait `Cluster`. A `Turn` says which node takes a step and when. The `Stream`
-//! numbers and hashes steps, and keeps the first violation. `Plain` is a step without values of the algorithm's types.
+//! The engine is not generic, and drives this through the trait `Cluster`. The `Stream` numbers and hashes steps, and keeps the first
+//! violation. `Plain` is a step without values of the algorithm's types.
 use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::mem::ManuallyDrop;
@@ -13,7 +13,7 @@ use synod_protocol::{
 use synod_runtime_log::codec;
 
 use crate::assertion::{describe_input, inside_node, violation};
-use crate::cluster::{Cluster, Effect, Input, Packet, Payload, ReadBack, Response, TimerId, Turn};
+use crate::cluster::{Cluster, Effect, Input, Packet, Payload, ReadBack, Response, StepContext, TimerId};
 use crate::config::Config;
 use crate::draw::Draws;
 use crate::engine::node_index;
@@ -98,11 +98,11 @@ impl<N: Node, O: Observer<N>> Observed<N, O> {
 
     /// Reports the random choices of the step that a node has just taken.
     #[cold]
-    fn chose(&mut self, turn: &mut Turn<'_>, effects: &Effects<N>) {
-        *turn.choice_seed = effects.choice_seed();
+    fn chose(&mut self, context: &mut StepContext<'_>, effects: &Effects<N>) {
+        *context.choice_seed = effects.choice_seed();
         let what = Plain::Chose { choices: effects.choices() };
-        turn.stream.hash_plain(turn.now, Place::Node(turn.id), what);
-        self.show_plain(turn.stream, turn.now, Place::Node(turn.id), what);
+        context.stream.hash_plain(context.now, Place::Node(context.id), what);
+        self.show_plain(context.stream, context.now, Place::Node(context.id), what);
     }
 
     #[inline]
@@ -150,6 +150,7 @@ impl<N: Node, W, O> Typed<N, W, O> {
 
     #[inline]
     fn take_effects(&mut self) {
+        // Unlike `drain`, this remembers which sends need not wait for an fsync, which the engine asks later with `is_early`.
         for effect in self.effects.drain_with_early().0 {
             self.pending.push_back(effect);
         }
@@ -157,10 +158,10 @@ impl<N: Node, W, O> Typed<N, W, O> {
 }
 
 impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
-    fn step(&mut self, mut turn: Turn<'_>, input: Input) -> Option<u64> {
-        let id = turn.id;
-        let at = turn.now;
-        let clock = turn.clock;
+    fn step(&mut self, mut context: StepContext<'_>, input: Input) -> Option<u64> {
+        let id = context.id;
+        let at = context.now;
+        let clock = context.clock;
         let made;
         let (packet, input) = match input {
             Input::Packet(packet) => (Some(packet), self.payloads.input(packet.payload)),
@@ -175,19 +176,20 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
         };
         let node = self.observed.nodes[node_index(id)].as_mut()?;
         let effects = &mut self.effects;
-        effects.seed_choices(*turn.choice_seed);
+        effects.seed_choices(*context.choice_seed);
         effects.set_place(id);
+        // `inside_node` catches a panic of the node, and returns its message as the error.
         let view = inside_node(|| {
             effects.step(clock, node, input);
             node.view()
         });
         if !effects.choices().is_empty() {
-            self.observed.chose(&mut turn, effects);
+            self.observed.chose(&mut context, effects);
         }
         let view = match view {
             Ok(view) => view,
             Err(assertion) => {
-                turn.stream.fail(violation(
+                context.stream.fail(violation(
                     id,
                     at,
                     Some(&describe_input(&self.observed.observer, input)),
@@ -196,10 +198,10 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
                 return None;
             }
         };
-        let number = turn.stream.number();
+        let number = context.stream.number();
         let effects = effects.as_slice();
         let packet_id = packet.map(|it| it.id);
-        if let Some(hash) = turn.stream.hash_of_step() {
+        if let Some(hash) = context.stream.hash_of_step() {
             hash.handled(at, id, clock, packet_id, effects.len());
             if let protocol::Input::Timer(timer) = input {
                 hash.add(timer);
@@ -208,7 +210,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
         let input = Cow::Borrowed(input);
         let effects = Cow::Borrowed(effects);
         let what = StepKind::Handled { clock, packet: packet_id, input, effects, view };
-        self.observed.show(turn.stream, &Step { number, at, place: Place::Node(id), what }, None);
+        self.observed.show(context.stream, &Step { number, at, place: Place::Node(id), what }, None);
         if let Some(packet) = packet {
             self.payloads.free(packet.payload);
         }
@@ -216,16 +218,17 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
         Some(number)
     }
 
-    fn boot(&mut self, mut turn: Turn<'_>, wipes: u64) -> bool {
-        let id = turn.id;
-        let clock = turn.clock;
+    fn boot(&mut self, mut context: StepContext<'_>, wipes: u64) -> bool {
+        let id = context.id;
+        let clock = context.clock;
         let effects = &mut self.effects;
         let records = &mut self.records[node_index(id)];
         let crashed = records.crashed.take();
         effects.set_disk(wipes);
-        effects.seed_choices(*turn.choice_seed);
+        effects.seed_choices(*context.choice_seed);
         let booted = inside_node(|| {
             let durable = records.recover();
+            // `boot_again` gives the same node as `boot`, but may save time by reusing the crashed node's memory.
             let node = match crashed {
                 Some((node, lost)) => effects.boot_again(clock, (node, &lost), id, &self.config, durable),
                 None => effects.boot(clock, id, &self.config, durable.clone()),
@@ -234,16 +237,16 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
             (node, view)
         });
         if !effects.choices().is_empty() {
-            self.observed.chose(&mut turn, effects);
+            self.observed.chose(&mut context, effects);
         }
         match booted {
             Ok(booted) => self.booted = Some(booted),
-            Err(assertion) => turn.stream.fail(violation(id, turn.now, None, &assertion)),
+            Err(assertion) => context.stream.fail(violation(id, context.now, None, &assertion)),
         }
         self.booted.is_some()
     }
 
-    fn join(&mut self, Turn { id, now: at, clock, stream, .. }: Turn<'_>) -> u64 {
+    fn join(&mut self, StepContext { id, now: at, clock, stream, .. }: StepContext<'_>) -> u64 {
         let (node, view) = self.booted.take().expect("the node has booted");
         self.observed.nodes[node_index(id)] = Some(node);
         let number = stream.number();

@@ -90,6 +90,7 @@ impl Manifest {
         if found != FORMAT {
             return Err(Error::Format { path: file.path.clone(), found });
         }
+        // The file has a single frame, numbered 0. `true` verifies its checksum.
         let frame = frame::read(&bytes, FRAME, 0, true).filter(|frame| frame.end == bytes.len());
         let manifest = frame.and_then(|frame| Manifest::decode(Reader(frame.payload)));
         manifest.ok_or_else(|| file.damaged(FRAME, "the list of files is damaged"))

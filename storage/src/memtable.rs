@@ -50,6 +50,7 @@ impl Memtable {
                 }
                 btree_map::Entry::Occupied(place) => {
                     let Versions { newest, older } = place.into_mut();
+                    // The replaced version is kept for snapshots, unless it is from the same batch: no reader can see that one.
                     older.extend(Some(mem::replace(newest, version)).filter(|old| old.0 < sequence));
                 }
             }

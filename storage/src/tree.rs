@@ -34,6 +34,7 @@ pub struct Tree {
     levels: Levels,
     /// The ends of the snapshots, in strictly ascending order. A snapshot is open as long as it shares its entry.
     snapshots: Vec<Arc<u64>>,
+    /// How often a Bloom filter let a get read a table that had no version for it.
     wasted_reads: Cell<u64>,
     has_failed: bool,
     /// This field is dropped last, because it holds the lock of the folder.
@@ -232,6 +233,7 @@ impl Tree {
         self.commit()
     }
 
+    /// Does one flush or compaction, and returns whether one was due.
     fn step(&mut self) -> Result<bool> {
         Ok(self.flush_sealed()? || self.run(self.levels.next_job())?)
     }
@@ -251,6 +253,7 @@ impl Tree {
         self.commit().map(|()| true)
     }
 
+    /// Durably replaces the manifest, which lists the current logs and tables.
     pub(crate) fn commit(&self) -> Result<()> {
         let logs = self.sealed.iter().map(|(_, log)| *log).chain([self.wal.id]);
         Manifest::of(logs.collect(), &self.levels.runs).commit(&self.files)

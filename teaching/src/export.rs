@@ -85,6 +85,7 @@ pub(crate) fn export(checkout: &Checkout, args: &ExportArgs) -> Result<String> {
     let mut projects = Vec::new();
     for lab in labs.iter().filter(|lab| !lab.is_open) {
         let (files, library) = Project::cut(checkout, lab)?.files("exported", None, !args.no_hints)?;
+        // The project's copy of Synod's library may also have a lab's solution, unless that lab has its bodies blanked there.
         let is_copied = |file: &str| library.as_ref().is_some_and(|library| library.has(file));
         for other in
             labs.iter().filter(|it| !it.blank_in_library && it.writes.iter().any(|it| is_copied(&it.file)))

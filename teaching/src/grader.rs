@@ -166,6 +166,7 @@ impl<'a> Desk<'a> {
         cargo.env("CARGO_BUILD_BUILD_DIR", &target);
         cargo.arg(&target).args(self.options.release.then_some("--release"));
         cargo.current_dir(self.folder()).env_remove(SECRET);
+        // The student's crate reads this variable, so Cargo rebuilds it for each new solution, whatever the file's date.
         cargo.env("SYNOD_SUBMISSION", digest(solution).to_string());
         let ended = limits::run(&mut cargo, "")?;
         let messages: Vec<Json> =
@@ -198,6 +199,7 @@ impl<'a> Desk<'a> {
             command.args(["--grade", &part.name]).current_dir(self.folder()).env_clear();
             let jobs = jobs.map_or("all".to_owned(), |jobs| jobs.to_string());
             let ended = limits::run(&mut command, &format!("{first_seed} {jobs}\n"))?;
+            // The program prints `null` for a pass, or else the feedback. Any other ending means that it crashed or hit a limit.
             match serde_json::from_str::<Option<Story>>(&ended.stdout).ok().filter(|_| ended.status.success())
             {
                 Some(None) => {}

@@ -126,12 +126,13 @@ fn built(desk: &Desk<'_>, project: &Project, mutants: &[Mutant]) -> Result<(Path
     let solution = project.solution(Bodies::Reference)?;
     let mut uncompilable = BTreeSet::new();
     loop {
+        // A schema is one source text with all remaining mutants, of which an environment variable selects one at run time.
         let schema = Schema::of(&solution, mutants, &uncompilable);
         let built = desk.build(&schema.text, Command::new(cargo()))?;
         if let Some(program) = built.program {
             return Ok((program, uncompilable));
         }
-        // Each round leaves out at least one more mutant, or is the last.
+        // Each compiler error is traced to the mutant that caused it. Each round leaves out at least one more mutant, or is the last.
         let before = uncompilable.len();
         uncompilable.extend(built.places.iter().filter_map(|places| schema.culprit(places)));
         if uncompilable.len() == before {
@@ -153,6 +154,8 @@ fn first_loss(
     if ended.status.success() {
         return Ok(None);
     }
+    // The judge prints `script PART` or `seeds PART` before each check, and `why TEXT` after a failure. Without that last line, it
+    // crashed or hit a limit.
     let mut lines = ended.stdout.lines().rev().filter_map(|line| line.split_once(' ')).peekable();
     let why = lines.next_if(|(word, _)| *word == "why");
     let why = why.map_or_else(|| options.limits.why(&ended), |(_, why)| why.to_owned());

@@ -175,6 +175,7 @@ impl<'a> Grader<'a> {
         };
         // The empty node is built first, so that a missing compiler never becomes a student's zero.
         build(&empty, true)?.map_err(|told| Error::Build { lab: self.lab.name.clone(), told })?;
+        // The starter code supplies the files that the submission lacks, such as the library.
         for (path, bytes) in empty.0 {
             sources.0.entry(path).or_insert(bytes);
         }
@@ -204,6 +205,8 @@ impl<'a> Grader<'a> {
                 .env_remove(SECRET);
             let folder = failures.map(|folder| format!("{}\n", folder.join(&part.name).display()));
             let ended = limits::run(&mut command, &format!("{first_seed}\n{}", folder.unwrap_or_default()))?;
+            // The judge prints `null` for a pass, or else the feedback. With `failures`, the feedback keeps its paths, which lead to the
+            // saved files.
             match serde_json::from_str::<Option<String>>(&ended.stdout)
                 .ok()
                 .filter(|_| ended.status.success())

@@ -52,6 +52,7 @@ impl Project {
         for it in &given {
             reference.extend(checkout.sources(&it.sources)?);
         }
+        // Some labs get bugs built into the given code, which the judge turns on at run time.
         if let Some(bugs) = &lab.plant {
             plant(&mut reference, bugs, &checkout.read(&bugs.file)?).map_err(|why| lab.wrong(why))?;
         }
@@ -60,6 +61,7 @@ impl Project {
         for it in &given {
             for (file, text) in &reference {
                 let Some(path) = file.strip_prefix(&format!("{}/", it.sources)) else { continue };
+                // `opened` makes private items public, because the student's functions are in another crate.
                 let mut text = opened(text, &lab.types).map_err(|why| lab.wrong(format!("{file}: {why}")))?;
                 if path == "lib.rs" && it.name == first.name {
                     text += "\n/// The `println!` of `src/solution.rs`.\npub use ::synod_teaching_pointer::print;\n";

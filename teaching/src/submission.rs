@@ -24,7 +24,7 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// Returns a solution without a folder.
+    /// Returns a solution without a folder. It is refused if it has a forbidden word, such as `extern` or `static`.
     pub fn of(name: &str, solution: &str) -> Submission {
         let solution = admitted(solution).map(|()| solution.to_owned());
         Submission { name: name.to_owned(), solution, notes: Vec::new() }

@@ -152,6 +152,7 @@ struct Recorded<'a> {
     services: &'a [String],
     traces: &'a [Trace],
     notes: &'a Notes,
+    /// The index of each message trace, by its key.
     story_of: &'a HashMap<String, usize>,
     /// The spans that each span caused.
     children: HashMap<SpanId, Vec<At>>,
@@ -202,6 +203,7 @@ pub(crate) fn add(
 }
 
 impl<'a> Recorded<'a> {
+    /// Fills `children` and `shared` by reversing the spans' parent pointers and links.
     fn index(&mut self) {
         let steps = self.notes.rounds.values().flatten().map(|(_, _, step, _)| *step);
         let roots = self.notes.calls.iter().map(|(_, trace)| (*trace, 0)).chain(steps);
@@ -228,13 +230,13 @@ impl<'a> Recorded<'a> {
     }
 
     /// Returns the children of a span.
-    fn below(&self, at: At) -> impl Iterator<Item = At> {
+    fn children_of(&self, at: At) -> impl Iterator<Item = At> {
         self.children.get(&self.span(at).id).into_iter().flatten().copied()
     }
 
     /// Returns the step that received a packet, if any.
-    fn taken(&self, packet: At) -> Option<At> {
-        self.below(packet).find(|at| self.span(*at).kind == Kind::Consumer)
+    fn receiving_step(&self, packet: At) -> Option<At> {
+        self.children_of(packet).find(|at| self.span(*at).kind == Kind::Consumer)
     }
 
     /// Returns the name of this span's service in summary traces.
@@ -261,6 +263,7 @@ impl<'a> Recorded<'a> {
     }
 }
 
+/// Returns a span's string attribute with this key.
 fn text<'a>(span: &'a Span, key: &str) -> Option<&'a str> {
     let attribute = span.attributes.iter().find(|attribute| attribute.key == key)?;
     match &attribute.value {
@@ -295,6 +298,7 @@ impl TraceBuilder {
         self.traces.push(Trace { id: trace, background: false, spans });
     }
 
+    /// Appends the span of a row, and then those of its descendants.
     fn row(&mut self, row: Row, id: SpanId, parent: Option<SpanId>, spans: &mut Vec<Span>) {
         let service = self.services.iter().position(|service| *service == row.service);
         let service = service.unwrap_or_else(|| {

@@ -141,10 +141,12 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
                 let handler = match (&**input, packet) {
                     (Input::Timer(timer), _) => self.fired(node, *timer, effects, view),
                     (input, Some(packet)) => self.arrived(*packet, Home::Node(node), kind_of(input))?,
+                    // A message without a packet is the harness's notice that a connection is back.
                     (Input::Message(peer, notice), None) => self.reconnected(node, *peer, notice),
                     (_, None) => return Err(TellError::NoPacket { step: step.number }),
                 };
                 self.effects(node, handler, effects);
+                // A round is a wait for a quorum of broadcast votes, as in PBFT. Those that end in this step go into the summary traces.
                 for round in self.narrator.rounds() {
                     self.notes.round(self.now, node, (handler.story, handler.span), round);
                 }
@@ -173,7 +175,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
             StepKind::GaveUp { caller } => self.gave_up(*caller),
             StepKind::Fault { what } => {
                 let faults = self.story(Story::plain(Home::Network, "faults"));
-                self.mark(faults, "fault", fault_attributes(what, event));
+                self.add_root_event(faults, "fault", fault_attributes(what, event));
                 self.notes.fault(self.now, what);
             }
         }
@@ -196,7 +198,9 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         let ids = self.book.ids;
         let (mut services, mut traces, story_of) = self.book.close();
         let Header { algorithm, seed, .. } = self.header;
+        // This derives the summary traces of leader changes and calls from the message traces.
         rows::add(&algorithm, &mut services, &mut traces, &self.notes, &story_of, ids, end);
+        // Simultaneous spans are moved a microsecond apart, so that viewers keep their order.
         traces.iter_mut().for_each(Trace::spread);
         let end = traces.iter().map(|trace| trace.spans[0].end).max().unwrap_or(end);
         Spans { algorithm, seed, services, traces, end }
@@ -225,8 +229,8 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         self.book.begin(story, service, self.now)
     }
 
-    fn mark(&mut self, story: usize, name: &'static str, attributes: Vec<Attribute>) {
-        self.book.mark(story, Event { at: self.now, name: name.into(), attributes });
+    fn add_root_event(&mut self, story: usize, name: &'static str, attributes: Vec<Attribute>) {
+        self.book.add_root_event(story, Event { at: self.now, name: name.into(), attributes });
     }
 
     /// Adds a step's span. `parent` is the packet that the step receives, or the story's root.

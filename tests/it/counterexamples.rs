@@ -78,6 +78,7 @@ fn a_violation_is_told_in_a_few_steps_and_becomes_files() {
     assert!(
         text.lines().all(|line| line.starts_with("  ") && line.contains('/') || line.chars().count() <= 100)
     );
+    // Count the lines that are not rows of the diagram.
     let besides =
         text.lines().filter(|line| !line.contains(['│', '●', '✗', '▲']) || line.starts_with('✗')).count();
     assert!(besides <= 12, "{text}");
@@ -112,6 +113,7 @@ fn a_counterexample_is_replayed_up_to_any_step() {
     let first = at(Some(1), 1);
     assert_eq!((first.rows.len(), first.stopped, first.violation), (1, true, None));
     assert!(first.state.is_some_and(|state| state.contains("PreCandidate")));
+    // The message begins with the leader's name, such as `n1`.
     let leader = found.violation.story[1..2].parse().expect("the number of a node");
     let steps = whole.rows.len();
     let before = at(Some(steps - 1), leader);

@@ -24,7 +24,7 @@ fn folder(test: &str) -> PathBuf {
     path
 }
 
-/// Runs the program with these arguments in this folder, and expects this exit code.
+/// Runs the program with these arguments in this folder, expects this exit code, and returns stdout and stderr.
 fn synod(folder: &Path, line: &str, exit: i32) -> (String, String) {
     let mut command = Program::new(env!("CARGO_BIN_EXE_synod-wrong"));
     let Output { status, stdout, stderr } =
@@ -52,7 +52,7 @@ fn the_program_has_the_algorithms_that_it_was_given() {
     ");
 }
 
-/// The tests of this crate make their configurations themselves.
+/// Other tests build their configurations with `config`, which must match what `synod run` uses.
 #[test]
 #[ignore = "slow"]
 fn the_runs_of_these_tests_are_those_of_the_program() {

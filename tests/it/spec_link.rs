@@ -121,6 +121,7 @@ impl Code {
         let source = |File { path, text }| {
             let (folder, _) = path.split_once("/src/")?;
             let name = path.strip_suffix(".rs")?.to_owned();
+            // Algorithms are among the top-level crates that must be `no_std`, which `is_pure` tells.
             (!folder.contains('/') && is_pure(folder)).then_some((name, text))
         };
         Code(files().into_iter().filter_map(source).collect())
@@ -157,11 +158,11 @@ impl Code {
                 actions.extend(named(line).map(|(_, action)| action));
                 if let Some(function) = line.split("fn ").nth(1).filter(|_| !line.starts_with("//")) {
                     let actions = std::mem::take(&mut actions);
-                    functions.push(Function { name: word(function), actions, notes: Vec::new() });
+                    functions.push(Function { name: identifier(function), actions, notes: Vec::new() });
                 }
                 let noted = line.split("note(").nth(1).and_then(|event| event.split("Event::").nth(1));
                 if let (Some(event), Some(function)) = (noted, functions.last_mut()) {
-                    function.notes.push(word(event));
+                    function.notes.push(identifier(event));
                 }
             }
         }
@@ -181,13 +182,16 @@ impl Code {
             own.or(files.first()).unwrap_or_else(|| panic!("{package} has no events with actions"));
         let mut actions = BTreeMap::new();
         for (names, action) in text.lines().filter_map(|line| line.split_once(" => Some(\"")) {
-            actions.extend(names.split("Event::").skip(1).map(|name| (word(name), word(action))));
+            actions.extend(names.split("Event::").skip(1).map(|name| (identifier(name), identifier(action))));
         }
         for (attribute, variant) in
             text.lines().zip(text.lines().skip(1)).filter(|it| it.0.contains("#[event("))
         {
-            actions
-                .extend(attribute.split_once("action = \"").map(|(_, it)| (word(variant.trim()), word(it))));
+            actions.extend(
+                attribute
+                    .split_once("action = \"")
+                    .map(|(_, it)| (identifier(variant.trim()), identifier(it))),
+            );
         }
         if own.is_none() {
             let noted: BTreeSet<_> = functions.iter().flat_map(|function| &function.notes).collect();
@@ -201,7 +205,7 @@ impl Code {
 fn named(line: &str) -> impl Iterator<Item = (String, String)> {
     let spec = line.trim().strip_prefix("/// Spec: ").unwrap_or_default();
     let words = spec.split([' ', '`', ',']).filter_map(|it| it.split_once('!'));
-    words.map(|(module, action)| (module.to_owned(), word(action)))
+    words.map(|(module, action)| (module.to_owned(), identifier(action)))
 }
 
 fn is_in(folder: &str, path: &str) -> bool {
@@ -244,7 +248,7 @@ fn actions(spec: &str) -> BTreeSet<String> {
         let changes = |body: &str| {
             body.contains('\'')
                 || body.contains("UNCHANGED")
-                || words(body).any(|word| changing.contains(word))
+                || words(body).any(|identifier| changing.contains(identifier))
         };
         let found: BTreeSet<&str> =
             definitions.iter().filter(|(_, body)| changes(body)).map(|(name, _)| *name).collect();
@@ -255,7 +259,8 @@ fn actions(spec: &str) -> BTreeSet<String> {
     }
     let is_next = |name: &str| name.ends_with("Next");
     let named = definitions.iter().filter(|(name, _)| is_next(name)).flat_map(|(_, body)| words(body));
-    let actions: BTreeSet<_> = named.filter(|word| changing.contains(word) && !is_next(word)).collect();
+    let actions: BTreeSet<_> =
+        named.filter(|identifier| changing.contains(identifier) && !is_next(identifier)).collect();
     assert!(!actions.is_empty(), "the spec has its actions in Next, or in ElectionNext and so on");
     let plain = |action: &str| action.trim_start_matches("Full").trim_start_matches("Core").to_owned();
     actions.into_iter().map(plain).collect()
@@ -284,7 +289,7 @@ fn definitions(spec: &str) -> Vec<(&str, String)> {
     definitions
 }
 
-fn word(text: &str) -> String {
+fn identifier(text: &str) -> String {
     text.chars().take_while(|c| c.is_alphanumeric() || *c == '_').collect()
 }
 

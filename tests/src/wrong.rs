@@ -189,6 +189,7 @@ impl Explored for Forgetful {
     fn scopes() -> Vec<Scope<RaftNode>> {
         let mut scopes = Raft::scopes();
         scopes.retain(|scope| scope.name == "sessions");
+        // Keep only the first two scripted steps, and allow two requests, because only a client's second call is corrupted.
         scopes[0].opening.truncate(2);
         scopes[0].budget = "requests=2".parse().expect("a budget");
         scopes

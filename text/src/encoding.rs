@@ -99,6 +99,7 @@ const OF_OTHER: u8 = 16;
 
 /// Writes an operation without its replica, `after` and text. Times are written as differences, beginning with `time`.
 pub(crate) fn write_operation(out: &mut Vec<u8>, operation: &Operation, time: u64) {
+    // `new` is the time of an insertion. `reference` is its parent, or the first character of a deletion.
     let (flags, new, reference) = match &operation.change {
         Change::Insert { time, place, .. } => {
             let root = if place.parent.is_none() { ON_ROOT } else { 0 };

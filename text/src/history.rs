@@ -66,6 +66,8 @@ impl Entry {
                 (continues && self.index.map(|index| index + len) == next.index).then_some(self.run)
             }
             (Run::Delete { first, backwards }, Run::Delete { first: then, backwards: also }) => {
+                // Forward deletions continue at the same index with the next name. Backward ones continue at a lower index with the
+                // previous name. A deletion of one character fits both directions.
                 let forward = !backwards && !also && then == first.plus(len) && self.index == next.index;
                 let backward = (backwards || len == 1)
                     && (also || next.len == 1)
@@ -103,7 +105,7 @@ impl History {
         self.known.get(agent as usize).copied().unwrap_or(0)
     }
 
-    /// [`Entry::seen`] of the next change by this replica.
+    /// Returns the other replicas' heads, which are the [`Entry::seen`] of the next change by this replica.
     pub(crate) fn seen_by_next(&self, agent: u32) -> Box<[(u32, u32)]> {
         match self.heads[..] {
             [] => Box::default(),
@@ -117,6 +119,7 @@ impl History {
         self.heads.iter().all(|head| head.0 == agent || seen.binary_search(head).is_ok())
     }
 
+    /// Appends a change, merging it into the last entry if possible. It replaces its replica's head, and the heads that it has seen.
     pub(crate) fn push(&mut self, entry: Entry) {
         let head = (entry.agent, entry.end());
         match &mut self.heads[..] {

@@ -173,6 +173,8 @@ impl Order {
         };
         let on_previous = self.child_on_previous(parent, side).then(|| self.stamp(parent.plus(1)));
         let key = Hanging { parent, side, stamp: new };
+        // Later siblings stand further left. So a right child goes after the subtree of its next later sibling, and a left child before
+        // the subtree of its next earlier one. Without such a sibling, it goes beside its parent.
         let gap = match side {
             Side::Right => {
                 let listed = self.hanging.range(key..=Hanging { stamp: Stamp::LAST, ..key }).next();
@@ -222,11 +224,11 @@ impl Order {
             let last = self.spans.span(at).end().previous();
             let from = Hanging { parent: id, side: Side::Left, stamp: Stamp::FIRST };
             let to = Hanging { parent: last, side: Side::Left, stamp: Stamp::FIRST };
-            let turn = self.hanging.range(from..to).find(|hanging| {
+            let branch = self.hanging.range(from..to).find(|hanging| {
                 hanging.side == Side::Right && hanging.stamp < self.stamp(hanging.parent.plus(1))
             });
-            if let Some(turn) = turn {
-                id = turn.stamp.id();
+            if let Some(branch) = branch {
+                id = branch.stamp.id();
                 continue;
             }
             let on_previous = self.child_on_previous(last, Side::Right).then(|| self.stamp(last.plus(1)));

@@ -103,8 +103,10 @@ struct HistoryWriter {
     runs: Vec<u8>,
     indexes: Vec<u8>,
     named: Vec<u8>,
+    /// The file's number for the replica of the previous run.
     agent: u64,
     expected: u32,
+    /// The greatest Lamport time so far. Edits by name write their times relative to it.
     latest: u32,
 }
 
@@ -127,6 +129,7 @@ impl HistoryWriter {
             write_signed(&mut self.indexes, i64::from(index) - i64::from(self.expected));
             self.expected = next_index(kind, index, entry.len);
         } else {
+            // Convert the whole entry, skipping no characters, and replace each replica by its short number in the file.
             let mut operation = text.operation(entry, 0);
             rename(&mut operation, |process| {
                 let agent = text.order.agents.find(process).expect("the history knows its replicas");
@@ -161,6 +164,7 @@ struct HistoryReader<'a> {
     runs: Input<'a>,
     indexes: Input<'a>,
     named: Input<'a>,
+    /// The inserted text that no run has taken yet.
     rest: &'a str,
     agent: u64,
     expected: u32,
@@ -205,6 +209,7 @@ impl<'a> HistoryReader<'a> {
     }
 
     fn read_named(&mut self, text: &mut Text, process: ProcessId, len: u32) -> Result<(), DecodeError> {
+        // The file omits how many characters the replica had changed before, because the history so far gives that.
         let after = text.order.agents.find(process).map_or(0, |agent| text.history.known(agent));
         let mut operation =
             self.named.operation(ProcessId(self.agent), after.into(), text.order.latest.into())?;

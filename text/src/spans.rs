@@ -163,6 +163,7 @@ impl Spans {
         unreachable!("a leaf has as many visible elements as it says")
     }
 
+    /// Returns the leaf with this visible index, and the number of visible elements before that leaf, by the counts in the inner nodes.
     fn descend(&self, index: u32) -> (u32, u32) {
         let mut node = &self.nodes[self.root as usize];
         let mut before = 0;
@@ -353,7 +354,8 @@ impl Spans {
 
 /// Splits of leaves and nodes.
 impl Spans {
-    /// Returns the same position, in a leaf that has room for two more spans.
+    /// Returns the same position, in a leaf that has room for two more spans. `is_gap` is true for an insertion, and false for a
+    /// deletion.
     fn make_room(&mut self, at: Position, is_gap: bool) -> Position {
         let spans = &mut self.leaves[at.leaf as usize].spans;
         if spans.len() + 2 <= SPANS_PER_LEAF {

@@ -290,6 +290,7 @@ impl Text {
         self.execute(operation, edits)
     }
 
+    /// Validates an operation, and applies the part of it that is new here. `edits`, if given, receives the resulting edits by index.
     pub(crate) fn execute(
         &mut self,
         operation: &Operation,
@@ -314,9 +315,10 @@ impl Text {
         if len == 0 || run.first().time.checked_add(len).is_none() {
             return Err(TextError::Malformed("it has no characters, or impossible ones"));
         }
-        if !self.is_as_known(agent, after, len, run, text) {
+        if !self.matches_history(agent, after, len, run, text) {
             return Err(TextError::ReplicaUsedTwice(replica));
         }
+        // Both count the characters that the author has changed: `known` as far as this copy knows, and `after` before this operation.
         let skip = known - after;
         if skip >= len {
             return Ok(());
@@ -356,7 +358,7 @@ impl Text {
     }
 
     /// Returns whether the part of a run that had come before is the same as what the history has under its names.
-    fn is_as_known(&self, agent: u32, after: u32, len: u32, run: Run, text: &str) -> bool {
+    fn matches_history(&self, agent: u32, after: u32, len: u32, run: Run, text: &str) -> bool {
         let entries = self.history.entries_beyond(agent, after);
         let entries = entries.iter().map(|entry| &self.history.entries[*entry as usize]);
         entries.take_while(|entry| entry.after < after + len).all(|entry| {
@@ -369,6 +371,7 @@ impl Text {
         })
     }
 
+    /// Returns an operation's dependencies as sorted (agent, count) pairs. Fails if one of them has not been applied here.
     fn read_seen(&self, operation: &Operation) -> Result<Box<[(u32, u32)]>, TextError> {
         let read = |dot: &Dot| match self.order.agents.find(dot.process) {
             _ if dot.process == operation.replica => Err(TextError::Malformed("it depends on itself")),
@@ -397,6 +400,7 @@ impl Text {
         };
         self.order.agents.find_or_add(replica);
         let index = self.order.index_of(placed);
+        // If inserting by index would have done the same, the index is enough to save this entry.
         if first.time == self.order.latest + 1 && self.history.is_all_seen(entry.agent, &entry.seen) {
             let here = self.order.place(index);
             entry.index = ((here.parent, here.side) == (parent, side)).then_some(index);
@@ -418,6 +422,7 @@ impl Text {
         mut edits: Option<&mut Vec<Edit>>,
     ) -> Result<(), TextError> {
         let Run::Delete { first, backwards } = entry.run else { unreachable!("it deletes") };
+        // Check first that all characters exist, so that a refused operation changes nothing.
         let mut checked = 0;
         while checked < entry.len {
             let id = first.plus(checked);

@@ -92,8 +92,8 @@ impl Undo {
     pub fn undo(&mut self, text: &mut Text) -> Result<Vec<Edit>, TextError> {
         let Some(step) = self.done.last() else { return Ok(Vec::new()) };
         self.check(text, step)?;
-        let (taken_back, edits) = self.done.pop().map(|step| self.take_back(text, step)).unwrap_or_default();
-        self.undone.push(taken_back);
+        let (inverse, edits) = self.done.pop().map(|step| self.revert(text, step)).unwrap_or_default();
+        self.undone.push(inverse);
         Ok(edits)
     }
 
@@ -104,9 +104,8 @@ impl Undo {
     pub fn redo(&mut self, text: &mut Text) -> Result<Vec<Edit>, TextError> {
         let Some(step) = self.undone.last() else { return Ok(Vec::new()) };
         self.check(text, step)?;
-        let (taken_back, edits) =
-            self.undone.pop().map(|step| self.take_back(text, step)).unwrap_or_default();
-        self.done.push(taken_back);
+        let (inverse, edits) = self.undone.pop().map(|step| self.revert(text, step)).unwrap_or_default();
+        self.done.push(inverse);
         Ok(edits)
     }
 
@@ -125,18 +124,18 @@ impl Undo {
                 }
             }
         }
-        // Each character needs a number, also to be deleted.
+        // Inserting or deleting a character advances the replica's 32-bit count of changes, which must not overflow.
         text.check_room(text.history.known(text.agent), count).map(drop)
     }
 
     /// Reverts a step, and returns its inverse.
-    fn take_back(&mut self, text: &mut Text, step: Step) -> (Step, Vec<Edit>) {
+    fn revert(&mut self, text: &mut Text, step: Step) -> (Step, Vec<Edit>) {
         let mut edits = Vec::new();
-        let take_back = |change| match change {
+        let revert = |change| match change {
             Change::Inserted(names) => Change::Deleted(self.remove(text, &names, &mut edits)),
-            Change::Deleted(chars) => Change::Inserted(self.bring_back(text, &chars, &mut edits)),
+            Change::Deleted(chars) => Change::Inserted(self.restore(text, &chars, &mut edits)),
         };
-        (step.into_iter().rev().map(take_back).collect(), edits)
+        (step.into_iter().rev().map(revert).collect(), edits)
     }
 
     /// Deletes what is left of these characters.
@@ -156,7 +155,7 @@ impl Undo {
     }
 
     /// Inserts these characters beside those that were deleted.
-    fn bring_back(
+    fn restore(
         &mut self,
         text: &mut Text,
         chars: &[(ElementId, char)],

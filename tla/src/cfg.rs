@@ -89,6 +89,7 @@ pub(crate) fn unchecked(cfg: &str) -> String {
     while let Some((section, token)) = kept.next() {
         let begins_a_line =
             token.text == section || kept.peek().is_some_and(|(_, next)| ["=", "<-"].contains(&&*next.text));
+        // The token was set apart from the previous one in the source, so it needs a separator here too.
         if token.is_apart {
             text.push(if begins_a_line { '\n' } else { ' ' });
         }

@@ -76,6 +76,7 @@ fn fall_back_to_tlc(
     options: &Options,
     by_tlc: impl FnOnce() -> Result<Report, TlaError>,
 ) -> Result<Report, TlaError> {
+    // TLC is tried only if the user named no engine. `no_tlc` is the reason why it could not be started.
     let no_tlc = match options.engine.is_none().then(by_tlc) {
         None => None,
         Some(Ok(report)) => {

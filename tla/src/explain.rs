@@ -39,6 +39,7 @@ struct Walk<'a> {
     passed: usize,
 }
 
+/// A false conjunct, with the number of true ones before it.
 struct Failure {
     text: String,
     passed: usize,
@@ -82,6 +83,7 @@ impl Walk<'_> {
                 let Ok(Value::Set(values)) = eval(set, &mut env.clone(), self.definitions) else {
                     return self.leaf(expr, env);
                 };
+                // With several candidates, no single one is to blame. So the quantifier is judged as a whole, if it can be evaluated.
                 if values.len() != 1 && self.truth(expr, env).is_some() {
                     return self.leaf(expr, env);
                 }

@@ -127,7 +127,8 @@ impl<'a> Original<'a> {
         let same = self.events.iter().zip(copy).take_while(|(event, copied)| event == copied).count();
         let mut stepper = self.stepper.lock().unwrap_or_else(PoisonError::into_inner);
         stepper.begin(copy)?;
-        // The original forgot each message after its last use, so the copy goes on from a state that has all that it needs.
+        // A saved state may lack each message that the original had handled for the last time. If the copy handles such a message later,
+        // it must resume from before that last use.
         let needed = stepper.last_handled().iter().filter(|(_, last)| **last >= same);
         let from = needed
             .map(|(message, _)| self.last_handled.get(message).copied().unwrap_or(0))
@@ -162,6 +163,8 @@ fn diagnose(
         let conjunct = stepper.failing_in_property(&property, &state);
         (format!("{action} is enabled, but then the property {property} is violated"), conjunct)
     } else {
+        // Two weaker events locate the cause. If the action fits without the recorded state, that state is wrong. If not even `Receive`
+        // fits, the message was never sent.
         let mut without_post = event.clone();
         if let Some(fields) = without_post.as_object_mut() {
             fields.remove("post");

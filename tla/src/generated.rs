@@ -101,7 +101,7 @@ fn files(seed: u64) -> [(&'static str, String); 4] {
         r"WF_vars(Left) /\ WF_vars(Right)",
         r"SF_vars(Left) /\ SF_vars(Right)",
     ]);
-    // Fairness from an instance may also be assumed.
+    // Sometimes the instance's fairness formula becomes a conjunct of `Spec`, instead of the property to check.
     let (assumed, property) = match formula.starts_with("FAIR") && rng.below(4) == 0 {
         true => (used, rng.pick(&["[]<>(x # 0)", "<>(y # 0)", "<>[](x = y)"])),
         false => (own, used),

@@ -83,7 +83,7 @@ fn select<'a>(
         match &*argument {
             "--cfg" => names.push(arguments.next().ok_or("--cfg needs the name of a model")?),
             "--generated" => return Err("--generated takes a number of specs, and no other option".into()),
-            // Every check runs anew, so these released options have nothing left to change.
+            // These options are accepted for compatibility. They have no effect, because every check runs anew.
             "--anew" | "--force" | "--record" => {}
             "--reach" => reach = true,
             "--small" => small = true,

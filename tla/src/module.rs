@@ -141,6 +141,7 @@ impl Module {
         let Ok(model) = translate(&self.tla, &self.cfg, Purpose::Model) else {
             return Partial { verdicts, ..Partial::default() };
         };
+        // Liveness is checked only after all states have proved safe. So if that check ran out of memory, the safety properties hold.
         for verdict in verdicts.iter_mut().filter(|_| *limit == LIVENESS_MEMORY) {
             verdict.status = match &*verdict.property {
                 name if model.spec.liveness_properties.iter().any(|it| *it.name == *name) => {

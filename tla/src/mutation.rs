@@ -50,7 +50,7 @@ pub struct Mutation {
 struct Original {
     module: Module,
     checks_deadlock: bool,
-    /// A model `wit_…` states that a state is reachable, so its property breaks if it has no counterexample.
+    /// A model `wit_…` shows that a state is reachable by violating an invariant. It catches a mutant under which that invariant holds.
     is_witness: bool,
     translated: Translated,
     report: Report,
@@ -194,10 +194,13 @@ impl Mutation {
         while !queue.is_empty() {
             let (model, work) = queue.remove(0);
             let name = model.module.cfg.file_stem().unwrap_or_default().to_string_lossy();
+            // A model that ran out of work in the first round is queued again without that limit. Those models share the remaining time
+            // equally.
             let sharers = if work == u64::MAX { queue.len() as u32 + 1 } else { 1 };
             let time = time.saturating_sub(began.elapsed()) / sharers;
             let limits = Limits { memory: self.memory, work, time, progress: None };
             let report = match parsed.translate(&model.module) {
+                // The edit does not change this model's next-state relation.
                 Ok(it) if it.spec.next == model.translated.spec.next => continue,
                 Ok(it) => search(&model.with_steps_of(it), model.checks_deadlock, limits),
                 Err(fault) => Err(fault.into()),

@@ -79,6 +79,7 @@ impl Reach {
         let mut taken = BTreeSet::new();
         for model in Reach::models(specs, folder) {
             let read = specs.modules(model)?;
+            // Skip a model whose modules have no part left to cover.
             if probes.missed(&taken).all(|probe| !read.contains_key(&probe.module)) {
                 continue;
             }
@@ -135,6 +136,7 @@ fn to_probe<'a>(
         let scope: BTreeMap<&str, _> = definitions.map(|(name, it)| (&*it.name, (name, it))).collect();
         let uses = |name: &str| scope[name].1.words().filter(|word| scope.contains_key(word));
 
+        // Find the actions as a fixed point: a definition that is not temporal is one if it has primes or uses an action.
         let mut steps = BTreeSet::new();
         loop {
             let is_step = |name: &&str| {

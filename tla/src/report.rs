@@ -101,6 +101,7 @@ impl Report {
     /// Assigns a verdict to each property of the cfg, and warns if the check was vacuous. On entry, `verdicts` has only the properties that
     /// the engine left undecided.
     pub(crate) fn assign_verdicts(&mut self, cfg: &str) {
+        // `undecided` is the reason why the properties that are not violated have no verdict, if that is so.
         let (violated, undecided) = match (&self.outcome.verdict, &self.all_violated) {
             (Verdict::Holds, _) if self.outcome.distinct == 0 => {
                 (Vec::new(), Some("the model has no state".into()))
@@ -119,6 +120,7 @@ impl Report {
         if violated.is_empty() && undecided.is_some() {
             self.warnings.push("the model has no state, so only its assumptions were checked".into());
         } else if names.len() == 1 && violated.is_empty() {
+            // The one name is deadlock freedom, which `properties` always adds.
             let what =
                 if self.checks_deadlock { "only deadlocks were looked for" } else { "none was checked" };
             self.warnings.push(format!("the cfg names no INVARIANT and no PROPERTY, so {what}"));

@@ -211,6 +211,7 @@ impl Search {
                 let why = self.exclusion().unwrap_or("no state satisfies the initial predicate".into());
                 return machine::mistake(format!("{why}, so no property can be checked"));
             }
+            // States are numbered in the order of discovery, so the store is also the queue of the search.
             let next = self.current.map_or(0, |current| current + 1);
             let states = self.store.states.len();
             self.machine.meter.states = states;
@@ -223,7 +224,8 @@ impl Search {
         }
     }
 
-    /// For liveness, TLC puts a state and its successors into a hash table, where any two may collide and be compared.
+    /// Fails if a variable has values of incomparable types in the current state and its successors. For liveness, TLC puts these states
+    /// into a hash table, where any two may collide and be compared.
     fn compare_successors(&mut self, edges: &[Edge]) -> EvalResult<()> {
         let states =
             edges.iter().map(|(to, _)| *to).chain(self.current).map(|state| &self.store.states[state].0);
@@ -245,6 +247,7 @@ impl Search {
         let from = self.current.map(|current| store.states[current].0.clone());
         machine.forget_next();
         machine.load(false, store.values(from.as_deref().unwrap_or_default()));
+        // `Init` assigns the slots of the variables. `Next` assigns those of the primed variables, which follow them.
         let first = if from.is_some() { machine.variables } else { 0 };
         let mut all = Vec::new();
         machine.target = Some(first);
@@ -291,11 +294,13 @@ impl Search {
         let is_allowed = outside.is_none() && self.step_breaks(&formulas.action_constraints, &row)?.is_none();
         self.excluding.extend(outside.filter(|it| self.current.is_none() && !self.excluding.contains(it)));
         if number.is_none() {
+            // Checking the step has loaded the previous state, but the invariants are about the new one.
             if !formulas.action_constraints.is_empty() {
                 self.machine.load(false, self.store.values(&row));
             }
             if is_allowed {
                 number = Some(self.store.add(row.clone(), self.current.map(|current| (current, action))));
+                // The store has counted the new state itself, so this only checks the limit.
                 self.take_memory(0)?;
             }
             violated = self.first_false(&formulas.invariants)?;
@@ -309,6 +314,7 @@ impl Search {
         Ok(violated.map_or(Ok(number.filter(|_| is_allowed)), Err))
     }
 
+    /// Returns the name of the first check that is false for the step from the current state to `to`.
     fn step_breaks(&mut self, checks: &Checks, to: &[u32]) -> EvalResult<Option<Arc<str>>> {
         let Some(current) = self.current.filter(|_| !checks.is_empty()) else { return Ok(None) };
         self.machine.load(false, self.store.values(&self.store.states[current].0));
@@ -384,6 +390,7 @@ impl Search {
         std::iter::successors(last.map(state), move |(_, from)| from.map(|(parent, _)| state(parent)))
     }
 
+    /// Returns the counterexample: the path from an initial state to the one that is being checked.
     fn story(&self) -> Vec<Moment> {
         let path = self.path(self.current).map(|(row, from)| (row, from.and_then(|(_, action)| action)));
         let last = self.successor.iter().map(|(row, action)| (row, *action));
@@ -400,7 +407,8 @@ impl Search {
         }
     }
 
-    /// An evaluation error gives no verdict, since TLC may be able to evaluate the expression.
+    /// Converts an early stop to its error, which names the property or action being evaluated. An evaluation error gives no verdict,
+    /// since TLC may be able to evaluate the expression.
     fn unfinished(&self, stop: Stop, model: &Translated, at: &Location) -> Unfinished {
         let action = actions::of_step(&self.machine.actions, &self.compiler.sites, &self.actions);
         let (name, at) = match (&self.within, action.map(|number| &self.actions[number])) {

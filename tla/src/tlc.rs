@@ -35,6 +35,7 @@ pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Outcome
         Ok(found) => found,
         Err(_) => attempt()?.map_err(bad)?,
     };
+    // The report has only those warnings of TLC that invalidate a verdict.
     match report.warnings.first() {
         Some(warning) => Err(bad(format!("{warning}; so its verdict does not count"))),
         None => Ok((report.outcome, printed)),
@@ -52,6 +53,7 @@ pub(crate) fn check(module: &Module, checks_deadlock: bool) -> Result<Report, Tl
         };
         TlaError::BadModule { path: module.tla.clone(), why: format!("TLC has no verdict: {why}{remedy}") }
     };
+    // The size of a user's model is unknown, so it gets the JVM options for a large one.
     Ok(once(module, checks_deadlock, true)?.map_err(bad)?.0)
 }
 
@@ -99,6 +101,7 @@ fn once(
         .replace(&*plain_cfg.to_string_lossy(), &module.cfg.to_string_lossy());
     match read(&text, &|reported| property::name_of(reported, &cfg, folder)) {
         Ok(report) => Ok(Ok((report, text))),
+        // TLC printed no message at all, so Java could not start it.
         Err(why) if why.is_empty() => {
             let stderr = String::from_utf8_lossy(&output.stderr);
             Err(TlaError::NoTlc { why: format!("java ended with {}: {}", output.status, stderr.trim()) })

@@ -95,6 +95,7 @@ impl PaxosCommit {
         leader: NodeId,
         out: &mut Effects<Self>,
     ) {
+        // Ballot 0 has no leader, and a participant may propose only its own vote in it. In a later ballot, only the leader proposes.
         let may_propose = match ballot.leader {
             None => ballot.round == 0 && votes.keys().all(|of| *of == from),
             Some(leads) => ballot.round > 0 && leads == from,

@@ -93,6 +93,7 @@ impl PaxosCommit {
         if participants.is_empty() {
             return out.reply(from, Response::Committed { reads: Vec::new() });
         }
+        // This node has accepted a vote from a node outside these participants, so the id belongs to different operations.
         if !self.voters(txn).all(|voter| participants.contains(&voter)) {
             return out.note(CommitEvent::SawCallAgain { txn });
         }
@@ -194,7 +195,8 @@ impl PaxosCommit {
         }
     }
 
-    /// Resends the decision to those participants that lack no earlier one. For the others it is held back until they acknowledge one.
+    /// Resends the decision to each participant for which it is the earliest unacknowledged one. For the other participants, `held_back`
+    /// queues it, so that a node that is down is not sent all its decisions again and again.
     pub(crate) fn send_again(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         let PaxosCommit { leading, held_back, .. } = self;
         let Some(waiting) = leading.get(&txn).and_then(Leading::unacknowledged) else { return };
@@ -232,6 +234,7 @@ impl PaxosCommit {
             out.cancel_timer(Timer::Resend(txn));
             self.to_acceptors(txn, &Body::Forget, out);
         }
+        // The participant is reachable again, so resume sending the decisions that were held back for it.
         for next in self.held_back.acknowledged(from, txn) {
             self.remind(next, &[from], out);
         }
@@ -276,6 +279,7 @@ impl PaxosCommit {
     pub(crate) fn start_ballot(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         let me = self.id;
         let is_prepared = self.persistent.branches.branch(txn).is_some();
+        // `own` is this node's state as an acceptor, or `None` if it may have dropped that state (point 3).
         let own = self.ballots(txn).or_else(|| is_prepared.then(Ballots::default));
         let Some(leading) = self.leading.get_mut(&txn).filter(|leading| !leading.is_decided()) else {
             return;
@@ -316,6 +320,7 @@ impl PaxosCommit {
         let Phase::One(promises) = &mut leading.phase else {
             return out.note(CommitEvent::IgnoredStale { txn });
         };
+        // A correct acceptor promises a ballot only if all its accepted votes are from earlier ones.
         if accepted.values().any(|(taken, _)| *taken >= ballot) {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }

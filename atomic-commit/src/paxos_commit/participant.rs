@@ -30,7 +30,7 @@ impl PaxosCommit {
         }
         let branches = &self.persistent.branches;
         if let Some(ours) = branches.branch(txn) {
-            // Its client asked for something else under the same number.
+            // A repeated `Prepare` must carry the branch that was prepared. Otherwise the client has reused its call number.
             if ours != branch {
                 return out.note(CommitEvent::IgnoredNonsense { from });
             }
@@ -45,14 +45,15 @@ impl PaxosCommit {
             }
             // The transaction ended without this node, so no correct node asks it to take part.
             Past::Never if self.is_over(txn) => return out.note(CommitEvent::IgnoredNonsense { from }),
-            // Its client has made later calls, and waits for this one no more.
+            // The client has made later calls, and no longer waits for this one.
             Past::Never if self.persistent.is_outdated(txn) => {
                 return out.note(CommitEvent::IgnoredStale { txn });
             }
             Past::Never => {}
         }
         let holder = self.locks.conflict(&branch.ops);
-        // A number is for one call: a node that knows the call votes no on anything else under the same number.
+        // Vote no if another transaction holds a lock, or if this node knows a different transaction (a rival) under the same call
+        // number.
         if holder.is_some() || self.knows_rival(txn) {
             out.note(CommitEvent::Refused { txn, holder });
             self.persistent.write(Record::Branch(BranchRecord::Refused { txn }), out);
@@ -85,6 +86,7 @@ impl PaxosCommit {
         out: &mut Effects<Self>,
     ) {
         if !self.end_branch(txn, decision, out) && self.persistent.branches.past(txn) == Past::Never {
+            // A commit needs this participant's yes, which it has never given.
             if decision == Decision::Commit {
                 return out.note(CommitEvent::IgnoredNonsense { from });
             }

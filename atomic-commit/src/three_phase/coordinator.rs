@@ -185,7 +185,8 @@ impl ThreePhase {
         }
     }
 
-    /// Resends the decision to those participants that lack no earlier one. For the others it is held back until they acknowledge one.
+    /// Resends the decision to each participant for which it is the earliest unacknowledged one. For the other participants, `held_back`
+    /// queues it, so that a node that is down is not sent all its decisions again and again.
     pub(crate) fn send_again(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         let ThreePhase { unacknowledged, held_back, .. } = self;
         let Some(waiting) = unacknowledged.get(&txn) else { return };
@@ -221,6 +222,7 @@ impl ThreePhase {
             self.persistent.write(Record::Forgotten { txn }, out);
             out.cancel_timer(Timer::Resend(txn));
         }
+        // The participant is reachable again, so resume sending the decisions that were held back for it.
         for next in self.held_back.acknowledged(from, txn) {
             self.remind(next, &[from], out);
         }

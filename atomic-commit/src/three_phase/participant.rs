@@ -79,6 +79,7 @@ impl ThreePhase {
             self.persistent.write(Record::PreCommitted { txn }, out);
         }
         self.send(from, txn, Body::PreAck, out);
+        // The sender is still driving the transaction, so postpone this node's takeover, unless it has already begun.
         if !self.asking.contains_key(&txn) {
             out.set_timer(Timer::Doubt(txn), self.doubt(&branch));
         }
@@ -103,6 +104,7 @@ impl ThreePhase {
     /// Spec: ThreePhase!Learn, ThreePhase!Refuse
     pub(crate) fn on_decision(&mut self, txn: TxnId, decision: Decision, out: &mut Effects<Self>) {
         self.learn(txn, decision, out);
+        // This has an effect only at the coordinator, and only if it has not decided yet.
         self.decide(txn, decision, out);
         self.asking.remove(&txn);
         self.recovered.remove(&txn);
@@ -120,9 +122,11 @@ impl ThreePhase {
             self.persistent.write(Record::Branch(BranchRecord::Closed { txn, decision }), out);
             self.locks.release(txn, &branch.ops);
         } else if branches.past(txn) == Past::Never {
+            // This node is the coordinator, and no longer has a record of the transaction.
             if !self.takes_part(txn) && !self.persistent.begun.contains_key(&txn) {
                 return out.note(CommitEvent::IgnoredStale { txn });
             }
+            // A coordinator that is no participant has nothing to acknowledge, and a node that never voted has no branch to commit.
             if !self.takes_part(txn) || decision == Decision::Commit {
                 return;
             }

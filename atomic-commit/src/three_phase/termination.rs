@@ -33,6 +33,7 @@ impl ThreePhase {
     ///
     /// Spec: ThreePhase!TakeOver, ThreePhase!Ask, ThreePhase!Learn
     pub(crate) fn take_over(&mut self, txn: TxnId, out: &mut Effects<Self>) {
+        // A prepared participant finds the list of participants in its branch, and the coordinator in its record of the transaction.
         let branch = self.persistent.branches.branch(txn).map(|branch| Arc::clone(&branch.participants));
         let begun = self.persistent.begun.get(&txn).map(|begun| Arc::clone(&begun.participants));
         let Some(participants) = branch.or(begun) else { return };
@@ -156,17 +157,21 @@ impl ThreePhase {
         if was_down {
             // Unless all nodes were down and are back, this one must wait: a node that was up all the time will tell
             // the decision, or one that is still down may know it.
-            let is_total_failure =
-                all.len() == self.others(txn, &asking.participants).len() + 1 && all.iter().all(|it| it.2);
+            let is_total_failure = all.len() == self.others(txn, &asking.participants).len() + 1
+                && all.iter().all(|(_, _, was_down)| *was_down);
             if !is_total_failure {
                 self.asking.remove(&txn);
                 return out.set_timer(Timer::Doubt(txn), self.config.doubt.clone());
             }
-            let is_committable = all.iter().any(|it| it.1 == Standing::PreCommitted);
+            let is_committable = all.iter().any(|(_, standing, _)| *standing == Standing::PreCommitted);
             let decision = if is_committable { Decision::Commit } else { Decision::Abort };
             return self.end(txn, decision, out);
         }
-        let up: Vec<(NodeId, Standing)> = all.iter().filter(|it| !it.2).map(|it| (it.0, it.1)).collect();
+        let up: Vec<(NodeId, Standing)> = all
+            .iter()
+            .filter(|(_, _, was_down)| !*was_down)
+            .map(|(node, standing, _)| (*node, *standing))
+            .collect();
         // If all nodes that stayed up are uncertain, no node has committed, whether it is up or not.
         if up.iter().all(|(_, standing)| *standing == Standing::Uncertain) {
             return self.end(txn, Decision::Abort, out);

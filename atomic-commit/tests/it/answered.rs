@@ -5,7 +5,7 @@
 //!
 //! * `call(node, client, number, ops)` submits a client's call at a node.
 //! * Of n nodes, node k mod n + 1 holds key k.
-//! * `said(client, number)` returns the responses to a call.
+//! * `responses_to(client, number)` returns the responses to a call.
 //! * `Doubt` is the timeout of a participant that waits for the decision.
 //! * `Lead` is the timeout at which a leader begins a new ballot.
 //! * `Patience` is the coordinator's timeout in three-phase commit.
@@ -82,7 +82,7 @@ fn is_answered<P: Protocol>(is_locked: bool, crashes: &[CrashPoint]) -> Option<b
     }
     cluster.call(1, 2, 1, &ops());
     (0..STEPS).take_while(|_| advance(&mut cluster, &mut fired).is_some()).count();
-    Some(!cluster.said(2, 1).is_empty())
+    Some(!cluster.responses_to(2, 1).is_empty())
 }
 
 /// Every run with one crash, and every one with two.

@@ -7,7 +7,7 @@
 //! * Of n nodes, node k mod n + 1 holds key k.
 //! * `txn(client, number, incarnation)` is a transaction's id. The incarnation is the coordinator's, or 0 in three-phase commit.
 //! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
-//! * `said(client, number)` returns the responses to a call.
+//! * `responses_to(client, number)` returns the responses to a call.
 //! * `has_committed` and `has_aborted` take a client and a call number.
 //! * `list(key)` returns a key's committed values.
 //! * `hand(from, to, message)` injects a message.
@@ -211,7 +211,7 @@ fn unknown_keys_are_refused<P: Tested>() {
     for key in [12, 13, u64::MAX] {
         let mut cluster = Cluster::<P>::new(3);
         cluster.call(1, 3, 1, &[append(0, 7), append(key, 8)]);
-        assert_eq!(cluster.said(3, 1), [&Answer::Done(Response::Aborted { why: Why::UnknownKey })]);
+        assert_eq!(cluster.responses_to(3, 1), [&Answer::Done(Response::Aborted { why: Why::UnknownKey })]);
         assert!(cluster.network.is_empty(), "nobody is asked");
     }
 }
@@ -219,7 +219,7 @@ fn unknown_keys_are_refused<P: Tested>() {
 fn nothing_to_do_is_done<P: Tested>() {
     let mut cluster = Cluster::<P>::new(3);
     cluster.call(1, 3, 1, &[]);
-    assert_eq!(cluster.said(3, 1), [&Answer::Done(Response::Committed { reads: vec![] })]);
+    assert_eq!(cluster.responses_to(3, 1), [&Answer::Done(Response::Committed { reads: vec![] })]);
     assert!(cluster.network.is_empty(), "nobody is asked");
 }
 
@@ -227,7 +227,7 @@ fn a_key_twice_is_one_lock<P: Tested>() {
     let mut cluster = Cluster::<P>::new(3);
     cluster.call_and_deliver(1, 3, 1, &[read(1), append(1, 7), read(1), append(1, 8), read(1)]);
     let lists = [vec![], vec![7], vec![7, 8]].map(Arc::new);
-    assert_eq!(cluster.said(3, 1), [&Answer::Done(Response::Committed { reads: lists.into() })]);
+    assert_eq!(cluster.responses_to(3, 1), [&Answer::Done(Response::Committed { reads: lists.into() })]);
     assert_eq!(cluster.list(1), [7, 8]);
     assert!(cluster.node(2).locks().is_empty());
 }
@@ -242,7 +242,7 @@ fn a_member_alone_is_a_cluster<P: Tested>() {
 
 /// Asserts that every request with this number gets the outcome of the first one, or no response.
 fn assert_first_outcome_only<P: Tested>(cluster: &Cluster<P>) {
-    assert!(cluster.said(3, 1).iter().all(|answer| match answer {
+    assert!(cluster.responses_to(3, 1).iter().all(|answer| match answer {
         Answer::Done(Response::Committed { reads }) => reads[..] == [Arc::new(vec![8])],
         Answer::Done(_) => false,
         Answer::Elsewhere(_) => true,

@@ -5,7 +5,7 @@
 //! * Of n nodes, node k mod n + 1 holds key k.
 //! * `txn(client, number, incarnation)` is a transaction's id. The incarnation is the coordinator's, or 0 in three-phase commit.
 //! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
-//! * `said(client, number)` returns the responses to a call.
+//! * `responses_to(client, number)` returns the responses to a call.
 //! * `has_committed` and `has_aborted` take a client and a call number.
 //! * `list(key)` returns a key's committed values.
 //! * `hand(from, to, message)` injects a message.
@@ -78,7 +78,7 @@ fn in_three_phase_commit() {
     assert_ignored(&cluster, 1, 4, with_body(Commit));
     cluster.deliver_kind("Prepare");
     cluster.deliver_kind("VoteYes");
-    // It acknowledges a pre-commit, too, and reports its state.
+    // The non-participant n3 also acknowledges a pre-commit, and later reports a state.
     assert_ignored(&cluster, 3, 4, with_body(PreAck));
     cluster.lose_kind_to("PreCommit", 1);
     cluster.lose_kind_to("PreCommit", 2);
@@ -203,7 +203,7 @@ fn more_faults_than_acceptors_for() {
         cluster.fire(1, "Doubt", txn);
     }
     cluster.deliver();
-    assert!(cluster.said(1, 1).is_empty() && cluster.is_prepared(1, txn));
+    assert!(cluster.responses_to(1, 1).is_empty() && cluster.is_prepared(1, txn));
     cluster.restart(3);
     cluster.fire_and_deliver(1, "Lead", txn);
     assert!(cluster.has_committed(1, 1) && cluster.list(0) == [7]);
@@ -227,9 +227,9 @@ fn another_command_is_not_led() {
         assert_eq!(cluster.network.len(), on_their_way, "nobody is asked");
     }
     cluster.deliver();
-    assert!(cluster.said(3, 1).is_empty());
+    assert!(cluster.responses_to(3, 1).is_empty());
     cluster.call(1, 3, 1, &[read(2)]);
-    assert!(cluster.said(3, 1).is_empty());
+    assert!(cluster.responses_to(3, 1).is_empty());
     cluster.call_and_deliver(3, 3, 1, &CALL);
     cluster.fire_and_deliver(3, "Lead", txn);
     assert!(cluster.has_committed(3, 1) && cluster.list(0) == [7] && cluster.list(1) == [8]);

@@ -4,7 +4,7 @@
 //! * `call(node, client, number, ops)` submits a client's call at a node.
 //! * Of n nodes, node k mod n + 1 holds key k.
 //! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
-//! * `said(client, number)` returns the responses to a call.
+//! * `responses_to(client, number)` returns the responses to a call.
 //! * `has_committed` and `has_aborted` take a client and a call number.
 //! * `list(key)` returns a key's committed values.
 //! * `hand(from, to, message)` injects a message.
@@ -37,7 +37,7 @@ fn promises(cluster: &Cluster<PaxosCommit>) -> Vec<Envelope<PaxosCommitMessage>>
     cluster.network.iter().filter(is_promise).cloned().collect()
 }
 
-fn repeat(cluster: &mut Cluster<PaxosCommit>, promises: Vec<Envelope<PaxosCommitMessage>>) {
+fn redeliver(cluster: &mut Cluster<PaxosCommit>, promises: Vec<Envelope<PaxosCommitMessage>>) {
     for Envelope { from, to, message } in promises {
         cluster.hand(from.0, to.0, message);
     }
@@ -59,17 +59,20 @@ fn a_ballot_is_not_begun_again_after_a_crash() {
     cluster.drop_if(|it| it.to == n(2));
     cluster.deliver_kind("Phase1a");
     let of_n1 = promises(&cluster).into_iter().filter(|it| it.from == n(1)).collect();
+    // Neither n1 nor n3 has accepted a vote, so the ballot aborts. The client hears that, but the participants do not.
     cluster.deliver_if(|it| it.to != n(2) && it.message.body != Body::Abort);
     assert!(cluster.has_aborted(3, 1));
     cluster.drop_if(|_| true);
+    // n2 promises only now, and reports both yes votes.
     cluster.hand(3, 2, late.message);
     let of_n2 = promises(&cluster);
     cluster.drop_if(|_| true);
 
+    // If n3 reused its ballot number after the restart, the promise of n2 would count, and lead it to commit.
     cluster.reboot(3);
     cluster.fire(3, "Doubt", txn_id);
-    repeat(&mut cluster, of_n2);
-    repeat(&mut cluster, of_n1);
+    redeliver(&mut cluster, of_n2);
+    redeliver(&mut cluster, of_n1);
     cluster.deliver();
     assert_eq!((cluster.list(0), cluster.list(2)), (vec![], vec![]), "as the client was told");
     let started_ballots = started_ballots(&cluster, 3, txn_id);
@@ -101,10 +104,10 @@ fn a_ballot_is_not_begun_again_when_a_client_asks_again() {
     cluster.fire(3, "Lead", txn_id);
     let asks = cluster.network.clone();
     cluster.drop_if(|_| true);
-    repeat(&mut cluster, empty);
+    redeliver(&mut cluster, empty);
     cluster.network.extend(asks);
     cluster.deliver();
-    assert!(!cluster.has_aborted(3, 1) && cluster.said(3, 1).len() == 2);
+    assert!(!cluster.has_aborted(3, 1) && cluster.responses_to(3, 1).len() == 2);
     let started_ballots = started_ballots(&cluster, 3, txn_id);
     assert!(started_ballots.len() == 2 && are_ascending(&started_ballots), "{started_ballots:?}");
 }

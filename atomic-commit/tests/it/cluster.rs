@@ -141,18 +141,18 @@ impl<P: Protocol> Cluster<P> {
     }
 
     /// The answers to a call so far.
-    pub(crate) fn said(&self, client: u32, number: u64) -> Vec<&Answer<Response>> {
+    pub(crate) fn responses_to(&self, client: u32, number: u64) -> Vec<&Answer<Response>> {
         let is_it = |caller: &Caller| caller.client == ClientId(client) && caller.number == number;
         self.answers.iter().filter(|(caller, _)| is_it(caller)).map(|(_, answer)| answer).collect()
     }
 
     pub(crate) fn has_committed(&self, client: u32, number: u64) -> bool {
-        let answers = self.said(client, number);
+        let answers = self.responses_to(client, number);
         answers.iter().any(|answer| matches!(answer, Answer::Done(Response::Committed { .. })))
     }
 
     pub(crate) fn has_aborted(&self, client: u32, number: u64) -> bool {
-        let answers = self.said(client, number);
+        let answers = self.responses_to(client, number);
         answers.iter().any(|answer| matches!(answer, Answer::Done(Response::Aborted { .. })))
     }
 

@@ -113,6 +113,7 @@ impl<P: Protocol> World<P> {
             let mut without = state.clone();
             without.network.remove(index);
             next.push((after_step(&without, *to, &Input::Message(*from, message.clone())), false));
+            // The sender may have crashed before this message left.
             if !is_up(*from) {
                 next.push((without, false));
             }
@@ -195,7 +196,7 @@ fn fingerprint<P: Protocol>(state: &State<P>) -> u128 {
 /// Explores one transaction with this many nodes and participants. The client calls n1. `incarnation` is the coordinator's, as it appears
 /// in the transaction's id, or `None` for Paxos Commit, whose ids contain a digest of the operations.
 fn explored<P: Protocol>(nodes: u32, participants: u64, incarnation: Option<u32>, due: Due<P>) -> Explored {
-    // The client's home is n1 too.
+    // The client's id is `nodes`, which makes n1 its coordinator. Node k + 1 holds key k.
     let ops = (0..participants).map(|key| append(key, 7)).collect::<Vec<_>>();
     let txn = incarnation.map_or_else(|| asked(nodes, 1, &ops), |incarnation| txn(nodes, 1, incarnation));
     World::<P> { nodes, asked: 1, txn, ops, due }.explore()

@@ -273,6 +273,7 @@ proptest! {
     /// Transaction ids are ordered by call number, and then by life. Other runs under one number have no order.
     #[test]
     fn transactions_are_ordered_as_called(a in any_txn(), b in any_txn()) {
+        // `b.outdates(a)` means that `b` supersedes `a`. Rivals are different transactions under one client and call number.
         if a.client == b.client && a.number != b.number {
             prop_assert_eq!((a < b, b.outdates(a), a.is_rival_of(b)), (a.number < b.number, a < b, false));
         } else if a.client == b.client {

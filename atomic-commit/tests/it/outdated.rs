@@ -58,7 +58,8 @@ fn a_majority_ends_what_one_of_it_never_heard_of() {
     assert_eq!(cluster.list(2), [7], "as the client was told");
 }
 
-/// The same message arrives late, when the transaction is over and forgotten. If it were treated as new, it could be aborted.
+/// A `Phase1a` with `not_over` arrives late, when the transaction is over and forgotten. If the acceptor joined again with an empty
+/// state, the committed transaction could be aborted.
 #[test]
 fn a_late_word_is_not_believed() {
     let mut cluster = committed_by_isolated_leader();
@@ -101,7 +102,7 @@ fn who_has_promised_nothing_leaves_it() {
     assert!(!cluster.is_armed(1, "Lead", txn_id) && cluster.node(1).locks().is_empty());
 }
 
-/// The client has made later calls, of which this acceptor heard, and it has nothing of the first.
+/// Commits calls 2 and 3 of the client, which makes its first call outdated at the acceptor `at`.
 fn make_later_calls(cluster: &mut Cluster<PaxosCommit>, at: u32) {
     for number in 2..=3 {
         cluster.call_and_deliver(1, 3, number, &[append(0, number as i64)]);

@@ -5,7 +5,7 @@
 //! * `Cluster::prepared()` has three nodes. Call 1 of client 3 has asked n1 for `BOTH`, which appends 7 to keys 1 and 2. The yes votes of
 //!   n2 and n3 are in flight.
 //! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
-//! * `said(client, number)` returns the responses to a call.
+//! * `responses_to(client, number)` returns the responses to a call.
 //! * `has_committed` and `has_aborted` take a client and a call number.
 //! * `list(key)` returns a key's committed values.
 //! * `hand(from, to, message)` injects a message.
@@ -143,12 +143,12 @@ fn the_latest_call_is_remembered() {
     cluster.call_and_deliver(1, 3, 1, &[append(1, 7), read(1)]);
     cluster.call_and_deliver(2, 3, 1, &[append(1, 7), read(1)]);
     cluster.fire_and_deliver(2, "Lead", asked(3, 1, &[append(1, 7), read(1)]));
-    let reply = cluster.said(3, 1);
+    let reply = cluster.responses_to(3, 1);
     assert_eq!((reply.len(), reply[0] == reply[1]), (2, true));
     assert_eq!(cluster.list(1), [7]);
 }
 
-/// Earlier ones go when every participant has them, and are answered no more.
+/// Acceptors drop a client's earlier transaction once every participant has its decision. A retry of that call gets no response.
 #[test]
 fn earlier_calls_are_forgotten() {
     let mut cluster = Cluster::<PaxosCommit>::prepared();
@@ -157,8 +157,8 @@ fn earlier_calls_are_forgotten() {
     assert!((1..=3).all(|id| !cluster.node(id).persistent().ballots.contains_key(&TXN())));
     cluster.call(2, 3, 1, &BOTH);
     assert!(cluster.noted(2, &CommitEvent::SawCallAgain { txn: TXN() }) && cluster.network.is_empty());
-    assert_eq!(cluster.said(3, 1).len(), 1);
-    // Nor is something else prepared under its number, which they would not bring to an end.
+    assert_eq!(cluster.responses_to(3, 1).len(), 1);
+    // Different operations under the forgotten call number are not prepared either, so they take no locks.
     let other = [append(0, 9), append(1, 9)];
     let participants = [n(1), n(2)].into();
     let branch = Branch { participants, ops: vec![append(0, 9)] };

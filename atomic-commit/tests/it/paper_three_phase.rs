@@ -5,7 +5,7 @@
 //! * `Cluster::prepared()` has three nodes. Call 1 of client 3 has asked n1 for `BOTH`, which appends 7 to keys 1 and 2. The yes votes of
 //!   n2 and n3 are in flight.
 //! * `txn(client, number, incarnation)` is a transaction's id. The incarnation is the coordinator's, or 0 in three-phase commit.
-//! * `said(client, number)` returns the responses to a call.
+//! * `responses_to(client, number)` returns the responses to a call.
 //! * `has_committed` and `has_aborted` take a client and a call number.
 //! * `list(key)` returns a key's committed values.
 //! * `hand(from, to, message)` injects a message.
@@ -186,7 +186,7 @@ fn a_call_is_not_begun_twice() {
     finish(&mut cluster, 2);
     cluster.restart(1);
     cluster.call(1, 3, 1, &BOTH);
-    assert!(cluster.said(3, 1).is_empty(), "n1 does not know yet");
+    assert!(cluster.responses_to(3, 1).is_empty(), "n1 does not know yet");
     cluster.fire_and_deliver(1, "Doubt", txn(3, 1, 0));
     assert!(cluster.has_committed(3, 1));
     assert_eq!(cluster.list(1), [7]);
@@ -216,7 +216,8 @@ fn a_later_call_waits_until_the_earlier_is_decided() {
         "all are back, and nobody is in doubt"
     );
     assert!(
-        cluster.noted(1, &CommitEvent::PutOff { txn: next, open: first }) && cluster.said(3, 2).is_empty()
+        cluster.noted(1, &CommitEvent::PutOff { txn: next, open: first })
+            && cluster.responses_to(3, 2).is_empty()
     );
     cluster.call_and_deliver(1, 3, 2, &ops);
     assert!(cluster.has_committed(3, 2));

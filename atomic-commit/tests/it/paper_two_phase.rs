@@ -6,7 +6,7 @@
 //! * `Cluster::prepared()` has three nodes. Call 1 of client 3 has asked n1 for `BOTH`, which appends 7 to keys 1 and 2. The yes votes of
 //!   n2 and n3 are in flight.
 //! * `txn(client, number, incarnation)` is a transaction's id. The incarnation is the coordinator's, or 0 in three-phase commit.
-//! * `said(client, number)` returns the responses to a call.
+//! * `responses_to(client, number)` returns the responses to a call.
 //! * `has_committed` and `has_aborted` take a client and a call number.
 //! * `list(key)` returns a key's committed values.
 //! * `hand(from, to, message)` injects a message.
@@ -151,7 +151,7 @@ fn answers_are_kept() {
     cluster.call(1, 3, 1, &BOTH);
     cluster.call(2, 1, 1, &[append(1, 8)]);
     cluster.deliver();
-    assert_eq!(cluster.said(3, 1).len(), 2);
+    assert_eq!(cluster.responses_to(3, 1).len(), 2);
     assert!(cluster.has_committed(3, 1) && cluster.has_aborted(1, 1) && !cluster.has_committed(1, 1));
     assert_eq!(cluster.list(1), [7]);
 }
@@ -162,7 +162,7 @@ fn reads_see_their_own_appends() {
     let mut cluster = Cluster::<TwoPhase>::new(3);
     cluster.call_and_deliver(1, 3, 1, &[append(1, 1), read(1), append(1, 2), read(2), read(1)]);
     let reads = [vec![1], vec![], vec![1, 2]].map(Into::into).into();
-    assert_eq!(cluster.said(3, 1), [&Answer::Done(Response::Committed { reads })]);
+    assert_eq!(cluster.responses_to(3, 1), [&Answer::Done(Response::Committed { reads })]);
 }
 
 /// Readers share a lock, which excludes appends.
@@ -182,7 +182,7 @@ fn readers_share() {
 fn a_call_is_redirected() {
     let mut cluster = Cluster::<TwoPhase>::new(3);
     cluster.call(2, 3, 1, &BOTH);
-    assert_eq!(cluster.said(3, 1), [&Answer::Elsewhere(Some(n(1)))]);
+    assert_eq!(cluster.responses_to(3, 1), [&Answer::Elsewhere(Some(n(1)))]);
     assert!(cluster.network.is_empty());
 }
 

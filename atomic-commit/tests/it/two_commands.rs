@@ -6,7 +6,7 @@
 //! * `call(node, client, number, ops)` submits a client's call at a node.
 //! * Of n nodes, node k mod n + 1 holds key k.
 //! * `asked(client, number, ops)` is a transaction's id in Paxos Commit, which includes a digest of the operations.
-//! * `said(client, number)` returns the responses to a call.
+//! * `responses_to(client, number)` returns the responses to a call.
 //! * `has_committed` and `has_aborted` take a client and a call number.
 //! * `list(key)` returns a key's committed values.
 //! * `hand(from, to, message)` injects a message.
@@ -140,8 +140,8 @@ fn prepare(ops: &[MicroOp], participants: &[u32]) -> PaxosCommitMessage {
     PaxosCommitMessage { txn: call(ops), body: Body::Prepare(Arc::new(branch)) }
 }
 
-/// A participant votes no on what is asked for under the number of a call that it knows: one that it has promised, that
-/// it has ended, of which it took a vote, or that it leads. It says the same after a crash.
+/// A participant votes no on a second transaction under a call number that it knows. It may have prepared the first, ended it, accepted a
+/// vote on it, or be leading it. It repeats the no after a crash.
 #[test]
 fn who_knows_of_the_first_votes_no() {
     let first = [append(0, 7), append(1, 7)];
@@ -178,6 +178,7 @@ fn who_knows_of_the_first_votes_no() {
                 }
                 _ => false,
             };
+            // The vote goes to each of the three acceptors.
             assert!(reply.len() == 3 && reply.iter().all(is_no), "{known}: {reply:?}");
         }
     }
@@ -200,18 +201,18 @@ fn acceptors_keep_both() {
             names.map(|name| ballots.get(&name).is_some_and(|ballots| ballots.is_over))
         };
         assert!(cluster.ids().all(|id| kept(&cluster, id) == [true; 2]));
-        let answer = cluster.said(3, 1)[0].clone();
+        let answer = cluster.responses_to(3, 1)[0].clone();
         cluster.answers.clear();
         cluster.call(2, 3, 1, &first);
         settle(&mut cluster, &names);
-        assert_eq!(cluster.said(3, 1), [&answer]);
+        assert_eq!(cluster.responses_to(3, 1), [&answer]);
         cluster.call_and_deliver(2, 3, 2, &[append(1, 1)]);
         assert!(cluster.ids().all(|id| kept(&cluster, id) == [false; 2]));
     }
 }
 
-/// The acceptors have forgotten the number by then, and cannot tell what was asked under it from what is over. A prepared participant says
-/// that it is not, and it terminates like any other.
+/// A client reuses an old call number, for which two acceptors have dropped their state. They cannot tell the new transaction from a
+/// finished one. Its prepared participant tells them that it is unfinished, so it terminates like any other.
 #[test]
 fn an_earlier_number_is_not_left_in_doubt() {
     let other = [append(2, 9)];
@@ -220,7 +221,7 @@ fn an_earlier_number_is_not_left_in_doubt() {
     cluster.deliver_if(|envelope| envelope.to != n(3));
     cluster.drop_if(|_| true);
     cluster.call_and_deliver(3, 3, 1, &other);
-    assert!(cluster.is_prepared(3, call(&other)) && cluster.said(3, 2).len() == 1);
+    assert!(cluster.is_prepared(3, call(&other)) && cluster.responses_to(3, 2).len() == 1);
     settle(&mut cluster, &[call(&other)]);
     assert_eq!(cluster.node(3).branches().past(call(&other)), Past::Closed(Close::Committed));
     assert!(!cluster.is_armed(3, "Lead", call(&other)), "and nobody leads it for ever");

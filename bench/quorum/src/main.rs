@@ -106,7 +106,7 @@ fn only(up: &[u32], servers: u32) -> Vec<Deviation> {
     (1..=servers).filter(|id| !up.contains(id)).map(crash).collect()
 }
 
-/// The writer is a client of a server that is up.
+/// Returns whether a write is answered while only the servers in `up` run. The writer is a client of the first of them.
 fn abd_writes(servers: u32, up: &[u32]) -> bool {
     let (config, write) =
         (abd::Config::new((1..=servers).map(NodeId)), abd::Request::Write { key: 0, value: 1 });
@@ -164,12 +164,14 @@ fn get_sees_put(is_apart: bool, writes: Delay, chance: &mut Chance) -> bool {
     let config =
         Config { points: 1, replicas: 3 + extra, read_quorum: 1, write_quorum: 1 + extra, ..servers };
     let ring = preference(&config);
+    // The put goes to the key's first home. The get goes to the fifth server, which holds no replica.
     let (writer, reader) = (ring[0], ring[4]);
     // Each link carries one message before the get is answered: the put, the get, or the answer to one of them.
     let first = |site, from: NodeId, to: NodeId, value| {
         // Fixes the delay or the loss of the first message (`k: 0`) on the link from `a` to `b`.
         Deviation::Draw(Draw { site, a: from.0.into(), b: to.0.into(), k: 0, value })
     };
+    // The value 1 loses the get on its way to the put's coordinator.
     let mut deviations = Vec::from_iter(is_apart.then(|| first(Site::Loss, reader, writer, 1)));
     for &home in &ring[..config.replicas] {
         for (from, to, delay) in

@@ -16,6 +16,7 @@ use synod_protocol::{
 
 use crate::guarantees::{ALL, config, group};
 
+/// One step of a schedule. A number names a server, and an `Index` picks a packet in flight. `Say` starts a broadcast.
 #[derive(Clone, Debug)]
 enum Step {
     Say(u32),
@@ -99,9 +100,11 @@ proptest! {
                     _ => {}
                 }
             }
+            // Best-effort broadcast does not promise agreement.
             if guarantee == Guarantee::BestEffort {
                 continue;
             }
+            // The faults are over. In each round, every server announces what it has, and the others send what it lacks.
             for _ in 0..4 {
                 for id in 1..=3 {
                     group.fire(id, Timer::Exchange);

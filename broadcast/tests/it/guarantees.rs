@@ -111,7 +111,7 @@ fn an_answer_waits_for_its_question() {
     }
 }
 
-/// The record is lost, and so no other server has seen the message: its name is free.
+/// n1 crashes before its message is durable. No other server has seen the message, so the next one may reuse its ID.
 #[test]
 fn a_crash_takes_back_only_what_nobody_has_seen() {
     for guarantee in ALL {
@@ -119,7 +119,7 @@ fn a_crash_takes_back_only_what_nobody_has_seen() {
         group.slow_disk(1);
         broadcast(&mut group, 1, 1, "Lunch?");
         assert!(group.network.is_empty() && group.answers.is_empty(), "they wait for the disk");
-        // On any other disk, only what comes after the record waits for it.
+        // A record holds back only the outputs that follow it, so it must precede all outputs of the step. `told` lists the steps so far.
         let effects = &group.told.last().expect("a step").effects;
         let record = effects.iter().position(|effect| matches!(effect, Effect::Persist(_)));
         assert!(record < effects.iter().position(Effect::is_output), "{guarantee:?}: {effects:?}");
@@ -179,6 +179,7 @@ fn a_server_that_was_down_catches_up_under_load() {
             _ => 0,
         });
         let passed_on: u64 = passed_on.sum();
+        // n3 missed 1,000 messages. If both other servers relayed all of them, the count would be at least 2,000.
         assert!((1_000..1_500).contains(&passed_on), "{guarantee:?}: {passed_on} messages were passed on");
     }
 }
@@ -213,7 +214,8 @@ fn what_no_member_can_have_sent_is_refused() {
     }
 }
 
-/// The server writes another message than it was asked to send, or answers without writing one.
+/// Tests the invariant monitor with a falsified step: the server writes a different message from the requested one, or answers without
+/// writing any.
 #[test]
 fn the_watch_holds_a_sender_to_its_request() {
     let mut group = group(Guarantee::Reliable);

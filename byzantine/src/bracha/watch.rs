@@ -35,6 +35,7 @@ impl<V> Default for Watch<V> {
 impl<V: Data> Observer<Bracha<V>> for Watch<V> {
     fn observe(&mut self, step: &Step<'_, Bracha<V>>, nodes: Nodes<'_, Bracha<V>>) -> Result<(), Violation> {
         let Place::Node(id) = step.place else { return Ok(()) };
+        // Only correct nodes get an entry, so Integrity is checked only for correct senders.
         self.broadcast.entry(id).or_default();
         if let StepKind::Handled { input, .. } = &step.what
             && let Input::Message(from, message) = &**input
@@ -96,6 +97,7 @@ pub fn integrity<V: Data>(
 
 /// Checks Totality in a cluster that has come to rest: names a delivery that one of these nodes lacks.
 pub fn lacking<V: Data>(nodes: &[&Bracha<V>]) -> Option<String> {
+    // Comparing neighbours in a ring is enough: if each node's deliveries are among those of the next, all have the same.
     let pairs = nodes.iter().zip(nodes.iter().cycle().skip(1));
     pairs.filter(|(one, other)| one.log.delivered != other.log.delivered).find_map(|(one, other)| {
         let (name, _) = one.log.delivered.all().find(|(name, _)| other.log.delivered.get(*name).is_none())?;

@@ -101,6 +101,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// Builds a batch from the waiting requests. It skips a request if a pending batch has that call, or a later one of the same client.
     fn next_batch(&self, out: &Out<S>) -> Batch<S> {
         let mut latest = BTreeMap::new();
         for (client, number) in self.numbered() {
@@ -121,6 +122,7 @@ impl<S: StateMachine> Replica<S> {
         let mut bytes = 0;
         requests.take(self.config.batch as usize).take_while(move |request| {
             let is_first = bytes == 0;
+            // A request that was signed in a group carries a Merkle proof, which takes two hexadecimal digits for each byte.
             let proof_digits = request.signature.split().1.map_or(0, |proof| 2 * proof.len());
             bytes += REQUEST_BYTES + proof_digits + weight(&request.body.command);
             is_first || bytes <= limit
@@ -173,6 +175,7 @@ impl<S: StateMachine> Replica<S> {
             .unless(committed.map_or_else(|| self.is_fresh(batch), |digest| digest == claimed))?;
         out.note(Event::Accepted { view, seq, digest: claimed });
         self.disk.write(Record::Accepted(signed.clone(), batch.clone()), out);
+        // The pre-prepare counts as the primary's prepare. `cast` signs, counts and broadcasts this replica's own.
         self.count(signed.clone());
         self.cast(signed.body, out);
         self.advance(seq, out);
@@ -231,6 +234,7 @@ impl<S: StateMachine> Replica<S> {
             if !outcomes.is_empty() {
                 self.reply(outcomes, out);
                 self.forget_executed_requests();
+                // The current view makes progress, so the view timeout returns to its initial length.
                 if decided.certificate.vote.view >= self.disk.view {
                     self.failed_views = 0;
                 }
@@ -241,7 +245,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// A client that was served goes to the end of the queue, if it has called again in the meantime.
+    /// Removes served clients from the queue. One that has called again in the meantime goes to the end of the queue.
     pub(super) fn forget_executed_requests(&mut self) {
         let mut again = Vec::new();
         self.waiting.retain(|Waiting { request, since }| {

@@ -60,6 +60,8 @@ impl<S: StateMachine> Replica<S> {
         certificate: &Certificate,
         out: &mut Out<S>,
     ) -> Result<(), Invalid> {
+        // Raising the low water mark restarts a running state transfer. Only the source of that transfer may cause this, and only before
+        // it has sent a piece. Otherwise a liar could restart the transfer for ever.
         let may_move = !self.lacks_state() || self.fetching.may_start_again(from);
         if certificate.vote.seq > self.disk.low_mark() && may_move {
             Invalid::Malformed.unless(certificate.vote.phase == Phase::Checkpoint)?;
@@ -92,6 +94,7 @@ impl<S: StateMachine> Replica<S> {
         for (seq, pieces) in self.disk.checkpoints.clone() {
             let vote = self.plant_tree(seq, &pieces);
             if seq > self.disk.low_mark() {
+                // Signing also counts the vote, but does not send it.
                 self.sign(vote, out);
             }
         }

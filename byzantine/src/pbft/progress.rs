@@ -48,7 +48,9 @@ pub(super) struct Progress {
     fetched: BTreeMap<NodeId, BTreeSet<u64>>,
     /// The highest view for which a correct replica's timer has fired.
     timed_out_for: u64,
+    /// A backup has timed a client, so the run has exercised `NO_STARVATION`.
     has_timed_a_client: bool,
+    /// A state transfer has ended on a timely network, so the run has exercised `CATCHES_UP`.
     has_judged_a_transfer: bool,
 }
 
@@ -139,13 +141,16 @@ impl Progress {
         self.upset();
     }
 
+    /// Ends the calm period. Running timers may now fire without a violation.
     fn upset(&mut self) {
         self.calm_ticks.clear();
         self.timed.values_mut().for_each(|timed| timed.is_calm = false);
     }
 
+    /// Counts a calm tick, or ends the calm period if the replica changes views, fetches a state or is overloaded.
     fn note_calm<S: StateMachine>(&mut self, replica: &Replica<S>, input: &Input<Pbft<S>>) {
         let Replica { waiting, state, disk, .. } = replica;
+        // A request that is neither executed nor queued after its arrival was dropped, which counts as overload.
         let is_dropped = matches!(input, Input::Message(_, Message::Request(request)) if {
             let (client, number) = call(request);
             state.seen(client, number) == Seen::Never && waiting.iter().all(|it| it.request.body.client != client)
@@ -167,6 +172,7 @@ impl Progress {
     ) -> Result<(), Violation> {
         let id = replica.id;
         let view = replica.disk.view;
+        // The step's last change to the view timer: `Some(Some(timeout))` sets it, and `Some(None)` cancels it.
         let set = effects.iter().rev().find_map(|effect| match effect {
             Effect::SetTimer(Timer::View, after) => Some(Some(after.end)),
             Effect::CancelTimer(Timer::View) => Some(None),

@@ -73,6 +73,7 @@ impl<S: StateMachine> Replica<S> {
             awaited: None,
             failed_views: 0,
             trees: BTreeMap::new(),
+            // A state transfer would first ask the replica with the next ID.
             fetching: Fetching::from(NodeId(id.0 % config.replicas + 1)),
             offered: BTreeMap::new(),
             progress: None,
@@ -109,8 +110,8 @@ impl<S: StateMachine> Replica<S> {
             Message::Piece(piece) => self.on_piece(from, piece, out)?,
             Message::Reply(_) => return Err(Invalid::Malformed),
         }
-        // The primary waits for the rest of a group, so that its first request gets no batch of its own. If the rest is lost, any other
-        // message ends the wait.
+        // The gateway may sign a group of requests together, and sends them one by one. The primary waits for the rest of the group, so
+        // that the first request gets no batch of its own. If the rest is lost, any other message ends the wait.
         let is_partial = matches!(message, Message::Request(it) if it.signer == from && it.has_followers());
         if !(is_partial && self.is_primary()) {
             self.settle(out);
@@ -125,7 +126,8 @@ impl<S: StateMachine> Replica<S> {
         self.set_view_timer(out);
     }
 
-    /// Returns whether a number is between the water marks. Numbers below them are merely late, and are no error.
+    /// Returns whether a sequence number is between the water marks: above the stable checkpoint, by at most `window`. A higher number is
+    /// an error, but a lower one is merely late.
     pub(super) fn is_in_window(&self, seq: u64) -> Result<bool, Invalid> {
         let above = seq.saturating_sub(self.disk.low_mark());
         Invalid::OutsideWindow.unless(above <= self.config.window).map(|()| above > 0)
@@ -149,6 +151,7 @@ impl<S: StateMachine> Replica<S> {
         }
         signed.verify(self.config.is_replica(signed.signer), out)?;
         Invalid::Equivocation.unless(known.is_none_or(|known| known.view < view))?;
+        // The new vote displaces one for a view that this replica has not reached. The event reports the displaced vote.
         if known.is_some_and(|known| known.view > self.disk.view) {
             out.note(Event::Ignored { from: signed.signer, why: Invalid::FutureView });
         }

@@ -86,6 +86,7 @@ impl<S: StateMachine> Replica<S> {
         self.executed < self.disk.low_mark()
     }
 
+    /// Discards the pieces fetched so far, and requests the current stable checkpoint if the replica lacks its state.
     pub(super) fn fetch_anew(&mut self, out: &mut Out<S>) {
         self.fetching.pieces.clear();
         self.fetching.ahead.clear();
@@ -95,7 +96,8 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
-    /// Lets pieces flow, asks once more if they have stopped, and then turns to the next replica. The last one may be down, behind, or a liar.
+    /// Handles a tick of the status timer during a transfer. After one tick without a piece, it repeats the request. If the source stays
+    /// silent or runs out of time, it asks the next replica, because the source may be down, behind, or a liar.
     pub(super) fn fetch_again(&mut self, out: &mut Out<S>) -> Transfer {
         let Fetching { source, ticks, answered_at, time_limit, .. } = &mut self.fetching;
         let silence = answered_at.map(|tick| *ticks - tick);
@@ -157,6 +159,7 @@ impl<S: StateMachine> Replica<S> {
         let pieces = mem::take(pieces);
         self.state = restored(&pieces).ok_or(Invalid::Malformed)?;
         self.executed = seq;
+        // Keeps the checkpoint's Merkle tree, so that this replica can serve the pieces to others.
         self.plant_tree(seq, &pieces);
         out.note(Event::Installed { seq, digest, pieces: count });
         self.disk.write(Record::Checkpointed(seq, Shared::new(pieces)), out);

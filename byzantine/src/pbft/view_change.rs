@@ -69,6 +69,7 @@ impl<S: StateMachine> Replica<S> {
         }
     }
 
+    /// Asks for the next view. `settle` then executes and proposes what it can, and updates the view timer.
     pub(super) fn on_view_timeout(&mut self, out: &mut Out<S>) {
         self.leave_for(self.disk.view.saturating_add(1), true, out);
         self.try_new_view(out);
@@ -126,6 +127,7 @@ impl<S: StateMachine> Replica<S> {
 
     /// A view change with one invalid part is ignored whole. Its sender is a liar, and a quorum exists without it.
     fn verify_view_change(&self, change: &SignedChange<S>, out: &mut Out<S>) -> Result<(), Invalid> {
+        // A stored view change is this replica's own, or was verified on arrival.
         if self.view_changes.get(&change.signer) == Some(change) {
             return Ok(());
         }
@@ -208,13 +210,15 @@ impl<S: StateMachine> Replica<S> {
         if self.disk.low_mark() > low {
             self.follow_low_mark(out);
             if self.lacks_state() {
-                // No replica keeps this state for it yet.
+                // The replica must fetch the new view's checkpoint. Its status asks the others to keep their stable checkpoint for that
+                // transfer.
                 self.send_to_others(&Message::Status(self.status()), out);
             }
         }
         let low = self.disk.low_mark();
         let open = new_view.body.pre_prepares.iter().filter(|vote| vote.body.seq > low);
         for vote in open.clone() {
+            // A pre-prepare counts as the primary's prepare, so only the backups broadcast one.
             self.count(vote.clone());
             if !as_primary {
                 self.cast(vote.body, out);

@@ -44,6 +44,7 @@ fn deliver_all(cluster: &mut Cluster) -> Vec<Option<u64>> {
 
 #[test]
 fn all_deliver_the_value_of_a_correct_sender_with_the_papers_number_of_messages() {
+    // A broadcast takes n − 1 sends, n(n − 1) echoes and n(n − 1) readies.
     for (nodes, messages) in [(4, 27), (7, 90), (10, 189)] {
         let mut cluster = cluster(nodes);
         let caller = cluster.call(1, 1, 1, 7);
@@ -201,6 +202,7 @@ proptest! {
     fn no_message_makes_a_node_panic(messages in prop::collection::vec((0..6u32, any_message()), 0..200)) {
         let mut cluster = cluster(4);
         messages.into_iter().for_each(|(from, message)| cluster.hand(from, 2, message));
+        // There are four senders, and only the generated numbers 1 and 2 are inside the window.
         prop_assert!(cluster.node(2).open() <= 4 * 2);
     }
 }

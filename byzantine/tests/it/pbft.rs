@@ -135,6 +135,7 @@ fn a_decision_takes_2n_times_n_minus_1_messages_between_replicas() {
     for (replicas, expected) in [(4, 24), (7, 84), (10, 180)] {
         let mut cluster = Cluster::with(Config::new(replicas), replicas + 1, |_| Ok(()));
         let caller = cluster.call(replicas + 1, 1, 1, 7);
+        // The gateway's request and each replica's reply are delivered too.
         assert_eq!(cluster.deliver(), 1 + expected + replicas as usize);
         assert_eq!(cluster.answers_to(caller), [&Answer::Done(7)]);
     }
@@ -205,6 +206,7 @@ fn a_new_view_keeps_a_committed_batch_and_fills_the_gap_before_it() {
     let first = cluster.call(5, 7, 1, 7);
     let second = cluster.call(5, 8, 1, 8);
     cluster.deliver_link(5, 1);
+    // No backup sees batch 1, and the next primary, n2, also misses batch 2.
     cluster.drop_if(
         |it| matches!(&it.message, Message::PrePrepare(vote, _) if vote.body.seq == 1 || it.to.0 == 2),
     );
@@ -244,6 +246,7 @@ fn f_liars_force_no_view_change_and_their_flood_takes_no_memory() {
             cluster.hand(1, 3, Message::ViewChange(view_change(1, view, Vec::new())));
             cluster.hand(1, 3, Message::Vote(signed(1, vote(Phase::Commit, view, 1, 7))));
         }
+        // The length of the debug output stands for the size of the replica's state.
         format!("{:?}", cluster.node(3)).len()
     };
     assert_eq!(flood(&mut cluster, 100..101), flood(&mut cluster, 101..200));
@@ -262,6 +265,7 @@ fn the_timer_for_a_new_view_waits_for_a_quorum_and_doubles() {
     call(&mut cluster, 7);
     suspect(&mut cluster, 7, &[3]);
     assert!(!cluster.is_armed(3, Timer::View));
+    // n2 and n4 ask for view 1 and then for view 5. n2 is the primary of both, and starts neither.
     for view in 1..=2 {
         [2, 4].into_iter().for_each(|id| {
             cluster.hand(id, 3, Message::ViewChange(view_change(id, 4 * view - 3, Vec::new())))

@@ -4,7 +4,6 @@
 //! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
 //! * `call(node, client, number, command)` submits a client's call at a node.
 //! * `ask` does the same, delivers all messages, and returns the responses.
-//! * `told_to(call)` returns a call's responses so far.
 //! * `done()` is the response to a write, and `holds(value)` that to a read.
 //! * `detect(alive)` lets the master hear only these servers, and change the chain. `reconfigure` also delivers all messages.
 //! * `value(server, key)` returns a committed value.
@@ -121,7 +120,7 @@ fn a_call_that_changes_its_mind_is_noted() {
         cluster.call(1, 1, 1, put(7, 2));
         assert_eq!(cluster.events().pop(), saw(1, 1));
         cluster.deliver();
-        assert_eq!(cluster.told_to(call), [done()], "once");
+        assert_eq!(cluster.responses_to(call), [done()], "once");
         cluster.ask(1, 1, 1, put(7, 3));
         assert_eq!(cluster.events().pop(), saw(1, 1));
         assert_eq!(cluster.value(2, 7), Some(&Value::Number(1)));
@@ -129,7 +128,7 @@ fn a_call_that_changes_its_mind_is_noted() {
         cluster.call(2, 1, 2, get(8));
         assert_eq!(cluster.events().pop(), saw(2, 2));
         cluster.deliver();
-        assert_eq!(cluster.told_to(read), [holds(1)]);
+        assert_eq!(cluster.responses_to(read), [holds(1)]);
     }
 }
 
@@ -147,7 +146,7 @@ fn a_call_is_no_write_and_read_at_once() {
         cluster.call(1, 1, 1, second);
         assert_eq!(cluster.events().pop(), Some(saw.clone()), "{reads:?}, {first}");
         cluster.deliver();
-        assert_eq!(cluster.told_to(call).len(), 1, "{reads:?}, {first}");
+        assert_eq!(cluster.responses_to(call).len(), 1, "{reads:?}, {first}");
     }
 }
 
@@ -162,7 +161,11 @@ fn a_call_that_is_a_write_here_and_a_read_there_has_one_answer() {
                 if write_comes_first { [(1, put(7, 2)), (3, get(7))] } else { [(3, get(7)), (1, put(7, 2))] };
             let [call, _] = commands.map(|(via, command)| cluster.call(via, 1, 1, command));
             cluster.deliver();
-            assert_eq!(cluster.told_to(call).len(), 1, "{reads:?}, the write first: {write_comes_first}");
+            assert_eq!(
+                cluster.responses_to(call).len(),
+                1,
+                "{reads:?}, the write first: {write_comes_first}"
+            );
             assert_eq!(cluster.ask(1, 1, 2, put(7, 3)), [done()], "its next call is answered");
         }
     }

@@ -112,7 +112,7 @@ impl Cluster {
     }
 
     /// Returns, for each server, the last index that it knows to be committed and the last index that it has stored.
-    pub(crate) fn ends(&self) -> Vec<(Index, Index)> {
+    pub(crate) fn acked_and_last(&self) -> Vec<(Index, Index)> {
         self.config.servers.iter().map(|id| (self.node(id.0).acked(), self.node(id.0).last())).collect()
     }
 
@@ -123,7 +123,7 @@ impl Cluster {
     }
 
     /// Returns the responses to this call, from any server.
-    pub(crate) fn told_to(&self, caller: Caller) -> Vec<ClientAnswer> {
+    pub(crate) fn responses_to(&self, caller: Caller) -> Vec<ClientAnswer> {
         let same = |to: &Caller| (to.client, to.number) == (caller.client, caller.number);
         self.answers.iter().filter(|(to, _)| same(to)).map(|(_, answer)| answer.clone()).collect()
     }
@@ -135,7 +135,7 @@ impl Cluster {
     pub(crate) fn ask(&mut self, via: u32, client: u32, number: u64, command: Command) -> Vec<ClientAnswer> {
         let caller = self.call(via, client, number, command);
         self.deliver();
-        self.told_to(caller)
+        self.responses_to(caller)
     }
 
     /// Delivers a forged message.

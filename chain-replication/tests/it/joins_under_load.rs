@@ -109,6 +109,7 @@ fn who_does_not_answer_costs_little() {
             cluster.fire(1, Timer::Resend);
         }
         if number % 2000 == 0 {
+            // The length of the `Debug` output stands in for the node's memory use.
             sizes.push(format!("{:?}", cluster.node(1)).len());
         }
         states += cluster.network.iter().filter(|envelope| is(envelope, 1, 2, "State")).count();
@@ -117,6 +118,7 @@ fn who_does_not_answer_costs_little() {
     assert!(states < 20, "{states} copies in 400 intervals");
     assert!(sizes[1] < sizes[0] + sizes[0] / 20, "what n1 remembers grows: {sizes:?}");
     cluster.reconfigure(&[1, 2]);
+    // The tail backs off, but resends the state at least once in 64 intervals.
     (0..64).for_each(|_| cluster.fire(1, Timer::Resend));
     cluster.deliver();
     assert_eq!(cluster.decided().1, [1, 2], "n2 answers at last");

@@ -6,7 +6,6 @@
 //! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
 //! * `call(node, client, number, command)` submits a client's call at a node.
 //! * `ask` does the same, delivers all messages, and returns the responses.
-//! * `told_to(call)` returns a call's responses so far.
 //! * `done()` is the response to a write, and `holds(value)` that to a read.
 //! * `reconfigure_without_telling(server, alive)` changes the chain, but hides that from one server.
 //! * Messages are selected by sender, receiver and kind, in that order.
@@ -40,12 +39,12 @@ fn dirty_objects_are_read_by_the_tails_word() {
     cluster.deliver_kind(1, 2, "Update");
     let early = cluster.call(2, 2, 1, get(7));
     cluster.deliver_if(|envelope| envelope.message.kind() != "Update");
-    assert_eq!(cluster.told_to(early), [holds(1)], "2 is under way, and nobody was told so");
+    assert_eq!(cluster.responses_to(early), [holds(1)], "2 is under way, and nobody was told so");
     cluster.deliver_kind(2, 3, "Update");
-    assert_eq!(cluster.told_to(write), [done()]);
+    assert_eq!(cluster.responses_to(write), [done()]);
     let late = cluster.call(2, 2, 2, get(7));
     cluster.deliver_if(|envelope| envelope.message.kind() != "Ack");
-    assert_eq!(cluster.told_to(late), [holds(2)], "it was answered, whether n2 has heard of it or not");
+    assert_eq!(cluster.responses_to(late), [holds(2)], "it was answered, whether n2 has heard of it or not");
 }
 
 /// Objects are dirty one by one.
@@ -56,7 +55,7 @@ fn other_objects_stay_clean() {
     cluster.call(1, 1, 2, put(8, 2));
     let read = cluster.call(1, 2, 1, get(7));
     cluster.deliver_if(|envelope| envelope.message.kind() != "Update");
-    assert_eq!(cluster.told_to(read), [holds(1)]);
+    assert_eq!(cluster.responses_to(read), [holds(1)]);
     assert!(!cluster.events().iter().any(|(_, event)| matches!(event, ChainEvent::AskedTail { .. })));
 }
 
@@ -76,11 +75,11 @@ fn reads_do_not_go_back_in_time() {
     cluster.deliver_kind(2, 3, "Update");
     let at_the_tail = cluster.call(3, 3, 1, get(7));
     cluster.deliver_if(|envelope| matches!(envelope.message.kind(), "Confirm" | "Confirmed"));
-    assert_eq!(cluster.told_to(at_the_tail), [holds(2)]);
+    assert_eq!(cluster.responses_to(at_the_tail), [holds(2)]);
     let second = cluster.call(1, 4, 1, get(7));
     cluster.deliver_if(|envelope| envelope.message.kind() != "Ack");
-    assert_eq!(cluster.told_to(first), [holds(1)], "it was asked before 2 was answered");
-    assert_eq!(cluster.told_to(second), [holds(2)], "it was asked after n3 had returned 2");
+    assert_eq!(cluster.responses_to(first), [holds(1)], "it was asked before 2 was answered");
+    assert_eq!(cluster.responses_to(second), [holds(2)], "it was asked after n3 had returned 2");
 }
 
 /// A server that was taken out of the chain answers nothing, however clean it is.
@@ -93,7 +92,7 @@ fn a_middle_of_the_past_answers_no_reads() {
     assert_eq!(cluster.ask(1, 1, 2, put(7, 2)), [done()]);
     let read = cluster.call(2, 2, 1, get(7));
     cluster.deliver();
-    assert!(!cluster.told_to(read).contains(&holds(1)));
+    assert!(!cluster.responses_to(read).contains(&holds(1)));
 }
 
 /// A confirmation that was requested before a restart must not count for a read after it, although round numbers start again.
@@ -114,7 +113,7 @@ fn a_confirmation_outlives_no_crash() {
     cluster.network.clear();
     cluster.network.push(late);
     cluster.deliver();
-    assert!(cluster.told_to(read).is_empty(), "it was confirmed what another life had asked");
+    assert!(cluster.responses_to(read).is_empty(), "it was confirmed what another life had asked");
 }
 
 /// The eventual mode returns the newest version that a server knows, answered or not: two reads, one after the
@@ -130,7 +129,7 @@ fn the_eventual_mode_is_not_linearizable() {
         for (at, (via, number)) in [(3, (1, 1)), (5, (3, 2))] {
             let caller = cluster.call(via, 2, number, get(7));
             cluster.deliver_if(|envelope| envelope.message.kind() != "Update");
-            history.push((2, get(7), at, Some(at + 1), cluster.told_to(caller)));
+            history.push((2, get(7), at, Some(at + 1), cluster.responses_to(caller)));
         }
         let operations = history.iter().map(|(client, command, called, returned, answers)| {
             let output = match answers.first() {

@@ -4,7 +4,6 @@
 //! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
 //! * `call(node, client, number, command)` submits a client's call at a node.
 //! * `ask` does the same, delivers all messages, and returns the responses.
-//! * `told_to(call)` returns a call's responses so far.
 //! * `done()` is the response to a write, and `holds(value)` that to a read.
 //! * `detect(alive)` lets the master hear only these servers, and change the chain. `reconfigure` also delivers all messages.
 //! * `reconfigure_without_telling(server, alive)` changes the chain, but hides that from one server.
@@ -30,7 +29,7 @@ fn the_second_becomes_the_head() {
     cluster.network.clear();
     cluster.reconfigure(&[2, 3]);
     assert_eq!(cluster.decided(), (2, vec![2, 3], None));
-    assert!(cluster.told_to(lost).is_empty());
+    assert!(cluster.responses_to(lost).is_empty());
     assert_eq!(cluster.ask(2, 1, 1, put(7, 1)), [done()]);
     assert_eq!(cluster.value(3, 7), Some(&Value::Number(1)));
 }
@@ -49,7 +48,7 @@ fn a_new_head_does_not_repeat_what_the_old_one_did() {
     let again = cluster.call(2, 1, 1, append());
     cluster.deliver();
     cluster.resend(2);
-    assert_eq!(cluster.told_to(again), [done()]);
+    assert_eq!(cluster.responses_to(again), [done()]);
     assert_eq!(cluster.value(3, 7), Some(&Value::Text("x".into())));
 }
 
@@ -64,7 +63,7 @@ fn the_one_before_becomes_the_tail() {
     cluster.network.clear();
     cluster.reconfigure(&[1, 2]);
     assert_eq!(cluster.decided(), (2, vec![1, 2], None));
-    assert_eq!(cluster.told_to(caller), [done()]);
+    assert_eq!(cluster.responses_to(caller), [done()]);
     assert_eq!(cluster.ask(2, 2, 1, get(7)), [holds(1)]);
     assert!((1..=2).all(|id| cluster.node(id).acked() == Index(1)), "nothing stays dirty");
 }
@@ -81,7 +80,7 @@ fn a_new_successor_gets_what_was_sent_to_the_old_one() {
     cluster.reconfigure(&[1, 3]);
     assert_eq!(cluster.decided(), (2, vec![1, 3], None));
     cluster.resend(1);
-    assert_eq!(cluster.told_to(caller), [done()]);
+    assert_eq!(cluster.responses_to(caller), [done()]);
     assert_eq!(cluster.ask(1, 1, 2, put(7, 2)), [done()], "and what comes later comes later");
     assert_eq!(cluster.value(3, 7), Some(&Value::Number(2)));
 }
@@ -96,9 +95,12 @@ fn a_tail_of_the_past_answers_no_reads() {
     assert_eq!(cluster.node(3).epoch(), Epoch(1), "it does not know");
     let read = cluster.call(3, 2, 1, get(7));
     cluster.deliver_kind(3, 4, "Confirm");
-    assert!(cluster.told_to(read).is_empty());
+    assert!(cluster.responses_to(read).is_empty());
     cluster.deliver();
-    assert!(!cluster.told_to(read).contains(&holds(1)), "it learned that it is out, and sent the client on");
+    assert!(
+        !cluster.responses_to(read).contains(&holds(1)),
+        "it learned that it is out, and sent the client on"
+    );
 }
 
 /// A head that was wrongly suspected commits nothing: the others do not listen to its epoch.
@@ -110,7 +112,7 @@ fn a_head_of_the_past_is_not_listened_to() {
     assert_eq!(cluster.deliver_kind(1, 2, "Update"), 1);
     assert!(cluster.events().contains(&(2, ChainEvent::IgnoredOldEpoch { from: n(1), epoch: Epoch(1) })));
     cluster.deliver();
-    assert!(cluster.told_to(caller).is_empty());
+    assert!(cluster.responses_to(caller).is_empty());
     assert_eq!(cluster.node(2).last(), Index(0));
 }
 
@@ -123,7 +125,7 @@ fn what_a_tail_of_the_past_answered_stays() {
     cluster.deliver_kind(1, 2, "Update");
     cluster.detect(&[1, 2]);
     cluster.deliver_kind(2, 3, "Update");
-    assert_eq!(cluster.told_to(caller), [done()], "n3 does not know that it is out");
+    assert_eq!(cluster.responses_to(caller), [done()], "n3 does not know that it is out");
     cluster.deliver();
     assert_eq!(cluster.ask(2, 2, 1, get(7)), [holds(1)]);
 }
@@ -143,7 +145,7 @@ fn a_new_tail_joins_while_writes_go_on() {
     // The state is under way, and n2 answers all the same.
     let meanwhile = cluster.call(1, 1, 6, put(6, 1));
     cluster.deliver_kind(1, 2, "Update");
-    assert_eq!(cluster.told_to(meanwhile), [done()]);
+    assert_eq!(cluster.responses_to(meanwhile), [done()]);
     cluster.deliver();
     assert_eq!(cluster.decided(), (4, vec![1, 2, 3], None));
     cluster.resend(2);
@@ -160,7 +162,7 @@ fn a_tail_that_handed_over_waits_for_the_one_that_joins() {
     assert!(cluster.node(1).has_handed_over());
     for incarnation in 0..2 {
         let caller = cluster.call(1, 1 + incarnation, 1, put(7, 1));
-        assert!(cluster.told_to(caller).is_empty(), "n1 is alone in its chain, and says nothing");
+        assert!(cluster.responses_to(caller).is_empty(), "n1 is alone in its chain, and says nothing");
         cluster.drop_if(|envelope| is(envelope, 1, 2, "Update"));
         cluster.crash(1);
         cluster.restart(1);
@@ -202,7 +204,7 @@ fn what_nobody_else_had_is_gone_after_a_join() {
     assert_eq!(cluster.node(1).last(), Index(1), "its own update is on its disk");
     cluster.reconfigure(&[1, 2]);
     assert_eq!(cluster.decided().1, [2, 1]);
-    assert!(cluster.told_to(lost).is_empty());
+    assert!(cluster.responses_to(lost).is_empty());
     assert_eq!(cluster.value(1, 7), Some(&Value::Number(2)));
 }
 
@@ -225,7 +227,7 @@ fn a_deaf_server_is_taken_for_dead() {
         assert_eq!(cluster.decided(), (2, others.clone(), None));
         let caller = cluster.call(others[0], 1, 1, put(7, 1));
         cluster.deliver_if(|envelope| envelope.to != n(deaf));
-        assert_eq!(cluster.told_to(caller), [done()]);
+        assert_eq!(cluster.responses_to(caller), [done()]);
         (0..5).for_each(|_| interval(&mut cluster));
         assert_eq!(cluster.decided(), (2, others, None), "n{deaf} does not join, and nobody else leaves");
         for _ in 0..2 {

@@ -3,11 +3,10 @@
 //! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
 //! * `call(node, client, number, command)` submits a client's call at a node.
 //! * `ask` does the same, delivers all messages, and returns the responses.
-//! * `told_to(call)` returns a call's responses so far.
 //! * `done()` is the response to a write, and `holds(value)` that to a read.
 //! * `detect(alive)` lets the master hear only these servers, and change the chain. `reconfigure` also delivers all messages.
 //! * `decided()` returns the master's latest epoch, chain and joining server.
-//! * `ends()` returns each server's last committed and last stored index.
+//! * `acked_and_last()` returns each server's last committed and last stored index.
 //! * `value(server, key)` returns a committed value.
 //! * `hand(from, to, epoch, body)` injects a message.
 //! * Messages are selected by sender, receiver and kind, in that order.
@@ -25,9 +24,9 @@ fn the_tail_answers_what_the_head_was_asked() {
     let mut cluster = Cluster::new(3);
     let caller = cluster.call(1, 1, 1, put(7, 1));
     assert_eq!(cluster.deliver_kind(1, 2, "Update"), 1);
-    assert!(cluster.told_to(caller).is_empty(), "the middle has it, the tail has not");
+    assert!(cluster.responses_to(caller).is_empty(), "the middle has it, the tail has not");
     assert_eq!(cluster.deliver_kind(2, 3, "Update"), 1);
-    assert_eq!(cluster.told_to(caller), [done()]);
+    assert_eq!(cluster.responses_to(caller), [done()]);
     assert!(cluster.events().contains(&(3, ChainEvent::Committed { epoch: Epoch(1), index: Index(1) })));
 }
 
@@ -41,10 +40,10 @@ fn histories_shrink_along_the_chain_and_word_comes_back() {
     cluster.deliver_kind(1, 2, "Update");
     let none = Index(0);
     let all = Index(3);
-    assert_eq!(cluster.ends(), [(none, all), (none, all), (none, none)]);
+    assert_eq!(cluster.acked_and_last(), [(none, all), (none, all), (none, none)]);
     assert_eq!(cluster.value(1, 7), None, "nothing was answered, so nothing is clean");
     cluster.deliver();
-    assert_eq!(cluster.ends(), [(all, all); 3]);
+    assert_eq!(cluster.acked_and_last(), [(all, all); 3]);
     assert!((1..=3).all(|id| cluster.node(id).sent().len() == 0), "what was acknowledged is not sent again");
 }
 
@@ -76,7 +75,7 @@ fn a_write_costs_one_message_more_than_the_chain_is_long() {
         let request = 1;
         let caller = cluster.call(1, 1, 1, put(7, 1));
         let updates = cluster.deliver_if(|envelope| envelope.message.kind() == "Update");
-        let answers = cluster.told_to(caller).len();
+        let answers = cluster.responses_to(caller).len();
         assert_eq!(request + updates + answers, servers as usize + 1, "{servers} servers");
         assert_eq!(cluster.deliver(), servers as usize - 1, "acknowledgements of {servers} servers");
     }
@@ -104,7 +103,7 @@ fn updates_that_overtake_each_other_wait() {
     cluster.network.reverse();
     cluster.deliver();
     assert_eq!(cluster.value(2, 7), Some(&Value::Number(3)));
-    assert_eq!(cluster.ends(), [(Index(3), Index(3)); 2]);
+    assert_eq!(cluster.acked_and_last(), [(Index(3), Index(3)); 2]);
 }
 
 /// What was not acknowledged is sent again: the update, or the question whether the tail has it.
@@ -115,14 +114,14 @@ fn lost_messages_are_made_up_for() {
     cluster.network.clear();
     cluster.fire(1, Timer::Resend);
     cluster.deliver_if(|envelope| envelope.message.kind() == "Update");
-    assert_eq!(cluster.told_to(caller), [done()]);
+    assert_eq!(cluster.responses_to(caller), [done()]);
     cluster.network.clear();
     assert_eq!(cluster.node(1).acked(), Index(0), "the acknowledgement was lost");
     for id in [2, 1, 1] {
         cluster.resend(id);
     }
-    assert_eq!(cluster.ends(), [(Index(1), Index(1)); 3]);
-    assert_eq!(cluster.told_to(caller), [done()], "the tail answered once");
+    assert_eq!(cluster.acked_and_last(), [(Index(1), Index(1)); 3]);
+    assert_eq!(cluster.responses_to(caller), [done()], "the tail answered once");
 }
 
 /// A call that is tried again takes effect once: in flight, answered, and by another server.
@@ -134,12 +133,12 @@ fn retries_take_effect_once() {
     cluster.call(1, 1, 1, append());
     cluster.call(2, 1, 1, append());
     cluster.deliver();
-    assert_eq!(cluster.told_to(caller), [done()]);
+    assert_eq!(cluster.responses_to(caller), [done()]);
     for via in 1..=4 {
         assert!(!cluster.ask(via, 1, 1, append()).is_empty(), "via n{via}");
     }
     assert_eq!(cluster.value(3, 7), Some(&Value::Text("x".into())));
-    assert_eq!(cluster.ends(), [(Index(1), Index(1)); 3]);
+    assert_eq!(cluster.acked_and_last(), [(Index(1), Index(1)); 3]);
 }
 
 /// An old call of a client that has moved on means nothing any more.
@@ -160,12 +159,12 @@ fn a_tail_that_restarts_answers_what_it_has() {
     let caller = cluster.call(1, 1, 1, put(7, 1));
     cluster.slow_disk(2);
     cluster.deliver();
-    assert!(cluster.told_to(caller).is_empty(), "the answer waits for the record");
+    assert!(cluster.responses_to(caller).is_empty(), "the answer waits for the record");
     cluster.crash(2);
     cluster.restart(2);
     cluster.resend(1);
     cluster.sync(2);
-    assert_eq!(cluster.told_to(caller), [done()]);
+    assert_eq!(cluster.responses_to(caller), [done()]);
 }
 
 /// Servers ignore nodes outside the chain, and messages that no correct neighbour sends.
@@ -173,7 +172,7 @@ fn a_tail_that_restarts_answers_what_it_has() {
 fn nonsense_is_ignored() {
     let mut cluster = Cluster::new(3);
     cluster.ask(1, 1, 1, put(7, 1));
-    let before = cluster.ends();
+    let before = cluster.acked_and_last();
     let ack = |acked, has| Body::Ack { acked: Index(acked), has: Index(has) };
     let update = |first| Body::Update { first: Index(first), entries: [].into() };
     // Each case has the sender, the receiver, the epoch, the body, and what is wrong with it.
@@ -196,11 +195,11 @@ fn nonsense_is_ignored() {
     ];
     for (from, to, epoch, body, what) in cases {
         cluster.hand(from, to, epoch, body);
-        assert_eq!(cluster.ends(), before, "{what}");
+        assert_eq!(cluster.acked_and_last(), before, "{what}");
         assert_eq!(cluster.decided(), (1, vec![1, 2, 3], None), "{what}");
     }
     cluster.deliver();
-    assert_eq!(cluster.ends(), before);
+    assert_eq!(cluster.acked_and_last(), before);
 }
 
 /// A chain that is too short answers nothing, and says so.

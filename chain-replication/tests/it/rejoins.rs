@@ -6,7 +6,6 @@
 //! * A cluster of n servers is the chain from n1 (the head) to node n (the tail). Node n + 1 is the master.
 //! * `call(node, client, number, command)` submits a client's call at a node.
 //! * `ask` does the same, delivers all messages, and returns the responses.
-//! * `told_to(call)` returns a call's responses so far.
 //! * `done()` is the response to a write, and `holds(value)` that to a read.
 //! * `detect(alive)` lets the master hear only these servers, and change the chain. `reconfigure` also delivers all messages.
 //! * `decided()` returns the master's latest epoch, chain and joining server.
@@ -28,6 +27,7 @@ fn with_rejoins(servers: u32) -> Cluster {
 fn loses_its_disk(cluster: &mut Cluster, id: u32) {
     cluster.crash(id);
     cluster.wipe(id);
+    // The clock's reading at boot identifies the request for a disk number, so make it differ from the last boot's.
     cluster.now = Time(cluster.now.0 + 1);
     cluster.restart(id);
 }
@@ -56,7 +56,9 @@ fn an_empty_disk_is_nobodys_before_it_is_welcome() {
     let call = cluster.call(2, 1, 1, put(7, 1));
     let read = cluster.call(2, 2, 1, get(7));
     assert_eq!(cluster.kinds_on_the_way(), [(2, 4, "Unnamed")], "it passes nothing on");
-    assert!(cluster.told_to(call).iter().chain(&cluster.told_to(read)).all(|answer| *answer != done()));
+    assert!(
+        cluster.responses_to(call).iter().chain(&cluster.responses_to(read)).all(|answer| *answer != done())
+    );
 }
 
 /// Readings of a clock from two lives of a node cannot be compared, so this also holds if both read 0.
@@ -98,7 +100,7 @@ fn what_was_said_to_another_disk_makes_nobody_a_member() {
     assert_eq!(cluster.decided(), (2, vec![1], None));
 }
 
-/// The network repeats what was said of a disk that is lost since. The server has another one, and stays where it is.
+/// The `Unnamed` and `Hello` of a lost disk arrive again after the server has rejoined with a newer disk. It stays in the chain.
 #[test]
 fn what_comes_late_of_a_lost_disk_costs_nobody_its_place() {
     let mut cluster = with_rejoins(3);
@@ -161,7 +163,7 @@ fn what_the_tail_has_is_answered_although_others_lost_it() {
     cluster.deliver_kind(1, 2, "Update");
     loses_its_disk(&mut cluster, 2);
     cluster.deliver_kind(2, 3, "Update");
-    assert_eq!(cluster.told_to(call), [done()]);
+    assert_eq!(cluster.responses_to(call), [done()]);
     cluster.deliver();
     let_join(&mut cluster);
     assert_eq!(cluster.decided().1, [1, 3, 2]);
@@ -179,7 +181,7 @@ fn who_lost_everything_is_not_welcome() {
     assert_eq!(cluster.decided(), (1, vec![1], None));
     let caller = cluster.call(1, 2, 1, get(7));
     cluster.deliver();
-    assert!(cluster.told_to(caller).iter().all(|answer| *answer != holds(42)));
+    assert!(cluster.responses_to(caller).iter().all(|answer| *answer != holds(42)));
 }
 
 #[test]

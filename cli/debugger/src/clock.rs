@@ -35,6 +35,7 @@ pub(crate) struct Armed {
 pub(crate) enum Event {
     /// The packet with this number arrives. It comes before a timer that is due at the same time.
     Packet(u64),
+    /// The timer that was set by this step and effect fires.
     Timer((u64, usize)),
     /// The workload makes a call.
     Call,
@@ -64,6 +65,7 @@ impl Clock {
                 None => {
                     let content = cluster.content(&address).unwrap_or_default();
                     let delay = match content.redirect {
+                        // This is a redirect that names no other node.
                         Some(None) => BACKOFF,
                         _ if address.from == address.to => TO_ITSELF,
                         _ => micros(Draws::new(self.seed, Site::Delay, number, 0).within(&LINK)),

@@ -60,6 +60,7 @@ pub(crate) struct Run {
     /// The number of steps so far, and that number after each event of the clock.
     pub steps: u64,
     pub events: Vec<u64>,
+    /// The number of answers that were delivered to clients.
     answers: usize,
 }
 
@@ -118,6 +119,7 @@ impl Run {
             }
             Command::Next(count) => self.ticks(count, &|_| false),
             Command::Step => self.ticks(MAX_AT_ONCE, &|run| run.notable() > notable),
+            // A round ends when more has happened than a timer firing, and no packet is left in flight.
             Command::Round => self.ticks(MAX_AT_ONCE, &|run| {
                 let has_delivered = run.actions[actions..].iter().any(|it| !it.json.starts_with("{\"fire\""));
                 (has_delivered || run.notable() > notable) && run.clock.in_flight().next().is_none()
@@ -185,7 +187,8 @@ impl Run {
         Ok(())
     }
 
-    /// A message to a node that is down is lost by the crash, and not by its link.
+    /// Records the fault that an action amounts to, if any. A dropped message counts as a loss only if its receiver is up, because
+    /// otherwise the crash explains it.
     fn note_faults(&mut self, action: &Json) {
         let node = |value: &Json| Some(NodeId(value["node"].as_u64()? as u32));
         let is_lost =
@@ -204,6 +207,7 @@ impl Run {
         self.clock.follow(&*self.cluster);
     }
 
+    /// Executes events until `is_done` holds: at least one, and at most `max`. Fails if no event is left.
     fn ticks(&mut self, max: usize, is_done: &dyn Fn(&Run) -> bool) -> Result<(), String> {
         let count = (0..max).take_while(|nth| (*nth == 0 || !is_done(self)) && self.tick()).count();
         if count == 0 { Err("nothing is left to happen: send a request".to_owned()) } else { Ok(()) }
@@ -279,10 +283,12 @@ impl Run {
         self.last_call = Some((client, now));
     }
 
+    /// Returns the first client that has no unanswered call.
     fn free_client(&self) -> ClientId {
         (1..).map(ClientId).find(|client| self.cluster.asked_last(*client).is_none()).unwrap_or(ClientId(1))
     }
 
+    /// Sends the request that the user typed to `via`, or a request of the workload if `text` is empty.
     fn ask(&mut self, via: NodeId, text: &str) -> Result<(), String> {
         let client = self.free_client();
         if !self.cluster.is_up(via) {
@@ -304,6 +310,7 @@ impl Run {
         self.cuts.contains(&(one.min(other), one.max(other)))
     }
 
+    /// Cuts or heals the link between `node` and `peer`, or all links of `node` if there is no `peer`.
     fn set_links(&mut self, node: NodeId, peer: Option<NodeId>, is_cut: bool) {
         let all = || (1..=self.nodes).map(NodeId);
         for other in all().filter(|other| *other != node && peer.is_none_or(|peer| peer == *other)) {

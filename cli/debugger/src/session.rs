@@ -144,6 +144,7 @@ impl Session {
         if text == "step" && self.run.notable() == notable {
             "nothing notable happens by itself: send a request, or crash a node".clone_into(&mut self.told);
         }
+        // Consecutive `until` commands are merged, so the list does not depend on how often the page advances the clock.
         let now = format!("until {}", self.run.clock.now);
         match self.done.last_mut().filter(|last| is_waiting(&last.command) && is_waiting(text)) {
             Some(last) => last.command = now,
@@ -183,6 +184,7 @@ impl Session {
 
     fn undo(&mut self) -> Result<(), String> {
         let last = self.done.iter().rposition(|done| !is_waiting(&done.command));
+        // If the user has given no command since the last `from` or `instead`, that replacement is what is taken back.
         let commands = match self.replaced.pop_if(|(length, _)| last.is_none_or(|last| last < *length)) {
             Some((_, former)) => former,
             None => self.commands()[..last.ok_or("there is nothing to undo")?].to_vec(),
@@ -217,6 +219,7 @@ impl Session {
             self.missing().into_iter().nth(number).ok_or("there is no such message")?;
         let property = self.played().violation.property;
         let mut commands: Vec<_> = self.run.actions.iter().map(|line| format!("act {}", line.json)).collect();
+        // The delivery goes at index `after`. If the message was lost, it replaces the action that dropped it.
         commands.splice(after..after + usize::from(was_lost), [format!("act {action}")]);
         commands.extend(self.run.cuts.iter().map(|(one, other)| format!("cut {one} {other}")));
         let could_arrive = !self.replace(commands).contains(&after);

@@ -40,7 +40,7 @@ fn flags_that_make_no_sense_are_refused() {
         ("check 2pc --nodes 0", "0 is not in 1..=9"),
         ("check 3pc --nodes 0", "0 is not in 1..=9"),
         ("check paxos-commit --nodes 0", "0 is not in 1..=9"),
-        // It has no scopes, so it is not offered.
+        // `chain-raft` defines no model-checking scopes, so `check` does not offer it.
         ("check chain-raft", "invalid value 'chain-raft' for '<ALGORITHM>'"),
         ("run paxos --nodes 0", "0 is not in 1..=1000"),
         ("run multipaxos --nodes 0", "0 is not in 1..=1000"),
@@ -140,6 +140,7 @@ fn a_folder_that_cannot_be_written_to_is_named_before_the_run() {
 #[ignore = "slow"]
 fn nothing_half_written_stays() {
     let dir = folder("halfway");
+    // A folder occupies the temporary name of the last file, so that file cannot be created.
     fs::create_dir_all(dir.join("o/trace.jaeger.json.partial")).expect("a folder can be made");
     fails(&dir, &format!("{SHORT} --out o"), 10, "trace.jaeger.json");
     assert_eq!(names_in(&dir.join("o")), ["trace.jaeger.json.partial"], "only what had been there");
@@ -148,6 +149,7 @@ fn nothing_half_written_stays() {
 #[test]
 #[ignore = "slow"]
 fn an_endpoint_that_does_not_answer_spoils_no_run() {
+    // The listener is dropped at once, which leaves a port that nobody listens on.
     let port = TcpListener::bind("127.0.0.1:0").and_then(|it| it.local_addr()).expect("a free port").port();
     let dir = folder("deaf");
     let output = exits(&dir, &format!("{SHORT} --json --out o --otlp http://127.0.0.1:{port}"), 10);

@@ -25,6 +25,8 @@ const PUT_Y: &str = r#""f":"put","key":"y","value":2"#;
 const GET_X: &str = r#""f":"get","key":"x""#;
 const GET_Y: &str = r#""f":"get","key":"y""#;
 
+/// Writes four histories that are not linearizable, and returns their folder. In `stale`, a read misses another client's finished write.
+/// In `buffers`, two clients miss each other's writes. In `forgetful` and `queue`, a client misses its own write or enqueue.
 fn some_histories(test: &str) -> PathBuf {
     let dir = folder(test);
     write(&dir, "stale", &[(1, 0, PUT_X, "null"), (2, 10, GET_X, "null"), (2, 20, GET_X, "1")]);
@@ -40,7 +42,7 @@ fn some_histories(test: &str) -> PathBuf {
 fn what_is_not_linearizable_keeps_something_weaker() {
     let dir = some_histories("weaker");
     let text = prints(&dir, "lin stale buffers forgetful queue", 1);
-    // Below each sentence are the operations that it speaks of.
+    // The output has one verdict for each file. Indented below it are the operations involved and the weaker models that fail too.
     let (operations, lines): (Vec<&str>, Vec<&str>) =
         text.lines().filter(|line| !line.contains(" calls: ")).partition(|line| line.starts_with("  line "));
     let (weaker, lines): (Vec<&str>, Vec<&str>) = lines.into_iter().partition(|line| line.starts_with("  "));

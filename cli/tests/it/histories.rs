@@ -200,7 +200,7 @@ fn however_a_file_was_saved_it_gets_the_same_answer() {
             write_file(&dir, "it", bytes);
             let (code, text, errors) = output_for(&synod(&dir, "lin it"));
             assert_eq!((code, &errors), (expected.0, &expected.2), "{name} with {form}");
-            // Lines have other numbers where there are more of them.
+            // Blank lines shift the line numbers in the output, so that form cannot print the same text.
             assert!(form == "blank lines" || text == expected.1, "{name} with {form}: {text}");
         }
     }
@@ -212,6 +212,7 @@ fn however_a_file_was_saved_it_gets_the_same_answer() {
     );
     let expected = output_for(&synod(histories, "lin bom.edn"));
     let text = fs::read(histories.join("bom.edn")).expect("a history");
+    // The first three bytes are the byte order mark.
     write_file(&dir, "bom.edn", &text[3..]);
     assert_eq!(output_for(&synod(&dir, "lin bom.edn")), expected);
 }

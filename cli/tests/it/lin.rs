@@ -152,6 +152,7 @@ fn a_run_is_judged_again_from_its_file() {
     synod(&dir, &format!("{} --out o", crate::SHORT));
     exits(&dir, "lin o/history.jsonl", 0);
     let text = read_file(&dir, "o/history.jsonl");
+    // Replace the output of the first `get` with -77, which no client wrote.
     let position = text.find("\"f\":\"get\"").expect("somebody reads");
     let output = position + text[position..].find("\"output\":").expect("an output") + 9;
     let end = output + text[output..].find('}').expect("an end");
@@ -204,8 +205,8 @@ fn who_may_release_a_lock_is_said() {
     let dir = folder("lin-owners");
     let taken = (r#""f":"acquire","owner":"a""#, "true");
     let release = r#""f":"release","owner":"b""#;
-    write_in_turn(&dir.join("stolen.jsonl"), &[taken, (release, "true")]);
-    write_in_turn(&dir.join("kept.jsonl"), &[taken, (release, "false")]);
+    write_sequential_history(&dir.join("stolen.jsonl"), &[taken, (release, "true")]);
+    write_sequential_history(&dir.join("kept.jsonl"), &[taken, (release, "false")]);
     let stolen = synod(&dir, "lin stolen.jsonl");
     has(&stdout(&stolen), "✓");
     assert_snapshot!(stderr(&stolen), @"note: stolen.jsonl: a client released the lock without holding it, which `lock` allows; --model fenced-lock does not");
@@ -224,7 +225,7 @@ fn a_bank_with_other_balances_gets_a_hint() {
     let dir = folder("lin-balances");
     let read = r#""f":"read""#;
     let paid = (r#""f":"transfer","from":0,"to":1,"amount":5"#, "true");
-    write_in_turn(&dir.join("bank.jsonl"), &[(read, "[100,100]"), paid, (read, "[95,105]")]);
+    write_sequential_history(&dir.join("bank.jsonl"), &[(read, "[100,100]"), paid, (read, "[95,105]")]);
     assert_snapshot!(stdout(&synod(&dir, "lin bank.jsonl")), @"
     bank.jsonl: 3 operations on bank: ✗ not linearizable: line 1: client 0 [0, 1]: read returned [100, 100], but it sums to 200, not 20; if each account starts with 100, pass --initial 100
       not even sequential:
@@ -245,7 +246,7 @@ fn a_table_with_expected_values_is_read() {
 }
 
 /// Writes operations that follow one another, each from a client of its own.
-fn write_in_turn(path: &std::path::Path, operations: &[(&str, &str)]) {
+fn write_sequential_history(path: &std::path::Path, operations: &[(&str, &str)]) {
     let line = |(at, (op, output)): (usize, &(&str, &str))| {
         let call = 2 * at;
         let end = 2 * at + 1;
@@ -259,7 +260,7 @@ fn of_a_long_counterexample_the_end_is_shown() {
     let dir = folder("lin-long");
     let mut operations = vec![(r#""f":"inc""#, "null"); 30];
     operations.push((r#""f":"read""#, "29"));
-    write_in_turn(&dir.join("lost"), &operations);
+    write_sequential_history(&dir.join("lost"), &operations);
     let text = stdout(&synod(&dir, "lin lost"));
     let lines: Vec<&str> = text.lines().collect();
     assert_eq!(lines[1], "  the last 12 of 31 operations; --json has the lines of all", "{text}");
@@ -273,9 +274,9 @@ fn a_lock_with_owners_gets_its_hint_also_if_it_is_broken() {
     let taken = (r#""f":"acquire","owner":"a""#, "true");
     let kept = (r#""f":"release","owner":"b""#, "false");
     let stolen = (r#""f":"acquire","owner":"b""#, "true");
-    write_in_turn(&dir.join("fenced"), &[taken, kept, stolen]);
-    write_in_turn(&dir.join("reentrant"), &[taken, taken, stolen]);
-    write_in_turn(&dir.join("neither"), &[taken, stolen, kept]);
+    write_sequential_history(&dir.join("fenced"), &[taken, kept, stolen]);
+    write_sequential_history(&dir.join("reentrant"), &[taken, taken, stolen]);
+    write_sequential_history(&dir.join("neither"), &[taken, stolen, kept]);
     let output_for = |file| stdout(&synod(&dir, &format!("lin {file}")));
     assert_snapshot!(labelled(&output_for("fenced"), "fenced:"), @r#"fenced: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: release("b") returned false, but every valid order of these 2 operations gives a lock that is held before it; if only its owner may release it, pass --model fenced-lock"#);
     assert_snapshot!(labelled(&output_for("reentrant"), "reentrant:"), @r#"reentrant: 3 operations on lock: ✗ not linearizable: line 2: client 1 [2, 3]: acquire("a") returned true, but every valid order of these 2 operations gives a lock that is held before it; if its owner may take it again, pass --model reentrant-lock"#);
@@ -286,8 +287,8 @@ fn a_lock_with_owners_gets_its_hint_also_if_it_is_broken() {
 fn a_bank_with_other_balances_gets_its_hint_also_if_it_loses_money() {
     let dir = folder("lin-balances-broken");
     let read = |found| (r#""f":"read""#, found);
-    write_in_turn(&dir.join("rich"), &[read("[100,100]"), read("[100,100]"), read("[100,90]")]);
-    write_in_turn(&dir.join("usual"), &[read("[11,11]"), read("[10,10]"), read("[10,10]")]);
+    write_sequential_history(&dir.join("rich"), &[read("[100,100]"), read("[100,100]"), read("[100,90]")]);
+    write_sequential_history(&dir.join("usual"), &[read("[11,11]"), read("[10,10]"), read("[10,10]")]);
     let output_for = |file| stdout(&synod(&dir, &format!("lin --model bank {file}")));
     assert_snapshot!(output_for("rich"), @"
     rich: 3 operations on bank: ✗ not linearizable: line 1: client 0 [0, 1]: read returned [100, 100], but it sums to 200, not 20; if each account starts with 100, pass --initial 100

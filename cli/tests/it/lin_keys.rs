@@ -8,6 +8,7 @@ type Row<'a> = (&'a str, &'a str, &'a str);
 
 /// The read of `/a` finds what was written to `/b`.
 const WRONG: [Row<'_>; 3] = [("write", "/a", "1"), ("write", "/b", "2"), ("read", "/a", "2")];
+/// The read of `/a` finds what was written to `/a`. If the column is ignored, all rows share one register and this read is stale.
 const RIGHT: [Row<'_>; 3] = [("write", "/a", "1"), ("write", "/b", "2"), ("read", "/a", "1")];
 
 /// One client's operations in every format that can have further columns. By index: 0 CSV operations, 1 CSV events, 2 JSON operations, 3
@@ -53,6 +54,7 @@ fn check(dir: &Path, text: &str, flags: &str, code: i32, words: &str) {
 #[ignore = "slow"]
 fn a_column_that_changes_the_verdict_is_refused_in_every_format() {
     let dir = folder("lin-keys");
+    // The numbers are the exit codes with and without `path` as the key.
     for (rows, with, without) in [(WRONG, 1, 0), (RIGHT, 0, 1)] {
         for text in formats("path", &rows) {
             let advice = "--key path if it names the object of an operation, or --not-key path";
@@ -110,6 +112,8 @@ fn labels_and_serial_numbers_keep_the_verdict() {
         }
     }
     let numbers: Vec<String> = (0..20).map(|number| number.to_string()).collect();
+    // This history has a write and then reads that miss it, and every row has another number in the column. Two such numbers could be
+    // keys, but twenty without a repeat are taken for serial numbers.
     let lost = |length: usize| -> Vec<Row<'_>> {
         let read = numbers[1..length].iter().map(|cell| ("read", &**cell, "null"));
         [("write", "0", "1")].into_iter().chain(read).collect()
@@ -147,6 +151,7 @@ fn a_key_may_have_several_columns() {
 #[test]
 fn keys_are_found_in_other_places_too() {
     let dir = folder("lin-keys-places");
+    // Move `Path` from the top level of each operation into Porcupine's `Input`.
     let input =
         formats("Path", &WRONG)[3].replace("},\"Path\"", ",\"Path\"").replace(",\"Call\"", "},\"Call\"");
     check(&dir, &input, "", 2, "name it with --key");

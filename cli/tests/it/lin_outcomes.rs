@@ -209,6 +209,7 @@ fn verdicts(texts: &[String], flags: &[String]) -> Vec<Value> {
     json_of(&program.output())["files"].as_array().expect("a verdict for each file").clone()
 }
 
+/// Generates a status word: usually one of `default`, and otherwise a made-up one.
 fn word(default: &'static [&'static str]) -> impl Strategy<Value = String> {
     prop_oneof![3 => select(default).prop_map(str::to_owned), 1 => "[A-Z][a-z]{5,8}(Error|_OK| 7)?"]
 }
@@ -229,6 +230,7 @@ proptest! {
         let [right, wrong] = planted(fault, round + later, round).map(|calls| formats(&calls, column, words));
         let flags = [format!("--outcome={written}=ok"), format!("--outcome={read}=ok"), format!("--outcome={absent}=not-found")];
         for (texts, expected) in [(wrong, "not_linearizable"), (right, "linearizable")] {
+            // Without the flags, the program may ask what a word means, but it must not give the wrong verdict.
             for (text, found) in texts.iter().zip(verdicts(&texts, &[])) {
                 let asks = found["error"].as_str().is_some_and(|error| error.contains("--outcome"));
                 prop_assert!(found["verdict"] == expected || asks, "{found}\n{text}");

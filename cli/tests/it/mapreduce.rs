@@ -51,7 +51,7 @@ fn what_cannot_be_done_is_said() {
     }
 }
 
-/// Two fields are the key, and one decides where it goes: each user's city stands before the user's orders.
+/// A reduce-side join. Records are partitioned by user and sorted by user and number, so a user's city comes before the orders.
 #[test]
 #[ignore = "slow"]
 fn a_job_runs_as_it_was_typed_for_hadoop() {
@@ -65,7 +65,7 @@ fn a_job_runs_as_it_was_typed_for_hadoop() {
                -D mapred.output.key.comparator.class=org.apache.hadoop.mapred.lib.KeyFieldBasedComparator \
                -D mapreduce.partition.keycomparator.options=-k1,1_-k2,2n -D my.limit=5 \
                -partitioner org.apache.hadoop.mapred.lib.KeyFieldBasedPartitioner -files join.sh -mapper cat -reducer join.sh";
-    // Words are divided at blanks here, and the options of the comparator have one.
+    // The line is split at spaces, so `_` stands for the space inside the comparator's options.
     let words = job.split_whitespace().map(|word| word.replace("1_-k", "1 -k"));
     let output =
         program(&dir, "").args(words).args(["-input", "in/2024-*,in/users", "-output", "out"]).output();

@@ -44,6 +44,7 @@ fn frame(kind: u8, flags: u8, stream: u32, content: &[u8]) -> Vec<u8> {
 /// A folder with a `cluster.toml`.
 struct Cluster {
     folder: PathBuf,
+    /// The port of n1. The other nodes' ports follow it, and then the nodes' metrics ports.
     port: u16,
     nodes: u16,
     algorithm: &'static str,
@@ -93,6 +94,7 @@ impl Cluster {
         write_file(&self.folder, "cluster.toml", change(read_file(&self.folder, "cluster.toml")));
     }
 
+    /// Fetches `path` from the metrics port of node `id`, and returns the whole HTTP response.
     fn page(&self, id: u16, path: &str) -> String {
         let mut socket =
             TcpStream::connect(("127.0.0.1", self.port + self.nodes + id - 1)).expect("it listens");
@@ -136,6 +138,7 @@ fn the_store_outlives_all_its_processes_and_one_of_its_disks() {
     cluster.refuses("admin members 1,2,9", 2, "denied: stranger: 9");
     cluster.prints("admin snapshot 1");
     drop(nodes);
+    // Dropping the nodes has killed all three processes.
     cluster.refuses("kv get colour --timeout 100ms", 10, "is the cluster up");
 
     let [first, second, third] = start();

@@ -90,7 +90,7 @@ fn a_run_arrives_and_can_be_found_although_the_collector_throttles_and_rejects_a
     }
 }
 
-/// Jaeger would put both into one trace if they had the same ids.
+/// Two exports of the same run must have different ids, or Jaeger would merge their traces.
 #[test]
 #[ignore = "slow"]
 fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
@@ -108,6 +108,7 @@ fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
     });
     let all = |exported: &Value| exported["spans"].as_u64().zip(exported["rejected"].as_u64());
     let [(first, rejected), second] = runs.each_ref().map(|run| all(run).expect("numbers"));
+    // Both exports have the same number of spans, but the collector rejected three of the first.
     assert_eq!(((first + 3, 0), rejected), (second, 3));
     assert_ne!(runs[0]["run"], runs[1]["run"]);
 
@@ -154,6 +155,7 @@ fn jaeger_shows_the_votes_that_the_story_tells() {
         assert_eq!(won["processID"], format!("raft-{leader}"));
         let votes = rows.iter().filter(|row| row["references"][0]["spanID"] == won["spanID"]);
         let yes = votes.filter(|row| name(row) == "yes (vote)");
+        // A service is named like `raft-n1`, so the slice leaves the node.
         let yes: BTreeSet<&str> =
             yes.map(|row| &row["processID"].as_str().expect("a service")[5..]).collect();
         assert_eq!(yes, words[7..].iter().copied().collect(), "{line}");

@@ -23,6 +23,7 @@ fn the_first_pages_show_what_their_commands_print() {
     let all = pages.iter().map(check).collect::<Vec<Vec<_>>>().concat();
     assert!(all.is_empty(), "\n{}", all.join("\n\n"));
 
+    // The rest tests the comparison itself: it accepts a correct block, and finds one mistake in each wrong one.
     let run = "synod run raft --seed 7 --ops 20 --sim-time 1s --faults none";
     assert_eq!(mistakes(&format!("```console\n$ {run}\nraft, seed 7: …\n…\n✓ invariants …\n```")), [""; 0]);
     for wrong in [
@@ -120,6 +121,7 @@ fn lines_fit(documented: &[&str], printed: &[&str]) -> bool {
     }
 }
 
+/// Returns whether a printed line matches a documented one, in which `…` stands for any text.
 fn fits(documented: &str, printed: &str) -> bool {
     let Some((head, tail)) = documented.split_once('…') else { return documented == printed };
     let rest = printed.strip_prefix(head);

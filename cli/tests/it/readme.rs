@@ -19,6 +19,7 @@ fn the_model_checks_print_what_is_shown_and_commit_an_entry() {
     for heading in [FAULT_INJECTION, LAB, CLUSTER] {
         rest = rest.replace(&section(heading), "");
     }
+    // The three removed sections have their own tests below. `mistakes` runs the other commands, and lists those whose output differs.
     let mistakes = mistakes(&folder("readme"), &rest);
     assert!(mistakes.is_empty(), "\n{}", mistakes.join("\n\n"));
     let line = |start| rest.lines().find(|line| line.trim().starts_with(start)).expect(start);
@@ -70,7 +71,7 @@ fn a_real_cluster_stores_a_value() {
     }
 }
 
-/// `synod cluster` stops its nodes only if it is not killed.
+/// A `synod cluster` process. Dropping it sends SIGTERM, because a killed one would leave its nodes running.
 struct Cluster(Child);
 
 impl Drop for Cluster {
@@ -94,7 +95,7 @@ fn succeeds(dir: &Path, (command, shown): &(String, String)) {
     assert_eq!(code, Some(0), "{command}");
 }
 
-/// The limit allows for a build from cold.
+/// Runs a Cargo command, and asserts that it fails and prints what the README shows. The time limit allows for a clean build.
 fn cargo_fails(shell: &mut Program, command: &str, shown: &str) {
     let output = shell.limit(Duration::from_secs(1_800)).output();
     let code = compare(command, &output, &format!("…\n{shown}…")).unwrap_or_else(|why| panic!("{why}"));

@@ -168,6 +168,7 @@ fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
     let measure = "measure raft --seeds 0..1 --ops 20 --sim-time 1s --faults none";
     let supervisor = "run supervisor --seed 1 --clients 1 --ops 1 --faults none --files none";
     write_file(&dir, "n9.toml", "[config]\nload.script = \"crash n9\"\n");
+    // An empty `warning` means that none may be printed.
     for (command, options, warning) in [
         (run, "--set clock.jump=1s", "clock.jump=1s has no effect: the run is the same without it"),
         (run, "--scenario idle.toml", "process.slow_step=1s has no effect"),

@@ -34,7 +34,7 @@ fn the_merged_parts_are_the_whole() {
     for shard in 0..3 {
         exits(&dir, &format!("{QUICK} --shard {shard}/3 --out parts"), 0);
     }
-    // The same seeds, and other runs.
+    // This shard has the same seeds but another setting, so it belongs to a different sweep.
     let other = format!("{QUICK} --shard 2/3 --out parts/other --set nodes=3");
     exits(&dir, &other, 0);
     let tally = |line: &str| -> Value { json_of(&exits(&dir, line, 0)) };
@@ -177,6 +177,7 @@ fn an_interrupted_sweep_reports_what_it_did() {
 #[ignore = "slow"]
 fn the_doctor_finds_every_seed_to_be_one_run() {
     let seeds = "3..9";
+    // Each of the six seeds is repeated three times.
     let runs = 18;
     let output = exits(&folder("doctor"), &format!("doctor --determinism --seeds {seeds}"), 0);
     has(&stdout(&output), &format!("seeds {seeds}: {runs} further runs"));

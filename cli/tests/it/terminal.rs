@@ -156,7 +156,7 @@ fn the_first_screen_is_one() {
     assert!(!verbose.contains("NodeId("), "{verbose}");
 }
 
-/// Three-phase commit is made for messages that come in time.
+/// Three-phase commit assumes timely messages, so the report of a violation names the faults that broke that assumption.
 #[test]
 #[ignore = "slow"]
 fn a_violation_beyond_the_promise_says_so() {
@@ -169,7 +169,7 @@ fn a_violation_beyond_the_promise_says_so() {
     assert!(!stdout(&output).contains("bit-rot"), "{}", stdout(&output));
 }
 
-/// Linux has a disk that is always full.
+/// This needs `/dev/full` of Linux, on which every write fails.
 #[cfg(target_os = "linux")]
 #[test]
 #[ignore = "slow"]

@@ -91,6 +91,7 @@ fn with_verdict(film: Film, trace: impl BufRead) -> Film {
     let run = algorithms::find(&header.algorithm).and_then(|entry| {
         (entry.subject.read_node)(&header.node_config).ok()?;
         let config = serde_json::from_value::<Config>(header.config.clone()).ok()?;
+        // The run needs neither a verbose summary nor progress reports.
         let run = (entry.run)(&config, &header.node_config, false, &mut |_| {}).ok()?;
         let replayable = replayable(&config, &header.node_config);
         let is_the_same = film.last_step().map(|step| step + 1) == Some(run.counts.steps)
@@ -107,7 +108,7 @@ fn with_verdict(film: Film, trace: impl BufRead) -> Film {
 fn begins_alike(subject: &Subject, run: &Counterexample, trace: impl BufRead) -> bool {
     let mut buffer = vec![0; COMPARED_BYTES];
     let mut rest = &mut buffer[..];
-    // The run ends when the buffer is full.
+    // `stage` replays the run and writes its trace into the buffer. It stops when the buffer is full.
     (subject.stage)(run, &Default::default(), &mut rest);
     let written = COMPARED_BYTES - rest.len();
     let lines = buffer[..written].split_inclusive(|byte| *byte == b'\n');
@@ -116,6 +117,7 @@ fn begins_alike(subject: &Subject, run: &Counterexample, trace: impl BufRead) ->
     for line in trace.split(b'\n').skip(1).map_while(Result::ok) {
         let Some(step) = parsed(&line) else { continue };
         match step["number"].as_u64().map(|number| steps.get(number as usize)) {
+            // This step lies beyond the replayed part.
             Some(None) => break,
             Some(Some(ours)) if ours.trim_ascii() != line.trim_ascii() && parsed(ours) != Some(step) => {
                 return false;
@@ -151,7 +153,7 @@ pub(crate) fn write_picture(picture: &Path, text: &str) -> Result<(), Failure> {
 /// # Errors
 /// The file cannot be written, or it exists and is not an SVG.
 pub(crate) fn save_picture(picture: &Path, text: &str) -> Result<(), Failure> {
-    if is_something_else(picture) {
+    if is_neither_html_nor_svg(picture) {
         let picture = picture.display();
         return Err(Failure::usage(anyhow::anyhow!(
             "--svg {picture}: the file exists and is not an SVG; name a new one"
@@ -198,7 +200,7 @@ pub(crate) fn check(page: &Path) -> Result<(), Failure> {
 
 pub(crate) fn refuse_other_file(page: &Path) -> Result<(), Failure> {
     // Any other file was named by mistake, and may be the user's only copy.
-    if is_something_else(page) {
+    if is_neither_html_nor_svg(page) {
         let page = page.display();
         return Err(Failure::usage(anyhow::anyhow!(
             "--html {page}: the file exists and is not an HTML page; name a new one"
@@ -208,7 +210,7 @@ pub(crate) fn refuse_other_file(page: &Path) -> Result<(), Failure> {
 }
 
 /// Returns whether the file exists and is neither HTML nor SVG.
-fn is_something_else(page: &Path) -> bool {
+fn is_neither_html_nor_svg(page: &Path) -> bool {
     let mut first = [0];
     let read = File::open(page).and_then(|mut file| file.read(&mut first));
     page.is_file() && read.is_ok_and(|length| length == 1 && first != *b"<")

@@ -164,10 +164,11 @@ fn execute() -> Exit {
 /// Returns the command line, with examples for an algorithm that this program has.
 fn command() -> Command {
     let all = algorithms::all();
+    // The examples are written for Raft, so they are rewritten only in a program without it.
     let Some(first) = all.first().filter(|_| all.iter().all(|entry| entry.name() != "raft")) else {
         return Cli::command();
     };
-    // As in the line `Usage`: a long path would take the room of what the examples explain.
+    // The examples show only the file name, as the `Usage` line does, because a long path would crowd out their explanations.
     let program = Path::new(program()).file_name().unwrap_or_default().to_string_lossy();
     Cli::command().mut_subcommands(|verb| {
         let help = verb.get_after_help().map(ToString::to_string).unwrap_or_default();

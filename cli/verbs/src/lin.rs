@@ -121,6 +121,7 @@ fn check_files(args: &LinArgs) -> Vec<FileResult> {
         let judgement = check_file(path, args, &options, &mut notes);
         let mut result = FileResult { path: path.clone(), judgement, notes };
         if args.json {
+            // The text is not needed, but the call stores the verdicts on weaker models for the JSON.
             result.hints_and_weaker_models(args, &options);
         } else {
             // The bar would be drawn into a line that is not finished.
@@ -136,6 +137,7 @@ fn check_files(args: &LinArgs) -> Vec<FileResult> {
 
 /// Returns the limits for one file. The timeout starts now, and covers parsing, the verdict, the explanation and the hints.
 fn bounds(args: &LinArgs) -> Options {
+    // The default is 8 GiB, or less on a machine with little memory.
     let mut options =
         Options::default().memory(args.memory.unwrap_or_else(|| crate::memory::default_limit(8)));
     options.timeout = args.timeout;
@@ -149,7 +151,8 @@ fn check_file(
     notes: &mut Notes,
 ) -> Result<CheckedHistory, Refusal> {
     let text = input::read(path)?;
-    // Logs of older versions of Jepsen look the same, but a failed swap means something else there.
+    // An etcd log looks like a log of an older Jepsen. In the first, a failed `cas` found another value; in the second, it says nothing
+    // about the register.
     notes.is_guessed = args.format.is_none() && Format::of(&text) == Format::Etcd && has_failed_swap(&text);
     if let Some(what) = other_file(&text) {
         return Err(Refusal::Unsuitable(what));

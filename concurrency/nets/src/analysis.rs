@@ -92,6 +92,7 @@ pub(crate) fn analyse_with(
     analysis.dies = match (dead, &analysis.deadlock) {
         (Some(dead), _) => Some((*dead, Witness { firings: Vec::new(), marking: net.initial_marking() })),
         (_, Reachability::Reachable(Some(witness))) if !net.transitions.is_empty() => {
+            // No transition fires after a deadlock, so the first one serves as the example.
             Some((0, witness.clone()))
         }
         _ => None,

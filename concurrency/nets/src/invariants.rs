@@ -39,6 +39,7 @@ pub fn transition_invariants(net: &Net, should_continue: GoesOn<'_>) -> Result<V
 /// The entries of a vector that are not zero, by ascending index.
 type Sparse = Vec<(usize, i64)>;
 
+/// Returns the incidence matrix, with a row for each place and a column for each transition.
 fn by_place(net: &Net) -> Vec<Sparse> {
     let mut matrix = vec![Vec::new(); net.places.len()];
     for (t, transition) in net.transitions.iter().enumerate() {
@@ -62,7 +63,7 @@ fn farkas(
     let mut rows: Vec<Row> =
         matrix.into_iter().zip(0..).map(|(rest, at)| Row { factors: vec![(at, 1)], rest }).collect();
     let bytes_of = |row: &Row| size_of::<Row>() + 16 * (row.factors.len() + row.rest.len());
-    let mut is_in_both = vec![false; rows.len()];
+    let mut is_in_support = vec![false; rows.len()];
     while let Some(column) = cheapest_column(&rows, columns) {
         let entry = |row: &Row| row.rest.iter().find(|entry| entry.0 == column).map_or(0, |entry| entry.1);
         let entries: Vec<i64> = rows.iter().map(entry).collect();
@@ -81,16 +82,16 @@ fn farkas(
                 }
                 // The combination is minimal exactly if no third row lies within the support of the two.
                 let support = rows[a].factors.iter().chain(&rows[b].factors);
-                support.clone().for_each(|(at, _)| is_in_both[*at] = true);
+                support.clone().for_each(|(at, _)| is_in_support[*at] = true);
                 let is_within =
-                    |c: usize| c != a && c != b && rows[c].factors.iter().all(|(at, _)| is_in_both[*at]);
+                    |c: usize| c != a && c != b && rows[c].factors.iter().all(|(at, _)| is_in_support[*at]);
                 if !(0..rows.len()).any(is_within) {
                     let row =
                         combine(&rows[a], entries[a], &rows[b], entries[b]).ok_or(NoInvariants::Overflow)?;
                     bytes += bytes_of(&row);
                     combined.push(row);
                 }
-                support.for_each(|(at, _)| is_in_both[*at] = false);
+                support.for_each(|(at, _)| is_in_support[*at] = false);
             }
         }
         rows.retain(|row| entry(row) == 0);
@@ -121,6 +122,7 @@ fn combine(a: &Row, positive: i64, b: &Row, negative: i64) -> Option<Row> {
     Some(Row { factors, rest })
 }
 
+/// Returns `times_a * a + times_b * b`, or `None` on overflow.
 fn sum(a: &[(usize, i64)], times_a: i64, b: &[(usize, i64)], times_b: i64) -> Option<Sparse> {
     let mut a = a.iter().peekable();
     let mut b = b.iter().peekable();

@@ -34,6 +34,7 @@ pub fn kanban(cards: u32) -> Net {
         net.transition(&format!("ok_{i}"), &[machine], &[done]);
         (free, machine, done)
     });
+    // Each cell is a tuple of places: 0 has its free cards, 1 the parts in its machine, and 2 its finished parts.
     net.transition("enter", &[a.0], &[a.1]);
     net.transition("fork", &[a.2, b.0, c.0], &[a.0, b.1, c.1]);
     net.transition("join", &[b.2, c.2, d.0], &[b.0, c.0, d.1]);

@@ -271,6 +271,7 @@ impl<'a> Reader<'a> {
         })
     }
 
+    /// Returns the place or transition at an arc's `source` or `target`, following references.
     fn end(&self, arc: Node<'a, 'a>, end: &str) -> Result<Named<'a>, ReadError> {
         let mut id = attribute(arc, end)?;
         for _ in 0..MAX_DEPTH {
@@ -311,6 +312,7 @@ impl<'a> Reader<'a> {
                 Named::Reference(_) => None,
             };
         }
+        // Names replace ids only if every node of that kind has a name of its own.
         for (names, all) in [(places, self.net.places.len()), (transitions, self.net.transitions.len())] {
             for (name, named) in names.iter().filter(|_| names.len() == all) {
                 match *named {
@@ -325,6 +327,7 @@ impl<'a> Reader<'a> {
     }
 }
 
+/// Refuses every attribute that is not in `known`, and every child element that is neither known nor ignored.
 fn has_only(node: Node<'_, '_>, known: &[&str]) -> Result<(), ReadError> {
     for child in node.children().filter(Node::is_element) {
         let name = tag(child);

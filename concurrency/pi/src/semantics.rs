@@ -59,6 +59,7 @@ pub(crate) struct Stepper<'p> {
     private: u32,
     /// The variables of the restrictions that were opened since. Their names follow those of the state.
     pub opened: Vec<&'p str>,
+    /// The effort so far, which `MOST_MOVES` limits.
     work: usize,
 }
 
@@ -76,6 +77,7 @@ impl<'p> Stepper<'p> {
     /// An input receives each of `globals`, each fresh name of the state, and new names.
     pub(crate) fn moves(&mut self, state: &[u32], globals: &[Name]) -> Result<Vec<Move>, Stop> {
         let components = components(self.program, state);
+        // Counts the fresh or the private names of the state. The top two bits of a name give its kind.
         let count = |first: Name| {
             let names = components.iter().flat_map(|component| &component[1..]);
             names.filter(|name| **name >> 30 == first >> 30).max().map_or(0, |last| last - first + 1)
@@ -115,7 +117,8 @@ impl<'p> Stepper<'p> {
         self.offers(&components(self.program, state), false).is_ok_and(|offers| offers.is_empty())
     }
 
-    /// At the top, a prefix on a private channel can only meet another component.
+    /// Returns the ready prefixes and the communications of these parallel components. `is_top` says that they are the whole state. A
+    /// prefix on a private channel is then not offered alone, because the environment does not know the channel.
     fn offers(&mut self, components: &[Component], is_top: bool) -> Result<Vec<Offer>, Stop> {
         // Each offer comes with its component, and with its kind, arity and channel.
         let mut local = Vec::new();

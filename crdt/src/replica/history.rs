@@ -26,7 +26,7 @@ pub struct History<T> {
     /// The delta of each update, with the updates that its author had before it.
     made: BTreeMap<Dot, Known<T>>,
     /// The expected state of each replica, and the number of updates since it was last compared.
-    due: BTreeMap<NodeId, (Known<T>, u64)>,
+    expected: BTreeMap<NodeId, (Known<T>, u64)>,
     /// The state of each replica at its last boot. No crash goes back further, so the next boot is checked from there.
     booted: BTreeMap<NodeId, Known<T>>,
 }
@@ -37,10 +37,10 @@ impl<T: Document> History<T> {
 
     /// Joins the replica's new updates into its expected state, and checks both properties.
     fn check(&mut self, id: NodeId, known: &Known<T>) -> Result<(), Violation> {
-        let (due, unchecked) = self.due.entry(id).or_default();
+        let (expected, unchecked) = self.expected.entry(id).or_default();
         let mut news = Vec::new();
         for (process, last) in known.updates.iter() {
-            for dot in (due.updates.get(process) + 1..=last).map(|counter| Dot { process, counter }) {
+            for dot in (expected.updates.get(process) + 1..=last).map(|counter| Dot { process, counter }) {
                 let message = match self.made.get(&dot) {
                     Some(update) if update.updates <= known.updates => {
                         news.push(update);
@@ -59,14 +59,14 @@ impl<T: Document> History<T> {
         news.sort_by_cached_key(|update| count(&update.updates));
         let mut all = T::default();
         news.iter().for_each(|update| all.join(&update.document));
-        due.document.join(&all);
-        due.updates.clone_from(&known.updates);
+        expected.document.join(&all);
+        expected.updates.clone_from(&known.updates);
         *unchecked += news.len() as u64;
         if *unchecked < count(&known.updates) / COMPARISON_INTERVAL_DIVISOR {
             return Ok(());
         }
         *unchecked = 0;
-        if due.document == known.document {
+        if expected.document == known.document {
             return Ok(());
         }
         let message = format!("{id} has the updates {}, but its document is not their join", known.updates);
@@ -74,13 +74,16 @@ impl<T: Document> History<T> {
     }
 
     /// Records an update of this replica. It replaces an update with the same dot that was lost in a crash.
-    fn note(&mut self, id: NodeId, counter: u64, record: &Record<T>) {
+    fn record_update(&mut self, id: NodeId, counter: u64, record: &Record<T>) {
         let delta = match record {
             Record::Joined(part) => Some(&part.document),
             Record::Delivered(updates) => updates.first().map(|update| &update.body),
             Record::Forgotten(_) => None,
         };
-        let updates = self.due.get(&id).map_or_else(VersionVector::default, |(due, _)| due.updates.clone());
+        let updates = self
+            .expected
+            .get(&id)
+            .map_or_else(VersionVector::default, |(expected, _)| expected.updates.clone());
         let dot = Dot { process: process(id), counter };
         self.made.insert(dot, Known { updates, document: delta.cloned().unwrap_or_default() });
     }
@@ -96,14 +99,14 @@ impl<T: Document> Observer<Replica<T>> for History<T> {
         let Some(known) = nodes.get(id).map(Replica::known) else { return Ok(()) };
         if let StepKind::Booted { .. } = step.what {
             let earlier = self.booted.remove(&id).filter(|earlier| earlier.updates <= known.updates);
-            // A recovered state is always compared.
-            self.due.insert(id, (earlier.unwrap_or_default(), count(&known.updates)));
+            // Counting all updates as unchecked forces a comparison of the recovered document.
+            self.expected.insert(id, (earlier.unwrap_or_default(), count(&known.updates)));
             self.check(id, known)?;
             self.booted.insert(id, known.clone());
             return Ok(());
         }
         if let [Effect::Event(CrdtEvent::Changed { update }), Effect::Persist(record), ..] = effects {
-            self.note(id, *update, record);
+            self.record_update(id, *update, record);
         }
         let wrote = effects.iter().any(|effect| matches!(effect, Effect::Persist(_)));
         if wrote { self.check(id, known) } else { Ok(()) }

@@ -71,6 +71,7 @@ impl<T: Document> Replica<T> {
             } else if self.config.replication == Replication::State || intervals.silent.insert(member) {
                 (version, self.disk.known.clone())
             } else {
+                // The member has not answered the whole state, so it gets only an empty interval (rule 2).
                 (since, Known::default())
             };
             out.send(member, CrdtMessage::Interval { up_to, part });
@@ -102,6 +103,7 @@ impl<T: Document> Replica<T> {
         intervals.silent.remove(&from);
         let known = intervals.acknowledged(from).max(up_to);
         intervals.acknowledged.insert(from, known);
+        // The deltas that every member has acknowledged are no longer needed.
         let all = others.iter().map(|member| intervals.acknowledged(*member)).min().unwrap_or(0);
         intervals.deltas.retain(|version, _| *version >= all);
     }

@@ -20,6 +20,7 @@ pub(super) struct Order {
 struct Page {
     /// Each element, and whether it still has its value.
     elements: Vec<(ElementId, bool)>,
+    /// The number of elements that are not tombstones.
     values: usize,
 }
 
@@ -79,6 +80,7 @@ impl Order {
         page.elements[at].1 = false;
     }
 
+    /// Returns the number of the element's page, and its position in that page.
     fn find(&self, id: ElementId) -> Option<(usize, usize)> {
         let number = *self.page_of.get(&id)?;
         Some((number, self.pages[number].elements.iter().position(|(other, _)| *other == id)?))

@@ -22,7 +22,8 @@ fn at_once<T: Lattice + Debug>(
     joined(&at_anna, &by_ben)
 }
 
-/// Does what [`at_once`] does, for a type with dots.
+/// Does what [`at_once`] does, for a type that tags its data with dots, which are unique update IDs. Each closure gets the data and a
+/// fresh dot, and returns a delta.
 fn with_dots<S: DotStore + Debug>(
     start: Causal<S>,
     anna: impl FnOnce(&S, Dot) -> Causal<S>,
@@ -32,7 +33,7 @@ fn with_dots<S: DotStore + Debug>(
 }
 
 /// Returns a state after one update by Anna.
-fn started<S: DotStore>(change: impl FnOnce(&S, Dot) -> Causal<S>) -> Causal<S> {
+fn after_first_update<S: DotStore>(change: impl FnOnce(&S, Dot) -> Causal<S>) -> Causal<S> {
     let mut start = Causal::default();
     start.update(ANNA, change).expect("the first update");
     start
@@ -40,11 +41,11 @@ fn started<S: DotStore>(change: impl FnOnce(&S, Dot) -> Causal<S>) -> Causal<S> 
 
 #[test]
 fn one_adds_what_the_other_removes() {
-    let start = started(|set: &AddWinsSet<_>, dot| set.add("x", dot));
+    let start = after_first_update(|set: &AddWinsSet<_>, dot| set.add("x", dot));
     let add_wins = with_dots(start, |set, dot| set.add("x", dot), |set, _| set.remove(&"x"));
     assert!(add_wins.read().contains(&"x"));
 
-    let start = started(|set: &RemoveWinsSet<_>, dot| set.add("x", dot));
+    let start = after_first_update(|set: &RemoveWinsSet<_>, dot| set.add("x", dot));
     let remove_wins = with_dots(start, |set, dot| set.add("x", dot), |set, dot| set.remove("x", dot));
     assert!(!remove_wins.read().contains(&"x"));
     let mut again = remove_wins;
@@ -70,17 +71,17 @@ fn both_write() {
 
 #[test]
 fn one_enables_what_the_other_disables() {
-    let start = started(EnableWinsFlag::enable);
+    let start = after_first_update(EnableWinsFlag::enable);
     let enable_wins = with_dots(start, EnableWinsFlag::enable, |flag, _| flag.disable());
     assert!(enable_wins.read().is_enabled());
-    let start = started(DisableWinsFlag::disable);
+    let start = after_first_update(DisableWinsFlag::disable);
     let disable_wins = with_dots(start, DisableWinsFlag::disable, |flag, _| flag.enable());
     assert!(!disable_wins.read().is_enabled());
 }
 
 #[test]
 fn one_changes_the_value_of_a_key_that_the_other_removes() {
-    let start = started(|map: &ObservedRemoveMap<_, AddWinsSet<_>>, dot| {
+    let start = after_first_update(|map: &ObservedRemoveMap<_, AddWinsSet<_>>, dot| {
         map.update("food", |list| list.add("milk", dot))
     });
     let map = with_dots(
@@ -95,13 +96,13 @@ fn one_changes_the_value_of_a_key_that_the_other_removes() {
 /// A map shows the keys whose value differs from a new one, whatever the type of the values.
 #[test]
 fn a_key_whose_value_is_like_a_new_one_is_not_shown() {
-    let mut lists = started(|map: &ObservedRemoveMap<_, AddWinsSet<_>>, dot| {
+    let mut lists = after_first_update(|map: &ObservedRemoveMap<_, AddWinsSet<_>>, dot| {
         map.update("food", |list| list.add("milk", dot))
     });
     lists.update(ANNA, |map, _| map.update("food", |list| list.remove(&"milk"))).expect("an update");
     assert_eq!((lists.read().get(&"food"), lists.read().iter().count()), (None, 0));
 
-    let mut lists = started(|map: &ObservedRemoveMap<_, RemoveWinsSet<_>>, dot| {
+    let mut lists = after_first_update(|map: &ObservedRemoveMap<_, RemoveWinsSet<_>>, dot| {
         map.update("food", |list| list.remove("milk", dot))
     });
     assert_eq!((lists.read().get(&"food"), lists.read().iter().count()), (None, 0));
@@ -112,7 +113,7 @@ fn a_key_whose_value_is_like_a_new_one_is_not_shown() {
     lists.receive(ANNA, &added).expect("Ben's own number");
     assert!(lists.read().get(&"food").is_none());
 
-    let mut flags = started(|map: &ObservedRemoveMap<_, EnableWinsFlag>, dot| {
+    let mut flags = after_first_update(|map: &ObservedRemoveMap<_, EnableWinsFlag>, dot| {
         map.update("done", |flag| flag.enable(dot))
     });
     assert!(flags.read().get(&"done").is_some());

@@ -66,6 +66,7 @@ fn stamp(time: u64) -> String {
     format!(r#"{{"time":{time},"process":2}}"#)
 }
 
+/// Returns the JSON of a text with one letter, which has this ID and this parent in the text's tree.
 fn element(id: String, parent: &str) -> String {
     format!(r#"[[{id},{{"place":{{"parent":{parent},"side":"Right"}},"value":"a"}}]]"#)
 }
@@ -116,13 +117,15 @@ fn a_long_text_typed_in_one_go() {
     assert_eq!(text.len(), 20_000);
 }
 
-/// The next update would take the name of an element that the context has lost, and the element would be gone.
+/// The context is the set of update IDs that a state has seen. If it lacked the ID of a stored element, the next update would reuse that
+/// ID and displace the element.
 #[test]
 fn a_state_whose_context_was_altered() {
     let mut list: Causal<AddWinsSet<u8>> = Causal::default();
     list.update(ANNA, |set, dot| set.add(7, dot)).expect("an update");
     let written = serde_json::to_string(&list).expect("it can be written");
     assert_eq!(serde_json::from_str::<Causal<AddWinsSet<u8>>>(&written).expect("it is right"), list);
+    // Empties the context, which lists update 1 of replica 1.
     let altered = written.replace("[[1,1]]", "[]");
     let error = serde_json::from_str::<Causal<AddWinsSet<u8>>>(&altered).expect_err("it was altered");
     assert_snapshot!(error, @"the state has an element that its context does not know: it was altered");

@@ -269,10 +269,12 @@ fn bytes_sent(letters: u64) -> usize {
 #[test]
 fn what_is_sent_grows_in_proportion_to_the_changes() {
     let [few, many] = [20, 80].map(bytes_sent);
+    // Four times the letters cost about four times the bytes. Quadratic growth would cost up to 16 times.
     assert!(many < few * 5, "{few} bytes for 20 letters, and {many} for 80");
 }
 
-/// Hands n3 the second update of a run, which n2 made after it had seen the first. No other replica has the same updates as n3.
+/// Hands n3 the vote of n2 without the vote of n1, which n2 had seen. The message claims to contain `updates`, as pairs of replica and
+/// counter. n3 votes too, so that no other replica has the same updates, and only `History` can notice.
 fn deliver_without_cause(updates: &[(u64, u64)]) {
     let mut servers = servers(Replication::Delta);
     vote(&mut servers, 1, 1);
@@ -344,6 +346,7 @@ fn a_long_backlog_arrives_causes_first() {
         servers.deliver();
     }
     servers.heal();
+    // One message cannot carry all 200 updates, so the backlog takes several exchanges.
     for _ in 0..4 {
         servers.fire(1, Timer::Exchange);
         servers.deliver();

@@ -67,6 +67,7 @@ proptest! {
             }
             all.join(&own);
         }
+        // Person n inserts the value 100 · n, and the original values are below 100. Each person must form one unbroken stretch.
         let mut authors: Vec<u32> = all.iter().map(|value| value / 100).collect();
         prop_assert_eq!(authors.len(), start.len() + people.iter().map(Vec::len).sum::<usize>());
         authors.dedup();
@@ -124,6 +125,7 @@ proptest! {
 /// position, or that replica.
 fn has_one_order<R: Rule>(steps: &[(u8, usize, Index)]) -> Result<(), TestCaseError> {
     let mut replicas: [Sequence<u32, R>; 3] = Default::default();
+    // For each replica, the values that it knows to be inserted, and those that it knows to be deleted.
     let mut known = [const { (BTreeSet::new(), BTreeSet::new()) }; 3];
     // Each value with one that was read right after it.
     let mut next: BTreeSet<(u32, u32)> = BTreeSet::new();
@@ -177,6 +179,7 @@ fn a_long_text_keeps_its_order() {
         let who = ProcessId(turn as u64 % 3);
         let text = &mut copies[turn % 3];
         let mut expected: Vec<usize> = text.iter().copied().collect();
+        // Multiplying by a prime scatters the positions.
         let index = turn * 7_919 % (expected.len() + 1);
         if turn % 5 == 0 && index < expected.len() {
             expected.remove(index);

@@ -130,7 +130,7 @@ fn many_changes_are_made_as_one_or_not_at_all() {
     again.join(&delta);
     assert_eq!(again, list);
 
-    // The last name of a replica is taken, so the second of two changes has none.
+    // Anna's counter is one below `u64::MAX`, so only the first of two changes can get a dot.
     let near_the_end = r#"{"store":[],"context":{"up_to":[[1,18446744073709551614]],"beyond":[]}}"#;
     let mut list: Causal<AddWinsSet<u32>> = serde_json::from_str(near_the_end).expect("a state");
     let before = list.clone();

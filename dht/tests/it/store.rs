@@ -110,6 +110,7 @@ fn a_node_that_leaves_waits_for_a_parcel_that_it_missed_while_it_was_down() {
 #[test]
 fn many_keys_move_in_several_parcels() {
     let mut cluster = Cluster::with(
+        // n3 joins at the last point of the circle, and so takes over all keys. A parcel holds at most 1,000.
         synod_dht::Config { ids: vec![1, 0, u64::MAX], ..synod_dht::Config::new(3, 1) },
         3,
         |_| Ok(()),

@@ -17,6 +17,7 @@ use super::{
 pub struct Swim {
     pub(super) id: NodeId,
     pub(super) config: Config,
+    /// This member's incarnation number, and whether it has left.
     pub(super) own: Stable<Own>,
     pub(super) members: Members,
     /// The number of periods in which this member has probed.
@@ -25,6 +26,7 @@ pub struct Swim {
     pub(super) unprobed: Vec<NodeId>,
     /// The addresses that the current round has left out, because they were not listed. It takes them in if they join.
     pub(super) skipped: BTreeSet<NodeId>,
+    /// This period's probe, until its ack arrives.
     pub(super) unanswered: Option<Unanswered>,
     /// There is an entry for each suspect, and for no other member.
     pub(super) suspicions: BTreeMap<NodeId, Suspicion>,
@@ -91,6 +93,7 @@ impl Node for Swim {
             news: BTreeMap::new(),
             last_called: id,
         };
+        // The founders are the initial members, and begin by listing each other as alive. Any other node has to join.
         if id.0 <= config.founders {
             for founder in (1..=config.founders).map(NodeId).filter(|founder| *founder != id) {
                 member.members.set(founder, Own::default().status());

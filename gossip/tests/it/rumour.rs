@@ -29,6 +29,7 @@ fn value(sites: &Sites, id: u32) -> Option<i64> {
 
 /// n1 pushes to this one of its two partners, which then ends its own cycle silently.
 fn push(sites: &mut Sites, to: u32) {
+    // The partners of n1 are n2 and n3, with the indices 0 and 1.
     sites.choose_next(1, &[to - 2]);
     sites.fire(1, Cycle);
     sites.deliver();
@@ -62,6 +63,7 @@ fn a_blind_site_counts_useful_cycles_too() {
 #[test]
 fn a_coin_is_tossed_only_after_a_useless_cycle() {
     let mut sites = after_first_write(Config { coin: true, ..Config::new(2) });
+    // The first push is useful. The second is useless, so the next cycle begins with a toss.
     for _ in 0..2 {
         sites.fire(1, Cycle);
         sites.deliver();

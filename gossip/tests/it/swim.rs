@@ -72,6 +72,7 @@ fn a_member_asks_k_others_however_large_the_group_is() {
     let mut receivers: Vec<_> = group.network.iter().map(|packet| packet.to).collect();
     receivers.sort();
     receivers.dedup();
+    // The packets go to the target and to k = 3 others.
     assert_eq!((group.network.len(), receivers.len()), (4, 4));
 }
 

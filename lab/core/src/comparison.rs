@@ -105,7 +105,8 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
     let config = load.config(nodes, &A::tolerance(nodes).spared.into_iter().collect::<Vec<_>>());
     let config = Config { tolerance: A::tolerance(nodes), ..config };
     let workload = Workload::new(load.keys, Skew::Uniform, load.reads_percent, Values::Unique);
-    let asks = load::Load::new(move |client, nth, draws| get_or_put(&workload, client, nth, draws).into());
+    let requests =
+        load::Load::new(move |client, nth, draws| get_or_put(&workload, client, nth, draws).into());
     let traffic = RefCell::new(Traffic {
         window: load.window.clone(),
         answers_dirty: A::answers_dirty,
@@ -114,7 +115,7 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
         dirty: BTreeSet::new(),
     });
     // This cannot fail: the configuration above is valid.
-    let Ok(simulation) = simulation_of::<A>(&config, A::config(nodes), asks, &traffic) else {
+    let Ok(simulation) = simulation_of::<A>(&config, A::config(nodes), requests, &traffic) else {
         return Measured::default();
     };
     let outcome = simulation.run();
@@ -153,7 +154,7 @@ fn measure<A: Replicates>(load: &Load) -> Measured {
     measured
 }
 
-/// Draws a call of a workload in which every write is a put of a number, so that all objects have the same size.
+/// Draws a client's `nth` call. Every write becomes a put of a number, so that all objects have the same size.
 fn get_or_put(workload: &Workload, client: ClientId, nth: u64, draws: &mut Draws) -> Command {
     match workload.command(client, nth, || draws.bits()) {
         command @ Command::Get { .. } => command,
@@ -186,6 +187,7 @@ impl Load {
         let servers: Vec<NodeId> = (1..=nodes).map(NodeId).filter(|id| !spared.contains(id)).collect();
         let mut scenario = Scenario::new("comparison");
         if let Some(service) = self.service {
+            // Service time is modelled as a fault that slows down every node for the whole run.
             config.process.slow_step = service..service;
             let always = self.window.end..self.window.end;
             let slow = Action::new(Fault::SlowNode, always).who(Who::All);

@@ -55,7 +55,9 @@ struct Tracker {
     /// For each node, the messages that have not left it: step, effect, and the latest step of the addressee that it had seen then.
     unsent: Vec<VecDeque<((u64, u32), u64)>>,
     in_flight: Packets,
+    /// Whether any read that needs a confirmation was answered.
     has_checked: bool,
+    /// Whether the run has Byzantine nodes, which turns the check off.
     has_liars: bool,
 }
 
@@ -71,6 +73,7 @@ struct Stamp {
 /// The [`Stamp`]s of the messages in flight, by packet number. New packets have greater numbers.
 #[derive(Clone, Debug, Default)]
 struct Packets {
+    /// The packet number of `stamps[0]`.
     first: u64,
     stamps: VecDeque<Option<Stamp>>,
 }
@@ -124,6 +127,7 @@ impl Tracker {
         self.open.get(&caller.client).filter(|(number, _)| *number == caller.number).map(|(_, step)| *step)
     }
 
+    /// Notes a client's call, and opens it if it is a read. A retry keeps the step in which the read first began.
     fn called(&mut self, step: u64, caller: Caller, is_read: &dyn Fn() -> bool) {
         if self.asked_in(caller).is_none() {
             self.closed(caller.client);
@@ -133,6 +137,7 @@ impl Tracker {
         }
     }
 
+    /// Ends a client's pending read. After the last one, the tracked messages are forgotten, because they cannot confirm a later read.
     fn closed(&mut self, client: ClientId) {
         if self.open.remove(&client).is_some() && self.open.is_empty() {
             self.unsent.iter_mut().for_each(VecDeque::clear);
@@ -142,7 +147,7 @@ impl Tracker {
 
     fn received(&mut self, id: NodeId, from: NodeId, packet: PacketId) {
         if let Some(stamp) = self.in_flight.take(packet) {
-            let latest = at(at(&mut self.received, id), from);
+            let latest = entry_of(entry_of(&mut self.received, id), from);
             latest.sent_in = latest.sent_in.max(stamp.sent_in);
             latest.has_seen = latest.has_seen.max(stamp.has_seen);
         }
@@ -150,14 +155,14 @@ impl Tracker {
 
     /// Records what the node knows in the step that sends a message. The message carries nothing newer, however late it leaves.
     fn sends(&mut self, id: NodeId, to: NodeId, output: (u64, u32)) {
-        let has_seen = at(at(&mut self.received, id), to).sent_in;
-        at(&mut self.unsent, id).push_back((output, has_seen));
+        let has_seen = entry_of(entry_of(&mut self.received, id), to).sent_in;
+        entry_of(&mut self.unsent, id).push_back((output, has_seen));
     }
 
     /// Stamps a message as it leaves its node. `output` is its step and the index of its effect. Messages mostly leave in order, after
     /// the node's fsync, but one from `send_early` overtakes those that wait.
     fn sent(&mut self, id: NodeId, packet: PacketId, output: (u64, u32)) {
-        let unsent = at(&mut self.unsent, id);
+        let unsent = entry_of(&mut self.unsent, id);
         let oldest = unsent.pop_front_if(|(other, _)| *other == output);
         let found =
             oldest.or_else(|| unsent.remove(unsent.binary_search_by_key(&output, |(other, _)| *other).ok()?));
@@ -170,8 +175,8 @@ impl Tracker {
     fn confirms(&mut self, by: &Quorum, id: NodeId, caller: Caller, asked_in: u64) -> Result<(), Violation> {
         let Caller { client, number, .. } = caller;
         self.has_checked = true;
-        let received = at(&mut self.received, id);
-        let mut confirms = |member| member == id || at(received, member).has_seen > asked_in;
+        let received = entry_of(&mut self.received, id);
+        let mut confirms = |member| member == id || entry_of(received, member).has_seen > asked_in;
         if by.reached(&mut confirms) {
             return Ok(());
         }
@@ -184,7 +189,7 @@ impl Tracker {
 }
 
 /// Returns this node's entry.
-fn at<T: Clone + Default>(kept: &mut Vec<T>, id: NodeId) -> &mut T {
+fn entry_of<T: Clone + Default>(kept: &mut Vec<T>, id: NodeId) -> &mut T {
     let index = id.0 as usize;
     if index >= kept.len() {
         kept.resize(index + 1, T::default());
@@ -224,7 +229,7 @@ impl<N: Node> Observer<N> for ReadWatch<N> {
             (StepKind::Sent { packet, to: Place::Node(_), cause, effect }, Place::Node(id)) => {
                 self.tracker.sent(id, *packet, (*cause, *effect));
             }
-            (StepKind::Crashed { .. }, Place::Node(id)) => at(&mut self.tracker.unsent, id).clear(),
+            (StepKind::Crashed { .. }, Place::Node(id)) => entry_of(&mut self.tracker.unsent, id).clear(),
             (StepKind::Duplicated { packet, twin }, _) => {
                 if let Some(stamp) = self.tracker.in_flight.get(*packet) {
                     self.tracker.in_flight.insert(*twin, stamp);

@@ -255,21 +255,27 @@ impl Rows {
         let Some(slot) = (id.0 as usize).checked_sub(1).filter(|slot| *slot < self.is_up.len()) else {
             return;
         };
-        let and = |text: String| match captions.is_empty() {
+        let with_captions = |text: String| match captions.is_empty() {
             true => text,
             false => format!("{text}; {captions}"),
         };
         match step {
             NodeStep::Boot { records: kept } => {
+                // A node's first boot gets no row; only restarts do.
                 let is_first =
                     kept == 0 && self.written[slot] == 0 && !self.rows.iter().any(|row| row.at == Some(id));
                 if !is_first {
-                    self.row(Some(id), None, BOOT, and(format!("restarts with {}", count(kept, "record"))));
+                    self.row(
+                        Some(id),
+                        None,
+                        BOOT,
+                        with_captions(format!("restarts with {}", count(kept, "record"))),
+                    );
                 }
                 self.is_up[slot] = true;
             }
             NodeStep::Step { from, text, is_new, is_timer } => {
-                self.row(Some(id), from, STEP, and(text));
+                self.row(Some(id), from, STEP, with_captions(text));
                 if let Some(row) = self.rows.last_mut() {
                     row.is_quiet = records == 0 && captions.is_empty() && !is_new;
                     row.is_timer = is_timer;
@@ -298,7 +304,7 @@ impl Rows {
     /// Returns the header and the rows starting at `from`. Long rows are cut to the width of a terminal, and `anstream` strips the styles
     /// from other outputs.
     pub fn lines(&self, from: usize) -> Vec<String> {
-        [self.header()].into_iter().chain((from..self.rows.len()).map(|place| self.line(place))).collect()
+        [self.header()].into_iter().chain((from..self.rows.len()).map(|index| self.line(index))).collect()
     }
 
     /// Returns the last `max` lines. A long sequence of timers without records or events is folded to its first and last.
@@ -311,7 +317,7 @@ impl Rows {
             let end = start + run.len();
             match run.len() >= FOLDED_FROM {
                 true => ranges.extend([start..start + 1, start + 1..end - 1, end - 1..end]),
-                false => ranges.extend((start..end).map(|place| place..place + 1)),
+                false => ranges.extend((start..end).map(|index| index..index + 1)),
             }
             start = end;
         }
@@ -331,25 +337,25 @@ impl Rows {
     pub fn telling(&self, max: usize) -> Vec<String> {
         let last = self.rows.len().saturating_sub(1);
         let mut kept: Vec<usize> =
-            (0..self.rows.len()).filter(|&place| place == last || !self.rows[place].is_quiet).collect();
+            (0..self.rows.len()).filter(|&index| index == last || !self.rows[index].is_quiet).collect();
         let surplus = kept.len().saturating_sub(max);
         let at_the_end = if self.is_answered { max } else { (max / 4).max(1) };
         let end = kept.len().saturating_sub(at_the_end);
         kept.drain(end - surplus..end);
         let mut lines = vec![self.header()];
         let mut next = 0;
-        for place in kept {
-            if place > next {
-                let is_quiet = self.rows[next..place].iter().all(|row| row.is_quiet);
+        for index in kept {
+            if index > next {
+                let is_quiet = self.rows[next..index].iter().all(|row| row.is_quiet);
                 let which = match (next, is_quiet) {
                     (0, _) => "before",
                     (_, true) => "of routine traffic",
                     (_, false) => "that are left out",
                 };
-                lines.push(gap(place - next, which));
+                lines.push(gap(index - next, which));
             }
-            lines.push(self.line(place));
-            next = place + 1;
+            lines.push(self.line(index));
+            next = index + 1;
         }
         lines
     }

@@ -37,7 +37,7 @@ impl Overrides {
     /// # Errors
     /// Fails if the resulting settings are invalid.
     pub fn node(&self, subject: &Subject, config: &Config) -> Result<Option<Json>, ConfigError> {
-        let set = self.of_nodes();
+        let set = self.node_overrides();
         if set.is_empty() {
             return Ok(None);
         }
@@ -45,7 +45,7 @@ impl Overrides {
         node_knobs::turned_from(subject, drawn, config.nodes, &set).map(Some).map_err(ConfigError::Nodes)
     }
 
-    fn of_nodes(&self) -> Vec<Override> {
+    fn node_overrides(&self) -> Vec<Override> {
         node_knobs::given(self.scenario.as_ref().map(|(_, scenario)| scenario), &self.set)
     }
 
@@ -64,7 +64,9 @@ impl Overrides {
 
 const MS: fn(u64) -> Duration = Duration::from_millis;
 
-/// The keys of these draws. Smaller keys belong to the classes of faults, and 1,001 to the settings of the nodes.
+/// The keys of the random streams. In order, they draw the cluster and its clients, the timing of faults, delivery priorities, whether to
+/// omit the rarer faults, the workload, the clients' deadline, and whether to inject only crashes. Smaller keys belong to the classes of
+/// faults, and 1,001 to the settings of the nodes.
 const SHAPE: u64 = 1_000;
 const PACE: u64 = 1_002;
 const ORDER: u64 = 1_003;
@@ -83,6 +85,7 @@ pub fn draw(subject: &Subject, seed: u64, faults: &[Fault], overrides: &Override
     }
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
     if has_valid_size {
+        // The seed may add Byzantine nodes of its own accord only if the user has not changed the algorithm's list of faults.
         subject.liars.plan(&mut config, faults == subject.faults);
     }
     config
@@ -101,8 +104,12 @@ pub fn try_draw(
     let config = draw(subject, seed, faults, overrides);
     check_size(subject, &config)?;
     (subject.check_load)(&config.workload()).map_err(|error| error.to_string())?;
-    let node =
-        node_knobs::turned_from(subject, (subject.drawn_node)(&config), config.nodes, &overrides.of_nodes())?;
+    let node = node_knobs::turned_from(
+        subject,
+        (subject.drawn_node)(&config),
+        config.nodes,
+        &overrides.node_overrides(),
+    )?;
     Ok((config, node))
 }
 
@@ -114,6 +121,7 @@ pub(crate) fn check_size(subject: &Subject, config: &Config) -> Result<(), Strin
     if nodes < min {
         return Err(format!("nodes={nodes}: {name} needs {min} nodes at least"));
     }
+    // Only the sizes and times are checked here, so all other settings keep their defaults.
     let Config { clients, safety, liveness, client, .. } = config.clone();
     Config { nodes, clients, safety, liveness, client, ..Config::new(0) }
         .check()
@@ -144,6 +152,7 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
     let is_quiet = subject.liars.composes
         && faults == subject.faults
         && Draws::new(seed, Site::Swarm, QUIET, 0).chance(0.2);
+    // The rarer classes are those that `Fault` lists after `Clock`.
     let is_drawn =
         |fault: &Fault| if is_quiet { *fault == Fault::Crash } else { !is_plain || *fault <= Fault::Clock };
     let faults: Vec<Fault> = faults.iter().copied().filter(is_drawn).collect();
@@ -188,17 +197,19 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
         make_room(subject, &mut config, scenario);
     }
     config.load = (subject.drawn_load)(config.nodes, &mut Draws::new(seed, Site::Swarm, LOAD, 0));
+    // A drawn workload may dictate the size of the cluster.
     config.nodes = take_size(&mut config.load).unwrap_or(config.nodes);
     if config.clients_keep_ids() {
-        // Such clients matter most when they give up sooner than a cluster replaces its leader.
+        // These clients call again under the same id after giving up. That matters most when they give up sooner than a cluster replaces
+        // its leader.
         config.client.give_up_after =
             MS(one_of(&mut Draws::new(seed, Site::Swarm, DEADLINE, 0), &[120, 400, 1_500]));
     }
     if let Some((_, scenario)) = &overrides.scenario {
         // The times in a scenario are fractions of the safety phase. So this phase ends by time and not after a number of calls, unless the
         // scenario says otherwise, and the calls that were drawn are spread over it.
-        let a_call = config.safety.mul_f64(f64::from(config.clients) / config.operations as f64);
-        config.client.think = Duration::ZERO..config.client.think.end.max(2 * a_call);
+        let time_per_call = config.safety.mul_f64(f64::from(config.clients) / config.operations as f64);
+        config.client.think = Duration::ZERO..config.client.think.end.max(2 * time_per_call);
         config.operations = u64::MAX;
         config = config.with_scenario(scenario.clone());
     }

@@ -42,6 +42,7 @@ impl Endless {
         packets > max + FOR_EACH_REQUEST * self.unanswered
     }
 
+    /// Notes that a packet was delivered or dropped. If a node had sent it to itself, that chain of messages grows by one.
     fn arrived(&mut self, packet: PacketId, step: u64) {
         self.in_flight = self.in_flight.saturating_sub(1);
         if !self.to_itself.is_empty() {

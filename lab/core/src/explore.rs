@@ -172,6 +172,7 @@ fn scope<A: Simulated>(
         scope.nodes = nodes;
         scope.opening.iter_mut().for_each(|part| resized_opening(part, &scope.config));
     }
+    // `--budget` mixes limits on faults with `liars.` settings, which are parsed separately.
     let (budget, asked) = lies::split(options.budget.as_deref().unwrap_or_default());
     scope.budget = scope.budget.with(&budget)?;
     let traits = liars::Traits::of::<A>();
@@ -211,6 +212,7 @@ fn listed<N: Node>(scopes: Vec<Scope<N>>) -> Vec<Listed> {
     scopes.into_iter().map(list).collect()
 }
 
+/// Builds the model of a scope, with the check of the algorithm's consistency guarantee.
 pub(crate) fn cluster<A: Simulated, M: Watch<A::Node>>(scope: Scope<A::Node>) -> Cluster<A::Node, M> {
     Cluster::new(
         scope,
@@ -244,6 +246,8 @@ pub fn model_check<A: Explored>(
     if const { !A::Memory::ALWAYS.is_empty() } {
         return explore_scope::<A, A::Memory>(scope, A::SYMMETRY, search, options, should_continue);
     }
+    // The `Watch` has no invariants, so the simulator's are checked by replaying each path. Where no replay is possible, they are
+    // reported as unchecked.
     let reason = match (options.engine, A::Node::clock_bound(&scope.config)) {
         (Engine::Dfs { symmetry: true }, _) => "a search with symmetry does not replay its paths",
         (_, Some(_)) => "the paths of nodes that read a clock cannot be replayed",
@@ -289,6 +293,7 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
 pub fn checked<A: Explored>(options: &Options) -> Result<Checked<A::Node>, OptionError> {
     let scope = scope::<A>(A::scopes(), A::resized_opening, options)?;
     let cluster = cluster::<A, A::Memory>(scope).with_symmetry(A::SYMMETRY);
+    // The empty name asks for no path to a coverage goal, so only the first half of the result is of use.
     Ok(cluster.check_showing("", options.engine, options.threads, &options.limits, &|_| true)?.0)
 }
 
@@ -401,6 +406,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     explored.always.retain(|name| !promise.is_nothing() || *name != promise.property());
     let has_settled = has_settled.load(Ordering::Relaxed);
     let search = synod_model_check::Search::new(scope.budget, has_settled, &explored.sometimes);
+    // A property that the search never exercised holds vacuously, so it must not be reported as checked.
     for name in &explored.always {
         let reason = M::not_checked(name, &search);
         let is_idle = *name == promise.property() && !search.reached("a call returned");

@@ -89,6 +89,7 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         if let Some(replicas) = &mut self.replicas {
             self.rows = replicas.step(id, &step);
         }
+        // This step only records the random choices of the node's next step, so it has nothing to show.
         if let synod_protocol::StepKind::Chose { .. } = step.what {
             return Interpretation::default();
         }
@@ -149,8 +150,10 @@ impl<A: Simulated> Interpreter for TypedInterpreter<A> {
         self.replicas.as_ref().map(|_| mem::take(&mut self.rows))
     }
 
+    /// Finds the nodes' contents at steps that the trace alone cannot reconstruct, by simulating the run again.
     fn holds_at(&mut self, moments: &[Moment], found: &mut dyn FnMut(usize, Vec<Row>)) {
         if let (Some(replicas), Ok(mut config)) = (self.replicas.take(), from_json::<Config>(&self.config)) {
+            // A trace cannot store the function that mutates Byzantine nodes' messages, so `armed` restores it.
             config.liars.plan = liars::armed::<A>(config.liars.plan);
             replicas::simulated_again::<A>(&config, replicas.config, moments, found);
         }
@@ -261,6 +264,7 @@ impl Counterexample {
     /// Replays the run into a trace, and builds its timeline. `None` would mean that this fresh trace cannot be read.
     fn filmed(&self, subject: &Subject) -> Option<Film> {
         let mut trace = Vec::new();
+        // `stage` plays the run and writes its trace. The default `GoOn` adds no further actions.
         let (scene, _) = (subject.stage)(self, &GoOn::default(), &mut trace);
         let film = Film::interpreted(trace.as_slice(), subject.interpreter).ok()?;
         let film = film.with_verdicts(&self.lights(subject)).with_origin(self.recording(subject));

@@ -28,7 +28,9 @@ const LIARS: u64 = 1_054;
 #[derive(Clone, Copy, Debug)]
 pub struct Traits {
     byzantine: fn(u32) -> Byzantine,
+    /// The kinds of message that a rule can single out.
     kinds: &'static [&'static str],
+    /// Whether the algorithm can build new messages from those that a liar has seen.
     pub(crate) composes: bool,
     pub(crate) mutator: Mutator,
     /// Returns the debugger's entry point. It is unrelated to liars, and is kept here because a new field in the public `Subject` would
@@ -87,6 +89,7 @@ impl Traits {
         // A node that loses its disk is as faulty as a liar, so both come out of one budget.
         config.disk.damaged_at_most.get_or_insert(nodes.saturating_sub(needed + liars));
         config.nemesis.strikes.remove(&Fault::Wipe);
+        // With more liars than it tolerates, the algorithm owes no progress, so the liveness check is turned off.
         if liars > tolerated {
             config.liveness.operations = 0;
         }
@@ -105,6 +108,7 @@ impl Traits {
         let twins = asked.twins.unwrap_or(0) as usize;
         let mutating = asked.mutations.unwrap_or(0) as usize;
         let mut liars = self.candidates(nodes, tolerance);
+        // The nodes that can never lie hear both copies of a twin.
         let both = (1..=nodes).map(NodeId).filter(|id| !liars.contains(id)).collect();
         let count = twins.max(mutating);
         if asked.twins.or(asked.mutations).is_none() || count > liars.len() || count >= nodes as usize {
@@ -143,6 +147,7 @@ impl Traits {
         Some(plan)
     }
 
+    /// Draws one rule for a liar. Unless `is_timed`, the rule is for the model checker: it applies every time and remembers no messages.
     fn mutation(&self, liar: NodeId, nodes: u32, is_timed: bool, draws: &mut Draws) -> Mutation {
         use Change::{Decrement, Drop, Earlier, Flip, Increment, Repeat, Silence};
         let earlier = Earlier { remembers: if is_timed { 12 } else { 0 } };

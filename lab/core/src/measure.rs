@@ -68,6 +68,7 @@ pub fn table(
     for value in values {
         configured(value, seeds.from).map_err(|why| refused(value, why))?;
     }
+    // Runs are numbered value by value. This maps a run's number to its value and its seed.
     let run_of = |number: u64| (&values[(number / count) as usize], seeds.from + number % count);
     let run = |number| {
         let (value, seed) = run_of(number);
@@ -110,6 +111,7 @@ fn jobs_of(plan: &Plan) -> usize {
 /// The runs of one value so far.
 #[derive(Default)]
 struct Sum {
+    /// The samples of each column, from which the table takes its means.
     readings: Readings,
     /// The latencies of all answered calls, in nanoseconds.
     waits: Vec<u64>,

@@ -45,10 +45,10 @@ fn first_failure<A: Simulated>(config: &Config) -> Option<Failing<A>> {
     if A::TRUSTS_TIMERS || !A::FAULTS.contains(&Fault::Partition) {
         return None;
     }
-    in_large_moves::<A>(config).or_else(|| with_late::<A>(config))
+    large_moves_failure::<A>(config).or_else(|| late_replies_failure::<A>(config))
 }
 
-fn in_large_moves<A: Simulated>(config: &Config) -> Option<Failing<A>> {
+fn large_moves_failure<A: Simulated>(config: &Config) -> Option<Failing<A>> {
     let liars = config.liars.plan.untimed();
     let judge = Judge::<A> { nodes: config.nodes, config: drawn::<A>(config), goes_on: false, liars };
     let moves = moves::<A>(&config.tolerance.spared, &A::request);
@@ -60,7 +60,7 @@ const LATE: u64 = 1_006;
 
 /// This run draws a cluster of its own, because it takes five servers for two lost disks to leave a majority that knows nothing of them.
 /// Liars are planned for one cluster, so a seed that has them keeps its size.
-fn with_late<A: Simulated>(run: &Config) -> Option<Failing<A>> {
+fn late_replies_failure<A: Simulated>(run: &Config) -> Option<Failing<A>> {
     let seed = run.seed;
     let liars = run.liars.plan.untimed();
     let draws = &mut Draws::new(seed, Site::Swarm, LATE, 0);
@@ -72,12 +72,14 @@ fn with_late<A: Simulated>(run: &Config) -> Option<Failing<A>> {
     let tolerance = A::tolerance_under(&params, nodes);
     let load = A::load(&params).unwrap_or_else(|_| Load::new(A::request));
     let config = A::drawn_config(nodes, draws);
+    // `Some(0)` configures the nodes for clocks that do not drift.
     let config = A::on_clocks(if loses_disks { A::losing_disks(config) } else { config }, Some(0));
     let judge = Judge::<A> { nodes, config, goes_on: false, liars };
     let may_wipe =
         |all: Nodes<'_, A::Node>, id| can_spare_disk(&tolerance, nodes, id) && judge.may_wipe(all, nodes, id);
     let lost_disks = loses_disks.then_some(LostDisks { may_wipe: &may_wipe, has_joined: A::has_rejoined });
     let moves = moves::<A>(&tolerance.spared, load.asks());
+    // Inverting the seed gives the nodes other random choices than in the run in large moves.
     run_and_check(&judge, !seed, &|world| {
         with_late_replies(world, seed, &moves, A::repeats(), lost_disks.as_ref())
     })
@@ -109,11 +111,13 @@ fn run_and_check<A: Simulated>(
         if judge.liars.identities().len() as u32 > A::byzantine(judge.nodes).tolerated {
             return None;
         }
-        let (late, done) = Judge::<A>::go_on(&mut world);
+        let (later_violation, later_actions) = Judge::<A>::go_on(&mut world);
         // The responses of this phase may reveal an earlier loss of data.
-        let violation = late.or_else(|| judge.verdict(world.calls()))?;
+        let violation = later_violation.or_else(|| judge.verdict(world.calls()))?;
+        // A replay repeats the fault-free phase by itself for a liveness violation. Any other violation needs that phase's actions in its
+        // list.
         if !is_of_time(&violation) {
-            actions.extend(done);
+            actions.extend(later_actions);
         }
         Some(violation)
     })?;

@@ -33,6 +33,7 @@ pub fn named(subject: &Subject, set: impl IntoIterator<Item = Override>) -> Vec<
             return (name, value);
         };
         let load = WorkloadParams::from([(word.to_owned(), value.clone())]);
+        // `KnobError::Load` means that the workload has no such parameter. Any other result shows that it knows the name.
         let is_of_load = !matches!((subject.check_load)(&load), Err(KnobError::Load { .. }));
         match node.get(word) {
             None if is_of_load => (format!("load.{word}"), value),

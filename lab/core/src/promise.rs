@@ -82,7 +82,7 @@ impl<N: Node> Interpreter<N> {
         // An answer may leave open whether the call took effect, and its client calls again. A history allows a client only one open
         // operation, so this one gets a client of its own.
         if call.returned.is_some() && operation.returned.is_none() {
-            operation.client = own_client(call.client, call.number);
+            operation.client = synthetic_client(call.client, call.number);
         }
         Some(operation)
     }
@@ -181,7 +181,9 @@ impl<N: Node> Promise<N> {
     /// Fails if a client has two concurrent calls, which is a bug in the harness.
     pub(crate) fn judge(&self, calls: &[ClientCall<N>], steps: u64) -> Result<(Judged, Anomalies), String> {
         let history = match &self.0 {
-            Kind::Own { judge, .. } => History::Own(judge(&happened(calls).collect::<Vec<_>>()), Vec::new()),
+            Kind::Own { judge, .. } => {
+                History::Own(judge(&possibly_executed(calls).collect::<Vec<_>>()), Vec::new())
+            }
             _ => self.plain_history(calls)?,
         };
         Ok(anomalies::judge(&history, self.property(), self.1, steps))
@@ -205,19 +207,19 @@ impl<N: Node> Promise<N> {
 
     /// Returns the history without regard to expected anomalies.
     pub(crate) fn plain_history(&self, calls: &[ClientCall<N>]) -> Result<History, String> {
-        let happened = happened(calls);
+        let possibly_executed = possibly_executed(calls);
         let abandoned_calls = abandoned_calls(
             &mut calls.iter().map(|call| (call.client, call.number, call.returned.is_some())),
         );
         let client = |call: &ClientCall<N>, default| {
-            let own = own_client(call.client, call.number);
+            let own = synthetic_client(call.client, call.number);
             if abandoned_calls.contains(&own) { own } else { default }
         };
         Ok(match &self.0 {
-            Kind::Nothing => History::Nothing(happened.count()),
+            Kind::Nothing => History::Nothing(possibly_executed.count()),
             Kind::Objects { data_type, operation } => {
                 let mut operations = Vec::new();
-                for call in happened {
+                for call in possibly_executed {
                     operations.extend(
                         operation
                             .operation(call)
@@ -228,22 +230,22 @@ impl<N: Node> Promise<N> {
             }
             Kind::Transactions { model, transaction } => {
                 let mut transactions = Vec::new();
-                for call in happened {
+                for call in possibly_executed {
                     let it = transaction(call);
                     transactions.push(Transaction { client: client(call, it.client), ..it });
                 }
                 History::Transactions(*model, TransactionHistory::new(transactions).map_err(invalid_history)?)
             }
             Kind::Own { judge, line, .. } => {
-                let happened: Vec<_> = happened.collect();
-                History::Own(judge(&happened), happened.into_iter().map(line).collect())
+                let possibly_executed: Vec<_> = possibly_executed.collect();
+                History::Own(judge(&possibly_executed), possibly_executed.into_iter().map(line).collect())
             }
         })
     }
 }
 
 /// Returns a unique client id for a call that stays open while its real client calls again. A history allows one open call per client.
-fn own_client(client: ClientId, number: u64) -> u64 {
+fn synthetic_client(client: ClientId, number: u64) -> u64 {
     number << 32 | u64::from(client.0)
 }
 
@@ -253,13 +255,13 @@ fn abandoned_calls(calls: &mut dyn Iterator<Item = (ClientId, u64, bool)>) -> BT
     let mut abandoned_calls = BTreeSet::new();
     for (client, number, is_answered) in calls {
         let earlier = if is_answered { open.remove(&client) } else { open.insert(client, number) };
-        abandoned_calls.extend(earlier.map(|number| own_client(client, number)));
+        abandoned_calls.extend(earlier.map(|number| synthetic_client(client, number)));
     }
     abandoned_calls
 }
 
 /// Returns the calls that a node may have carried out.
-fn happened<N: Node>(calls: &[ClientCall<N>]) -> impl Iterator<Item = &ClientCall<N>> {
+fn possibly_executed<N: Node>(calls: &[ClientCall<N>]) -> impl Iterator<Item = &ClientCall<N>> {
     calls.iter().filter(|call| call.returned.is_some() || call.reached)
 }
 

@@ -106,6 +106,7 @@ fn history<A: Simulated>(calls: &[Call]) -> Result<History, String> {
             request: read(request)?,
             called,
             returned,
+            // A real client cannot know whether an unanswered call reached a node, so every call may have taken effect.
             reached: true,
         });
     }
@@ -116,6 +117,7 @@ fn history<A: Simulated>(calls: &[Call]) -> Result<History, String> {
 struct Spans<N>(NodeSpans<N>);
 
 impl<N: Node> Tracer<N> for Spans<N> {
+    /// Passes a step to the span builder, and converts the trace context and its headers between the two crates' equivalent types.
     fn step(&mut self, step: &Step<'_, N>, parent: Option<Context>) -> Option<Context> {
         let headers = parent.and_then(Context::headers);
         let headers =

@@ -99,7 +99,8 @@ pub fn record<A: Simulated>(
             steps: 0,
             error: None,
         };
-        // The first run may have ended because one of these observers found a violation. Then they have to end this run, too.
+        // If the invariants (`watch`) or the linearizability monitor (`Clients`) ended the first run, they must end this one at the same
+        // step.
         let checkers = is_violated.then(|| (watch::<A>(), Clients::of(A::promise(), config)));
         let observers = RefCell::new((recorder, checkers));
         let outcome = simulation::<A>(config, typed::<A>(node), &observers)?.run();
@@ -166,6 +167,7 @@ impl<N: Node> Recorder<'_, N> {
         {
             self.left_out += 1;
             self.faults.extend(fault_event.as_deref().map(|event| (step.at, event.clone())));
+            // This is the last step of a gap, so the trace now gets the gap's length and the faults within it.
             if excerpt.keeps(step.number + 1) {
                 let left_out = std::mem::take(&mut self.left_out);
                 self.writer.leave_out_with_faults(left_out, nodes, &std::mem::take(&mut self.faults))?;
@@ -193,6 +195,7 @@ impl<N: Node> Observer<N> for Recorder<'_, N> {
         if self.error.is_none() {
             self.error = self.record(step, nodes).err();
         }
+        // An observer can end a run only with a violation. The real error stays in `self.error`.
         match &self.error {
             Some(error) => Err(Violation::new("Recording", error.to_string())),
             None => Ok(()),

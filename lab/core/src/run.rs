@@ -120,6 +120,7 @@ pub fn configure(subject: &Subject, config: &mut Config, set: &[Override]) -> Re
     (subject.check_load)(&config.workload()).map_err(|error| error.to_string())?;
     config.tolerance = (subject.tolerance)(&config.workload(), config.nodes);
     config.process.may_wipe = subject.faults.contains(&Fault::Wipe);
+    // This applies the `node.` settings. They can raise the number of nodes that progress needs, for example through a larger quorum.
     let node = node_knobs::turned(subject, config, set)?;
     config.tolerance.needed = config.tolerance.needed.max((subject.needed)(&node));
     Ok(node)
@@ -168,6 +169,7 @@ pub fn run<A: Simulated>(
     let ((WithFirsts(storyteller, _), mut counting), (counter, (watch, _))) = observers.into_inner();
     let (mut events_summary, algorithm) =
         storyteller.finish(outcome.end, counter.counted.finish(outcome.end));
+    // These are the latencies in nanoseconds: the time of each answer minus the time of its call.
     let answered = outcome.calls.iter().filter_map(|call| Some(call.returned.as_ref()?.0.0 - call.called.0));
     let waits = Waits::of(answered.collect());
     let promise = A::promise();

@@ -11,6 +11,9 @@ mod chart;
 
 /// The clients' counts: new calls, all tries of calls, and answers that came in time and [took effect](crate::Simulated::takes_effect).
 pub const COUNTS: [&str; 3] = ["offered", "attempts", "answers"];
+const OFFERED: &str = COUNTS[0];
+const ATTEMPTS: &str = COUNTS[1];
+const ANSWERS: &str = COUNTS[2];
 
 /// A run of more seconds than this has rows of several seconds.
 const MAX_ROWS: u64 = 3_600;
@@ -125,6 +128,7 @@ pub(crate) struct Counted {
     of_algorithm: Series,
     /// The number of each client's newest call.
     newest: Vec<u64>,
+    /// The nodes that are down and the faults that are in effect now.
     outages: Outages,
     /// The time up to which the outages are counted.
     until: u64,
@@ -152,7 +156,7 @@ impl<N: Node> Observer<N> for Counter<N> {
             (StepKind::Called { caller, .. }, _) => counted.called(*caller),
             (StepKind::Returned { answer, .. }, _) => {
                 if matches!(&**answer, Answer::Done(response) if (self.takes_effect)(response)) {
-                    counted.of_clients.add(COUNTS[2], 1);
+                    counted.of_clients.add(ANSWERS, 1);
                 }
             }
             _ if let Some(event) = step.fault_event(nodes) => counted.on_fault(step.at, &event),
@@ -204,13 +208,14 @@ impl Counted {
         to.0 < self.end
     }
 
+    /// Counts an attempt. It is also a new call unless it repeats the client's previous call number.
     fn called(&mut self, Caller { client, number, .. }: Caller) {
         let client = client.0 as usize;
         self.newest.resize(self.newest.len().max(client + 1), 0);
         if std::mem::replace(&mut self.newest[client], number) != number {
-            self.of_clients.add(COUNTS[0], 1);
+            self.of_clients.add(OFFERED, 1);
         }
-        self.of_clients.add(COUNTS[1], 1);
+        self.of_clients.add(ATTEMPTS, 1);
     }
 
     fn on_fault(&mut self, at: Time, event: &FaultEvent) {

@@ -40,6 +40,7 @@ pub(crate) fn scene<A: Simulated>(
     trace: &mut dyn Write,
 ) -> (Scene, Vec<Line>) {
     let node = typed::<A>(&played.node);
+    // `false` means that the run does not continue after its last action for a liveness check.
     let judge = Judge::<A>::of(played.nodes, node, &played.node, false);
     // For a timed run, `most` instead asks to convert that many of its first steps to actions.
     if let (Course::Timed(config), 1..) = (&played.course, go_on.most) {
@@ -55,12 +56,14 @@ pub(crate) fn scene<A: Simulated>(
         return (Scene::default(), Vec::new());
     }
     let actions = actions::typed::<A::Node>(played.actions());
+    // The nodes repeat the random choices that the actions record.
     let chance = synod_simulator::untimed::Chance::of(&actions);
     let mut world = judge.world(played.nodes, &observers, chance);
     let skipped = (0..actions.len()).filter(|index| !world.act(&actions[*index])).collect();
     let more = world.go_on(&go_on.cut_off, go_on.most);
     let violation = world.violation().cloned().or_else(|| judge.verdict(world.calls()));
     let choices = if world.violation().is_some() { Vec::new() } else { choices::<A, _>(&world) };
+    // After a violation, the user is offered the messages that never arrived.
     let missing = if violation.is_some() { missing::missing::<A>(played) } else { Vec::new() };
     (Scene { violation, choices, skipped, missing }, actions::written(&more))
 }
@@ -143,6 +146,7 @@ fn requests<A: Simulated, O: Observer<A::Node>>(world: &World<A::Node, O>) -> Ve
     // The kinds of request cannot be enumerated, so sample the workload.
     for _ in 0..32 {
         let mut request = A::request(client, nth, &mut draws);
+        // Some requests quote an earlier response, such as a fencing token.
         if let Some(repeat) = A::repeats() {
             request = repeating(repeat, request, client, calls, &mut draws);
         }

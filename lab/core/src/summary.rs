@@ -179,6 +179,7 @@ impl<N: Node> Observer<N> for Storyteller<N> {
             }
             _ => None,
         };
+        // A fault, crash or restart begins a new period, for which `firsts` again collects the first minor events.
         if line.as_ref().is_some_and(|line| !line.is_detail) {
             self.lines.firsts.begin_again();
         }
@@ -226,6 +227,7 @@ const AT_THE_BEGINNING: usize = 13;
 const AT_THE_END: usize = 6;
 
 impl Story {
+    /// Adds a line. Unless everything is kept, details are dropped, and of the lines beyond `MAX_LINES` only the last few stay.
     fn tell(&mut self, step: u64, at: Time, line: Line) {
         self.plain += usize::from(!line.is_detail);
         if line.is_moment {

@@ -107,6 +107,7 @@ pub fn sweep_with_coverage(
     let jobs = if step_log::is_enabled() { 1 } else { jobs };
     let subscriber = step_log::subscriber();
     let mut refused = None;
+    // The workers inherit this thread's context, which holds the cluster when a third-party library is under test.
     let context = context::current();
     // `hunt` runs the seeds in parallel, and hands their results to the last closure in seed order.
     hunt(
@@ -163,6 +164,7 @@ fn run_seed(subject: &Subject, seed: u64, options: &Options) -> Result<Run, Conf
     let virtual_ns = ended.end.0;
     let mut violation = ended.violation;
     let is_undecided = ended.is_undecided;
+    // Some seeds run twice. A different trace hash shows that the algorithm is not deterministic.
     if repeated::is_run_twice(seed, options.seeds)
         && (subject.seed)(&config, node.as_ref())?.0.trace_hash != trace_hash
     {
@@ -255,6 +257,7 @@ impl Report {
         let config = draw(subject, seed, &options.faults, &options.overrides);
         let node = options.overrides.node(subject, &config).ok()?;
         let node = node.unwrap_or_else(|| (subject.drawn_node)(&config));
+        // The failure is sought in the order in which a seed reports it: nondeterminism, the timed run, and then the untimed runs.
         let timed =
             repeated::found(subject, &config, &node).or_else(|| search::investigate(subject, &config, &node));
         let is_timed = timed.is_some();
@@ -281,6 +284,7 @@ impl Report {
         };
         lines.push(String::new());
         let max = if counterexample.needs_timing() { MAX_TIMED_ROWS } else { MOST_ROWS };
+        // `last` is the node that took the last step. The report offers a command that shows its state.
         let (diagram, steps, last) = counterexample.drawn(subject, max);
         lines.extend(diagram);
         lines.push(String::new());
@@ -316,9 +320,9 @@ impl Options {
     fn has_untimed_runs(&self, subject: &Subject) -> bool {
         let names = || self.overrides.set.iter().map(|(name, _)| name);
         let has_liars = names().any(|name| name.starts_with(liars::PREFIX));
-        let are_followed =
+        let honours_all_overrides =
             names().all(|name| name.starts_with(liars::PREFIX) || (has_liars && name == "nodes"));
-        self.faults == subject.faults && self.overrides.scenario.is_none() && are_followed
+        self.faults == subject.faults && self.overrides.scenario.is_none() && honours_all_overrides
     }
 
     /// Returns the command that runs this seed alone.

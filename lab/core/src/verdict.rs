@@ -72,6 +72,8 @@ impl Ended {
         why_not_checked: Ask<'_>,
     ) -> (Ended, Verdicts) {
         let mut anomalies = Anomalies::default();
+        // The history is checked only if no invariant was violated, and a lack of progress is reported only if the history is not at
+        // fault.
         let history = outcome.violation.is_none().then(|| check_history::<A>(&outcome.calls, &mut anomalies));
         let end = End::of(config, outcome);
         let mut verdicts =
@@ -143,6 +145,7 @@ pub(crate) enum Clients {
 }
 
 impl Clients {
+    /// Converts this to the form of verdict that reports use.
     pub(crate) fn judged(&self) -> Judged {
         match self {
             Clients::Explained => Judged::Kept(String::new()),
@@ -251,6 +254,7 @@ impl<A: Simulated> Judge<A> {
         world: &mut World<A::Node, DynObserver<'_, A::Node>>,
     ) -> (Option<Violation>, Vec<Action<A::Node>>) {
         let within = serves_within::<A>();
+        // Only a third-party library has a run-time deadline, and its clients follow redirects in this phase.
         world.follows_redirects = within.is_some();
         let expected = Expected {
             clients: CLIENTS,
@@ -294,7 +298,8 @@ impl<A: Simulated> untimed::Judge<A::Node> for Judge<A> {
         A::TICK_AND_FLUSH
     }
 
-    /// The rule is that of the timed simulator: one disk at a time, while all other nodes are up and have joined.
+    /// Returns whether `node` may lose its disk now. As in the timed simulator, all other nodes must be up and have rejoined. So each
+    /// group, such as a shard, is asked whether it can spare this node with no other one missing (`&[]`).
     fn may_wipe(&self, nodes: Nodes<'_, A::Node>, size: u32, node: NodeId) -> bool {
         let rejoined = nodes.iter().filter(|(id, other)| *id != node && A::has_rejoined(other));
         A::FAULTS.contains(&Fault::Wipe)
@@ -323,6 +328,7 @@ impl<A: Simulated> untimed::Judge<A::Node> for Judge<A> {
         }
     }
 
+    /// Runs the liveness check after the last action if `goes_on` asks for it, and returns its violation.
     fn afterwards(&self, world: &mut World<A::Node, DynObserver<'_, A::Node>>) -> Option<Violation> {
         if self.goes_on { Self::go_on(world).0 } else { None }
     }

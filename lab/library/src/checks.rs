@@ -61,7 +61,8 @@ impl Observer<Hosted> for Agreement {
     fn observe(&mut self, step: &Step<'_, Hosted>, _: Nodes<'_, Hosted>) -> Result<(), Violation> {
         let Place::Node(node) = step.place else { return Ok(()) };
         if let StepKind::Crashed { records } = step.what {
-            // A real node would have crashed within its blocking sync, and never have come to apply what followed.
+            // The crash kept only the node's first `records` records. A simulated node runs ahead of its sync, whereas a real one would
+            // have crashed while blocked in it. So whatever the node reported after a lost record is forgotten.
             for witnesses in [&mut self.first, &mut self.leaders] {
                 witnesses.retain(|_, first| first.node != node || first.after_records <= records);
             }
@@ -132,6 +133,7 @@ impl LiveMembers {
         is_early.then(|| "has not yet had time to find the members".to_owned())
     }
 
+    /// Sets `awaits_check` on the healed nodes and clears it on the others. The run cannot end while `waits` sees the flag.
     fn mark_healed(&self, nodes: Nodes<'_, Hosted>) {
         for (id, node) in nodes.iter() {
             node.awaits_check.store(self.healed.contains_key(&id), Relaxed);
@@ -158,7 +160,7 @@ impl Observer<Hosted> for LiveMembers {
                         std::mem::take(&mut self.healed).keys().map(|id| id.0.into()).collect();
                     self.mark_healed(nodes);
                     self.has_checked = true;
-                    if let Some(wrong) = sees_others(nodes, &live) {
+                    if let Some(wrong) = membership_mismatch(nodes, &live) {
                         let message = format!("{FINDS_MEMBERS_WITHIN:?} after the heal, {wrong}");
                         return Err(Violation::new(LIVE_MEMBERS, message));
                     }
@@ -176,7 +178,7 @@ impl Observer<Hosted> for LiveMembers {
 }
 
 /// Names a live node whose members are not the live nodes.
-fn sees_others(nodes: Nodes<'_, Hosted>, live: &[u64]) -> Option<String> {
+fn membership_mismatch(nodes: Nodes<'_, Hosted>, live: &[u64]) -> Option<String> {
     nodes.iter().filter(|(id, _)| live.contains(&id.0.into())).find_map(|(id, node)| {
         match &node.observed.view {
             View::Membership { members } if members != live => {
@@ -189,7 +191,7 @@ fn sees_others(nodes: Nodes<'_, Hosted>, live: &[u64]) -> Option<String> {
 
 /// When all nodes are healed, each must come to see all that are up.
 pub(crate) fn wrong_members(nodes: Nodes<'_, Hosted>) -> Option<String> {
-    sees_others(nodes, &nodes.iter().map(|(id, _)| id.0.into()).collect::<Vec<_>>())
+    membership_mismatch(nodes, &nodes.iter().map(|(id, _)| id.0.into()).collect::<Vec<_>>())
 }
 
 /// When all nodes are healed, they must come to hold one value.

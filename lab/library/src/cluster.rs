@@ -42,10 +42,12 @@ pub struct Cluster {
     pub(crate) boot: Arc<BootFn>,
     /// The type that `boot` makes, and its name.
     pub(crate) adapter: (TypeId, &'static str),
+    /// The request generator and the model of a service. Other kinds of library have none.
     pub(crate) clients: Option<Arc<dyn Clients>>,
     pub(crate) invariants: OwnInvariants,
     /// The names of all that is checked after each step.
     pub(crate) properties: &'static [&'static str],
+    /// Reads the current voters from a node's adapter, if they can differ from the set of all nodes.
     pub(crate) voters: Option<Arc<VotersFn>>,
     /// The sizes that a seed draws from. If there are none, the lab draws the size.
     pub(crate) sizes: Vec<u32>,
@@ -69,7 +71,8 @@ type BootFn = dyn Fn(&Boot) -> Guest + Send + Sync;
 type VotersFn = dyn Fn(&dyn Any) -> Vec<u64> + Send + Sync;
 type LabelFn = dyn Fn(&[u8]) -> String + Send + Sync;
 
-/// Runs without a clock do all of this to a cluster, and so does a counterexample that was shrunk to a list of actions.
+/// The faults that every untimed run implies, because it delivers messages and crashes nodes at will. The same holds for a counterexample
+/// that was shrunk to a list of actions.
 const UNTIMED: [Fault; 6] =
     [Fault::Loss, Fault::Duplication, Fault::Delay, Fault::Partition, Fault::Crash, Fault::Pause];
 
@@ -285,6 +288,7 @@ impl Cluster {
             .with_optional(&[(CONFIRMED_READS, "`leads`, `read`"), (ELECTION_SAFETY, "`leads`, `term`")])
             .showing_settings();
         let cluster = Arc::new(Cluster { has_tracked_an_edit: Arc::default(), ..self.clone() });
+        // The lab's functions take no cluster, so they find it in the thread's context, through `current`.
         context::with(Some(cluster.clone()), || sweep.run_as_asked(seeds))?;
         if self.kind == Kind::DataType && !cluster.has_tracked_an_edit.load(Relaxed) {
             // The test harness hides what `eprintln!` prints in a test that passes.
@@ -322,7 +326,8 @@ impl Cluster {
         Entry { about, subject, ..const { Entry::of::<AnyLibrary>("").unexplored() } }
     }
 
-    /// The voters go on changing after the heal, and removed nodes may force elections, so clients need longer to find the leader.
+    /// Returns the time within which calls must succeed after the faults end. It is longer if the voters can change, because removed
+    /// nodes may force elections, and clients then need longer to find the leader.
     pub(crate) fn serves_within(&self) -> Duration {
         AnyLibrary::SERVES_WITHIN * if self.voters.is_some() { 3 } else { 1 }
     }

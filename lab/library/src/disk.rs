@@ -102,6 +102,7 @@ impl Disk {
         cache.unsynced.push(write);
     }
 
+    /// Creates the disk of a node that boots, from the records that survived. Of the node's clones, only the latest durable one is kept.
     pub(crate) fn recovered(node: u64, records: Records, clones: &Clones) -> Disk {
         let mut all = lock(&clones.0);
         all.retain(|&(owner, number), _| owner != node || number == records.clones);

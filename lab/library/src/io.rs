@@ -43,11 +43,11 @@ pub struct Io {
     sent: (u64, usize),
 }
 
-/// The reason for which a node waits to hear of its disk.
+/// Why the node wants to learn that a sync is complete.
 enum Sync {
-    /// The library asked, with this number.
+    /// The library called `sync_in_background` with this number.
     Library(u64),
-    /// The clones before this one can be freed then.
+    /// Once the clone with this number is durable, the earlier ones can be freed.
     Clone(u64),
 }
 
@@ -109,6 +109,7 @@ impl Io {
             nodes: boot.nodes,
             life: boot.life,
             disk: boot.disk.clone(),
+            // The seed is inverted, so that this stream starts elsewhere than one that the library derives from `Boot::seed`.
             random: !boot.seed,
             tick,
             ticks: 0,
@@ -118,13 +119,16 @@ impl Io {
             latest_call: Call { client: 0, number: 0 },
             syncs: VecDeque::new(),
             synced: 0,
+            // The disk has no pending records yet, so this only reads the number of the clone that survived.
             cloned: boot.disk.take_syncing(drop),
             sent: (0, 0),
         };
+        // The count of these records gives the next boot its `life`.
         io.out.persist(Record::Boot);
         io
     }
 
+    /// Validates the receiver, checks for a flood, and queues the records that must precede the message.
     #[track_caller]
     fn message(&mut self, to: u64, kind: &'static str, bytes: &[u8]) -> (NodeId, Message) {
         let to = self.node(to, kind);

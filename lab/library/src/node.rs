@@ -52,6 +52,7 @@ pub(crate) struct Observed {
     pub(crate) view: View,
     /// The [version](crate::DataType::version) of a data type.
     pub(crate) version: BTreeMap<u64, u64>,
+    /// The latest decided (or commit) index that a log reported.
     decided: u64,
     /// Whether the latest step answered a read that a majority must have confirmed.
     pub(crate) answered_as_leader: bool,
@@ -64,6 +65,7 @@ pub(crate) struct Running {
     io: Io,
     cluster: Arc<Cluster>,
     batches_inputs: bool,
+    /// Whether `Timer::Flush` is armed.
     is_flush_due: bool,
     /// How many edits in a row have left the value as it was.
     idle_edits: u32,
@@ -177,6 +179,7 @@ impl Node for Hosted {
             observed.idle = Duration::ZERO;
             io.note_call(from);
             match (guest, request, &observed.view) {
+                // `ask` begins a read, or else proposes the command to the log.
                 (Guest::Log(log), Request::Store(command), _) => io.ask(&mut **log, from, command),
                 (Guest::Service(service), Request::Own(json), _) => service.call_with(json, io),
                 (_, Request::Members, View::Membership { members }) => {
@@ -192,6 +195,7 @@ impl Node for Hosted {
                             format_args!("has the same value after {MAX_IDLE_EDITS} edits"),
                         );
                     }
+                    // These are the version counters that the edit increased. A later check uses them to detect that the edit was lost.
                     let raised = edits::raised(&observed.version, replica.version());
                     let response = if *idle_edits > 0 {
                         Response::Unchanged
@@ -233,6 +237,7 @@ impl Hosted {
         let running =
             self.running.as_mut().expect("a library cannot be cloned, so no model checker can run it");
         let running = running.get_mut().unwrap_or_else(PoisonError::into_inner);
+        // The library emits its effects through `Io`, so `Io` holds the step's list until the swap at the end.
         mem::swap(out, &mut running.io.out);
         let flush = input(running, &mut self.observed);
         let Running { guest, io, cluster, batches_inputs, is_flush_due, .. } = running;
@@ -245,6 +250,7 @@ impl Hosted {
         if let Some(voters) = cluster.voters.as_ref().map(|of| of(guest.adapter()))
             && voters != self.observed.voters
         {
+            // It is unknown which set of voters confirms the pending reads, so they are exempted from that check.
             io.note_new_voters();
             self.observed.voters = voters;
         }
@@ -258,21 +264,23 @@ impl Observed {
         matches!(self.view, View::Log { role: Role::Leader, .. })
     }
 
+    /// Reads the library's state after a step, emits events for what changed, and checks that the decided index has not fallen.
     fn update(&mut self, guest: &Guest, io: &mut Io) {
-        let led = self.leads();
+        let was_leader = self.leads();
         let before = mem::replace(&mut self.view, view(guest, io));
         self.version = version(guest);
         self.led_term = note_led_term(self.led_term, guest, io);
         match &self.view {
-            View::Log { .. } if led != self.leads() && self.led_term.is_none() => {
-                io.note(if led { Event::Resigns } else { Event::Leads })
+            View::Log { .. } if was_leader != self.leads() && self.led_term.is_none() => {
+                io.note(if was_leader { Event::Resigns } else { Event::Leads })
             }
             View::Membership { members } if before != self.view => io.note(Event::Shows(names(members))),
             View::DataType { value } if before != self.view => io.note(Event::Shows(value.to_string())),
             _ => {}
         }
         if let Guest::Log(log) = guest {
-            self.answered_as_leader = io.answer_reads() && self.leads() && led;
+            // `answer_reads` answers the reads that are due, and says whether there were any and all began while the node led.
+            self.answered_as_leader = io.answer_reads() && self.leads() && was_leader;
             let before = self.decided;
             let now = log.decided().unwrap_or(self.decided);
             if now < before {

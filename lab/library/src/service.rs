@@ -74,6 +74,7 @@ pub(crate) trait Clients: Send + Sync {
 /// This limit ends the search in a history that is too hard to check. A sweep counts such seeds.
 const MAX_CHECKER_STEPS: u64 = 2_000_000;
 
+/// The pair holds the model, and the function that turns a random number into a request.
 impl<M, F> Clients for (M, F)
 where
     M: Model<Op: Serialize + DeserializeOwned + Send + Sync, State: Send> + Send + Sync,
@@ -181,6 +182,7 @@ impl Io {
         }
     }
 
+    /// Records that this call waits for an answer here. A delayed copy of an older call does not replace its client's newer one.
     pub(crate) fn note_call(&mut self, caller: Caller) {
         self.latest_call = Call { client: caller.client.0, number: caller.number };
         if self.waiting.get(&caller.client).is_none_or(|other| other.number <= caller.number) {
@@ -193,6 +195,7 @@ impl Io {
         self.waiting.remove(&ClientId(client))
     }
 
+    /// Converts an adapter's node number to an id, and panics if there is no such node. `what` names the thing being sent there.
     #[track_caller]
     pub(crate) fn node(&self, to: u64, what: &str) -> NodeId {
         let nodes = self.nodes;

@@ -137,6 +137,7 @@ impl Simulated for AnyLibrary {
         })
     }
 
+    /// Pairs the test's own invariants with the built-in checks for this kind of library.
     fn invariants() -> Box<dyn Invariants<Hosted>> {
         let cluster = current();
         let own = cluster.invariants.clone();
@@ -151,6 +152,7 @@ impl Simulated for AnyLibrary {
         current().properties
     }
 
+    /// Requires that a majority of the voters confirms each read that a leader answers without the log.
     fn confirmed_reads() -> Option<ConfirmedReads<Hosted>> {
         let is_read = |request: &Request| matches!(request, Request::Store(command) if synod_kv::Store::is_read_only(command));
         let majority = |node: &Hosted| {

@@ -20,6 +20,7 @@ pub(crate) struct Store {
     applied: u64,
     /// The read of each client that bypasses the log.
     reads: BTreeMap<ClientId, Read>,
+    /// How many tickets were issued since the boot.
     tickets: u64,
 }
 
@@ -114,6 +115,7 @@ impl Io {
             return None;
         };
         let state = &mut self.store.state;
+        // A retried call can be in the log twice, and only its first copy takes effect.
         if state.values.seen(client, number) == Seen::Never {
             state.history = digest(&(state.history, client, number, &command));
         }

@@ -122,6 +122,7 @@ impl Test {
         let no_requests =
             || format!("the model checker has no requests for the workload {}", self.workload.name());
         let clients = Clients::of(self).ok_or_else(|| (Verdict::Unknown, no_requests()))?;
+        // This first process takes all steps of the search.
         let mut steps = Steps::new(start(true)?, &self.nodes);
         let mut scope =
             Scope::new("maelstrom", "", self.nodes.len() as u32, (), Budget { retries: 0, ..budget });
@@ -131,6 +132,7 @@ impl Test {
         let scripts = scope.scripts.clone();
 
         CHECK.set(Some(Check { steps, clients, verdicts: HashMap::new() }));
+        // This checks the clients' history alone: with an empty list of nodes, `judge` adds no last reads.
         let promise =
             Promise { name: "The history is valid", judge: |calls| model::judge(calls, Vec::new()).err() };
         let limits = Limits { states: Some(most_states), ..Limits::default() };
@@ -143,7 +145,7 @@ impl Test {
         let found = found.map_err(|error| (Verdict::Unknown, error.to_string()))?;
 
         let mut checked = Checked { counts: found.counts, steps: steps.asked.len(), ..Checked::default() };
-        // No result counts if the program's steps depend on more than the checker sees.
+        // A second process repeats the steps. If any differs, the program has hidden state, and no result of the search counts.
         if let Some(difference) = steps.repeat(start(false)?) {
             let remedy = "Keep all state in the node's state, take time and random numbers from the library, and sort \
                           what comes out of a hash table";
@@ -156,6 +158,7 @@ impl Test {
             checked.path = display::tell(&steps, &scripts, &counterexample.actions);
             checked.ending = counterexample.violation.story.lines().map(str::to_owned).collect();
         }
+        // This is one of the two constants below, or else the finding of the workload's checker.
         let property = found.counterexample.as_ref().map(|found| &*found.violation.property);
         checked.problem = match (property, steps.failure) {
             (Some(STEP_FAILS) | None, Some(failure)) if failure.verdict == Verdict::Unknown => {
@@ -171,6 +174,7 @@ impl Test {
                 let why = "the search reached its limit without a violation; lower the budget, or raise --max-states";
                 Some((Verdict::Unknown, why.into()))
             }
+            // A complete search without a violation may still prove too little, for example if no request was served.
             (None, None) => clients
                 .unknown()
                 .map(|why| (Verdict::Unknown, format!("{why}; raise --timers or --requests"))),

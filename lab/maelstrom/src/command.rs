@@ -112,6 +112,7 @@ fn mend_dashes(words: &mut [OsString]) -> Option<String> {
 
 fn test(args: &TestArgs, again: &dyn Fn(&[&str]) -> String) -> Result<Verdict, Error> {
     let mut test = args.test().map_err(Error::Usage)?;
+    // A progress line would garble the log of sent or received messages, which also goes to stderr.
     let shows_progress = stderr().is_terminal() && test.logs_network == (false, false);
     let progress = |what: &str| {
         if shows_progress {
@@ -145,6 +146,7 @@ fn test(args: &TestArgs, again: &dyn Fn(&[&str]) -> String) -> Result<Verdict, E
         if report.first.verdict == Verdict::Invalid && test.timing == Timing::Fixed && args.timing.is_none() {
             eprintln!("note: a synod.plan/1 runs in lockstep, as no real network does; try --timing seeded");
         }
+        // An inconclusive run lets the remaining seeds go on, unless a node could not be tested. Any failure ends the series.
         match report.first.verdict {
             Verdict::Valid => {}
             Verdict::Unknown if report.first.run.broken.is_none() => worst = Verdict::Unknown,

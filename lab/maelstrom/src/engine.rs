@@ -3,7 +3,7 @@
 //! A run starts the nodes, waits for their replies to `init`, plays the plan, heals all faults, and makes the final reads.
 //!
 //! The nodes are external programs that speak Maelstrom's protocol, and a `Host` runs them. The plan is the list of timed requests and
-//! faults. Services are the built-in stores, such as `lin-kv`. A life is one incarnation of a node, and `lives` counts them. A program
+//! faults. Services are the built-in stores, such as `lin-kv`. A life is one incarnation of a node, from boot to crash. A program
 //! prints a hello to ask for the stepped mode, in which it reports the end of each step itself.
 mod clients;
 mod faults;
@@ -96,7 +96,7 @@ enum Event<'a> {
     FaultEnds(&'a Fault),
     PlanEnds,
     FinalReads,
-    /// The final reads that lack something are repeated, for the last time at this time.
+    /// Clients repeat the final reads that were incomplete. The field is the time after which they stop trying.
     Retries(Duration),
     /// A node has started up.
     Starts(usize),
@@ -114,7 +114,8 @@ struct Process {
     /// How many faults keep the node down, and how many keep it paused.
     kills: u32,
     pauses: u32,
-    lives: u64,
+    /// How often the node has been started. The count identifies its current life.
+    boot_count: u64,
     /// Whether the node has answered `init` and the workload's setup in this life.
     is_ready: bool,
     /// The senders whose messages wait, because the node is still handling `init`.
@@ -122,9 +123,10 @@ struct Process {
     /// The messages that arrived during a pause, or during `init`.
     held: Vec<Packet>,
     /// The node's clock is ahead of the test's by this much.
-    ahead: Duration,
+    clock_offset: Duration,
     /// The time of the node's next timer, on its own clock.
     wake: Option<Duration>,
+    /// The program's durable writes, which it gets back after a restart.
     records: Vec<String>,
     last_input: Option<String>,
 }
@@ -148,26 +150,29 @@ pub(crate) struct Engine<'a> {
     queue: BTreeMap<(Duration, u64), Event<'a>>,
     /// Events at equal times keep the order in which they were scheduled.
     scheduled: u64,
+    /// The id of the latest packet.
     packets: u64,
     network: Network<'a>,
     services: Services,
     processes: Vec<Process>,
     /// The first clients set up one node each, and the others run the workload.
     clients: Vec<Client>,
-    has_begun: bool,
+    /// Whether the plan has been scheduled, which happens once all nodes are ready.
+    has_plan_begun: bool,
     /// Whether the plan will begin no other call.
-    is_over: bool,
+    has_plan_ended: bool,
     /// Whether [`Event::Retries`] is yet to come.
     will_retry: bool,
-    /// In real time, the machine provides the offsets and the jitter.
+    /// The source of start delays, clock offsets and jitter. It is `Fixed` in real time, where the machine provides these.
     timing: Timing,
     /// The departure time of the latest message of each node, service and client.
-    left: Vec<Duration>,
+    last_departure: Vec<Duration>,
     /// The time of the latest request or reply.
     latest_stamp: Duration,
+    /// The messages and timers of the current second, which reveal floods and busy waits.
     load: routing::Load,
     /// The size of the messages that are in flight, or wait for a paused node, or are replies in the history.
-    kept_bytes: u64,
+    stored_message_bytes: u64,
     digest: Digest,
     run: Run,
 }
@@ -207,17 +212,17 @@ impl Test {
             network: Network::new(self),
             services: Services::new(self.seed, nodes),
             processes: (0..nodes)
-                .map(|node| Process { ahead: timing.offset(self.seed, node), ..Process::default() })
+                .map(|node| Process { clock_offset: timing.offset(self.seed, node), ..Process::default() })
                 .collect(),
             clients: (0..nodes + self.clients).map(|index| Client::new(index, self)).collect(),
-            has_begun: false,
-            is_over: false,
+            has_plan_begun: false,
+            has_plan_ended: false,
             will_retry: false,
             timing,
-            left: vec![Duration::ZERO; Services::NAMES.len() + 2 * nodes + self.clients],
+            last_departure: vec![Duration::ZERO; Services::NAMES.len() + 2 * nodes + self.clients],
             latest_stamp: Duration::ZERO,
             load: routing::Load::default(),
-            kept_bytes: 0,
+            stored_message_bytes: 0,
             digest: Digest::new(0),
             run: Run { trace, ..Run::default() },
         };
@@ -240,10 +245,12 @@ impl<'a> Engine<'a> {
     fn play(&mut self, progress: &dyn Fn(u64)) -> Result<(), Broken> {
         (0..self.test.nodes.len()).try_for_each(|node| self.boot(node))?;
         while let Some(&(due, _)) = self.queue.keys().next() {
-            let is_done = self.is_over && !self.will_retry && self.clients.iter().all(Client::is_free);
+            let is_done = self.has_plan_ended && !self.will_retry && self.clients.iter().all(Client::is_free);
             if is_done || self.run.said_hello && self.stops_at_hello {
                 break;
             }
+            // In virtual time this jumps to `due`. In real time it returns earlier if a node prints a line, which then belongs to no
+            // known input.
             let (now, printed) = self.host.wait(due);
             if now.as_secs() > self.now.as_secs() {
                 progress(now.as_secs());
@@ -275,12 +282,13 @@ impl<'a> Engine<'a> {
                     Event::FinalReads,
                 );
             }
-            Event::PlanEnds => self.is_over = true,
+            Event::PlanEnds => self.has_plan_ended = true,
             Event::FinalReads => self.final_reads(),
             Event::Retries(until) => self.retry_final_reads(until),
+            // A node's start-up delay is modelled as a pause, which ends here.
             Event::Starts(node) => self.end_pause(node)?,
-            Event::Listens(node, incarnation) if self.processes[node].lives == incarnation => {
-                self.listen(node)?
+            Event::Listens(node, incarnation) if self.processes[node].boot_count == incarnation => {
+                self.release_held_messages(node)?
             }
             Event::Listens(..) => {}
             Event::Arrives(packet) => self.arrives(*packet)?,
@@ -295,7 +303,7 @@ impl<'a> Engine<'a> {
         let origin = self.now;
         let plan = self.plan;
         self.run.origin = origin;
-        self.has_begun = true;
+        self.has_plan_begun = true;
         let at = |time: u64| origin + Duration::from_micros(time.min(plan.end));
         for item in &plan.items {
             self.schedule(at(item.at), Event::Plan(item));

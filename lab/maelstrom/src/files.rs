@@ -137,7 +137,8 @@ pub(crate) fn write(
     let whole = lines(&header, trace, window.clone(), trace.length).map_err(io::Error::other)?;
     create(folder, trace_file, &|out| out.write_all(&whole))?;
 
-    // The timeline treats its last step as the violation, and opens there.
+    // The timeline treats its last step as the violation, so its trace ends there. A length of 0 omits the marker for the steps that
+    // follow.
     let cut = violation.map(|step| lines(&header, trace, window.start..step + 1, 0));
     let lines = cut.transpose().map_err(io::Error::other)?.unwrap_or(whole);
     let film = Film::interpreted(&lines[..], |_| Some(Box::new(InBrief)));
@@ -169,9 +170,9 @@ fn lines(
     let mut writer = Writer::new(Vec::new(), header)?;
     let mut next = 0;
     for (index, step) in trace.steps[..window.end].iter().enumerate() {
-        let lasts =
+        let has_lasting_effect =
             matches!(step.what, StepKind::Booted { .. } | StepKind::Crashed { .. } | StepKind::Fault { .. });
-        if lasts || index >= window.start {
+        if has_lasting_effect || index >= window.start {
             if step.number > next {
                 writer.leave_out(step.number - next)?;
             }

@@ -83,6 +83,7 @@ impl CheckedRun {
         let finding = self.findings.violations.iter().find(|finding| finding.kind == failure);
         let is_named =
             |(_, call): &&(usize, usize)| finding.is_some_and(|finding| finding.calls.contains(call));
+        // `first_calls` pairs the index of each played request with the index of the first call that it caused.
         let named: Vec<usize> = self.run.first_calls.iter().filter(is_named).map(|(item, _)| *item).collect();
         let is_kept = |(index, item): &(usize, &Planned)| {
             named.contains(index) || matches!(item.action, Action::Fault(..))
@@ -120,6 +121,8 @@ impl Test {
                 (None, _) => (Mode::Virtual, "because this system can trace the program".to_owned()),
             };
         let mut test = self.clone();
+        // Unless the user chose the mode, the first run may show that the program needs another. The test then starts once more in that
+        // mode.
         loop {
             let began = Instant::now();
             let first = test.play(plan, mode.driver(), folder, progress)?;
@@ -133,6 +136,7 @@ impl Test {
                     let took = began.elapsed();
                     let folder = folder.map(Path::to_owned);
                     let mut report = Report { mode, why, first, took, repeated: None, shrunk: None, folder };
+                    // The repeated and shrunk runs print neither sent nor received messages.
                     test.logs_network = (false, false);
                     test.follow_up(&mut report, mode.driver(), progress)?;
                     return Ok(report);
@@ -201,7 +205,7 @@ impl Test {
         let folder = report.folder.as_ref().map(|folder| folder.join(files::SHRUNK));
         // Some programs act differently when stderr is not a file, so all runs get one.
         let scratch = report.folder.as_ref().map(|folder| folder.join(files::SCRATCH));
-        let again = |plan: &Plan| {
+        let rerun = |plan: &Plan| {
             let logs = scratch.as_deref().filter(|logs| fs::create_dir_all(logs).is_ok());
             let run = self.run(plan, start, logs, &|_| {});
             let _ = logs.map(fs::remove_dir_all);
@@ -213,7 +217,7 @@ impl Test {
             files::create(folder, files::RESULTS, &|out| writeln!(out, "{:#}", report.json(self)))?;
         }
         progress(&format!("the test failed ({failure}); running the seed again, and shrinking it\n"));
-        let second = again(&report.first.plan);
+        let second = rerun(&report.first.plan);
         report.repeated = Some(match second.fails_with(&failure) {
             true if second.run.digest == report.first.run.digest => Repeated::Exactly,
             true => Repeated::Alike,
@@ -225,23 +229,23 @@ impl Test {
         let began = Instant::now();
         let end = report.first.plan.end;
         let suspects = Plan { items: second.suspects(&failure), end };
-        let played = if again(&suspects).fails_with(&failure) {
+        let played = if rerun(&suspects).fails_with(&failure) {
             suspects
         } else {
             Plan { items: second.run.played, end }
         };
         let mut min = played.items.len();
-        let mut is_over = false;
+        let mut has_timed_out = false;
         let plan = shrink(played, &mut |plan| {
             progress(&format!("shrinking: {min} requests and faults are left"));
-            is_over = began.elapsed() >= self.shrink_for;
-            let fails = (!is_over).then(|| again(plan).fails_with(&failure))?;
+            has_timed_out = began.elapsed() >= self.shrink_for;
+            let fails = (!has_timed_out).then(|| rerun(plan).fails_with(&failure))?;
             min = if fails { plan.items.len() } else { min };
             Some(fails)
         });
         if plan != report.first.plan {
             let mut shrunk = self.play(&plan, start, folder.as_deref(), progress)?;
-            if is_over {
+            if has_timed_out {
                 shrunk
                     .findings
                     .notes

@@ -133,7 +133,8 @@ impl Plan {
         if plan.end > LATEST {
             return Err("the plan is longer than a day".into());
         }
-        // A checker must not pass over a request that it does not understand.
+        // A checker must not pass over a request that it does not understand. Workloads have no schema of their requests, so each request
+        // must look like one of 200 samples.
         let mut random = Random::new(0, &[]);
         let mut requests = test.workload.requests(test);
         let samples: Vec<Value> = (0..200).map(|_| requests(&mut random)).collect();

@@ -199,6 +199,7 @@ impl Report {
             let each = first.messages_per_operation();
             line("messages", &format!("{messages} between servers, {each:.2} per operation"));
             line("latency", &describe(&first.latencies()));
+            // The set workloads measure how long a value takes until every read has it.
             if let Some(stable) = first.findings.figures.get("stable_latency_ms").filter(|it| !it.is_null()) {
                 line("stable", &describe(stable));
             }

@@ -66,8 +66,8 @@ pub(crate) struct Body(pub(crate) Arc<str>);
 
 impl Serialize for Body {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        // `serde_json` refuses deep nesting, huge numbers and half surrogates. The brackets stand for the step in which readers will find
-        // the body.
+        // A body that `serde_json` cannot read back (deep nesting, huge numbers, half surrogates) is replaced by a summary. The brackets
+        // imitate the levels of nesting that the enclosing step adds.
         if serde_json::from_str::<Value>(&format!("[[[[[[[[[[{}]]]]]]]]]]", self.0)).is_err() {
             return json!({"type": "unreadable", "text": brief(&self.0)}).serialize(serializer);
         }

@@ -94,6 +94,7 @@ impl Test {
         if let Some(what) = &run.refused {
             findings.doubt("refused reply", &[], &|| format!("Maelstrom would refuse {what}"));
         }
+        // `ignored` describes a reply that breaks the protocol, and that Maelstrom's clients would silently drop.
         run.ignored.iter().for_each(|what| findings.doubt("odd reply", &[], &|| what.clone()));
         self.check_calls(&run.calls, &mut findings);
         self.check_progress(&run.calls, &mut findings);
@@ -189,6 +190,7 @@ pub(crate) fn refusal(body: &Value, fields: &[&str]) -> Option<(&'static str, St
     Some(("refused reply", format!("the `msg_id` {id}")))
 }
 
+/// Reports each unanswered call as a violation, unless its node was killed or paused at some time in the run.
 fn check_timeouts(run: &Run, findings: &mut Findings) {
     let mut stopped: Vec<usize> = Vec::new();
     for item in &run.played {

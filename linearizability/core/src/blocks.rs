@@ -118,6 +118,7 @@ struct Blocks<'a> {
 }
 
 impl<'a> Blocks<'a> {
+    /// Builds the blocks. With `with_misses`, the search also places the failed swaps that do not fit into every order.
     fn new(operations: Operations<'a>, with_misses: bool) -> Result<Self, Impossible> {
         let versions = Versions::new(operations)?;
         let explained = |impossible| match impossible {
@@ -191,6 +192,7 @@ struct BlockSearch<'a> {
 }
 
 impl<'a> BlockSearch<'a> {
+    /// Switches to another search. It returns `OutOfSteps`, so that the caller runs the new search next.
     fn go_on_with(&mut self, search: Box<dyn AnySearch + 'a>) -> Outcome {
         self.steps += self.search.steps();
         self.search = search;
@@ -219,6 +221,7 @@ impl AnySearch for BlockSearch<'_> {
                 None => self.go_on_with_operations(),
             },
             Outcome::Exhausted if self.blocks.is_exact => Outcome::Exhausted,
+            // The failed swaps may be the only obstacle, so search the blocks again without them.
             Outcome::Exhausted if self.blocks.is_exact_without_misses => {
                 match Blocks::new(self.blocks.operations, false) {
                     Ok(blocks) => {

@@ -167,12 +167,12 @@ pub fn verify_model<M: Model>(
     calls: &[Call<M::Op, M::Output>],
     order: &[usize],
 ) -> Result<(), OrderError> {
-    let mut exists = vec![false; calls.len()];
+    let mut is_in_order = vec![false; calls.len()];
     let mut latest: Option<usize> = None;
     let mut states = BTreeMap::<u64, Vec<M::State>>::new();
     for &number in order {
         let call = calls.get(number).ok_or(OrderError::NoSuchOperation(number))?;
-        if std::mem::replace(&mut exists[number], true) {
+        if std::mem::replace(&mut is_in_order[number], true) {
             return Err(OrderError::Twice(number));
         }
         match (latest, &call.returned) {
@@ -193,7 +193,7 @@ pub fn verify_model<M: Model>(
         }
         *before = after;
     }
-    let missing = (0..calls.len()).find(|&number| !exists[number] && calls[number].returned.is_some());
+    let missing = (0..calls.len()).find(|&number| !is_in_order[number] && calls[number].returned.is_some());
     match (missing, out_of_turn(calls, order)) {
         (Some(number), _) => Err(OrderError::Missing(number)),
         (None, Some((later, earlier))) => Err(OrderError::OutOfTurn { later, earlier }),
@@ -251,6 +251,7 @@ fn well_formed<Op, Output>(calls: &[Call<Op, Output>]) -> Result<bool, HistoryEr
 const CHECKS: usize = 400;
 const STEPS: u64 = 100_000;
 
+/// The calls with their model. `objects` lists the indices of each object's calls.
 struct Custom<'a, M: Model> {
     model: &'a M,
     calls: &'a [Call<M::Op, M::Output>],
@@ -260,6 +261,7 @@ struct Custom<'a, M: Model> {
 type Classes<M> = Vec<(<M as Model>::Op, Option<<M as Model>::Output>)>;
 
 impl<'a, M: Model<Op: Send, Output: Send, State: Send> + Sync> Custom<'a, M> {
+    /// Returns the input of a search: the interval of each operation, and the classes that the intervals refer to.
     fn task(&self, operations: &[u32]) -> (Vec<Interval>, Classes<M>) {
         let mut numbers = FastMap::<(&M::Op, Option<&M::Output>), u32>::default();
         let mut intervals = Vec::with_capacity(operations.len());

@@ -61,6 +61,7 @@ impl Default for Workload {
 struct Plan {
     client: u64,
     call: u64,
+    /// When the operation takes effect.
     moment: u64,
     returned: Option<u64>,
 }
@@ -112,6 +113,7 @@ impl Workload {
     }
 
     fn plans(&self, random: &mut Random) -> Vec<Plan> {
+        // Each entry is (time of the next call, client).
         let mut free =
             (0..self.clients).map(|client| (random.below(self.duration + 1), client)).collect::<Vec<_>>();
         let mut plans = Vec::with_capacity(self.operations as usize);
@@ -121,6 +123,7 @@ impl Workload {
             let (call, client) = *next;
             let lasts = random.below(self.duration + 1);
             let moment = call + random.below(lasts + 1);
+            // Spread the remaining unanswered operations evenly over those that are left. Each one so far has added a client id.
             let is_answered =
                 random.below(left) >= self.unanswered.saturating_sub(next_client - self.clients);
             let thinks = random.below(self.duration / 5 + 1);

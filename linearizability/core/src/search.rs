@@ -82,13 +82,16 @@ pub(crate) enum Representative {
 
 /// A depth-first search for a linearization of one object. It branches in [`AnySearch::run`].
 pub(crate) struct Search<'a, K> {
+    /// The calls and returns in time order, with each operation's slot (or kind, if it is unanswered) and class.
     window: Window,
     transitions: Transitions<'a>,
     rules: Rules,
+    /// The current stage. Its `is_held_back` records that the stage skipped a possibility, so that its failure refutes nothing.
     stages: Stages,
     at: Position<K>,
     open: Open<K>,
     unanswered: Unanswered,
+    /// The memo of the configurations that were entered.
     seen: Seen<K>,
     frames: Vec<Frame<K>>,
     /// The operations linearized, in order.
@@ -142,6 +145,7 @@ struct Candidates {
 /// A configuration on the current path, with its remaining candidates.
 struct Frame<K> {
     at: Position<K>,
+    /// The length of `Search::order` in this configuration.
     order: usize,
     /// The start of this frame's candidates, the next candidate, and the next branch of its step.
     first: usize,
@@ -166,6 +170,7 @@ impl<'a, K: Mask> Search<'a, K> {
             stages: Stages::new(sequence, window.kinds.operations()),
             at: Position::start(slots),
             open: Open { slots: K::empty(slots), holder: vec![0; slots] },
+            // `begin` replaces these two placeholders.
             unanswered: Unanswered::new(0, false),
             seen: Seen::new(0, 0, Memory::Alike),
             frames: Vec::new(),
@@ -216,6 +221,7 @@ impl<'a, K: Mask> Search<'a, K> {
         loop {
             self.advance();
             if self.at.event == self.window.events.len() {
+                // The unlimited stage may use an unanswered operation twice, and such an order is no linearization.
                 let is_order = self.stages.current != Stage::Unlimited || self.has_each_once();
                 if !is_order {
                     self.give_up_stage();
@@ -303,7 +309,7 @@ impl<'a, K: Mask> Search<'a, K> {
                     self.unanswered.take_back_call(self.window.slots[operation as usize]);
                 }
                 Event::Call(operation) => self.open.slots.remove(self.window.slots[operation as usize]),
-                Event::Return(operation) => self.put(operation),
+                Event::Return(operation) => self.open_slot(operation),
             }
         }
     }
@@ -328,7 +334,7 @@ impl<'a, K: Mask> Search<'a, K> {
                 Event::Call(operation) if self.window.is_unanswered(operation) => {
                     self.unanswered.call(self.window.slots[operation as usize]);
                 }
-                Event::Call(operation) => self.put(operation),
+                Event::Call(operation) => self.open_slot(operation),
                 Event::Return(operation) => {
                     let slot = self.window.slots[operation as usize];
                     if !self.at.linearized.contains(slot) {
@@ -342,7 +348,7 @@ impl<'a, K: Mask> Search<'a, K> {
         }
     }
 
-    fn put(&mut self, operation: u32) {
+    fn open_slot(&mut self, operation: u32) {
         let slot = self.window.slots[operation as usize];
         self.open.slots.insert(slot);
         self.open.holder[slot as usize] = operation;

@@ -79,7 +79,10 @@ enum Backup<'a> {
     Waiting,
     Running(Box<dyn Specialist + 'a>),
     Found(Vec<u32>),
-    Refuted { stuck: u32 },
+    Refuted {
+        stuck: u32,
+    },
+    /// No specialist understands the operations, or it gave up.
     Gone,
 }
 
@@ -100,6 +103,7 @@ impl AnySearch for Relay<'_> {
         if matches!(self.backup, Backup::Waiting) && self.has_stalled() {
             self.backup = specialist(self.operations).map_or(Backup::Gone, Backup::Running);
         }
+        // Unless the specialist makes good progress, the search that has had fewer steps runs next.
         let is_due = self.runs_alone() || self.steps < self.general.steps();
         let specialist = match &mut self.backup {
             Backup::Running(specialist) if is_due => specialist,

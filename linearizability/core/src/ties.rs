@@ -61,6 +61,7 @@ pub(crate) fn check<H: Tied>(history: &H, options: &Options) -> Checked {
         Checked { verdict: Verdict::Linearizable { order }, .. } => order,
         decided => return decided,
     };
+    // The order that ignores the ties may happen to reverse no client's operations.
     if attempt.moments.exchanged(&moments::places(&order, attempt.moments.operations())).is_empty() {
         return Verdict::Linearizable { order }.into();
     }
@@ -85,6 +86,7 @@ struct Attempt<'a, H> {
 }
 
 impl<H: Tied> Attempt<'_, H> {
+    /// Returns the history with each moment stretched by its plan, or `None` if the times leave no room for that.
     fn planned(&self, plans: &[Plan]) -> Option<H> {
         let (times, clock) = self.moments.stretched(plans)?;
         Some(self.history.retimed(&times, clock))

@@ -322,6 +322,7 @@ impl HistoryError {
         if times.is_empty() || !has_times {
             return self;
         }
+        // In these three messages, each time follows the word "at" or "until".
         let message = self.to_string();
         let mut before = "";
         let words = message.split(' ').map(|word| {

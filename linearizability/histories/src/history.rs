@@ -47,12 +47,14 @@ pub struct History {
     is_read_whole: bool,
     /// Shared by all parts of a history.
     interner: Arc<Interner>,
+    /// The id of each client, indexed by `Packed::client`.
     clients: Vec<u64>,
     operations: Vec<Packed>,
     /// Whether a client called at the time of its last response.
     has_ties: bool,
     /// Converts times back to those that were given, if this history has others.
     clock: Option<Arc<Clock>>,
+    /// The file's own spellings of clients, accounts and times, for messages.
     names: Arc<Names>,
     /// How many lines of the file were no operations.
     left_out: usize,

@@ -49,6 +49,7 @@ struct Operation {
     call: usize,
     returned: usize,
     end: End,
+    /// Whether the operation has been applied to its object.
     has_happened: bool,
 }
 
@@ -216,6 +217,7 @@ fn record(kind: Kind, keys: usize, random: &mut Random) -> Vec<Operation> {
             _ => End::Fail,
         };
         open[client] = None;
+        // After an unknown outcome, a client may continue as a new process. A process whose call never ends cannot call again.
         if matches!(operations[number].end, End::Info | End::Never) && random.below(2) == 0 {
             processes[client] += 10;
         } else if operations[number].end == End::Never {

@@ -26,11 +26,13 @@ fn operations(data_type: DataType, length: usize, op: impl Fn(&mut Random) -> Op
         let operation = Operation::called(client, call, op(&mut random));
         let moment = call + random.below(1_000);
         let end = moment + random.below(1_000);
+        // `moment` is when the operation takes effect. Two in 200 get no response: one takes effect after all others, and one late.
         let (moment, end_seen) = match random.below(200) {
             0 => (u64::MAX, None),
             1 => (moment + random.below(20_000), None),
             _ => (moment, Some(end)),
         };
+        // `free` has (time of the next call, client). A client without a response continues under a new id.
         free.insert((end + 1 + random.below(500), if end_seen.is_some() { client } else { client + 20 }));
         planned.push((moment, end_seen, operation));
     }

@@ -28,7 +28,8 @@ fn events(operations: &[Operation]) -> Vec<(u64, Event)> {
     events
 }
 
-/// Feeds all events. Returns the first alarm with its event's index, and the number of stored operations if monitoring lasted to the end.
+/// Feeds all events. Returns the first alarm with its event's index, and the peak number of stored operations. The peak is `None` if
+/// there was no alarm and the monitor gave up on an object.
 fn alarm(data_type: DataType, operations: &[Operation]) -> (Option<(usize, Alarm)>, Option<usize>) {
     let mut monitor = Monitor::new(data_type).accounts(ACCOUNTS);
     let mut held = 0;

@@ -139,6 +139,7 @@ impl KeyPart {
             }
             Some(part) => {
                 out.push(1);
+                // A zero byte is escaped, so that the terminator `0, 0` sorts before any continuation.
                 for byte in part {
                     out.extend_from_slice(if *byte == 0 { &[0, 0xFF] } else { std::slice::from_ref(byte) });
                 }
@@ -168,6 +169,7 @@ fn encode_number(text: &[u8], out: &mut Vec<u8>) {
     let fraction = rest.strip_prefix(b".").map_or(&[][..], |rest| &rest[..digits(rest)]);
     let whole = &whole[whole.iter().take_while(|digit| **digit == b'0').count()..];
     let fraction = &fraction[..fraction.iter().rposition(|digit| *digit != b'0').map_or(0, |last| last + 1)];
+    // The first byte is 0 for a negative number, 1 for zero and 2 for a positive one.
     if whole.is_empty() && fraction.is_empty() {
         return out.push(1);
     }
@@ -178,6 +180,7 @@ fn encode_number(text: &[u8], out: &mut Vec<u8>) {
     out.extend_from_slice(whole);
     out.extend_from_slice(fraction);
     out.push(0);
+    // Inverting the bytes reverses their order, so a larger magnitude comes first.
     if is_negative {
         out[start..].iter_mut().for_each(|byte| *byte = !*byte);
         out[start] = 0;

@@ -49,7 +49,7 @@ pub(crate) fn ship(streaming: &Streaming, scratch: &Path) -> Result<Streaming, E
         }
     }
     let job = format!("job_local{}_0001", process::id());
-    streaming.environment.splice(0..0, both("mapreduce_job_id", "mapred_job_id", &job));
+    streaming.environment.splice(0..0, under_both_names("mapreduce_job_id", "mapred_job_id", &job));
     Ok(streaming)
 }
 
@@ -120,7 +120,7 @@ fn symlink(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 /// Returns a variable under its current name, and under its Hadoop 1 name, which many programs still use.
-fn both(name: &str, earlier: &str, value: &str) -> [(String, String); 2] {
+fn under_both_names(name: &str, earlier: &str, value: &str) -> [(String, String); 2] {
     [name, earlier].map(|name| (name.to_owned(), value.to_owned()))
 }
 
@@ -133,24 +133,33 @@ pub(crate) fn variables(
     reads: Option<&Piece>,
 ) -> Vec<(String, String)> {
     let is_map = phase == Phase::Map;
+    // `ship` has put the job id first.
     let job = streaming.environment.first().map_or("", |(_, job)| job.strip_prefix("job_").unwrap_or(job));
     let task = format!("{job}_{}_{number:06}", if is_map { 'm' } else { 'r' });
     let mut all = [
-        both("mapreduce_task_id", "mapred_tip_id", &format!("task_{task}")),
-        both("mapreduce_task_attempt_id", "mapred_task_id", &format!("attempt_{task}_{}", attempt.0)),
-        both("mapreduce_task_partition", "mapred_task_partition", &number.to_string()),
-        both("mapreduce_task_ismap", "mapred_task_is_map", &is_map.to_string()),
-        both("mapreduce_job_maps", "mapred_map_tasks", &plan.maps.to_string()),
-        both("mapreduce_job_reduces", "mapred_reduce_tasks", &plan.partitions.to_string()),
+        under_both_names("mapreduce_task_id", "mapred_tip_id", &format!("task_{task}")),
+        under_both_names(
+            "mapreduce_task_attempt_id",
+            "mapred_task_id",
+            &format!("attempt_{task}_{}", attempt.0),
+        ),
+        under_both_names("mapreduce_task_partition", "mapred_task_partition", &number.to_string()),
+        under_both_names("mapreduce_task_ismap", "mapred_task_is_map", &is_map.to_string()),
+        under_both_names("mapreduce_job_maps", "mapred_map_tasks", &plan.maps.to_string()),
+        under_both_names("mapreduce_job_reduces", "mapred_reduce_tasks", &plan.partitions.to_string()),
     ]
     .concat();
     if let Some(Piece { input, from, to, .. }) = reads {
         // A program with its own working directory needs an absolute path.
         let whole = (!streaming.files.is_empty()).then(|| absolute(&input.path).ok()).flatten();
         let path = whole.as_ref().unwrap_or(&input.path).display().to_string();
-        all.extend(both("mapreduce_map_input_file", "map_input_file", &path));
-        all.extend(both("mapreduce_map_input_start", "map_input_start", &from.to_string()));
-        all.extend(both("mapreduce_map_input_length", "map_input_length", &(to - from).to_string()));
+        all.extend(under_both_names("mapreduce_map_input_file", "map_input_file", &path));
+        all.extend(under_both_names("mapreduce_map_input_start", "map_input_start", &from.to_string()));
+        all.extend(under_both_names(
+            "mapreduce_map_input_length",
+            "map_input_length",
+            &(to - from).to_string(),
+        ));
     }
     // The job's own variables take precedence.
     all.extend(streaming.environment.iter().cloned());

@@ -70,6 +70,7 @@ impl Task<'_> {
     fn carry_out(&self) -> Result<Done, Ended> {
         match self.order.task.phase {
             Phase::Map => self.map(),
+            // Only reduce tasks write output, so the tasks of a map-only job are assigned as reduce tasks.
             Phase::Reduce if self.plan.partitions == 0 => self.map_only(),
             Phase::Reduce => self.reduce(),
         }
@@ -242,8 +243,8 @@ impl Task<'_> {
             self.streaming.output.reducer_keys.as_ref().map_or(("\t", 1), |(it, fields)| (it, *fields));
         let Some(reducer) = &self.streaming.reducer else { return self.write_sorted(merge) };
         let mut out = self.output(reducer_keys)?;
-        // A reducer runs even if there is nothing to reduce, because it may do more than print. But what it prints then is discarded, as
-        // Hadoop does it: the usual program prints its last key in the end, and here it has none.
+        // A reducer runs even without input, because it may have side effects. Its output is then discarded, as in Hadoop, because a
+        // typical reducer ends by printing its last key and would print an empty one.
         let is_empty = merge.pair().is_none();
         let at = WorkDir::new(self.streaming, self.plan, &self.attempt.0.to_string())?;
         let command =
@@ -258,6 +259,7 @@ impl Task<'_> {
 
 impl<'a> Pairs<'a> {
     fn new(task: &Task<'a>, partitions: u32, run: std::path::PathBuf) -> Pairs<'a> {
+        // The buffer gets no combiner function, because a streaming combiner is a program that runs afterwards.
         let buffer = Buffer::new(task.plan, partitions, None, run);
         let lines = Lines::new(task.plan.memory / 2);
         Pairs { streaming: task.streaming, buffer, lines, rank: Vec::new(), whole: Vec::new() }

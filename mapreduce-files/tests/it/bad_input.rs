@@ -100,6 +100,7 @@ fn a_program_that_forgets_to_work_is_told() {
         assert!(!options.out.exists(), "{error}");
         return;
     }
+    // The variable holds a worker's incarnation, its heartbeat interval in milliseconds, and the pid of its coordinator.
     let output = synod_tests_child::Program::test(NAME)
         .env(WORKER_VARIABLE, format!("1 50 {}", process::id()))
         .output();

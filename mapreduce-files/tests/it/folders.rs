@@ -87,7 +87,7 @@ fn parts_appear_together() {
 fn a_job_may_follow_one_that_was_killed() {
     let folder = Folder::with_text("a\n");
     let options = folder.one_part("text");
-    // It waits for its input.
+    // This job blocks on its standard input, and so keeps the lock.
     let job = Program::new(WORKER).arg(&options.out).arg("-").stdin(Stdio::piped()).start();
     let began = Instant::now();
     while !options.out.join(".tasks/lock").exists() {
@@ -103,7 +103,7 @@ fn a_job_may_follow_one_that_was_killed() {
     run_job(&WordCount, &options).expect("it is counted");
     assert_eq!(parts(&options.out), [b"a\t1\n"]);
 
-    // Something else there is not deleted.
+    // A folder that also has a file of the user's is refused, and nothing in it is deleted.
     fs::create_dir(options.out.join(".tasks")).expect("it can be made");
     folder.write("out/part-list.txt", "mine");
     let error = run_job(&WordCount, &options).expect_err("it is mine").to_string();

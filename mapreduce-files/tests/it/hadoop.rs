@@ -155,7 +155,8 @@ fn files_come_with_the_programs() {
     let output = output(&job, &folder.one_part("in"));
     let words: Vec<&str> = output.split_whitespace().collect();
     let files: Vec<String> = (0..9).flat_map(|file| ["1".into(), file.to_string()]).collect();
-    // File 1 and the nine counts of lines are the same word.
+    // `uniq -c` prints a count before each of 11 keys: the nine file names, `word` and `x`. The key `1` occurs ten times, once as a name
+    // and nine times from `wc -l`.
     assert_eq!(words.len(), 2 * 11, "{words:?}");
     assert!(files.iter().all(|file| words.contains(&&file[..])) && words[2..4] == ["10", "1"], "{words:?}");
     assert!(output.contains("9 word") && output.contains("9 x"), "{output}");
@@ -274,7 +275,7 @@ fn small_files_are_read_side_by_side() {
     job.timeout = 60;
     assert_eq!(output(&job, &folder.one_part("in")), "0\t\n1\t\n2\t\n3\t\n");
 
-    // Or by one, if there are very many.
+    // With `joins_files`, one mapper reads all four files.
     job.mapper = vec!["wc".into(), "-l".into()];
     job.splits = Splits::HADOOP;
     job.splits.joins_files = true;

@@ -101,12 +101,13 @@ fn a_program_that_fails_ends_the_job() {
     fails("tr -d '\\n'", "cat", "printed a line that is too long");
 }
 
+/// Returns the command of a mapper that hangs, and the file to which it writes its pid.
 fn hangs(folder: &Folder) -> (String, PathBuf) {
     let pid = folder.path("pid");
     (format!("sh -c 'echo $$ > {0}.new; mv {0}.new {0}; exec sleep 1000'", pid.display()), pid)
 }
 
-/// A process that has exited may stay in the list as a zombie until it is reaped.
+/// Returns whether the process whose pid is in this file still runs. A zombie does not count.
 fn lives(pid: &Path) -> bool {
     let pid = fs::read_to_string(pid).expect("it has begun");
     let ps = Program::new("ps").args(["-o", "stat=", "-p", pid.trim()]).output();

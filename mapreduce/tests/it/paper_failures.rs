@@ -90,8 +90,9 @@ fn words_of_an_earlier_life_count_for_nothing() {
     assert_eq!(cluster.records(1), before);
 }
 
-/// Regions outlive their workers here, so the ledger may know two incarnations of one worker. A heartbeat of the earlier one arrives after
-/// the later one's lease has expired, and gets it a task. A restarted coordinator cannot wait for both.
+/// Regions outlive their workers here, so the ledger can name two incarnations of one worker: the later one keeps a region, and a delayed
+/// heartbeat gets the earlier one a task. A node has only one lease, which a restarted coordinator gives to the later incarnation. It
+/// must declare the earlier one dead, or it would wait for that task for ever.
 #[test]
 fn an_earlier_life_is_not_waited_for_after_a_restart() {
     let mut cluster = Cluster::with(Config { regions_survive: true, backup_after: None, ..config(2) });
@@ -100,7 +101,7 @@ fn an_earlier_life_is_not_waited_for_after_a_restart() {
     cluster.crash(2);
     cluster.restart(2);
     cluster.deliver();
-    // The second life completes a map task, whose region outlives it.
+    // The second incarnation completes a map task, whose region outlives it.
     let job = cluster.submit(count(1, "a | b | c"));
     cluster.work(2);
     cluster.isolate(2);
@@ -129,7 +130,7 @@ fn a_coordinator_that_restarts_goes_on() {
     assert_eq!([cluster.assigned(Phase::Map), cluster.assigned(Phase::Reduce)], [3, 2]);
 }
 
-/// A coordinator that restarts waits for the workers that it knew, and no longer than for others.
+/// A restarted coordinator starts a lease for each worker in its ledger, so it notices one that died in the meantime.
 #[test]
 fn a_worker_that_died_with_the_coordinator_is_missed() {
     let mut cluster = Cluster::new(2);
@@ -161,7 +162,8 @@ fn done_is_said_when_it_is_durable() {
     cluster.finished(caller, &job);
 }
 
-/// The only worker that is left reads for a reduce task, and needs what a dead worker had. It makes that itself.
+/// The only worker left has a reduce task that needs a dead worker's region. The coordinator revokes that task, so that the worker can
+/// rerun the lost map task first.
 #[test]
 fn a_reduce_gives_way_to_the_maps_that_it_needs() {
     let mut cluster = Cluster::with(Config { backup_after: None, ..config(2) });
@@ -192,7 +194,7 @@ fn a_reduce_is_not_begun_again_without_every_region() {
     assert_eq!(cluster.in_progress(), [(2, Phase::Reduce, 0)]);
     cluster.crash(3);
     cluster.expire(3);
-    // It says once more that its map task is done, and then that it is free.
+    // The acknowledgement was lost too, so worker 2 first reports its map task again, and only then that it is free.
     cluster.beat(&[2]);
     cluster.beat(&[2]);
     assert_eq!(cluster.in_progress(), [(2, Phase::Map, 1)]);

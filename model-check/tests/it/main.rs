@@ -181,6 +181,7 @@ fn a_random_walk_can_be_walked_again() {
 /// Each state appears on one path, and each path is checked from where it leaves the previous one.
 #[test]
 fn a_judge_of_ways_sees_every_state_once() {
+    // The count begins with the initial state. `same` is the length of the prefix that a path shares with the previous one.
     let mut states = 1;
     let mut before = Vec::new();
     let (checked, _) = voters::<true>("crashes=1,timers=1")
@@ -347,6 +348,7 @@ fn what_clients_were_told_is_judged_in_every_state() {
     let check =
         |text| explored(Cluster::<_, ()>::new(counter(&[Ask::Aloud], text), Some(promise)), Engine::Bfs);
     assert_eq!(property(&check("requests=1")), "none");
+    // The counter does not recognise a retry, so it counts the one call twice.
     assert_eq!(property(&check("requests=1,retries=1")), "Each call counts once");
 }
 

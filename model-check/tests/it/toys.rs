@@ -236,7 +236,7 @@ impl Node for Hasty {
     }
 }
 
-/// Checks that the item has arrived if node 1 has recorded it as sent.
+/// Checks that the item has arrived if node 1 has recorded it as sent. The field says whether it has arrived.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Handover(bool);
 
@@ -342,6 +342,7 @@ impl Watch<Counter> for Highest {
 
     fn watch(&mut self, moment: &Moment<'_, Counter>, seen: &mut Seen) -> Result<(), Violation> {
         let now = moment.after.view();
+        // A step without a previous state is a boot.
         if moment.before.is_none() && now + 2 <= self.0 {
             seen.see(FELL_BACK);
         }

@@ -42,6 +42,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         out.note(MultiPaxosEvent::SentHeartbeat { ballot });
         out.set_timer(Timer::Heartbeat, self.config.heartbeat_interval..self.config.heartbeat_interval);
         leadership.round += 1;
+        // For each follower, this has the first and last slot to resend, or `None` for a plain heartbeat.
         let mut lost = Vec::new();
         for (&peer, progress) in &mut leadership.followers {
             if progress.grace > 0 {
@@ -50,6 +51,7 @@ impl<S: StateMachine> MultiPaxos<S> {
                 progress.helped_through = None;
             }
             progress.is_stalled = progress.helped_through.is_some();
+            // A run `is_old` if it was already open at the previous heartbeat, so its messages may be lost.
             let unvoted = leadership.runs.iter().filter(|run| run.is_old && !run.voters.contains(&peer));
             let first = unvoted.clone().map(|run| run.first).next();
             // At least the whole first run is sent. Every run fits into one message.
@@ -60,10 +62,12 @@ impl<S: StateMachine> MultiPaxos<S> {
             lost.push((peer, first.zip(last)));
         }
         leadership.runs.iter_mut().for_each(|run| run.is_old = true);
+        // Record when this round is sent, because a lease that its replies grant counts from then.
         self.lease_asked(out);
         for (peer, slots) in lost {
             self.send_accept(peer, slots, out);
         }
+        // Heartbeats wait for fsyncs. Followers that have not answered the last one also get a ping, which does not.
         self.ping_the_late(out);
     }
 

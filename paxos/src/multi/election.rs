@@ -75,7 +75,8 @@ impl<S: StateMachine> MultiPaxos<S> {
             }
             return;
         };
-        // A candidate has to know who decides the next slots, and learns that by executing those before.
+        // A candidate must first execute all chosen slots, which determine the acceptors of the next ones. It must also wait until any
+        // lease that it granted to another leader has expired.
         if self.executed < self.chosen || self.is_bound_to_another(self.id, out) {
             return out.set_timer(Timer::Election, self.election_timeout());
         }
@@ -85,6 +86,7 @@ impl<S: StateMachine> MultiPaxos<S> {
             self.follow(None, out);
         }
         out.note(MultiPaxosEvent::Prepared { ballot, chosen });
+        // Each further round of ballots without a leader lengthens the election timeout.
         self.backoff.promise(self.promised(), ballot);
         self.persistent.write(Record::Promised(ballot), out);
         self.highest = ballot;
@@ -253,6 +255,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     pub(crate) fn check_quorum(&mut self, out: &mut Effects<Self>) {
         let (me, ballot) = (self.id, self.promised());
         let Role::Leader(leadership) = &mut self.role else { return };
+        // `schedule.has` says whether the server is an acceptor of any coming slot. `Stalled` means that a quorum answers pings, but its
+        // votes have long been held up by a disk.
         if self.schedule.has(me) {
             match leadership.contact.check(me, &self.schedule.current().quorums.phase_2) {
                 Support::Enough => return self.arm_check_quorum(out),

@@ -93,6 +93,7 @@ pub fn chosen<S: StateMachine>(
 ) -> Checked {
     let id = node.id();
     let acceptor = node.acceptor();
+    // If the acceptor now has no vote for an uncompacted slot, or an earlier one, a crash has lost the counted vote.
     let is_lost = |slot: Slot, ballot| {
         slot > acceptor.cut && acceptor.votes.get(&slot).is_none_or(|vote| vote.ballot < ballot)
     };

@@ -68,6 +68,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         if through <= self.chosen {
             return;
         }
+        // If slots were already left over, `Timer::Execute` is armed, and will reach the new ones too.
         let is_timer_armed = self.executed < self.chosen;
         self.chosen = through;
         if !is_timer_armed {
@@ -108,6 +109,8 @@ impl<S: StateMachine> MultiPaxos<S> {
                 outcome
             };
             let response = execute_call(&mut self.replicated, &mut self.schedule, call, command, reconfigure);
+            // `waiting` has the number of the call that this server proposed for the client. Answer that call if this is it, and drop it
+            // if the client has moved on to a later one.
             if self.waiting.get(&client).is_some_and(|(waiting, _)| *waiting <= number) {
                 let answered = self.waiting.remove(&client).filter(|(waiting, _)| *waiting == number);
                 if let (Some(_), Some(response)) = (answered, response) {
@@ -180,6 +183,7 @@ pub(crate) fn execute_call<S: StateMachine>(
     request: &Request<S::Command>,
     reconfigure: impl FnOnce(&mut Schedule, &Reconfiguration) -> Outcome,
 ) -> Option<Response<S::Output>> {
+    // `recall` returns `Some` if this call, or a later one of its client, was executed before.
     match (request, recall(replicated, schedule, client, number)) {
         (_, Some(response)) => response,
         (Request::Command(command), None) => replicated.apply(client, number, command).map(Response::Output),

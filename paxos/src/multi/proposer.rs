@@ -43,9 +43,11 @@ pub(crate) struct Leadership<C> {
     /// Calls that wait for a slot.
     queue: VecDeque<(Caller, Shared<Request<C>>)>,
     pub(crate) followers: BTreeMap<NodeId, Progress>,
+    /// The followers that were heard recently. The leader steps down if they are no quorum.
     pub(crate) contact: Contact,
     /// The latest broadcast.
     pub(crate) round: u64,
+    /// The reads that wait for a quorum to confirm this ballot.
     pub(crate) reads: Reads<C>,
     pub(crate) lease: Lease,
 }
@@ -150,6 +152,7 @@ impl<S: StateMachine> MultiPaxos<S> {
     /// Machine* §3).
     fn fill_slots(&mut self, out: &mut Effects<Self>) {
         let window_end = self.chosen.plus(self.config.window).min(Slot::LAST);
+        // This is the first slot of the latest configuration.
         let switch = self.schedule.latest().from;
         let window = self.config.window;
         let (most_runs, most_slots) = (self.config.max_runs_in_flight, self.config.max_slots_per_message);
@@ -203,6 +206,7 @@ impl<S: StateMachine> MultiPaxos<S> {
         leadership.next = last.next();
         leadership.round += 1;
         let round = leadership.round;
+        // Record when this round is sent, because a lease that its replies grant counts from then.
         self.lease_asked(out);
         self.persistent.write(Record::Voted { ballot, first, values: values.clone(), chosen }, out);
         for peer in self.peers() {

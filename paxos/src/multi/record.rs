@@ -118,6 +118,7 @@ impl<S: StateMachine> Durable for Acceptor<S> {
                 self.cut = *cut;
                 let kept = self.votes.split_off(&cut.next());
                 let cut_votes = mem::replace(&mut self.votes, kept);
+                // Freeing the old votes and snapshot may be slow, so it is left to the caller.
                 return Some(Arc::new((cut_votes, self.snapshot.replace(snapshot.clone()))));
             }
             Record::ShortSnapshot { .. } => {}
@@ -141,6 +142,7 @@ impl<S: StateMachine> Durable for Acceptor<S> {
             chosen: self.chosen,
         });
         let first = Acceptor { votes: BTreeMap::new(), snapshot: self.snapshot.clone(), ..*self };
+        // Replaying a vote sets `promised` to that vote's ballot, so the last record restores the real promise.
         Some((first, voted.chain([Record::Promised(self.promised)]).collect()))
     }
 }

@@ -25,7 +25,8 @@ const MAX_TIMEOUTS: u32 = 8;
 pub(crate) struct Backoff(u32);
 
 impl Backoff {
-    /// Ballots of one round are rivals in one election, and count once.
+    /// Doubles the factor when the server's promise rises from `before` to a ballot of a later round. Ballots of one round compete in the
+    /// same election, so they count once.
     pub(crate) fn promise(&mut self, before: Ballot, ballot: Ballot) {
         if ballot.round > before.round {
             self.0 = (self.0 * 2).clamp(1, MAX_TIMEOUTS);
@@ -65,6 +66,7 @@ impl Contact {
         self.alive.insert(follower);
     }
 
+    /// Decides whether the leader still has a working quorum, and starts the next period of observation.
     pub(crate) fn check(&mut self, leader: NodeId, quorum: &Quorum) -> Support {
         let is_quorum =
             |heard: &BTreeSet<NodeId>| quorum.reached(|member| member == leader || heard.contains(&member));

@@ -35,7 +35,7 @@ pub struct Watch<S: StateMachine> {
     /// The reads that wait at some server, each with the value of `settled` when it arrived.
     reads: BTreeMap<Caller, Slot>,
     promises: Promises,
-    /// There are, or may be, configurations in which one vote is enough.
+    /// Whether a reconfiguration to a phase-2 quorum of one was proposed, with which a leader could choose values alone.
     may_be_alone: bool,
     /// How far each server had executed.
     executed: BTreeMap<NodeId, Slot>,
@@ -73,6 +73,7 @@ impl<S: StateMachine> Observer<MultiPaxos<S>> for Watch<S> {
     fn observe(&mut self, step: &Step<'_, MultiPaxos<S>>, nodes: Nodes<'_, MultiPaxos<S>>) -> Checked {
         let Place::Node(id) = step.place else { return Ok(()) };
         match &step.what {
+            // A promise binds its acceptor only once the message has left, which is after the fsync.
             StepKind::Sent { .. } => self.promises.see(step),
             StepKind::Synced { records } => {
                 self.voted_lately.synced(id, *records);
@@ -93,6 +94,7 @@ impl<S: StateMachine> Observer<MultiPaxos<S>> for Watch<S> {
                         self.reads.entry(*caller).or_insert(self.settled);
                     }
                 }
+                // `numbered` pairs each effect with the server's record count at that point, and `written` is the count after the step.
                 let numbered = self.written.numbered(id, effects);
                 let written = self.written.count(id, effects);
                 self.did(step.number, id, effects)?;
@@ -156,6 +158,7 @@ impl<S: StateMachine> Watch<S> {
                 if !self.votes.has(key) {
                     self.proposed(slot, value, node.id())?;
                 }
+                // `cast` returns whether the vote is new. `chosen_once` then checks, over all acceptors, that it chooses no second value.
                 if self.votes.cast(node.id(), key, value, node.phase_2_of(slot), Value::label)? {
                     self.voted_lately.wrote(node.id(), written, (slot, ballot));
                     self.votes.chosen_once(key, |_| true, Value::label)?;
@@ -221,6 +224,7 @@ impl<S: StateMachine> Watch<S> {
                     !is_alone
                 }
                 Some(known) if known.what == vote.value => {
+                    // Once a second server has executed the value, no crash of the first can undo it, so the fact loses its owner.
                     known.heard_from(id);
                     known.owner.is_none()
                 }

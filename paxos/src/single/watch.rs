@@ -60,6 +60,7 @@ impl<V: Data> Observer<Paxos<V>> for Watch<V> {
             StepKind::Booted { records, .. } => self.written.booted(id, *records),
             StepKind::Synced { records } => self.voted_lately.synced(id, *records),
             StepKind::Crashed { records } => self.crashed(id, *records),
+            // A promise binds its acceptor only once the message has left, which is after the fsync.
             StepKind::Sent { .. } => self.promises.see(step),
             StepKind::Handled { input, effects, .. } => {
                 if let Input::Request(_, value) = &**input
@@ -67,6 +68,7 @@ impl<V: Data> Observer<Paxos<V>> for Watch<V> {
                 {
                     self.asked.push(value.clone());
                 }
+                // `numbered` pairs each effect with the server's record count at that point, and `written` is the count after the step.
                 let numbered = self.written.numbered(id, effects);
                 let written = self.written.count(id, effects);
                 self.did(step.number, id, written, effects)?;
@@ -123,6 +125,7 @@ impl<V: Data> Watch<V> {
     /// Checks invariants 2 and 3: a client requested the proposed value, and it is the only value of its ballot.
     fn proposed(&mut self, ballot: Ballot, value: &V, id: NodeId, written: u64) -> Checked {
         if let Some(known) = self.proposed.get_mut(&ballot) {
+            // Once another server has used the proposal, no crash of its proposer can undo it.
             known.heard_from(id);
             if known.what == *value {
                 return Ok(());

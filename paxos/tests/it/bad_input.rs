@@ -47,7 +47,7 @@ fn a_proposal_that_changes_its_mind_is_noted() {
 fn a_call_that_changes_its_mind_is_noted() {
     let mut replicas = with_leader(3);
     let saw = |number| Some((1, MultiPaxosEvent::SawCallAgain { client: ClientId(1), number }));
-    // In a slot, or waiting for one: four runs are under way at the most.
+    // Four other calls fill the leader's pipeline. So call 1 is retried while it waits for a slot, and call 2 when it has one.
     for client in 2..6 {
         replicas.call(1, client, 1, put(client.into(), 1));
     }

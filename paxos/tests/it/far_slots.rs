@@ -158,6 +158,7 @@ fn check_progress(replicas: &mut Replicas<impl Watches>) -> Result<(), TestCaseE
         (2, MultiPaxosEvent::Proposed { no_ops, .. }) => no_ops,
         _ => 0,
     };
+    // The low slots that `slot` generates are below 12, and no vote counts that is more than a window beyond them.
     prop_assert!(replicas.events().into_iter().map(no_ops).sum::<u64>() <= 12 + WINDOW);
     let call = replicas.call(2, 1, 1, put(7, 1));
     prop_assert!(is_quiet_within(replicas, 200));

@@ -256,6 +256,7 @@ fn a_leader_gives_a_large_snapshot_time_to_arrive_and_keeps_the_slots_after_it()
         sent_at.extend(replicas.kinds_on_the_way().iter().map(|_| heartbeat));
         replicas.drop_if(|_| true);
     }
+    // A transfer counts as lost after two heartbeats, and a snapshot of this size gets one more.
     assert_eq!(sent_at, [0, 3, 6]);
 
     let cut = replicas.disk(1).cut;

@@ -80,6 +80,7 @@ fn the_vote_of_the_highest_ballot_counts() {
         command: Shared::new(put(1, i64::from(client))),
     };
     let mut replicas = replicas(5);
+    // Two clients make the calls that the forged votes below are for. Otherwise those votes would violate Validity.
     for client in [2, 3] {
         replicas.call(5, client, 1, put(1, i64::from(client)));
     }
@@ -91,6 +92,7 @@ fn the_vote_of_the_highest_ballot_counts() {
     campaign(&mut replicas, 1);
     replicas.drop_if(|_| true);
     let ballot = replicas.node(1).promised();
+    // Each tuple is a vote for slot 1: its ballot's round and proposer, and the client whose call it is for.
     let promise = |votes: &[(u64, u32, u32)]| {
         let vote = |&(round, proposer, client): &(u64, u32, u32)| {
             (Slot(1), synod_paxos::multi::Vote { ballot: b(round, proposer), value: value(client) })

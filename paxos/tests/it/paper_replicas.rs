@@ -254,7 +254,7 @@ fn who_is_not_asked_to_read_remembers_one_lease() {
         replicas.deliver();
         sizes.push(format!("{:?}", replicas.node(1)).len());
     }
-    // Numbers get longer, and nothing else does.
+    // The length of the `Debug` output stands in for memory use. It may grow only by the digits of larger numbers.
     assert!(sizes[99] < sizes[20] + 100, "{sizes:?}");
     let read = replicas.call(1, 1, 1, get(1));
     assert_eq!(replicas.answers_to(read), [&Answer::Done(NOTHING)], "it holds a lease all the time");

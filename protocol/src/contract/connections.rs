@@ -73,6 +73,7 @@ impl Connections {
     }
 
     fn boot(&mut self, id: NodeId) {
+        // Only a restart replaces the node's connections. Its first boot uses connection 0.
         if !self.booted.insert(id) {
             self.booted.iter().for_each(|peer| self.ends.entry((id, *peer)).or_default().reconnect());
         }

@@ -23,6 +23,7 @@ pub(super) struct Server<N: Node> {
     id: NodeId,
     /// The node, or `None` while it is down.
     node: Option<N>,
+    /// Whether the disk has failed, so that the node must never boot again.
     ended: bool,
     /// How often its disk was replaced.
     wipes: u64,
@@ -87,7 +88,7 @@ impl<N: Node> Server<N> {
         out
     }
 
-    /// Rule 3.
+    /// Checks rule 3: the node is down, and boots from exactly the records that survived.
     pub(super) fn may_boot(&self, records: u64, durable: Option<&N::Durable>) -> Checked {
         let id = self.id;
         let kept = self.synced;
@@ -273,7 +274,7 @@ impl<N: Node> Server<N> {
         Ok(())
     }
 
-    /// Rule 2.
+    /// Checks rule 2: the `records` that survive include all synced ones, and none that was not written.
     pub(super) fn crash(&mut self, records: u64) -> Checked {
         self.choices.clear();
         let id = self.id;

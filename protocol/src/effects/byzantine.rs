@@ -91,6 +91,7 @@ impl<N: Node> Effects<N> {
         for (number, effect) in mem::take(&mut self.list).into_iter().enumerate() {
             let (to, message) = match effect {
                 Effect::Send(to, message) => (to, message),
+                // The node saw its identity in `via`, but the harness expects the place that the client called.
                 Effect::Reply(caller, answer) if caller.via == me => {
                     self.list.push(Effect::Reply(Caller { via: here, ..caller }, answer));
                     continue;
@@ -107,10 +108,12 @@ impl<N: Node> Effects<N> {
                 None => message,
                 Some(rule) if rule.change == Change::Silence => continue,
                 Some(rule) => {
+                    // The mutator is a type-erased function that edits a message. If it finds nothing to change, the original is sent.
                     let mutated = plan.mutator.0.and_then(|mutate| mutate(rule, &message, &*seen));
                     mutated.and_then(|mutated| mutated.downcast().ok()).map_or(message, |mutated| *mutated)
                 }
             };
+            // A receiver with a twin has two places, and the plan says which of them hear this sender now.
             for place in plan.receivers(here, to, self.now).into_iter().flatten() {
                 if early.contains(&number) {
                     self.early.push(self.list.len());

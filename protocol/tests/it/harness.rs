@@ -31,6 +31,7 @@ pub(crate) struct Harness<O> {
     config: Config,
     rng: Xoshiro256PlusPlus,
     at: Time,
+    /// The number of the next step.
     number: u64,
     newest_packet: u64,
     nodes: Vec<Option<Toy>>,
@@ -50,6 +51,7 @@ struct Server {
     /// Stale timers that must not fire any more; only wrong harnesses keep them.
     stale_timers: Vec<(Timer, Time)>,
     clock: Time,
+    /// Whether the disk has failed, so that the node must never boot again.
     ended: bool,
 }
 
@@ -128,6 +130,7 @@ impl<O: Observer<Toy>> Harness<O> {
         Ok(())
     }
 
+    /// Numbers a step, and reports it to the observer.
     fn emit(&mut self, place: Place, what: StepKind<'_, Toy>) -> Done {
         let mut step = Step { number: self.number, at: self.at, place, what };
         if self.has_bug_once_in(9, Wrong::SkipsStepNumber) {

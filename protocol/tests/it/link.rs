@@ -141,6 +141,7 @@ fn apply_action(pair: &mut Pair, what: u8, which: usize) {
     }
 }
 
+/// Generates an arbitrary input, valid or not, for `survives`, which feeds such inputs to a single node.
 fn any_input() -> impl Strategy<Value = Whatever<Packet<Letter>, Request<Letter>>> {
     let number = prop_oneof![0..6_u64, Just(u64::MAX)];
     (0..6, (1..3_u32).prop_map(NodeId), number).prop_map(|(what, node, number)| {
@@ -169,6 +170,7 @@ proptest! {
             apply_action(&mut pair, what, which);
         }
         let sent = pair.node(1).sent(NodeId(2));
+        // Without further faults, a message needs at most two rounds: one to arrive, and one for its acknowledgement.
         for _ in 0..2 * sent + 2 {
             if pair.is_armed(1, RESEND) {
                 pair.fire(1, RESEND);

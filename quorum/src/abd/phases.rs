@@ -45,11 +45,13 @@ impl<V: Data> Abd<V> {
         let chosen = self.disk.chosen.get(&client).filter(|chosen| chosen.call >= call).cloned();
         let is_running =
             self.running.get(&client).is_some_and(|running| running.caller.number >= call.number);
+        // The request repeats a running call, or its client has already made a later one.
         if is_running || chosen.as_ref().is_some_and(|chosen| chosen.call > call) {
             return out.note(AbdEvent::SawCallAgain { call });
         }
         let heard = BTreeSet::from([self.id]);
         let running = Running { caller, key, writes, phase: Phase::Query, copy: self.copy(key), heard };
+        // A retried write skips the query and keeps its tag. With a new tag, it could take effect twice.
         if let Some(Chosen { key, copy, .. }) = chosen {
             out.note(AbdEvent::Resumed { call, tag: copy.tag });
             return self.store(Running { key, writes: copy.value.clone(), copy, ..running }, out);
@@ -138,6 +140,7 @@ impl<V: Data> Abd<V> {
         let call = CallId::from(running.caller);
         let tag = running.copy.tag;
         out.note(AbdEvent::StoredOwn { call, tag, had: self.copy(running.key).tag });
+        // The local replica takes the copy only if its tag is greater than the stored one.
         self.keep_greater(running.key, &running.copy, out);
         let heard = BTreeSet::from([self.id]);
         self.running.insert(call.client, Running { phase: Phase::Store, heard, ..running });
@@ -161,6 +164,7 @@ impl<V: Data> Abd<V> {
             Phase::Query => AbdMessage::Query { call, key },
             Phase::Store => AbdMessage::Store { call, key, copy: running.copy.clone() },
         };
+        // `each` lists all servers, so either quorum would do here.
         for server in self.read_quorum.each().filter(|server| !running.heard.contains(server)) {
             out.send(server, question.clone());
         }

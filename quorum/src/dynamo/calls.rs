@@ -73,6 +73,7 @@ impl<V: Data> Dynamo<V> {
         let is_put = call.work == Work::Put;
         let silent: Vec<_> =
             self.homes(key).into_iter().filter(|home| !call.filled.contains_key(home)).collect();
+        // Each pair is a server to ask, and the home whose slot it would fill.
         let mut asked: Vec<_> = silent.iter().map(|home| (*home, *home)).collect();
         if self.config.sloppy && call.timeouts > 0 {
             let others = self.ring.preference(key).skip(self.config.replicas).copied();
@@ -81,7 +82,7 @@ impl<V: Data> Dynamo<V> {
             asked.extend(next.zip(silent.iter().copied()));
         }
         for &(server, home) in &asked {
-            // The versions are those of the disk at this moment: a copy in the call could outlive a delete.
+            // A put reads its versions from the disk each time. A copy kept in the call could resend a value that has been deleted since.
             let body = match is_put {
                 true => Body::Put { call: id, key, home, versions: self.versions(key) },
                 false => Body::Get { call: id, key, home },
@@ -103,6 +104,7 @@ impl<V: Data> Dynamo<V> {
         let tries =
             if call.is_answered { usize::from(call.work == Work::Put) } else { self.config.members.len() };
         match &call.work {
+            // No home has answered, so this server makes the version itself, as a stand-in.
             Work::Find { value, context } if self.config.sloppy => {
                 let value = value.clone();
                 let context = context.clone();

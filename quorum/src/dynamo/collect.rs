@@ -67,6 +67,7 @@ impl<V: Data> Dynamo<V> {
             out.note(DynamoEvent::EnteredEra { era });
             self.enter(era, out);
         }
+        // These messages carry versions or belong to a census, so they are valid only in the era in which they were sent.
         let is_of_its_era = matches!(
             body,
             Body::Versions { .. }
@@ -105,6 +106,7 @@ impl<V: Data> Dynamo<V> {
         if !self.has_first_disk() {
             return;
         }
+        // `emptied` has the keys that lost their last value here during this era. This server may have sent such a value before that.
         let is_dead = |key: &Key| !self.disk.has_value(*key) && !self.disk.emptied.contains(key);
         let dead: BTreeSet<Key> = keys.iter().copied().filter(is_dead).collect();
         out.note(DynamoEvent::Counted { alive: keys.len() - dead.len() });

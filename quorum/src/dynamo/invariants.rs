@@ -35,7 +35,7 @@ pub struct Ledger {
     /// The replaced writes. A late copy of their request may still make a version.
     replaced: BTreeSet<CallId>,
     /// For each key, the versions whose tombstones may be forgotten.
-    buried: BTreeMap<Key, VersionVector>,
+    collectable: BTreeMap<Key, VersionVector>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -65,8 +65,10 @@ impl Ledger {
                 }
             }
             DynamoEvent::Forgot { key, seen } => {
+                // A delete whose tombstone is collected needs no copies any more. Puts stay in the ledger, so that collecting one by
+                // mistake shows as a lost write.
                 self.replace(*key, seen, |write| write.is_delete);
-                self.buried.entry(*key).or_default().join(seen);
+                self.collectable.entry(*key).or_default().join(seen);
             }
             _ => {}
         }
@@ -75,7 +77,7 @@ impl Ledger {
     /// Notes a message that some server sends. A `Forget` counts from here on, because it may arrive at any time.
     pub fn note_sent<V>(&mut self, body: &Body<V>) {
         if let Body::Forget { key, seen } = body {
-            self.buried.entry(*key).or_default().join(seen);
+            self.collectable.entry(*key).or_default().join(seen);
         }
     }
 
@@ -156,9 +158,10 @@ impl Ledger {
                 return Err(Violation::new(WRITES_HAVE_W_COPIES, message));
             }
         }
-        let Some(buried) = self.buried.get(&key) else { return Ok(()) };
-        let back = all().find(|(_, (dot, sibling))| sibling.value.is_some() && buried.contains(*dot));
-        back.map_or(Ok(()), |(server, (_, Sibling { by, .. }))| {
+        let Some(collectable) = self.collectable.get(&key) else { return Ok(()) };
+        let resurrected =
+            all().find(|(_, (dot, sibling))| sibling.value.is_some() && collectable.contains(*dot));
+        resurrected.map_or(Ok(()), |(server, (_, Sibling { by, .. }))| {
             let message = format!(
                 "{server} has the value that {by} put in key {key}, although its tombstone may already be collected"
             );
@@ -176,8 +179,9 @@ impl Ledger {
         writes.map(|((_, call), write)| (*call, write))
     }
 
-    fn replace(&mut self, key: Key, seen: &VersionVector, may_go: fn(&Write) -> bool) {
-        let goes = |write: &Write| may_go(write) && write.dots.iter().any(|dot| seen.contains(*dot));
+    /// Marks as replaced each write of the key that has a version in `seen`, and that passes `is_replaceable`.
+    fn replace(&mut self, key: Key, seen: &VersionVector, is_replaceable: fn(&Write) -> bool) {
+        let goes = |write: &Write| is_replaceable(write) && write.dots.iter().any(|dot| seen.contains(*dot));
         let calls: Vec<_> = self.of(key).filter(|(_, write)| goes(write)).map(|(call, _)| call).collect();
         for call in calls {
             self.current.remove(&(key, call));

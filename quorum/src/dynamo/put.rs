@@ -35,6 +35,8 @@ impl<V: Data> Dynamo<V> {
         if self.is_under_way(call, out) {
             return;
         }
+        // `written` has each client's latest call for which this server has made a version. An older request is a late copy, and is
+        // ignored.
         match self.disk.written.get(&call.client).map(|latest| call.number.cmp(latest)) {
             Some(Ordering::Less) => {}
             // A second version of the same call would be a sibling that no client has put.
@@ -91,6 +93,7 @@ impl<V: Data> Dynamo<V> {
             Err(refusal) => return out.reply(caller, Response::Refused(refusal)),
         };
         out.note(DynamoEvent::Wrote { call, key, dot, seen, is_delete, is_stand_in });
+        // Persists the entry together with the call's ID, so that a retry after a crash makes no second version.
         self.change(key, Record::Kept { key, entry, by: Some(call) }, out);
         self.replicate(caller, key, out);
     }
@@ -139,6 +142,7 @@ impl<V: Data> Dynamo<V> {
             out.note(DynamoEvent::Acknowledged { call: id, stand_ins });
             out.reply(call.caller, Response::Written);
         }
+        // The call stays open after W copies, to reach all N.
         if call.filled.len() == self.config.replicas {
             self.close(id, out);
         }

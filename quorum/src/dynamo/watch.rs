@@ -24,7 +24,8 @@ pub struct Watch<V> {
     stored: BTreeMap<Key, BTreeMap<NodeId, Versions<V>>>,
     /// The open call of each client: its number, its key, and the puts and the deletes that it should see if it is a get.
     open: BTreeMap<ClientId, (u64, Key, [Vec<CallId>; 2])>,
-    /// What the client had read, for each put for which a server looks for a home. That server may make the version in a later step.
+    /// The client's context of each put that has arrived at a server which is not a home. If no home answers, that server writes in a
+    /// later step, whose input no longer shows the context.
     postponed: BTreeMap<(NodeId, CallId), VersionVector>,
     write_quorum: usize,
     reads_are_fresh: bool,

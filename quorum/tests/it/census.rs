@@ -13,6 +13,7 @@ use synod_quorum::dynamo::{Body, Config, Context, Dynamo, DynamoMessage, Request
 type Servers = Cluster<Dynamo<char>, Watch<char>>;
 type Late = Vec<Envelope<DynamoMessage<char>>>;
 
+/// Reads key 0 through server `via`. Returns its concurrent values, one character each, and the context for a later put.
 fn get(cluster: &mut Servers, via: u32) -> (String, Context) {
     let call = cluster.call(via, cluster.answers.len() as u32 + 1, 1, Request::Get { key: 0 });
     cluster.deliver();
@@ -93,7 +94,7 @@ fn an_answer_does_not_count_after_the_server_that_asked_has_crashed_or_lost_its_
     }
 }
 
-/// It may have sent the value in this era, and cannot know.
+/// A server that has lost its disk cannot know whether it has sent a value in this era, so it must not declare the key dead.
 #[test]
 fn a_server_on_a_new_disk_answers_no_census() {
     let mut cluster = with_census_begun();

@@ -60,6 +60,7 @@ impl Store {
         self.call(index, Request::Put { key: 0, value, context }) == Some(Answer::Done(Response::Written))
     }
 
+    /// Reads key 0 through the server with this index. Returns the siblings, and the context for a later put.
     fn get(&mut self, index: usize) -> (String, Context) {
         match self.call(index, Request::Get { key: 0 }) {
             Some(Answer::Done(Response::Found { siblings, context })) => {
@@ -69,8 +70,8 @@ impl Store {
         }
     }
 
-    /// Only the servers at these places are up.
-    fn up(&mut self, positions: &[usize]) {
+    /// Crashes and restarts servers, so that exactly those with these indices are up.
+    fn run_only(&mut self, positions: &[usize]) {
         for (index, id) in self.ring.clone().into_iter().enumerate() {
             match (self.cluster.is_up(id), positions.contains(&index)) {
                 (true, false) => self.cluster.crash(id),
@@ -120,7 +121,7 @@ fn a_put_succeeds_while_any_w_servers_are_up_and_a_strict_one_needs_w_homes() {
     for sloppy in [true, false] {
         for up in (1..32).map(|bits| Vec::from_iter((0..5).filter(|position| bits >> position & 1 == 1))) {
             let mut store = Store::new(Config { sloppy, ..config(5) });
-            store.up(&up);
+            store.run_only(&up);
             let useful = up.iter().filter(|position| sloppy || **position < 3).count();
             assert_eq!(store.put(up[0], Some('a'), None), useful >= 2, "{up:?}");
         }
@@ -131,11 +132,11 @@ fn a_put_succeeds_while_any_w_servers_are_up_and_a_strict_one_needs_w_homes() {
 #[test]
 fn hints_go_home_and_until_then_a_get_may_be_stale() {
     let mut store = Store::new(config(5));
-    store.up(&[0, 3, 4]);
+    store.run_only(&[0, 3, 4]);
     assert!(store.put(0, Some('a'), None));
-    store.up(&[1, 2]);
+    store.run_only(&[1, 2]);
     assert_eq!(store.get(1).0, "");
-    store.up(ALL);
+    store.run_only(ALL);
     assert_eq!(store.stored(), ["a", "", "", "a", "a"]);
     assert!(store.disagreement().is_some());
     store.fire_everywhere(Timer::HandOff);
@@ -146,15 +147,15 @@ fn hints_go_home_and_until_then_a_get_may_be_stale() {
 #[test]
 fn a_hint_stays_if_it_has_grown_since_the_home_took_it() {
     let mut store = Store::new(config(4));
-    store.up(&[0, 1, 3]);
+    store.run_only(&[0, 1, 3]);
     assert!(store.put(0, Some('a'), None));
-    store.up(ALL);
+    store.run_only(ALL);
     store.cluster.fire(store.ring[3], Timer::HandOff);
     store.cluster.deliver_if(|it| it.message.kind() == "Handoff");
     let taken = std::mem::take(&mut store.cluster.network);
-    store.up(&[0, 1, 3]);
+    store.run_only(&[0, 1, 3]);
     assert!(store.put(0, Some('b'), None));
-    store.up(ALL);
+    store.run_only(ALL);
     store.cluster.network = taken;
     assert_eq!(store.cluster.deliver(), 1);
     assert_eq!(store.stored(), ["ab", "ab", "a", "ab"]);
@@ -163,7 +164,7 @@ fn a_hint_stays_if_it_has_grown_since_the_home_took_it() {
 #[test]
 fn a_server_that_is_no_home_points_to_one_that_is_up() {
     let mut store = Store::new(config(5));
-    store.up(&[2, 4]);
+    store.run_only(&[2, 4]);
     let answer = store.call(4, Request::Put { key: 0, value: Some('a'), context: None });
     assert_eq!(answer, Some(Answer::Elsewhere(Some(NodeId(store.ring[2])))));
 }
@@ -194,9 +195,10 @@ fn a_delete_spares_a_put_that_it_has_not_seen() {
 fn a_put_that_is_tried_again_is_one_sibling() {
     let mut store = Store::new(config(3));
     let put = Request::Put { key: 0, value: Some('a'), context: None };
+    // A retry at the same server makes no new version. One at another server does, but a get returns the two as one sibling.
     for (index, versions) in [(0, "a"), (0, "a"), (1, "aa")] {
-        store.up(&[]);
-        store.up(ALL);
+        store.run_only(&[]);
+        store.run_only(ALL);
         let caller = store.cluster.call(store.ring[index], 99, 1, put.clone());
         assert_eq!(store.finish(caller), Some(Answer::Done(Response::Written)));
         assert_eq!(store.stored(), [versions; 3]);
@@ -208,9 +210,9 @@ fn a_put_that_is_tried_again_is_one_sibling() {
 #[test]
 fn a_get_repairs_the_home_that_lagged() {
     let mut store = Store::new(config(3));
-    store.up(&[0, 1]);
+    store.run_only(&[0, 1]);
     assert!(store.put(0, Some('a'), None));
-    store.up(ALL);
+    store.run_only(ALL);
     assert_eq!(store.stored(), ["a", "a", ""]);
     assert_eq!(store.get(0).0, "a");
     assert_eq!(store.stored(), ["a"; 3]);
@@ -225,11 +227,12 @@ fn equal_servers_compare_one_hash_and_unequal_ones_walk_down_to_the_key() {
     }
     store.cluster.fire(store.ring[0], Timer::Compare);
     assert_eq!(store.cluster.deliver(), 1);
-    store.up(&[0]);
+    store.run_only(&[0]);
     assert!(store.put(0, Some('a'), None));
-    store.up(ALL);
+    store.run_only(ALL);
     store.cluster.fire(store.ring[1], Timer::Compare);
     store.cluster.fire(store.ring[0], Timer::Compare);
+    // Each of the two comparisons sends hashes for the root and for the three levels below it.
     assert_eq!(store.cluster.deliver_if(|it| it.message.kind() == "Hashes"), 2 * 4);
     store.cluster.deliver_if(|it| it.message.kind() == "Differ");
     assert_eq!(store.cluster.kinds_on_the_way(), [(store.ring[0], store.ring[1], "Repair")]);
@@ -240,9 +243,9 @@ fn equal_servers_compare_one_hash_and_unequal_ones_walk_down_to_the_key() {
 #[test]
 fn a_server_on_a_new_disk_loses_no_put_and_gets_its_keys_back() {
     let mut store = Store::with_a(config(3));
-    store.up(&[1, 2]);
+    store.run_only(&[1, 2]);
     store.cluster.wipe(store.ring[0]);
-    store.up(ALL);
+    store.run_only(ALL);
     assert!(store.put(0, Some('b'), None));
     (0..2).for_each(|_| store.fire_everywhere(Timer::Compare));
     assert_eq!(store.stored(), ["ab"; 3]);
@@ -251,9 +254,9 @@ fn a_server_on_a_new_disk_loses_no_put_and_gets_its_keys_back() {
 /// The homes have deleted a value of which the stand-in at place 3 still has a hint.
 fn deleted_behind_a_hint() -> Store {
     let mut store = Store::new(config(4));
-    store.up(&[0, 1, 3]);
+    store.run_only(&[0, 1, 3]);
     assert!(store.put(0, Some('a'), None));
-    store.up(&[0, 1, 2]);
+    store.run_only(&[0, 1, 2]);
     let (_, context) = store.get(0);
     assert!(store.put(0, None, Some(context)));
     store
@@ -263,7 +266,7 @@ fn deleted_behind_a_hint() -> Store {
 fn a_tombstone_stays_until_the_hints_are_home() {
     let mut store = deleted_behind_a_hint();
     store.fire_everywhere(Timer::Collect);
-    store.up(ALL);
+    store.run_only(ALL);
     store.fire_everywhere(Timer::Collect);
     assert_eq!(store.stored(), ["-", "-", "-", "a"]);
     store.fire_everywhere(Timer::HandOff);
@@ -274,13 +277,13 @@ fn a_tombstone_stays_until_the_hints_are_home() {
 #[test]
 fn a_late_message_does_not_bring_a_collected_value_back() {
     let mut store = deleted_behind_a_hint();
-    store.up(ALL);
+    store.run_only(ALL);
     store.cluster.fire(store.ring[3], Timer::HandOff);
     let late = store.cluster.network.clone();
     store.cluster.deliver();
     store.fire_everywhere(Timer::Collect);
-    store.up(&[]);
-    store.up(ALL);
+    store.run_only(&[]);
+    store.run_only(ALL);
     store.cluster.network = late;
     assert!(store.cluster.deliver() > 0);
     assert_eq!(store.stored(), [""; 4]);
@@ -322,16 +325,16 @@ fn a_context_does_not_grow_with_the_number_of_collections() {
 fn a_put_replaces_what_a_stand_in_wrote_under_an_earlier_name() {
     let mut store = Store::new(config(5));
     for value in ['a', 'b'] {
-        store.up(&[3, 4]);
+        store.run_only(&[3, 4]);
         assert!(store.put(3, Some(value), None));
-        store.up(ALL);
+        store.run_only(ALL);
         store.fire_everywhere(Timer::HandOff);
     }
     assert_eq!(store.stored(), ["ab", "ab", "ab", "", ""], "after a handoff, it writes under a new name");
     let (_, both) = store.get(0);
-    store.up(&[3, 4]);
+    store.run_only(&[3, 4]);
     assert!(store.put(3, Some('c'), Some(both)));
-    store.up(ALL);
+    store.run_only(ALL);
     store.fire_everywhere(Timer::HandOff);
     assert_eq!(store.stored(), ["c", "c", "c", "", ""]);
 }
@@ -417,7 +420,7 @@ fn the_watch_sees_a_delete_that_spares_what_its_client_had_read() {
     for up in [[0, 1], [3, 4]] {
         let mut store = Store::with_a(config(5));
         let (_, context) = store.get(0);
-        store.up(&up);
+        store.run_only(&up);
         assert!(store.put(up[0], None, Some(context)));
         let mut watch = Watch::default();
         let found = store.cluster.steps.into_iter().try_for_each(|mut step| {

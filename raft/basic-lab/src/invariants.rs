@@ -25,6 +25,7 @@ const MACHINE_SAFETY: &str = "State Machine Safety";
 const DURABILITY: &str = "Committed Is Durable";
 
 type Verdict = Result<(), Violation>;
+/// A live server, with its id.
 type Running<'a> = (NodeId, &'a KvServer);
 
 /// The properties speak of the whole past, which no server remembers.
@@ -78,6 +79,7 @@ impl History {
         }
     }
 
+    /// Checks State Machine Safety for the entries that the server has just committed, which follow the index `after`.
     fn check_applied(&mut self, (id, server): Running<'_>, after: Index) -> Verdict {
         for index in after.min(self.committed.len()) + 1..=server.commit_index {
             let entry = &server.disk.log[index - 1];
@@ -101,6 +103,7 @@ impl History {
         index == 0 || server.disk.log.get(index - 1) == Some(&self.committed[index - 1].0)
     }
 
+    /// Checks Leader Completeness: a leader has every entry that was committed in its term or an earlier one.
     fn check_complete(&self, (id, server): Running<'_>) -> Verdict {
         let term = server.disk.current_term;
         let index = self.committed.partition_point(|(_, since)| *since <= term);
@@ -183,6 +186,7 @@ fn goal(server: &KvServer, effect: &Effect<KvServer>) -> Option<&'static str> {
     match effect {
         Effect::Event(Action::BecomeLeader { .. }) => Some(ELECTED),
         Effect::Event(Action::HandleRequestVote { vote_granted: false, .. }) => Some(VOTE_REFUSED),
+        // A rejection with index 0 reports a stale term, and any other a log mismatch.
         Effect::Send(_, Rpc::AppendEntriesReply { success: false, index: 1.., .. }) => Some(MISMATCH),
         Effect::Event(Action::Commit { after, .. }) if server.is_leader() => {
             let is_old = server.disk.term_at(after + 1) < Some(server.disk.current_term);

@@ -178,7 +178,7 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
     };
     good.validate().expect("the paper's timeouts");
     boot(1, &good);
-    assert_snapshot!(says_why(|| boot(9, &good)).unwrap(), @"n9 must be a member of its own cluster, or a spare");
+    assert_snapshot!(catch_panic(|| boot(9, &good)).unwrap(), @"n9 must be a member of its own cluster, or a spare");
     let timeout = &good.election_timeout;
     for (config, why) in [
         (Config { members: vec![], ..good.clone() }, "at least one member"),
@@ -188,13 +188,13 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
         (Config { max_appends_in_flight: 0, ..good.clone() }, "at least 1"),
     ] {
         let error = config.validate().expect_err(why).to_string();
-        let message = says_why(|| boot(1, &config)).expect("it does not start");
+        let message = catch_panic(|| boot(1, &config)).expect("it does not start");
         assert!(error.contains(why) && message.contains(why), "{error}; {message}");
     }
 }
 
 /// Returns the panic message, if there is a panic.
-pub(crate) fn says_why(act: impl FnOnce()) -> Option<String> {
+pub(crate) fn catch_panic(act: impl FnOnce()) -> Option<String> {
     let panic = catch_unwind(AssertUnwindSafe(act)).err()?;
     let error = panic.downcast_ref::<String>().cloned();
     Some(error.or_else(|| panic.downcast_ref::<&str>().map(ToString::to_string)).unwrap_or_default())
@@ -272,7 +272,7 @@ fn any_input(near_max: bool) -> impl Strategy<Value = Whatever> {
 }
 
 /// The only allowed panics. They detect members that violate Raft's own guarantees.
-pub(crate) const FOUND_OUT: [&str; 2] = ["Election Safety: ", "Leader Completeness: "];
+pub(crate) const ALLOWED_PANICS: [&str; 2] = ["Election Safety: ", "Leader Completeness: "];
 
 proptest! {
     /// A server answers, ignores or refuses any message, timer and request, even with numbers near `u64::MAX`. Its term never decreases,
@@ -283,7 +283,7 @@ proptest! {
         let config = Config { max_entries_per_append: 2, ..Config::new((1..=members).map(n)) };
         let mut terms = Term(0);
         let mut checked = Ok(());
-        let panic_message = says_why(|| {
+        let panic_message = catch_panic(|| {
             checked = survives::<Server>(&config, n(1), &inputs, |node, disk| {
                 let grew = node.current_term() >= terms;
                 terms = node.current_term();
@@ -295,7 +295,7 @@ proptest! {
         });
         checked.map_err(TestCaseError::fail)?;
         if let Some(text) = panic_message {
-            prop_assert!(FOUND_OUT.iter().any(|name| text.starts_with(name)), "{text}");
+            prop_assert!(ALLOWED_PANICS.iter().any(|name| text.starts_with(name)), "{text}");
         }
     }
 }

@@ -183,6 +183,7 @@ fn figure_7_every_follower_converges() {
         let mut cluster = Cluster::new(3);
         cluster.hand(2, 1, 6, append(0, 0, leader, 0));
         cluster.hand(1, 3, 7, append(0, 0, log, 0));
+        // This message only moves n1 to term 7, so that it is elected in term 8, as in the figure.
         cluster.hand(3, 1, 7, Body::PreVoteReply { granted: false });
         cluster.drop_if(|_| true);
         cluster.elect(1);

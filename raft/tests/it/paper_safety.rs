@@ -146,7 +146,7 @@ fn server(id: u32, current_term: u64, voted_for: Option<u32>, terms: &[u64]) -> 
     Raft::<Store>::boot(n(id), &Config::new((1..=3).map(NodeId)), durable, &mut Effects::default())
 }
 
-/// The same, leading the term after `current_term`.
+/// Boots a server with no-ops of these `terms`, and elects it in the term after `current_term`.
 fn leader(id: u32, current_term: u64, terms: &[u64]) -> Server {
     let mut node = server(id, current_term, None, terms);
     Effects::default().step(Time::ZERO, &mut node, &Input::Timer(Timer::Election));
@@ -156,7 +156,7 @@ fn leader(id: u32, current_term: u64, terms: &[u64]) -> Server {
     node
 }
 
-/// The same, after a leader of its term has sent it this commit index.
+/// Boots a follower with no-ops of these `terms`, and lets it commit up to the index `commit`.
 fn committed(id: u32, terms: &[u64], commit: u64) -> Server {
     let term = terms.last().copied().unwrap_or(1);
     let mut node = server(id, term, None, terms);

@@ -64,6 +64,7 @@ fn an_empty_budget_stops_retries_until_a_success_refills_it() {
     serve(&mut cluster, 2, 1);
     cluster.call(1, 1, 3, Work);
     cluster.fire(1, timeout(3, 1));
+    // The second call took one attempt, and earned the token that pays for the third call's retry.
     assert_eq!(attempts(&cluster, 1).len(), 5);
 }
 
@@ -113,12 +114,14 @@ fn a_hedge_that_the_bulkhead_refuses_costs_no_token() {
     cluster.fire(1, timeout(1, 1));
     cluster.call(1, 1, 2, Work);
     cluster.fire(1, timeout(2, 1));
+    // The only token paid for the first call's second attempt, so the second call gets just one.
     assert_eq!(attempts(&cluster, 1).len(), 3);
 }
 
 #[test]
 fn a_slow_server_does_not_take_the_permits_of_another() {
     let (mut cluster, _) = called(Config { nodes: 3, bulkhead: Some(1), ..pair() });
+    // Clients alternate between the two servers, so client 3 needs the permit that client 1 holds.
     let [other, same] = [2, 3].map(|client| cluster.call(1, client, 1, Work));
     assert_eq!([other, same].map(|it| outcome(&cluster, it)), [None, Some(Err(Failure::Overloaded))]);
 }

@@ -25,19 +25,23 @@ pub(crate) struct Driver {
     origin: Time,
     node: Box<dyn Hosted>,
     /// Whether the node was leader after its last step.
-    has_led: bool,
+    was_leader: bool,
     elections_won: u64,
+    /// The effects that the node's steps have asked for.
     asked: CollectedEffects,
+    /// The transfers of messages that are too long for one parcel.
     fragments: Fragments,
     /// How many records are durable.
     synced: u64,
     /// Outputs that wait, oldest first.
     waiting: VecDeque<Output>,
+    /// The node's messages to itself, with their trace contexts. `tick` delivers them.
     to_itself: VecDeque<(PacketId, Option<Context>, Box<dyn AnyMessage>)>,
     /// Seeds the random choices of each step.
     choice_rng: Xoshiro256PlusPlus,
     /// The number of packets created since the boot.
     sequence: u64,
+    /// The node's id, the current time, the number of the next step, and the recorder.
     steps: Steps,
 }
 
@@ -49,6 +53,7 @@ struct CollectedEffects {
     outputs: VecDeque<Output>,
     /// The records that the server has not taken yet.
     frames: Vec<u8>,
+    /// How many records the node has ever written, durable or not.
     written: u64,
     events: Vec<(&'static str, u64)>,
     /// Draws the delays of timers.
@@ -108,6 +113,7 @@ impl Driver {
         wire: &mut dyn Wire,
         host: &mut dyn FnMut(Booting, &mut Steps) -> Box<dyn Hosted>,
     ) -> Box<dyn Machine> {
+        // The seed is inverted, so that choices and timer delays come from different streams.
         let mut choice_rng = Xoshiro256PlusPlus::seed_from_u64(!seed);
         let mut steps = Steps { id, next: 0, now: Time::ZERO, recorder };
         let node = host(Booting { disk, records, choices: choice_rng.random() }, &mut steps);
@@ -123,7 +129,7 @@ impl Driver {
             life,
             origin,
             node,
-            has_led: false,
+            was_leader: false,
             elections_won: 0,
             asked,
             fragments: Fragments::default(),
@@ -147,8 +153,8 @@ impl Driver {
     /// Carries out the effects of the step that was emitted last.
     fn execute_effects(&mut self, wire: &mut dyn Wire) {
         let leads = self.node.leads();
-        self.elections_won += u64::from(leads && !self.has_led);
-        self.has_led = leads;
+        self.elections_won += u64::from(leads && !self.was_leader);
+        self.was_leader = leads;
         self.asked.cause = self.steps.next - 1;
         self.node.take_effects(self.steps.now, &mut self.asked);
         while let Some(output) = self.asked.outputs.pop_front() {
@@ -189,6 +195,7 @@ impl Driver {
                     .fragments
                     .send(self.steps.now, to, Box::new(move || parcel(message.kind(), message.encode()))),
                 Content::Message(to, message) => wire.send(to, parcel(message.kind(), message.encode())),
+                // `via` is the node to which the client is connected. If that is another node, it relays the answer.
                 Content::Answer(caller, answer) if caller.via == self.steps.id => {
                     return self.answer(packet, caller, &answer, wire);
                 }
@@ -324,7 +331,7 @@ impl Machine for Driver {
     fn status(&self) -> Status {
         Status {
             view: self.node.view().and_then(|json| serde_json::from_slice(&json)).unwrap_or_default(),
-            leads: self.has_led,
+            leads: self.was_leader,
             elections_won: self.elections_won,
             steps: self.steps.next,
             events: self.asked.events.clone(),

@@ -36,6 +36,7 @@ type Label = (u64, String, String, u64, usize);
 pub(crate) struct Fragments {
     outgoing: BTreeMap<NodeId, (Time, Outgoing)>,
     incoming: BTreeMap<NodeId, (Time, Parcel)>,
+    /// The receiver, kind and payload of each parcel that is ready to leave.
     due: Vec<(NodeId, &'static str, Vec<u8>)>,
 }
 
@@ -109,6 +110,7 @@ impl Fragments {
                 .map(|receipt| self.on_receipt(now, from, receipt))
                 .map(|()| None);
         }
+        // The label is a log frame at offset 0 with the number 0, and its checksum is verified.
         let label = frame::read(&parcel.payload, 0, 0, true).ok_or("the fragment has no label")?;
         let (sequence, kind, traceparent, length, offset): Label = codec::read(label.payload)?;
         let data = &parcel.payload[label.end..];
@@ -149,6 +151,7 @@ impl Fragments {
         if (incarnation, sequence) != (parcel.life, parcel.sequence) {
             return;
         }
+        // The transfer ends if the peer has lost its earlier fragments, or has the whole message.
         if received != *sent || received == parcel.payload.len() {
             return self.give_up(from);
         }

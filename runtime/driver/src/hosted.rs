@@ -125,6 +125,7 @@ pub(crate) struct Typed<N: Node> {
     deployment: Deployment<N>,
     leads: fn(&N) -> bool,
     effects: protocol::Effects<N>,
+    /// A thread that keeps a second copy of the durable state for snapshots, and frees what the node discards.
     snapshot_worker: SnapshotWorker<N::Durable>,
     /// The armed timers in ascending order, each with the time at which it is due.
     timers: Vec<(N::Timer, Time)>,
@@ -192,6 +193,7 @@ impl<N: Node> Typed<N> {
         it
     }
 
+    /// Emits the random choices of the last handler, if it made any, as a step of their own.
     fn report_choices(&mut self, steps: &mut Steps) {
         let choices = self.effects.choices();
         if !choices.is_empty() {
@@ -245,6 +247,7 @@ impl<N: Node> Hosted for Typed<N> {
                 Effect::Send(node, message) => to.send(place, node, Box::new(message), is_early(place)),
                 Effect::Reply(caller, answer) => to.reply(place, caller, AnyAnswer(Box::new(answer))),
                 Effect::Persist(record) => {
+                    // The algorithm may offer a shorter form of the record for the log.
                     let short = N::shortened(&record);
                     let length = to.persist(&|bytes| codec::write(bytes, short.as_ref().unwrap_or(&record)));
                     self.snapshot_worker.apply(record, length);

@@ -51,7 +51,7 @@ impl fmt::Display for MergeError {
 
 impl std::error::Error for MergeError {}
 
-fn files(path: &Path) -> impl Fn(io::Error) -> MergeError {
+fn io_error_at(path: &Path) -> impl Fn(io::Error) -> MergeError {
     move |source| MergeError::Files { path: path.to_owned(), source }
 }
 
@@ -70,7 +70,7 @@ impl Lines {
     fn open(path: &Path) -> Result<Lines, MergeError> {
         Ok(Lines {
             path: path.to_owned(),
-            file: BufReader::new(File::open(path).map_err(files(path))?),
+            file: BufReader::new(File::open(path).map_err(io_error_at(path))?),
             number: 0,
         })
     }
@@ -80,7 +80,7 @@ impl Lines {
         let mut line = Vec::new();
         while line.trim_ascii().is_empty() {
             self.number += 1;
-            if self.file.read_until(b'\n', &mut line).map_err(files(&self.path))? == 0 {
+            if self.file.read_until(b'\n', &mut line).map_err(io_error_at(&self.path))? == 0 {
                 return Ok(None);
             }
         }
@@ -117,10 +117,12 @@ struct Recording {
     /// The records at the boot, and those that were durable at the end.
     booted_with: u64,
     synced: u64,
+    /// The time of the last step, in nanoseconds since 1970.
     ends: u64,
 }
 
 impl Recording {
+    /// Returns a numeric field of the header line.
     fn number(&self, name: &str) -> u64 {
         self.head[name].as_u64().unwrap_or(0)
     }
@@ -141,7 +143,7 @@ fn consumed_packet(step: &Json) -> Option<u64> {
 /// Reads a recording once, and notes the packets that end in it. `None`: the node was killed before its first step.
 fn survey(
     path: &Path,
-    ending: &mut HashSet<u64>,
+    consumed: &mut HashSet<u64>,
     calls: &mut Calls,
 ) -> Result<Option<Recording>, MergeError> {
     let mut lines = Lines::open(path)?;
@@ -158,7 +160,7 @@ fn survey(
         incarnation.booted_with = if name == "booted" { records } else { incarnation.booted_with };
         incarnation.synced = records;
         incarnation.ends = incarnation.number("booted").saturating_add(step["at"].as_u64().unwrap_or(0));
-        ending.extend(consumed_packet(&step));
+        consumed.extend(consumed_packet(&step));
         calls.survey(&step);
     }
     Ok((incarnation.ends > 0).then_some(incarnation))
@@ -170,7 +172,7 @@ struct Lane {
     lives: VecDeque<Recording>,
     reading: Option<(Recording, Lines)>,
     ready: VecDeque<(u64, Json)>,
-    /// The number in the trace of each step that has outputs, and how many of them have not left.
+    /// Maps the recorded number of each step with outputs to its number in the trace, and to how many of its outputs are still unsent.
     causes: HashMap<u64, (u64, usize)>,
 }
 
@@ -197,6 +199,7 @@ impl Lane {
                 (incarnation.ends, json!({ "place": { "node": incarnation.number("node") }, "what": what }))
             };
             let crashed = |records| at_node(json!({ "crashed": { "records": records } }));
+            // A crash reports how many records survived it. The next boot shows that, unless the disk was replaced.
             match self.lives.front() {
                 Some(next) if next.number("disk") != incarnation.number("disk") => {
                     self.ready.extend([crashed(incarnation.synced), at_node(json!("wiped"))]);
@@ -219,12 +222,12 @@ impl Lane {
 /// The folder has no recordings, they belong to different clusters, or one is missing or damaged.
 pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     let mut incarnations = Vec::new();
-    let mut ending = HashSet::new();
+    let mut consumed = HashSet::new();
     let mut calls = Calls::default();
-    for entry in fs::read_dir(folder).map_err(files(folder))? {
-        let path = entry.map_err(files(folder))?.path();
+    for entry in fs::read_dir(folder).map_err(io_error_at(folder))? {
+        let path = entry.map_err(io_error_at(folder))?.path();
         if path.to_string_lossy().ends_with(ENDING) {
-            incarnations.extend(survey(&path, &mut ending, &mut calls)?);
+            incarnations.extend(survey(&path, &mut consumed, &mut calls)?);
         }
     }
     incarnations.sort_by_key(|incarnation| (incarnation.number("node"), incarnation.number("life")));
@@ -256,12 +259,13 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         "schema": "synod.trace/1", "algorithm": head["algorithm"], "seed": 0, "nodes": head["nodes"],
         "config": { "cluster": head["cluster"], "real": true }, "node_config": head["node_config"],
     });
-    let mut out = io::BufWriter::new(File::create(trace).map_err(files(trace))?);
+    let mut out = io::BufWriter::new(File::create(trace).map_err(io_error_at(trace))?);
     writeln!(out, "{{\"schema\":{},{}", header["schema"], without(header.clone(), "schema"))
-        .map_err(files(trace))?;
+        .map_err(io_error_at(trace))?;
     let mut writer = Writer { out, steps: 0, now: 0, packets: 0, in_flight: HashMap::new() };
     loop {
         lanes.values_mut().try_for_each(|lane| lane.fill(ends))?;
+        // A step that consumes a packet must wait until the step that sent it is written.
         let may_go =
             |step: &Json| consumed_packet(step).is_none_or(|packet| writer.in_flight.contains_key(&packet));
         let next = lanes.values_mut().filter(|lane| lane.ready.front().is_some_and(|(_, step)| may_go(step)));
@@ -269,16 +273,18 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         let (at, step) = lane.ready.pop_front().expect("it was looked at");
         let sent = what(&step).1["packet"].as_u64().filter(|_| what(&step).0 == "sent");
         for step in calls.arrange(step) {
-            writer.step(at.saturating_sub(begins), step, &mut lane.causes).map_err(files(trace))?;
+            writer.step(at.saturating_sub(begins), step, &mut lane.causes).map_err(io_error_at(trace))?;
         }
         if let Some(packet) =
-            sent.filter(|packet| !ending.contains(packet) && ends.saturating_sub(at) > GRACE)
+            sent.filter(|packet| !consumed.contains(packet) && ends.saturating_sub(at) > GRACE)
         {
             let lost =
                 json!({ "place": "network", "what": { "dropped": { "packet": packet, "why": "lost" } } });
-            writer.step(0, lost, &mut lane.causes).map_err(files(trace))?;
+            // The writer never moves time backwards, so time 0 puts the loss at the time of the send.
+            writer.step(0, lost, &mut lane.causes).map_err(io_error_at(trace))?;
         }
     }
+    // A lane that still has steps is blocked on a packet that no recording sends.
     if let Some(packet) = lanes.values().filter_map(|lane| consumed_packet(&lane.ready.front()?.1)).next() {
         let _ = fs::remove_file(trace);
         // A packet's id has 8 bits of its sender, 24 of the incarnation, and 32 of a sequence number.
@@ -287,7 +293,7 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
         let why = format!("a node got a message that n{node}-life-{incarnation}{ENDING} does not have");
         return Err(refused(folder, why + "; record all nodes, and copy their files into one folder"));
     }
-    writer.out.flush().map_err(files(trace))?;
+    writer.out.flush().map_err(io_error_at(trace))?;
     Ok(Merged { steps: writer.steps, ..merged })
 }
 

@@ -100,13 +100,14 @@ impl Log {
             first = next;
         }
         let last = name(SEGMENT, first);
-        let mut file = watch(at, &last)?;
+        let mut file = open_watched(at, &last)?;
         let unpromised = check_last(&file).and_then(|()| segment::unpromised(&file, first));
         let (offset, frames) = unpromised.map_err(failed(at, &last, &file))?;
         // After a failed fsync, Linux may keep showing bytes that it will never write. Only a new write makes the next fsync include them.
         if !frames.is_empty() {
             file.write(offset, &frames).map_err(disk_error(at, &last))?;
         }
+        // Replay the last segment with checksums verified (`true`), and cut off a torn tail.
         let scanned = segment::recover(&mut file, Position::first(first), true, &mut take);
         let scanned = scanned.map_err(failed(at, &last, &file))?;
         let file = file.file;
@@ -268,7 +269,8 @@ fn seal(file: &mut dyn File) -> io::Result<()> {
 /// Reads a segment that has a successor, and returns the length of its frames.
 fn read_sealed(at: &dyn Folder, first: u64, next: u64, take: segment::Take<'_>) -> Result<usize, LogError> {
     let name = name(SEGMENT, first);
-    let mut file = watch(at, &name)?;
+    let mut file = open_watched(at, &name)?;
+    // All records before `next` must be there. `true` verifies their checksums.
     let end =
         segment::scan(&file, Position::first(first), next, true, take).map_err(failed(at, &name, &file))?.end;
     if end.records != next {
@@ -282,7 +284,8 @@ fn read_sealed(at: &dyn Folder, first: u64, next: u64, take: segment::Take<'_>) 
     Ok(end.offset - FRAMES)
 }
 
-/// A segment is made with its marks, so one without them was emptied, and one that is sealed is not the last.
+/// Checks the marks of the last segment. Every segment is created with marks, so blank ones mean that the file was emptied. A seal means
+/// that a later segment is missing.
 fn check_last(file: &dyn File) -> Result<(), Damage> {
     let is_blank =
         file.read(0..FRAMES).is_ok_and(|marks| marks.len() < FRAMES || marks.iter().all(|it| *it == 0));
@@ -355,7 +358,8 @@ fn disk_error(at: &dyn Folder, name: &str) -> impl FnOnce(io::Error) -> LogError
     |source| LogError::Disk { path, source }
 }
 
-fn watch(at: &dyn Folder, name: &str) -> Result<Watched, LogError> {
+/// Opens a file that remembers its I/O errors, so that `failed` can tell them from corruption.
+fn open_watched(at: &dyn Folder, name: &str) -> Result<Watched, LogError> {
     Ok(Watched { file: at.open(name).map_err(disk_error(at, name))?, error: None.into() })
 }
 

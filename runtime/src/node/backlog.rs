@@ -15,7 +15,7 @@ use synod_protocol::Caller;
 
 const ROUND: Duration = Duration::from_millis(100);
 /// An overload is over this long after the last round that showed it. A round that lasts as long was a stall, and does not count.
-const MEMORY: Duration = Duration::from_secs(1);
+const OVERLOAD_EXPIRY: Duration = Duration::from_secs(1);
 /// The backlog counts no more calls than this, which bounds its memory.
 const MAX_OPEN: usize = 1 << 14;
 
@@ -75,23 +75,25 @@ impl Backlog {
         let Round { number, began, left, answered, last_answer, newest_write, has_moved, has_refused } =
             self.round;
         // A round that watches only dropped calls must end too, or the node would not see an overload begin.
-        let is_stuck = has_moved && now - began >= MEMORY;
+        let is_stuck = has_moved && now - began >= OVERLOAD_EXPIRY;
         if left == 0 || (answered > 0 && now - began >= ROUND) || is_stuck {
+            // Forget the calls that an answered write has overtaken.
             if let Some(admitted) = newest_write.filter(|_| left > 0) {
                 self.forget(now - admitted, now);
             }
             let left = self.round.left;
             let took = if left == 0 { last_answer } else { now } - began;
-            if answered > 0 && took < MEMORY {
+            if answered > 0 && took < OVERLOAD_EXPIRY {
                 self.busy = self.busy * 3 / 4 + took;
                 self.answers = self.answers * 0.75 + f64::from(answered);
                 // Refusals keep the queue short, and must not count as the end of the overload.
                 if left > 0 || has_refused {
-                    self.overloaded_until = last_answer + MEMORY;
+                    self.overloaded_until = last_answer + OVERLOAD_EXPIRY;
                 }
             }
             self.round = Round::new(number + 1, self.open.len(), now);
         }
+        // The wait is the average time per answer, times the open calls.
         (now < self.overloaded_until).then(|| self.busy.mul_f64(self.open.len() as f64 / self.answers))
     }
 
@@ -108,6 +110,7 @@ impl Backlog {
     pub(super) fn on_answer(&mut self, caller: Caller, is_write: bool, now: Instant) {
         let Some((admitted, round)) = self.open.remove(&caller) else { return };
         self.round.has_moved = true;
+        // The current round watches only calls that were admitted before it began.
         if round < self.round.number {
             self.round.newest_write = self.round.newest_write.max(is_write.then_some(admitted));
             self.round.left -= 1;

@@ -27,11 +27,11 @@ use crate::{
 pub(super) struct Service {
     node: Services,
     /// A backup keeps removed files on the disk and reads all of them, so a node sends one at a time.
-    turn: Arc<Semaphore>,
+    permit: Arc<Semaphore>,
 }
 
 pub(super) fn service(node: Services) -> BackupServer<Service> {
-    BackupServer::new(Service { node, turn: Arc::new(Semaphore::new(1)) })
+    BackupServer::new(Service { node, permit: Arc::new(Semaphore::new(1)) })
 }
 
 impl Service {
@@ -46,7 +46,8 @@ impl Service {
                 "with `reads = eventual` no server knows that it has all writes; stop the tail, and restore from its data folder",
             ));
         }
-        // A server of a chain passes a read on unless it is the tail, and its role changes only with its epoch.
+        // In chain replication, a server other than the tail relays the read, so its answer says nothing about its own log. A role
+        // changes only with the epoch, so the same epoch before and after proves that this node was the tail throughout.
         let before = self.role_and_epoch().await?;
         if before.as_ref().is_some_and(|(role, _)| role != "tail" && role != "alone") {
             return Err(elsewhere());
@@ -56,6 +57,7 @@ impl Service {
             .asks
             .send(Ask {
                 session: None,
+                // The method's name and status code, for the trace.
                 method: ("synod.backup.v1.Backup/Take", |_| "OK"),
                 request,
                 parent: None,
@@ -101,7 +103,7 @@ impl Backup for Service {
             return Err(Status::permission_denied(other_cluster(&facts.config.name, &cluster)));
         }
         let busy = |_| Status::resource_exhausted("this node is sending another backup");
-        let turn = self.turn.clone().try_acquire_owned().map_err(busy)?;
+        let permit = self.permit.clone().try_acquire_owned().map_err(busy)?;
         self.read(read).await?;
         let id = facts.id;
         let data = facts.config.nodes[facts.id.0 as usize - 1].data.clone();
@@ -115,7 +117,7 @@ impl Backup for Service {
                     let _ = timeout(SILENCE, sender.send(Err(status))).await;
                 }
             }
-            drop(turn);
+            drop(permit);
         });
         Ok(Response::new(ReceiverStream::new(stream)))
     }

@@ -47,6 +47,7 @@ pub(super) type Reply = oneshot::Sender<Result<(Session, Option<Answer<String>>)
 
 pub(super) struct Calls {
     id: NodeId,
+    /// How often the node's disk was replaced.
     disk: u64,
     /// The numbers that are reserved for sessions. Each is used once with each client, and `slot` names the next client.
     pub(super) numbers: Range<u64>,
@@ -122,8 +123,9 @@ impl Calls {
         session
     }
 
-    /// One number lasts for more sessions than a turn of the event loop gives out.
-    pub(super) fn needs_numbers(&self) -> bool {
+    /// Returns whether more numbers must be reserved. One spare number is enough: it makes `MAX_CALLS` sessions, which is more than one
+    /// iteration of the event loop gives out.
+    pub(super) fn needs_session_numbers(&self) -> bool {
         self.numbers.start + 1 >= self.numbers.end
     }
 

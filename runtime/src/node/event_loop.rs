@@ -39,12 +39,14 @@ const PULSE: Duration = Duration::from_millis(100);
 /// The node handles up to this many inputs from each queue before its outputs are sent.
 const BATCH: usize = 256;
 /// A node accepts no input while this many outputs or bytes wait for an fsync.
-const MAX_WAITING: (usize, u64) = (1 << 16, 64 << 20);
+const MAX_WAITING_OUTPUTS: usize = 1 << 16;
+const MAX_UNSYNCED_BYTES: u64 = 64 << 20;
 /// The time that open calls get to finish during a shutdown.
 const DRAIN: Duration = Duration::from_secs(1);
-/// A disk hangs when a write has waited for this many pulses. The node counts pulses, because it may have been frozen itself.
+/// A disk hangs when a write has waited for this many pulses. Elapsed time would wrongly blame the disk after the whole process was
+/// suspended.
 const HUNG_AFTER_PULSES: u32 = 50;
-/// For a shorter request, the store's size at the last pulse is exact enough.
+/// From this request length on, `check_store` asks for the store's current size. Below it, the size at the last pulse is exact enough.
 const LONG_REQUEST: usize = 1 << 10;
 
 pub(super) enum Control {
@@ -96,12 +98,16 @@ pub(super) struct EventLoop {
     pub(super) machine: Box<dyn Machine>,
     pub(super) outputs: Outputs,
     pub(super) disk: Disk,
+    /// Each peer's data folder and newest message, by which the node refuses stale folders and duplicates.
     known: PeerTable,
+    /// The data folder's file `meta`, which stores the reserved session numbers and a peer's refusal.
     meta: Meta,
+    /// How many of the peers' messages were delivered, and how many were refused as repeated or undecodable.
     pub(super) received: u64,
     pub(super) refused: u64,
     /// How many inputs of peers and of clients waited when the loop last looked.
     pub(super) queued: (usize, usize),
+    /// During a shutdown, the deadline for the open calls.
     stops_at: Option<Instant>,
     /// The algorithm's report at the last pulse.
     last_report: Report,
@@ -144,7 +150,7 @@ impl EventLoop {
 
     pub(super) async fn run(mut self, mut inputs: Inputs, serving: Serving) -> Result<(), Error> {
         let mut pulse = time::interval(PULSE);
-        let mut has_led = false;
+        let mut was_leader = false;
         pulse.set_missed_tick_behavior(time::MissedTickBehavior::Delay);
         let mut timer = std::pin::pin!(sleep(Duration::ZERO));
         self.update_readiness();
@@ -184,7 +190,7 @@ impl EventLoop {
                     self.stalled = [0, 1].map(|at| if waits[at] { self.stalled[at].saturating_add(1) } else { 0 });
                     self.facts.is_disk_slow.store(self.stalled[0] >= HUNG_AFTER_PULSES / 10, Relaxed);
                     let leads = self.machine.status().leads;
-                    if std::mem::replace(&mut has_led, leads) != leads {
+                    if std::mem::replace(&mut was_leader, leads) != leads {
                         tracing::info!("{} {}", self.facts.id, if leads { "leads" } else { "no longer leads" });
                     }
                     self.update_readiness();
@@ -202,6 +208,7 @@ impl EventLoop {
             }
         }
         self.flush()?;
+        // This makes the gRPC server send GOAWAY on each connection.
         drop(serving.accepting);
         // The last answers and GOAWAY have to get through their sockets.
         sleep(PULSE / 2).await;
@@ -252,7 +259,7 @@ impl EventLoop {
     fn has_room(&self) -> bool {
         // A paused node drops its inputs.
         self.paused.is_some()
-            || self.machine.waiting() < MAX_WAITING.0 && self.disk.unsynced_bytes < MAX_WAITING.1
+            || self.machine.waiting() < MAX_WAITING_OUTPUTS && self.disk.unsynced_bytes < MAX_UNSYNCED_BYTES
     }
 
     fn flush(&mut self) -> Result<(), Error> {
@@ -262,7 +269,7 @@ impl EventLoop {
         if self.disk.wants_snapshot() {
             self.disk.snapshot(self.machine.snapshot_in_parts());
         }
-        if self.outputs.calls.needs_numbers() {
+        if self.outputs.calls.needs_session_numbers() {
             self.outputs.calls.numbers = self.meta.reserve_numbers()?;
         }
         Ok(())

@@ -22,6 +22,7 @@ use crate::{
     tls, warn,
 };
 
+/// These are keys of gRPC metadata. A peer sets `REPORTS` to announce that it will report its `Standing`.
 pub(super) const HELLO: &str = "synod-hello-bin";
 pub(super) const ORIGIN: &str = "synod-origin-bin";
 pub(super) const REPORTS: &str = "synod-reports";
@@ -32,7 +33,7 @@ pub(super) const MAX_ENVELOPE_BYTES: usize = 64 << 20;
 pub(super) struct Arrival {
     pub(super) stream: Arc<Stream>,
     pub(super) parcel: Parcel,
-    /// A stream is not read while its envelopes in the queue have as many bytes as one envelope may have.
+    /// The parcel's share of its stream's byte budget. A stream is not read while its queued parcels use up `MAX_ENVELOPE_BYTES`.
     pub(super) room: OwnedSemaphorePermit,
 }
 
@@ -51,10 +52,12 @@ impl Stream {
 pub(super) struct Service {
     pub(super) facts: Arc<Facts>,
     pub(super) to_node: mpsc::Sender<Arrival>,
+    /// The peers' data folders as last seen, by which the node refuses a peer that has lost data.
     pub(super) known: PeerTable,
+    /// Whether a peer with a replaced disk is admitted even while some node runs the first release.
     pub(super) takes_replaced_disks: bool,
     /// The links to the peers; node 1 comes first.
-    pub(super) wakers: Vec<Option<Arc<Link>>>,
+    pub(super) peer_links: Vec<Option<Arc<Link>>>,
 }
 
 fn metadata<M: Message + Default, T>(request: &Request<T>, name: &str) -> Option<M> {
@@ -102,8 +105,8 @@ impl Progress for Service {
         let (request, Synced { records, standing }) = split(request);
         let from = self.admit(&request).await?.from;
         self.known.note_records(from, records);
-        if let Some(link) = &self.wakers[from as usize - 1] {
-            link.hear(standing, request.metadata());
+        if let Some(link) = &self.peer_links[from as usize - 1] {
+            link.note_peer_report(standing, request.metadata());
         }
         let mut response = Response::new(Nothing {});
         response.metadata_mut().insert(CLOCK, self.facts.clock.read().into());
@@ -130,14 +133,15 @@ impl Peer for Service {
         if is_probe && self.facts.is_disk_slow.load(Relaxed) {
             return Err(Status::unavailable("this node waits for its disk"));
         }
-        if let Some(link) = &self.wakers[hello.from as usize - 1] {
-            // No report follows a probe, so the last one has to stay.
+        if let Some(link) = &self.peer_links[hello.from as usize - 1] {
+            // A new stream resets the peer's standing until its first report. A probe must not, because no report follows it.
             if !is_probe {
-                link.hear(
+                link.note_peer_report(
                     request.metadata().contains_key(REPORTS).then(Standing::default),
                     request.metadata(),
                 );
             }
+            // The peer is up, so the outbound link ends its backoff and reconnects.
             link.wake();
         }
         if let Some(remote) = request.extensions().get::<Remote>() {

@@ -102,12 +102,14 @@ pub(super) fn serve(
     let kv = KvServer::new(clients.clone()).max_decoding_message_size(MAX_REQUEST_BYTES);
     let admin = AdminServer::new(clients.clone()).max_decoding_message_size(MAX_REQUEST_BYTES);
     let calls = CallsServer::new(clients).max_decoding_message_size(MAX_REQUEST_BYTES);
+    // A `Gate` applies the limits on clients. `Admin` also serves guests, so an operator can reach a node whose slots are all taken.
     let router = Server::builder()
         .max_concurrent_streams(STREAMS_PER_CONNECTION)
         .http2_keepalive_interval(Some(5 * PING_TIMEOUT))
         .http2_keepalive_timeout(Some(5 * PING_TIMEOUT))
         // An overloaded node's clients cancel many calls, which HTTP/2 would take for an attack.
         .http2_max_pending_accept_reset_streams(Some(16 * STREAMS_PER_CONNECTION as usize))
+        // This layer enforces deadlines, corrects two of tonic's status codes, and measures each call.
         .layer(super::services::Codes((), measured))
         .add_service(ProgressServer::new(peers.clone()))
         .add_service(PeerServer::new(peers).max_decoding_message_size(inbound::MAX_ENVELOPE_BYTES))
@@ -139,6 +141,7 @@ pub(super) fn serve(
 /// The pages have their own connection limit, so their clients cannot use up the node's file descriptors.
 pub(super) fn serve_pages(listener: TcpListener, control: mpsc::UnboundedSender<Control>) {
     let (connections, incoming) = mpsc::channel(16);
+    // This port reserves no slots for peers, and has no TLS.
     tokio::spawn(accept(listener, Places::new(MAX_SCRAPERS, 0), || None, connections));
     tokio::spawn(async { axum::serve(Accepted(incoming), health::pages(control)).await });
 }

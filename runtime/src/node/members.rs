@@ -14,7 +14,8 @@ use crate::{Config, error::printable, proto::Origin};
 /// A greeting has the fixed settings in this metadata.
 pub(super) const FIXED: &str = "synod-fixed-bin";
 
-/// Released nodes store and compare these names and those of [`LAYOUT`], so they are fixed for any algorithm. `spares` and `workers` are not among them, because a cluster may get more of those.
+/// The settings that name the first members. Released nodes store and compare these and those of [`LAYOUT`], so they are fixed for any
+/// algorithm. `spares` and `workers` are not among them, because a cluster may get more of those.
 const SETTINGS: [&str; 6] =
     ["members", "servers", "master", "coordinator", "masters.members", "chain.servers"];
 
@@ -26,7 +27,9 @@ pub(super) struct FirstMembers {
     /// Data folders hold this text, and peers compare it, so its form must never change: `members = [1,2,3]`.
     pub(super) text: String,
     pub(super) ids: Vec<NodeId>,
+    /// Advice on how to add nodes, for error messages.
     way_to_grow: String,
+    /// Which settings the algorithm declares as fixed, and which as free to change.
     declared: Settings,
     /// All settings of this boot.
     pub(super) settings: Json,

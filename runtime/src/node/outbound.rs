@@ -49,9 +49,11 @@ use crate::{
 };
 
 /// The capacity of the queue to one peer, in envelopes and in bytes.
-const QUEUE: (usize, usize) = (4_096, 32 << 20);
+const QUEUE_ENVELOPES: usize = 4_096;
+const QUEUE_BYTES: usize = 32 << 20;
 /// The shortest and the longest pause between attempts to connect.
-const BACK_OFF: (Duration, Duration) = (Duration::from_millis(10), Duration::from_millis(500));
+const MIN_BACK_OFF: Duration = Duration::from_millis(10);
+const MAX_BACK_OFF: Duration = Duration::from_millis(500);
 
 /// A node reports its log length and its standing to its peers at this interval, if either has changed.
 const REPORT: Duration = Duration::from_millis(200);
@@ -59,7 +61,9 @@ const REPORT: Duration = Duration::from_millis(200);
 /// The handshake that a node sends when it connects to a peer.
 #[derive(Clone)]
 pub(super) struct Greeting {
+    /// The ids of sender and receiver, the cluster, and the identity of the data folder.
     pub(super) hello: Hello,
+    /// The cluster's first members and initial data, and the folder's recent boots.
     pub(super) origin: Origin,
     /// The fixed settings, as JSON.
     pub(super) fixed: Vec<u8>,
@@ -135,6 +139,7 @@ pub(super) struct Peers {
 
 pub(super) struct Link {
     queue: Mutex<mpsc::Receiver<Envelope>>,
+    /// The payload bytes in the queue.
     bytes: AtomicUsize,
     /// This is also true during an attempt to connect that is likely to work: the first one, and one after the peer has called.
     is_up: AtomicBool,
@@ -166,7 +171,7 @@ impl Link {
     }
 
     /// Stores what the peer has reported about itself.
-    pub(super) fn hear(&self, standing: Option<Standing>, metadata: &MetadataMap) {
+    pub(super) fn note_peer_report(&self, standing: Option<Standing>, metadata: &MetadataMap) {
         let standings = &mut *self.standings();
         standings.peer = standing;
         standings.is_peer_paused = metadata.contains_key(PAUSED);
@@ -204,7 +209,7 @@ impl Peers {
                 links.push(None);
                 continue;
             };
-            let (sender, queue) = mpsc::channel(QUEUE.0);
+            let (sender, queue) = mpsc::channel(QUEUE_ENVELOPES);
             let queue = Mutex::new(queue);
             let is_up = true.into();
             let wake = Notify::new();
@@ -275,7 +280,7 @@ impl Peers {
             ));
             return Err(Loss::Lost);
         }
-        if link.bytes.load(Relaxed) > QUEUE.1 {
+        if link.bytes.load(Relaxed) > QUEUE_BYTES {
             return Err(Loss::Lost);
         }
         let traceparent = context.map(|context| context.to_envelope()).unwrap_or_default();
@@ -286,14 +291,14 @@ impl Peers {
         Ok(())
     }
 
-    pub(super) fn wakers(&self) -> Vec<Option<Arc<Link>>> {
+    pub(super) fn peer_links(&self) -> Vec<Option<Arc<Link>>> {
         self.links.iter().map(|link| link.as_ref().map(|(_, link)| link.clone())).collect()
     }
 
     /// Returns for each peer whether it is reachable, and how many envelopes are queued for it.
     pub(super) fn queues(&self) -> impl Iterator<Item = (NodeId, bool, usize)> {
         let links = self.links.iter().zip(1..).filter_map(|(link, id)| Some((NodeId(id), link.as_ref()?)));
-        links.map(|(id, (sender, link))| (id, link.is_up.load(Relaxed), QUEUE.0 - sender.capacity()))
+        links.map(|(id, (sender, link))| (id, link.is_up.load(Relaxed), QUEUE_ENVELOPES - sender.capacity()))
     }
 }
 
@@ -324,7 +329,7 @@ async fn keep_open(
     control: mpsc::UnboundedSender<Control>,
 ) {
     let peer = NodeId(greeting.hello.to);
-    let mut pause = BACK_OFF.0;
+    let mut pause = MIN_BACK_OFF;
     let mut rng = Xoshiro256PlusPlus::seed_from_u64(u64::from(greeting.hello.from) << 32 | u64::from(peer.0));
     for attempt in 0_u64.. {
         let began = Instant::now();
@@ -337,6 +342,7 @@ async fn keep_open(
         };
         link.go_down();
         let Some(status) = status else { continue };
+        // The peer knows a different or newer data folder of this node, so the node must stop.
         if status.code() == Code::DataLoss {
             let _ = control.send(Control::Refused(reason(&status)));
             return;
@@ -345,7 +351,7 @@ async fn keep_open(
         if attempt > 0 || began.elapsed() > PING_TIMEOUT {
             warn(&format!("{peer} at {address} is unreachable: {}", reason(&status)));
         }
-        pause = if began.elapsed() > BACK_OFF.1 { BACK_OFF.0 } else { BACK_OFF.1.min(pause * 2) };
+        pause = if began.elapsed() > MAX_BACK_OFF { MIN_BACK_OFF } else { MAX_BACK_OFF.min(pause * 2) };
         // Jitter keeps the peers of a restarted node from reconnecting in lockstep.
         let jittered = pause.mul_f64(rng.random_range(0.5..1.0));
         let _ = timeout(jittered, link.wake.notified()).await;
@@ -378,7 +384,7 @@ async fn wait_for_new_address(mut latest: Latest, old: &Endpoint, greeting: &Gre
             return;
         }
         warn(&format!("n{} does not answer at its new address {}", greeting.hello.to, address(&new)));
-        sleep(BACK_OFF.1).await;
+        sleep(MAX_BACK_OFF).await;
     }
 }
 

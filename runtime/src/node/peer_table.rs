@@ -117,7 +117,8 @@ impl PeerTable {
         if self.check(hello, origin, takes_replaced_disks)?.is_none() {
             return Ok(());
         }
-        let turn = self.writing.clone().lock_owned().await;
+        let write_guard = self.writing.clone().lock_owned().await;
+        // Check again, because another admission may have changed the table during the wait for the lock.
         let Some(new) = self.check(hello, origin, takes_replaced_disks)? else { return Ok(()) };
         let known = self.clone();
         let &Hello { from, to, .. } = hello;
@@ -127,7 +128,7 @@ impl PeerTable {
             let (data, mut folders) = known.copy();
             folders.insert(from, new);
             let result = write_json(&data, PEERS, &folders).map(|()| known.lock().folders.insert(from, new));
-            drop((turn, done.send(result.map(drop))));
+            drop((write_guard, done.send(result.map(drop))));
         });
         let written = written.await.unwrap_or_else(|error| Err(std::io::Error::other(error)));
         written.map_err(|error| Status::unavailable(format!("n{to} cannot write its file {PEERS}: {error}")))
@@ -154,7 +155,8 @@ impl PeerTable {
         let peers = self.lock();
         let known = peers.folders.get(&from);
         let known_disk = known.map_or(0, |known| known.disk);
-        // A node of the first release sends no stamps. In a chain without `rejoins`, it takes a replaced disk for a first one.
+        // A node without stamps runs the first release, which can mistake a peer's replaced disk for its first one.
+        // `takes_replaced_disks` is false where that applies: in chain replication that has run without the setting `rejoins`.
         let is_mixed =
             origin.is_none() || peers.folders.iter().any(|(id, it)| *id != from && it.stamp.is_none());
         let takes_replaced_disks = takes_replaced_disks || !is_mixed;
@@ -196,14 +198,15 @@ impl PeerTable {
         self.lock().folders.iter().filter(|(_, it)| it.stamp.is_none()).map(|(id, _)| *id).collect()
     }
 
-    /// The peer must have been admitted just now.
+    /// Notes the length of a peer's log. The peer must have been admitted just now, so that the length belongs to the folder in the
+    /// table.
     pub(super) fn note_records(&self, from: u32, records: u64) {
         self.lock().folders.entry(from).and_modify(|known| known.records = known.records.max(records));
     }
 
     /// Writes how long the logs of the peers are. If that fails, the file keeps smaller numbers, which are true too.
     pub(super) async fn save(&self) {
-        let _turn = self.writing.lock().await;
+        let _write_guard = self.writing.lock().await;
         let (data, folders) = self.copy();
         let _ = write_json(&data, PEERS, &folders);
     }

@@ -51,7 +51,8 @@ pub(super) fn check_descriptors(peers: usize) -> Result<(), Error> {
 }
 
 /// The limits on unread bytes, per connection and in total. Beyond them, long answers are refused.
-const MAX_UNREAD: (usize, usize) = (16 << 20, 128 << 20);
+const MAX_UNREAD_PER_CONNECTION: usize = 16 << 20;
+const MAX_UNREAD_TOTAL: usize = 128 << 20;
 /// When other clients need the memory, a connection is closed if its client has not finished any answer in this time.
 const STALLED: Duration = Duration::from_secs(2);
 
@@ -168,7 +169,7 @@ impl Place {
 
     /// Counts the bytes of an answer. Returns `None` if too many are unread already.
     pub(super) fn hold(self: &Arc<Self>, bytes: usize) -> Option<Unread> {
-        if self.places.unread_bytes() >= MAX_UNREAD.1 {
+        if self.places.unread_bytes() >= MAX_UNREAD_TOTAL {
             for stalled in
                 self.places.connections_where(|state| state.unread > 0 && state.read_at.elapsed() > STALLED)
             {
@@ -178,7 +179,7 @@ impl Place {
             return None;
         }
         let mut state = lock(&self.state);
-        if state.unread >= MAX_UNREAD.0 {
+        if state.unread >= MAX_UNREAD_PER_CONNECTION {
             return None;
         }
         if state.unread == 0 {
@@ -226,8 +227,9 @@ mod tests {
     #[tokio::test]
     async fn clients_that_do_not_read_make_room_for_others() {
         let places = Places::new(100, 0);
-        let mut slow: Vec<_> = (0..MAX_UNREAD.1 / MAX_UNREAD.0).map(|_| places.admit()).collect();
-        let mut held: Vec<_> = slow.iter().map(|(place, _)| place.hold(MAX_UNREAD.0)).collect();
+        let mut slow: Vec<_> =
+            (0..MAX_UNREAD_TOTAL / MAX_UNREAD_PER_CONNECTION).map(|_| places.admit()).collect();
+        let mut held: Vec<_> = slow.iter().map(|(place, _)| place.hold(MAX_UNREAD_PER_CONNECTION)).collect();
         let (other, _open) = places.admit();
         lock(&slow[0].0.state).read_at -= 2 * STALLED;
         lock(&slow[1].0.state).read_at += Duration::from_secs(3_600);

@@ -53,6 +53,7 @@ pub(super) struct Readiness {
     /// The node's index at its boot, or when it was last level with the others.
     caught_up_index: Option<u64>,
     catches_up_since: Option<Instant>,
+    /// The count of each logged event at the last evaluation.
     events: HashMap<&'static str, u64>,
     lines: Vec<String>,
 }
@@ -156,6 +157,8 @@ impl Readiness {
             self.was_away = false;
         }
         let leads = leader == self.id;
+        // The target is the index that the node must commit. A leader of an earlier release reports none, so the node's own last index
+        // stands in.
         let target = match peers.iter().find(|(peer, _)| *peer == leader) {
             // A new leader knows what is committed only when it has committed its own log.
             _ if leads => {
@@ -178,6 +181,7 @@ impl Readiness {
         } else if is_long {
             self.is_caught_up = false;
         }
+        // Log a catch-up only if the node missed entries while it was away, or has been behind for more than one evaluation.
         if !leads && (self.was_away && goal > caught_up_index || !self.is_caught_up && now > began) {
             self.begin_catch_up(now);
         }
@@ -201,7 +205,7 @@ impl Readiness {
         self.caught_up_index.get_or_insert(last);
         let Standing { leads, epoch, is_in_chain, .. } = self.standing;
         if !is_in_chain && servers.contains(&self.id) {
-            // In epoch 0 the server waits for its welcome, which may be to the first chain.
+            // In epoch 0 the server has heard of no chain yet. It may belong to the first one, and then has nothing to catch up on.
             if epoch > 0 {
                 self.begin_catch_up(now);
             }

@@ -65,6 +65,7 @@ pub fn restore(
         let first_members = first_members.clone();
         let restored = Restored { digest, first_members, is_finished: false };
         meta.restored = Some(restored.clone());
+        // Opening the log counted as a boot, and each boot gets a random stamp by which peers recognize the folder.
         meta.stamp(identity.boots);
         meta.write()?;
         marked.push((id, data, log, meta, restored));
@@ -76,6 +77,7 @@ pub fn restore(
                 written = log.commit(frames, records);
             }
         };
+        // The algorithm turns the old data into this node's first records, and passes them to `commit`.
         (salvaged.seed)(node_config, *id, &mut FirstRecords::new(commit));
         written.and_then(|()| log.close()).map_err(|error| {
             let why = std::error::Error::source(&error).map_or(error.to_string(), ToString::to_string);

@@ -41,6 +41,7 @@ type Answered<T> = Result<Response<T>, Status>;
 #[derive(Clone)]
 pub(super) struct Services {
     pub(super) facts: Arc<Facts>,
+    /// The queue of clients' calls to the event loop.
     pub(super) asks: mpsc::Sender<Ask>,
     pub(super) control: mpsc::UnboundedSender<Control>,
     pub(super) shared: Arc<Shared>,
@@ -147,6 +148,7 @@ impl Services {
         request: fn(&In) -> store::Request<'_>,
         response: fn(store::Response) -> Option<Out>,
     ) -> Answered<Out> {
+        // The pair is for the trace: the name of the method, and a function that names the status code of an answer.
         let answer = self.in_any_form((&path[1..], codes::of_answer), &of, request(of.get_ref())).await;
         let read = |json: String| Ok(response(store::Response::read(&json)?).ok_or_else(store::unexpected)?);
         self.or_forward(answer.and_then(read), path, of).await
@@ -223,6 +225,7 @@ impl Services {
             );
         };
         let (reason, why) = if forward::is_wanted(&request) {
+            // The leader gets the same session, so the call takes effect at most once.
             request.get_mut().set_session(session);
             // The box keeps the state of this rare path out of the future of every call.
             match Box::pin(self.shared.forwarder.forward(config, leader.id, path, request)).await {

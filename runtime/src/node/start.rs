@@ -77,6 +77,8 @@ impl Started {
 }
 
 impl Start<'_> {
+    /// Checks the data folder against the config, replays its log, and greets the peers. With `--replaced-disk`, a damaged or refused log
+    /// is first moved aside.
     pub(super) fn open(&self, replay: &mut dyn Replay) -> Result<Started, Error> {
         let NodeOptions { id, replaced_disk, .. } = *self.options;
         let own = self.stored(self.data, id.0).transpose()?;
@@ -147,6 +149,7 @@ impl Start<'_> {
 
     /// A folder is sound if it has records, all its checksums are right, and no peer that is up refuses it.
     fn is_sound(&self) -> Result<bool, Error> {
+        // `Unread` discards the records, so this boot only verifies their checksums.
         match self.boot(None, &mut Unread) {
             Err(Error::Log(LogError::Damaged { .. })) => Ok(false),
             Err(error) => Err(error),
@@ -198,16 +201,18 @@ impl Start<'_> {
         // Record whether this node ever ran in a chain without the setting `rejoins`, because that restricts the admission of replaced
         // disks.
         for name in ["rejoins", "chain.rejoins"] {
-            // The release that wrote no stamps had `rejoins` only where the config said so.
+            // A folder with records but no stamps is from the first release, in which `rejoins` was off unless the config set it.
             let had_default =
                 meta.stamps.is_empty() && records > 0 && config.settings.iter().all(|(set, _)| set != name);
             meta.ran_without_rejoins |=
                 setting(node_config, name).is_some_and(|it| it != true || had_default);
         }
+        // A stamp is a random number for this boot, by which peers tell two copies of a folder apart.
         meta.stamp(boots);
         let numbers = meta.reserve_numbers()?;
         let Owner { cluster, algorithm, .. } = owner;
-        // A replaced disk and a new spare get all their data from their peers, so they fit whatever those began with.
+        // `began_with` is the digest of the restored backup, or "" for a first member that began empty. It is `None` for a replaced disk
+        // or a new spare: they get all their data from their peers, so they fit whatever those began with.
         let began_empty = (disk == 0 && self.members.ids.contains(id)).then(String::new);
         let began_with = meta.restored.as_ref().map(|restored| restored.digest.clone()).or(began_empty);
         let greeting = Greeting {

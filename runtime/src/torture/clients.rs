@@ -26,7 +26,8 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 const FIRST_KEY: u64 = 1 << 30;
 const READERS: usize = 16;
 /// While calls hang, a new client starts at this interval, up to this many.
-const VISITORS: (Duration, usize) = (Duration::from_millis(25), 12);
+const VISITOR_INTERVAL: Duration = Duration::from_millis(25);
+const MAX_VISITORS: usize = 12;
 
 struct Shared {
     began: Instant,
@@ -117,6 +118,7 @@ fn paced(pace: Duration) -> tokio::time::Interval {
     ticks
 }
 
+/// Runs one regular client. Returns its calls, and whether one that it began after the faults was answered.
 async fn call(
     shared: Arc<Shared>,
     mut connections: Connections,
@@ -160,7 +162,7 @@ async fn one_call(
     let called = shared.now();
     let operation = Operation::Call(request.clone());
     let deadline = Instant::now() + TIMEOUT;
-    // Clients that all stay with the leader would never ask a node that answers although it must not.
+    // Some calls start at a random node. Clients that all stay with the leader would never catch another node that wrongly answers.
     if number == 1 || rng.random_ratio(1, 3) {
         connections.turn_to(rng.random_range(0..1 << 16));
     }
@@ -188,10 +190,10 @@ async fn visit(
     let mut waiting = JoinSet::new();
     let mut answered = 0;
     while shared.deadline.get().is_none() {
-        sleep(VISITORS.0.max(pace)).await;
+        sleep(VISITOR_INTERVAL.max(pace)).await;
         calls.extend(std::iter::from_fn(|| waiting.try_join_next()).flatten());
         let before = std::mem::replace(&mut answered, shared.answered.load(Relaxed));
-        if before == answered && waiting.len() < VISITORS.1 {
+        if before == answered && waiting.len() < MAX_VISITORS {
             let shared = shared.clone();
             let mut connections = connections.clone();
             let session = Session { number: 1, ..shared.new_session() };
@@ -204,6 +206,7 @@ async fn visit(
     calls
 }
 
+/// Puts new keys until the faults end. Returns `None` if puts are refused from the start, because the algorithm has no key-value store.
 async fn witness(shared: Arc<Shared>, mut connections: Connections, pace: Duration) -> Option<Puts> {
     let mut keys = Vec::new();
     let mut session = shared.new_session();

@@ -29,7 +29,7 @@ impl Operator<'_> {
         let member = &self.config.nodes[self.id.0 as usize - 1];
         let switch = member.data.join(fault.name());
         let failed = Error::file(&member.data);
-        if !self.wait_until_known().await {
+        if !self.wait_until_peers_know_boot().await {
             return Ok(None);
         }
         if fault != Fault::HungDisk {
@@ -41,6 +41,7 @@ impl Operator<'_> {
             Fault::FullDisk => {
                 self.local.restart(id)?;
                 self.must_end(FAILED, "with a full disk").await;
+                // This is the error at the end of the node's log.
                 let words = self.local.last_words(id);
                 self.report.missing.extend(
                     (!words.contains("make room")).then(|| format!("{id} misreads a full disk: {words}")),
@@ -51,6 +52,7 @@ impl Operator<'_> {
                 let (_unread, mut pipe) = io::pipe().map_err(&failed)?;
                 let stderr = pipe.try_clone().map_err(&failed)?;
                 thread::spawn(move || pipe.write_all(&vec![b'.'; 2 << 20]));
+                // The node keeps its disk and its limit on open files. Its stderr is the full pipe, which nobody reads.
                 self.local.restart_in(id, None, None, Some(stderr.into()))?;
                 self.must_keep_answering("with a full stderr").await;
                 "was started with a full stderr"
@@ -58,7 +60,7 @@ impl Operator<'_> {
             Fault::FewFiles => {
                 let max_files = 200 + 4 * self.config.nodes.len();
                 self.local.restart_in(id, None, Some(max_files), None)?;
-                self.wait_until_known().await;
+                self.wait_until_peers_know_boot().await;
                 let address = member.address.clone();
                 let leak = move || {
                     (0..max_files + 50).filter_map(|_| TcpStream::connect(&address).ok()).collect::<Vec<_>>()
@@ -93,7 +95,7 @@ impl Operator<'_> {
             }
             sleep(POLL).await;
         }
-        // A replica of a log writes whenever a client does.
+        // A voter of a replicated log writes whenever a client does, so it must have noticed.
         if self.status().await.is_none_or(|it| it.voters.contains(&it.id) && it.commit_index.is_some()) {
             self.report.missing.push(format!("{} does not report its hung disk", self.id));
         }

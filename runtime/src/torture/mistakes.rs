@@ -45,18 +45,18 @@ impl Operator<'_> {
         let id = self.id;
         let config = self.config;
         let data = &*config.nodes[id.0 as usize - 1].data;
-        let right = data.with_extension("right");
+        let original = data.with_extension("right");
         let copy = data.with_extension("copy");
         let failed = Error::file(data);
         if fault == Fault::OtherCluster {
             return self.call_as_a_stranger().await;
         }
-        if config.nodes.len() == 1 || !self.wait_until_known().await {
+        if config.nodes.len() == 1 || !self.wait_until_peers_know_boot().await {
             return Ok(None);
         }
         let what = match fault {
             Fault::LostFolder => {
-                fs::rename(data, &right).map_err(&failed)?;
+                fs::rename(data, &original).map_err(&failed)?;
                 self.must_end(FAILED, "without its data folder").await;
                 "an empty data folder"
             }
@@ -64,19 +64,19 @@ impl Operator<'_> {
                 self.kill();
                 copy_folder(data, &copy).map_err(&failed)?;
                 self.local.restart(id)?;
-                if !self.wait_until_known().await {
+                if !self.wait_until_peers_know_boot().await {
                     return fs::remove_dir_all(&copy).map(|()| None).map_err(failed);
                 }
                 self.kill();
-                fs::rename(data, &right).and_then(|()| fs::rename(&copy, data)).map_err(&failed)?;
+                fs::rename(data, &original).and_then(|()| fs::rename(&copy, data)).map_err(&failed)?;
                 "an old copy of its data folder"
             }
-            Fault::LostDisk => return self.lose_disk(data, &right).await,
+            Fault::LostDisk => return self.lose_disk(data, &original).await,
             _ => return self.replace_sound_disk().await,
         };
         self.local.restart(id)?;
         self.must_end(REFUSED, &format!("with {what}")).await;
-        fs::remove_dir_all(data).and_then(|()| fs::rename(&right, data)).map_err(failed)?;
+        fs::remove_dir_all(data).and_then(|()| fs::rename(&original, data)).map_err(failed)?;
         Ok(Some(format!("{id} was started with {what}")))
     }
 
@@ -93,14 +93,16 @@ impl Operator<'_> {
         while self.local.end_of(id).is_none() && self.status().await.is_none() && began.elapsed() < TIMEOUT {
             sleep(POLL).await;
         }
+        // `next_disk` grows only if the node has really replaced its folder.
         if next_disk(self.config, id) != disk {
             self.report.missing.push(format!("{id} has set a sound data folder aside"));
         }
         Ok(Some(format!("{id} was started with --replaced-disk and a sound data folder")))
     }
 
-    /// The folder comes back only if the node refuses the option, as a master does.
-    async fn lose_disk(&mut self, data: &Path, right: &Path) -> Result<Option<String>, Error> {
+    /// Restarts the node without its folder and with `--replaced-disk`, and expects it to rejoin. It gets the folder back only if it
+    /// refuses the option, as a chain's master does.
+    async fn lose_disk(&mut self, data: &Path, original: &Path) -> Result<Option<String>, Error> {
         let id = self.id;
         let disk = next_disk(self.config, self.id);
         let failed = Error::file(data);
@@ -109,14 +111,14 @@ impl Operator<'_> {
             return Ok(None);
         }
         self.kill();
-        fs::rename(data, right).map_err(&failed)?;
+        fs::rename(data, original).map_err(&failed)?;
         self.local.restart_with(id, Some(disk))?;
         let began = Instant::now();
         while self.status().await.is_none() && began.elapsed() < TIMEOUT {
             match self.local.end_of(id) {
                 Some(status) if status.code() == Some(REFUSED) => {
                     let _ = fs::remove_dir_all(data);
-                    fs::rename(right, data).map_err(failed)?;
+                    fs::rename(original, data).map_err(failed)?;
                     return Ok(Some(format!(
                         "{id} lost its disk, refused --replaced-disk, and got the disk back"
                     )));
@@ -125,8 +127,9 @@ impl Operator<'_> {
                 None => sleep(POLL).await,
             }
         }
-        fs::remove_dir_all(right).map_err(failed)?;
-        // A node with a new disk gets nothing before it is admitted, so it has all that it needs when it has caught up a second time.
+        fs::remove_dir_all(original).map_err(failed)?;
+        // The first wait ends only after the node is admitted, because a new disk gets nothing before that. The second wait covers what
+        // was committed in the meantime.
         if !(self.wait_until_caught_up().await && self.wait_until_caught_up().await) {
             let words = self.local.last_words(id);
             self.report.missing.push(format!("{id} does not rejoin with a replaced disk: {words}"));
@@ -200,7 +203,7 @@ impl Operator<'_> {
     }
 
     /// Waits until all peers have noted the node's present boot. One that has not would take the wrong folder, and refuse the right one.
-    pub(super) async fn wait_until_known(&self) -> bool {
+    pub(super) async fn wait_until_peers_know_boot(&self) -> bool {
         let began = Instant::now();
         while began.elapsed() < TIMEOUT {
             let are_up = self.connections.statuses().await.iter().all(Result::is_ok);
@@ -236,6 +239,7 @@ impl Operator<'_> {
 /// Says whether all servers are in one chain. The only node outside is the master of `chain` or `craq`. Other algorithms pass.
 fn is_chain_whole(statuses: &[StatusResponse]) -> bool {
     let views = statuses.iter().map(|status| serde_json::from_str(&status.view).unwrap_or(Json::Null));
+    // Only the view of a chain's node has the field `handed_over`. An algorithm with several kinds of nodes wraps that view in `Link`.
     let views: Vec<_> = views.map(|view| view.get("Link").cloned().unwrap_or(view)).collect();
     let chain: Vec<_> = views.iter().filter(|view| view.get("handed_over").is_some()).collect();
     let masters = usize::from(chain.len() == statuses.len());

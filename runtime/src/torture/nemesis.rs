@@ -165,6 +165,7 @@ impl<'a> Nemesis<'a> {
             let mut has_injected = false;
             for _ in 0..1 + u64::from(self.rng.random_ratio(1, 3)) {
                 let Some(fault) = self.draw() else { break };
+                // Mistakes and machine faults are injected alone, so one that is drawn second goes back into the deck.
                 if !Fault::ALL.contains(&fault) {
                     match has_injected {
                         true => self.deck.push(fault),
@@ -179,8 +180,9 @@ impl<'a> Nemesis<'a> {
                 resets.extend(victims.into_iter().filter(|_| fault == Fault::Loss));
                 has_injected = true;
             }
+            // The faults last for 0.3 to 2.2 s. Meanwhile, the connections of the victims of `Loss` are reset every 100 ms.
             for _ in 0..self.rng.random_range(3..23_u32) {
-                self.switch(
+                self.change_links(
                     |from, to| resets.contains(&from) || resets.contains(&to),
                     |state| state.resets += 1,
                 );
@@ -191,6 +193,7 @@ impl<'a> Nemesis<'a> {
                 self.announce(&FaultEvent::AllEnded, "healed", log);
             }
         }
+        // At the end all nodes are killed at once, so that only their disks can have kept anything.
         if plan.faults.contains(&Fault::Crash) {
             let (_, text) = self.inject(Fault::Crash, &self.all(), report);
             log(&text);
@@ -291,7 +294,7 @@ impl<'a> Nemesis<'a> {
                 (InjectedFault::new(FaultKind::Pause, victims), format!("{hit} paused"))
             }
             Fault::Partition => {
-                self.switch(crosses, |state| state.is_cut = true);
+                self.change_links(crosses, |state| state.is_cut = true);
                 (
                     Partition::TwoWay { sides: [victims.to_vec(), others], bridge: None }.into(),
                     format!("cut {hit} | {rest}"),
@@ -299,7 +302,7 @@ impl<'a> Nemesis<'a> {
             }
             Fault::OneWay => {
                 let is_deaf = self.rng.random_ratio(1, 2);
-                self.switch(
+                self.change_links(
                     |from, to| crosses(from, to) && victims.contains(&to) == is_deaf,
                     |state| state.is_cut = true,
                 );
@@ -310,7 +313,7 @@ impl<'a> Nemesis<'a> {
             }
             Fault::Delay => {
                 let delay = Duration::from_millis(self.rng.random_range(20..400));
-                self.switch(crosses, |state| state.delay = delay);
+                self.change_links(crosses, |state| state.delay = delay);
                 (
                     InjectedFault::new(FaultKind::Delay, victims).with_amount_ms(delay.as_millis() as u64),
                     format!("messages to and from {hit} are {} ms late", delay.as_millis()),
@@ -324,7 +327,7 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    fn switch(&self, is_hit: impl Fn(NodeId, NodeId) -> bool, change: impl Fn(&mut State)) {
+    fn change_links(&self, is_hit: impl Fn(NodeId, NodeId) -> bool, change: impl Fn(&mut State)) {
         self.links
             .iter()
             .filter(|((from, to), _)| is_hit(*from, *to))
@@ -332,7 +335,7 @@ impl<'a> Nemesis<'a> {
     }
 
     fn repair(&mut self, report: &mut Report) -> Result<(), Error> {
-        self.switch(|_, _| true, |state| *state = State { resets: state.resets, ..State::default() });
+        self.change_links(|_, _| true, |state| *state = State { resets: state.resets, ..State::default() });
         self.note_ended(report);
         self.all().into_iter().try_for_each(|id| {
             self.local.resume(id);

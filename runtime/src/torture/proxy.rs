@@ -28,7 +28,7 @@ pub(super) struct State {
     pub(super) is_closed: bool,
 }
 
-/// The ports of the proxies, before anything is forwarded.
+/// The proxies before anything is forwarded. Each has its link (sender and receiver), its listening socket, and the receiver's address.
 #[derive(Debug)]
 pub struct Proxies(Vec<((NodeId, NodeId), std::net::TcpListener, String)>);
 

@@ -47,6 +47,7 @@ fn a_full_node_refuses_a_call_which_then_has_no_effect() {
     let mut client = started(&config);
     run(async {
         let mut open = JoinSet::new();
+        // A connection carries at most 256 calls, so 5 × 205 calls are spread over five.
         for _ in 0..5 {
             let calls = CallsClient::new(channel(&config, None));
             for mut calls in vec![calls; 205] {
@@ -96,7 +97,8 @@ impl Calls for Scripted {
             tries.push((self.id, request.get_ref().session.unwrap_or_default().number));
             (self.script)(tries.len())
         };
-        // CANCELLED in a script stands for an answer that a try of one second is too short for.
+        // CANCELLED in a script stands for a slow answer. The mock hangs if the try has the client's first timeout (1 s and 20 ms of
+        // grace), and answers any other try.
         let is_slow = |status: &Status| status.code() == Code::Cancelled;
         if scripted.as_ref().is_some_and(is_slow)
             && request.metadata().get("grpc-timeout").is_some_and(|it| it == "1020000u")

@@ -99,6 +99,7 @@ impl Config {
         Ok(())
     }
 
+    /// Returns the schedules of all enabled faults. The `newer_kinds` have no variant in `Fault`, so `nemesis.strikes` lacks them.
     pub(super) fn schedules(&self) -> impl Iterator<Item = Strikes> {
         let newer = crate::fault::newer_kinds().filter_map(|kind| self.schedule(kind));
         self.nemesis.strikes.values().cloned().chain(newer)

@@ -133,6 +133,7 @@ impl Config {
             other => {
                 let Some(class) = other.strip_prefix("nemesis.") else { return self.stored_slot(other) };
                 let kind = FaultKind::scheduled().find(|kind| kind.name() == class)?;
+                // `nemesis.strikes` is keyed by `Fault`, so the schedule of a kind without such a variant is stored as text.
                 let Some(fault) = Fault::of_kind(kind) else { return self.stored_slot(other) };
                 Slot::Strikes(fault, &mut self.nemesis.strikes)
             }

@@ -58,7 +58,7 @@ const STORED: [Stored; 6] = [
 ];
 
 pub(super) fn find(name: &str) -> Option<&'static Stored> {
-    // Other kinds of faults have their schedules in `Config::nemesis`.
+    // Only the `newer_kinds`, which have no variant in `Fault`, store their schedules here. The others use `Config::nemesis`.
     if name.strip_prefix(NEMESIS).is_some_and(|name| newer_kinds().all(|kind| kind.name() != name)) {
         return None;
     }
@@ -103,7 +103,7 @@ impl Config {
 
     /// Returns the calls of the settings `client.call.N`.
     pub fn scripted_calls(&self) -> Vec<ScriptedCall> {
-        let calls = self.family(CALL).filter_map(|(_, text)| call(text));
+        let calls = self.settings_with_prefix(CALL).filter_map(|(_, text)| call(text));
         let made = |((at, via, request), nth): ((Moment, NodeId, &str), u32)| ScriptedCall {
             client: ClientId(self.clients.saturating_add(nth)),
             at: Time::ZERO.after(at.of(self.safety)),
@@ -115,12 +115,12 @@ impl Config {
 
     /// Returns the values of the settings `threshold.NAME`.
     pub fn thresholds(&self) -> Vec<(String, usize)> {
-        self.family(THRESHOLD)
+        self.settings_with_prefix(THRESHOLD)
             .filter_map(|(name, size)| Some((name.to_owned(), size.parse().ok()?)))
             .collect()
     }
 
-    fn family(&self, prefix: &'static str) -> impl Iterator<Item = (&str, &str)> {
+    fn settings_with_prefix(&self, prefix: &'static str) -> impl Iterator<Item = (&str, &str)> {
         self.load.iter().filter_map(move |(name, value)| Some((name.strip_prefix(prefix)?, &**value)))
     }
 
@@ -150,7 +150,8 @@ impl Config {
     /// Refuses a threshold that the algorithm does not have.
     pub(crate) fn check_thresholds(&self, known: &[(&str, usize)]) -> Result<(), ConfigError> {
         let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
-        let Some((name, _)) = self.family(THRESHOLD).find(|(name, _)| !names.contains(name)) else {
+        let Some((name, _)) = self.settings_with_prefix(THRESHOLD).find(|(name, _)| !names.contains(name))
+        else {
             return Ok(());
         };
         let names = if names.is_empty() { "none".to_owned() } else { names.join(", ") };

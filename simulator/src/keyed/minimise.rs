@@ -66,6 +66,7 @@ fn shortest(
     if !search.fails(&search.config.clone()) {
         return None;
     }
+    // The run may fail without any deviation, so try that first.
     search.without(&|_| true);
     loop {
         let last = search.config.clone();
@@ -195,8 +196,8 @@ impl Search<'_> {
         if self.deviations().is_empty() {
             return candidate.nodes >= 3 && self.accept(candidate);
         }
-        let plain = Config { deviations: Some(Vec::new()), ..candidate.clone() };
-        !self.fails(&plain) && self.accept(candidate)
+        let without_deviations = Config { deviations: Some(Vec::new()), ..candidate.clone() };
+        !self.fails(&without_deviations) && self.accept(candidate)
     }
 
     /// Rounds each value as far as the run still fails.
@@ -217,6 +218,7 @@ impl Search<'_> {
         let mut free = 1;
         for of_client in calls.chunk_by(|(one, _), (other, _)| one == other) {
             let client = of_client[0].0;
+            // Try the lowest free client id first. Failing that, keep the id, and renumber only the calls.
             for lower in [ClientId(free), client] {
                 let deviations = self.deviations().to_vec();
                 // In ascending order, so that no new number is one that is still in use.

@@ -135,6 +135,7 @@ impl Script {
         self.hold(packet, at, now);
     }
 
+    /// Records the delay of a packet that has waited for its turn by priority.
     pub(crate) fn unpool(&mut self, packet: PacketId, arrives: Time) {
         let Some((at, since)) = self.take_waiting(packet) else { return };
         self.time(Site::Delay, at, arrives.0 - since.0, self.delay);
@@ -164,7 +165,8 @@ impl Script {
         Some((at, since))
     }
 
-    /// Nominally, the timers of a node fire at the same share of their ranges, and those of each node at another share.
+    /// Decides a timer's delay. Nominally, node i of n takes the middle of the i-th of n equal parts of the range, so that nodes do not
+    /// time out together.
     pub(crate) fn timer(&mut self, at: [u64; 3], range: &Range<Duration>, drawn: u64) -> u64 {
         let start = nanos(range.start);
         let end = nanos(range.end);

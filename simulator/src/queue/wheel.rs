@@ -173,6 +173,7 @@ impl Keys {
             debug_assert_eq!(self.due.get(at), Some(&key), "a cancelled event is queued");
             self.due.remove(at);
         } else if !self.unlink(index, tick) {
+            // The key is in the heap, which cannot remove it. Mark it as cancelled, and free its place when it reaches the front.
             self.links[index as usize].key = 0;
             self.refresh_far();
             return index;
@@ -233,24 +234,24 @@ impl Keys {
     fn pop(&mut self) -> Option<NonZeroU128> {
         match self.due.pop() {
             Some(key) => NonZeroU128::new(key),
-            None => self.turn(),
+            None => self.advance_hand(),
         }
     }
 
     /// Moves the hand to the next tick that has a key, and takes its first key.
     #[inline(never)]
-    fn turn(&mut self) -> Option<NonZeroU128> {
-        let mut soon = next_mark(&self.marks, self.hand);
-        while self.next_turn <= soon.min(self.far_tick) && self.next_turn != NEVER {
+    fn advance_hand(&mut self) -> Option<NonZeroU128> {
+        let mut next_ring_tick = next_mark(&self.marks, self.hand);
+        while self.next_turn <= next_ring_tick.min(self.far_tick) && self.next_turn != NEVER {
             self.cascade_turn();
-            soon = next_mark(&self.marks, self.hand);
+            next_ring_tick = next_mark(&self.marks, self.hand);
         }
         // This also covers the end, when both are `NEVER`.
-        if soon >= self.far_tick {
-            return self.advance_to_far(soon);
+        if next_ring_tick >= self.far_tick {
+            return self.advance_to_far(next_ring_tick);
         }
-        self.hand = soon;
-        let slot = (soon % RING) as usize;
+        self.hand = next_ring_tick;
+        let slot = (next_ring_tick % RING) as usize;
         self.marks[slot / 64] &= !(1 << (slot % 64));
         let Link { key, next, .. } = self.links[mem::replace(&mut self.ring[slot], NONE) as usize];
         // Most ticks have one key.
@@ -279,7 +280,7 @@ impl Keys {
 
     /// Moves the hand to the next tick if it has a key in `far`. It may have others in the ring.
     #[inline(never)]
-    fn advance_to_far(&mut self, soon: u64) -> Option<NonZeroU128> {
+    fn advance_to_far(&mut self, next_ring_tick: u64) -> Option<NonZeroU128> {
         if self.far_tick == NEVER {
             return None;
         }
@@ -288,8 +289,8 @@ impl Keys {
             self.due.extend(self.far.pop().map(|Reverse(key)| key));
             self.refresh_far();
         }
-        if soon == self.hand {
-            let slot = (soon % RING) as usize;
+        if next_ring_tick == self.hand {
+            let slot = (next_ring_tick % RING) as usize;
             self.marks[slot / 64] &= !(1 << (slot % 64));
             let mut next = mem::replace(&mut self.ring[slot], NONE);
             while next != NONE {

@@ -165,6 +165,7 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
     }
 
     fn deliver(&mut self, mut address: Address) {
+        // A connection, like TCP, never duplicates a message.
         address.again &= self.world.connection(&address).is_none();
         // With `again`, a duplicate stays in flight and gets the next ticket. It must not count as newly sent.
         let skips = address.again && self.unseen == self.world.flights().next_ticket;
@@ -183,6 +184,7 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
 
     fn fire_next(&mut self, group: &[NodeId]) {
         (0..MAX_TICKS * group.len()).all(|_| {
+            // Fire timers until one is more than a silent tick.
             let due = self.world.due_first(&|id| group.contains(&id), true);
             due.is_some_and(|(_, node, timer)| self.is_idle_after(node, timer))
         });
@@ -214,6 +216,7 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
     }
 
     fn perhaps_disconnect(&mut self, node: NodeId, draws: &mut Draws) {
+        // A notice is the message that reports a new connection, so delivering one breaks the old connection.
         let notices = self.world.notices_at(node);
         if !notices.is_empty()
             && draws.chance(0.25)

@@ -117,7 +117,8 @@ pub(super) fn with_last_action<N: Node, J: Judge<N>>(
     failing.actions.iter().for_each(|action| {
         world.act(action);
     });
-    // Try requests last: their text names clients, whose ids differ here.
+    // `possible_at` lists each enabled action with a description of its input. Try first those that the panic's message names. The others
+    // may still fit, because a request's description has a client id, which can differ in this replay.
     let (likely, others): (Vec<_>, Vec<_>) =
         world.possible_at(node).into_iter().partition(|(_, input)| activity.contains(input));
     likely.into_iter().chain(others).take(MAX_LAST_ACTIONS).find_map(|(action, _)| {

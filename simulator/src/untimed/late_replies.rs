@@ -60,6 +60,7 @@ fn run(cluster: &mut dyn Cluster, seed: u64) {
     let episodes = [1, 1, 2, 3][draws.below(4) as usize];
     let mut schedule = Schedule { cluster, draws, all, client, sent: Vec::new(), held: Vec::new() };
     schedule.collect();
+    // For nodes that derive their timeouts from a periodic tick, the run may begin with a deposed leader or a split vote.
     if schedule.cluster.counts_ticks() {
         schedule.one_of(&[Schedule::depose as fn(&mut _), Schedule::split_vote, |_| {}])(&mut schedule);
     }
@@ -223,8 +224,8 @@ impl Schedule<'_> {
         self.draws.shuffle(&mut repliers);
         let any = 1 + self.draws.below(repliers.len() as u64) as usize;
         // The cluster can replace disks only while a majority has not heard the request, unless that is a request to recover.
-        let default = if episode.wipes && episode.stimulus != Stimulus::Restart { 1 } else { usize::MAX };
-        repliers.truncate(self.one_of(&[default, default, 1, any]));
+        let usual_count = if episode.wipes && episode.stimulus != Stimulus::Restart { 1 } else { usize::MAX };
+        repliers.truncate(self.one_of(&[usual_count, usual_count, 1, any]));
         requests.retain(|request| is_among(request.to, &repliers));
         self.hold_replies(asker, &requests, &repliers);
         (requests, repliers)
@@ -267,6 +268,7 @@ impl Schedule<'_> {
             return false;
         }
         let is_wiped = wipes && self.cluster.may_wipe(node);
+        // This is the number of unsynced disk records that the crash loses, at most.
         let lose = if self.draws.chance(0.5) { 0 } else { 1 + self.draws.below(8) };
         self.cluster.crash(node, lose);
         if is_wiped {
@@ -277,6 +279,7 @@ impl Schedule<'_> {
         is_wiped
     }
 
+    /// Runs until the asker gets a held reply. Then splits the cluster into the asker's side and the rest, and makes calls on both.
     fn ask_again(&mut self, asker: NodeId, repliers: &[NodeId]) {
         let all = self.all.clone();
         for _ in 0..MAX_HOPS {
@@ -287,6 +290,7 @@ impl Schedule<'_> {
         }
         let mut side = without(&without(&all, repliers), &[asker]);
         self.draws.shuffle(&mut side);
+        // With this many fresh replies, the asker has a majority only if it counts the held ones too.
         let lacking = majority(all.len()).saturating_sub(1 + repliers.len());
         let any = self.draws.below(all.len() as u64);
         side.truncate(if self.draws.chance(0.7) { lacking } else { any as usize });
@@ -321,6 +325,7 @@ impl Schedule<'_> {
         }
     }
 
+    /// Fires the node's earliest timer.
     fn fire_first(&mut self, node: NodeId) {
         self.cluster.fire(node, &|timer| timer.place == 0);
         self.collect();
@@ -376,6 +381,7 @@ impl Schedule<'_> {
 
 /// The network.
 impl Schedule<'_> {
+    /// Delivers messages within the group, including those that they cause, for `MAX_HOPS` hops.
     fn exchange(&mut self, group: &[NodeId]) {
         (0..MAX_HOPS).for_each(|_| self.hop(group));
     }

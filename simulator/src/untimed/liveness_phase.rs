@@ -49,6 +49,7 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
     world.set_pace(PACE);
     // A replay goes on like the original run only if the draws do not depend on how the earlier choices came about.
     world.chance = Chance::seeded(1);
+    // The lists are indexed by client id, which starts at 1.
     let clients = expected.clients as usize + 1;
     let mut phase = LivenessPhase {
         world,
@@ -90,6 +91,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 return Liveness::NotJudged;
             }
             let waiting = self.waiting();
+            // `correct` leaves out Byzantine nodes.
             let nodes = self.world.nodes().correct();
             let unfinished =
                 nodes.iter().find_map(|(who, node)| Some((who, (self.expected.unsettled)(node)?)));
@@ -98,6 +100,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 let after = self.world.now() - began;
                 return Liveness::Live { core: healed, first_commit_after: after, all_after: after };
             }
+            // Find the next timer of any node. `true` adds jitter, which an algorithm may need to break ties.
             let due = self.world.due_first(&|_| true, true);
             if self.world.now() > end || (due.is_none() && waiting.is_empty()) {
                 if !waiting.is_empty() {
@@ -133,6 +136,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
 
     /// Returns the clients that have no answer yet, or have not made a new call.
     fn waiting(&self) -> Vec<ClientId> {
+        // `asked_last` is the node at which the client has an open call, if it has one.
         let waits = |id: &ClientId| self.world.asked_last(*id).is_some() || !self.called[id.0 as usize];
         (1..=self.expected.clients).map(ClientId).filter(waits).collect()
     }
@@ -173,7 +177,8 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         let nodes = self.world.ids().len() as u32;
         let tries = &mut self.tries[client.0 as usize];
         *tries += 1;
-        // The tries go round all nodes, because a redirect may lead to one that never answers.
+        // Continue after the node at which the last try began, and not where its redirects ended. Otherwise every try might be redirected
+        // to the same silent node.
         let first = self.redirected_by[client.0 as usize].drain(..).next();
         if let Some(via) = self.world.asked_last(client).map(|last| first.unwrap_or(last))
             && *tries <= if nodes > SMALL_CLUSTER { nodes + 3 } else { MAX_TRIES }

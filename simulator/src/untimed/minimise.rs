@@ -48,6 +48,7 @@ pub fn minimise<N: Node, J: Judge<N>>(
     failing: Counterexample<N>,
     budget: u64,
 ) -> Option<Minimised<N>> {
+    // A step that panics is never recorded, so its action has to be found and appended.
     let completed = with_last_action(judge, &failing);
     let actions = completed.unwrap_or(failing.actions);
     let actions = &pinned(judge, failing.nodes, Chance::of(&actions), actions);
@@ -57,8 +58,10 @@ pub fn minimise<N: Node, J: Judge<N>>(
     let mut search = Search::new(&runner, failing.violation, budget);
     let (nodes, actions) = shortest(&mut search, failing.nodes, &actions)?;
     let is_cut_short = search.is_over();
+    // Run the result once more, because the violation's message may have changed.
     let violation = search.last(nodes, &actions)?;
     let Search { tries, carried_out, .. } = search;
+    // `literal` turns the symbols back into timers and requests. `steady` draws unpinned choices as the trials did.
     let actions = pinned(judge, nodes, Chance::of(&actions).steady(), runner.literal(nodes, &actions));
     let actions = with_own_timers(judge, nodes, actions);
     Some(Minimised { tale: Counterexample { nodes, actions, violation }, tries, carried_out, is_cut_short })
@@ -82,8 +85,8 @@ fn repeated<N: Node, J: Judge<N>>(judge: &J, nodes: u32, actions: &[Action<N>]) 
     repeated
 }
 
-/// Names each timer as it is when it fires. In the run, it may have named another call of its client: calls have lower numbers where
-/// earlier ones were removed. Gives each message of a connection a delivery of its own, too.
+/// Rewrites the list to say exactly what happens. A timer may contain a call number that shrinking has changed, so it is replaced by the
+/// timer that really fires. On links like TCP, a delivery implies all earlier ones, so these get actions of their own.
 fn with_own_timers<N: Node, J: Judge<N>>(judge: &J, nodes: u32, actions: Vec<Action<N>>) -> Vec<Action<N>> {
     let watch = RefCell::new(judge.watch());
     let mut world = judge.world(nodes, &watch, Chance::of(&actions));
@@ -113,6 +116,7 @@ fn shortest(
     mut nodes: u32,
     actions: &[SymbolicAction],
 ) -> Option<(u32, Vec<SymbolicAction>)> {
+    // Check that the list fails at all, and keep only the actions that were executed.
     let mut actions = search.first(nodes, actions)?;
     search.shorten(nodes, &mut actions, &|list, trial| match trial.in_history() {
         true => shortest_prefix(list, trial),
@@ -125,8 +129,10 @@ fn shortest(
     loop {
         let before = (nodes, actions.len());
         search.shorten(nodes, &mut actions, &|list, trial| pieces(list, trial));
+        // Merge each request with its delivery, and each call with its retries.
         polish::arrive_each(search, nodes, &mut actions);
         polish::ask_once(search, nodes, &mut actions);
+        // Name packets by their position on the link instead of their content, as replay files do.
         search.runner.name_by_age(nodes, &mut actions);
         polish::smaller_cluster(search, &mut nodes, &mut actions);
         search.shorten(nodes, &mut actions, &|list, trial| pieces(list, trial));

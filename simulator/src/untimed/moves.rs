@@ -74,9 +74,11 @@ impl Director<'_> {
         let all = self.cluster.ids();
         let asked =
             if self.draws.chance(0.8) && !preferred_targets.is_empty() { &preferred_targets } else { &all };
+        // Moves from 40 on prefer the leader: they mostly fire one of its timers, or call it.
         let about = if draw < 40 { &all } else { asked };
         let Some(node) = self.draws.pick(about).copied() else { return };
         let group = self.group(node);
+        // On links like TCP, this sometimes breaks one of the node's connections.
         self.cluster.perhaps_disconnect(node, &mut self.draws);
         match draw {
             0..30 => {
@@ -163,6 +165,7 @@ impl Director<'_> {
         if let Some(node) = self.draws.pick(&down).copied() {
             return self.cluster.boot(node);
         }
+        // The crash loses up to this many unsynced disk records.
         let lose = self.draws.below(4);
         if let Some(node) = self.draws.pick(&nodes).copied() {
             self.cluster.crash(node, lose);

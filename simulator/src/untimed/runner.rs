@@ -57,6 +57,8 @@ pub(super) struct TypedRunner<'a, N: Node, J> {
 impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     /// Returns whether the requests of each client are those with which some client began in the original list.
     fn is_in_order(&self, calls: &[ClientCall<N>]) -> bool {
+        // Some clients' requests make sense only after their earlier ones, such as a release after an acquire. A list that drops an
+        // earlier one could fail for a reason that the original run did not have.
         if !self.judge.asks_in_order() {
             return true;
         }
@@ -78,6 +80,7 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
 impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
     /// Replaces a reused response by a fixed one, so that requests which differ only in it are equal.
     fn without_answer(&self, request: &N::Request, calls: &[ClientCall<N>]) -> N::Request {
+        // `repeat` inserts an earlier call's response into a request, such as a lock's token.
         let Some(repeat) = self.judge.repeats() else { return request.clone() };
         let answered = self.answered.get_or_init(|| {
             let is_repeated = |answered: &&ClientCall<N>| {
@@ -96,6 +99,7 @@ impl<N: Node, J: Judge<N>> TypedRunner<'_, N, J> {
         chance: Chance,
         observer: DynObserver<'w, N>,
     ) -> World<N, DynObserver<'w, N>> {
+        // `steady` makes unpinned choices independent of earlier steps, so that removing an action does not change them.
         self.judge.world(nodes, observer, chance.steady())
     }
 
@@ -164,7 +168,7 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
                 break;
             }
         }
-        // Check this first, because the fault-free phase adds calls that are in no list.
+        // `judge.end` may run the cluster on with further calls, which are in no list, so check the order before it.
         let is_in_order = self.is_in_order(world.calls());
         let violation = if in_history { self.judge.end(&mut world) } else { world.violation().cloned() };
         Run { used, violation: violation.filter(|_| is_in_order) }
@@ -226,7 +230,7 @@ struct Packets {
     sent_in: Vec<Option<u64>>,
     /// The last packet that arrived: in which step it did, and in which it was sent.
     last: Option<(u64, u64)>,
-    /// The nodes boot before the first action.
+    /// The index of the action that caused each step, or `None` for the first boots.
     action_of_step: Vec<Option<u32>>,
 }
 

@@ -37,6 +37,7 @@ pub struct World<N: Node, O> {
     next_packet: u64,
     nodes: Vec<Option<N>>,
     hosts: Vec<NodeHost<N>>,
+    /// The messages, requests and responses in flight.
     flights: Flights<N>,
     /// The clients, by their names in the list of actions.
     clients: SortedMap<ClientId, Client>,
@@ -44,6 +45,7 @@ pub struct World<N: Node, O> {
     names: SortedMap<ClientId, ClientId>,
     calls: Vec<ClientCall<N>>,
     effects: Effects<N>,
+    /// The source of the nodes' random choices. A pin (`Action::Choose`) fixes those of the next action.
     pub(super) chance: Chance,
     /// One bit for each Byzantine node.
     liars: u32,
@@ -111,6 +113,7 @@ impl<N: Node> NodeHost<N> {
         }
     }
 
+    /// Reads the node's clock. If the algorithm states an error `bound`, the clock is off by exactly that much.
     fn clock(&self, id: NodeId, now: Time, bound: Option<Duration>) -> Time {
         bound.map_or(Time::ZERO.after(now - self.clock_began), |bound| now.skewed(id, bound))
     }
@@ -224,12 +227,14 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         true
     }
 
+    /// Returns whether the action is enabled.
     pub(super) fn can(&self, action: &Action<N>) -> bool {
         let is_up = |id: NodeId| self.nodes.get(node_index(id)).is_some_and(Option::is_some);
         let is_here = |id: NodeId| (1..=self.nodes.len()).contains(&(id.0 as usize));
         match action {
             Action::Deliver(address) => match (address.to, self.flights.list.find(address)) {
                 (Place::Node(to), Some(_)) => is_up(to),
+                // The notice of a new connection needs no packet in flight, because delivering it breaks the old connection.
                 (Place::Node(to), None) => self.is_notice(address) && is_up(to),
                 (Place::Client(_), Some(flight)) => self.is_awaited(address, flight),
                 _ => false,

@@ -74,6 +74,7 @@ fn a_scripted_call_is_made_once_at_its_time_and_stays_with_its_node() {
     let mut recording = Recording::default();
     config.set_knob("client.call.1", "100ms n2 anything").unwrap();
     run_with(config.clone(), Rules::with(&config, Bug::Silent), &mut recording);
+    // The scripted call gets a client of its own, c3, after the two ordinary ones.
     let tries = recording.steps().iter().filter_map(|step| match &step.what {
         StepKind::Called { caller, .. } if caller.client == ClientId(3) => {
             Some((step.at.0 / 1_000_000, caller.via.0))

@@ -1,8 +1,8 @@
 //! Links like TCP: in the simulator, in a world, and in shrunk lists. The contract's checker checks the order of every message.
 //!
-//! A notice (`Said::Reconnected`) tells a node that its connection to a peer was replaced. A `World` is a cluster driven by a list of
-//! actions instead of a clock. `Extract` records such a list from a run, `in_moves` and `with_late_replies` generate one, and `minimise`
-//! shrinks one to its `tale`. `heard` lists the handled messages as `(time, sender, receiver, message)`.
+//! A notice (`CounterMessage::Reconnected`) tells a node that its connection to a peer was replaced. A `World` is a cluster driven by a
+//! list of actions instead of a clock. `Extract` records such a list from a run, `in_moves` and `with_late_replies` generate one, and
+//! `minimise` shrinks one to its `tale`. `heard` lists the handled messages as `(time, sender, receiver, message)`.
 use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -45,7 +45,7 @@ struct Settings {
 const SOUND: Settings = Settings { nodes: 3, has_connections: true, panics_after: None, chooses: false };
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
-enum Said {
+enum CounterMessage {
     Number(u64),
     Reconnected,
 }
@@ -63,7 +63,7 @@ impl Counter {
     fn count(&mut self, out: &mut Effects<Self>) {
         for (peer, (next, _)) in &mut self.peers {
             let send = if *next % 3 == 2 { Effects::send_early } else { Effects::send };
-            send(out, *peer, Said::Number(*next));
+            send(out, *peer, CounterMessage::Number(*next));
             *next += 1;
         }
     }
@@ -71,7 +71,7 @@ impl Counter {
 
 impl Node for Counter {
     type Config = Settings;
-    type Message = Said;
+    type Message = CounterMessage;
     type Timer = ();
     type Request = ();
     type Response = ();
@@ -80,8 +80,8 @@ impl Node for Counter {
     type Durable = Blank;
     type View = ();
 
-    fn reconnected(settings: &Settings) -> Option<Said> {
-        settings.has_connections.then_some(Said::Reconnected)
+    fn reconnected(settings: &Settings) -> Option<CounterMessage> {
+        settings.has_connections.then_some(CounterMessage::Reconnected)
     }
 
     fn boot(id: NodeId, settings: &Settings, _: Blank, out: &mut Effects<Self>) -> Self {
@@ -91,12 +91,12 @@ impl Node for Counter {
         node
     }
 
-    fn on_message(&mut self, from: NodeId, message: &Said, out: &mut Effects<Self>) {
+    fn on_message(&mut self, from: NodeId, message: &CounterMessage, out: &mut Effects<Self>) {
         if self.settings.chooses {
             out.choose(1_000);
         }
         let (next, expected) = self.peers.get_mut(&from).expect("a peer");
-        if let Said::Number(number) = message {
+        if let CounterMessage::Number(number) = message {
             assert_eq!(number, expected, "numbers arrive in order");
             *expected += 1;
         } else {
@@ -146,7 +146,7 @@ fn run(config: Config, settings: Settings, observer: &mut dyn Observer<Counter>)
     Simulation::new(config, settings, ask, observer).expect("valid config").run()
 }
 
-fn received(recording: &Recording<Counter>) -> Vec<(Place, NodeId, Said)> {
+fn received(recording: &Recording<Counter>) -> Vec<(Place, NodeId, CounterMessage)> {
     heard(recording.steps()).into_iter().map(|(_, from, to, text)| (Place::Node(to), from, text)).collect()
 }
 
@@ -162,13 +162,15 @@ fn connections_keep_their_order_under_all_faults_and_a_world_repeats_the_run() {
         assert_eq!(counts.sent + counts.duplicated, ended + counts.in_flight, "seed {seed}");
 
         let mut world = World::new(3, SOUND, (Recording::default(), Checker::new(SOUND)));
-        for action in watch.1.0.actions() {
+        let (extract, _) = &watch.1;
+        for action in extract.actions() {
             world.act(action);
         }
         assert_eq!(world.violation(), None, "seed {seed}");
         let transcript = received(&watch.0);
         assert!(received(&world.observer().0) == transcript, "seed {seed} is another run in a world");
-        notices += transcript.iter().filter(|(.., transcript)| *transcript == Said::Reconnected).count();
+        notices +=
+            transcript.iter().filter(|(.., transcript)| *transcript == CounterMessage::Reconnected).count();
         numbers += transcript.len();
     }
     assert!(notices > 500 && numbers > 10 * notices, "{notices} notices in {numbers} messages");
@@ -217,7 +219,8 @@ fn notices_of(fault: &str) -> Vec<(u32, u32, u64)> {
     let mut recording = Recording::default();
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
     assert_eq!(run(Config { liveness, ..config }, SOUND, &mut recording).violation, None);
-    let notices = heard(recording.steps()).into_iter().filter(|(.., said)| *said == Said::Reconnected);
+    let notices =
+        heard(recording.steps()).into_iter().filter(|(.., said)| *said == CounterMessage::Reconnected);
     let mut notices: Vec<_> = notices.map(|(at, from, to, _)| (to.0, from.0, at.0 / 1_000_000_000)).collect();
     notices.sort_unstable();
     notices
@@ -227,6 +230,7 @@ fn notices_of(fault: &str) -> Vec<(u32, u32, u64)> {
 fn each_end_gets_one_notice_when_the_connection_is_back() {
     assert_eq!(notices_of("\"disconnect\""), [(1, 2, 1), (1, 3, 1), (2, 1, 1), (3, 1, 1)]);
     assert_eq!(notices_of("\"partition\", shape = \"one\""), [(1, 2, 2), (1, 3, 2), (2, 1, 2), (3, 1, 2)]);
+    // A restarted node gets no notice, and a clog only delays messages without breaking the connection.
     assert_eq!(notices_of("\"crash\""), [(2, 1, 2), (3, 1, 2)]);
     assert_eq!(notices_of("\"clog\""), []);
 }
@@ -237,8 +241,8 @@ fn heavy_loss_breaks_a_connection_once_a_second_at_most() {
     config.network.loss = 0.5;
     let mut recording = Recording::default();
     assert_eq!(run(config, SOUND, &mut recording).violation, None);
-    let is_notice = |expected: &&(Place, NodeId, Said)| {
-        **expected == (Place::Node(NodeId(1)), NodeId(2), Said::Reconnected)
+    let is_notice = |expected: &&(Place, NodeId, CounterMessage)| {
+        **expected == (Place::Node(NodeId(1)), NodeId(2), CounterMessage::Reconnected)
     };
     assert_eq!(received(&recording).iter().filter(is_notice).count(), 2);
 }
@@ -258,8 +262,10 @@ fn untimed_schedules_break_connections_and_never_reorder_them() {
         };
         assert!(!run_fault_free(&mut world, &expected).0.is_stuck(), "seed {seed}");
         assert_eq!(world.violation(), None, "seed {seed}");
-        notices +=
-            received(&world.observer().0).iter().filter(|(.., text)| *text == Said::Reconnected).count();
+        notices += received(&world.observer().0)
+            .iter()
+            .filter(|(.., text)| *text == CounterMessage::Reconnected)
+            .count();
 
         // A list that was shuffled and edited, as a replay file may be, keeps the guarantee too.
         let mut draws = Draws::new(seed, synod_simulator::Site::Workload, 0, 0);
@@ -329,7 +335,7 @@ fn a_shrunk_list_names_each_message_of_a_connection_in_its_order() {
         let (violation, recording) = play(&fragile(), shrunk.nodes, &shrunk.actions, Recording::default());
         assert_eq!(violation.as_ref(), Some(&shrunk.violation));
         let text: Vec<_> = received(&recording).into_iter().map(|(.., text)| text).collect();
-        assert_eq!(text[..3], [0, 1, 2].map(Said::Number));
+        assert_eq!(text[..3], [0, 1, 2].map(CounterMessage::Number));
         // The last delivery panics, and leaves no step.
         let deliveries = shrunk.actions.iter().filter(|action| matches!(action, Action::Deliver(_))).count();
         assert_eq!((shrunk.nodes, deliveries), (2, text.len() + 1), "{:?}", shrunk.actions);
@@ -341,6 +347,7 @@ fn a_monitor_cuts_shrinking_short_and_the_violation_stays() {
     let list = (0..10).find_map(failing).expect("a seed fails");
     let calls = Rc::new(Cell::new(0));
     let counted = calls.clone();
+    // The monitor is called after each trial, and `false` asks the shrinker to stop.
     let monitoring = Monitoring::start(move |_| {
         counted.set(counted.get() + 1);
         false

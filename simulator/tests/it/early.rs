@@ -140,6 +140,8 @@ const CALL: Action<Herald> = Action::Request { client: ClientId(1), via: N1, req
 fn in_a_world_an_early_message_makes_nothing_durable_and_outlives_a_crash() {
     let newest = |to| Action::Deliver(Address::new(Place::Node(N1), Place::Node(to), "Count"));
     let crash = || Action::Crash { node: N1, lose: 1 };
+    // The newest message to n2 is the early one, so the crash can still lose the record. The message to n1 itself is ordinary, so its
+    // delivery makes the record durable.
     for (first, second, kept) in
         [(newest(N2), crash(), 0), (crash(), newest(N2), 0), (newest(N1), crash(), 1)]
     {
@@ -191,6 +193,7 @@ fn by_hand_only_early_sends_pass_a_slow_disk_and_an_isolated_node_hears_itself()
     assert_eq!((cluster.kinds_on_the_way(), cluster.disk(1).0), (vec![(1, 2, "Count")], 0));
     cluster.isolate(1);
     cluster.sync(1);
+    // All three messages have left now, but only the one to n1 itself arrives.
     assert_eq!((cluster.network.len(), cluster.deliver()), (3, 1));
     assert_eq!((cluster.node(1).heard, cluster.node(2).heard), (1, 0));
 }

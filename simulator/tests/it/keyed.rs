@@ -72,7 +72,7 @@ impl Node for Lease {
     fn on_message(&mut self, from: NodeId, message: &LeaseMessage, out: &mut Effects<Self>) {
         match *message {
             LeaseMessage::Ask(at) => {
-                // Clocks that are wrong by a third are allowed for, or not at all.
+                // Waiting twice the term is safe even if n1's clock is a third too fast, and the holder's a third too slow.
                 let term = if self.bug == Some(Bug::TrustsClocks) { TERM } else { 2 * TERM };
                 let (number, since) = self.lent.map_or((0, None), |(number, since)| (number, Some(since)));
                 if since.is_some_and(|since| out.now() < since.after(term)) {
@@ -83,6 +83,7 @@ impl Node for Lease {
                 out.send(from, LeaseMessage::Lend(number + 1, at));
             }
             LeaseMessage::Lend(number, asked) => {
+                // The holder counts the term from when it asked, which is before n1 granted the lease.
                 self.held = Some((number, asked.after(TERM)));
                 self.asked = false;
             }

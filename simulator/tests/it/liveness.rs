@@ -113,6 +113,7 @@ fn a_run_may_have_no_liveness_phase() {
 #[test]
 fn the_safety_phase_ends_with_its_calls_or_with_its_time() {
     let few = run(Config { operations: 20, ..short(1) }, ());
+    // Ten calls succeed in the liveness phase, and those still open at its end count as unknown.
     assert_eq!(few.calls.len() as u64 - 10, 20 + few.counts.unknown);
     let long = Config { operations: u64::MAX, ..short(1) };
     let safety = long.safety;

@@ -149,7 +149,7 @@ fn a_slow_disk_stays_slow_until_its_last_strike_is_over() {
         let steps = steps(with_faults(&[(Fault::Disk, N1, 1_000..7_000), (also.0, N1, also.1)]));
         let slow = syncs(&steps, 3_100..7_000);
         let fast = syncs(&steps, 7_500..9_500);
-        // Each takes 50 ms or more.
+        // A slow fsync takes at least 50 ms, so at most 78 fit into 3.9 s.
         assert!((5..=78).contains(&slow) && fast > 200, "{}: {slow} slow syncs, {fast} fast ones", also.0);
     }
 }
@@ -234,6 +234,7 @@ fn a_clock_is_strobed_until_its_last_strike_is_over_and_after_a_restart() {
         let mut config = with_faults(&[(Fault::ClockStrobe, N1, 1_000..8_000), (also.0, N1, also.1)]);
         config.clock.strobe = MS(4_500)..MS(4_500);
         let ahead = ahead(&steps(config), Place::Node(N1));
+        // A strobed clock runs too fast or too slow, so its error changes between any two steps.
         let is_wrong = |pair: &&[(Time, i64)]| pair[0].1 != pair[1].1;
         let pairs = |window: Range<u64>| {
             ahead.windows(2).filter(move |pair| within(pair[0].0, &window) && within(pair[1].0, &window))

@@ -64,6 +64,7 @@ fn a_node_in_a_crash_loop_crashes_again_soon_after_each_boot() {
             step.place == last.place && matches!(step.what, StepKind::Booted { .. })
         };
         let returns = steps[last.number as usize..].iter().find(back).is_some();
+        // Faults end at 20 s, and only a majority is restarted then, so a node that crashed shortly before may stay down.
         assert!(
             returns || last.at >= Time::ZERO.after(Duration::from_secs(18)),
             "seed {seed}: it stays down"

@@ -52,6 +52,7 @@ fn a_torn_record_is_cut_off_and_nothing_else_is_lost() {
 fn disks_that_hold_bytes_do_not_change_a_run_without_damage() {
     let plain = |seed| short(seed).with_faults(&[Fault::Crash, Fault::Disk, Fault::Loss]);
     for seed in 0..10 {
+        // With `Torn`, records are encoded to bytes. A torn record was lost anyway, so the steps stay the same.
         let with_bytes = plain(seed).with_faults(&[Fault::Torn]);
         assert_eq!(run(plain(seed), ()).trace_hash, run(with_bytes, ()).trace_hash, "seed {seed}");
     }
@@ -100,7 +101,7 @@ fn a_full_disk_stops_a_node_until_there_is_space() {
         assert_eq!(counts.ended, 0);
         stopped += counts.crashes;
         back += counts.restarts;
-        // Nothing that could not be written is there afterwards.
+        // A node crashes only while its disk is full.
         for step in steps.iter().filter(|step| matches!(step.what, StepKind::Crashed { .. })) {
             let announcement = |what: &str| format!("{what}full disk {}", step.place.name());
             let before = &steps[..step.number as usize];

@@ -113,7 +113,7 @@ fn a_tolerance_that_makes_no_sense_is_refused() {
     assert_eq!(Config { tolerance, ..short(0) }.check(), Err(ConfigError::NoSpared { node: 6, nodes: 5 }));
 }
 
-/// A chain with one server needs it, and its master never fails.
+/// An algorithm may spare every node, as chain replication with a master and a single server does.
 #[test]
 fn if_no_node_may_fail_none_does() {
     for seed in 0..40 {

@@ -133,7 +133,7 @@ fn a_flapping_partition_opens_and_closes_many_times() {
             |step: &&Step<'_, Ledger>| matches!(step.what, StepKind::Dropped { why: Loss::Partitioned, .. });
         let spans = fault_spans(&steps, "flapping: ");
         for &(from, until, _) in &spans {
-            // How often a cut link drops something after none did for a while, as long as traffic is dense.
+            // Traffic is dense, so more than 20 ms without a drop counts as a time in which the partition was healed.
             let dropped = steps.iter().filter(is_cut).map(|step| step.at);
             let dropped: Vec<Time> = dropped.filter(|at| (from..until).contains(at)).collect();
             max = max.max(dropped.windows(2).filter(|pair| pair[1] - pair[0] > MS(20)).count());

@@ -204,6 +204,7 @@ fn a_client_that_gives_up_is_replaced_by_one_of_the_same_node() {
     for client in [2, 2, 5, 2, 3] {
         assert!(world.act(&request(client, 1, 7)));
     }
+    // No call is answered, so calling again replaces the client. An id that is taken grows in steps of 3, the number of nodes.
     let clients: Vec<u32> = world.calls().iter().map(|call| call.client.0).collect();
     assert_eq!(clients, [2, 5, 8, 11, 3]);
 }
@@ -325,6 +326,7 @@ fn a_call_is_removed_with_everything_that_follows_from_it() {
         let found = Counterexample { nodes: 5, actions, violation: violation.expect("all is even") };
         let minimised = minimise(&evenness, found, SHRINK_BUDGET).expect("it fails");
         let lines: Vec<String> = minimised.tale.actions.iter().map(ToString::to_string).collect();
+        // The first call remains, with its two stores and two answers, and so does the call for 100.
         assert_eq!(lines.len(), 6, "{lines:#?}");
     }
 }

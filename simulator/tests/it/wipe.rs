@@ -24,7 +24,9 @@ struct Mirror {
     id: NodeId,
     rules: Rules,
     values: Stable<Values>,
+    /// The values that each other node has sent in reply to `Join`.
     heard: BTreeMap<NodeId, BTreeSet<u64>>,
+    /// For each unanswered value, its caller and the nodes that have stored it.
     pending: BTreeMap<u64, (Caller, BTreeSet<NodeId>)>,
 }
 
@@ -167,7 +169,7 @@ impl Node for Mirror {
     fn view(&self) {}
 }
 
-/// All nodes of a majority except one hold every acknowledged value, because only one node at a time is new.
+/// Checks after each wipe that every acknowledged value is at most one copy short of a majority, because only one disk is new at a time.
 #[derive(Debug, Default)]
 struct Kept(BTreeSet<u64>);
 

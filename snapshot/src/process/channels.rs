@@ -21,6 +21,7 @@ impl<A: Application> Snapshot<A> {
         };
         out.note(SnapshotEvent::Sent { messages: sends.clone() });
         let (to, bodies) = self.wrap(sends);
+        // One record persists the new state together with the queued messages. `inner` collects the link's effects.
         self.write(Some(Change::Sent { state, to }), out, |link, inner| {
             bodies.into_iter().for_each(|(to, body)| link.send(to, body, inner));
         });
@@ -42,6 +43,7 @@ impl<A: Application> Snapshot<A> {
                 }
                 Body::Part { snapshot, part } => self.collect(from, number, snapshot, part, out),
             }
+            // Sends the collector any part that this message has completed.
             self.report(out);
         }
     }
@@ -70,7 +72,9 @@ impl<A: Application> Snapshot<A> {
         self.is_too_far(snapshot)
     }
 
-    /// A process begins a snapshot only when its inputs have recorded the one before. So none is further ahead than the ring is long.
+    /// Rejects a snapshot number that no process can have reached. A process begins a snapshot only when the senders on its incoming
+    /// channels have recorded the previous one. The lead therefore grows by at most one for each hop, and no path has more hops than
+    /// there are members.
     fn is_too_far(&self, snapshot: u64) -> Option<String> {
         let max = self.recorder.recorded + self.config.members.len() as u64;
         (snapshot > max).then(|| format!("snapshot {snapshot} cannot have begun"))

@@ -107,7 +107,7 @@ impl<A: Application> Node for Snapshot<A> {
     fn boot(id: NodeId, config: &Self::Config, disk: Disk<A>, out: &mut Effects<Self>) -> Self {
         let link = out.nest(|inner| Link::boot(id, &config.link, disk.link, inner), translate);
         let mut node = Snapshot { id, config: config.clone(), recorder: disk.recorder, link };
-        // The crash may have come between the record of the last marker and that of the report.
+        // Sends the collector any finished part, because the crash may have come after its last marker and before its report.
         node.report(out);
         node
     }
@@ -121,6 +121,7 @@ impl<A: Application> Node for Snapshot<A> {
         if let Some(why) = objection {
             return out.note(SnapshotEvent::Refused { from, why });
         }
+        // The packet changes only the link. `take_all` then handles the messages that have become deliverable.
         self.write(None, out, |link, inner| link.on_message(from, packet, inner));
         self.take_all(from, out);
     }

@@ -38,6 +38,7 @@ impl<A: Application> Snapshot<A> {
     fn record(&mut self, snapshot: u64, out: &mut Effects<Self>) {
         let (outputs, inputs) = (self.config.outputs(self.id), self.config.inputs(self.id));
         let counts = (self.config.marks == Marks::Colours).then(|| self.recorder.sent.clone());
+        // One record persists the change together with the closure's step of the link, so no crash separates the state from its markers.
         self.write(Some(Change::Recorded { snapshot, state: self.state(), inputs }), out, |link, inner| {
             for to in outputs {
                 let white = counts.as_ref().map(|sent| sent.get(&to).copied().unwrap_or(0));

@@ -15,7 +15,7 @@ use crate::{Application, Body, Change, Part, Record, Snapshot, SnapshotEvent};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Watch<A: Application> {
     /// The messages by receiver, sender and number in the link.
-    messages: BTreeMap<(NodeId, NodeId, u64), Passage<A::Message>>,
+    messages: BTreeMap<(NodeId, NodeId, u64), TrackedMessage<A::Message>>,
     /// The application's state at each process, by its records.
     states: BTreeMap<NodeId, A>,
     /// The state that each process had at the cut of each snapshot that is not complete.
@@ -24,7 +24,7 @@ pub struct Watch<A: Application> {
 
 /// A message, and how many snapshots its sender and its receiver had recorded when they sent and received it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Passage<M> {
+struct TrackedMessage<M> {
     message: M,
     sent_after: u64,
     received_after: Option<u64>,
@@ -58,15 +58,16 @@ impl<A: Application> Watch<A> {
         if is_boot {
             self.roll_back(node);
         }
-        let records = |effect: &&Effect<Snapshot<A>>| {
+        let records_a_snapshot = |effect: &&Effect<Snapshot<A>>| {
             matches!(effect, Effect::Persist(Record { change: Some(Change::Recorded { .. }), .. }))
         };
+        // `node` shows the state after the step, so this counts back to the number of snapshots that it had recorded before.
         let mut recorded =
-            node.recorder.recorded.saturating_sub(effects.iter().filter(records).count() as u64);
+            node.recorder.recorded.saturating_sub(effects.iter().filter(records_a_snapshot).count() as u64);
         for effect in effects {
             match effect {
                 Effect::Persist(record) => {
-                    recorded += u64::from(records(&effect));
+                    recorded += u64::from(records_a_snapshot(&effect));
                     self.on_record(node.id, recorded, record)?;
                 }
                 Effect::Event(SnapshotEvent::Reported { snapshot, part }) => {
@@ -82,7 +83,8 @@ impl<A: Application> Watch<A> {
                         .iter()
                         .try_for_each(|(id, part)| self.check_recorded_state(*id, cut.snapshot, part))?;
                     self.at_cut.retain(|(snapshot, _), _| *snapshot != cut.snapshot);
-                    // All parts up to this one are on disks, and so is what was received before them.
+                    // A message that was received before this cut can cross no later one. No crash can undo its receipt either, because
+                    // all parts of the cut are durable.
                     self.messages.retain(|_, it| it.received_after.is_none_or(|after| after >= cut.snapshot));
                 }
                 _ => {}
@@ -95,9 +97,9 @@ impl<A: Application> Watch<A> {
     fn roll_back(&mut self, node: &Snapshot<A>) {
         self.states.insert(node.id, node.state());
         self.at_cut.retain(|(snapshot, id), _| *id != node.id || *snapshot <= node.recorder.recorded);
-        self.messages.retain(|&(to, from, number), passage| {
+        self.messages.retain(|&(to, from, number), tracked| {
             if to == node.id && !node.link.has_taken(from, number) {
-                passage.received_after = None;
+                tracked.received_after = None;
             }
             from != node.id || number <= node.link.sent(to)
         });
@@ -116,14 +118,17 @@ impl<A: Application> Watch<A> {
         for part in &record.link {
             match (part, &record.change) {
                 (link::Record::Sent { to, number, body: Body::Application { message, .. } }, _) => {
-                    let passage =
-                        Passage { message: message.clone(), sent_after: recorded, received_after: None };
-                    self.messages.insert((*to, id, *number), passage);
+                    let tracked = TrackedMessage {
+                        message: message.clone(),
+                        sent_after: recorded,
+                        received_after: None,
+                    };
+                    self.messages.insert((*to, id, *number), tracked);
                 }
                 (link::Record::Taken { from, number }, Some(Change::Received { message, .. })) => {
-                    let passage = self.messages.get_mut(&(id, *from, *number));
-                    let Some(passage) =
-                        passage.filter(|it| it.message == *message && it.received_after.is_none())
+                    let tracked = self.messages.get_mut(&(id, *from, *number));
+                    let Some(tracked) =
+                        tracked.filter(|it| it.message == *message && it.received_after.is_none())
                     else {
                         let explanation = format!(
                             "{id} receives {message} from {from}, which is not in their channel",
@@ -131,8 +136,8 @@ impl<A: Application> Watch<A> {
                         );
                         return Err(Violation::new(EXACTLY_ONCE, explanation));
                     };
-                    passage.received_after = Some(recorded);
-                    if passage.sent_after > recorded {
+                    tracked.received_after = Some(recorded);
+                    if tracked.sent_after > recorded {
                         let explanation = format!(
                             "{from} sent {message} after it recorded snapshot {}, and {id} receives it before it records: \
                              the snapshot has it twice",
@@ -165,7 +170,7 @@ impl<A: Application> Watch<A> {
         let mut unexplained = part.channels.clone();
         let incoming = self.messages.range((id, NodeId(0), 0)..=(id, NodeId(u32::MAX), u64::MAX));
         let wrong = |explanation| Err(Violation::new(CHANNEL_STATES, explanation));
-        for ((_, from, _), Passage { message, sent_after, received_after }) in incoming {
+        for ((_, from, _), TrackedMessage { message, sent_after, received_after }) in incoming {
             if *sent_after >= snapshot || received_after.is_some_and(|after| after < snapshot) {
                 continue;
             }

@@ -82,6 +82,8 @@ impl Stream {
 
     pub(super) fn on_barrier(&mut self, from: NodeId, epoch: u64, out: &mut Effects<Self>) {
         let Operator { inputs, copying, epoch: last, .. } = &self.operator;
+        // While an unaligned copy is open, only its missing barriers may come. Otherwise the barrier must be this input's first one of
+        // the next epoch.
         let is_expected = match copying {
             Some((_, open)) => epoch == *last && open.contains(&from),
             None => {

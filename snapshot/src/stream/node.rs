@@ -89,7 +89,8 @@ impl Stream {
     }
 
     fn on_packet(&mut self, from: NodeId, attempt: Attempt, packet: &Packet<Body>, out: &mut Effects<Self>) {
-        // The packet may have overtaken the source's message about its attempt.
+        // A packet of a new attempt may overtake the source's `Restore`. So the packet itself makes an operator roll back and join that
+        // attempt.
         self.restore(from, attempt, out);
         if !self.is_running || attempt.number != self.disk.attempt.number {
             return out.note(StreamEvent::Outdated { from, attempt: attempt.number });
@@ -180,6 +181,7 @@ impl Node for Stream {
         match timer {
             Timer::Trigger => self.trigger(out),
             Timer::Work => self.on_work_done(out),
+            // An operator that has booted tells the source again that it has lost its state, until a new attempt begins.
             Timer::Lost => self.tell_lost(out),
             Timer::Link(timer) => self.with_link(out, |link, inner| link.on_timer(timer, inner)),
         }

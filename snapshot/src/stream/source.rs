@@ -33,9 +33,11 @@ impl Stream {
         out.note(StreamEvent::Appended { offset });
         self.disk.write(Record::Appended(entry), out);
         out.reply(caller, Response::Appended { offset });
+        // Behind a backlog, the entry waits for its piece, which a later checkpoint sends.
         if !was_behind {
             self.emit_piece(out);
         }
+        // A source that was not settled has a checkpoint scheduled or under way already.
         if was_settled {
             self.plan_checkpoint(out);
         }

@@ -39,20 +39,21 @@ impl Watch {
         effects: &[Effect<Stream>],
         find: impl Fn(NodeId) -> Option<&'a Stream>,
     ) -> Result<(), Violation> {
-        let notes = |is: fn(&StreamEvent) -> bool| {
+        let has_event = |is: fn(&StreamEvent) -> bool| {
             effects.iter().any(|it| matches!(it, Effect::Event(event) if is(event)))
         };
-        if node.role == Role::Source && notes(|event| *event == StreamEvent::Booted) {
+        if node.role == Role::Source && has_event(|event| *event == StreamEvent::Booted) {
             // The crash may have lost the end of the log.
             (self.to_checkpoint, self.to_end) = Default::default();
         }
         let nodes: Option<Vec<&Stream>> = node.config.members.iter().map(|member| find(*member)).collect();
         let Some([source, operators @ ..]) = nodes.as_deref() else { return Ok(()) };
-        if notes(|event| matches!(event, StreamEvent::Complete(_) | StreamEvent::Booted)) {
+        if has_event(|event| matches!(event, StreamEvent::Complete(_) | StreamEvent::Booted)) {
             self.checkpoint(source, operators)?;
         }
         let attempt = source.disk.attempt;
         match operators.last() {
+            // No node has an item queued or in flight, so the sink must have counted the whole log.
             Some(sink) if source.is_drained(attempt) && operators.iter().all(|it| it.is_drained(attempt)) => {
                 self.has_checked_counts |= !source.disk.log.is_empty();
                 advance(&mut self.to_end, source, source.disk.log.len() as u64);

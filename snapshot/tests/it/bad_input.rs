@@ -139,6 +139,8 @@ proptest! {
         let config = stream::Config { barriers, ..stream::Config::new((1..=5).map(NodeId)) };
         let inputs = Vec::from_iter(inputs.into_iter().map(stream_input));
         let survived = survives::<Stream>(&config, NodeId(id), &inputs, |_, disk| {
+            // Only one checkpoint runs at a time. So an operator needs its saved state for at most two: the last complete one, and the
+            // one under way.
             if disk.copies.len() <= 2 { Ok(()) } else { Err("it keeps more than two copies".into()) }
         });
         prop_assert_eq!(survived, Ok(()));

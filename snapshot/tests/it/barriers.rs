@@ -175,6 +175,7 @@ fn a_new_entry_waits_for_the_backlog() {
     reboot(&mut graph, 1);
     append(&mut graph, &[RIGHT]);
     graph.deliver_if(|it| it.message.kind() != "Copied");
+    // The source has sent one piece before the barrier and one behind it. The rest waits until the checkpoint is complete.
     assert_eq!((graph.node(5).state().items, graph.is_armed(1, Timer::Trigger)), (64, false));
     graph.deliver();
     checkpoint(&mut graph);

@@ -70,6 +70,7 @@ impl Content {
     /// Gives the length and each sector a random version.
     pub(crate) fn draw(&self, rng: &mut Rng) -> Versions {
         let newest = self.changes.len();
+        // One bias for the whole file sets how likely `pick` is to choose old or new versions.
         let bias = rng.bias();
         self.versions(bias.pick(rng, newest), |_| bias.pick(rng, newest))
     }
@@ -78,6 +79,7 @@ impl Content {
     /// change with it. A lost append leaves the file its new length.
     pub(crate) fn all_but(&self, index: usize) -> Versions {
         let newest = self.changes.len();
+        // Losing a truncation restores the old length, unless a later change has set another length.
         let is_undone = self.changes[index].is_cut && self.length(index + 1) == self.bytes.len();
         let last = |sector| self.changes.iter().rposition(|change| change.sectors().contains(&sector));
         let version = |sector| if last(sector) == Some(index) { index } else { newest };

@@ -78,8 +78,10 @@ impl Disk {
     pub(crate) fn lose_power(&mut self, kept: Kept, has_garbage: bool, rng: &mut Rng) -> Vec<String> {
         let keeps_rest = !matches!(kept, Kept::Nothing | Kept::OnlyName(_) | Kept::OnlyWrite(..));
         let mut lost = Vec::new();
+        // One bias for this power failure sets how likely each change of a name is to survive.
         let bias = rng.bias();
-        // A lost rename leaves its file the old name. If another file took that name, the first one would have neither of its names.
+        // `taken` has the old names of lost renames, which their files still hold. A later change that reuses such a name is lost too, or
+        // the first file would end up with no name.
         let mut taken: Vec<Arc<str>> = Vec::new();
         for (index, change) in self.unsynced_names.drain(..).enumerate() {
             let is_kept = match kept {
@@ -100,6 +102,7 @@ impl Disk {
         }
         self.names.clone_from(&self.durable_names);
         for (name, &file) in &self.names {
+            // A file can lose nothing unless it has unsynced changes, or sectors that a failed sync left only in the cache (`unwritten`).
             if self.files[file].changes.is_empty() && self.files[file].unwritten.is_empty() {
                 continue;
             }
@@ -111,6 +114,7 @@ impl Disk {
                 Kept::OnlyWrite(it, index) if it == file => content.only(index),
                 _ => content.versions(rest, |it| if kept == Kept::AllButSector(file, it) { 0 } else { rest }),
             };
+            // `tear` rolls the file back to these versions, and returns the bytes that it had before.
             let cached = content.tear(versions, has_garbage.then_some(rng));
             let places = content.differences(&cached);
             let garbage = if has_garbage { "; garbage where appended" } else { "" };

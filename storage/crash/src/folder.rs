@@ -63,6 +63,7 @@ impl SimFolder {
     /// Returns a copy of the folder as a power failure leaves it. The seed decides which unsynced changes survive.
     pub fn after_power_failure(&self, seed: u64) -> SimFolder {
         let mut disk = self.state().disk.clone();
+        // A lost append leaves zeros, and no garbage (`false`).
         disk.lose_power(Kept::Random, false, &mut Rng::new(seed));
         SimFolder::with(disk)
     }
@@ -119,7 +120,8 @@ impl SimFolder {
         state.refusals = 0;
     }
 
-    /// Counts an operation and runs its effect. The effect gets random numbers if the operation is to fail with an I/O error.
+    /// Counts an operation and runs its effect. `changes` says whether it changes the disk. The effect gets random numbers if the
+    /// operation is to fail with an I/O error.
     fn operation<T>(
         &self,
         what: fmt::Arguments<'_>,
@@ -148,6 +150,7 @@ impl SimFolder {
         state.hit = Some(what.to_string());
         state.is_dead = fault != Fault::IoError;
         let mut rng = Rng::new(seed);
+        // Two times out of three, an operation that reports an I/O error still happens in part or in full.
         if !state.is_dead && rng.below(3) > 0 {
             let _ = effect(&mut state.disk, Some(rng));
         }

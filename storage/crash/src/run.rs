@@ -92,6 +92,7 @@ impl<'a, S: Subject> Run<'a, S> {
         });
         let state = std::mem::take(&mut *folder.state());
         self.disk = state.disk;
+        // `hit` describes the file operation that a fault has hit. Without it, the process ended before the planned fault.
         let planned = state.plan.filter(|_| state.hit.is_some()).map(|(fault, ..)| fault);
         let fault = planned.or(state.is_full.then_some(Fault::IoError));
         if let (Some(fault), Some(hit)) = (fault, state.hit) {
@@ -141,6 +142,7 @@ impl<'a, S: Subject> Run<'a, S> {
         };
         let mut model = self.allowed[index].clone();
         self.allowed.truncate(index + 1);
+        // A store that syncs when it opens has made this state durable, so no later recovery may find an earlier one.
         if S::SYNCS_ON_OPEN {
             self.superseded.extend(self.allowed.drain(..index));
         }
@@ -191,6 +193,7 @@ impl<'a, S: Subject> Run<'a, S> {
             return Err(Error::Store("the process has crashed".into()));
         }
         folder.begin_call();
+        // The tester's own reads must neither count as file operations nor fail.
         folder.state().is_paused = true;
         let found = self.subject.read(store);
         folder.state().is_paused = false;

@@ -151,7 +151,8 @@ impl CrashTest {
                 Counterexample { failure, image: SimFolder::with(found) }
             })
         };
-        // Runs a process. If the power fails, each systematic loss may get a recovery of its own, and the run goes on with a random loss.
+        // Runs a process with the fault `event`, if any. After a power failure with `tries_all`, each systematic loss is recovered in a
+        // fork. The run itself goes on with one drawn loss.
         let crash = |run: &mut Run<'_, S>, event, tries_all: bool, rng: &mut Rng| {
             let trace: Trace = start(run, event, rng)?;
             if trace.has_lost_power {
@@ -171,6 +172,7 @@ impl CrashTest {
             Ok(trace)
         };
         let process = |run: &mut Run<'_, S>, event, rng: &mut Rng| crash(run, event, false, rng);
+        // A run without an injected fault lists the file operations, which are the places to try.
         let mut clean = Run::new(subject, ops);
         let trace = crash(&mut clean, None, true, rng)?;
         process(&mut clean, None, rng)?;
@@ -204,6 +206,7 @@ impl CrashTest {
                 }
             }
         }
+        // The disk fills up at each operation that makes a file longer.
         for &at in trace.growths.iter().filter(|_| self.full_disk) {
             // The second process finds the disk still full, and may refuse to start. The third one must recover.
             let mut run = Run::new(subject, ops);

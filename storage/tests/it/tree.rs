@@ -100,6 +100,7 @@ fn monkeys_filters_waste_fewer_reads_with_the_same_memory() -> Outcome {
     };
     let equal = wasted(Filters::Equal)?;
     let monkey = wasted(Filters::Monkey)?;
+    // Monkey wastes under two thirds of the reads (`.0`), with less than a tenth more filter bits (`.1`).
     assert!(monkey.0 * 3 < equal.0 * 2 && monkey.1 * 10 < equal.1 * 11, "{monkey:?} {equal:?}");
     Ok(())
 }
@@ -161,6 +162,7 @@ fn a_folder_can_change_its_kind_of_compaction() -> Outcome {
 fn after_a_failed_sync_the_tree_refuses_writes_and_still_reads() -> Outcome {
     let (folder, mut tree) = simulated(tiny());
     tree.put("a", "1")?;
+    // The next file operation writes the log, and the one after it, the fsync, fails.
     folder.inject(Fault::IoError, 1, 0);
     let error = tree.sync().expect_err("the sync fails").to_string();
     assert_snapshot!(error, @"simulated/000001.wal: injected fault");

@@ -130,7 +130,7 @@ impl Server {
     }
 
     /// Continues a call after a majority has reported its tags.
-    fn has_queried(&mut self, running: Running, newest: Tag, value: Option<i64>, out: &mut Effects<Self>) {
+    fn finish_query(&mut self, running: Running, newest: Tag, value: Option<i64>, out: &mut Effects<Self>) {
         match running.ask {
             Ask::Read => self.store(running, newest, value, out),
             Ask::Write(new) => {
@@ -206,7 +206,7 @@ impl Node for Server {
                     let newest = *newest;
                     let found = *found;
                     let running = self.running.remove(client).expect("it was there");
-                    self.has_queried(running, newest, found, out);
+                    self.finish_query(running, newest, found, out);
                 }
             }
             Msg::Stored { call: Call(client, number), tag } => {

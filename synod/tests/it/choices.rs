@@ -62,6 +62,7 @@ impl Node for Player {
         while self.defect == REDRAWS && out.choose(3) == 0 {}
         let first = out.choose(3);
         if first == 2 {
+            // This choice is made by a nested node, whose choices must be recorded like the outer node's.
             let second = out.nest(|inner: &mut Effects<Self>| inner.choose(4), |_, _| {});
             out.send(NodeId(2), Throws(vec![self.at_boot, first, second]));
         }
@@ -234,6 +235,7 @@ fn a_measurement_has_the_common_columns_and_the_algorithms_own() {
     // A third of the calls sends a message, unless n2 is asked.
     assert!((0.2..0.34).contains(&(messages[1] / calls[1])), "{table}");
     assert_eq!(table.column("bytes")[1], messages[1] * "[0,2,0]".len() as f64);
+    // A call is one round trip of twice 2 ms, and the mean of a choice among 0, 1 and 2 is 1.
     assert_eq!(table.column("p50_ms"), [4.0, 4.0]);
     assert!((0.9..1.1).contains(&table.column("throw")[1]), "{table}");
 }

@@ -53,6 +53,7 @@ fn who_is_cut_off_and_what_is_owed_is_drawn() {
     let found = read::<Fenced<NO_LEASE>>(include_str!("fenced/no_lease.replay.jsonl"));
     let text = render::<Fenced<NO_LEASE>>(&found);
     let [n1, n2, n3] = [1, 2, 3].map(synod::NodeId);
+    // n1 and n2 are healed, n3 is cut off, and no Byzantine node is active.
     let phase = synod::fault::Phase::liveness(vec![n1, n2], vec![n3], false);
     crate::assert_says(
         &text,
@@ -60,7 +61,7 @@ fn who_is_cut_off_and_what_is_owed_is_drawn() {
     );
 }
 
-/// The crash made the lock forget its holder. The end of its lease does so, too.
+/// In the recorded run, a crash makes the lock forget its holder. An expired lease does the same, so shrinking can do without the crash.
 #[test]
 #[ignore = "slow"]
 fn a_crash_that_something_else_can_replace_is_shrunk_away() {
@@ -72,7 +73,8 @@ fn a_crash_that_something_else_can_replace_is_shrunk_away() {
     assert!(shrunk.len() < found.len() && !text.contains("CRASHES"), "{text}");
 }
 
-/// The end of such a run shows only more unanswered requests. A run that served for a while is shown by its end.
+/// If no call was ever answered, a shortened diagram shows the beginning of the run, because the end has only more unanswered requests.
+/// Otherwise it shows the end.
 #[test]
 fn a_cluster_that_never_served_is_shown_from_its_beginning() {
     fn first_row<A: Simulated>(seed: u64) -> String {
@@ -95,7 +97,7 @@ fn a_cluster_that_never_served_is_shown_from_its_beginning() {
     assert!(served.trim().starts_with('…'), "{served}");
 }
 
-/// An invariant that compares a node with what it knew before a crash fails right algorithms.
+/// Even a correct algorithm loses unsynced records in a crash. The report points that out, because the invariant may be at fault.
 #[test]
 fn a_node_that_loses_an_unsynced_record_is_named() {
     let found = read::<Fenced<FENCED>>(include_str!("fenced/falling_fence.replay.jsonl"));

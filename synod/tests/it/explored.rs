@@ -56,7 +56,7 @@ fn a_cluster_that_answers_nobody_breaks_no_promise_and_fails() {
     assert_snapshot!(idle.unwrap_err(), @"the clients have 1 call to make, and the budget has no `requests`, so none would be sent: add requests=1");
 }
 
-/// The register under an invariant of runs, which remembers something.
+/// The register with an invariant that remembers earlier steps, and so must be checked on paths instead of states.
 struct Watched<const INVARIANT: u8>;
 
 /// n3 gets no copy before n2 has one.
@@ -125,6 +125,7 @@ fn invariants_of_runs_are_judged_on_every_way() {
     assert_eq!(put::<IN_ANY_ORDER>("order", "requests=1"), Ok(None));
 }
 
+/// Reports itself as not checked once a node has crashed, which its field records.
 #[derive(Clone, Debug)]
 struct UntilACrash(bool);
 

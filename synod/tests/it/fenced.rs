@@ -173,6 +173,7 @@ impl Node for Server {
                 if self.bug != Bug::ReadsDoNotFence && !self.accepts_token(token, out) {
                     return;
                 }
+                // A retried increment that has taken effect gets `is_done`, so that it is not applied twice.
                 let written = self.disk.writes.get(&call.0).filter(|(number, _)| *number >= call.1);
                 let value = self.disk.values.get(&key).copied().unwrap_or(0);
                 let (value, is_done) = written.map_or((value, false), |(_, value)| (*value, true));

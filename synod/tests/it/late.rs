@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use synod::{Draws, Fault, Simulated, protocol::*};
 use synod_lab::{Subject, counterexample::Counterexample, counterexample::replay::Until, draw::draw};
 
-/// What the number of a round survives.
+/// The three variants differ in what a round's number stays unique across: nothing, restarts, or also lost disks.
 const NOTHING: u8 = 0;
 const RESTARTS: u8 = 1;
 const LOST_DISKS: u8 = 2;
@@ -23,7 +23,7 @@ impl Durable for Rounds {
     }
 }
 
-/// The server compares only `round`. The caller is there to show that it was wrong.
+/// A request or its reply. The server matches them by `round` alone, and `caller` lets an assertion detect a wrong match.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 struct Roll {
     is_reply: bool,
@@ -59,6 +59,7 @@ impl Node for Server {
 
     fn boot(id: NodeId, &(nodes, survives): &(u32, u8), rounds: Rounds, out: &mut Effects<Self>) -> Self {
         let rounds = Stable::recovered(if survives == NOTHING { Rounds(0) } else { rounds });
+        // Each new disk gets its own range of round numbers.
         let first_round = if survives == LOST_DISKS { out.disk() << 32 } else { 0 };
         Server { nodes, id, first_round, rounds, open: None }
     }
@@ -92,6 +93,7 @@ impl Algorithm for RollCall {
     const LEAST_NODES: u32 = 2;
 
     fn config(nodes: u32) -> (u32, u8) {
+        // Only `losing_disks` turns on `LOST_DISKS`, so the tests fail if a run with wipes does not use those settings.
         (nodes, SURVIVES.get().min(RESTARTS))
     }
 }

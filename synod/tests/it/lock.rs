@@ -96,6 +96,7 @@ impl Node for Server {
         if self.id != NodeId(1) {
             return out.redirect(from, Some(NodeId(1)));
         }
+        // This checks the harness: each client must make its calls in the workload's order.
         assert!(
             self.settings.is_loose || *ask == nth_ask(from.number),
             "nobody asks {ask:?} as call {}",

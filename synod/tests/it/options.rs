@@ -12,7 +12,7 @@ use synod::{
 
 use crate::{Ask, Register, Resend, Server, test};
 
-/// The register, with an invariant that any crash and any fourth node violate.
+/// The register, with invariants that a crash of n1 and a fourth node violate.
 struct Three;
 
 impl Algorithm for Three {
@@ -36,6 +36,7 @@ impl Simulated for Three {
     fn invariants() -> Box<dyn Invariants<Server>> {
         let small =
             invariant("Small", |nodes| nodes.get(NodeId(4)).map_or(Ok(()), |_| Err("n4 is up".into())));
+        // Nodes boot in order, so n1 is down while n2 is up only after a crash.
         let up = invariant("Up", |nodes| match (nodes.get(NodeId(1)), nodes.get(NodeId(2))) {
             (None, Some(_)) => Err("n1 is down".into()),
             _ => Ok(()),

@@ -107,6 +107,7 @@ fn failures_are_counted_by_place_and_a_panic_speaks_first() {
     assert_says(&report, &["12 of 12 seeds fail", "panicked: an old peer; n", "handling ping 20 from n"]);
     assert_says(&report, &["panicked: a late reconnection; n", "handling a new connection from n"]);
     assert_says(&report, &["… 7 steps in which only timers fire"]);
+    // The report uses `label`, and does not print a frame's raw bytes.
     assert!(!report.contains("20, 20") && !report.contains("shrinking stopped"), "{report}");
 
     // Each kept file fails again, and hides nothing from a sweep that keeps going.

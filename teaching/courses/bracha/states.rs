@@ -45,6 +45,7 @@ fn messages(config: &Config, name: Name, draws: &mut Draws) -> Vec<(u32, Sent)> 
     draws.shuffle(&mut liars);
     liars.truncate(config.faulty());
     let (mut messages, arrives) = (Vec::new(), [0.0, 0.6, 1.0, 1.0]);
+    // These are the chances that an `Echo` and a `Ready` arrive.
     let [echoes, readies] = [(); 2].map(|()| arrives[draws.below(4) as usize]);
     for from in others(config.nodes) {
         for value in if liars.contains(&from) { vec![TRUE, FALSE] } else { vec![TRUE] } {

@@ -151,6 +151,7 @@ pub fn updates_keep_their_order(_: &Trial) -> Verdict {
 
 /// §3
 pub fn the_chain_is_repaired(_: &Trial) -> Verdict {
+    // Each pair has the server that fails, and how many of the update's messages (`WAY`) arrive before that.
     for (failed, steps) in [(1, 1), (2, 1), (3, 1), (2, 3)] {
         of_three(|cluster| {
             under_way(cluster, steps)?;

@@ -50,9 +50,11 @@ fn serving(draws: &mut Draws, case: &mut Case) {
     disk.apply(&Record::Updated { entries: history.clone().into() });
     disk.apply(&Record::Committed { index: Index(acked) });
     let mut server: ChainNode = Effects::default().boot(Time::ZERO, N3, &config, disk);
-    // A solution may keep an update that comes early, or drop it. Each has at least the updates up to `fits`.
+    // A solution may keep an update that arrives out of order, or drop it. Every correct one has the updates up to `fits`, which arrived
+    // without a gap. Once one `was_early`, the exact indexes are not compared.
     let (mut fits, mut was_early, steps) = (last, false, 1 + draws.below(6));
     for step in 1..=steps {
+        // `repeats` becomes the index of the last update in the message, if the input is an `Update`.
         let (before, epoch, mut repeats) = ((*server.persistent).clone(), chain.epoch, None);
         let input = match (draws.below(8), chain.predecessor(N3), chain.successor(N3)) {
             (0, ..) if chain.chain.len() > 1 => {
@@ -88,6 +90,7 @@ fn serving(draws: &mut Draws, case: &mut Case) {
             Input::Timer(_) => "its timer fires".into(),
             Input::Request(caller, command) => format!("{} asks: {command}", caller.client),
         });
+        // A server that has heard of progress (`moved`) lets one timeout pass.
         let (has_moved, mut out) = (server.link.moved, Effects::default());
         out.step(Time::ZERO, &mut server, &input);
         let (mut answered, mut passed_on, mut told) = (Vec::new(), None, None);
@@ -110,6 +113,7 @@ fn serving(draws: &mut Draws, case: &mut Case) {
                 _ => {}
             }
         }
+        // The remaining facts are noted only for the last step.
         if step < steps {
             continue;
         }

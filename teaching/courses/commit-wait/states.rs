@@ -81,6 +81,7 @@ fn waiting(draws: &mut Draws, case: &mut Case) {
     let waits: Vec<_> = prepared.iter().filter(|(txn, _)| node.has_committed(**txn)).collect();
     let (&txn, at) = draws.pick(&waits).map(|(txn, it)| (*txn, it.at)).expect("one transaction waits");
     let epsilon = node.config().uncertainty.as_micros() as i64;
+    // `past` is how many microseconds `earliest` lies after the timestamp.
     let past = [-3 * epsilon, -2 * epsilon, -1_500, -1, 0, 1, 2, 1_000, 1_000_000][draws.below(9) as usize];
     let earliest = Timestamp(at.0.saturating_add_signed(past));
     case.given(format!("`earliest` is {earliest}, and the function is called for {txn}"));

@@ -110,9 +110,11 @@ fn caller(client: u32) -> Caller {
 
 fn voting(draws: &mut Draws, case: &mut Case) {
     let mut server = Server::drawn(draws, case);
+    // c1 has asked for 77 and waits, so that a step may also answer a client.
     server.node.waiting.push((caller(1), 77));
     let (nodes, mut current) = (server.nodes, ballot(server.nodes, draws));
-    // A learner may keep more votes than it must, so what it knows is compared only where that makes no difference.
+    // `heard` has the voters that n1 has heard of, by ballot. Correct learners may differ in the old votes that they keep, so n1 is
+    // required to learn only if the votes came in order (`is_in_order`).
     let (mut heard, mut is_in_order, mut learned) = (BTreeMap::<Ballot, BTreeSet<NodeId>>::new(), true, 0);
     let chosen = |heard: &BTreeMap<Ballot, BTreeSet<NodeId>>| {
         heard.iter().find(|(_, voters)| 2 * voters.len() > nodes as usize).map(|(ballot, _)| *ballot)
@@ -205,7 +207,7 @@ fn voting(draws: &mut Draws, case: &mut Case) {
 
 fn proposing(draws: &mut Draws, case: &mut Case) {
     let mut server = Server::drawn(draws, case);
-    // With a later ballot in mind, the server has to overrule all votes that it may be told of.
+    // No drawn ballot exceeds 3.3. A server that has heard of it must begin a ballot above all votes that the promises below report.
     server.node.highest = Ballot { round: 3, proposer: NodeId(3) };
     let (nodes, mut ballots, mut values) = (server.nodes, Vec::<Ballot>::new(), BTreeSet::new());
     let attempts = 1 + draws.below(3);

@@ -17,13 +17,15 @@ use synod_teaching_judge::{Done, Script, counted};
 
 use crate::{clients, state_view};
 
-// `borrows` in lab.toml brings this file, which expects `EitherNode` in its parent.
+// `captions.rs` is copied here from Raft's harness (`borrows` in lab.toml). It is generic over a trait `EitherNode` of its parent module.
+// The labs have only one node type that implements it.
 #[rustfmt::skip]
 #[path = "captions.rs"]
 mod captions;
 trait EitherNode: synod_raft::AsServer<Store> {}
 impl EitherNode for FullNode {}
 
+/// A Raft server that replicates the key-value store.
 pub type FullNode = Server<Store>;
 pub type Cluster<'a> = Script<'a, FullNode>;
 
@@ -37,7 +39,7 @@ pub trait Lab: 'static {
     }
 }
 
-/// Raft as this lab has it.
+/// Raft with the settings and invariants of the lab `L`.
 pub struct Raft<L>(PhantomData<L>);
 
 /// Figure 2 with the paper's timeouts.
@@ -54,6 +56,7 @@ impl<L: Lab> Algorithm for Raft<L> {
     fn config(nodes: u32) -> Settings {
         let mut settings = settings(nodes);
         if L::GOES_BEYOND_FIGURE_2 {
+            // The threshold is tiny, so that even short runs take snapshots.
             settings.snapshot_after_bytes = Some(1);
             settings.catch_up_timeout = Some(Duration::from_secs(1));
         }
@@ -72,6 +75,7 @@ impl<L: Lab> Simulated for Raft<L> {
         key_value::command(client, nth, draws).into()
     }
 
+    /// Builds the clients' workload from its named parameters.
     fn load(words: &WorkloadParams) -> Result<Load<FullNode>, KnobError> {
         clients::load(words)
     }
@@ -100,6 +104,8 @@ impl<L: Lab> Simulated for Raft<L> {
     }
 
     fn invariants() -> Box<dyn Invariants<FullNode>> {
+        // Besides the lab's invariants, a run fails once its nodes have handled 200,000 messages, which stops code that floods the
+        // network.
         counted::<Self>(200_000, L::invariants())
     }
 
@@ -107,10 +113,12 @@ impl<L: Lab> Simulated for Raft<L> {
         synod_raft::invariants::PROPERTIES
     }
 
+    /// Only a command's output counts as progress for the liveness check.
     fn takes_effect(response: &Response<Output>) -> bool {
         matches!(response, Response::Output(_))
     }
 
+    /// Returns the faults that a cluster must survive under this workload.
     fn tolerance_under(load: &WorkloadParams, nodes: u32) -> Tolerance {
         clients::tolerance(load, nodes)
     }
@@ -120,6 +128,7 @@ impl<L: Lab> Simulated for Raft<L> {
     }
 
     fn holds() -> Option<Box<dyn Holds<FullNode>>> {
+        // Shows the server's log, with each command abbreviated by `short::written`.
         Some(Box::new(|node: &FullNode| state_view::log(node, short::written)))
     }
 
@@ -131,6 +140,7 @@ impl<L: Lab> Simulated for Raft<L> {
         event.describe()
     }
 
+    /// Returns the timeline's captions. `in_step` improves the note of an event from the rest of its step.
     fn captions() -> Option<Box<dyn Captions<FullNode>>> {
         Some(Box::new(Described::<FullNode> {
             request: |request| match request {
@@ -142,7 +152,8 @@ impl<L: Lab> Simulated for Raft<L> {
         }))
     }
 
-    /// A server notes the same event for a pre-vote as for a vote.
+    /// Returns pairs of an event name and the name to show for it in this step. A server notes `GotVote` for pre-votes too, so only the
+    /// handled message tells the two apart.
     fn renamed(what: &StepKind<'_, FullNode>) -> &'static [(&'static str, &'static str)] {
         let StepKind::Handled { input, .. } = what else { return &[] };
         let Input::Message(_, message) = &**input else { return &[] };
@@ -152,6 +163,7 @@ impl<L: Lab> Simulated for Raft<L> {
 
     fn typed(_: ClientId, text: &str) -> Result<Request<Command>, String> {
         let more = if L::GOES_BEYOND_FIGURE_2 { ", members n1 n2" } else { "" };
+        // The text is a change of members, such as `members n1 n2`, or a key-value command. An error lists examples of valid input.
         let change =
             text.trim().strip_prefix("members ").filter(|_| L::GOES_BEYOND_FIGURE_2).and_then(|voters| {
                 let voters =
@@ -194,7 +206,8 @@ pub fn campaign(cluster: &mut Cluster<'_>, candidate: u32, voters: &[u32]) -> Do
     Ok(())
 }
 
-/// Does the same for a candidate that must win. If it has missed a term, its first campaign only updates its term.
+/// Runs `campaign` for a candidate that must win. It gets two attempts: if it has missed a term, the voters refuse the first, and their
+/// replies bring its term up to date.
 pub fn elect(cluster: &mut Cluster<'_>, candidate: u32, voters: &[u32]) -> Done {
     for _ in 0..2 {
         campaign(cluster, candidate, voters)?;
@@ -211,6 +224,7 @@ pub fn deliver_all(cluster: &mut Cluster<'_>, from: u32, to: u32, kind: &'static
     (0..count).try_for_each(|_| cluster.deliver(from, to, kind))
 }
 
+/// Makes a follower forget its leader, by firing the timer that expires when the leader has been silent.
 fn stop_following(cluster: &mut Cluster<'_>, server: u32) -> Done {
     let follows = cluster.node(server).leader().is_some_and(|leader| leader.0 != server);
     if follows { cluster.fire(server, Timer::LeaderContact) } else { Ok(()) }

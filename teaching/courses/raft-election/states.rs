@@ -193,7 +193,8 @@ fn voting(draws: &mut Draws, case: &mut Case) {
 fn counting(draws: &mut Draws, case: &mut Case) {
     let nodes = 3 + draws.below(4) as u32;
     let (mut server, mut term) = (drawn(nodes, Kind::Candidate, draws, case), TERM);
-    // A voter gives the same answer each time that it is asked in one term.
+    // Each pair of term and voter has one bit, so a voter gives the same answer whenever it is asked in a term. A quarter of the bits are
+    // refusals.
     let refusals = draws.bits() & draws.bits();
     let mut inputs = Vec::new();
     for nth in 1..=1 + draws.below(10) {

@@ -49,6 +49,7 @@ fn receive(server: &mut FullNode, from: u32, term: u64, body: Body<Command>) -> 
 }
 
 fn follower(draws: &mut Draws, case: &mut Case) {
+    // `leaders` is the leader's log. The follower's `log` is a prefix of it, followed by entries that the leader lacks.
     let leaders = [sorted_terms(5, &[2, 4, TERM], draws), vec![TERM]].concat();
     let shared = |log: &[u64]| log.iter().zip(&leaders).take_while(|(own, theirs)| own == theirs).count();
     let mut log = leaders[..draws.below(leaders.len() as u64 + 1) as usize].to_vec();
@@ -132,6 +133,7 @@ fn follower(draws: &mut Draws, case: &mut Case) {
     case.rule("the entries that it shares with n2", shared(&after));
     let commit_index = server.commit_index().0;
     let is_safe = commit_index <= committed.max(leader_commit.min(shared(&after) as u64));
+    // Correct solutions may differ above `is_known_up_to`, so a safe commit index is capped there before the comparison.
     case.rule("its commit index", if is_safe { commit_index.min(is_known_up_to) } else { commit_index });
     let (mut disk, mut is_stored) = (before, true);
     for effect in out.as_slice() {
@@ -154,6 +156,7 @@ fn leader(draws: &mut Draws, case: &mut Case) {
     let mut server = booted(nodes, TERM, &sorted_terms(3, &[2, 4], draws));
     server.become_leader(out);
     (0..draws.below(4)).for_each(|_| drop(server.append(Payload::NoOp, out)));
+    // `stored` has the highest index that each follower, from n2 on, has acknowledged in this term.
     let (log, mut stored) = (terms(&server.persistent), vec![0; nodes as usize - 1]);
     case.given(format!("n1 leads term {TERM} among {nodes} servers, with the log {log:?}"));
     let progress = |server: &FullNode, follower| match &server.role {

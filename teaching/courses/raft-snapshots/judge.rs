@@ -143,7 +143,8 @@ pub fn a_snapshot_survives_a_crash(_: &Trial) -> Verdict {
     })
 }
 
-/// n2 gets all that the leader n1 has, drops it, and is elected. Its question how much of the snapshot n3 has is then in flight.
+/// n2 gets the log of the leader n1, compacts it into a snapshot, and is elected. n3 lacks those entries, so an `InstallSnapshot` that
+/// asks how much of the snapshot it has is then in flight.
 fn leave_n3_behind(cluster: &mut Cluster<'_>) -> Done {
     cluster.settle_among(&[1, 2])?;
     cluster.fire(1, Timer::Heartbeat)?;

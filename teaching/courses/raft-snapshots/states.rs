@@ -74,6 +74,7 @@ fn booted(voters: u32, disk: Persistent<Command>) -> FullNode {
     Effects::default().boot(Time::ZERO, NodeId(1), &settings, disk)
 }
 
+/// Boots n1 in this term with this log, and applies the entries up to `committed`.
 fn server(voters: u32, term: u64, log: &[Entry<Command>], committed: u64) -> FullNode {
     let mut disk = Persistent { current_term: Term(term), ..Persistent::default() };
     disk.apply(&Record::Append { after: Index::ZERO, entries: log.into() });
@@ -87,6 +88,7 @@ fn snapshot(log: &[Entry<Command>], index: u64) -> Snapshot {
     server(3, TERM, log, index).make_snapshot().expect("`make_snapshot` should return a snapshot")
 }
 
+/// Stores a snapshot of `log` up to `index`, and keeps only the entries after `base`.
 fn compact(server: &mut FullNode, log: &[Entry<Command>], index: u64, base: u64) {
     let record = Record::Snapshot { snapshot: snapshot(log, index), base: Index(base) };
     server.persistent.write(record, &mut Effects::<FullNode>::default());
@@ -257,6 +259,7 @@ fn installing(draws: &mut Draws, case: &mut Case) {
     let (last, applied) = (follower.log().last(), follower.last_applied.0);
     case.rule("the last entry of its log", format!("{} of t{}", last.last_log_index, last.last_log_term));
     case.rule("its members", follower.members());
+    // A follower that already has the entries may install the snapshot or not, so both results are noted as `committed`.
     let is_optional = term <= TERM && shared >= index && (committed..=index).contains(&applied);
     case.rule("its last applied entry", if is_optional { committed } else { applied });
     case.rule("its commit index is its last applied entry", follower.commit_index.0 == applied);
@@ -324,7 +327,7 @@ impl Transfer<'_> {
                     {
                         self.false_claim.get_or_insert(format!("up to {claimed}, for {name}"));
                     }
-                    // Another round could confirm a read.
+                    // The answer counts only with round 0, because the leader could take any other round as the confirmation of a read.
                     reply = (round == 0 && claimed >= index).then_some(Reply::Matched).or(reply);
                 }
                 Body::InstallSnapshotReply { index: of, end: after, received }
@@ -337,6 +340,7 @@ impl Transfer<'_> {
         }
         let (log, outcome) =
             (self.follower.log(), |outcome| [Body::AppendEntriesReply { round: 0, outcome }]);
+        // The table is the one in the lab's handout, which prescribes the answer to each chunk.
         let is_as_in_the_table = match () {
             () if before.current_term > Term(TERM) => answers == outcome(Outcome::StaleTerm),
             () if answers == outcome(Outcome::Matched { index }) => true,

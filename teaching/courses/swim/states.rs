@@ -28,7 +28,7 @@ pub const RECORDED: Recorded = Recorded(
 
 const N1: NodeId = NodeId(1);
 
-/// Only n2 to n4 of these members fail, so that no timeout depends on the order in which they do. n1 has not heard of the last one.
+/// The size of the group. Only n2 to n4 fail, so that no timeout depends on the order in which they do. n1 has not heard of n9.
 const MEMBERS: u32 = 9;
 
 fn member(draws: &mut Draws) -> NodeId {
@@ -83,6 +83,7 @@ fn drawn(has_left: bool, draws: &mut Draws, case: &mut Case) -> Swim {
         swim.unanswered = Some(Unanswered { probe, incarnation: swim.status(probe.target).incarnation });
         case.given(format!("{} is unanswered", shown(probe)));
     }
+    // `news` queues the updates to gossip. It starts empty, so that it shows only what the tested call adds.
     swim.news.clear();
     swim
 }
@@ -172,7 +173,8 @@ fn on_ack(draws: &mut Draws, case: &mut Case) {
     }
     let from = if probe.prober == N1 && draws.chance(0.5) { NodeId(6) } else { probe.target };
     case.given(format!("{from} sends an Ack for {}", shown(probe)));
-    // An `Ack` that is relayed does show that its sender is alive.
+    // An `Ack` for another member's probe also shows that its sender is alive. If n1 is probing that sender too, the effect on its own
+    // probe is only a detail.
     let is_of_its_target = probe.prober != N1 && swim.unanswered.is_some_and(|it| it.probe.target == from);
     let sent = call(&mut swim, case, !is_of_its_target, |swim, out| swim.on_ack(from, probe, out));
     let relayed = sent.iter().filter(|(_, body)| *body == Body::Ack(probe)).map(|(to, _)| *to);

@@ -77,6 +77,7 @@ impl Tested {
         })
     }
 
+    /// Returns the nodes to which the latest step has sent this message.
     fn gets(&self, body: &Body) -> BTreeSet<NodeId> {
         self.sent().filter(|it| it.1 == body).map(|it| it.0).collect()
     }
@@ -99,7 +100,7 @@ fn others(draws: &mut Draws) -> BTreeSet<NodeId> {
     (0..=draws.below(4)).map(|_| NodeId(2 + draws.below(4) as u32)).collect()
 }
 
-/// Draws operations on k0 and k5, which n1 holds.
+/// Draws a branch, which is n1's share of a transaction: operations on k0 and k5, which n1 holds.
 fn branch(value: i64, draws: &mut Draws) -> Arc<Branch> {
     let participants = [N1].into_iter().chain(others(draws)).collect();
     let ops = (0..=draws.below(2)).map(|nth| match (Key(5 * draws.below(2)), draws.chance(0.5)) {
@@ -168,6 +169,7 @@ fn taking_part(draws: &mut Draws, case: &mut Case) {
         case.given(format!("n1 is in doubt about {other}: \"{}\"", Transaction(branch.ops.clone())));
     }
     let (mut tested, peer) = (Tested::boot(disk), own.participants[own.participants.len() - 1]);
+    // This becomes false where the final comparison treats a recorded no like no vote at all.
     let mut is_exact = true;
     match draws.below(4) {
         _ if has_both_roles => {
@@ -260,8 +262,10 @@ fn coordinating(draws: &mut Draws, case: &mut Case) {
     for client in [txn.client, other.client] {
         tested.step(Input::Request(Caller { client, number: 1, via: N1 }, reads.clone()));
     }
+    // `refuses` is the node that votes no. It is drawn from 16 ids, so it is usually no participant.
     let (all, refuses): (Vec<_>, _) =
         (participants.iter().copied().collect(), NodeId(2 + draws.below(16) as u32));
+    // `missing` has the participants whose `Ack` of a commit is outstanding.
     let (mut outcome, mut answers, mut missing, mut has_restarted) =
         (None, BTreeSet::new(), BTreeSet::new(), false);
     let (mut yes, steps) = (BTreeSet::new(), 1 + draws.below(12));

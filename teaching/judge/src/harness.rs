@@ -49,6 +49,7 @@ const FAILURES: &str = "synod-failures";
 /// | `--grade PART` | reads `FIRST_SEED JOBS` from stdin, and prints the verdict as JSON |
 /// | `--first-loss FIRST_SEED…` | checks all parts without seeds and then with these, up to the first that fails, for `cargo lab mutate` |
 pub fn main(functions: Functions, parts: &[Part]) -> ExitCode {
+    // The given code calls the student's functions through this table of pointers.
     install(functions);
     let words: Vec<String> = env::args().skip(1).collect();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
@@ -176,6 +177,7 @@ fn first_loss(parts: &[Part], first_seeds: &[&str]) -> bool {
         if !holds(part, None) {
             return false;
         }
+        // Only the parts that asked for seeds can give another verdict with them.
         seeded.extend(ASKED_FOR_SEEDS.swap(false, Ordering::Relaxed).then_some(part));
     }
     let mut first_seeds = first_seeds.iter().filter_map(|seed| seed.parse().ok());
@@ -192,7 +194,8 @@ fn record(parts: &[Part]) -> Verdict {
 }
 
 fn check_part(part: &Part, trial: &Trial) -> Verdict {
-    // A bug stays planted after its part, because the timeline of a failure replays the run.
+    // Some parts turn on a bug in the given code, and leave it on so that the timeline of a failure can replay the run. So each part
+    // begins by turning it off.
     plant(None);
     caught(|| (part.judge)(trial))?
 }

@@ -154,6 +154,7 @@ pub fn durable_at<N: Node>(
     let effects = out.as_slice();
     let outputs =
         (0..effects.len()).filter(|index| effects[*index].is_output() && is_chosen(&effects[*index]));
+    // An output waits for the records before it, unless it is marked as early.
     let waits_for = outputs.map(|index| if out.is_early(index) { 0 } else { index }).min()?;
     for effect in &effects[..waits_for] {
         if let Effect::Persist(record) = effect {

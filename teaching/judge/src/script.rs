@@ -47,11 +47,13 @@ pub fn script<A: Simulated>(
 pub struct Script<'a, N: Node> {
     world: World<N, DynObserver<'a, N>>,
     outputs: &'a RefCell<Outputs<N>>,
+    /// The actions so far, for the replay and the feedback.
     lines: Vec<Line>,
 }
 
 /// The outputs of nodes that are still in flight, oldest first.
 struct Outputs<N: Node> {
+    /// Each has its sender and its receiver.
     messages: Vec<(u32, u32, N::Message)>,
     answers: Vec<(NodeId, Caller)>,
     /// The effects of each node's latest step.
@@ -113,6 +115,7 @@ impl<N: Node> Script<'_, N> {
 
     /// Delivers the newest message of this kind, ahead of the others.
     pub fn deliver_newest(&mut self, from: u32, to: u32, kind: &'static str) -> Done {
+        // `oldest` only checks that such a message exists, and leaves it in flight. `older: 0` then addresses the newest.
         let address = Address { older: 0, again: false, ..self.oldest(from, to, kind, true)? };
         let is_match = |it: &(u32, u32, N::Message)| (it.0, it.1, it.2.kind()) == (from, to, kind);
         let newest = self.outputs.borrow().messages.iter().rposition(is_match);

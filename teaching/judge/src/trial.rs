@@ -82,6 +82,7 @@ pub(crate) fn subject<A: Simulated>() -> &'static Subject {
     subject
 }
 
+/// Compares with `Fault::DEFAULT` by hand, because `==` on slices is not `const`.
 const fn is_default(faults: &[Fault]) -> bool {
     let mut same = 0;
     while same < faults.len()
@@ -156,6 +157,7 @@ impl Sweep {
         let mut budget = SHRINKING_STEPS;
         while stories.len() < MAX_SHRUNK && stories.iter().all(|feedback| feedback.steps > SHORT) {
             let Some(violated) = self.first_violated(from..to)? else { break };
+            // A run that failed for flooding the network is too long to shrink. `within` gives `None` when the budget of steps runs out.
             let may_shrink = self.shrinks && violated.property != FLOOD;
             match may_shrink
                 .then(|| within(&mut budget, || self.shrink_seed(violated.seed)))
@@ -177,6 +179,7 @@ impl Sweep {
         draw(self.subject, seed, &self.options.faults, &self.options.overrides)
     }
 
+    /// Shrinks the failure of a seed's timed run, or else that of its untimed runs.
     fn shrink_seed(&self, seed: u64) -> Option<Counterexample> {
         let config = self.config(seed);
         let timed = search::investigate(self.subject, &config, &(self.subject.drawn_node)(&config));

@@ -47,6 +47,7 @@ pub(super) fn status(
         }
         return print(&Format::Text.write(std::slice::from_ref(&grade))).map(|()| grade.points == grade.of);
     }
+    // The grader refuses a solution with a forbidden word, such as `extern`, so the student gets the same verdict here.
     if let Err(why) = hand_in::text(&folder, SOLUTION).and_then(|solution| admitted(&solution)) {
         return print(&format!("{why}\n\n0 of {} points\n", lab.points())).map(|()| false);
     }

@@ -1,7 +1,7 @@
 //! A blocking client that makes one attempt at a request, over gRPC or HTTP. Its callers decide whether to retry.
 //!
 //! A `Target` is an OTLP collector's endpoint with its settings. A `Refusal` is a failed attempt: `broken` marks a connection error that
-//! a retry may cure, and `unable` any other.
+//! a retry may cure, and `needs_operator` any other.
 use std::{io, time::Duration};
 
 use hyper_util::rt::TokioIo;
@@ -98,7 +98,7 @@ pub(super) async fn socket(target: Target) -> Result<TokioIo<Box<dyn Stream>>, R
     use io::ErrorKind::{ConnectionAborted, ConnectionRefused, ConnectionReset};
     stream(&target).await.map(TokioIo::new).map_err(|error| match error.kind() {
         ConnectionRefused | ConnectionReset | ConnectionAborted => Refusal::broken(with_causes(&error)),
-        _ => Refusal::unable(with_causes(&error)),
+        _ => Refusal::needs_operator(with_causes(&error)),
     })
 }
 

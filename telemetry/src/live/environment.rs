@@ -46,16 +46,16 @@ impl Target {
                 (None, false)
             }
         };
-        // An explicit endpoint wins. `parse(.., false)` lets the protocol variable override the port, and `below` appends `/v1/traces` for HTTP, as OpenTelemetry
-        // specifies for the general variable.
+        // An explicit endpoint wins. One from a variable is parsed as not explicit (`false`), so the protocol variable overrides what its
+        // port implies. As OpenTelemetry specifies, only the general variable gets `/v1/traces` appended.
         let mut target = if let Some(endpoint) = endpoint {
-            Target::spoken_to(endpoint, protocol)?
+            Target::parse_explicit(endpoint, protocol)?
         } else if let Some((variable, endpoint)) = get("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT") {
             Target::parse(&endpoint, protocol, false).map_err(|error| in_variable(variable, &error))?
         } else if let Some((variable, endpoint)) = get("OTEL_EXPORTER_OTLP_ENDPOINT") {
             let target = Target::parse(&endpoint, protocol, false);
             target
-                .and_then(|target| target.below(&endpoint))
+                .and_then(|target| target.with_traces_path(&endpoint))
                 .map_err(|error| in_variable(variable, &error))?
         } else {
             let port = if protocol == Some(Protocol::Http) { 4318 } else { 4317 };

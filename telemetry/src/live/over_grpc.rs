@@ -3,8 +3,9 @@
 //! The gRPC exporter of `opentelemetry-otlp` wraps the same clients, but returns neither the count of rejected spans nor the collector's
 //! status. An export reports both.
 //!
-//! A `Refusal` is a failed attempt: `said` carries the collector's own status, `broken` is a lost connection, and `stranger` is a server
-//! that does not speak OTLP. `is_silence` means that no complete response came. An `Answer` is a buffered HTTP response.
+//! A `Refusal` is a failed attempt: `with_status` carries the collector's own status, `broken` is a lost connection, and
+//! `not_a_collector` is a server that does not speak OTLP. `is_silence` means that no complete response came. An `Answer` is a buffered
+//! HTTP response.
 use std::future::ready;
 
 use http_body_util::{BodyExt, Full};
@@ -74,7 +75,7 @@ impl Grpc {
     }
 
     async fn call(&self, channel: Channel, payload: Payload<'_>) -> Result<Option<Partial>, Status> {
-        let service = BoxService::new(service_fn(move |request| checked(channel.clone(), request)));
+        let service = BoxService::new(service_fn(move |request| send_and_validate(channel.clone(), request)));
         // The clients have this method in common, but no trait.
         macro_rules! compressing {
             ($client:expr) => {
@@ -119,7 +120,7 @@ impl Grpc {
 
 /// Sends a request, and passes the response to tonic only if it is gRPC. tonic would read the error page of a proxy as a broken message,
 /// and so lose an HTTP status that asks for a retry.
-async fn checked(channel: Channel, request: Request<Body>) -> Result<Response<Body>, Refusal> {
+async fn send_and_validate(channel: Channel, request: Request<Body>) -> Result<Response<Body>, Refusal> {
     let response = channel.oneshot(request).await.map_err(|error| Refusal::of_transport(&error))?;
     grpc_response(Answer::read(response).await?)
 }
@@ -131,7 +132,7 @@ fn grpc_response(answer: Answer) -> Result<Response<Body>, Refusal> {
             true if kind.starts_with("application/grpc") => {
                 Refusal::broken("its answer ended before its status".to_owned())
             }
-            true => Refusal::stranger(format!("it answers with {kind:?} and not as gRPC does")),
+            true => Refusal::not_a_collector(format!("it answers with {kind:?} and not as gRPC does")),
             false => Refusal::of_http(&answer),
         });
     }
@@ -152,6 +153,7 @@ fn with_valid_details(headers: HeaderMap) -> HeaderMap {
 
 /// The OTLP specification lists the retryable codes. `ResourceExhausted` is retryable only if the collector says when.
 fn refusal(status: &Status) -> Refusal {
+    // tonic wraps the errors of `send_and_validate` in a status, and those are already refusals.
     if let Some(refusal) = Refusal::within(status) {
         return refusal;
     }
@@ -166,7 +168,7 @@ fn refusal(status: &Status) -> Refusal {
         Code::ResourceExhausted => retry_after.is_some(),
         _ => false,
     };
-    Refusal::said(status.code(), printable(status.message()), is_retryable, retry_after)
+    Refusal::with_status(status.code(), printable(status.message()), is_retryable, retry_after)
 }
 
 #[cfg(test)]

@@ -3,8 +3,8 @@
 //! The exporters encode and compress a request, and pass it to an `HttpClient`. They return neither the count of rejected spans nor the
 //! reason for a refusal, so the client here keeps the outcome for its caller.
 //!
-//! A `Refusal` is a failed attempt: `said(code, reason, is_retryable, retry_after)` builds one, and `stranger` marks a server that does
-//! not speak OTLP. An `Answer` is a buffered HTTP response.
+//! A `Refusal` is a failed attempt: `with_status(code, reason, is_retryable, retry_after)` builds one, and `not_a_collector` marks a
+//! server that does not speak OTLP. An `Answer` is a buffered HTTP response.
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use http_body_util::Full;
@@ -167,7 +167,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 /// Reports that a request could not be built. A retry would fail in the same way.
 fn unsent(error: impl ToString) -> Refusal {
-    Refusal::said(Code::Internal, error.to_string(), false, None)
+    Refusal::with_status(Code::Internal, error.to_string(), false, None)
 }
 
 /// Reads an answer. `200 OK` does not prove that the spans arrived, because a web page has that status too. The answers to spans and to
@@ -194,7 +194,7 @@ fn outcome(answer: &Answer) -> Outcome {
             "" => "something".to_owned(),
             kind => printable(kind),
         };
-        Refusal::stranger(format!("HTTP {} with {what}, which is not an OTLP response", answer.status))
+        Refusal::not_a_collector(format!("HTTP {} with {what}, which is not an OTLP response", answer.status))
     })
 }
 

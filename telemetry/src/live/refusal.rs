@@ -33,7 +33,7 @@ pub(crate) struct Refusal {
 
 impl Refusal {
     /// The collector answered with an error.
-    pub(super) fn said(
+    pub(super) fn with_status(
         code: Code,
         why: String,
         is_retryable: bool,
@@ -48,12 +48,12 @@ impl Refusal {
     }
 
     /// The server is not a collector, or speaks another protocol on this port.
-    pub(super) fn stranger(why: String) -> Refusal {
-        Refusal::said(Code::Unimplemented, why, false, None)
+    pub(super) fn not_a_collector(why: String) -> Refusal {
+        Refusal::with_status(Code::Unimplemented, why, false, None)
     }
 
     /// The operator has to change something first, such as a certificate or a host name.
-    pub(super) fn unable(why: String) -> Refusal {
+    pub(super) fn needs_operator(why: String) -> Refusal {
         Refusal { is_retryable: false, ..Refusal::broken(why) }
     }
 
@@ -69,16 +69,16 @@ impl Refusal {
         }
         let why = with_causes(error);
         if cause(error).is_some_and(hyper::Error::is_parse) {
-            return Refusal::stranger(format!("it does not speak HTTP/1.1: {why}"));
+            return Refusal::not_a_collector(format!("it does not speak HTTP/1.1: {why}"));
         }
         match cause::<h2::Error>(error) {
             Some(error) if error.is_library() => {
-                Refusal::stranger(format!("it does not speak HTTP/2, which gRPC needs: {why}"))
+                Refusal::not_a_collector(format!("it does not speak HTTP/2, which gRPC needs: {why}"))
             }
             Some(error) if error.is_reset() => match error.reason() {
                 // In gRPC, only these two reasons mean that the server did nothing with the request.
                 Some(h2::Reason::REFUSED_STREAM | h2::Reason::CANCEL) => Refusal::broken(why),
-                _ => Refusal::said(Code::Internal, why, false, None),
+                _ => Refusal::with_status(Code::Internal, why, false, None),
             },
             _ => Refusal::broken(why),
         }
@@ -102,7 +102,7 @@ impl Refusal {
             _ => String::from_utf8_lossy(body).into_owned(),
         };
         let why = format!("HTTP {status}: {}", printable(&reason)).trim_end_matches([':', ' ']).to_owned();
-        Refusal::said(code, why, code == Code::Unavailable, answer.retry_after())
+        Refusal::with_status(code, why, code == Code::Unavailable, answer.retry_after())
     }
 }
 
@@ -130,7 +130,7 @@ impl Answer {
             Err(_) if !head.status.is_success() => Default::default(),
             Err(error) if error.is::<LengthLimitError>() => {
                 let why = "its answer is longer than that of any collector";
-                return Err(Refusal::stranger(format!("HTTP {}: {why}", head.status)));
+                return Err(Refusal::not_a_collector(format!("HTTP {}: {why}", head.status)));
             }
             Err(error) => return Err(Refusal::of_transport(&*error)),
         };

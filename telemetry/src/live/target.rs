@@ -57,14 +57,14 @@ impl Target {
     /// # Errors
     /// [`ExportError::BadEndpoint`].
     pub fn new(endpoint: &str) -> Result<Target, ExportError> {
-        Target::spoken_to(endpoint, None)
+        Target::parse_explicit(endpoint, None)
     }
 
     /// Parses an endpoint that the user gave explicitly. `protocol` comes from the environment, and applies only if the endpoint implies
     /// none.
-    pub(super) fn spoken_to(endpoint: &str, protocol: Option<Protocol>) -> Result<Target, ExportError> {
+    pub(super) fn parse_explicit(endpoint: &str, protocol: Option<Protocol>) -> Result<Target, ExportError> {
         let target = Target::parse(endpoint, protocol, true)?;
-        if target.has_path() { Ok(target) } else { target.below(endpoint) }
+        if target.has_path() { Ok(target) } else { target.with_traces_path(endpoint) }
     }
 
     /// Parses an endpoint for the given protocol. An endpoint that the user typed for this export may imply another protocol, and must name
@@ -132,7 +132,7 @@ impl Target {
     }
 
     /// Turns an endpoint for all signals into the one for traces, which has a longer path if the protocol is HTTP.
-    pub(super) fn below(mut self, endpoint: &str) -> Result<Target, ExportError> {
+    pub(super) fn with_traces_path(mut self, endpoint: &str) -> Result<Target, ExportError> {
         if self.protocol == Protocol::Http {
             let query = self.uri.query().map_or(String::new(), |query| format!("?{query}"));
             let mut parts = self.uri.into_parts();

@@ -44,15 +44,17 @@ const MAX_EVENTS: usize = 100;
 /// to collect than all else.
 const WITH_FIELDS: u128 = 0xff;
 
-pub(super) struct Book {
+pub(super) struct OpenSpans {
     pub(super) settings: Settings,
     pub(super) rules: Rules,
+    /// A hash of the cluster's name, from which all nodes derive the same trace id for a call.
     cluster: u64,
     /// The time at which the node's clock read zero, and the current time, in nanoseconds since 1970.
     epoch: u64,
     pub(super) now: u64,
     ids: SpanIds,
     pub(super) batch: Batch,
+    /// When the batch was last handed to the exporter.
     sent_at: u64,
     stories: HashMap<StoryId, Root, Seeded>,
     /// The method of the next call.
@@ -131,10 +133,10 @@ fn inherited(headers: Option<Headers>) -> Option<Rc<Headers>> {
 }
 
 /// Traces and their roots.
-impl Book {
-    pub(super) fn new(settings: Settings) -> Book {
+impl OpenSpans {
+    pub(super) fn new(settings: Settings) -> OpenSpans {
         let seed = hash(settings.node.0.into(), &format!("{:?}", SystemTime::now()));
-        Book {
+        OpenSpans {
             cluster: hash(0, &settings.cluster),
             ids: SpanIds::new(settings.node, mix(seed)),
             elections: Elections::new(settings.node, seed),
@@ -160,6 +162,7 @@ impl Book {
         self.now = self.epoch + now.0;
     }
 
+    /// Returns the tracker of elections, and the writer with which it adds spans to this node's batch.
     #[inline]
     pub(super) fn elections(&mut self) -> (&mut Elections, SpanWriter<'_>) {
         (&mut self.elections, SpanWriter { batch: &mut self.batch, ids: &mut self.ids, now: self.now })
@@ -179,6 +182,8 @@ impl Book {
         Scope { context: Context { trace, span, is_sampled }, root: Some(span), headers }
     }
 
+    /// Starts a trace with a random id. An attempt is sampled unless tracing is off; any other story only at full detail, and then by the
+    /// ratio.
     pub(super) fn new_trace(&mut self, sort: Sort) -> Scope {
         let trace = u128::from(self.ids.random()) << 64 | u128::from(self.ids.random() << 8);
         match sort {
@@ -240,7 +245,8 @@ impl Book {
         scope.context
     }
 
-    pub(super) fn took_request(&mut self, caller: Caller, mut events: Vec<Event>) {
+    /// Puts the events of the step that received a call on the call's root span.
+    pub(super) fn set_call_events(&mut self, caller: Caller, mut events: Vec<Event>) {
         // The milestones of the step are among its events.
         if let Some(root) = self.stories.get_mut(&StoryId::Call(caller.client, caller.number)) {
             events.truncate(MAX_EVENTS);
@@ -325,7 +331,7 @@ impl Book {
 const UNKNOWN: &str = "unknown";
 
 /// Packets.
-impl Book {
+impl OpenSpans {
     /// Adds an output to the first of its stories that is traced here, or else to the trace of its step.
     pub(super) fn output(
         &mut self,
@@ -337,6 +343,7 @@ impl Book {
     ) -> &mut Output {
         let mut home = None::<Scope>;
         let mut links = Vec::new();
+        // The first sampled story becomes the span's trace, and the later sampled ones become links.
         for story in stories {
             let Some(root) = self.story(story) else { continue };
             match &home {
@@ -380,6 +387,7 @@ impl Book {
         Some((self.leaving.insert((output, self.now)).0.scope.context, headers))
     }
 
+    /// Writes the span of the packet that left last, if one is pending. `loss` says why it was dropped, if it was.
     #[inline]
     pub(super) fn finish_packet(&mut self, loss: Option<Loss>) {
         if self.leaving.is_some() {
@@ -395,7 +403,7 @@ impl Book {
         let tracestate = output.scope.tracestate();
         let start = output.start;
         if let Some(Note::Asks(question)) = output.note {
-            self.elections.has_left(question, context, end, loss);
+            self.elections.record_request_sent(question, context, end, loss);
         }
         let service = Service::Node;
         let parent = Some(output.parent);
@@ -426,6 +434,7 @@ impl Book {
         }
     }
 
+    /// Ends the stories that have lasted too long, and exports the batch. With `is_last`, the node is shutting down, and all stories end.
     fn send(&mut self, is_last: bool) {
         self.finish_packet(None);
         let is_over = |root: &Root| {
@@ -436,7 +445,7 @@ impl Book {
             self.stories.iter().filter(|(_, root)| is_over(root)).map(|it| it.0.clone()).collect();
         over.iter().for_each(|id| self.end(id, UNKNOWN));
         let (elections, mut out) = self.elections();
-        elections.write_what_is_over(is_last, &mut out);
+        elections.write_finished(is_last, &mut out);
         self.sent_at = self.now;
         if self.batch.count > 0 {
             (self.settings.sink)(self.batch.take());
@@ -444,7 +453,7 @@ impl Book {
     }
 }
 
-impl Drop for Book {
+impl Drop for OpenSpans {
     fn drop(&mut self) {
         self.send(true);
     }

@@ -140,6 +140,7 @@ struct Victory {
     at: u64,
     /// The name of the event that made the node leader.
     event: &'static str,
+    /// The previous leader, and when this node last heard it.
     before: Option<(NodeId, Option<u64>)>,
     /// The last one was won.
     campaigns: Vec<Campaign>,
@@ -151,10 +152,12 @@ impl Elections {
         Elections { node, questions: mix(!seed) >> 24, leader: None, campaigns: Vec::new(), won: None }
     }
 
-    /// `step` is the span of the step that has the event.
+    /// Starts, advances or ends a campaign when this node's role changes. `step` is the span of the step that has the event.
     pub(super) fn turn(&mut self, turn: Turn, event: &'static str, step: Context, out: &mut SpanWriter<'_>) {
         match turn {
             Turn::Asks { question, election } => match self.current() {
+                // A kind of request that the campaign has not used yet is its next phase, as a vote follows a pre-vote. Any other starts
+                // a new campaign.
                 Some(it)
                     if it.question != question && it.asked.iter().all(|asked| asked.what != question) =>
                 {
@@ -168,13 +171,13 @@ impl Elections {
                 }
             },
             Turn::Leads { term, .. } => self.wins(&term, event, out),
-            Turn::Misses { leader } => self.knows(leader),
+            Turn::Misses { leader } => self.note_known_leader(leader),
             Turn::Resigns { why } | Turn::GoesDown { how: why } => self.give_up(out.now, why),
         }
     }
 
     /// Records a leader that this node may never have heard, such as the primary of PBFT's first view.
-    pub(super) fn knows(&mut self, leader: NodeId) {
+    pub(super) fn note_known_leader(&mut self, leader: NodeId) {
         self.leader = self.leader.filter(|(known, _)| *known == leader).or(Some((leader, None)));
     }
 
@@ -205,7 +208,7 @@ impl Elections {
     }
 
     /// Records that this node has a quorum of unsolicited votes, and is about to lead.
-    pub(super) fn collected(&mut self, round: &Round, epoch: u64, step: Context) {
+    pub(super) fn record_quorum(&mut self, round: &Round, epoch: u64, step: Context) {
         let began = epoch + round.began.0;
         let what = round.what;
         let vote = |&(to, at): &(NodeId, Option<Time>)| {
@@ -218,21 +221,27 @@ impl Elections {
     }
 
     /// Records that this node leads, or has received a message from its leader.
-    pub(super) fn hears(&mut self, leader: NodeId, note: Option<&Note>, out: &mut SpanWriter<'_>) {
+    pub(super) fn note_leader_contact(
+        &mut self,
+        leader: NodeId,
+        note: Option<&Note>,
+        out: &mut SpanWriter<'_>,
+    ) {
         self.leader = Some((leader, Some(out.now)));
         if self.campaigns.is_empty() {
             return;
         }
         self.give_up(out.now, "it hears a leader");
+        // The campaigns that began during the winner's trace are added to it as lost. Earlier ones get a trace of their own.
         if let Some(Note::Leads(root, start)) = note {
             let during = self.campaigns.split_off(self.campaigns.partition_point(|it| it.began < *start));
             write_campaigns(&during, *root, out.now, false, out);
         }
-        write_alone(self.node, &mem::take(&mut self.campaigns), out);
+        write_without_winner(self.node, &mem::take(&mut self.campaigns), out);
     }
 
     /// Returns the note for a message of this node. `question` says what the message asks.
-    pub(super) fn sends(
+    pub(super) fn note_for_message(
         &mut self,
         to: NodeId,
         now: u64,
@@ -265,7 +274,7 @@ impl Elections {
     }
 
     /// Records that the request `id` was sent in this packet, or was dropped at the sender.
-    pub(super) fn has_left(&mut self, id: u64, packet: Context, at: u64, loss: Option<Loss>) {
+    pub(super) fn record_request_sent(&mut self, id: u64, packet: Context, at: u64, loss: Option<Loss>) {
         let Some(question) = self.asked().find(|it| it.id == id && !matches!(it.fate, Fate::Answered(..)))
         else {
             return;
@@ -277,8 +286,9 @@ impl Elections {
         question.fate = loss.map_or(Fate::Open, Fate::Lost);
     }
 
-    /// Records a received message, which may itself be a request, and may belong to a trace.
-    pub(super) fn takes(
+    /// Matches a received message with the vote request that it answers, if any. `asks` says that the message is itself a request, and
+    /// `trace` is the trace id that it carries.
+    pub(super) fn match_vote_reply(
         &mut self,
         from: NodeId,
         asks: bool,
@@ -316,7 +326,7 @@ impl Elections {
 /// Writing rows.
 impl Elections {
     /// Writes the finished campaigns. With `is_last`, the node is shutting down, so this waits for no more replies.
-    pub(super) fn write_what_is_over(&mut self, is_last: bool, out: &mut SpanWriter<'_>) {
+    pub(super) fn write_finished(&mut self, is_last: bool, out: &mut SpanWriter<'_>) {
         if self.won.as_ref().is_some_and(|won| is_last || out.now - won.at >= LATE_VOTES) {
             self.write_victory(out);
         }
@@ -325,7 +335,7 @@ impl Elections {
         }
         if self.campaigns.first().is_some_and(|first| is_last || out.now - first.began >= NO_WINNER) {
             let ended: Vec<_> = self.campaigns.extract_if(.., |campaign| campaign.ended.is_some()).collect();
-            write_alone(self.node, &ended, out);
+            write_without_winner(self.node, &ended, out);
         }
     }
 
@@ -362,7 +372,7 @@ impl Elections {
 }
 
 /// Writes campaigns that belong to no change of leader, such as those of a node that is cut off.
-fn write_alone(node: NodeId, campaigns: &[Campaign], out: &mut SpanWriter<'_>) {
+fn write_without_winner(node: NodeId, campaigns: &[Campaign], out: &mut SpanWriter<'_>) {
     let Some((first, last)) = campaigns.first().zip(campaigns.last()) else { return };
     let root = out.new_trace();
     let end = last.ended.map_or(out.now, |(at, _)| at);

@@ -61,6 +61,7 @@ impl Batch {
         self.count += 1;
         let spans = self.spans.entry(head.service).or_default();
         let before = spans.len();
+        // A span is field 2 of `ScopeSpans`, and gets two bytes for its length.
         Fields(spans).sized::<2>(2, |span| {
             span.bytes(1, &head.context.trace.to_be_bytes());
             span.bytes(2, &head.context.span.to_be_bytes());
@@ -127,6 +128,7 @@ impl Fields<'_> {
     pub(super) fn error(&mut self, what: &str) {
         self.message(15, |status| {
             status.bytes(2, what.as_bytes());
+            // Field 3 is the status code, and 2 means an error.
             status.number(3, 2);
         });
     }
@@ -168,6 +170,7 @@ impl Fields<'_> {
         if length == 0 {
             self.0[start - 1] &= 0x7f;
         } else {
+            // The length does not fit the reserved bytes, so its remaining bytes are appended and then rotated in front of the content.
             encode_varint(length as u64, self.0);
             let longer = self.0.len() - end;
             self.0[start..].rotate_right(longer);

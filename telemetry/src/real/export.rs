@@ -74,6 +74,8 @@ impl Export {
         log: impl Fn(&str) + Send + 'static,
     ) -> Result<Export, TargetError> {
         let mut traces = Target::from_environment(endpoint, variable)?;
+        // `from_environment` knows only the variables for traces, so their names are rewritten for metrics, and so are its warnings
+        // below.
         let mut metrics =
             Target::from_environment(endpoint, |name| variable(&name.replace("TRACES", "METRICS")))?;
         let mut variables = Variables::new(variable);
@@ -86,12 +88,14 @@ impl Export {
         };
         let has_traces = is_wanted("OTEL_TRACES_EXPORTER");
         let has_metrics = is_wanted("OTEL_METRICS_EXPORTER");
+        // Of the sampler's rules, only the share of traces to keep is needed here.
         let (_, ratio) = variables.rules();
         let interval = variables.millis("OTEL_METRIC_EXPORT_INTERVAL").unwrap_or(INTERVAL.0).max(INTERVAL.1);
         for (target, name) in
             [(&mut traces, "OTEL_BSP_EXPORT_TIMEOUT"), (&mut metrics, "OTEL_METRIC_EXPORT_TIMEOUT")]
         {
             let limit = variables.millis(name).filter(|limit| !limit.is_zero());
+            // `patience.answer` is the timeout of one attempt. These variables can only shorten it.
             target.patience.answer = target.patience.answer.min(limit.unwrap_or(Duration::MAX));
         }
         let resources = Resources::new(resource, &mut variables);

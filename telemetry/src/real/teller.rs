@@ -6,7 +6,7 @@
 //!
 //! The algorithm's `Narrator` names the spans, and assigns them to stories: activities with a trace of their own, such as a call or an
 //! election. It also reports what a message requests (its question), the reply (a verdict), changes of role (turns), and events for a
-//! story's root (milestones). `Book` holds the open spans. A `Scope` is a span's context, and a `Note` is election data in a packet's
+//! story's root (milestones). `book` holds the open spans. A `Scope` is a span's context, and a `Note` is election data in a packet's
 //! headers.
 use serde::Serialize;
 use synod_protocol::{
@@ -15,7 +15,7 @@ use synod_protocol::{
 
 use super::{
     Batch, Context, Headers, Method, Rules,
-    book::{Book, Scope},
+    book::{OpenSpans, Scope},
     elections::Note,
     encode::{Head, Kind, Service},
 };
@@ -40,7 +40,7 @@ pub struct Settings {
 /// Builds the spans of one real node. Its narrator sees only that node's steps.
 pub struct NodeSpans<N> {
     narrator: Box<dyn Narrator<N>>,
-    book: Book,
+    book: OpenSpans,
 }
 
 /// The input of a step.
@@ -59,7 +59,7 @@ enum Cause<'a> {
 
 impl<N: Node> NodeSpans<N> {
     pub fn new(settings: Settings, narrator: Box<dyn Narrator<N>>) -> Self {
-        NodeSpans { narrator, book: Book::new(settings) }
+        NodeSpans { narrator, book: OpenSpans::new(settings) }
     }
 
     pub fn with(mut self, rules: Rules) -> Self {
@@ -90,6 +90,7 @@ impl<N: Node> NodeSpans<N> {
             book.start_clock();
         }
         book.set_time(step.at);
+        // The span of the packet that left in the previous step is still pending, because only this step can say that it was dropped.
         book.finish_packet(if let StepKind::Dropped { why, .. } = step.what { Some(why) } else { None });
         self.narrator.watch(step);
         match &step.what {
@@ -114,6 +115,7 @@ impl<N: Node> NodeSpans<N> {
                         let packet = parent.map(|parent| Scope::of_packet(parent, headers));
                         if let Some((call, packet)) = self.narrator.carried_call(message).zip(packet.as_ref())
                         {
+                            // The message forwards a client's call, so this node's spans for that call join the packet's trace.
                             book.adopt(call, packet);
                         }
                         sender = Some(*from);
@@ -129,8 +131,10 @@ impl<N: Node> NodeSpans<N> {
                 }
                 let (elections, mut out) = self.book.elections();
                 match self.narrator.leader(view) {
-                    Some(it) if it == node || Some(it) == sender => elections.hears(it, note, &mut out),
-                    Some(leader) => elections.knows(leader),
+                    Some(it) if it == node || Some(it) == sender => {
+                        elections.note_leader_contact(it, note, &mut out)
+                    }
+                    Some(leader) => elections.note_known_leader(leader),
                     None => {}
                 }
             }
@@ -171,8 +175,10 @@ impl<N: Node> NodeSpans<N> {
             Some(parent) => book.child(parent),
             None => book.new_trace(Sort::Plain),
         });
+        // The message may answer one of this node's vote requests.
         if let Cause::Message { from, question, note, .. } = &cause {
-            book.elections().0.takes(
+            let (elections, _) = book.elections();
+            elections.match_vote_reply(
                 *from,
                 question.is_some(),
                 parent.map(|it| it.context.trace),
@@ -181,6 +187,8 @@ impl<N: Node> NodeSpans<N> {
             );
         }
 
+        // This writes the spans of the voting rounds that end here, as in PBFT. A proposal also gets a `batch` trace, which takes the
+        // messages that would otherwise go into the traces of its calls.
         let batches = narrator.rounds().into_iter().filter_map(|round| book.round(&round, scope.context));
         let batch = batches.collect::<Vec<_>>().pop();
 
@@ -218,11 +226,12 @@ impl<N: Node> NodeSpans<N> {
             match effect {
                 Effect::Send(to, message) => {
                     verdict = narrator.answer(message).or(verdict);
+                    // A reply to a vote request carries the verdict. For any other message, the tracker of elections decides on the note.
                     let note = match &cause {
                         Cause::Message { from, note: Some(Note::Asks(id)), .. } if from == to => {
                             Some(Note::Answers(*id, verdict.clone()))
                         }
-                        _ => book.elections().0.sends(*to, now, &|| narrator.question(message)),
+                        _ => book.elections().0.note_for_message(*to, now, &|| narrator.question(message)),
                     };
                     let stories = narrator.message_stories(node, *to, message);
                     let (scope, stories) = match &batch {
@@ -242,7 +251,7 @@ impl<N: Node> NodeSpans<N> {
             return;
         }
         let (name, kind) = match (&cause, &verdict) {
-            (Cause::Request(caller), _) => return book.took_request(*caller, events),
+            (Cause::Request(caller), _) => return book.set_call_events(*caller, events),
             (Cause::Own([first, second], _), _) => ([*first, *second, "", ""], Kind::Internal),
             (Cause::Message { question: Some(question), .. }, Some(verdict)) => {
                 ([&*verdict.text, " (", *question, ")"], Kind::Consumer)

@@ -1,9 +1,8 @@
 //! The summary trace of a client's call, from request to response: the servers that the client tried, and the nodes that they waited for.
 //!
 //! A `Row` is a span of the summary, with its children in `rows`. It is derived from `Recorded`, the detailed traces, in which a
-//! `Producer` span is a packet and `At` is a `(trace, span)` index. There, `below` lists a span's children, `taken` finds the step that
-//! received a packet, and `set_off` builds the rows of the requests that some packets caused. `changes` has the summaries of leader
-//! changes. A round is a wait for a quorum of broadcast votes, as in PBFT.
+//! `Producer` span is a packet and `At` is a `(trace, span)` index. `changes` has the summaries of leader changes.
+//! A round is a wait for a quorum of broadcast votes, as in PBFT.
 use synod_protocol::Time;
 
 use super::{
@@ -50,11 +49,12 @@ fn story(recorded: &Recorded<'_>, nth: usize, changes: &[Row]) -> Row {
         let is_copy = span.attributes.iter().any(|attribute| attribute.key == key::DUPLICATE);
         span.kind == Kind::Producer && span.name == "request" && !is_copy && span.start < end
     };
-    let tries: Vec<At> = recorded.below(at).filter(is_try).collect();
+    let tries: Vec<At> = recorded.children_of(at).filter(is_try).collect();
     let next = |nth: usize| tries.get(nth + 1).map_or(end, |next| recorded.span(*next).start);
     row.rows =
         tries.iter().enumerate().map(|(nth, at)| attempt(recorded, *at, &root.events, next(nth))).collect();
     let (phases, rounds): (Vec<_>, Vec<_>) = recorded.rounds(call).unzip();
+    // Each of these rows goes under the last attempt that began before it.
     for below in indirect_work(recorded, at, call, end).into_iter().chain(rounds) {
         match row.rows.iter_mut().rfind(|attempt| attempt.start <= below.start) {
             Some(attempt) => attempt.rows.push(below),
@@ -65,7 +65,8 @@ fn story(recorded: &Recorded<'_>, nth: usize, changes: &[Row]) -> Row {
         remove_phases(&mut attempt.rows, &phases);
         attempt.rows.sort_by_key(|row| row.start);
         // The node waited for no peer, but its response still waits until its records are durable.
-        let step = recorded.taken(*at).map(|at| recorded.span(at)).filter(|step| step.end > step.start);
+        let step =
+            recorded.receiving_step(*at).map(|at| recorded.span(at)).filter(|step| step.end > step.start);
         if let Some(step) = step.filter(|_| attempt.rows.is_empty()) {
             attempt.rows.push(Row::new(recorded.service(step), "waits for its disk", step.start, step.end));
         }
@@ -84,12 +85,18 @@ fn indirect_work(recorded: &Recorded<'_>, at: At, call: &str, until: Time) -> Ve
     let mut rows = tasks::of_call(recorded, call);
     let is_timer = |at: &At| recorded.span(*at).kind == Kind::Internal && recorded.span(*at).start < until;
     let has_outcome = |at: &At| recorded.notes.verdicts.contains_key(&recorded.span(*at).id);
-    let (outcomes, timers): (Vec<At>, Vec<At>) = recorded.below(at).filter(is_timer).partition(has_outcome);
+    let (outcomes, timers): (Vec<At>, Vec<At>) =
+        recorded.children_of(at).filter(is_timer).partition(has_outcome);
     // A task's requests are children of the task's row.
     if rows.is_empty() {
+        // `shared` has the messages that serve this call but belong to another trace.
         let shared = recorded.shared.get(&recorded.span(at).id).into_iter().flatten().copied();
-        let after_timers = timers.into_iter().flat_map(|timer| recorded.below(timer));
-        rows = recorded.set_off(recorded.below(at).chain(shared).chain(after_timers), None, until);
+        let after_timers = timers.into_iter().flat_map(|timer| recorded.children_of(timer));
+        rows = recorded.rows_of_caused_requests(
+            recorded.children_of(at).chain(shared).chain(after_timers),
+            None,
+            until,
+        );
     }
     rows.extend(outcomes.into_iter().map(|timer| after_timeout(recorded, timer, until)));
     rows
@@ -101,7 +108,7 @@ fn after_timeout(recorded: &Recorded<'_>, timer: At, until: Time) -> Row {
     let what = recorded.notes.verdicts.get(&step.id).map_or("", |verdict| &*verdict.text);
     let mut row = Row::new(recorded.service(step), what, step.start, step.end);
     row.links.push(recorded.link(timer));
-    row.rows = recorded.set_off(recorded.below(timer), None, until);
+    row.rows = recorded.rows_of_caused_requests(recorded.children_of(timer), None, until);
     row.end = row.rows.iter().map(|below| below.end).fold(row.end, Time::max);
     row
 }
@@ -114,7 +121,7 @@ fn attempt(recorded: &Recorded<'_>, at: At, events: &[Event], next: Time) -> Row
     let to = text(request, key::TO).unwrap_or_default();
     let mut row = Row::new(to, "", request.start, answer.map_or(next, |event| event.at));
     row.links.push(recorded.link(at));
-    let taken = recorded.taken(at);
+    let receiving_step = recorded.receiving_step(at);
     let is_its_answer = |span: &&Span| {
         let is_in_time = request.start < span.start && span.start <= next;
         span.kind == Kind::Producer && span.name == "answer" && recorded.service(span) == to && is_in_time
@@ -127,7 +134,7 @@ fn attempt(recorded: &Recorded<'_>, at: At, events: &[Event], next: Time) -> Row
             _ => "sends the client elsewhere".to_owned(),
         },
         None => {
-            let step = taken.map(|step| recorded.span(step));
+            let step = receiving_step.map(|step| recorded.span(step));
             let (why, is_lost) = match (step, lost_answer()) {
                 (None, _) => (recorded.missing(request), lost(request).is_some()),
                 (_, Some(why)) => (format!("answer {why}"), true),
@@ -141,6 +148,9 @@ fn attempt(recorded: &Recorded<'_>, at: At, events: &[Event], next: Time) -> Row
             why
         }
     };
-    row.rows = taken.map_or_else(Vec::new, |step| recorded.set_off(recorded.below(step), None, row.end));
+    // The children are the requests that the server sent for this attempt. `None` excludes no receiver.
+    row.rows = receiving_step.map_or_else(Vec::new, |step| {
+        recorded.rows_of_caused_requests(recorded.children_of(step), None, row.end)
+    });
     row
 }

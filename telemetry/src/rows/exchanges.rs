@@ -1,7 +1,7 @@
 //! One span for each request and its reply, under the receiver's service.
 //!
 //! These spans are the `Row`s of summary traces. They are derived from `Recorded`, the detailed traces with a span for each packet and
-//! step: `At` is a `(trace, span)` index, `below` lists a span's children, and `taken` finds the step that received a packet. A question
+//! step: `At` is a `(trace, span)` index. A question
 //! is the kind of a request, such as `vote`, and a verdict is the receiver's reply. A round is a wait for a quorum of broadcast votes.
 use synod_protocol::{Loss, Time};
 
@@ -59,7 +59,7 @@ impl<'a> Recorded<'a> {
         let by = self.service(message);
         let mut row = Row::new(to, "arrived", message.start, message.end).about(question);
         row.links.push(self.link(at));
-        let Some(request_step) = self.taken(at) else {
+        let Some(request_step) = self.receiving_step(at) else {
             row.name = self.missing(message);
             if message.error.is_some() {
                 row.lost(row.name.clone());
@@ -78,21 +78,21 @@ impl<'a> Recorded<'a> {
         }
         let replies = || {
             let back = |at: &At| text(self.span(*at), key::TO) == Some(by);
-            self.below(request_step).filter(back).map(|at| (self.span(at), self.taken(at)))
+            self.children_of(request_step).filter(back).map(|at| (self.span(at), self.receiving_step(at)))
         };
         if verdict.is_none() && replies().next().is_some() {
             row.name = "answered".to_owned();
         }
         // The copy of an answer that arrives first counts.
-        let answer = replies().filter_map(|(reply, taken)| Some((reply.end, taken?))).min();
+        let answer = replies().filter_map(|(reply, receiving_step)| Some((reply.end, receiving_step?))).min();
         let mut exchange =
             Exchange { row, yes: None, answered: None, by, back: None, request_step: Some(request_step) };
         let row = &mut exchange.row;
-        if let Some((arrived, taken)) = answer {
+        if let Some((arrived, receiving_step)) = answer {
             row.end = arrived;
             exchange.yes = verdict.and_then(|verdict| verdict.yes);
             exchange.answered = Some(arrived);
-            exchange.back = Some(taken);
+            exchange.back = Some(receiving_step);
         } else if let Some((end, why)) = replies().find_map(|(reply, _)| Some((reply.end, lost(reply)?))) {
             row.end = end;
             // The name of a lost reply shows why it was lost, and has no room for the reply's own reason.
@@ -121,10 +121,12 @@ impl<'a> Recorded<'a> {
             whole
                 .rows
                 .extend(round.rows(*end).map(|(voter, text, at)| row(voter, text, at).about(round.what)));
+            // A round without voters is a plain broadcast, so its rows are the messages that its step sent, also those in other traces
+            // (`shared`).
             if round.votes.is_empty() {
                 // The receivers' replies belong to the next round.
                 let elsewhere = self.shared.get(&self.span(*step).id).into_iter().flatten().copied();
-                let sent = self.exchanges(self.below(*step).chain(elsewhere), None).into_iter();
+                let sent = self.exchanges(self.children_of(*step).chain(elsewhere), None).into_iter();
                 whole.rows.extend(
                     sent.map(|it| it.row.until(it.request_step.map_or(self.end, |at| self.span(at).end))),
                 );
@@ -146,7 +148,7 @@ impl<'a> Recorded<'a> {
 
     /// Returns the rows of all requests that these messages cause until then: their own, those that the receivers send in turn, and the
     /// sender's next ones.
-    pub(super) fn set_off(
+    pub(super) fn rows_of_caused_requests(
         &self,
         messages: impl IntoIterator<Item = At>,
         asker: Option<&str>,
@@ -157,10 +159,10 @@ impl<'a> Recorded<'a> {
         while let Some(Exchange { mut row, by, back, request_step, .. }) = next.pop() {
             if row.start < until {
                 row.rows = request_step.map_or_else(Vec::new, |request_step| {
-                    self.set_off(self.below(request_step), Some(by), until)
+                    self.rows_of_caused_requests(self.children_of(request_step), Some(by), until)
                 });
                 rows.push(row);
-                next.extend(back.into_iter().flat_map(|back| self.exchanges(self.below(back), None)));
+                next.extend(back.into_iter().flat_map(|back| self.exchanges(self.children_of(back), None)));
             }
         }
         rows.sort_by(|a, b| (a.start, &a.service).cmp(&(b.start, &b.service)));

@@ -79,11 +79,11 @@ pub(super) fn stories(recorded: &Recorded<'_>, algorithm: &str) -> Vec<Row> {
             }
             Turn::Resigns { why } => {
                 state.give_up(at, node, why, false);
-                state.lost(at, node, why);
+                state.begin_vacancy_if_leader(at, node, why);
             }
             Turn::GoesDown { how } => {
                 state.give_up(at, node, how, true);
-                state.lost(at, node, how);
+                state.begin_vacancy_if_leader(at, node, how);
             }
         }
     }
@@ -101,6 +101,8 @@ pub(super) fn stories(recorded: &Recorded<'_>, algorithm: &str) -> Vec<Row> {
 }
 
 impl Changes {
+    /// Records that a node requests votes. A new kind of question is the next phase of its campaign, and a repeated kind starts a new
+    /// campaign.
     fn asks(&mut self, at: Time, node: NodeId, question: Question, election: Option<String>) {
         let current = self.campaigns.iter_mut().rfind(|it| it.node == node && it.ended.is_none());
         match current {
@@ -122,6 +124,7 @@ impl Changes {
         }
     }
 
+    /// Ends the node's open campaign. `went_down` says that a crash ended it.
     fn give_up(&mut self, at: Time, node: NodeId, why: &'static str, went_down: bool) {
         for campaign in self.campaigns.iter_mut().filter(|it| it.node == node && it.ended.is_none()) {
             campaign.ended = Some((at, why));
@@ -129,7 +132,7 @@ impl Changes {
         }
     }
 
-    fn lost(&mut self, at: Time, node: NodeId, why: &str) {
+    fn begin_vacancy_if_leader(&mut self, at: Time, node: NodeId, why: &str) {
         if self.vacancy.is_none() && self.leader.is_some_and(|(leader, _)| leader == node) {
             self.vacancy = Some(Vacancy { since: at, why: format!("{node} {why}") });
         }
@@ -226,7 +229,7 @@ impl Campaign {
     fn votes<'a>(&self, recorded: &Recorded<'a>, until: Time) -> Vec<(&'static str, Exchange<'a>)> {
         let mut votes = Vec::new();
         for question in &self.questions {
-            let asked = question.step.into_iter().flat_map(|step| recorded.below(step));
+            let asked = question.step.into_iter().flat_map(|step| recorded.children_of(step));
             let exchanges = recorded.exchanges(asked, None);
             votes.extend(exchanges.into_iter().map(|exchange| (question.what, exchange)));
         }
@@ -234,12 +237,13 @@ impl Campaign {
         votes
     }
 
+    /// Builds the row of this campaign's election, with the count of its votes and a child for each request.
     fn election(&self, recorded: &Recorded<'_>, until: Time, is_won: bool) -> Row {
         let votes = self.votes(recorded, until);
         let last = self.questions.last().map_or("", |question| question.what);
         let of_last = || votes.iter().filter(|(what, _)| *what == last).map(|(_, exchange)| exchange);
-        let counted = self.ended.map_or(until, |(at, _)| at.min(until));
-        let in_time = |exchange: &&Exchange<'_>| exchange.answered.is_some_and(|at| at <= counted);
+        let vote_deadline = self.ended.map_or(until, |(at, _)| at.min(until));
+        let in_time = |exchange: &&Exchange<'_>| exchange.answered.is_some_and(|at| at <= vote_deadline);
         // The candidate votes for itself. If it sent no request, its fsync did not finish in time.
         let yes = 1 + of_last().filter(in_time).filter(|exchange| exchange.yes == Some(true)).count();
         let asked = match of_last().count() {
@@ -253,7 +257,7 @@ impl Campaign {
             true => until,
             false => {
                 let last = votes.iter().map(|(_, exchange)| exchange.row.end).max().unwrap_or(self.began);
-                last.min(counted)
+                last.min(vote_deadline)
             }
         };
         let outcome = match (is_won, self.ended) {
@@ -268,7 +272,8 @@ impl Campaign {
         let why = self.ended.map_or("another node won", |(_, why)| why);
         row.error = (!is_won).then(|| format!("{verdict}: {why}"));
         let below = votes.into_iter().map(|(_, exchange)| {
-            let is_late = exchange.yes == Some(true) && exchange.answered.is_some_and(|at| at > counted);
+            let is_late =
+                exchange.yes == Some(true) && exchange.answered.is_some_and(|at| at > vote_deadline);
             let mut row = exchange.row.until(until);
             if is_late {
                 row.name += ", too late";

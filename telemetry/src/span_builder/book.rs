@@ -127,7 +127,7 @@ impl Book {
     }
 
     /// Adds an event to the root of a story.
-    pub(super) fn mark(&mut self, story: usize, event: Event) {
+    pub(super) fn add_root_event(&mut self, story: usize, event: Event) {
         let root = At::root_of(story);
         self.extend(root, event.at);
         self.span_mut(root).events.push(event);

@@ -1,8 +1,8 @@
 //! The spans of clients. A call and all its retries are one story.
 //!
 //! A story is a trace under construction, named by its index in `book`. `Teller` is the span builder: `story` finds or begins a trace,
-//! `mark` adds an event to its root, and `set_out` and `arrived` begin and end a packet's span. The algorithm's `Narrator` supplies the
-//! titles, and `notes` collects the input for the summary traces.
+//! `add_root_event` adds an event to its root, and `begin_packet_span` and `arrived` begin and end a packet's span. The algorithm's
+//! `Narrator` supplies the titles, and `notes` collects the input for the summary traces.
 use synod_protocol::{Answer, Caller, Node, PacketId};
 
 use super::{At, TellError, Teller};
@@ -26,7 +26,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         });
         let root = self.book.id(At::root_of(story));
         request_attributes.push(self.to(caller.via));
-        self.set_out(packet, story, Home::Clients, "request".to_owned(), root, request_attributes);
+        self.begin_packet_span(packet, story, Home::Clients, "request".to_owned(), root, request_attributes);
     }
 
     pub(super) fn returned(
@@ -37,26 +37,26 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
     ) -> Result<(), TellError> {
         self.arrived(packet, Home::Clients, "answer")?;
         let story = self.story(Story::call(caller.client, caller.number));
-        self.told(story, answer);
+        self.record_response(story, answer);
         Ok(())
     }
 
     /// Records that the client received a response.
-    pub(super) fn told(&mut self, story: usize, answer: &Answer<N::Response>) {
+    pub(super) fn record_response(&mut self, story: usize, answer: &Answer<N::Response>) {
         match answer {
             Answer::Done(response) => {
-                self.mark(story, "returned", Attribute::fields_under("response", response));
+                self.add_root_event(story, "returned", Attribute::fields_under("response", response));
                 self.book.end(story, self.narrator.outcome(response));
             }
             Answer::Elsewhere(hint) => {
-                self.mark(story, "redirected", Attribute::fields_under("hint", hint));
+                self.add_root_event(story, "redirected", Attribute::fields_under("hint", hint));
             }
         }
     }
 
     pub(super) fn gave_up(&mut self, caller: Caller) {
         let story = self.story(Story::call(caller.client, caller.number));
-        self.mark(story, "gave_up", Vec::new());
+        self.add_root_event(story, "gave_up", Vec::new());
         let why = "the client gave up: whether the call took effect is not known";
         self.book.fail(story, "unknown", why.to_owned());
     }

@@ -4,8 +4,8 @@
 //! begins go into one story, `under way before step N`.
 //!
 //! `Teller` is the span builder, and a story is one of the traces in its `book`. `notes` collects the input for the summary traces, so it
-//! gets leadership changes (`turn`) and faults even from skipped steps. `told` records a call's response. `lives` has each node's boot
-//! count and the story of its current incarnation.
+//! gets leadership changes (`turn`) and faults even from skipped steps. `lives` has each node's boot count and the story of its current
+//! incarnation.
 use synod_protocol::{Effect, Node, PacketId, Place, Step, StepKind};
 
 use super::{At, Teller, nodes::Output, packets::Packet};
@@ -36,7 +36,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         if let StepKind::Returned { caller, answer, .. } = &step.what
             && let Some(story) = self.book.find(&Story::call(caller.client, caller.number))
         {
-            self.told(story, answer);
+            self.record_response(story, answer);
         }
         let (arrived, fate) = match &step.what {
             StepKind::Handled { packet: Some(packet), .. } | StepKind::Returned { packet, .. } => {
@@ -71,14 +71,14 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
     }
 
     /// Returns the story of everything that began before this range, or `None` if no step was skipped.
-    fn before(&mut self) -> Option<At> {
+    fn skipped_steps_root(&mut self) -> Option<At> {
         let story = Story::plain(Home::Network, format!("under way before step {}", self.resumed?));
         Some(At::root_of(self.story(story)))
     }
 
     /// Returns a placeholder for an output of a skipped step.
     pub(super) fn output_from_before(&mut self) -> Option<Output> {
-        let cause = self.before()?;
+        let cause = self.skipped_steps_root()?;
         Some(Output {
             story: cause.story,
             parent: self.book.id(cause),
@@ -92,12 +92,12 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
 
     /// Returns a placeholder for a packet that a skipped step sent.
     pub(super) fn packet_from_before(&mut self, packet: PacketId) -> Option<Packet> {
-        let before = self.before()?;
+        let skipped_steps_root = self.skipped_steps_root()?;
         let service = self.service(Home::Network);
         let mut span =
             Span::new(self.book.ids.packet(packet), "packet".to_owned(), service, Kind::Producer, self.now);
-        span.parent = Some(self.book.id(before));
+        span.parent = Some(self.book.id(skipped_steps_root));
         span.attributes.push(Attribute::new(key::PACKET, packet.0));
-        Some(Packet { producer: self.book.add(before.story, span), duplicate: false })
+        Some(Packet { producer: self.book.add(skipped_steps_root.story, span), duplicate: false })
     }
 }

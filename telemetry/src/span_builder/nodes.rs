@@ -108,12 +108,12 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
             match outcome {
                 None => {
                     let story = self.story(story);
-                    self.book.mark(story, span_event.clone());
+                    self.book.add_root_event(story, span_event.clone());
                 }
                 Some(outcome) => {
                     let open = self.book.find(&story).filter(|&story| self.book.is_open(story));
                     if let Some(story) = open {
-                        self.book.mark(story, span_event.clone());
+                        self.book.add_root_event(story, span_event.clone());
                         self.book.end(story, outcome);
                     }
                 }
@@ -152,6 +152,8 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         self.output(node, step, effect, call, "answer", None, attributes);
     }
 
+    /// Queues an output until it is sent. Its span will go into the first of `stories`, or else into the story of `cause`, the step that
+    /// made it. It links to the other stories.
     fn output(
         &mut self,
         node: NodeId,
@@ -201,13 +203,14 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         if let Some((_, incarnation)) = self.lives.get_mut(&node)
             && let Some(story) = incarnation.take()
         {
-            self.book.mark(story, event.clone());
+            self.book.add_root_event(story, event.clone());
             self.book.span_mut(At::root_of(story)).error = Some(how.to_owned());
         }
         for story in self.book.open_at(node) {
-            self.book.mark(story, event.clone());
+            self.book.add_root_event(story, event.clone());
             self.book.fail(story, how, how.to_owned());
         }
+        // A step may have several unsent outputs, and is marked only once.
         let mut waiting = BTreeSet::new();
         for ((step, _), output) in self.outputs.remove(&node).unwrap_or_default() {
             if waiting.insert(step) {

@@ -33,7 +33,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         let unknown = TellError::UnknownOutput { step: self.number, cause, effect };
         let output = waiting.or_else(|| self.output_from_before()).ok_or(unknown)?;
         self.book.extend(output.cause, self.now);
-        let producer = self.set_out(
+        let producer = self.begin_packet_span(
             packet,
             output.story,
             Home::Node(node),
@@ -49,7 +49,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
     }
 
     /// Begins a packet's span.
-    pub(super) fn set_out(
+    pub(super) fn begin_packet_span(
         &mut self,
         packet: PacketId,
         story: usize,

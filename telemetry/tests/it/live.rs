@@ -78,7 +78,7 @@ fn ids(seen: &Seen) -> Vec<String> {
     own.chain(links).chain(named).map(str::to_owned).collect()
 }
 
-/// Asserts that the collector has the run, with one new id for each of the run's.
+/// Asserts that the collector has the run, with one new id for each of the run's. Returns the map from the run's ids to the new ones.
 pub(crate) fn is_the_run(spans: &Spans, requests: &[ExportTraceServiceRequest]) -> BTreeMap<String, String> {
     let sorted = |mut all: Vec<Seen>| {
         all.sort_by_cached_key(without_ids);
@@ -87,22 +87,22 @@ pub(crate) fn is_the_run(spans: &Spans, requests: &[ExportTraceServiceRequest]) 
     let got = sorted(seen::received(requests));
     let expected = sorted(seen::told(spans, Epoch::ending_at(moment(), spans), 1));
     assert_eq!(got.len(), expected.len());
-    let mut others = BTreeMap::new();
+    let mut exported_ids = BTreeMap::new();
     for (got, expected) in got.iter().zip(&expected) {
         assert_eq!(without_ids(got), without_ids(expected));
         let got = ids(got);
         let expected = ids(expected);
         assert_eq!(got.len(), expected.len());
         for (got, expected) in got.into_iter().zip(expected) {
-            let known = others.entry(expected).or_insert_with(|| got.clone());
+            let known = exported_ids.entry(expected).or_insert_with(|| got.clone());
             assert_eq!(*known, got, "one id of the run became two");
         }
     }
-    let mut different: Vec<_> = others.values().collect();
+    let mut different: Vec<_> = exported_ids.values().collect();
     different.sort_unstable();
     different.dedup();
-    assert_eq!(different.len(), others.len(), "two ids of the run became one");
-    others
+    assert_eq!(different.len(), exported_ids.len(), "two ids of the run became one");
+    exported_ids
 }
 
 #[test]
@@ -191,7 +191,7 @@ fn a_collector_that_stays_busy_is_given_up() {
         if nth == 0 { Reply::Accepts } else { reply }
     }
     refused(|nth| later(nth, Reply::Refuses(Code::Unavailable, None)), 100, "no room (after 100 attempts)");
-    // An hour would be too long, and so is a minute.
+    // A requested delay of a minute exceeds the time for all retries, so the exporter gives up at once.
     let minute = |nth| later(nth, Reply::Refuses(Code::Unavailable, Some(Duration::from_secs(60))));
     refused(minute, 1, "it asks for a retry after 60s");
     // These are not retried. The specification requires an exhausted collector to give a retry delay.

@@ -119,6 +119,7 @@ fn an_election_tells_its_verdict_and_what_each_server_said() {
                     election.name.ends_with(&format!(", {} of {voters} votes", yes + 1)),
                     "{election:?} {votes:#?}"
                 );
+                // With three nodes, one yes and the candidate's own vote are a majority.
                 assert_eq!(election.error.is_some(), yes == 0, "a majority wins: {election:?}");
                 let of = |span: &Span| &*spans.services[span.service];
                 for vote in votes {
@@ -175,6 +176,7 @@ fn a_call_lasts_as_long_as_its_client_waited() {
     let steps = record(1);
     let spans = tell_run(1, &steps);
     let mut waits = BTreeMap::<Caller, (Time, Option<Time>)>::new();
+    // A retry at another node is the same call, so `via` is blanked out.
     let key = |caller: &Caller| Caller { via: synod_protocol::NodeId(0), ..*caller };
     for step in &steps {
         match &step.what {

@@ -250,6 +250,7 @@ fn every_message_of_the_run_is_found_by_its_number_at_its_time() {
         sent += 1;
         kinds.insert(kind);
     }
+    // The six kinds are the toy's four messages, `request` and `answer`.
     assert!(sent > 1_000 && kinds.len() == 6, "{sent} of {kinds:?}");
 }
 

@@ -118,6 +118,7 @@ proptest! {
                         Edit::Delete { range } => undo.delete(&mut anna, range),
                     }
                     .expect("the index is within the text");
+                    // Bit `n` of `joined` says whether step `n` merges with the previous undo step.
                     if joined >> number & 1 == 1 {
                         undo.join_last_steps();
                     }

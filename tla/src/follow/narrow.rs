@@ -44,7 +44,8 @@ impl Narrowing<'_> {
             }
             Expr::Let(name, value, body) => {
                 let body = self.of(body)?;
-                // In an action the engine replaces the name at each step. In a guard it evaluates the value once.
+                // In an action, the engine would substitute the value for the name at every step, so that is done once here. A guard
+                // keeps its `LET`, because there the engine evaluates the value only once.
                 if assigns(&body) && !is_definition(value) {
                     self.of(&substitute_expr(&body, &[(name.clone(), Expr::clone(value))]))?
                 } else {
@@ -60,6 +61,7 @@ impl Narrowing<'_> {
                 _ => formula.clone(),
             },
             Expr::LabeledAction(_, body) => self.of(body)?,
+            // `Trace[l].action = "Name"` is decided now, which removes the disjuncts of other actions.
             Expr::Eq(left, right) => match (&**left, &**right) {
                 (Expr::RecordAccess(event, field), Expr::Lit(Value::Str(action)))
                     if **field == *"action" && self.is_the_event(event) =>

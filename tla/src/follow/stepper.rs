@@ -94,6 +94,8 @@ impl Stepper {
         }
         let tla = file("tla");
         let cfg = file("follow.cfg");
+        // The parser of `tla-checker` can differ from TLC's without saying so. It reads only the bundled specs, and any other goes
+        // through `translate`.
         let (spec, constants, path) = if specs.is_built_in(&format!("{module}.follow")) {
             read_unvetted(&tla, &cfg, &values)
                 .map(|(spec, constants)| (spec, constants, Some(tla)))
@@ -156,6 +158,7 @@ impl Stepper {
         let handled = trace.iter().zip(0..).filter_map(|(event, at)| Some((field(event, "m")?.clone(), at)));
         self.last_handled = if self.messages.is_some() { handled.collect() } else { HashMap::new() };
         self.set_trace(Arc::new(trace));
+        // Clear what the invariants have cached from an earlier trace.
         self.invariants.iter_mut().for_each(Invariant::forget);
         let init = self.spec.init.as_ref().ok_or_else(|| self.bad("it has no initial predicate".into()))?;
         let first = init_states(init, &self.spec.vars, &self.constants, &self.spec.definitions);

@@ -196,6 +196,7 @@ impl<'a> Writer<'a> {
         let mut text = String::new();
         let mut is_after_value = false;
         while let Some(next) = self.peek() {
+            // After a value, such a sign is an infix operator. Anywhere else it begins a bulleted list.
             let is_bullet = ["/\\", "\\/"].contains(&next) && !is_after_value;
             let is_end = next == "\\/" || ENDS.contains(&next) || LOOSER.contains(&next);
             if !is_bullet && is_end || is_after_value && self.is_at_definition() {
@@ -261,6 +262,7 @@ impl<'a> Writer<'a> {
             let branch = self.take() + &self.expression();
             (branch, self.probe(&format!("the {keyword} of IF {}", words.trim()), first))
         });
+        // Both probes go into the condition, because the branches need not be Boolean. A probe is true, so the condition keeps its value.
         text += &format!(" (IF {} THEN ReachProbe({if_true}) ELSE ~ReachProbe({if_false}))", condition.text);
         text + &then + &otherwise
     }

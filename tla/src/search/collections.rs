@@ -71,14 +71,15 @@ impl Compiler {
         exprs.iter().map(|it| self.value(it)).collect()
     }
 
-    /// Compiles the set of a bound name and the expression in its scope.
+    /// Compiles `name \in set : body`. Returns the code of the set, the slot of the name, and the code of the body.
     fn over(&mut self, name: &str, set: &Expr, body: &Expr) -> (Code<Set>, usize, Code) {
         let set = self.set(set);
         let (slot, body) = self.binding(name, |it| it.inexact(|it| it.value(body)));
         (set, slot, body)
     }
 
-    /// The translation decomposes membership in a structured set. The remaining set has `Any` for its parts, and tests only the shape.
+    /// Compiles `element \in whole`. For a structured set such as `[S -> T]` or `SUBSET S`, this tests only the shape of the element,
+    /// because the translation has made separate tests of its parts.
     pub(super) fn membership(&mut self, element: &Expr, whole: &Expr) -> Code<bool> {
         let shape: Box<dyn Fn(&Value) -> bool> = match (element, whole) {
             // The translation uses these two forms for disjunctions and quantifiers that must not short-circuit, because TLC may evaluate
@@ -96,6 +97,8 @@ impl Compiler {
                 let (set, slot, body) = self.over(name, set, body);
                 return Box::new(move |m| {
                     let set = set(m)?;
+                    // TLC short-circuits only once all variables have a value, and it stops at the same element only if it has the same
+                    // order.
                     let may_stop = values::is_ordered(&set) && m.has_assigned_all();
                     set.iter().try_fold(false, |any, it| {
                         Ok(any && may_stop || any | (m.with(slot, it.clone(), &body)? == sought))
@@ -213,7 +216,8 @@ impl Compiler {
             }
             Expr::Cardinality(a) => self.unary(a, |it| Ok(Value::Int(set(it)?.len() as i64))),
             Expr::IsFiniteSet(a) => self.unary(a, |it| set(it).map(|_| Value::Bool(true))),
-            // The translation has already filtered the candidates, and has put its refusal in the place of the condition.
+            // The translation has already filtered the candidates. In place of the condition, it has put the error to raise if `least`
+            // cannot tell which one TLC would choose.
             Expr::Choose(_, candidates, refusal) => {
                 let candidates = self.set(candidates);
                 let refusal = self.value(refusal);
@@ -239,6 +243,7 @@ impl Compiler {
                 for element in base(m)?.iter() {
                     let part = set(m.with(slot, element.clone(), &body)?)?;
                     let before = union.len();
+                    // A set with no other owner was just computed, so its elements may take new memory.
                     let new =
                         if Arc::strong_count(&part) == 1 { part.iter().map(own_bytes).sum() } else { 0 };
                     let each = ELEMENT_BYTES + new / part.len().max(1);

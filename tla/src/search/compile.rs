@@ -121,6 +121,7 @@ impl Compiler {
         if self.free.len() > first {
             return code;
         }
+        // The expression reads no free name, so it is constant and its first value is cached.
         let known = OnceCell::<Value>::new();
         Box::new(move |m| match known.get() {
             Some(value) => Ok(value.clone()),
@@ -216,7 +217,8 @@ impl Compiler {
                 })
             }
             Expr::EnabledOp(action) => {
-                // An action that assigns variables is not constant, even if it reads none.
+                // An action that assigns variables is not constant, even if it reads none. This dummy slot keeps its value from being
+                // cached.
                 self.free.push(usize::MAX);
                 self.inexact(|it| it.enabled(action))
             }
@@ -244,6 +246,7 @@ impl Compiler {
 
     /// Compiles an expression that is not a Boolean connective.
     fn computed(&mut self, expr: &Expr) -> Code {
+        // TLC's integers have 32 bits, so the translation marks the results that must fit.
         if let Some(number) = in_32_bits(expr) {
             let number = self.number(number);
             return Box::new(move |m| match number(m)? {
@@ -344,6 +347,8 @@ impl Compiler {
     /// Compiles the three forms of `LET` that the translation has: an operator, a value that is computed at its first use, and one that
     /// is computed at once.
     fn local(&mut self, name: &Arc<str>, value: &Expr, body: &Expr) -> Code {
+        // `Expr` has one form of `LET`. The translation encodes an operator as an inner `LET` named `_params`, and a lazy value as a
+        // function.
         let (formals, definition) = match value {
             Expr::Let(marker, formals, definition) if **marker == *"_params" => match &**formals {
                 Expr::TupleLit(formals) => (&formals[..], definition),
@@ -398,6 +403,7 @@ impl Compiler {
         })
     }
 
+    /// Compiles a use of a lazy `LET` value. The first use computes it and keeps it in its slot.
     fn memoised(&mut self, function: &Expr) -> Code {
         let Expr::Var(name) = function else { unreachable!("the caller has matched the name") };
         let slot = self.slot(name);

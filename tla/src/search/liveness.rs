@@ -40,7 +40,7 @@ const ELEMENT_WORK: usize = 20;
 /// The search for a cycle checks its limits each time that it has visited this number of nodes of the product.
 const NODES_PER_POLL: usize = 4096;
 
-/// States are numbered from 1 there, so that a tuple is a table.
+/// Returns the number that `tla-checker` sees for a state. It counts from 1, so that it can index a TLA+ tuple.
 fn numbered(state: usize) -> Value {
     Value::Int(state as i64 + 1)
 }
@@ -49,6 +49,7 @@ fn state() -> Expr {
     Expr::Var(STATE.into())
 }
 
+/// Returns the expression `table[state]`.
 fn looked_up(table: Vec<Value>) -> Expr {
     call2(Expr::FnApp, Expr::Lit(Value::tuple(table)), state())
 }
@@ -94,11 +95,14 @@ impl Search {
                 }
                 let mut atoms = AtomTable::new();
                 let mut builder = Builder { atoms: &mut atoms, defs, domain: &mut |_| Ok(Vec::new()) };
+                // `false` builds the negated formula. Any fair behaviour that satisfies it is a counterexample.
                 let negation = builder.build(&conjunct, false).or_else(undefined)?;
                 let negation = ltl_check::compile(&Ltl::And(vec![negation]), &atoms).or_else(undefined)?;
                 let bytes = Cell::new(self.store.bytes);
                 let stop = Cell::new(Ok(()));
                 let machine = RefCell::new(&mut self.machine);
+                // The crate polls this callback as its timeout. It enforces our limits instead, and leaves the one that was reached in
+                // `stop`.
                 let is_full = || {
                     bytes.set(bytes.get() + NODES_PER_POLL * (graph_bytes / states));
                     let mut machine = machine.borrow_mut();
@@ -232,6 +236,7 @@ impl Search {
             self.take_memory((3 + 2 * targets.capacity()) * size_of::<Value>())?;
             table.push(if targets.is_empty() { none.clone() } else { Value::tuple(targets) });
         }
+        // Build `\E place \in DOMAIN table[state] : state' = table[state][place]`.
         let targets = looked_up(table);
         let place: Arc<str> = "place".into();
         let target = call2(Expr::FnApp, targets.clone(), Expr::Var(place.clone()));

@@ -23,7 +23,7 @@ enum Key<'a> {
     Int(i64),
     Str(Option<usize>, &'a str),
     Set(usize, Vec<Key<'a>>),
-    /// `<<>>` is a record and any other function too.
+    /// `<<>>`, which is at once the empty sequence, record and function.
     Empty,
     Record(usize, Vec<(Key<'a>, Key<'a>)>),
     Function(usize, Vec<(Key<'a>, Key<'a>)>),

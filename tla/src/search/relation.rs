@@ -138,6 +138,7 @@ impl Compiler {
         Box::new(move |m| {
             let outer: Vec<_> = primed.iter().map(|slot| m.slots[*slot].take()).collect();
             let target = m.target.take();
+            // One step is enough, so the first one ends the enumeration with a pseudo-error.
             let result = action.run(m, &mut |_| Err(Stop::Enabled.into()));
             m.target = target;
             primed.iter().zip(outer).for_each(|(slot, value)| m.slots[*slot] = value);
@@ -162,7 +163,8 @@ impl Relation {
         }
     }
 
-    /// After an error, the machine still has the actions that it was in.
+    /// Calls `then` for each assignment that satisfies the relation. After an error, `m.actions` still has the enclosing actions, for the
+    /// error message.
     pub(super) fn run(&self, m: &mut Machine, then: Then<'_>) -> EvalResult<()> {
         m.meter.spend(1)?;
         let mut only_if = |holds: bool, m: &mut Machine| if holds { then(m) } else { Ok(()) };
@@ -221,6 +223,7 @@ fn branches<T>(
         let is_skipped = holds && is_ordered;
         let depth = m.actions.len();
         let printed = m.printed.len();
+        // An error of the continuation always counts, unlike one of a branch that TLC would skip.
         let mut fails_later = false;
         let result = run(branch, m, &mut |m| {
             holds = true;

@@ -63,6 +63,7 @@ impl Store {
         number
     }
 
+    /// Adds the allocations of a value to `bytes`, except those that are counted already.
     fn count(&mut self, value: &Value) {
         let Some((address, _, bytes)) = allocation(value) else { return };
         if !self.counted.insert(address) {
@@ -109,7 +110,7 @@ pub(super) fn own_bytes(value: &Value) -> usize {
     bytes + ALLOCATION_BYTES
 }
 
-/// The time to copy, hash or compare a value grows with this number.
+/// Counts a value and all values nested in it. The time to copy, hash or compare it grows with this number.
 pub(super) fn parts(value: &Value) -> usize {
     let mut count = 1;
     each_part(value, &mut |part| count += parts(part));

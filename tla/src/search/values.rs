@@ -25,7 +25,7 @@ pub(super) fn sequence(value: Value) -> EvalResult<Arc<Vec<Value>>> {
     }
 }
 
-/// The two engines enumerate a set in the same order only if it contains numbers.
+/// Returns whether TLC is certain to enumerate this set in our order. That holds for sets of numbers, and for fewer than two elements.
 pub(super) fn is_ordered(set: &Set) -> bool {
     set.len() < 2 || matches!((set.first(), set.last()), (Some(Value::Int(_)), Some(Value::Int(_))))
 }
@@ -107,6 +107,7 @@ pub(super) fn part_mut<'a>(function: &'a mut Value, key: &Value) -> EvalResult<&
     Ok(found.expect("`get` found the key"))
 }
 
+/// Computes `one @@ other`, in which `one` wins for a key that both have.
 pub(super) fn merge(one: Value, other: Value) -> EvalResult<Value> {
     let pairs = |it: &Value| it.as_function_map().map_or_else(|| mismatch("a function", it), Ok);
     let first = pairs(&one)?;

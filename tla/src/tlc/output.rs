@@ -55,6 +55,7 @@ const SPOILS_THE_VERDICT: &[(u32, &str)] = &[
 /// not an invariant to its name.
 pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) -> Result<Report, String> {
     let messages = messages(output);
+    // `Some(None)` is a violation of a property whose name is unknown.
     let mut violated: Option<Option<String>> = None;
     let mut states = Vec::new();
     let mut distinct = None;

@@ -27,6 +27,7 @@ pub(super) fn translate(
     purpose: Purpose<'_>,
 ) -> Result<Translated, SpecError> {
     let model = with_kinds(modules, root, config, purpose, false)?;
+    // This engine ignores `SYMMETRY` and `VIEW`, so it cannot check the comparisons that TLC makes for them.
     match config.ignored.iter().find(|(section, _)| *section != "ALIAS") {
         _ if !model.mixes_kinds => Ok(model),
         Some((section, node)) => Err(node
@@ -73,6 +74,8 @@ fn with_kinds(
         _ => return Err(root.at.mistake("the cfg needs either SPECIFICATION, or INIT and NEXT")),
     }
     model.used = lowering.used.iter().map(|name| (*name).to_owned()).collect();
+    // `primed` collects the actions that were translated. A property that shares one with the specification is listed in `about_actions`,
+    // so that mutation testing changes both together.
     let own = mem::take(&mut lowering.primed);
     let about_actions = |lowering: &mut Lowering<'_>, node| {
         (!mem::take(&mut lowering.primed).is_disjoint(&own)).then(|| name_of(node).into())
@@ -294,6 +297,7 @@ fn parts(formula: &Expr) -> Vec<&Expr> {
     }
 }
 
+/// Returns whether the outermost operator is about steps: `[][A]_v`, `<<A>>_v`, `WF` or `SF`.
 fn is_of_steps(formula: &Expr) -> bool {
     matches!(
         formula,

@@ -60,6 +60,7 @@ impl Config {
                 }
                 let at = parser.place();
                 let name = parser.name()?;
+                // The lexer has already turned `CONSTANTS` into `CONSTANT`.
                 if section != "CONSTANT" {
                     names.push(Node::new(at, Form::Call(vec![name], Vec::new())));
                 } else if config.constants.iter().any(|(_, other, _)| *other == name) {
@@ -78,6 +79,7 @@ impl Config {
                     let value =
                         if parser.is("<<") || parser.is("[") { None } else { Some(value(&mut parser)?) };
                     config.words.extend(tokens[first..parser.next].iter().map(|it| it.text.clone()));
+                    // Any other sign after a value would continue an expression, as in `1..3`.
                     let ends = [",", "CONSTANT", END].into_iter().any(|sign| parser.is(sign));
                     let is_expression = parser.ahead(0).sort == TokenKind::Sign && !ends;
                     let Some(value) = value.filter(|_| !is_expression) else {

@@ -36,7 +36,8 @@ impl<'a> Lowering<'a> {
         cx: Context,
     ) -> Result<Expr, SpecError> {
         let instance = self.names.instance_at(cx.scope);
-        // Fairness is not evaluated in a trace, but this would be, by an evaluator that knows only the variables of the root module.
+        // The evaluator of traces knows only the root module's variables, so it cannot bind those of an instance. With a subscript, this
+        // is part of a fairness condition, which a trace never evaluates.
         if !self.purpose.is_model() && subscript.is_none() && !self.names.keeps_variables(instance) {
             return Err(self.at.refuse("ENABLED in an INSTANCE that substitutes for a variable"));
         }
@@ -86,12 +87,14 @@ impl<'a> Lowering<'a> {
         if enabling.instance != Some(instance) || enabling.is_from_outside {
             return Err(self.passed_in());
         }
+        // This `ENABLED` binds the primed variable, so it gets a name of its own. The substitute is translated only for its type.
         let (_, kind) = self.call(value, &[], Context { is_primed: false, ..cx })?;
         self.level = Level::Action;
         Ok((Expr::Prime(intern(&format!("{name}${entry}"))), kind))
     }
 
-    /// An `ENABLED` that binds variables of its own module reaches those of the root module only through arguments.
+    /// Refuses a primed variable of the root module within the `ENABLED` of an instance that substitutes for a variable. It can get there
+    /// only through an argument.
     pub(super) fn may_prime_root_variable(&self, cx: Context) -> Result<(), SpecError> {
         match cx.enabling {
             Some(it) if cx.is_primed && !self.names.keeps_variables(it.instance) => Err(self.passed_in()),

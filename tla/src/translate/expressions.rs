@@ -141,6 +141,7 @@ impl Parser<'_> {
             self.next += 1;
             let operand = vec![self.operand_of(Some(prefix))?];
             match prefix.sign {
+                // `-.` is the name of unary minus in TLA+.
                 "-" => Form::Call(vec!["-.".into()], operand),
                 sign => Form::Builtin(sign, operand),
             }
@@ -176,6 +177,7 @@ impl Parser<'_> {
             Form::Builtin("IF", vec![condition, self.after("THEN")?, self.after("ELSE")?])
         } else if self.take("CASE") {
             let mut arms = vec![self.expression()?, self.after("->")?];
+            // Guards and values alternate. `OTHER` has no guard, so it makes the length odd and ends the list.
             while arms.len().is_multiple_of(2) && self.take("[]") {
                 if !self.take("OTHER") {
                     arms.push(self.expression()?);

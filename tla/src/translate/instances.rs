@@ -108,7 +108,8 @@ impl<'a> Names<'a> {
         Ok(vec![(name, entry)])
     }
 
-    /// A variable may stand for a state function. A constant must stay one if its module turns out to have variables.
+    /// Checks that a variable's substitute is at most a state function. For a constant it only records the level, which must be constant
+    /// if the module turns out to have variables.
     fn note_level(&mut self, unit: &Unit, entry: usize, family: &mut Family<'a>) -> Result<(), SpecError> {
         let leveled = self.entries[entry].leveled.clone();
         if matches!(unit.what, UnitKind::Variable(_)) {
@@ -132,7 +133,8 @@ impl<'a> Names<'a> {
         }
     }
 
-    /// Returns the instance whose module this scope is in. Each module has an entry of its own for `TRUE`.
+    /// Returns the instance whose module this scope is in. Every module gets its own entry for `TRUE`, so looking that name up identifies
+    /// the module.
     pub(super) fn instance_at(&self, scope: Scope) -> Option<usize> {
         self.entries[self.lookup(scope, "TRUE")?].instance
     }

@@ -89,6 +89,7 @@ impl Kinds {
                 pairs.extend(
                     its_fields.into_iter().map(|(name, its)| (its, *fields.entry(name).or_insert(its))),
                 );
+                // A computed key may select any field, so all fields must have the same kind.
                 if let Some(any) = *any {
                     pairs.extend(mem::take(fields).into_values().map(|field| (field, any)));
                 }

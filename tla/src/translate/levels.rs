@@ -55,6 +55,8 @@ impl Names<'_> {
         if all.level > max { Err(level_error(at)) } else { Ok(all) }
     }
 
+    /// Returns the level of a call: that of the body, raised by each argument whose parameter can raise it. Rejects an argument above its
+    /// parameter's limit.
     pub(super) fn level_of_call(
         &mut self,
         at: &Location,
@@ -99,6 +101,7 @@ impl Names<'_> {
                 Level::State
             }
             "[A]_v" | "<<A>>_v" | "WF_" | "SF_" => {
+                // The operands are the action and then its subscript.
                 self.limit(at, &parts[..1], Level::Action)?;
                 self.limit(at, &parts[1..], Level::State)?;
                 if sign.ends_with('v') { Level::Action } else { Level::Temporal }

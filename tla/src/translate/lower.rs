@@ -110,6 +110,7 @@ pub(super) struct Lowering<'a> {
     replacements: Vec<(usize, &'a Replacement)>,
     variables: BTreeMap<&'a str, Kind>,
     recursions: Vec<Recursion>,
+    /// The number of nodes and fresh names so far. It also makes those names unique.
     size: usize,
     depth: usize,
 }
@@ -216,6 +217,7 @@ impl<'a> Lowering<'a> {
             // The caller of a trace spec gives the values of those constants that the cfg leaves open.
             Meaning::Constant(name) => Ok((Expr::Var(intern(name)), self.kinds.unknown())),
             Meaning::Standard(name) => self.standard(name, arguments, cx),
+            // This name holds a value that was computed in one state, so a prime cannot be pushed into it.
             Meaning::Bound(_, Some(is_primed)) if is_primed != cx.is_primed => {
                 Err(self.at.refuse("a prime on `@`, or on a name that a recursive definition binds"))
             }
@@ -240,6 +242,8 @@ impl<'a> Lowering<'a> {
                     (Role::Init | Role::Next, true) if is_constant => {
                         self.call(entry, &[], cx.with(Role::Value)).map(|(expr, kind)| (opaque(expr), kind))
                     }
+                    // Only actions get a label, by which counterexamples and errors name them. The next two arms are for models and for
+                    // traces.
                     _ if cx.role != Role::Next || self.level != Level::Action => Ok((expr, kind)),
                     (_, true) => {
                         Ok((self.label(Some(&definition.name), &definition.body, scope, expr), kind))

@@ -62,6 +62,7 @@ impl Parsed {
         let mut copy = self.clone();
         let Token { line, column, .. } = tokens[mutant.replaced.start];
         let mut new = tokens::of_cfg(&mutant.file, &mutant.by)?;
+        // The lexer of cfgs takes any fragment of text, but appends an end token.
         new.pop();
         tokens.splice(mutant.replaced.clone(), new.into_iter().map(|it| Token { line, column, ..it }));
         copy.0.insert(mutant.module.clone(), Parser::new(&mutant.file, &tokens).module()?.into());
@@ -73,11 +74,13 @@ impl Parsed {
         let mut actions = BTreeSet::new();
         let mut all = BTreeMap::new();
         let every = || self.0.values().flat_map(|module| definitions(module).map(move |it| (module, it)));
+        // A definition that uses an action is one too, so this repeats until it finds no new one.
         while let Some((_, (name, _))) = every()
             .find(|(module, (name, body))| !actions.contains(name) && is_action(module, body, &actions))
         {
             actions.insert(name);
         }
+        // `Bags` is a standard module whose text this crate supplies.
         let specs = self.0.values().filter(|it| &*it.at.file != "Bags");
         let has_spec = specs.clone().any(|it| !it.name.starts_with("MC"));
         for module in specs.filter(|it| !(has_spec && it.name.starts_with("MC"))) {

@@ -47,6 +47,7 @@ impl<'a> Lowering<'a> {
                 let then = self.lower(then, cx)?;
                 let otherwise = self.lower(otherwise, cx)?;
                 self.unify(then.kind, otherwise.kind);
+                // The liveness checker has no `IF`, so this becomes `(c /\ then) \/ (~c /\ otherwise)`.
                 if cx.role == Role::Value && self.level == Level::Temporal {
                     let negation = call1(Expr::Not, condition.clone());
                     return Ok((
@@ -166,7 +167,8 @@ impl<'a> Lowering<'a> {
                 }
                 match sign {
                     r"/\" => and(items),
-                    // A spec cannot test membership in a tuple, so the search recognises this form as a guard.
+                    // `TRUE \in <<a, b>>` encodes a disjunction that must not short-circuit. No spec can mean anything else by it,
+                    // because a tuple is not a set.
                     _ if self.evaluates_all_disjuncts(cx) => {
                         call2(Expr::In, truth(true), Expr::TupleLit(items))
                     }
@@ -276,6 +278,7 @@ impl<'a> Lowering<'a> {
         let sequence = self.kinds.function(number, item);
         let set = self.kinds.set(item);
         let function = self.kinds.function(key, item);
+        // These are the operators' type signatures, in which `item` and `key` are fresh type variables.
         let (parameters, result): (&[Kind], Kind) = match name {
             "TRUE" | "FALSE" => return Ok((truth(name == "TRUE"), Kind::BOOLEAN)),
             "BOOLEAN" => {
@@ -351,6 +354,7 @@ impl<'a> Lowering<'a> {
             "*" => self.in_range(call2(Expr::Mul, a, b)),
             r"\div" => self.in_range(call2(Expr::Div, a, b)),
             "^" => {
+                // `{a, b} # {0}` is false only for `0^0`.
                 let is_defined =
                     call2(Expr::Neq, Expr::SetEnum(vec![a.clone(), b.clone()]), Expr::SetEnum(vec![int(0)]));
                 or_fail(is_defined, self.in_range(call2(Expr::Exp, a, b)), &self.at.refuse("0^0"))

@@ -84,6 +84,7 @@ impl Parser<'_> {
             next if next.sort == TokenKind::Name || is_one_of(STARTS_A_UNIT, next) => Ok(()),
             _ => Err(self.unexpected("")),
         });
+        // After an error, the parser rewinds to the start of the unit and tries to skip it.
         let Err(fault) = read else { return Ok(()) };
         self.next = start;
         self.bullet = 0;
@@ -113,6 +114,8 @@ impl Parser<'_> {
     fn end_of_unit(&mut self, is_proof: bool) -> Option<usize> {
         let start = self.next;
         let column = self.ahead(0).column;
+        // These count the open `LET`s, the `==` outside them, and each `ASSUME` that still lacks its `PROVE`. Such an `ASSUME` or a
+        // second `==` may be another unit.
         let mut lets = 0;
         let mut definitions = 0;
         let mut sequents = 0;

@@ -90,6 +90,7 @@ pub(super) type Exports<'a> = Vec<(&'a str, usize)>;
 pub(super) struct Names<'a> {
     pub(super) modules: &'a Modules,
     pub(super) instances: Vec<Instance>,
+    /// All scopes, as linked lists that share their tails. A link has a name, its entry and the enclosing scope.
     links: Vec<(&'a str, usize, Scope)>,
     pub(super) entries: Vec<Entry<'a>>,
     pub(super) variables: Vec<&'a str>,
@@ -348,6 +349,7 @@ impl<'a> Names<'a> {
         }
     }
 
+    /// Extends a scope with parameters or bound names, each given with its arity.
     fn formals(
         &mut self,
         at: &Location,

@@ -91,6 +91,7 @@ impl<'a> Lowering<'a> {
         if_else(shape, truth(true), or_fail(is_comparable, truth(false), &refusal))
     }
 
+    /// Builds `shape /\ \A key \in DOMAIN it : it[key] \in values`.
     fn has_values_in(&mut self, it: &Expr, shape: Expr, values: Expr) -> Expr {
         let key = self.fresh("key");
         let test = self.member(&call2(Expr::FnApp, it.clone(), Expr::Var(key.clone())), values);
@@ -179,6 +180,7 @@ impl<'a> Lowering<'a> {
         }
     }
 
+    /// Builds `{x \in listed : x \in other}`, or the same with `\notin` if `keeps_members` is false.
     fn filtered(&mut self, listed: Expr, other: Expr, keeps_members: bool) -> Expr {
         let name = self.fresh("element");
         let test = call2(Expr::Eq, self.member(&Expr::Var(name.clone()), other), truth(keeps_members));
@@ -281,6 +283,7 @@ impl<'a> Lowering<'a> {
         let cx = cx.within(scope);
         if sign == "map" {
             let (body, kind) = self.any(body, cx)?;
+            // `{e : x \in S}` becomes `UNION {{e} : x \in S}`, which nests for several bound names.
             let union = |all, (name, set, _): Bound| {
                 call1(Expr::BigUnion, Expr::SetMap(name, set.into(), Box::new(all)))
             };
@@ -304,6 +307,8 @@ impl<'a> Lowering<'a> {
                 && !self.at.is_bundled_line();
             let quantify = |body: Expr, (name, set, _): Bound| match sign {
                 _ if is_unordered || is_guard && is_exists => {
+                    // To evaluate `P` for every element, `\E x \in S : P` becomes `FALSE \in {~P : x \in S}`, and `\A` becomes `~(TRUE
+                    // \in {~P : x \in S})`.
                     let negations = Expr::SetMap(name, set.into(), call1(Expr::Not, body).into());
                     let has = call2(Expr::In, truth(!is_exists), negations);
                     if is_exists { has } else { call1(Expr::Not, has) }
@@ -351,7 +356,8 @@ impl<'a> Lowering<'a> {
         opaque(Expr::Let(name.clone(), fitting.into(), chosen.into()))
     }
 
-    /// The domain of a function of several arguments is a set of tuples.
+    /// Turns the binders of a function into one, which ranges over tuples if there are several. Returns its name, its set, the kind of
+    /// its values, and the scope of the body.
     pub(super) fn as_one_binder(
         &mut self,
         binders: &'a [Binder],

@@ -194,12 +194,14 @@ impl<'a> Lexer<'a> {
             && run(1, |c| c.is_ascii_digit()) > 1
             && rest[run(1, |c| c.is_ascii_digit())..].starts_with('>')
         {
+            // A token such as `<1>` numbers a step of a proof.
             (TokenKind::Unsupported, run(1, |c| c.is_ascii_digit()) + 1, "a proof")
         } else if first == '"' {
             return self.string().map(Some);
         } else if first == '\\' && rest[1..].starts_with(|c: char| c.is_ascii_alphabetic()) {
             let end = run(1, |c| c.is_ascii_alphanumeric());
             match rest[..end].contains(|c: char| c.is_ascii_digit()) || rest[1..].starts_with(['h', 'H']) {
+                // TLA+ writes such numbers as `\b101`, `\o17` or `\hFF`.
                 true => (TokenKind::Unsupported, end, "a number in a base other than ten"),
                 false => (TokenKind::Sign, end, &rest[..end]),
             }

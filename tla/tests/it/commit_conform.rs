@@ -113,6 +113,7 @@ fn opposite_decision(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
     let commits = event["commits"] == false;
     event["commits"] = json!(commits);
     let state = if commits { "committed" } else { "aborted" };
+    // Make the recorded state agree with the wrong decision, so that only a rule of the spec can reject the copy.
     for field in ["rm", "told"] {
         if event["post"][field].is_string() {
             event["post"][field] = json!(state);

@@ -254,6 +254,7 @@ impl Corruptions {
         // The sender's last action of that kind sent the message, or an earlier one did.
         let m = &events[late]["m"];
         let by = self.sent_by.iter().find(|(sent, _)| m["type"] == *sent)?.1;
+        // The specs of atomic commit call a participant `rm`, for resource manager.
         let from = ["from", "rm"].iter().find_map(|field| m.get(field));
         let is_sender = |event: &Json| from.is_none_or(|from| event["node"] == *from);
         let sent = (begins(late)..late)

@@ -75,7 +75,8 @@ fn too_small(specs: &SpecDir, folder: &str) -> Vec<String> {
         fs::read_to_string(specs.folder().join(folder).join("exceptions.toml")).unwrap_or_default();
     let Exceptions { node_names } =
         toml::from_str(&exceptions).unwrap_or_else(|error| panic!("{folder}/exceptions.toml: {error}"));
-    // A spec must cover the constants that it inherits, too: `Raft` with two calls shows nothing about `CoreRaft` with two.
+    // `open` maps each module and constant that is not covered yet to its possible strings and the values seen. A spec must cover the
+    // constants that it inherits, too: `Raft` with two calls shows nothing about `CoreRaft` with two.
     let mut open = BTreeMap::new();
     for (name, module) in &modules {
         let owners = if name.starts_with("MC") { vec![module] } else { module.with_extended(&modules) };

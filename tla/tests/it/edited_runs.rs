@@ -339,6 +339,7 @@ fn remove(run: &mut [Json], selects: fn(&Json, &Json) -> bool) {
     }
 }
 
+/// Moves the selected effects to the end of their steps.
 fn to_the_end(run: &mut [Json], selects: fn(&Json) -> bool) {
     run.iter_mut().filter_map(effects).for_each(|all| all.sort_by_key(selects));
 }
@@ -367,6 +368,7 @@ fn other_values(value: &mut Json) {
 fn answer_at_once(run: &mut [Json], request_says: &str) {
     let mut asked = BTreeMap::new();
     for at in 0..run.len() {
+        // A request is the pair `[caller, request]`, and a reply is `[caller, answer]`.
         let request = &input(&run[at])["Request"];
         if !request.is_null() && mentions(&request[1], request_says) {
             asked.insert(request[0].to_string(), at);

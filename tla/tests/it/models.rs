@@ -63,7 +63,8 @@ fn every_cfg_has_an_expectation_and_the_other_way_round() {
         };
         for file in files(".").chain(files("models")) {
             let name = file.expect("a folder of specs can be read").file_name();
-            // Those that end in `.follow` wait for a trace, and those without a name repeat a model.
+            // Two kinds of cfg have no expected result: `*.follow.cfg` is for trace validation, and a plain `MCRaft.cfg` repeats another
+            // model.
             let name = name.to_string_lossy();
             if let Some(cfg) =
                 name.strip_suffix(".cfg").filter(|cfg| cfg.contains('.') && !cfg.ends_with(".follow"))
@@ -79,7 +80,8 @@ fn every_cfg_has_an_expectation_and_the_other_way_round() {
 #[test]
 fn a_cfg_without_a_name_repeats_a_model_that_holds() {
     let specs = checkout_specs();
-    // Its specification may allow the last state to stand still, so that TLC finds no deadlock.
+    // The `SPECIFICATION` line is not compared, because the default cfg may name one that lets the last state stutter, so that TLC finds
+    // no deadlock.
     let bounds = |cfg: &str| {
         let is_bound = |line: &&str| !line.starts_with("\\*") && !line.starts_with("SPECIFICATION");
         Some(specs.read(&format!("{cfg}.cfg")).ok()?.lines().filter(is_bound).collect::<Vec<_>>().join("\n"))

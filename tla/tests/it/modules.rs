@@ -26,6 +26,7 @@ pub(crate) fn verdict_text(report: &Report) -> String {
 
 /// An empty temporary folder.
 pub(crate) fn scratch() -> SpecDir {
+    // `copy` takes only the specs and cfgs that lie directly in a folder, and `src` has none.
     SpecDir::at(Path::new(env!("CARGO_MANIFEST_DIR"))).copy("src").expect("a temporary folder")
 }
 

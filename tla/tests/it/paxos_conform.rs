@@ -246,6 +246,7 @@ fn brings_an_epoch(event: &Json) -> bool {
 
 /// A successful reconfiguration names other acceptors than those that then decided: one is replaced wherever it appears.
 fn other_members(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
+    // A value has a third element, with the new members, only if it is a reconfiguration.
     let is_reconfiguration = |value: &Json| value.get(2).is_some();
     let proposed = next(&events, index, |event| {
         is(event, &["Propose"]) && values(event).iter().any(is_reconfiguration)
@@ -253,7 +254,7 @@ fn other_members(mut events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
     let asked = values(&events[proposed]).iter().find(|value| is_reconfiguration(value))?.clone();
     let kept =
         |event: &Json| epochs(event).iter().any(|era| era["members"]["$set"] == sorted(&asked[2]["members"]));
-    // Else the difference need not show in what is left of the run.
+    // A later snapshot must record these members, or the rest of the run might not reveal the change.
     next(&events, proposed, kept)?;
     let mut other = asked.clone();
     let members = other[2]["members"].as_array_mut()?;

@@ -137,7 +137,8 @@ fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
     assert!(is_accepted(&arranged.into_iter().map(|(_, event)| event).collect::<Vec<_>>()));
 }
 
-/// Such a reply need not wait for a sync.
+/// Returns whether the event handles a reply that acknowledges no entry. Such a reply need not wait for a sync, so removing syncs would
+/// not make it wrong.
 fn acknowledges_nothing(event: &Json) -> bool {
     event["m"]["index"] == 0 || event["m"]["outcome"] == "conflict"
 }

@@ -31,11 +31,12 @@ impl Server {
         }
     }
 
-    /// Carries out the task of a token that has arrived, or else is parked. A token whose compensation fails is parked, because it
-    /// would block the inbox.
+    /// Carries out a token's task, and passes the token on. `arrived` is `None` if the token was parked. A token whose compensation fails
+    /// gets parked, because it would otherwise block the inbox.
     pub(super) fn relay(&mut self, token: &Token, arrived: Option<Arrived>, out: &mut Effects<Self>) {
         let Some(step) = token.step() else { return };
         let (outcome, change) = self.perform(token.saga, token.task, step, out);
+        // `None` means that the task has failed, and must be tried again.
         let next = token.after(&outcome, self.config.marks);
         let mut changes = Vec::from_iter(change);
         match (&next, arrived) {
@@ -54,6 +55,7 @@ impl Server {
     /// Spec: Saga!Finish
     fn finish(&mut self, token: Token, arrived: Arrived, out: &mut Effects<Self>) {
         out.note(SagaEvent::Finished { saga: token.saga, task: token.task });
+        // A token that is not of the client's running saga is only removed from the inbox.
         if self.running(token.saga.client).is_none_or(|running| running.saga != token.saga) {
             return self.hand_over(Some(arrived), Vec::new(), None, out);
         }

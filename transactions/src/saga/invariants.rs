@@ -81,12 +81,13 @@ impl<'a> Cluster<'a, '_> {
         (self.up)(self.server.config.home(saga.client))
     }
 
+    /// Returns the saga's plan and next task from its home. `None` means that the home is down, or that its log does not have this saga.
     fn logged(&self, saga: SagaId) -> Option<&'a Token> {
         self.home(saga)?.state.log.get(&saga.client).filter(|token| token.saga == saga)
     }
 
-    /// Returns the first of these steps that is in effect (with `is_done`) or is not (without it). Steps at nodes that are down are
-    /// skipped.
+    /// Returns the first of these steps that is in effect if `is_done` is true, or the first that is not in effect if it is false. Steps
+    /// at nodes that are down are skipped.
     fn find(&self, saga: SagaId, mut indices: impl Iterator<Item = u8>, is_done: bool) -> Option<u8> {
         let plan = &self.logged(saga)?.plan;
         indices.find(|&index| {
@@ -114,6 +115,7 @@ impl<'a> Cluster<'a, '_> {
 
     fn may_undo(&self, id @ StepId { saga, index }: StepId) -> Result<(), Violation> {
         let Some(Token { plan, .. }) = self.logged(saga) else { return Ok(()) };
+        // With marks, any step may be refused, so the last step is the pivot.
         let pivot = plan.pivot_under(self.server.config.marks);
         forbid(
             PIVOT_IS_FINAL,

@@ -84,6 +84,7 @@ impl Spanner {
             // Each transaction that was answered before now has waited until its timestamp was in the past.
             _ => {
                 let at = now.latest;
+                // `horizon` is an upper bound on the `latest` that any server can have seen by now.
                 let limit = if self.config.clock == Clock::Hybrid { now.horizon } else { at };
                 Phase::Snapshot { at, limit, told: at }
             }
@@ -104,7 +105,7 @@ impl Spanner {
         self.attempt(caller.client, phase, out);
     }
 
-    /// A snapshot in the future would make writers wait until then.
+    /// Returns why a request is invalid, if it is. A snapshot in the future is refused, because it would make writers wait until then.
     fn refusal(&self, request: &Request, latest: Timestamp) -> Option<Refusal> {
         match *request {
             _ if !(1..=Request::MOST_OPERATIONS).contains(&request.keys().count()) => Some(Refusal::Size),
@@ -166,6 +167,8 @@ impl Spanner {
             let message = SpannerMessage::ReadAt { txn, read: Snapshot { keys, at, limit } };
             // The nearest replica is the one that has the same place in its group as this server.
             let nearest = self.config.members(group).nth(((self.id.0 - 1) % self.config.replicas) as usize);
+            // A repeated read goes to the whole group, because the nearest replica may be down. So does a read with an uncertainty
+            // interval, which only the leader can serve.
             match nearest.filter(|_| !is_repeated && limit == at) {
                 Some(replica) => out.send(replica, message),
                 None => self.tell(group, &message, out),
@@ -173,7 +176,8 @@ impl Spanner {
         }
     }
 
-    /// All attempts of a call have the same coordinator, which lets only one of them commit.
+    /// Sends each group its share of the reads and appends to commit. The group of the first appended key coordinates. So all attempts of
+    /// a call have the same coordinator, which lets only one of them commit.
     fn send_parts(&self, run: &Run, out: &mut Effects<Self>) {
         let group_of = |key: Key| self.config.group_of_key(key);
         let Some(coordinator) = run.request.appends().first().map(|(key, _)| group_of(*key)) else { return };
@@ -219,7 +223,8 @@ impl Spanner {
         self.ask(client, false, out);
     }
 
-    /// The limit stays as it is, or a stream of writes could restart a read for ever.
+    /// Restarts a read at the timestamp of a version that may be in its past. The limit stays as it is, or a stream of writes could
+    /// restart the read for ever.
     pub(super) fn on_uncertain(&mut self, txn: TxnId, at: Timestamp, out: &mut Effects<Self>) {
         let run = self.runs.get(&txn.call.client).filter(|run| run.txn == txn);
         if let Some(&Run { phase: Phase::Snapshot { limit, .. }, .. }) = run {
@@ -228,6 +233,7 @@ impl Spanner {
         }
     }
 
+    /// Answers or retries a call whose coordinator has decided. `at` is the commit timestamp, or `None` for an abort.
     pub(super) fn on_outcome_as_driver(
         &mut self,
         txn: TxnId,

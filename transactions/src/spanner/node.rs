@@ -74,6 +74,7 @@ impl Node for Spanner {
         let life = group.boots;
         let mut server =
             Spanner { id, config, group, leads: false, active, snapshots, runs, life, serial: 0 };
+        // A group of one needs no election.
         if server.config.members(server.own_group()).len() == 1 {
             server.lead(out);
         }
@@ -95,6 +96,7 @@ impl Node for Spanner {
             }
             SpannerMessage::Uncertain { at, .. } => self.on_uncertain(txn, *at, out),
             SpannerMessage::ReadAt { read, .. } => self.on_read_at(txn, read, out),
+            // This server may be the transaction's driver, a participant, or both.
             SpannerMessage::Outcome { at, .. } => {
                 self.on_outcome_as_driver(txn, *at, out);
                 self.on_outcome(txn, *at, out);
@@ -104,6 +106,7 @@ impl Node for Spanner {
             SpannerMessage::Commit { part, .. } => self.on_commit(txn, part, out),
             SpannerMessage::Prepared { at, .. } => self.on_prepared(from, txn, *at, out),
             SpannerMessage::Abort { .. } => self.abort(txn, out),
+            // A follower has a read above the floor. With `false`, a record is written only if the floor really rises.
             SpannerMessage::RaiseFloor { at, .. } => self.raise_floor(*at, false, out),
         }
         self.wake_waiters(out);

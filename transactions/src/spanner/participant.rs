@@ -84,6 +84,7 @@ impl Spanner {
 
     pub(super) fn on_outcome(&mut self, txn: TxnId, at: Option<Timestamp>, out: &mut Effects<Self>) {
         self.remove_entry(txn, out);
+        // `has_committed` is true at a coordinator in its commit wait, which an `Outcome` must not cut short.
         if self.leads && self.group.prepared.contains_key(&txn) && !self.has_committed(txn) {
             out.cancel_timer(Timer::Vote(txn));
             self.apply(txn, at, out);
@@ -102,6 +103,7 @@ impl Spanner {
     pub(super) fn on_abandon(&mut self, txn: TxnId, out: &mut Effects<Self>) {
         let Some(entry) = self.active.get(&txn) else { return };
         let coordinates = entry.commit.as_ref().is_some_and(|(part, _)| part.coordinator == self.own_group());
+        // Only a coordinator gets votes, and they may arrive before its own `Commit` does.
         if coordinates || !entry.votes.is_empty() {
             self.abort(txn, out);
         } else {

@@ -30,6 +30,7 @@ pub struct Watch {
     /// How often clients have asked to append each value to each key.
     asked: BTreeMap<(Key, Value), usize>,
     appends: BTreeMap<Key, Vec<Append>>,
+    /// The answered reads of each key: the call, the timestamp that it read at, and the list that it got.
     reads: BTreeMap<Key, Vec<(CallId, Timestamp, Vec<Value>)>>,
 }
 
@@ -126,6 +127,7 @@ impl Watch {
             return Ok(());
         };
         if config.waits() {
+            // Timestamps are in microseconds, and the simulator's true time is in nanoseconds.
             let has_passed = request.appends().is_empty() || at.0.saturating_mul(1_000) < now.0;
             ensure(has_passed, COMMIT_WAIT, || {
                 format!("{call} is answered at {now}, before its timestamp {at}")

@@ -57,6 +57,7 @@ proptest! {
                 prop_assert_eq!(after.next(message.from), Ok(message.dot()));
                 after.insert_up_to(message.dot()).expect("sparse");
             }
+            // This process has not reported what it has, so no message can be stable yet.
             prop_assert!(process == 0 || !sent.iter().any(|message| stability.is_stable(message.dot())));
             stability.has(id(process), buffer.delivered()).expect("a member");
         }

@@ -62,7 +62,9 @@ proptest! {
     #[ignore = "slow"]
     fn the_values_are_exactly_the_concurrent_writes(steps in steps()) {
         let mut servers = vec![Siblings::default(); SERVERS];
+        // The model: the writes that each server knows of. A write's value is the number of its step.
         let mut arrived = vec![BTreeSet::new(); SERVERS];
+        // Each client's last read: the real context, and the model's set of writes.
         let mut read = vec![(VersionVector::default(), BTreeSet::new()); 5];
         // What the client of each write had seen.
         let mut seen_by: BTreeMap<u32, BTreeSet<u32>> = BTreeMap::new();

@@ -46,7 +46,8 @@ fn users(released: &Workspace) -> impl Iterator<Item = &Package> {
         .filter(move |package| package.name != env!("CARGO_PKG_NAME") && has_code(package))
 }
 
-/// An unpublished library is a helper of the tests, so it is taken from the release as well.
+/// Returns the kinds of targets to take from the release. `find` knows only published crates, and an unpublished library is a helper of
+/// the tests, so it is taken too.
 fn kinds(package: &Package, released: &Workspace) -> impl Iterator<Item = &'static str> {
     ["test", "example"].into_iter().chain(released.find(&package.name).is_none().then_some("lib"))
 }
@@ -61,6 +62,7 @@ fn manifest(package: &Package, crates: &Workspace, released: &Workspace) -> Stri
             text += &format!("{table}\nname = {}\npath = {path}\n", json!(target.name));
         }
     }
+    // Declare and enable all features, so that code behind `cfg(feature)` is checked too.
     let features = Vec::from_iter(package.features.keys().filter(|it| *it != "default"));
     text += &format!("[features]\ndefault = {}\n", json!(features));
     text.extend(features.iter().map(|feature| format!("{feature} = []\n")));
@@ -78,6 +80,7 @@ fn manifest(package: &Package, crates: &Workspace, released: &Workspace) -> Stri
     }
     for (table, uses) in tables {
         let Dependency { name, req, path, .. } = uses[0];
+        // A published crate comes from the workspace under test, a helper from the release, and any other from the registry.
         let source = match released.find(name).and(crates.find(name)) {
             Some(ours) => format!("package = '{name}'\npath = {}", path_to(crates, ours)),
             None if path.is_some() => format!("package = '{FOLDER}-{name}'\npath = '../{name}'"),

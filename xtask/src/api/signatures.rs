@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::read;
 
-/// The signatures of each public item and of its members, by the item's path.
+/// For each public item's path, the pairs of a member's name and its signature as JSON text. The item itself has the empty name.
 type Signatures = BTreeMap<String, BTreeSet<(String, String)>>;
 
 /// Names what differs between two files of rustdoc's JSON. An item that is gone, or has moved to another module, is not compared.
@@ -42,6 +42,7 @@ fn signatures(file: &Path) -> Result<Signatures> {
     Ok(all)
 }
 
+/// One crate's rustdoc JSON. `index` maps ids to items, and `paths` maps them to their full paths.
 struct Docs(Value);
 
 impl Docs {
@@ -50,8 +51,9 @@ impl Docs {
         let Some((kind, inner)) = item["inner"].as_object().and_then(|it| it.iter().next()) else { return };
         let inputs: Vec<_> = list(&inner["sig"]["inputs"]).map(|input| &input[1]).collect();
         let field = (kind == "struct_field").then_some(inner);
+        // One list serves every kind of item, because indexing JSON with a missing key gives null.
         let parts = json!([around, field, inner["generics"], inner["type"], inputs, inner["sig"]["output"]]);
-        to.insert((name.to_owned(), self.plain(&parts).to_string()));
+        to.insert((name.to_owned(), self.normalised(&parts).to_string()));
 
         let shape = &inner["kind"];
         let lists = [
@@ -62,6 +64,7 @@ impl Docs {
             &inner["items"],
         ];
         for member in lists.into_iter().flat_map(list).map(|id| self.item(id)) {
+            // Variants and trait items have the visibility `default`, which is that of their parent.
             if member["visibility"] == "public" || member["visibility"] == "default" {
                 self.add_member(member, name, &Value::Null, to);
             }
@@ -69,6 +72,7 @@ impl Docs {
         for block in list(&inner["impls"]).map(|id| self.item(id)) {
             let is_derived = block["attrs"].to_string().contains("automatically_derived");
             let block = &block["inner"]["impl"];
+            // Skip auto traits and blanket impls, which rustdoc lists for every type that has them.
             if block["is_synthetic"] == false && block["blanket_impl"].is_null() {
                 self.add_impl(block, is_derived, to);
             }
@@ -98,8 +102,9 @@ impl Docs {
                 .filter(|it| it["visibility"] == "public")
                 .for_each(|it| self.add_member(it, "", &header, to));
         } else if of_trait.is_null() || of_trait["visibility"] == "public" {
-            let name = format!(" as {}", self.plain(&block["trait"])["path"].as_str().unwrap_or_default());
-            to.insert((name.clone(), self.plain(&header).to_string()));
+            let name =
+                format!(" as {}", self.normalised(&block["trait"])["path"].as_str().unwrap_or_default());
+            to.insert((name.clone(), self.normalised(&header).to_string()));
             let types = members.filter(|it| !it["inner"]["assoc_type"].is_null());
             types.for_each(|it| self.add_member(it, &name, &header, to));
         }
@@ -110,17 +115,17 @@ impl Docs {
     }
 
     /// Names each type by the last word of its path, because ids and the spelling of paths change without a break.
-    fn plain(&self, value: &Value) -> Value {
+    fn normalised(&self, value: &Value) -> Value {
         match value {
-            Value::Array(items) => items.iter().map(|it| self.plain(it)).collect(),
+            Value::Array(items) => items.iter().map(|it| self.normalised(it)).collect(),
             Value::Object(fields) if fields.contains_key("id") => {
                 let defined =
                     list(&self.0["paths"][value["id"].to_string()]["path"]).last().and_then(Value::as_str);
                 let name = defined.or_else(|| value["path"].as_str()?.rsplit("::").next());
-                json!({ "path": name.map(current_name), "args": self.plain(&value["args"]) })
+                json!({ "path": name.map(current_name), "args": self.normalised(&value["args"]) })
             }
             Value::Object(fields) => {
-                Value::Object(fields.iter().map(|(key, it)| (key.clone(), self.plain(it))).collect())
+                Value::Object(fields.iter().map(|(key, it)| (key.clone(), self.normalised(it))).collect())
             }
             other => other.clone(),
         }

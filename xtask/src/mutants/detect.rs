@@ -44,6 +44,7 @@ pub(super) enum Verdict {
 pub(super) struct Bench<'a> {
     options: &'a Options,
     folder: PathBuf,
+    /// The copy of the source, to which `plant` applies one mutant's edits, or none.
     scratch: Scratch,
     /// The unmutated `synod` of each feature.
     unmutated: BTreeMap<&'a str, PathBuf>,
@@ -69,13 +70,13 @@ struct Profile {
 
 #[derive(Deserialize)]
 struct SweepReport {
-    stories: Vec<Story>,
+    stories: Vec<Counterexample>,
 }
 
 /// A shrunk counterexample in the report of `synod sweep --json`. It is a list of actions or, if it `needs_timing`, of a timed run's
 /// deviations from a fault-free one.
 #[derive(Deserialize)]
-struct Story {
+struct Counterexample {
     seed: u64,
     property: String,
     actions: u64,
@@ -122,7 +123,8 @@ impl<'a> Bench<'a> {
         (mem::take(&mut self.build_seconds), mem::take(&mut self.detect_seconds))
     }
 
-    /// An error means that the mutant could not be tried, which is never a catch.
+    /// Runs one detector on a mutant. `all` has every mutant of this run, so that their tests share one unmutated build. An error means
+    /// that the mutant could not be tried, which is never a catch.
     pub(super) fn detect(
         &mut self,
         mutant: &Mutant,
@@ -194,7 +196,7 @@ impl<'a> Bench<'a> {
                 from = to;
                 continue;
             };
-            let Story { seed, property, .. } = &story;
+            let Counterexample { seed, property, .. } = &story;
             from = seed + 1;
             if story.needs_timing && !mutant.timed {
                 timed_seeds += 1;

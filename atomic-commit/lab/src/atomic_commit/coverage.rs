@@ -34,6 +34,8 @@ impl<P: CommitProtocol> Sometimes<P> for CommitCoverage {
             }
             StepKind::Crashed { .. } => {
                 let Some(view) = self.views.remove(&id) else { return };
+                // The view counts the node's transactions: those that it has not decided as a coordinator (`open`), those whose decision
+                // lacks an acknowledgement, and those that it has prepared as a participant.
                 if view.open > 0 {
                     reach::<P>(tally, "coordinator_crashed_before_it_decided");
                 }
@@ -69,6 +71,8 @@ fn on_event<P: CommitProtocol>(id: NodeId, event: &CommitEvent, nodes: Nodes<'_,
         CommitEvent::Presumed { .. } => reach("abort_was_presumed"),
         CommitEvent::SawCallAgain { .. } => reach("call_was_seen_again"),
         CommitEvent::SentAgain { .. } => reach("commit_was_sent_again"),
+        // `holder` is the transaction with a conflicting lock. A participant also refuses if it is asked for the outcome before it has
+        // voted.
         CommitEvent::Refused { holder: Some(_), .. } => reach("transaction_was_refused_for_a_lock"),
         CommitEvent::Refused { holder: None, .. } => reach("participant_refused_because_another_asked"),
         CommitEvent::Told { to, .. } if *to != id => reach("participant_was_told_by_another"),
@@ -98,6 +102,7 @@ pub(super) fn predicates<P: CommitProtocol>() -> Predicates<P> {
         .with("coordinator_waits_for_acks", |nodes| first(nodes, |view| view.unacknowledged > 0))
         .with("participant_has_promised", |nodes| first(nodes, |view| view.prepared > 0))
         .with("all_participants_have_promised", |nodes| awaited_coordinator(nodes, has_promised));
+    // Only three-phase commit has this kind of message.
     match P::KINDS.contains(&"PreCommit") {
         true => predicates.with("all_participants_have_pre_committed", |nodes| {
             awaited_coordinator(nodes, P::has_pre_committed)

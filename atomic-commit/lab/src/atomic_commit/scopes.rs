@@ -127,7 +127,7 @@ const ABORTED: &str = "a transaction aborts";
 const REFUSED: &str = "a transaction is refused for a lock";
 const DOUBT: &str = "a participant is in doubt";
 const BLOCKED: &str = "all who are up are in doubt, and their coordinator is down";
-const WITHOUT: &str = "those who are up commit without their coordinator";
+const WITHOUT_COORDINATOR: &str = "those who are up commit without their coordinator";
 const PRESUMED: &str = "an abort is presumed";
 const TOLD: &str = "a participant is told by another";
 const TOOK_OVER: &str = "a participant takes over";
@@ -136,8 +136,18 @@ const BALLOT: &str = "a later ballot is begun";
 impl<P: CommitProtocol> Watch<P> for Memory {
     const ALWAYS: &'static [&'static str] =
         &["AC1 Agreement", "AC2 Unanimity", "AC4 Stability", "Exactly once", "Locks are kept"];
-    const SOMETIMES: &'static [&'static str] =
-        &[COMMITTED, ABORTED, REFUSED, DOUBT, BLOCKED, WITHOUT, PRESUMED, TOLD, TOOK_OVER, BALLOT];
+    const SOMETIMES: &'static [&'static str] = &[
+        COMMITTED,
+        ABORTED,
+        REFUSED,
+        DOUBT,
+        BLOCKED,
+        WITHOUT_COORDINATOR,
+        PRESUMED,
+        TOLD,
+        TOOK_OVER,
+        BALLOT,
+    ];
 
     fn watch(&mut self, moment: &Moment<'_, P>, seen: &mut Seen) -> Result<(), Violation> {
         let after = moment.after;
@@ -150,7 +160,9 @@ impl<P: CommitProtocol> Watch<P> for Memory {
             invariants::agreement(after, other)?;
         }
         let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
+        // Count the votes that this node has accepted, and check that no participant has two chosen votes.
         self.tally.follow(moment.node, after, is_up)?;
+        // A fact is a vote or a decision that an effect shows. Each decision must fit the state of every live node.
         for fact in moment.effects.iter().filter_map(P::fact) {
             let participants = participants_of(moment, fact.txn());
             for (id, node) in moment.others().chain([(moment.node, after)]) {
@@ -163,8 +175,8 @@ impl<P: CommitProtocol> Watch<P> for Memory {
                 Fact::Decided { decision: Decision::Commit, txn }
                 | Fact::Closed { decision: Decision::Commit, txn } => {
                     seen.see(COMMITTED);
-                    if self.is_orphan(moment, txn) {
-                        seen.see(WITHOUT);
+                    if self.is_coordinator_down(moment, txn) {
+                        seen.see(WITHOUT_COORDINATOR);
                     }
                 }
                 Fact::Decided { decision: Decision::Abort, .. } => seen.see(ABORTED),
@@ -183,7 +195,7 @@ impl<P: CommitProtocol> Watch<P> for Memory {
                     seen.see(DOUBT);
                     let participants = participants_of(moment, *txn);
                     let mut others = moment.others().filter(|(id, _)| participants.contains(id));
-                    if self.is_orphan(moment, *txn)
+                    if self.is_coordinator_down(moment, *txn)
                         && others.all(|(_, it)| it.branches().branch(*txn).is_some())
                     {
                         seen.see(BLOCKED);
@@ -205,6 +217,7 @@ fn participants_of<P: Protocol>(moment: &Moment<'_, P>, txn: TxnId) -> Vec<NodeI
 }
 
 impl Memory {
+    /// Records the stepping node as the coordinator of `txn`. The home node is the default, and needs no entry.
     fn began<P: Protocol>(&mut self, moment: &Moment<'_, P>, txn: TxnId) {
         match moment.node == moment.after.config().home(txn.client) {
             true => self.began.remove(&txn),
@@ -213,7 +226,7 @@ impl Memory {
     }
 
     /// Returns whether the node that began this transaction is down.
-    fn is_orphan<P: Protocol>(&self, moment: &Moment<'_, P>, txn: TxnId) -> bool {
+    fn is_coordinator_down<P: Protocol>(&self, moment: &Moment<'_, P>, txn: TxnId) -> bool {
         let home = moment.after.config().home(txn.client);
         let coordinator = self.began.get(&txn).copied().unwrap_or(home);
         moment.node != coordinator && moment.others().all(|(id, _)| id != coordinator)

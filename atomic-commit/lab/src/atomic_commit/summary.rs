@@ -21,11 +21,13 @@ pub(super) struct CommitSummary {
     decided: BTreeMap<TxnId, Decision>,
     /// The participants that are in doubt about a transaction.
     doubts: BTreeSet<(NodeId, TxnId)>,
+    /// How often a coordinator answered "abort" because it had no record of the transaction.
     presumed: u64,
     refused: u64,
+    /// The takeovers in three-phase commit, or the later ballots in Paxos Commit.
     taken_over: u64,
     /// The node that began each transaction.
-    led: BTreeMap<TxnId, NodeId>,
+    leaders: BTreeMap<TxnId, NodeId>,
     /// The participants that have voted yes and do not know the decision: they hold locks.
     prepared: BTreeSet<(TxnId, NodeId)>,
     down: BTreeSet<NodeId>,
@@ -52,7 +54,7 @@ impl<N: CommitProtocol> Summary<N> for CommitSummary {
             StepKind::Booted { .. } => {
                 self.down.remove(&id);
                 self.absent_leaders.remove(&id);
-                // A vote that had not reached the disk was never sent.
+                // Forget the yes votes that the crash lost. They had not reached the disk, so they were never sent.
                 let has = |txn| nodes.get(id).is_some_and(|node| node.branches().branch(txn).is_some());
                 self.prepared.retain(|(txn, by)| *by != id || has(*txn));
             }
@@ -101,15 +103,15 @@ impl CommitSummary {
         match *event {
             CommitEvent::Began { txn, .. } => {
                 self.begun += 1;
-                self.led.entry(txn).or_insert(node);
+                self.leaders.entry(txn).or_insert(node);
             }
             CommitEvent::Prepared { txn } => {
                 self.prepared.insert((txn, node));
             }
             CommitEvent::Refused { .. } => self.refused += 1,
             CommitEvent::Decided { txn, decision } => {
-                let before = self.decided.insert(txn, decision);
-                let line = self.ended_without_leader_line(node, txn, decision, before);
+                let earlier_decision = self.decided.insert(txn, decision);
+                let line = self.ended_without_leader_line(node, txn, decision, earlier_decision);
                 // A participant also learns the decision, and that event is reported.
                 let is_participant = self.prepared.contains(&(txn, node));
                 let ending =
@@ -122,7 +124,7 @@ impl CommitSummary {
                 let was_blocked = self.doubts.remove(&(node, txn)) && may_block;
                 let ending = self.ending(node, txn, decision);
                 let line = if was_blocked { Line::of(node, note.clone().major()) } else { ending };
-                return match (self.locks_are_free(txn), line) {
+                return match (self.locks_freed_line(txn), line) {
                     (Some(free), Some(line)) => Some(Line::new(format!("{}; {}", line.text, free.text))),
                     (free, line) => free.or(line).or_else(|| Line::of(node, note)),
                 };
@@ -150,14 +152,14 @@ impl CommitSummary {
         node: NodeId,
         txn: TxnId,
         decision: Decision,
-        before: Option<Decision>,
+        earlier_decision: Option<Decision>,
     ) -> Option<Line> {
-        let leader = *self.led.get(&txn)?;
+        let leader = *self.leaders.get(&txn)?;
         if leader == node || !self.down.contains(&leader) || !self.ended_without.insert(txn) {
             return None;
         }
         self.absent_leaders.insert(leader);
-        let how = match before {
+        let how = match earlier_decision {
             Some(_) => format!("as {leader} had decided but not told everyone"),
             None => format!("which {leader} had left open"),
         };
@@ -171,10 +173,11 @@ impl CommitSummary {
     }
 
     /// Returns the line for the moment when no other node holds locks for a node that is down any more.
-    fn locks_are_free(&mut self, txn: TxnId) -> Option<Line> {
-        let leader = *self.led.get(&txn)?;
-        let waits =
-            |(txn, node): &(TxnId, NodeId)| self.led.get(txn) == Some(&leader) && !self.down.contains(node);
+    fn locks_freed_line(&mut self, txn: TxnId) -> Option<Line> {
+        let leader = *self.leaders.get(&txn)?;
+        let waits = |(txn, node): &(TxnId, NodeId)| {
+            self.leaders.get(txn) == Some(&leader) && !self.down.contains(node)
+        };
         if !self.absent_leaders.contains(&leader) || self.prepared.iter().any(waits) {
             return None;
         }

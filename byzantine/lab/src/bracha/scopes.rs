@@ -17,6 +17,7 @@ impl Explored for Bracha {
     type Memory = Memory;
 
     fn scopes() -> Vec<Scope<BrachaNode>> {
+        // The nodes in `ids` get twins. Those in `talk_to_twins` talk to the twins, and the other correct nodes to the originals.
         let twins = |ids: &[u32], talk_to_twins: &[u32]| {
             Liars::with_twins(4, &nodes(ids)).split(&nodes(talk_to_twins))
         };
@@ -55,6 +56,7 @@ fn equivocation(
     have_echoes: &[u32],
 ) -> Scope<BrachaNode> {
     let mut opening = vec![Opening::Call(0, NodeId(1)), Opening::Call(1, NodeId(5))];
+    // `places(4)` counts the four nodes and their twins.
     opening.extend((2..=liars.places(4)).map(|to| Opening::Deliver("Send", NodeId(to))));
     opening.extend(nodes(have_echoes).into_iter().map(|to| Opening::Deliver("Echo", to)));
     let scope = Scope::new(name, about, 4, Config::new(4), Budget::default());
@@ -65,7 +67,7 @@ const TOTALITY: &str = "Totality";
 const ALL: &str = "all correct nodes deliver";
 const OTHER_VALUE: &str = "a node delivers another value than it echoed";
 
-/// The logs of the nodes have all that the safety properties need.
+/// Remembers whether a node has crashed. The safety properties need no other history, because the nodes' logs contain it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory {
     /// Some node has taken a step, so every later boot follows a crash.
@@ -78,6 +80,7 @@ impl Watch<BrachaNode> for Memory {
     const SOMETIMES: &'static [&'static str] = &[ALL, OTHER_VALUE];
 
     fn watch(&mut self, moment: &Moment<'_, BrachaNode>, seen: &mut Seen) -> Result<(), Violation> {
+        // A step without an input is a boot.
         self.has_crashed |= self.has_begun && moment.input.is_none();
         self.has_begun |= moment.input.is_some();
         for event in moment.events() {
@@ -86,6 +89,7 @@ impl Watch<BrachaNode> for Memory {
                 if let Some(theirs) = node.log().delivered.get(name) {
                     watch::agreement(name, (id, theirs), (moment.node, value))?;
                 }
+                // A sender's own echo records the value that it broadcast.
                 if id == name.sender {
                     watch::integrity(name, node.log().echoed.get(name), (moment.node, value))?;
                 }

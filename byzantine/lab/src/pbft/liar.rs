@@ -47,6 +47,7 @@ pub(super) fn composed(parts: Parts<'_, Message<Store>>) -> Option<Message<Store
 struct Known<'a> {
     requests: Vec<&'a Signed<Request<Store>>>,
     batches: Vec<(Vote, &'a Batch<Store>)>,
+    /// Each vote, with its signer and signature.
     votes: Vec<(Vote, NodeId, &'a Signature)>,
     changes: Vec<&'a Change>,
 }
@@ -127,12 +128,14 @@ impl Liar<'_> {
         if self.draws.chance(0.4) {
             self.draws.shuffle(&mut parts);
             parts.truncate(self.draws.below(parts.len() as u64) as usize);
+            // Three copies of the liar's own part may fool a receiver that counts parts instead of distinct signers.
             parts.extend(vec![own; self.draws.below(2) as usize * 3]);
             parts.sort_by_key(signer);
         }
         parts
     }
 
+    /// Builds a certificate from the known signatures on `vote` and the liar's own. It may fall short of a quorum.
     fn certificate(&mut self, vote: Vote) -> Certificate {
         let cast = self.known.votes.iter().filter(|it| it.0 == vote).map(|it| (it.1, it.2.clone())).collect();
         let own = (self.id, self.signed(vote).signature);
@@ -166,6 +169,7 @@ impl Liar<'_> {
         let own = self.view_change(asked);
         let view_changes = self.proof(changes, own, |it| it.signer);
         let votes = pre_prepares(view, &view_changes).map(|vote| self.signed(vote));
+        // One time in ten, the first pre-prepare that the new view must carry over is left out.
         let pre_prepares = votes.skip(usize::from(self.draws.clone().chance(0.1))).collect();
         Message::NewView(Shared::new(self.signed(NewView { view, view_changes, pre_prepares })))
     }

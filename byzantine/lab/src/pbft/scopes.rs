@@ -38,6 +38,7 @@ fn scope(name: &'static str, about: &'static str) -> Scope<PbftNode> {
     let silence = Mutation { liar, kind, to, one_in: 1, change: Change::Silence, seed: 0 };
     let twinned = Liars::with_twins(5, &[liar]).split(&[NodeId(3), NodeId(4)]);
     Scope {
+        // The gateway's messages reach both n1 and its twin.
         liars: Liars { both: vec![GATEWAY], mutations: vec![silence], ..twinned },
         ..Scope::new(name, about, 5, Config { in_flight: 1, ..Config::new(4) }, Budget::default())
     }
@@ -79,6 +80,7 @@ fn view_change() -> Scope<PbftNode> {
         deliver("PrePrepare", &[3, 4]),
         deliver("Prepare", &[3, 4, TWIN.0]),
         deliver("Commit", &[3]),
+        // The gateway resends the request to all replicas, which starts the view timers of n2 and n4.
         fire(5, Timer::Retry(ClientId(1))),
         deliver("Submit", &[2, 4]),
         lose(&[2, 3, 4]),

@@ -17,19 +17,21 @@ pub(super) struct PbftNarrator {
     replicas: u32,
     /// The primary of the latest view that is known to have begun.
     primary: Option<(u64, NodeId)>,
-    /// When each node got each other's latest view change, and the view that it asks for.
+    /// For each receiver and sender, the view that the latest view change asks for, and when it arrived.
     changes: BTreeMap<(NodeId, NodeId), (u64, Time)>,
     /// The batches that each primary has not committed, by their numbers.
-    open: BTreeMap<(NodeId, u64), Open>,
+    open: BTreeMap<(NodeId, u64), OpenBatch>,
+    /// The phases that the latest step has finished.
     ended: Vec<Round>,
 }
 
 #[derive(Debug)]
-struct Open {
+struct OpenBatch {
     primary: NodeId,
     calls: Vec<Story>,
     /// The start of the present phase.
     since: Time,
+    /// When each replica's first vote of each phase reached the primary.
     arrivals: BTreeMap<(Phase, NodeId), Time>,
 }
 
@@ -42,17 +44,17 @@ fn view_change(node: NodeId, view: u64) -> Story {
 }
 
 impl PbftNarrator {
-    /// Queues the finished phase `what` for export. `own` is the primary, and `votes` has the arrival time of each counted vote.
+    /// Queues the finished phase `what` for export. `primary_id` is the primary, and `votes` has the arrival time of each counted vote.
     fn end_round(
         &mut self,
         what: &'static str,
         since: Time,
-        own: NodeId,
+        primary_id: NodeId,
         votes: &BTreeMap<NodeId, Time>,
         calls: Vec<Story>,
     ) {
         let last = votes.keys().fold(self.replicas, |last, voter| last.max(voter.0));
-        let others = (1..=last).map(NodeId).filter(|voter| *voter != own);
+        let others = (1..=last).map(NodeId).filter(|voter| *voter != primary_id);
         self.ended.push(Round::new(
             what,
             since,
@@ -69,7 +71,7 @@ impl PbftNarrator {
 
     /// Starts timing a batch, keyed by node and sequence number. An empty batch is skipped, because it belongs to no call's trace.
     fn begin(&mut self, slot: (NodeId, u64), primary: NodeId, batch: &Batch<Store>, since: Time) {
-        let open = Open { primary, calls: calls(batch), since, arrivals: BTreeMap::new() };
+        let open = OpenBatch { primary, calls: calls(batch), since, arrivals: BTreeMap::new() };
         self.open.extend((!batch.is_empty()).then_some((slot, open)));
     }
 
@@ -104,6 +106,7 @@ impl PbftNarrator {
                         &votes,
                         Vec::new(),
                     );
+                    // The batches that the new view carries over are prepared and committed again, so their timing starts anew.
                     for it in new.body.view_changes.iter().flat_map(|change| &change.body.prepared) {
                         let vote = it.certificate.vote;
                         if new
@@ -126,7 +129,8 @@ impl PbftNarrator {
         let arrival_time = |voter| open.arrivals.get(&(phase, voter)).map_or(now, |at| open.since.max(*at));
         let votes = certificate.signatures.iter().map(|(voter, _)| (*voter, arrival_time(*voter))).collect();
         self.end_round(what, open.since, open.primary, &votes, open.calls.clone());
-        self.open.extend((phase == Phase::Prepare).then_some((slot, Open { since: now, ..open })));
+        // The end of the prepare phase starts the commit phase.
+        self.open.extend((phase == Phase::Prepare).then_some((slot, OpenBatch { since: now, ..open })));
     }
 }
 
@@ -218,7 +222,7 @@ impl Narrator<PbftNode> for PbftNarrator {
         }
     }
 
-    /// The reasons in the notes are too long for a span.
+    /// Gives a short reason for an ignored message, because the event's description is too long for a span.
     fn verdict(&mut self, _: NodeId, event: &Event) -> Option<Verdict> {
         let Event::Ignored { why, .. } = event else { return Verdict::of(event.describe()) };
         Some(Verdict::no(match why {

@@ -121,6 +121,7 @@ fn unknown(config: &Config, nodes: u32) -> Option<&'static str> {
 /// The largest number of servers for which the trace specs have names.
 const MAX_SERVERS: u32 = 8;
 
+/// Returns the spec actions of a step. `with_objects` adds the key of each call, which only CRAQ's spec models.
 fn actions(done: &Done<'_, ChainNode>, with_objects: bool) -> Vec<(usize, Json)> {
     let mut actions: Vec<_> = ack_action(done).map(|action| (0, action)).into_iter().collect();
     for (at, effect) in done.effects.iter().enumerate() {
@@ -170,6 +171,7 @@ fn send_action(body: &Body<Store>) -> Option<Json> {
     }
 }
 
+/// Builds the action `name` with the arguments from `event`, which is effect number `at` of the step.
 fn action_of(name: &str, event: &ChainEvent, at: usize, done: &Done<'_, ChainNode>) -> Option<Json> {
     let mut action = json!({ "action": name });
     match event {
@@ -195,6 +197,7 @@ fn action_of(name: &str, event: &ChainEvent, at: usize, done: &Done<'_, ChainNod
             let alive: Vec<String> = chain.iter().chain(joining).map(ToString::to_string).collect();
             action["alive"] = json!({ "$set": alive });
         }
+        // The master has registered a disk of this server. The spec has separate actions for a replacement and for a first disk.
         ChainEvent::Named { server, was_known, .. } => {
             action["action"] = json!(if *was_known { "Name" } else { "NameFirst" });
             action["server"] = json!(server.to_string());

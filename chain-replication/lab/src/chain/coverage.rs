@@ -93,6 +93,7 @@ impl ChainCoverage {
                         RoleName::Tail => tally.reach("tail_failed"),
                         RoleName::Joining | RoleName::Outside => {}
                     }
+                    // The excluded server is alive, and has not heard that it is no longer the tail.
                     let is_still_tail =
                         self.views.get(server).is_some_and(|view| view.role == RoleName::Tail);
                     if is_still_tail && nodes.get(*server).is_some() {
@@ -101,6 +102,8 @@ impl ChainCoverage {
                 }
             }
             ChainEvent::Configured { role, .. } => {
+                // `views` still has the view from before this step. A server that becomes the tail with unacknowledged updates must
+                // finish what the old tail left open.
                 let before = self.views.get(&id);
                 if matches!(role, RoleName::Tail | RoleName::Alone)
                     && before.is_some_and(|view| {
@@ -125,6 +128,7 @@ impl ChainCoverage {
                 }
             }
             ChainEvent::Committed { .. } => {
+                // An excluded tail may still consider itself the tail of a serving chain, in its old epoch.
                 let believers = nodes.iter().filter(|(_, node)| node.is_tail_of_serving()).count();
                 if believers > 1 {
                     tally.reach("two_servers_believed_to_be_the_tail");

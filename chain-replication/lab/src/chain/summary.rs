@@ -51,6 +51,7 @@ impl Summary<ChainNode> for ChainSummary {
                 self.joined += 1;
                 self.configurations.push((at, *epoch, chain.clone()));
             }
+            // The master registers a new disk for a server of which it knew an earlier one.
             ChainEvent::Named { was_known: true, .. } => self.lost_disks += 1,
             ChainEvent::AskedTail { .. } => {
                 if self.dirty_reported < DIRTY_READS {
@@ -125,6 +126,7 @@ impl ChainSummary {
     fn answered_dirty(&mut self, node: &ChainNode, read: &Command, output: &Output) -> Line {
         let id = node.id();
         let acked = node.acked();
+        // `sent` yields the server's uncommitted updates, from index `acked + 1`. Keep those that affect this read.
         let later =
             node.sent().zip(acked.0 + 1..).filter(|(entry, _)| Store::interferes(&entry.command, read));
         let why = match later.last() {

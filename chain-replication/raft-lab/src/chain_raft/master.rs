@@ -57,7 +57,7 @@ impl Master {
         let raft = out.nest(
             |inner| Raft::boot(id, &config.masters, disk, inner),
             |effect, out| {
-                of_raft(effect, out);
+                forward_raft_effect(effect, out);
             },
         );
         out.set_timer(Timer::Chain(chain::Timer::Detect), config.detection());
@@ -162,7 +162,7 @@ impl Master {
     ) {
         let mut answers = Vec::new();
         let raft = &mut self.raft;
-        out.nest(|inner| step(raft, inner), |effect, out| answers.extend(of_raft(effect, out)));
+        out.nest(|inner| step(raft, inner), |effect, out| answers.extend(forward_raft_effect(effect, out)));
         for (caller, answer) in answers {
             match caller.client {
                 READER => self.on_read(caller.number, answer, out),
@@ -170,7 +170,7 @@ impl Master {
             }
         }
         if !self.raft.is_leader() {
-            // The servers will ask the new leader again, and it has to hear them itself.
+            // Drop the leader's state. The servers repeat their requests, and a later leader collects its own heartbeats.
             self.asked.clear();
             self.unnamed.clear();
             self.proposed = None;
@@ -185,6 +185,7 @@ impl Master {
         let unnamed = self.unnamed.extract_if(.., |_, (of, _)| *of == number).next();
         let Answer::Done(latest) = answer else { return };
         if let Some((server, (_, clock))) = unnamed {
+            // The read has shown that this master's state is current, so it can send the server its next disk number.
             self.name(server, clock, out);
         }
         if let Some((server, (_, epoch, round))) = question {
@@ -198,6 +199,7 @@ impl Master {
 
     /// Handles Raft's response to a change. Either it is decided, or this master no longer leads and will learn the outcome later.
     fn on_change(&mut self, number: u64, answer: Answer<Configuration>, out: &mut Effects<ChainRaftNode>) {
+        // Announce the change only if it led to the expected configuration, because another change may have been decided first.
         let change = self.proposed.take_if(|(of, ..)| *of == number);
         if let Some((_, change, next)) = change
             && let Answer::Done(latest) = answer
@@ -212,7 +214,8 @@ impl Master {
 }
 
 impl chain::Master<Store> for Master {
-    /// Only real nodes can change their settings, and they refuse a replaced disk in a cluster that has run without `rejoins`.
+    /// Returns whether every disk was registered before it took part, which the setting `rejoins` requires. The current setting suffices:
+    /// only real nodes can change it, and they refuse a replaced disk in a cluster that has run without it.
     fn names_every_disk(&self) -> bool {
         self.config.chain.rejoins
     }
@@ -258,7 +261,7 @@ impl chain::Master<Store> for Master {
 }
 
 /// Translates an effect of Raft. A reply is for the master itself, so it is returned with its call.
-fn of_raft(
+fn forward_raft_effect(
     effect: Effect<Raft<Configurations>>,
     out: &mut Effects<ChainRaftNode>,
 ) -> Option<(Caller, Answer<Configuration>)> {

@@ -120,7 +120,7 @@ impl Node for ChainRaftNode {
         if config.is_master(id) {
             return ChainRaftNode::Master(Master::boot(id, config, disk.raft, out));
         }
-        let translate = |effect, out: &mut Effects<Self>| of_chain(config, effect, out);
+        let translate = |effect, out: &mut Effects<Self>| forward_chain_effect(config, effect, out);
         let chain = out.nest(|inner| Chain::boot(id, &config.chain, disk.chain, inner), translate);
         ChainRaftNode::Link(Link { chain, config: config.clone() })
     }
@@ -186,18 +186,19 @@ impl ChainRaftNode {
 }
 
 impl Link {
+    /// Runs one step of the embedded chain server, and passes its effects on as this node's.
     fn run(
         &mut self,
         out: &mut Effects<ChainRaftNode>,
         step: impl FnOnce(&mut Chain<Store>, &mut Effects<Chain<Store>>),
     ) {
         let Link { chain, config } = self;
-        out.nest(|inner| step(chain, inner), |effect, out| of_chain(config, effect, out));
+        out.nest(|inner| step(chain, inner), |effect, out| forward_chain_effect(config, effect, out));
     }
 }
 
 /// Translates an effect of a chain server. A message to its master goes to all masters.
-fn of_chain(config: &Config, effect: Effect<Chain<Store>>, out: &mut Effects<ChainRaftNode>) {
+fn forward_chain_effect(config: &Config, effect: Effect<Chain<Store>>, out: &mut Effects<ChainRaftNode>) {
     if let Effect::Send(MASTER, message) = effect {
         for &master in &config.masters.members {
             out.send(master, Message::Chain(message.clone()));

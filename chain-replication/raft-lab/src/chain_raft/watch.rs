@@ -73,8 +73,8 @@ impl Observer<ChainRaftNode> for Watch {
             Some(server) => check_servers(id, server, nodes)?,
             None => return Ok(()),
         }
-        let at = |id| nodes.get(id).and_then(ChainRaftNode::chain);
-        if let (StepKind::Booted { durable, records, .. }, Some(chain)) = (&step.what, at(id)) {
+        let chain_server = |id| nodes.get(id).and_then(ChainRaftNode::chain);
+        if let (StepKind::Booted { durable, records, .. }, Some(chain)) = (&step.what, chain_server(id)) {
             // The server may have adopted an epoch that had not reached its disk before the crash.
             self.epochs.insert(id, chain.epoch());
             self.chain.booted(chain, durable.map_or(chain.persistent(), |disk| &disk.chain), *records);
@@ -83,13 +83,16 @@ impl Observer<ChainRaftNode> for Watch {
         let mut is_tail = false;
         for effect in step.what.effects() {
             match effect {
-                Effect::Event(Event::Raft(RaftEvent::BecameLeader { term, .. })) => self.leads(id, *term)?,
+                Effect::Event(Event::Raft(RaftEvent::BecameLeader { term, .. })) => {
+                    self.check_one_leader_per_term(id, *term)?
+                }
                 Effect::Event(event) => is_tail = matches!(event, Event::Chain(ChainEvent::Committed { .. })),
                 Effect::Persist(Record::Chain(record)) => {
                     if let ChainRecord::Configured(configuration) = record {
-                        self.adopted(id, configuration)?;
+                        self.check_adoption(id, configuration)?;
                     }
-                    at(id).map_or(Ok(()), |chain| self.chain.wrote(chain, record, is_tail, at))?;
+                    chain_server(id)
+                        .map_or(Ok(()), |chain| self.chain.wrote(chain, record, is_tail, chain_server))?;
                 }
                 _ => {}
             }
@@ -103,7 +106,7 @@ impl Observer<ChainRaftNode> for Watch {
 }
 
 impl Watch {
-    fn leads(&mut self, id: NodeId, term: Term) -> Result<(), Violation> {
+    fn check_one_leader_per_term(&mut self, id: NodeId, term: Term) -> Result<(), Violation> {
         let first = *self.leaders.entry(term).or_insert(id);
         if first == id {
             return Ok(());
@@ -136,7 +139,7 @@ impl Watch {
     }
 
     /// A server adopts only configurations that a master has applied, and only later ones than its own.
-    fn adopted(&mut self, id: NodeId, configuration: &Configuration) -> Result<(), Violation> {
+    fn check_adoption(&mut self, id: NodeId, configuration: &Configuration) -> Result<(), Violation> {
         let before = self.epochs.insert(id, configuration.epoch).unwrap_or_default();
         if configuration.epoch <= before {
             let message = format!("{id} goes from epoch {before} to epoch {}", configuration.epoch);

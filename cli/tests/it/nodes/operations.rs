@@ -104,6 +104,7 @@ fn a_leader_does_not_wait_for_a_hand_over_that_is_denied() {
     until("a change is under way", || {
         stderr(&synod(&cluster.folder, "admin members 1,2,3 --timeout 1s")).contains("change under way")
     });
+    // The index is 1 if n2 leads, and 0 if n1 does.
     let leader = &mut nodes[usize::from(cluster.metric(2, "synod_leader") == 1)];
     leader.0.signal(&["TERM"]);
     leader.says("ends the hand-over: denied: change under way");
@@ -159,7 +160,7 @@ fn a_node_warns_of_its_certificate_and_reads_a_new_one() {
     assert_eq!(hours_left("node"), 365 * 24);
 }
 
-/// Other systems allow a process fewer file descriptors.
+/// This test holds about 800 connections. It runs only on Linux, because other systems allow a process fewer file descriptors.
 #[cfg(target_os = "linux")]
 #[test]
 #[ignore = "slow"]
@@ -169,6 +170,7 @@ fn clients_cannot_keep_a_peer_out_and_hear_why_they_are_refused() {
     let mut crowd = Vec::new();
     // The node closes a connection that has answered no ping for 20 s, so a slow machine has to open further ones.
     let mut fill = || {
+        // A node accepts at most 768 client connections.
         let missing = 768 - cluster.metric(1, "synod_client_connections");
         crowd.extend((0..missing.min(64)).map(|_| cluster.connection(1, b"")));
         crowd.drain(..crowd.len().saturating_sub(800));

@@ -17,7 +17,7 @@ mod torture;
 mod declared;
 mod manual;
 
-/// A busy machine must not have a server of a chain taken for dead.
+/// A setting for chain replication that keeps the master from declaring a server dead only because the machine is busy.
 const SLOW_FAILURE_DETECTION: &str = "detection_interval = \"2s\"";
 
 /// The nodes of a cluster, which are killed when this is dropped.
@@ -29,6 +29,7 @@ struct Nodes {
     running: BTreeMap<u16, Child>,
 }
 
+/// Polls until `holds` returns true. After `TIMEOUT`, panics with the message that `what` returns.
 fn until(what: impl Fn() -> String, mut holds: impl FnMut() -> bool) {
     let began = Instant::now();
     while !holds() {
@@ -110,6 +111,7 @@ impl Nodes {
     }
 
     fn kill(&mut self, ids: &[u16]) {
+        // Dropping a `Child` kills its process.
         self.running.retain(|id, _| !ids.contains(id));
     }
 
@@ -176,7 +178,7 @@ impl Nodes {
         status.ok().and_then(|status| serde_json::from_str(&status.view).ok()).unwrap_or_default()
     }
 
-    /// Returns the keys of a cluster of format 1, with their values.
+    /// Reads `keys.txt`, which lists the keys and values in a fixture that `of_format_1` has copied.
     fn keys(&self) -> Vec<(String, Json)> {
         let text = fs::read_to_string(self.path("keys.txt")).expect("it is there");
         let lines = text.lines().map(|line| line.split_once('\t').expect("it has a tab"));

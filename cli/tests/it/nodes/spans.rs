@@ -150,6 +150,7 @@ fn put(cluster: &Cluster, headers: &[(&str, &str)]) {
     let head: Vec<u8> = default.iter().chain(headers).flat_map(literal).collect();
     let settings = frame(4, 0, 0, &[]);
     let head = frame(1, 4, 1, &head);
+    // This is the gRPC message of a put with the key `k` and the value `a-secret`.
     let body = frame(0, 1, 1, b"\0\0\0\0\x0d\x0a\x01k\x12\x08a-secret");
     let request = [&b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"[..], &settings, &head, &body].concat();
     eventually("a put", || {
@@ -164,6 +165,7 @@ fn put(cluster: &Cluster, headers: &[(&str, &str)]) {
         for _ in 0..20 {
             socket.read_exact(&mut head).ok()?;
             socket.read_exact(&mut vec![0; usize::from(u16::from_be_bytes([head[1], head[2]]))]).ok()?;
+            // These are the frame's kind and its END_STREAM flag.
             match (head[3], head[4] & 1) {
                 (0, _) => return Some(()),
                 (1, 1) => break,
@@ -191,6 +193,7 @@ fn a_call_is_a_server_span_in_the_trace_of_its_client_with_its_tracestate_on_eve
     let variables = format!("{JSON} OTEL_TRACES_SAMPLER=ParentBased_Always_Off");
     let nodes =
         [1, 2].map(|id| cluster.start_after(&variables, &format!("--id {id} {}", collector.option())));
+    // Neither of these calls may be traced: an upper-case trace id is invalid, and the flags `00` mean not sampled.
     put(&cluster, &[("traceparent", &traceparent("A", "01"))]);
     put(&cluster, &[("traceparent", &traceparent("2", "00"))]);
     let sampled = traceparent("1", "01");
@@ -251,7 +254,7 @@ fn variables_name_the_resource_and_choose_the_sampler_and_metrics_have_units() {
     assert!(matches!(named("synod.queue.length")[..], [one] if list(&one["gauge"]["dataPoints"]).len() >= 4));
 }
 
-/// `synod cluster`, which is shut down when this is dropped.
+/// A `synod cluster` process and its folder. The cluster is shut down when this is dropped.
 struct Cuttable(Child, PathBuf);
 
 impl Cuttable {

@@ -144,9 +144,11 @@ fn explore(entry: &Entry, check: &Check, options: &Options, out: &Path) -> Resul
     })
 }
 
+/// Writes a replay file and an HTML timeline for each path that the search returned, and lists the files.
 fn write(entry: &Entry, exploration: &CheckReport, folder: Folder) -> anyhow::Result<Vec<PathBuf>> {
     let found = exploration.found.as_ref().map(|found| &found.counterexample);
     let found = found.map(|found| (&*found.violation.property, found));
+    // The path to an event is stored as a counterexample too, whose `story` describes the event. That text names its files.
     let shown = exploration.shown.as_ref().map(|shown| (&*shown.violation.story, shown));
     if found.is_none() && shown.is_none() {
         return Ok(Vec::new());

@@ -25,6 +25,7 @@ use super::{grouped, sweep::progress};
 use crate::{algorithms, args::DoctorArgs, exit::Exit, failure::Failure};
 
 pub(crate) fn doctor(args: DoctorArgs) -> Result<Exit, Failure> {
+    // The hidden flags `--hashes` and `--journal` mean that this is the fresh process, which prints its runs for the parent to compare.
     if let Some(entry) = args.algorithm.filter(|_| args.hashes) {
         // Printing fails if the process that asked is gone. Then there is nothing left to do.
         let mut out = io::stdout().lock();
@@ -184,6 +185,7 @@ fn start(entry: &Entry, program: &Path, what: &str, seeds: Seeds) -> anyhow::Res
     Ok(thread::spawn(|| child.wait_with_output()))
 }
 
+/// A thread that waits for the fresh process and collects its output.
 type Fresh = JoinHandle<io::Result<Output>>;
 
 fn output_of(fresh: Fresh) -> anyhow::Result<String> {
@@ -200,7 +202,7 @@ impl Diagnosis {
         if self.mismatches.is_empty() { Exit::Holds } else { Exit::Violated }
     }
 
-    /// Prints the report for people.
+    /// Returns the report as lines of text.
     fn lines(&self) -> Vec<String> {
         let Diagnosis { algorithm, seeds, compared, mismatches } = self;
         let runs = grouped(*compared);

@@ -95,7 +95,8 @@ pub(crate) fn mapreduce(args: &MapReduceArgs) -> Result<Exit, Failure> {
         workers: args.workers.unwrap_or(cores),
         reducers: args.reducers,
         memory: args.memory,
-        // Workers are killed some messages apart, so that the next process has begun to work by then.
+        // Each number is a count of messages after which a worker is killed. They are seven apart, so that a replacement has time to
+        // begin working.
         kill_at: (0..args.kill_workers).map(|kill| 3 + 7 * kill).collect(),
         stop: interruptible("job"),
         ..Options::new(&args.inputs, &args.out)

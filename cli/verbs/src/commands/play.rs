@@ -75,6 +75,7 @@ pub(crate) fn play(args: &PlayArgs) -> Result<Exit, Failure> {
     }
     differs.iter().for_each(|differs| eprintln!("warning: {differs}"));
     let mut session = Session::open(subject, played);
+    // The page shows these two messages.
     session.told = warning;
     session.differs = differs;
     let port = args.port;
@@ -142,6 +143,7 @@ fn subject_and_beginning(
         }
     };
     let found = found.map_err(Failure::of_file(file))?;
+    // A run that needs timing is a whole simulation and not a list of actions, so the debugger can only start from a chosen step of it.
     if found.needs_timing() && args.step.is_none() && !found.is_violated() {
         return Err(usage(format!(
             "{}: say from which step of this run to continue, as in --step 120; the timeline's button \"continue from here\" shows the command",
@@ -173,7 +175,8 @@ fn subject_and_beginning(
     Ok((subject, found, differs))
 }
 
-/// Files without a recording do not say whose code made them. Other code shows only if the replay misses the file's violation.
+/// Returns a warning if the replay does not reproduce the file's violation. For a file without a recording, that is the only sign that
+/// other code made it.
 fn lost_violation(subject: &Subject, found: &Counterexample) -> Option<String> {
     let replayed = (subject.replay)(found, Until::default()).ok().filter(|_| found.is_violated())?;
     let property = &found.violation.property;

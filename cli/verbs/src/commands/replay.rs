@@ -108,6 +108,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
         println!("{document:#}");
         return Ok(exit);
     }
+    // A timed simulation is long, so its diagram has a selection of rows. That of a list of actions has the last rows.
     let rows = match found.needs_timing() {
         true => replayed.rows.telling(MOST_ROWS),
         false => replayed.rows.end(MOST_ROWS),

@@ -171,6 +171,7 @@ fn record(
     let limit = (!args.whole).then_some(Limit { bytes, steps: report.run.counts.steps, moments: &moments });
     let detail = args.otlp_detail.into();
     let mut spans = None;
+    // One repetition yields both the trace and the spans, so it is made here only if no trace is written below.
     if wants_spans && !wants(FileKind::Trace) {
         let wanted = Wanted { trace: None, spans: true, limit, is_violated };
         spans = rerun_and_record(report, node, &header, wanted, detail).map_err(Failure::internal)?;
@@ -241,6 +242,7 @@ fn rerun_and_record(
 /// Warns of each class in a short list of faults that the run was too short to inject. A long list is not expected to occur in full.
 fn warn_of_absent_faults(listed: &[Fault], config: &Config, counts: &Counts) {
     let is_absent = |fault: &&Fault| {
+        // `warn_of_skipped_disk_faults` covers the disk faults that this cluster cannot tolerate.
         let is_reported =
             config.idle_damage().contains(fault) || **fault == Fault::Wipe && config.wipes_nobody();
         Fault::STRIKES.contains(fault) && !is_reported && !fault_model::happened(**fault, counts)

@@ -75,6 +75,7 @@ pub(crate) fn shrink(args: ShrinkArgs) -> Result<Exit, Failure> {
     let mut first = String::new();
     let unreadable = |source| Failure::of_file(&file)(ReplayFileError::Read { line: 1, source });
     open(&file)?.read_line(&mut first).map_err(unreadable)?;
+    // Only the header of a trace names this schema.
     let found = match first.contains(SCHEMA) {
         true => of_trace(entry, &file)?,
         false => of_counterexample(entry, &file, edited)?,
@@ -95,6 +96,7 @@ pub(crate) fn shrink(args: ShrinkArgs) -> Result<Exit, Failure> {
 fn of_counterexample(entry: &Entry, file: &Path, edited: bool) -> Result<Option<Found>, Failure> {
     let subject = &entry.subject;
     if !edited {
+        // This refuses a file that another crate's code has recorded.
         super::origin::in_file(subject, file)?;
     }
     let found = Counterexample::read(subject, &mut open(file)?, edited).map_err(Failure::of_file(file))?;

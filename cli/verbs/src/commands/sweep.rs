@@ -101,7 +101,8 @@ pub(crate) fn sweep(args: SweepArgs) -> Result<Exit, Failure> {
     summary(&outcome.tally, &outcome.coverage);
     if !outcome.tally.violated.is_empty() {
         let counts = serde_json::from_value(outcome.tally.counts.clone().into()).unwrap_or_default();
-        // A setting or a scenario may enable further faults, which then are part of every seed.
+        // A setting or a scenario may enable further faults in every seed. Drawing any seed with an empty list of faults leaves exactly
+        // those.
         let overridden = synod_lab_core::draw::draw(&entry.subject, 0, &[], &options.overrides);
         let further = Fault::striking()
             .filter(|fault| overridden.uses_fault(*fault) && !options.faults.contains(fault));
@@ -163,12 +164,14 @@ fn execute(
             let message =
                 tally.violated.iter().find(|violated| violated.seed == seed).map_or("", |it| &it.story);
             eprintln!("seed {seed}: shrinking its counterexample: {message}");
-            // The old limit must end first, because it puts back the one that came before it.
+            // A `Limit` is a guard for the time limit of shrinking. Dropping it restores the earlier limit, so the old one must go before
+            // the new one starts.
             drop(limit.take());
             limit = Some(Limit::start(shrink_timeout, |line| eprintln!("{line}")));
         }
         Shrinking::Done(mut report) => {
             if let Some(note) = limit.take().and_then(|limit| limit.note("--shrink-seconds")) {
+                // Replace the report's general note on the shrinking effort with one that names the flag.
                 let effort = report.found.effort.note();
                 report.lines.retain(|line| Some(line) != effort.as_ref());
                 report.lines.push(note);

@@ -130,6 +130,7 @@ impl Side {
     /// For chains: how many writes the tail answered, and in how many messages they reached it.
     pub fn writes_and_updates(&self) -> Option<(u64, u64)> {
         let measured = self.with_writes(CROWDED)?;
+        // Messages are counted by receiver and kind, and the last server is the tail.
         let updates = measured.messages.get(&(NodeId(SERVERS), "Update"))?;
         Some((measured.writes.len() as u64, *updates))
     }

@@ -90,12 +90,14 @@ fn other_lock(history: &History, violation: &Violation, options: &Options) -> Op
     let of_type = |data_type| HistoryBuilder::default().data_type(data_type);
     let explains = |data_type| explains_blamed(history, violation, of_type(data_type), options);
     let holds = |data_type| is_linearizable(history.operations(), of_type(data_type), options) == Some(true);
-    // Owners allow more than a plain lock only by refusing a release. So that is the sign to go by if the search is not decided.
+    // A refused release is the only response that a lock with owners allows and a plain lock does not. So if the search is undecided, any
+    // refused release counts as evidence of owners.
     let is_refused = |operation: Operation| {
         matches!(operation.op, Op::Release { .. })
             && operation.returned.is_some_and(|answer| answer.output == Output::Bool(false))
     };
     let is_fenced = explains(DataType::FencedLock).unwrap_or_else(|| history.operations().any(is_refused));
+    // If a fenced lock explains the blamed response, a reentrant one is suggested only if it alone explains the whole history.
     let is_reentrant = match is_fenced {
         true => !holds(DataType::FencedLock) && holds(DataType::ReentrantLock),
         false => explains(DataType::ReentrantLock) == Some(true),

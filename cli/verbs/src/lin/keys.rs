@@ -27,7 +27,9 @@ pub(super) struct Splits<'a> {
     columns: &'a Columns,
     check: CheckSplit<'a>,
     options: &'a Options,
+    /// Each set of columns that was tried as a part of the key, with the verdict under it.
     verdicts: Vec<(Vec<&'a str>, Exit)>,
+    /// The columns that look like labels. They are tried only after a violation.
     labels: Vec<&'a str>,
 }
 
@@ -63,6 +65,7 @@ impl<'a> Splits<'a> {
     /// # Errors
     /// A column that may be a key changes the verdict.
     pub(super) fn compare(&self, verdict: Exit, model: &str) -> Result<Vec<String>, Refusal> {
+        // If the history itself is undecided, only a split that passes counts as a change.
         let changes = |(_, split): &&(Vec<&str>, Exit)| {
             *split != verdict && (*split == Exit::Holds || verdict != Exit::Inconclusive)
         };

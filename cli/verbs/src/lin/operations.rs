@@ -91,8 +91,8 @@ impl Judgement {
             }
             _ => None,
         };
-        // Hints and weaker models come from the bank's model, which allows an overdraft.
-        let has_more = overdraft.is_none();
+        // Hints and weaker models use the bank's model, which allows an overdraft. They are skipped if an overdraft is the violation.
+        let wants_hints = overdraft.is_none();
         if let Some(violation) = overdraft {
             finding = OperationsVerdict::Linearizability(Verdict::NotLinearizable(Box::new(violation)), None);
         }
@@ -130,7 +130,7 @@ impl Judgement {
         Ok(Judgement {
             data_type: history.data_type(),
             operations: history.len(),
-            history: has_more.then_some(history),
+            history: wants_hints.then_some(history),
             tally,
             finding,
             detail_lines,
@@ -236,6 +236,7 @@ fn refuse_unfamiliar_words(
     options: &Options,
 ) -> Result<(), Refusal> {
     let words = outcomes::unfamiliar(tally);
+    // This sets the smallest step limit of a trial check, with no allowance for the number of operations.
     let options = keys::trial(options, 0);
     let verdict = |history: &History| find(text, history, args, &options).0.exit();
     let passes = |definitions| {
@@ -248,6 +249,8 @@ fn refuse_unfamiliar_words(
                 && verdict(&other) == Exit::Holds
         })
     };
+    // An unfamiliar word was read as an unknown outcome, the most permissive meaning. So a violation stands whatever it means, but a pass
+    // must hold under every other meaning too.
     if words.is_empty()
         || outcomes::always_passes(&words, history.len(), passes)
         || verdict(history) == Exit::Violated

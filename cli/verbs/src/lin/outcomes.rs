@@ -87,6 +87,7 @@ pub(super) fn always_passes(
     passes: impl Fn(Vec<Definition>) -> bool,
 ) -> bool {
     const MEANINGS: [Meaning; 3] = [Meaning::Ok, Meaning::Fail, Meaning::NotFound];
+    // Each base-3 digit of `number` selects the meaning of one word.
     let combination = |mut number: usize| {
         let define = |count: &&Count| {
             let meaning = MEANINGS[number % MEANINGS.len()];

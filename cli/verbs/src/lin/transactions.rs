@@ -88,6 +88,7 @@ impl Judgement {
         let verdict = self.report.verdict(model);
         let mut parts = match &verdict {
             Verdict::Holds => vec![format!("✓ {model}")],
+            // For registers this means that the search gave up, so it gets no tick. For lists, all that the reads reveal was checked.
             Verdict::NoAnomalyFound if self.history.has_registers() => {
                 vec![self.not_found(&[&[model], &unproven[..]].concat())]
             }

@@ -228,7 +228,7 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
         eprintln!("the cluster is unavailable: {why}");
         return Ok(Exit::Violated);
     }
-    // A node that the others have removed may be down.
+    // A node that is down is a failure only if it is still a member. If an algorithm reports no voters, every node is one.
     let is_member = |id| {
         statuses
             .iter()

@@ -110,6 +110,7 @@ pub(super) fn kv(KvArgs { operation, at, connection }: KvArgs) -> Result<Exit, F
         Kv::Cas { key, expected, value: Some(value), absent: false } => {
             Operation::CompareAndSet { key, expected, value }
         }
+        // With `--absent` there is one argument fewer, so clap has put the value into `expected`.
         Kv::Cas { key, expected: value, value: None, absent: true } => Operation::PutIfAbsent { key, value },
         Kv::Cas { .. } => {
             return Err(Failure::usage(anyhow!(
@@ -180,6 +181,7 @@ pub(crate) struct CallArgs {
 
 pub(super) fn call(CallArgs { request, at, connection }: &CallArgs) -> Result<Exit, Failure> {
     let config = connection.config.read()?;
+    // `typed` translates a short form such as `x=1` to the algorithm's JSON. If it cannot, it returns examples of valid requests.
     let typed =
         config.algorithm.as_deref().and_then(algorithms::find).map(|entry| (entry.real.typed)(request));
     let json = match typed {

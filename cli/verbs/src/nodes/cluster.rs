@@ -128,7 +128,7 @@ pub(super) fn cluster(args: &ClusterArgs) -> Result<Exit, Failure> {
         for (id, status) in local.ended() {
             let why = status.code().filter(|code| *code != 0).map(|_| format!(": {}", local.last_words(id)));
             status_table.add_event(format!("{id} exited ({status}){}", why.unwrap_or_default()));
-            // A node that was refused would be refused again.
+            // A node that exited with a usage error is not restarted, because it would fail the same way.
             down_since.extend((status.code() != Some(Exit::Usage as i32)).then(|| (id, Instant::now())));
         }
         for (id, _) in down_since.extract_if(.., |(_, since)| since.elapsed() >= args.restart_after) {
@@ -175,6 +175,7 @@ fn prepare(entry: &Entry, ClusterArgs { shape, dir, port, .. }: &ClusterArgs) ->
             "{dir} has a cluster of {nodes} nodes of {algorithm}, with its data; remove the folder, or name another with --dir"
         )));
     }
+    // No option changes the config. `--tls` would do so only if the cluster had no certificates yet.
     if port.is_none() && shape.set.is_empty() && shape.tls <= old.certs.is_some() {
         return settings(entry, &old, &path.display().to_string()).map(|_| old);
     }
@@ -215,7 +216,7 @@ fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
     let name = entry.name();
     let folder = args.dir.display().to_string();
     let option = if folder == FOLDER { String::new() } else { format!(" --config {}", word(&folder)) };
-    // Only a store takes this request.
+    // Only a key-value store parses `x=1` as a put. For any other algorithm, the example is a request of its workload.
     let call = match (entry.real.typed)("x=1").is_ok_and(|json| json.starts_with("{\"put\"")) {
         true => "kv put colour blue".to_owned(),
         false => format!("call {}", word(&(entry.real.request)(0, synod_protocol::ClientId(1), 1))),
@@ -243,9 +244,11 @@ fn introduce(entry: &Entry, args: &ClusterArgs, config: &Config) {
 /// The status table of the nodes. A terminal redraws it below the event lines. Elsewhere it is printed once, before the events.
 struct StatusTable {
     began: Instant,
+    /// The event lines that are not printed yet.
     news: Vec<String>,
     /// How many lines of the table are on the screen.
     drawn: usize,
+    /// The id and term of the leader that was announced last.
     leader: Option<(u32, Option<u64>)>,
     /// For each node: an earlier status with its time, and the calls and messages a second since the one before that.
     rates: Vec<Option<(Instant, StatusResponse, [f64; 2])>>,
@@ -316,6 +319,7 @@ impl StatusTable {
         self.drawn = 1 + config.nodes.len();
     }
 
+    /// Returns a node's calls and messages per second, updated at most once a second. A restart resets its counters, and so the rates.
     fn rate(&mut self, id: NodeId, now: StatusResponse) -> [f64; 2] {
         let known = &mut self.rates[id.0 as usize - 1];
         let rates = match known.as_ref().filter(|(_, before, _)| before.boots == now.boots) {

@@ -72,7 +72,8 @@ pub(super) fn obstacle(entry: &Entry, node_config: &Json, nodes: u32, id: NodeId
             "{id} is a master of this {algorithm} cluster, and cannot rejoin after the loss of its disk: no server knows what it decided"
         ));
     }
-    // One of two nodes is not a majority. It is enough only where the other may be a spare, or where it has a replica of each key.
+    // A node rejoins with the help of the others, and the one survivor of two nodes is no majority. That suffices only if the cluster has
+    // spares, or keeps each key on both nodes.
     let has_spares = setting("spares").as_array().is_some_and(|spares| !spares.is_empty());
     if nodes <= 2 && !has_spares && setting("replicas").as_u64() < Some(2) {
         return Some(format!(

@@ -75,9 +75,10 @@ impl ClusterShape {
 pub(super) fn write(entry: &Entry, config: &Config, folder: &Path) -> Result<Config, Failure> {
     settings(entry, config, "the cluster cannot be created")?;
     let path = folder.join(CONFIG);
-    // All nodes are started together, so waiting for all costs nothing.
+    // `Config` lacks the store limit, so it is carried over from the file that is being replaced.
     let limit = ConfigFile::read(&path).ok().and_then(|old| old.store_limit);
     let limit = limit.map(|bytes| format!("store_limit = \"{bytes} B\"\n")).unwrap_or_default();
+    // With `begin_with_all`, a new node waits for all others before it takes part. That costs nothing here, because all start together.
     let text = format!("begin_with_all = true\n{limit}{}", config.to_toml());
     let written = fs::create_dir_all(folder).and_then(|()| fs::write(&path, text));
     written.map_err(|error| Failure::environment(anyhow!("{}: {error}", path.display())))?;

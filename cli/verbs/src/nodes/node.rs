@@ -145,14 +145,15 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
     }
     let ended = served.map(|()| Exit::Holds).map_err(|error| disks::advise(error, entry, obstacle));
     if !synod_runtime::flush_log() {
-        // Printing the error would block, and a node that never exits is never restarted.
+        // The log could not be flushed, so stderr is blocked. Printing the error would block too, and a node that never exits is never
+        // restarted.
         std::process::exit(ended.unwrap_or_else(|failure| failure.exit) as i32);
     }
     ended
 }
 
-/// Kubernetes restarts all pods when their arguments change, but none when a variable's source does. All pods get the variable, so it
-/// has to name its node.
+/// Reads `SYNOD_REPLACED_DISK`, the equivalent of `--replaced-disk`. It exists because Kubernetes restarts all pods when their arguments
+/// change, but none when a variable's source does. All pods get the variable, so it has to name its node.
 fn replaced_disk_of_environment() -> Result<Option<disks::Replaced>, Failure> {
     let text = env::var_os("SYNOD_REPLACED_DISK").unwrap_or_default();
     let text = text.to_string_lossy();

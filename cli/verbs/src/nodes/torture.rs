@@ -167,6 +167,7 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
         )));
     }
     let mut ports = args.ports.clone();
+    // `own` has the launch command and the proxies. It is `None` with `--config`, whose cluster runs already.
     let (config, own, twin) = prepare(args, &out, &mut ports)?;
     let mut process =
         twin.as_ref().zip(own.as_ref()).map(|(twin, own)| twin.start(&own.0, &out)).transpose()?;
@@ -275,6 +276,7 @@ fn prepare(args: &TortureArgs, out: &Path, ports: &mut Option<Range<u16>>) -> Re
     }
     let nodes = args.shape.count(entry);
     let needed = nodes * nodes + nodes + 4;
+    // Reserve a port for each node, and two for a twin.
     let own = nodes as u16 + 2;
     let port = match ports {
         Some(ports) if ports.len() < needed as usize => {
@@ -304,6 +306,7 @@ fn prepare(args: &TortureArgs, out: &Path, ports: &mut Option<Range<u16>>) -> Re
 type Verdict = (&'static str, Judged);
 
 fn verdicts(report: &Report, nodes: usize, promise: Verdict) -> Vec<Verdict> {
+    // `missing` has a message for each node that exited unexpectedly, did not recover, or kept running after an operator's mistake.
     let back = match report.missing.is_empty() {
         true => Judged::Kept(format!("all {nodes} are back, and none exited unexpectedly")),
         false => Judged::Broken(report.missing.join("; ")),

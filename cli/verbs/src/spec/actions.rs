@@ -9,14 +9,14 @@
 //! with which a model only counts its steps (`Spend`) are no actions: they call nothing of the algorithm.
 //!
 //! A violation's `story` is its counterexample, a list of `Moment`s: each has an action's name and the variables after it. The added
-//! names begin with `timeline`: `filmedStory` holds those states, and `filmedAt` the position in them.
+//! names begin with `filmed`: `filmedStory` holds those states, and `filmedAt` the position in them.
 use std::{collections::BTreeMap, fmt::Write, fs, ops::Range, path::PathBuf};
 
 use synod_tla::{Engine, Model, Moment, SpecDir, Verdict};
 
 use super::value::Value;
 
-/// The history variable. The names that are added all begin like this, so that none is taken.
+/// The history variable. Its prefix keeps it from colliding with a name of the spec.
 const ACTION: &str = "filmedAction";
 
 /// TLA+ definitions that are added to a model, so that it follows the counterexample state by state.
@@ -41,6 +41,7 @@ pub(super) fn recover_labels(
         specs.write(&format!("{}/{name}.tla", model.algorithm()), &text).ok()?;
     }
     specs.write(&format!("{}.cfg", model.cfg), &replay_cfg(&cfg, &definitions.names)).ok()?;
+    // The added invariant fails at the last state, so the engine's counterexample is the original one with the history variable.
     let Verdict::Violated(followed) = engine.run(&specs, model).ok()?.verdict else { return None };
     let action = |moment: &Moment| {
         let (_, value) = moment.state.iter().find(|(name, _)| name == ACTION)?;
@@ -160,6 +161,7 @@ fn with_history(
             to_read.push(next);
         }
     }
+    // Returns the module and the body of a definition.
     let find = |name: &str| {
         let name = name.rsplit('!').next().unwrap_or(name);
         let extended = chain.iter().map(|module| (*module, &modules[*module]));
@@ -173,7 +175,7 @@ fn with_history(
         !is_bookkeeping && reaches(name, &find, &|_, body| is_about_next(body), 0)
     };
     let chooses = |name: &str| find(name).is_some_and(|(_, body)| is_choice(name, body));
-    // The formula that the model is about has the first state, and leads to `Next`.
+    // Find the definition of the form `Init /\ [][Next]_vars`. The cfg may name another one that is built on it.
     let mut spec = cfg.lines().find_map(|line| line.strip_prefix("SPECIFICATION "))?.trim();
     while !find(spec)?.1.contains("[][") {
         spec = calls(find(spec)?.1).map(|call| call.name).find(|name| name.ends_with("Spec"))?;
@@ -185,6 +187,7 @@ fn with_history(
         for (definition, range) in &module.definitions {
             let start = range.start;
             let body = &module.masked[range.clone()];
+            // `Init /\ [][Next]_vars` becomes `Init /\ FilmedFirst /\ [][(Next) /\ FilmedStep]_<<vars, filmedAction, filmedAt>>`.
             if definition == spec {
                 let line = module.masked[..start].rfind('\n')? + 1;
                 edits.push((line, added.text.clone()));
@@ -201,6 +204,7 @@ fn with_history(
                 edits.push((start + subscript, "<<".to_owned()));
                 edits.push((start + end, format!(", {ACTION}, filmedAt>>")));
             } else if is_choice(definition, body) {
+                // Each call `Act(x)` becomes `(Act(x) /\ filmedAction' = <<"Act", x>>)`.
                 for call in calls(body).filter(|call| is_action(call.name) && !chooses(call.name)) {
                     let arguments = &module.text[start + call.arguments.0..start + call.arguments.1];
                     let comma = if arguments.is_empty() { "" } else { ", " };
@@ -223,6 +227,7 @@ fn with_history(
             let constants: String = constants.collect();
             edits.push((after, format!("{extends}{constants}\nVARIABLES {ACTION}, filmedAt")));
         }
+        // Insert from the end, so that earlier offsets stay valid.
         edits.sort_by_key(|(index, _)| std::cmp::Reverse(*index));
         let mut text = module.text.clone();
         for (index, addition) in edits {

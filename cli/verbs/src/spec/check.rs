@@ -113,6 +113,7 @@ fn engine(args: &SpecArgs) -> Option<Engine> {
     Engine::ALL.into_iter().find(|engine| args.engine.as_deref() == Some(engine.name()))
 }
 
+/// Returns the checker's options. The default memory limit is 1 GiB, or less on a small machine.
 pub(super) fn options(args: &SpecArgs) -> Options {
     Options::default()
         .engine(engine(args))
@@ -164,7 +165,7 @@ fn choose<'a>(specs: &'a SpecDir, args: &SpecArgs, engine: Engine) -> Result<Vec
             algorithms.join(", ")
         ));
     }
-    // The copy of the library in a project has none.
+    // The copy of the library that `synod new` puts into a project may have no specs.
     if models.is_empty() && args.specs.is_none() {
         return Err("this program was built without Synod's specs; name a module by its file: My.tla".into());
     }
@@ -221,7 +222,7 @@ fn uses(specs: &SpecDir, model: &Model, spec: &str) -> bool {
     specs.modules(model).map_or(true, |modules| modules.keys().any(is_of_algorithm))
 }
 
-/// `paxos` and `MultiPaxos` for the algorithm `multipaxos`.
+/// Returns the folder and the module of an algorithm's spec, such as `paxos` and `MultiPaxos` for `multipaxos`.
 fn module_of(algorithm: &str) -> Option<(&'static str, &'static str)> {
     algorithms::find(algorithm)?.spec?.name.split_once('/')
 }

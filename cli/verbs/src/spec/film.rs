@@ -112,6 +112,7 @@ fn behaviour(specs: &SpecDir, engine: Engine, model: &Model, violation: &Violati
         name if name.starts_with("wit_") => format!("{formula} need not hold, and this is a witness"),
         _ => format!("{formula} does not hold after the last action"),
     };
+    // Invariants are checked in the order of the cfg, so only those before the violated one are known to hold.
     let held = invariants.into_iter().take_while(|name| name != property).filter(|_| is_invariant);
     let held: Vec<String> = held.chain([property.to_owned()]).collect();
     let broken = Broken { property: property.to_owned().into(), story: states };
@@ -221,6 +222,8 @@ fn nodes(moments: &[State]) -> Vec<String> {
     nodes
 }
 
+/// Guesses which node took a step: the first one among the action's arguments, or else the only one that changed. `new` has the messages
+/// that the step sent.
 fn acting_node(
     moment: &State,
     nodes: &[String],
@@ -260,6 +263,7 @@ fn invariants(specs: &SpecDir, model: &Model) -> Vec<String> {
     for word in cfg.lines().filter_map(|line| line.split("\\*").next()).flat_map(str::split_whitespace) {
         match word {
             "INVARIANT" | "INVARIANTS" => is_invariant = true,
+            // A longer word in capitals is taken for the next keyword of the cfg.
             _ if word.len() > 3 && word.chars().all(|letter| letter.is_ascii_uppercase()) => {
                 is_invariant = false
             }

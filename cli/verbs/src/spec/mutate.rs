@@ -50,6 +50,7 @@ fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit
             args.only.is_empty() || args.only.iter().any(|it| format!("{file}: {name}").contains(it))
         };
         let mutants: Vec<_> = mutation.mutants.iter().filter(|it| is_wanted(&it.file, &it.name)).collect();
+        // Each mutant that is not caught removes its entry. The entries that remain are stale.
         let mut unused = mutation.harmless.clone();
         unused.retain(|(file, name), _| is_wanted(file, name));
         let check = |index: u64| mutation.check(mutants[index as usize], args.timeout);

@@ -33,6 +33,7 @@ impl Restarts {
         &mut self.nodes[node.0 as usize]
     }
 
+    /// Returns the trace that a node works for: its own restart, or else the one that it inherited.
     fn current(&mut self, node: NodeId) -> Option<Story> {
         let NodeTraces { own, inherited } = self.of(node);
         own.as_ref().map(|title| Story::attempt(node, title)).or_else(|| inherited.clone())

@@ -31,20 +31,20 @@ impl Explored for Chord {
     type Memory = Memory;
 
     fn scopes() -> Vec<Scope<ChordNode>> {
-        let none = Budget::default();
+        let no_budget = Budget::default();
         let about =
             "n4 has joined and n5 wants to, in a synchronous network; one node crashes, and may come back";
         let failure = Scope {
             opening: vec![Opening::Fire(NodeId(4), Timer::Round), Opening::Settle],
             fires: |timer| *timer != Timer::FixFinger,
             due: Some(|_, _| 0),
-            ..scope("failure", about, 5, Budget { timers: 3, crashes: 1, ..none })
+            ..scope("failure", about, 5, Budget { timers: 3, crashes: 1, ..no_budget })
         };
         let about =
             "two nodes join between the same neighbours, and messages take any time; no node is suspected";
         let joins = Scope {
             fires: |timer| *timer == Timer::Round,
-            ..scope("joins", about, 5, Budget { timers: 2, ..none })
+            ..scope("joins", about, 5, Budget { timers: 2, ..no_budget })
         };
         let put = |value| Request::Put { key: X, value };
         // n1 stores the first put. Then n3 joins between n2 and n1, and notifies n1, which begins to hand x over.
@@ -56,6 +56,7 @@ impl Explored for Chord {
             Opening::Deliver("AskState", NodeId(1)),
             Opening::Deliver("State", NodeId(3)),
             Opening::Deliver("Notify", NodeId(1)),
+            // n1 has asked its old predecessor to stabilize at once, which is how n2 learns of n3.
             Opening::Deliver("Hurry", NodeId(2)),
             Opening::Deliver("AskState", NodeId(1)),
             Opening::Deliver("State", NodeId(2)),
@@ -66,7 +67,7 @@ impl Explored for Chord {
             opening,
             scripts: vec![vec![put(1)], vec![put(2), Request::Get { key: X }]],
             fires: |_| false,
-            ..scope("handover", about, 3, Budget { requests: 2, retries: 1, ..none })
+            ..scope("handover", about, 3, Budget { requests: 2, retries: 1, ..no_budget })
         };
         vec![failure, joins, handover]
     }
@@ -92,6 +93,7 @@ impl Watch<ChordNode> for Memory {
     fn watch(&mut self, moment: &Moment<'_, ChordNode>, seen: &mut Seen) -> Result<(), Violation> {
         let node = moment.after;
         let config = moment.after.config();
+        // A step without an input is a boot.
         self.boots_of_base += u32::from(moment.input.is_none() && config.is_base(moment.node));
         for event in moment.events() {
             match event {
@@ -105,10 +107,12 @@ impl Watch<ChordNode> for Memory {
         let up: Vec<_> = moment.others().map(|(_, node)| node).chain([node]).collect();
         watch::single_holder(node, &mut up.iter().copied())?;
         let base_up = up.iter().filter(|node| config.is_base(node.id())).count();
+        // The ring's invariants apply only while all members of the base are up, and none has restarted.
         if self.boots_of_base != config.base || base_up != config.base as usize {
             return Ok(());
         }
         watch::one_ring(&up)?;
+        // Every member has pointers, but `rings` lists only those on a cycle. Any other member points into the ring from outside.
         if watch::rings(&up).concat().len() < up.iter().filter(|node| node.pointers().is_some()).count() {
             seen.see(APPENDAGE);
         }

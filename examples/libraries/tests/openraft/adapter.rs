@@ -36,6 +36,7 @@ struct Outbox {
     /// The confirmed reads: the simulator's ticket that identifies each, and the index that must be applied before it is answered.
     reads: Vec<(Vec<u8>, u64)>,
     last_call: u64,
+    /// The tasks that wait for an answer, by the id of their call.
     calls: BTreeMap<u64, oneshot::Sender<Vec<u8>>>,
 }
 
@@ -58,6 +59,7 @@ pub fn boot(boot: &Boot) -> Node {
     };
     // The ids of calls differ between restarts (`life`), so that no old answer fits a new call.
     let outbox = Arc::new(Mutex::new(Outbox { last_call: boot.life << 32, ..Outbox::default() }));
+    // This `Peer` only serves as the factory of connections, so its receiver 0 is never used.
     let (storage, network) = (Storage::recovered(&boot.disk), Peer(0, outbox.clone()));
     let raft = Raft::new(boot.id, Arc::new(config), network, storage.clone(), storage.clone());
     let (mut executor, (started, mut start)) = (Executor::new(boot.seed), oneshot::channel());
@@ -139,7 +141,7 @@ impl Log for Node {
     }
 }
 
-/// The connection to one node.
+/// A connection: the id of the receiving node, and the sender's outbox.
 struct Peer(u64, Arc<Mutex<Outbox>>);
 
 impl Peer {

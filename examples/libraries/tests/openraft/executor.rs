@@ -31,6 +31,7 @@ pub struct Executor {
 // openraft's runtime trait has no `self`, so the executor of the node that takes a step stands here meanwhile.
 thread_local!(static CURRENT: RefCell<Executor> = RefCell::default());
 
+/// The waker of a task. It holds the task's id and the executor's set of ready tasks.
 struct Task(u64, Arc<Mutex<BTreeSet<u64>>>);
 
 impl Wake for Task {

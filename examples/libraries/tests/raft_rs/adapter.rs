@@ -81,6 +81,7 @@ impl Library for Node {
         self.raw.on_persist_ready(number);
     }
 
+    /// Asks the leader for a snapshot, or else compacts the log up to the applied index.
     fn chore(&mut self, name: &str, io: &mut Io) {
         if name == "request_snapshot" {
             let _ = self.raw.request_snapshot();
@@ -97,6 +98,7 @@ impl Log for Node {
     fn propose(&mut self, entry: Vec<u8>, _: &mut Io) {
         let _ = self.raw.propose(Vec::new(), entry);
     }
+    /// Starts a ReadIndex round for the read that `ticket` identifies. Returns `false` if ReadIndex is off.
     fn read(&mut self, ticket: &[u8], _: &mut Io) -> bool {
         self.boot.is_on("read_index").then(|| self.raw.read_index(ticket.to_vec())).is_some()
     }
@@ -141,6 +143,7 @@ impl Wal {
         }
     }
 
+    /// Returns the last index that the snapshot covers. `log` begins right after it.
     fn base(&self) -> u64 {
         self.snap.get_metadata().index
     }

@@ -32,7 +32,8 @@ struct Prober {
     probed: BTreeSet<NodeId>,
     /// The period of the last ack or news from each other member.
     heard: BTreeMap<NodeId, u64>,
-    /// A member that leaves drops its probe, so the bound counts from this period at the earliest.
+    /// The period in which this member last left the group. Leaving drops the running probe, so the detection bound counts from then at
+    /// the earliest.
     left: u64,
 }
 
@@ -70,6 +71,7 @@ impl Observer<SwimNode> for Detection {
                     prober.on_probe(id, node, *target)?
                 }
                 (_, Effect::Send(to, packet)) => {
+                    // Periods count from a member's boot, so an ack for period 1 answers its first ping.
                     if matches!(packet.body, Body::Ack(it) if (it.prober, it.target, it.period) == (*to, id, 1))
                     {
                         check_first_ack(id, node, *to, &packet.updates)?;
@@ -93,6 +95,7 @@ impl Prober {
         let addresses = node.config().addresses;
         let others = || (1..=addresses).map(NodeId).filter(|other| *other != id);
         self.periods += 1;
+        // A repeated target begins a new round, so the previous round must be complete.
         if !self.probed.insert(target) {
             let round = std::mem::replace(&mut self.probed, [target].into());
             if let Some(missed) = others().find(|it| node.status(*it).is_listed() && !round.contains(it)) {
@@ -119,6 +122,7 @@ impl Prober {
 fn check_first_ack(id: NodeId, node: &SwimNode, to: NodeId, updates: &[Update]) -> Result<(), Violation> {
     let is_mentioned = |member: &NodeId| updates.iter().any(|update| update.member == *member);
     let founders = (1..=node.config().founders).map(NodeId);
+    // The states above `Suspect` are `Failed` and `Left`.
     founders.filter(|it| node.status(*it).state > State::Suspect).find(|it| !is_mentioned(it)).map_or(
         Ok(()),
         |gone| {

@@ -33,6 +33,7 @@ pub struct Actions<A: Conforms> {
     audit: Audit<A>,
     /// The action `Breach` with its step, and whether a fault may excuse it.
     breach: Option<(u64, Json, bool)>,
+    /// Finds the first lost or late message or drifting clock, if the algorithm needs a synchronous network.
     synchrony: Option<Synchrony>,
     /// The first step in which a disk was lost, if the algorithm does not tolerate that.
     wiped: Option<(u64, String)>,
@@ -130,6 +131,7 @@ impl<A: Conforms> Actions<A> {
                 self.attach_post_state(step.number, id, view);
             }
             StepKind::Handled { input, effects, view, .. } => {
+                // The spec knows a Byzantine sender by the identity under which it acts.
                 let mut input = input.clone();
                 if let Input::Message(from, message) = &*input
                     && self.audit.liars.is_liar(*from)
@@ -156,6 +158,7 @@ impl<A: Conforms> Actions<A> {
     /// Returns the actions in the order that the spec expects.
     pub fn finish(self) -> Vec<(u64, Json)> {
         let mut actions = A::arranged(self.list.into_iter().flatten().collect());
+        // This is the earliest fault that the algorithm does not tolerate, with its step.
         let beyond = self.wiped.into_iter().chain(self.synchrony.and_then(Synchrony::finish)).min();
         let (from, fault) = beyond.unwrap_or((u64::MAX, String::new()));
         if let Some((step, breach, is_excusable)) = self.breach {
@@ -173,6 +176,7 @@ impl<A: Conforms> Actions<A> {
         actions
     }
 
+    /// Handles a crash in step `number`, after which the node has only its first `survived` records.
     fn went_down(&mut self, number: u64, id: NodeId, survived: u64) {
         if A::TELLS_SYNCS {
             self.synced(number, id, survived);
@@ -185,6 +189,7 @@ impl<A: Conforms> Actions<A> {
         }
     }
 
+    /// Appends the actions of a step, and attributes each record to the action before it, so that a crash can undo that action.
     fn push_step_actions(
         &mut self,
         number: u64,

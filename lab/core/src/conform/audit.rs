@@ -184,6 +184,7 @@ impl<A: Conforms> Audit<A> {
         Ok(())
     }
 
+    /// Checks that a message was really sent to node `id`, and remembers a request for the check of its answer.
     fn handled(&mut self, id: NodeId, input: &Input<A::Node>) -> Result<(), Breach> {
         match input {
             Input::Message(from, _) if self.liars.is_liar(*from) => {}
@@ -220,6 +221,7 @@ impl<A: Conforms> Audit<A> {
         let disk = self.disks.entry(node).or_default();
         let requests = &self.requests;
         let mut action = None;
+        // An output waits only for the records before it, so an action must not write after it has sent or replied.
         let mut has_output = false;
         for effect in effects {
             match effect {
@@ -257,12 +259,15 @@ impl<A: Conforms> Audit<A> {
             let (disk, records) = (&disk.written, disk.records());
             judge.stepped(&Context { node, input, action, disk, records, view, requests });
         }
-        agree(&A::on_disk(&disk.written), || A::post(view))
+        check_disk_matches_view(&A::on_disk(&disk.written), || A::post(view))
     }
 }
 
 /// Compares what the records say with the same fields of the view.
-fn agree(on_disk: &serde_json::Value, post: impl Fn() -> serde_json::Value) -> Result<(), Breach> {
+fn check_disk_matches_view(
+    on_disk: &serde_json::Value,
+    post: impl Fn() -> serde_json::Value,
+) -> Result<(), Breach> {
     let Some(on_disk) = on_disk.as_object() else { return Ok(()) };
     let post = post();
     match on_disk.iter().find(|(name, value)| post[*name] != **value) {

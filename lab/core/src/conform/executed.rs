@@ -65,6 +65,7 @@ struct State {
     /// The latest number of each session, now and at the last expiry.
     sessions: BTreeMap<ClientId, u64>,
     at_expiry: BTreeMap<ClientId, u64>,
+    /// The highest id of a client whose session has expired.
     expired_up_to: Option<ClientId>,
 }
 
@@ -99,6 +100,7 @@ impl Executed {
             (Some(entry), _) if offset <= self.log.len() => entry,
             _ => return Err(format!("commits entry {index}, which is in none of its records")),
         };
+        // The new entry replaces one that a crash undid, so the state is rebuilt from the entries before it.
         if offset < self.log.len() {
             self.log.truncate(offset);
             self.state = State::default();
@@ -212,7 +214,7 @@ impl State {
                     }
                 }
                 self.at_expiry = self.sessions.clone();
-                // The sessions that servers have with each other never expire.
+                // Client ids from `of_node(NodeId(0))` on belong to servers, whose sessions never expire.
                 self.at_expiry.retain(|client, _| *client < ClientId::of_node(NodeId(0)));
             }
             Entry::Call(..) | Entry::Nothing => {}

@@ -40,6 +40,8 @@ impl Synchrony {
         match (&step.what, step.place) {
             (StepKind::Sent { packet, cause, to, .. }, _) => {
                 self.has_packets = true;
+                // `cause` is the step that queued the message. The packet is matched with that step's first unsent message to this
+                // receiver.
                 let of_step = (*cause, 0)..=(*cause, u32::MAX);
                 let envelope =
                     self.unsent.extract_if(of_step, |_, envelope| Place::Node(envelope.to) == *to).next();
@@ -54,7 +56,7 @@ impl Synchrony {
             }
             (StepKind::Handled { clock, packet, .. }, Place::Node(id)) => {
                 packet.iter().for_each(|packet| self.arrived(*packet));
-                self.read_clock(step.number, id, *clock);
+                self.check_drift(step.number, id, *clock);
             }
             (
                 StepKind::Crashed { .. } | StepKind::Ended { .. } | StepKind::Booted { .. },
@@ -99,7 +101,8 @@ impl Synchrony {
         self.keep_earliest(step, format!("the {kind} that {from} sent {to} in step {step} {what}"));
     }
 
-    fn read_clock(&mut self, step: u64, id: NodeId, clock: Time) {
+    /// Notes a failure if, since the node's previous step, its clock has gained or lost more than `bound` against the harness's time.
+    fn check_drift(&mut self, step: u64, id: NodeId, clock: Time) {
         let Some((then, read)) = self.clocks.insert(id, (self.now, clock)) else { return };
         let passed = |from: Time, to: Time| i128::from(to.0) - i128::from(from.0);
         if passed(read, clock).abs_diff(passed(then, self.now)) > self.bound.as_nanos() {

@@ -65,6 +65,7 @@ impl Recording {
         // A list of actions is recorded in full, because no trace hash could stand for its end.
         let limit = if run.needs_timing() { MAX_STEPS } else { usize::MAX };
         let Marks { steps, hash, left, .. } = Marks::of(subject, run, limit);
+        // If no steps are left, the limit may have cut the trace short, so a second run supplies the hash of all steps.
         let whole = match (&run.course, left) {
             (Course::Timed(config), 0) => {
                 (subject.run)(config, &run.node).ok().map(|it| format!("{:016x}", it.trace_hash))
@@ -132,6 +133,7 @@ impl Counterexample {
     pub fn recording(&self, subject: &Subject) -> String {
         let text = self.text(subject);
         let recording = serde_json::to_string(&Recording::of(subject, self)).unwrap_or_default();
+        // The last line is `{"end":{…}}`, and the recording is spliced into the inner object.
         match text.strip_suffix("}}\n") {
             Some(open) => format!("{open},\"recording\":{recording}}}}}\n"),
             None => text,

@@ -40,6 +40,7 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
     let mut world = untimed::Judge::world(&judge, found.nodes, &observers, Chance::of(&list));
     let max = until.row.unwrap_or(usize::MAX);
     let mut stopped = false;
+    // This is the first action that cannot be performed, with its number.
     let mut skipped = None;
     for ((action, line), number) in list.iter().zip(lines).zip(1..) {
         stopped = observers.borrow().0.rows.len() >= max;
@@ -151,13 +152,15 @@ fn timed<A: Simulated>(
     let violation = if stopped {
         None
     } else if found.violation.property == DETERMINISM {
+        // One run cannot show nondeterminism, so the traces of two more runs are compared.
         let hash = || run::<A, _>(config, typed::<A>(&found.node), ()).map(|(ended, ..)| ended.trace_hash);
         (hash()? != hash()?).then(|| found.violation.clone())
     } else {
         let outcome = simulation.outcome();
         let properties = Properties::of::<A>(&typed::<A>(&found.node));
-        let ask = |name: &str| observers.borrow().1.not_checked(name);
-        let (Ended { violation, .. }, verdicts) = Ended::of::<A>(config, &properties, &outcome, &ask);
+        let why_not_checked = |name: &str| observers.borrow().1.not_checked(name);
+        let (Ended { violation, .. }, verdicts) =
+            Ended::of::<A>(config, &properties, &outcome, &why_not_checked);
         rows.verdicts = verdicts;
         if rows.len() < max {
             match &violation {
@@ -177,7 +180,9 @@ fn timed<A: Simulated>(
 /// Returns a row for each node that has unfinished work at the end.
 fn unfinished<A: Simulated>(nodes: Nodes<'_, A::Node>) -> Vec<ExtraRow> {
     let unfinished = nodes.correct().iter().filter_map(|(id, node)| Some((id, A::unsettled(node)?)));
-    unfinished.map(|(id, owes)| ExtraRow { at: Some(id), from: None, text: format!("{id} {owes}") }).collect()
+    unfinished
+        .map(|(id, pending_work)| ExtraRow { at: Some(id), from: None, text: format!("{id} {pending_work}") })
+        .collect()
 }
 
 /// Returns rows for the first calls that were made in the last `within` of the run and are still unanswered.

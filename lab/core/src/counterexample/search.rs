@@ -53,7 +53,8 @@ pub(crate) fn shrink_run<A: Simulated>(config: &Config, node: &Json) -> Shrunk {
         return Shrunk::Holds;
     };
     let Some(violation) = ended.violation else { return Shrunk::Holds };
-    // No list of actions without times can show that a cluster makes no progress.
+    // A list of actions has no times. It cannot show a lack of progress, and it would wrongly fail an algorithm whose safety rests on
+    // timers.
     if A::TRUSTS_TIMERS || verdict::is_of_time(&violation) {
         return Shrunk::NeedsTimes(violation);
     }
@@ -155,6 +156,7 @@ fn shrink_deviations(
         None => (subject.deviations)(config, node)?,
     };
     let nodes = config.nodes;
+    // Returns the candidate's violation if it is the one being shrunk, and the number of steps spent.
     let fails = |config: &Config| -> (Option<Violation>, u64) {
         match (subject.run)(config, &(subject.resized)(node, nodes, config.nodes)) {
             Ok(ended) => {
@@ -176,12 +178,14 @@ fn shrink_deviations(
     Some(Found { counterexample, before: Some(before), effort: Effort { tries, is_cut_short } })
 }
 
+/// Returns whether the cluster may lose a node: it is above its minimum size, has no liars, and its workload does not choose the size.
 fn may_shrink(subject: &Subject, config: &Config) -> bool {
     config.nodes > subject.least_nodes
         && config.liars.is_empty()
         && !chooses_size(subject.drawn_load, config.nodes)
 }
 
+/// Returns the configuration with one node less, and with the deviations that still apply.
 fn smaller(subject: &Subject, config: &Config) -> Config {
     let nodes = config.nodes - 1;
     let tolerance = (subject.tolerance)(&config.workload(), nodes);
@@ -199,6 +203,7 @@ fn shrink_config(subject: &Subject, config: &Config, node: &Json, violation: &Vi
     let mut tries = 0;
     'again: loop {
         for candidate in simpler_configs(subject, &config) {
+            // This reports the progress, and stops if shrinking must end.
             if !goes_on(Progress { tries, length: config.faults().len() }) {
                 break 'again;
             }

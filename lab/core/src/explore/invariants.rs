@@ -39,6 +39,7 @@ pub(crate) fn check<A: Simulated, M: Watch<A::Node>>(
     }
     let scope = cluster.scope().clone();
     let opening = cluster.opening().to_vec();
+    // `Correct` hides Byzantine nodes from the invariants.
     let current = RefCell::new(Box::new(simulated::Correct(invariants)) as Box<dyn Invariants<A::Node>>);
     let mut paths = Paths::<A>::new(&scope, &opening, &current);
     let searched =
@@ -88,6 +89,7 @@ struct Checkpoint<'a, A: Simulated> {
     world: WorldOf<'a, A>,
     /// The state of the invariants at this point.
     memory: Box<dyn Invariants<A::Node>>,
+    /// Converts the model checker's actions to the world's, and remembers how many calls each client has made.
     translator: Translator,
 }
 
@@ -127,6 +129,7 @@ impl<'a, A: Simulated> Paths<'a, A> {
         shared_prefix: usize,
         actions: &[Action<A::Node>],
     ) -> Option<(usize, Violation)> {
+        // An empty path stands for the state after the opening, which may already violate an invariant.
         if actions.is_empty() {
             return Some((0, self.checkpoints.first()?.world.violation()?.clone()));
         }
@@ -141,6 +144,7 @@ impl<'a, A: Simulated> Paths<'a, A> {
             // This action boots the cluster anew, with other random choices.
             if let Action::Start { .. } = action {
                 *self.current.borrow_mut() = self.fresh.clone();
+                // `Chance::of` dictates the choices that the translated actions list.
                 world = Self::world(self.scope, self.current, Chance::of(&list));
             }
             for action in list.drain(..) {

@@ -57,6 +57,7 @@ fn unshrunk<N: Node>(scope: &Scope<N>, list: &[untimed::Action<N>], violation: V
     Counterexample { seed: None, nodes: scope.nodes, node, violation, course }
 }
 
+/// Builds a judge that checks safety only: with `goes_on: false`, the run does not continue for a liveness check.
 fn judge<A: Simulated>(scope: &Scope<A::Node>) -> Judge<A> {
     Judge { nodes: scope.nodes, config: scope.config.clone(), goes_on: false, liars: scope.liars.clone() }
 }
@@ -87,6 +88,7 @@ impl Translator {
         action: &Action<N>,
         list: &mut Vec<untimed::Action<N>>,
     ) {
+        // Unless the scope models requests in flight, a request reaches its node in the action that makes it.
         let arrives = !scope.requests_travel;
         // A world's clocks differ from the model checker's, so a message that may hold a clock reading cannot be matched by content.
         let address = |packet: &Packet<N>| match N::clock_bound(&scope.config) {
@@ -140,6 +142,7 @@ fn client(index: usize) -> ClientId {
     ClientId(index as u32 + 1)
 }
 
+/// Identifies a packet in flight by its link, its kind and its content.
 fn address<N: Node>(packet: &Packet<N>) -> Address {
     let address = Address::new(packet.from, packet.to, packet.kind());
     match &packet.content {

@@ -100,12 +100,13 @@ impl<N: Node> Replicas<N> {
         let replica = &mut replicas[id.0 as usize];
         effects.dictate_choices(&std::mem::take(&mut replica.chosen));
         // An input from an edited trace may make the node panic.
-        let taken = catch_unwind(AssertUnwindSafe(|| match &step.what {
+        let node_after_step = catch_unwind(AssertUnwindSafe(|| match &step.what {
             StepKind::Booted { clock, records, view, .. } => {
                 while replica.folded < *records {
                     replica.disk.apply(&replica.written.pop_front()?);
                     replica.folded += 1;
                 }
+                // The node booted without the remaining records, so its crash lost them.
                 replica.written.clear();
                 effects.set_disk(replica.wipes);
                 let node = effects.boot(*clock, id, config, replica.disk.clone());
@@ -123,7 +124,7 @@ impl<N: Node> Replicas<N> {
             }
             _ => None,
         }));
-        replica.node = taken.unwrap_or_default();
+        replica.node = node_after_step.unwrap_or_default();
         for effect in step.what.effects() {
             if let Effect::Persist(record) = effect {
                 replica.written.push_back(record.clone());

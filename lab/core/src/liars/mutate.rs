@@ -30,12 +30,14 @@ pub(super) fn mutated<A: Simulated>(
     earlier: &dyn Any,
 ) -> Option<Box<dyn Any>> {
     let message: &<A::Node as Node>::Message = message.downcast_ref()?;
+    // This `Effects` serves only to sign in the liar's name.
     let mut liar = Effects::<A::Node>::default();
     liar.set_place(rule.liar);
     let sign = &|statement: &[u8]| liar.sign(statement);
     if let Some(compose) = A::COMPOSE.filter(|_| rule.change == Change::COMPOSE) {
         let mut content = Digest::new(0);
         message.hash(&mut content);
+        // The `strategy` stream is the same for all messages under this rule, whereas `draws` also depends on the message.
         let [strategy, draws] = [0, content.finish()].map(|key| Draws::new(rule.seed, Site::Swarm, key, 0));
         let seen = earlier.downcast_ref::<Vec<_>>()?;
         return Some(Box::new(compose(Parts {
@@ -93,8 +95,8 @@ fn change_within(
     earlier: &[(&str, &Json)],
     draws: &mut Draws,
 ) -> bool {
-    let is_first = draws.chance(0.3);
-    if is_first && change_here(name, value, change, earlier, draws) {
+    let tries_whole_first = draws.chance(0.3);
+    if tries_whole_first && change_here(name, value, change, earlier, draws) {
         return true;
     }
     let mut parts: Vec<(&str, &mut Json)> = match value {
@@ -104,9 +106,10 @@ fn change_within(
     };
     draws.shuffle(&mut parts);
     parts.into_iter().any(|(name, part)| change_within(name, part, change, earlier, draws))
-        || (!is_first && change_here(name, value, change, earlier, draws))
+        || (!tries_whole_first && change_here(name, value, change, earlier, draws))
 }
 
+/// Applies the change to this value itself, and returns whether that was possible. `earlier` has the named fields of earlier messages.
 /// Strings are only ever replaced as a whole, so no mutation forges a signature.
 fn change_here(
     name: &str,

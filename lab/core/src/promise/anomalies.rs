@@ -85,6 +85,7 @@ pub(crate) fn judge(
                 }
             }
         }
+        // The history has no transactions, and the violation of `property` is expected. It counts once for the run.
         (_, Some(count)) => {
             *count = 1;
             Judged::Kept(format!("only expected anomalies: {}", found.in_words()))
@@ -116,6 +117,7 @@ impl Counter<'_> {
         let first_unexpected = |counter: &Self, part: &Part| {
             let anomaly = counter.anomalies(part).into_iter().find(|it| counter.name(it.kind).is_none())?;
             let numbers: Vec<_> = anomaly.transactions.iter().map(|it| format!("T{}", part[*it].0)).collect();
+            // The checker's explanation numbers transactions within the part, so it can be quoted only if the part is the whole history.
             Some(match part.len() == history.len() {
                 true => format!("{}: {}", anomaly.kind, anomaly.explanation.join("; ")),
                 false => format!("{} among {}, behind expected anomalies", anomaly.kind, numbers.join(", ")),
@@ -124,7 +126,7 @@ impl Counter<'_> {
         let mut all: Part = history.transactions().iter().cloned().enumerate().collect();
         // An aborted read can hide the order of its list, and so any cycle through that list. Those cycles are sought before the
         // counting, which may remove one of their transactions for another anomaly.
-        let without_aborted = || only(&all, &|number| all[number].1.status != Status::Aborted);
+        let without_aborted = || restricted_to(&all, &|number| all[number].1.status != Status::Aborted);
         let message = first_unexpected(self, &all).or_else(|| first_unexpected(self, &without_aborted()));
         message.or_else(|| {
             self.remove_expected(&mut all);
@@ -139,18 +141,18 @@ impl Counter<'_> {
             let middle = part[part.len() / 2].0;
             let mut kept = HashSet::new();
             for is_first in [true, false] {
-                let mut half = only(part, &|number| (number < middle) == is_first);
+                let mut half = restricted_to(part, &|number| (number < middle) == is_first);
                 self.remove_expected(&mut half);
                 kept.extend(half.iter().map(|(number, _)| *number));
             }
             if kept.len() < part.len() {
-                *part = only(part, &|number| kept.contains(&number));
+                *part = restricted_to(part, &|number| kept.contains(&number));
             }
         }
         while let Some((name, index)) = self.next_expected(part) {
             *self.counts.entry(name).or_default() += 1;
             let removed = part[index].0;
-            *part = only(part, &|number| number != removed);
+            *part = restricted_to(part, &|number| number != removed);
         }
     }
 
@@ -182,7 +184,7 @@ impl Counter<'_> {
 }
 
 /// Returns the history in which only some transactions took place: no read has the elements of the others.
-fn only(part: &Part, is_kept: &dyn Fn(usize) -> bool) -> Part {
+fn restricted_to(part: &Part, is_kept: &dyn Fn(usize) -> bool) -> Part {
     let others = part.iter().filter(|(number, _)| !is_kept(*number));
     let mut gone = HashSet::new();
     for operation in others.flat_map(|(_, transaction)| &transaction.operations) {

@@ -80,9 +80,10 @@ pub fn boot(subject: &Subject, run: &Counterexample) -> Box<dyn Cluster> {
 pub(crate) fn start<A: Simulated>(run: &Counterexample) -> Box<dyn Cluster> {
     let node = typed::<A>(&run.node);
     let properties = Properties::of::<A>(&node);
+    // `false` means that the run does not continue after its last action for a liveness check.
     let judge = Judge::<A>::of(run.nodes, node, &run.node, false);
     let mut trace = Vec::new();
-    // Writing to memory cannot fail.
+    // Creating the writer puts the trace's header into the buffer. Writing to memory cannot fail.
     let _ = Writer::new(&mut trace as &mut dyn Write, &super::header(A::NAME, run));
     // The world borrows its observer, as all other worlds do, so that it is not compiled a second time. The observer is therefore
     // leaked, and `Drop` frees its contents.
@@ -109,6 +110,7 @@ struct Live<A: Simulated> {
     answered: usize,
 }
 
+/// Observes each step: buffers its trace line, tracks the armed timers, and checks the invariants (`watch`).
 struct Recorder<N: Node> {
     trace: Vec<u8>,
     timers: Vec<Timer>,
@@ -165,6 +167,7 @@ impl<A: Simulated> Cluster for Live<A> {
             return None;
         }
         let answered = self.world.calls().iter().filter(|call| call.returned.is_some()).count();
+        // Only a new call or a new answer changes the history, so other actions need no new check.
         if answered != self.answered || matches!(action[0], Action::Request { .. }) {
             self.history = clients::<A>(self.world.calls());
             self.answered = answered;
@@ -231,6 +234,7 @@ impl<A: Simulated> Cluster for Live<A> {
         let (client, nth) = self.world.next_call(client);
         let mut draws = Draws::new(seed, Site::Workload, client.0.into(), nth);
         let mut request = A::request(client, nth, &mut draws);
+        // Some requests quote an earlier response, such as a fencing token.
         if let Some(repeat) = A::repeats() {
             request = repeating(repeat, request, client, self.world.calls(), &mut draws);
         }

@@ -82,6 +82,7 @@ impl Leaders {
             (Some(RoleChange::Leads(_)), Some(Standing::Candidate { since, voters, .. })) => {
                 let voters: Vec<String> = voters.iter().map(NodeId::to_string).collect();
                 match voters.is_empty() {
+                    // A candidate that won at once, and without votes, needed no other node.
                     true => (since == at).then(|| format!("{text}, alone")),
                     false => Some(format!("{text}, elected by {}", voters.join(" "))),
                 }

@@ -102,6 +102,7 @@ impl<R: Clone> Waits<R> {
     }
 
     fn in_a_line(&self, describe: fn(&R) -> String) -> Option<String> {
+        // A call that is still pending may have waited longer than all finished ones.
         let still = self.open.iter().filter_map(|(client, call)| self.longer(*client, call, false));
         let longest = still.max_by_key(|wait| wait.took).or_else(|| self.longest.clone())?;
         let Wait { client, call: Call { request, change, .. }, took, is_answered } = longest;

@@ -74,9 +74,12 @@ pub(super) fn explored_scope<A: Simulated>(
         let (checked, _) = invariants::check::<A, ()>(cluster, "", engine, 1, &limits, &|_| true, skipped)
             .map_err(|error| format!("{}: {error}", A::NAME))?;
         if let Some(found) = &checked.counterexample {
+            // The test fails even if a replay cannot reproduce the violation, so only the counterexample is kept. Its report has no
+            // length before shrinking, no notes and no saved file.
             let found = counterexample_of::<A>(&scope, found).0;
             return Err(report(subject::<A>(), &found, None, None, test, None));
         }
+        // Only an exhaustive search of the test's own budget proves that a check never applies.
         if checked.is_exhausted && budget == whole {
             let note = |(names, reason)| format!("{}: not checked: {names}: {reason}", test.command());
             unchecked.replace(skipped.not_checked().into_iter().map(note).collect());
@@ -100,6 +103,7 @@ pub(super) fn explored_scope<A: Simulated>(
         ));
     }
     let has_inputs = budget.timers > 0 || budget.requests > 0 || !scope.opening.is_empty();
+    // If a search without faults finds no second state, the cluster does nothing by itself.
     if !has_inputs && search(Budget::default(), Engine::Bfs, 2)?.counts.unique == 1 {
         let why =
             "no node sends a message when it starts, and the budget has neither `timers` nor `requests`";

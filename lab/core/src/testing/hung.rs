@@ -89,6 +89,7 @@ pub(super) fn last_step(
     thread::spawn(move || context::with(context, || collect_steps(&config, &theirs)));
     let mut known = 0;
     let mut idle_polls = 0;
+    // The run has reached the handler that hangs once its list of steps stops growing.
     while idle_polls < MAX_IDLE_POLLS / 10 {
         thread::park_timeout(poll_interval);
         let now = lines.lock().ok()?.len();

@@ -142,6 +142,7 @@ fn validate<A: Simulated>(scope: &Scope<A::Node>) -> Result<(), String> {
         played.opening.push(step.clone());
     }
     let made = scope.opening.iter().filter(|step| matches!(step, Opening::Call(..))).count();
+    // The opening makes its calls outside the budget, so such a check is useful even without `requests`.
     if made > 0 && scope.budget.requests == 0 {
         return Ok(());
     }

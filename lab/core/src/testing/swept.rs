@@ -63,6 +63,7 @@ pub struct Sweep {
     shrinks_for: Duration,
     keep_going: bool,
     shows_settings: bool,
+    /// The properties that not every subject offers, each with what it needs.
     optional: &'static [(&'static str, &'static str)],
     faults: Option<Vec<Fault>>,
     overrides: Overrides,
@@ -185,8 +186,8 @@ impl Sweep {
     /// Returns the report of the failure, with the command that repeats it.
     pub fn run(&self, seeds: Range<u64>) -> Result<(), String> {
         // An algorithm that is not deterministic fails in another way each time, so this comes first.
-        self.is_repeatable(seeds.start)?;
-        let kept = self.test.kept().iter().try_for_each(|kept| self.try_kept(kept));
+        self.check_determinism(seeds.start)?;
+        let kept = self.test.kept().iter().try_for_each(|kept| self.replay_saved_failure(kept));
         match self.keep_going {
             // A failure that was kept must not hide the others.
             true => self.seeds(seeds).and(kept),
@@ -208,7 +209,7 @@ impl Sweep {
         let (Swept { tally, refused }, coverage) =
             match hung::sweep(subject, options.clone(), self.poll_interval) {
                 Ok(swept) => swept,
-                Err(seed) => return Err(self.hangs(seed, &options)),
+                Err(seed) => return Err(self.hang_report(seed, &options)),
             };
         if let Some((seed, error)) = refused {
             return Err(format!("seed {seed} has an invalid configuration: {error}"));
@@ -291,7 +292,7 @@ impl Sweep {
         let &Violated { seed, ref property, ref story } = violated;
         let _muted = step_log::mute();
         let subject = self.subject;
-        if let Err(report) = self.is_repeatable(seed) {
+        if let Err(report) = self.check_determinism(seed) {
             return report;
         }
         say(&format!(
@@ -306,6 +307,7 @@ impl Sweep {
             search::investigate(subject, &config, &node.unwrap_or_else(|| (subject.drawn_node)(&config)))
                 .or_else(|| search::investigate_moves(subject, &config));
         let Some(search::Found { counterexample, before, effort }) = found else {
+            // The seed failed in the sweep and passes now, so it is reported as nondeterministic, with no differing step to show.
             return repeated::story(seed, None);
         };
         let path = self.test.file(seed);
@@ -332,7 +334,7 @@ impl Sweep {
         ))
     }
 
-    fn hangs(&self, seed: u64, options: &Options) -> String {
+    fn hang_report(&self, seed: u64, options: &Options) -> String {
         let config = draw(self.subject, seed, &options.faults, &options.overrides);
         hung::story(
             seed,
@@ -342,13 +344,13 @@ impl Sweep {
         )
     }
 
-    /// Makes the run of a seed twice, as a sweep does with its first one.
-    fn is_repeatable(&self, seed: u64) -> Result<(), String> {
+    /// Fails if this seed hangs or is not deterministic. A sweep runs its first seed twice, so a sweep of this seed alone checks both.
+    fn check_determinism(&self, seed: u64) -> Result<(), String> {
         let _muted = step_log::mute();
         let options = self.options(seed, seed.saturating_add(1))?;
         let Ok((Swept { tally, .. }, _)) = hung::sweep(self.subject, options.clone(), self.poll_interval)
         else {
-            return Err(self.hangs(seed, &options));
+            return Err(self.hang_report(seed, &options));
         };
         if tally.violated.first().is_none_or(|violated| violated.property != DETERMINISM) {
             return Ok(());
@@ -359,7 +361,7 @@ impl Sweep {
 
     /// Replays a saved failure. If the algorithm has changed so that its steps cannot happen, the replay proves nothing, and its seed runs
     /// again.
-    fn try_kept(&self, kept: &Kept) -> Result<(), String> {
+    fn replay_saved_failure(&self, kept: &Kept) -> Result<(), String> {
         let run_again = || kept.seed.map_or(Ok(()), |seed| self.seeds(seed..u64::saturating_add(seed, 1)));
         let found = match kept.read(self.subject) {
             Ok(found) => found,

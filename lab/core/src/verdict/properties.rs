@@ -140,6 +140,8 @@ impl Properties {
 pub struct Exemption<N: Node> {
     properties: &'static [&'static str],
     reason: &'static str,
+    /// Whether the properties are exempt now. A booted node for which `begins` holds sets this, and an event for which `ends` holds
+    /// clears it.
     applies: bool,
     begins: fn(&N) -> bool,
     ends: fn(&N::Event) -> bool,

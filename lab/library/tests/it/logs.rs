@@ -66,7 +66,9 @@ struct Paxos {
     syncs: u64,
     /// This node's ballot, raised to the highest round that it has seen.
     ballot: u64,
+    /// The proposals that this node has not yet seen chosen.
     entries: Vec<String>,
+    /// The reads that wait for the next round.
     tickets: Vec<Vec<u8>>,
     round: Option<Round>,
     decided: u64,
@@ -109,6 +111,7 @@ impl Paxos {
         (1..=self.nodes).for_each(|to| io.send(to, kind, &bytes));
     }
 
+    /// Abandons the current round, and prepares a higher ballot for the next index if any proposal or read waits.
     fn start_round(&mut self, io: &mut Io) {
         self.tickets.extend(self.round.take().into_iter().flat_map(|round| round.tickets));
         if !self.entries.is_empty() || !self.tickets.is_empty() {
@@ -191,6 +194,7 @@ impl Library for Paxos {
             }
             (Message::Chosen(entry), _) if is_next => self.learn(index, &entry, io),
             (Message::Snapshot(snapshot), _) if index > io.applied() => {
+                // The planted bug cuts off the snapshot's first byte.
                 io.restore(index, &snapshot.as_bytes()[usize::from(self.bug == Bug::InventsASnapshot)..]);
                 self.start_round(io);
             }

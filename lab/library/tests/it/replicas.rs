@@ -109,6 +109,7 @@ fn a_value_that_never_changes_does_not_pass() {
 #[test]
 fn inputs_are_batched_only_with_the_setting() {
     let cluster = counter(|it, input, _| {
+        // `memo[0]` counts the inputs since the last flush.
         it.memo[0] = if input == Input::Flush { 0 } else { it.memo[0] + 1 };
         assert!(it.memo[0] < 2, "two inputs before one flush");
     });
@@ -120,6 +121,7 @@ fn inputs_are_batched_only_with_the_setting() {
 #[test]
 fn tcp_links_have_gaps_only_around_a_reconnection() {
     let cluster = counter(|it, input, _| match input {
+        // `memo[peer]` is the tick number in that peer's latest message. With 0, any number may come next.
         Input::Reconnected(peer) => it.memo[peer as usize] = 0,
         Input::Message(from, message) => {
             let before = it.memo[from as usize];
@@ -149,6 +151,7 @@ fn seeds_draw_every_value_of_a_setting() {
         theirs.fetch_or(boot.setting("bit"), Relaxed);
         Counter { count: 0, peers: boot.peers(), memo: [0; 16], hook: Arc::new(|_, _, _| {}) }
     };
+    // The second list replaces the first, so the seeds see the bits 1, 2 and 4, and never 8.
     holds(Cluster::data_type("counter", boot).setting("bit", [8]).setting("bit", [1, 2, 4]), 8);
     assert_eq!(seen.load(Relaxed), 7);
 }

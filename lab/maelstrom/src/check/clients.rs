@@ -30,6 +30,7 @@ impl Clients {
     /// Returns `None` for a workload that is not Maelstrom's.
     pub(super) fn of(test: &Test) -> Option<Clients> {
         let read = json!({"type": "read"});
+        // One client adds 1 and then reads, and another adds `second`. The result is the scripts and the last read.
         let adds = |kind: &str, field: &str, second: i64| {
             let add = |value: i64| json!({"type": kind, field: value});
             (vec![vec![add(1), read.clone()], vec![add(second)]], Some(read.clone()))
@@ -92,9 +93,12 @@ impl Clients {
         for call in calls.iter().filter(|call| !call.is_final) {
             self.note(call.kind(), call.is_served());
         }
+        // One conclusive history suffices for the whole search. It needs a served request, the last reads (`is_final`) if the workload
+        // has them, and a verdict from the checker.
         if self.unknown.is_some() && calls.iter().any(|call| !call.is_final && call.is_served()) {
-            let is_whole = self.last_read.is_none() || calls.iter().any(|call| call.is_final);
-            let unread = (!is_whole).then(|| "the network never became quiet for the last reads".into());
+            let has_needed_reads = self.last_read.is_none() || calls.iter().any(|call| call.is_final);
+            let unread =
+                (!has_needed_reads).then(|| "the network never became quiet for the last reads".into());
             self.unknown = unread.or(findings.unknown.pop());
         }
         Ok(())

@@ -77,6 +77,7 @@ pub(super) fn judge(
 struct Ending<'a> {
     steps: &'a mut Steps,
     nodes: Vec<Local>,
+    /// The undelivered messages, each with the index of its receiver.
     in_flight: VecDeque<(usize, Id)>,
     /// The replies to the last reads, with the numbers of their calls.
     replies: Vec<(u64, Id)>,
@@ -95,6 +96,7 @@ impl Ending<'_> {
         }
     }
 
+    /// Gives a node a request, and fires timers until it replies. Returns the reply's body, or `None` after `ROUNDS` rounds without one.
     fn call(&mut self, node: usize, call: u64, message: Id) -> Option<Id> {
         self.handle(node, message);
         self.deliver();
@@ -107,7 +109,7 @@ impl Ending<'_> {
         self.replies.iter().find(|reply| reply.0 == call).map(|reply| reply.1)
     }
 
-    /// Messages are fast here: each timer's messages arrive before the next timer expires.
+    /// Fires each armed timer once. The messages that one timer causes all arrive before the next timer expires.
     fn round(&mut self) {
         for node in 0..self.nodes.len() {
             for timer in self.nodes[node].timers.clone() {
@@ -128,6 +130,7 @@ impl Ending<'_> {
     }
 
     fn handle(&mut self, node: usize, message: Id) {
+        // `take` runs one step of the program. `None` says that this step is not a boot.
         let Some(outcome) = self.nodes[node].take(self.steps, message, None) else {
             self.has_failed_step = true;
             return;

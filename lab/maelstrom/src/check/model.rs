@@ -97,6 +97,8 @@ impl Local {
         if self.has_failed { Err(Violation::new(STEP_FAILS, "")) } else { Ok(()) }
     }
 
+    /// Takes a step, and converts its outcome to the model checker's effects. `boot` is set only for `init`, to the clock and the
+    /// surviving records.
     fn handle(&mut self, steps: &mut Steps, message: Id, boot: Option<(u64, Id)>, out: &mut Effects<Local>) {
         let Some(outcome) = self.take(steps, message, boot) else { return };
         // The records come first and as one, because the stepped mode makes them durable together, before any message leaves.
@@ -105,6 +107,7 @@ impl Local {
         }
         for &(name, is_set) in &outcome.timers {
             if is_set {
+                // The model checker may fire a timer at any moment, so this duration is arbitrary.
                 out.set_timer(name, Duration::from_millis(1)..Duration::from_millis(2));
             } else {
                 out.cancel_timer(name);
@@ -113,6 +116,7 @@ impl Local {
         for sent in &outcome.sent {
             match *sent {
                 Sent::Message { to, message } => out.send(NodeId(to as u32 + 1), Envelope(message)),
+                // Client 0 only sets the nodes up, so its replies are not part of the history.
                 Sent::Reply { client: 0, .. } => {}
                 Sent::Reply { client, call, body } => {
                     let via = NodeId(self.index as u32 + 1);
@@ -197,7 +201,8 @@ impl Node for Local {
     fn on_request(&mut self, from: Caller, body: &Id, out: &mut Effects<Local>) {
         with_check(|Check { steps, clients, .. }| {
             let body = steps.value(*body);
-            // The search prunes a request that the node ignores, so no history would show it.
+            // The request's type is noted as not yet served, because the search prunes a request that the node ignores, and no history
+            // would show it.
             clients.note(body["type"].as_str().unwrap_or_default(), false);
             let message = request(steps, from.client.0, from.number, body);
             self.handle(steps, message, None, out);

@@ -63,6 +63,7 @@ pub(super) struct Failure {
 
 pub(super) struct Steps {
     program: Exchange,
+    /// The names of the nodes, by index.
     pub(super) names: Vec<String>,
     texts: Vec<Rc<str>>,
     ids: HashMap<Rc<str>, Id>,
@@ -211,6 +212,7 @@ impl Steps {
         Ok(outcome)
     }
 
+    /// Adds a printed message to the outcome, as a message to a node or as a reply to a client. Any other receiver is an error.
     fn route(
         &mut self,
         src: &str,

@@ -149,6 +149,7 @@ fn properties(test: &Test, checked: &Checked, violated: Option<String>) -> Verdi
 fn print(Checked { counts, steps, problem, path, ending, warnings }: &Checked, log: &[String]) {
     if *steps > 0 {
         let states = counts.unique;
+        // The initial state counts as generated, although no transition leads to it.
         let transitions = counts.generated.saturating_sub(1);
         let depth = counts.depth;
         println!(

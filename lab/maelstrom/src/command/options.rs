@@ -220,6 +220,7 @@ impl ProgramArgs {
         self.test_with("", self.consistency_models.iter().map(Bounds::exactly).collect())
     }
 
+    /// Builds the test. `nodes_file` is the content of `--nodes-file`, which is empty without that option.
     fn test_with(&self, nodes_file: &str, models: Vec<Bounds>) -> Result<Test, String> {
         let names = nodes_file.split_whitespace().chain(self.nodes.iter().map(|name| name.trim()));
         let names: Vec<String> = names.filter(|_| self.node_count.is_none()).map(str::to_owned).collect();
@@ -270,6 +271,8 @@ impl ProgramArgs {
 }
 
 impl TestArgs {
+    /// Parses `--consistency-models` again from its raw text, because the field in `ProgramArgs` keeps only the stronger bound of each
+    /// model.
     pub(super) fn with_models(self, matches: &ArgMatches) -> TestArgs {
         let names = matches.subcommand().and_then(|(_, test)| test.get_raw("consistency_models"));
         let models = names.into_iter().flatten().filter_map(|name| Bounds::named(name.to_str()?).ok());

@@ -37,6 +37,7 @@ pub(super) struct Client {
     pub(super) answered: BTreeSet<u64>,
     waits: Option<Waiting>,
     process: u64,
+    /// The workload's state for this client, which turns planned operations into requests and may add follow-up requests.
     session: Box<dyn Session>,
 }
 
@@ -73,19 +74,20 @@ impl Engine<'_> {
         let packet = self.set_up(node, &json!({"type": "init", "node_id": names[node], "node_ids": names}));
         self.run.traffic.clients += 1;
         self.log(self.test.logs_network.0, "send", &packet);
-        self.hand_over(node, packet)
+        self.deliver_or_hold(node, packet)
     }
 
+    /// Builds the packet of a setup request (`init`, or the workload's, such as `topology`), and starts its timeout.
     fn set_up(&mut self, node: usize, request: &Value) -> Packet {
         let kind = request["type"].as_str().unwrap_or_default().to_owned();
         self.clients[node].waits = Some(Waiting::Setup(kind, Duration::ZERO));
         let packet = self.packet(node, request);
-        self.extend_setup(node);
+        self.restart_setup_timeout(node);
         packet
     }
 
     /// Restarts the timeout of a node's setup, because a pause does not count.
-    pub(super) fn extend_setup(&mut self, node: usize) {
+    pub(super) fn restart_setup_timeout(&mut self, node: usize) {
         let client = &mut self.clients[node];
         if let Some(Waiting::Setup(_, until)) = &mut client.waits {
             *until = self.now + SETUP_TIMEOUT;
@@ -106,6 +108,7 @@ impl Engine<'_> {
         let clients = self.test.clients;
         let mut all = (0..clients).map(|step| (preferred + step) % clients);
         let Some(client) = all.find(|client| self.clients[nodes + client].is_free()) else { return };
+        // This maps the index of the plan's item to that of its first call, so that shrinking can find the items behind a violation.
         self.run.first_calls.push((self.run.played.len(), self.run.calls.len()));
         self.run.played.push(Planned { at, action: Action::Request(client, operation.clone()) });
         let request = self.clients[nodes + client].session.request(operation);
@@ -113,7 +116,7 @@ impl Engine<'_> {
     }
 
     pub(super) fn final_reads(&mut self) {
-        self.is_over = true;
+        self.has_plan_ended = true;
         let nodes = self.test.nodes.len();
         let clients = self.test.clients;
         let reads: Vec<_> = (0..clients)
@@ -159,13 +162,14 @@ impl Engine<'_> {
             outcome: Outcome::Unknown,
             began,
             ended: began,
-            is_final: self.is_over && self.test.workload.has_final_reads(),
+            is_final: self.has_plan_ended && self.test.workload.has_final_reads(),
         });
         let timeout = Event::Timeout(index, client.sent);
         self.schedule(self.now + self.test.workload.timeout(self.test), timeout);
         self.post(packet);
     }
 
+    /// Gives a request the client's next `msg_id`, records it in the trace, and returns the packet without sending it.
     fn packet(&mut self, index: usize, request: &Value) -> Packet {
         let id = self.next_packet();
         let client = &mut self.clients[index];
@@ -182,13 +186,14 @@ impl Engine<'_> {
         Packet { id, from: End::Client(index), to, message, caller: Some(caller) }
     }
 
+    /// Handles a reply that reaches a client. It completes a call of the workload, or advances the setup of a node.
     pub(super) fn replied(&mut self, index: usize, packet: &Packet) -> Result<(), Broken> {
         self.log(self.test.logs_network.1, "recv", packet);
         let caller = self.caller(index);
         let body = &packet.message.body;
         let Some(waited) = self.clients[index].waits.take_if(|_| packet.caller == Some(caller)) else {
             self.drop_packet(packet, Loss::Down);
-            self.stray(&packet.message, "came after the timeout, or after another reply");
+            self.note_stray_reply(&packet.message, "came after the timeout, or after another reply");
             return Ok(());
         };
         let answer = Cow::Owned(Answer::Done(Body(body.clone())));
@@ -196,7 +201,8 @@ impl Engine<'_> {
         self.trace(Place::Client(caller.client), returned);
         match waited {
             Waiting::Call(call) => {
-                self.kept_bytes += packet.size();
+                // The history keeps the reply, so it counts towards the run's memory limit.
+                self.stored_message_bytes += packet.size();
                 let stamp = self.stamp();
                 let call = &mut self.run.calls[call];
                 call.reply = Some(body.clone());
@@ -221,7 +227,8 @@ impl Engine<'_> {
                 }
                 None => {
                     self.processes[index].is_ready = true;
-                    // Maelstrom has a schema for the reply to `topology`, and none for that to `init`.
+                    // Maelstrom's schema for the reply to `topology` allows no fields besides the standard ones, hence the empty list. A
+                    // breach becomes a warning. The reply to `init` has no schema.
                     if kind != "init"
                         && let Some((_, why)) = refusal(&serde_json::from_str(body).unwrap_or_default(), &[])
                     {
@@ -230,15 +237,18 @@ impl Engine<'_> {
                 }
             },
         }
+        // If this reply ends a node's `init`, the messages that were held back meanwhile can now be delivered.
         if self.processes.get(index).is_some_and(|process| process.waiting != Senders::None) {
-            self.listen(index)?;
+            self.release_held_messages(index)?;
         }
-        if !self.has_begun && self.processes.iter().all(|process| process.is_ready) {
+        if !self.has_plan_begun && self.processes.iter().all(|process| process.is_ready) {
             self.begin_plan();
         }
         Ok(())
     }
 
+    /// Handles the timeout of request `id`, if the client still waits for it. A call's outcome stays unknown, and an unanswered setup
+    /// ends the run.
     pub(super) fn times_out(&mut self, index: usize, id: u64) -> Result<(), Broken> {
         let client = &mut self.clients[index];
         match client.waits.as_ref().filter(|_| client.sent == id) {
@@ -270,7 +280,7 @@ impl Engine<'_> {
     }
 
     /// Counts a reply that no client waits for, and keeps a description of the first.
-    pub(super) fn stray(&mut self, message: &Message, why: &str) {
+    pub(super) fn note_stray_reply(&mut self, message: &Message, why: &str) {
         let Message { src, dest, body } = message;
         let first = || (format!("a reply of {src} to {dest} {why}: {}", brief(body)), 0);
         self.run.strays.get_or_insert_with(first).1 += 1;

@@ -1,8 +1,7 @@
 //! Starts nodes, and begins and ends faults.
 //!
-//! Faults may overlap, so `kills` and `pauses` count those that affect a node, which resumes when the count reaches zero. `lives` counts
-//! its boots, and `ahead` is its clock's offset. `held` has the messages that wait during a pause or during `init`, and `waiting` says
-//! whose messages wait for `init`. `hand_over` delivers a message, or holds it again.
+//! Faults may overlap, so `kills` and `pauses` count those that affect a node, which resumes when the count reaches zero. `held` has the
+//! messages that wait during a pause or during `init`, and `waiting` says whose messages wait for `init`.
 use std::{mem, time::Duration};
 
 use synod_lab_programs::Launch;
@@ -14,20 +13,20 @@ use crate::{Fault, Random, random::purpose};
 impl<'a> Engine<'a> {
     pub(super) fn boot(&mut self, node: usize) -> Result<(), Broken> {
         let process = &mut self.processes[node];
-        process.lives += 1;
+        process.boot_count += 1;
         if self.test.waits_for_init {
             process.waiting = Senders::PeersAndServices;
         }
         let launch = Launch {
             command: self.test.command.clone(),
             environment: vec![("SYNOD_MAELSTROM".into(), "1".into())],
-            seed: Random::new(self.test.seed, &[purpose::PROGRAMS, node as u64, process.lives]).bits(),
+            seed: Random::new(self.test.seed, &[purpose::PROGRAMS, node as u64, process.boot_count]).bits(),
             stderr: self.logs.as_ref().map(|logs| logs.join(format!("{}.log", self.test.nodes[node]))),
             records: process.records.clone(),
             step_timeout: self.test.step_timeout,
         };
         // A node that is starting up is paused, so the messages of faster nodes wait for it, behind `init`.
-        let delay = self.timing.start(self.test.seed, node, process.lives);
+        let delay = self.timing.start(self.test.seed, node, process.boot_count);
         process.pauses += u32::from(delay.is_some());
         let is_paused = process.pauses > 0;
         if let Some(delay) = delay {
@@ -57,7 +56,8 @@ impl<'a> Engine<'a> {
                     self.host.pause(node, true);
                 }
                 Fault::Clock(_, jump) => {
-                    process.ahead += Duration::from_millis(*jump as u64);
+                    // The node's timer runs on its own clock, so the jump makes it due earlier.
+                    process.clock_offset += Duration::from_millis(*jump as u64);
                     self.schedule_wake(node);
                 }
                 _ => {}
@@ -69,6 +69,7 @@ impl<'a> Engine<'a> {
         if let Some(index) = self.network.faults.iter().position(|it| *it == fault) {
             self.network.faults.remove(index);
         }
+        // A clock never jumps back, so that fault has no end to announce.
         if !matches!(fault, Fault::Clock(..)) {
             let names = &self.test.nodes;
             let text = format!("healed: {}", fault.describe(names));
@@ -98,6 +99,7 @@ impl<'a> Engine<'a> {
         for packet in self.take_held(node) {
             self.drop_packet(&packet, synod_protocol::Loss::Down);
         }
+        // If the node had not finished its setup, its client stops waiting. The next boot sends `init` again.
         self.abandon_setup(node);
         self.trace(Place::Node(node_id(node)), StepKind::Crashed { records: 0 });
     }
@@ -108,23 +110,25 @@ impl<'a> Engine<'a> {
             return Ok(());
         }
         self.host.pause(node, false);
-        self.extend_setup(node);
+        // The pause must not count against the time for `init`, and a timer that came due during it must fire now.
+        self.restart_setup_timeout(node);
         self.schedule_wake(node);
-        self.take_held(node).into_iter().try_for_each(|packet| self.hand_over(node, packet))
+        self.take_held(node).into_iter().try_for_each(|packet| self.deliver_or_hold(node, packet))
     }
 
     /// Delivers the messages that have waited for a node's `init`.
-    pub(super) fn listen(&mut self, node: usize) -> Result<(), Broken> {
+    pub(super) fn release_held_messages(&mut self, node: usize) -> Result<(), Broken> {
         self.processes[node].waiting = Senders::None;
-        self.take_held(node).into_iter().try_for_each(|packet| self.hand_over(node, packet))
+        self.take_held(node).into_iter().try_for_each(|packet| self.deliver_or_hold(node, packet))
     }
 
     fn take_held(&mut self, node: usize) -> Vec<Packet> {
         let held = mem::take(&mut self.processes[node].held);
-        self.kept_bytes -= held.iter().map(Packet::size).sum::<u64>();
+        self.stored_message_bytes -= held.iter().map(Packet::size).sum::<u64>();
         held
     }
 
+    /// Records the start or end of a fault, for the report and in the trace.
     fn announce(&mut self, event: FaultEvent, text: String) {
         self.run.faults.push((self.now, text.clone()));
         let step = self.run.trace.push(self.now, Place::Network, StepKind::Fault { what: text.into() });

@@ -1,7 +1,7 @@
 //! Carries messages between nodes, services and clients.
 //!
 //! Services are Maelstrom's built-in stores, such as `lin-kv`. Client `i` sets up node `i`, and later clients run the workload. A wake is
-//! a node's timer. A hello is the line with which a program asks for the stepped mode. `kept_bytes` bounds the memory of stored messages.
+//! a node's timer. A hello is the line with which a program asks for the stepped mode.
 use std::{
     hash::Hasher,
     io::{Write, stderr},
@@ -68,11 +68,12 @@ impl Engine<'_> {
     }
 
     pub(super) fn arrives(&mut self, packet: Packet) -> Result<(), Broken> {
-        self.kept_bytes -= packet.size();
+        self.stored_message_bytes -= packet.size();
         let to = match packet.to {
             End::Client(client) => return self.replied(client, &packet),
             End::Server(to) => to,
         };
+        // An index beyond the nodes names a service.
         let Some(process) = self.processes.get(to) else { return self.serve(to, &packet) };
         match packet.from {
             _ if process.kills > 0 => self.drop_packet(&packet, Loss::Down),
@@ -81,7 +82,7 @@ impl Engine<'_> {
             }
             // A node that starts again gets no request of the workload before its topology.
             End::Client(client) if client != to && !process.is_ready => self.drop_packet(&packet, Loss::Down),
-            _ => self.hand_over(to, packet)?,
+            _ => self.deliver_or_hold(to, packet)?,
         }
         Ok(())
     }
@@ -91,14 +92,14 @@ impl Engine<'_> {
     }
 
     /// Delivers a packet to a node, or holds it while the node is paused or still handling `init`.
-    pub(super) fn hand_over(&mut self, node: usize, packet: Packet) -> Result<(), Broken> {
+    pub(super) fn deliver_or_hold(&mut self, node: usize, packet: Packet) -> Result<(), Broken> {
         let waits = match (packet.from, self.processes[node].waiting) {
             (End::Client(_), _) | (_, Senders::None) => false,
             (End::Server(from), Senders::Peers) => from < self.processes.len(),
             (End::Server(_), Senders::PeersAndServices) => true,
         };
         if waits || self.processes[node].pauses > 0 {
-            self.kept_bytes += packet.size();
+            self.stored_message_bytes += packet.size();
             self.processes[node].held.push(packet);
             return Ok(());
         }
@@ -108,6 +109,7 @@ impl Engine<'_> {
         self.step(node, Some((line, input)))
     }
 
+    /// Fires a node's timer, unless the node has set another time since, or is paused.
     pub(super) fn wake(&mut self, node: usize, wake: Duration) -> Result<(), Broken> {
         let process = &mut self.processes[node];
         if process.wake != Some(wake) || process.pauses > 0 {
@@ -126,10 +128,12 @@ impl Engine<'_> {
     pub(super) fn schedule_wake(&mut self, node: usize) {
         let process = &self.processes[node];
         if let Some(wake) = process.wake {
-            self.schedule(self.now.max(wake.saturating_sub(process.ahead)), Event::Wake(node, wake));
+            self.schedule(self.now.max(wake.saturating_sub(process.clock_offset)), Event::Wake(node, wake));
         }
     }
 
+    /// Runs one step of a node, and applies its writes, its timer and its messages. `input` has the line for the program and its form for
+    /// the trace, and is `None` for a timer.
     fn step(
         &mut self,
         node: usize,
@@ -137,7 +141,7 @@ impl Engine<'_> {
     ) -> Result<(), Broken> {
         let (line, input) = input.unzip();
         let process = &mut self.processes[node];
-        let output = self.host.step(node, self.now + process.ahead, line.as_deref());
+        let output = self.host.step(node, self.now + process.clock_offset, line.as_deref());
         process.last_input = line.or(process.last_input.take());
         let output = output.map_err(|why| self.broken(node, why))?;
         let process = &mut self.processes[node];
@@ -183,7 +187,7 @@ impl Engine<'_> {
             let limit = format!("{MAX_MESSAGES} messages or {} MiB", MAX_BYTES >> 20);
             return Err(bad(format!("is part of a flood (all nodes together may send {limit} a second)")));
         }
-        if self.kept_bytes > self.test.most_kept_bytes {
+        if self.stored_message_bytes > self.test.most_kept_bytes {
             let limit = self.test.most_kept_bytes >> 20;
             return Err(bad(format!(
                 "is part of a flood (replies and undelivered messages may take {limit} MiB)"
@@ -218,6 +222,7 @@ impl Engine<'_> {
         server.or_else(|| self.clients.iter().position(|client| client.name == name).map(End::Client))
     }
 
+    /// Lets a built-in service answer a node's request.
     fn serve(&mut self, service: usize, packet: &Packet) -> Result<(), Broken> {
         let End::Server(node) = packet.from else { return Ok(()) };
         self.log(self.test.logs_network.1, "recv", packet);
@@ -249,7 +254,7 @@ impl Engine<'_> {
             let (place, caller) = if let End::Client(client) = to {
                 let id = Head::of(&message.body).in_reply_to;
                 let why = match id.as_u64() {
-                    // A fault can duplicate a forwarded request, or make a node forward it again.
+                    // A second reply is reported only before any fault, since a fault can make a forwarded request arrive twice.
                     Some(id) => (!self.clients[client].answered.insert(id) && self.run.faults.is_empty())
                         .then_some("a request got a second reply"),
                     None => (!id.is_null()).then_some("`in_reply_to` must be an integer"),
@@ -260,7 +265,7 @@ impl Engine<'_> {
                 // The trace has no call to attach a stray reply to.
                 let Some(number) = id.as_u64().filter(|it| (1..=self.clients[client].sent).contains(it))
                 else {
-                    self.stray(&message, "has no `in_reply_to` with the `msg_id` of a request");
+                    self.note_stray_reply(&message, "has no `in_reply_to` with the `msg_id` of a request");
                     continue;
                 };
                 let via = node_id(self.clients[client].node);
@@ -294,8 +299,10 @@ impl Engine<'_> {
         };
         traffic.servers += 1;
         traffic.server_bytes += packet.message.body.len() as u64;
+        // The matrix covers only nodes, so a message from or to a service is counted separately.
         *traffic.links.get_mut(from).and_then(|row| row.get_mut(to)).unwrap_or(&mut traffic.services) += 1;
         self.let_replies_in(from, to);
+        // There is one delay for each copy that arrives: none if the packet is lost, and several if it is duplicated.
         let delays = self.network.delays(from, to);
         let Some((first, others)) = delays.split_first() else {
             return self.drop_packet(&packet, Loss::Lost);
@@ -314,7 +321,7 @@ impl Engine<'_> {
             return;
         };
         if is_peer {
-            let event = Event::Listens(node, process.lives);
+            let event = Event::Listens(node, process.boot_count);
             self.schedule(self.now, event);
         } else {
             process.waiting = Senders::Peers;
@@ -328,15 +335,16 @@ impl Engine<'_> {
     }
 
     fn deliver_after(&mut self, delay: Duration, packet: Packet) {
-        self.kept_bytes += packet.size();
+        self.stored_message_bytes += packet.size();
         let sender = match packet.from {
             End::Server(server) => server,
             End::Client(client) => self.test.nodes.len() + Services::NAMES.len() + client,
         };
-        let arrival = self.timing.arrival(self.test.seed, sender, self.now, &mut self.left[sender]);
+        let arrival = self.timing.arrival(self.test.seed, sender, self.now, &mut self.last_departure[sender]);
         self.schedule(arrival + delay, Event::Arrives(Box::new(packet)));
     }
 
+    /// Converts a packet to the input that the trace records.
     fn input(&mut self, packet: &Packet) -> (PacketId, Input<Foreign>) {
         let body = Body(packet.message.body.clone());
         let input = match (packet.caller, packet.from) {

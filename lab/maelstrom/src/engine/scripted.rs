@@ -51,6 +51,7 @@ impl Test {
         let broken = (0..up).try_for_each(|node| engine.boot(node)).err();
         let mut scripted = Scripted { engine, broken };
         script(&mut scripted);
+        // `conclude` checks the run and writes its files. `false` says that it did not run in real time.
         let result = self.conclude(&plan, scripted.engine.finish(scripted.broken), false, folder, &|_| {})?;
         // The empty plan would not repeat this run.
         folder.map(|folder| fs::remove_file(folder.join(files::PLAN))).transpose()?;
@@ -78,6 +79,7 @@ impl<'a> Scripted<'a> {
     pub fn pass(&mut self, time: Duration, awake: &[usize]) -> Vec<Held> {
         let until = self.engine.now + time;
         let mut held = Vec::new();
+        // An earlier call may have discarded these nodes' timer events, so they are scheduled again.
         awake.iter().for_each(|node| self.engine.schedule_wake(*node));
         while let Some(next) = self.engine.queue.first_entry().filter(|next| next.key().0 <= until) {
             self.engine.now = next.key().0;
@@ -102,14 +104,14 @@ impl<'a> Scripted<'a> {
 
     /// Drops a message, so that the timeline shows it as lost.
     pub fn lose(&mut self, held: Held) {
-        self.engine.kept_bytes -= held.packet.size();
+        self.engine.stored_message_bytes -= held.packet.size();
         self.engine.drop_packet(&held.packet, Loss::Lost);
     }
 
     /// Returns a copy, which the script can deliver at another time.
     pub fn duplicate(&mut self, held: &Held) -> Held {
         let copy = self.engine.duplicate(&held.packet);
-        self.engine.kept_bytes += copy.size();
+        self.engine.stored_message_bytes += copy.size();
         Held { packet: copy, body: held.body.clone(), ..*held }
     }
 
@@ -117,6 +119,7 @@ impl<'a> Scripted<'a> {
     pub fn request(&mut self, node: usize, request: Value) {
         let nodes = self.engine.test.nodes.len();
         let clients = &self.engine.clients;
+        // The first `nodes` clients only set the nodes up. The others are assigned to the nodes round-robin.
         if let Some(client) = (nodes + node..clients.len()).step_by(nodes).find(|it| clients[*it].is_free()) {
             self.engine.call(client, request);
         }
@@ -130,6 +133,7 @@ impl<'a> Scripted<'a> {
         });
     }
 
+    /// Does the work unless a node has already broken the run, and remembers the first failure.
     fn attempt(&mut self, work: impl FnOnce(&mut Engine<'a>) -> Result<(), Broken>) {
         if self.broken.is_none() {
             self.broken = work(&mut self.engine).err();

@@ -30,19 +30,20 @@ impl Workload for Kafka {
     fn requests(&self, _: &Test) -> Requests {
         let mut keys = Keys::new(self.0.key_count.unwrap_or(10), self.0.max_writes_per_key);
         Box::new(move |random| {
+            // Of eight requests, four are sends, three are polls, and one assigns other logs.
             let choice = random.below(8);
-            let mut some = Vec::new();
+            let mut chosen_keys = Vec::new();
             if choice < 4 {
                 let (key, message) = keys.take(random);
                 return json!({"type": "send", "key": key.to_string(), "msg": message});
             }
             for _ in 0..=random.below(4) {
                 let key = keys.any(random).to_string();
-                if !some.contains(&key) {
-                    some.push(key);
+                if !chosen_keys.contains(&key) {
+                    chosen_keys.push(key);
                 }
             }
-            json!({"type": if choice < 7 { "poll" } else { "assign" }, "keys": some})
+            json!({"type": if choice < 7 { "poll" } else { "assign" }, "keys": chosen_keys})
         })
     }
 
@@ -153,10 +154,13 @@ impl Session for Consumer {
         }
     }
 
+    /// Drains the logs whose ends are still unread. It needs no immediate retries, because the engine calls it again.
     fn retry(&mut self) -> Option<Value> {
         self.drain(self.ends.keys().cloned().collect(), 0)
     }
 
+    /// Advances the offsets past what a poll returned. A normal poll is followed by a commit. A final poll is followed by another, until
+    /// the current batch of logs yields nothing new, and then by the next batch.
     fn follow_up(&mut self, call: &Call) -> Option<Value> {
         if call.kind() != "poll" {
             return None;

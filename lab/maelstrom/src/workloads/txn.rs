@@ -183,6 +183,7 @@ fn check_reads(transactions: &[Transaction], findings: &mut Findings) {
                 Operation::Append { key: written, value } if written == key => Some(value),
                 _ => None,
             });
+            // The read shows a foreign write if it returns anything besides this transaction's latest own write.
             has_seen_another |=
                 found.len() > usize::from(own.is_some()) || found.last().is_some_and(|it| Some(it) != own);
             if own.is_some() && found.is_empty() {

@@ -18,7 +18,7 @@ use synod_lab_maelstrom::{
 };
 
 /// One step of a program: its input, its state, and what it has printed.
-struct Turn {
+struct NodeStep {
     input: Value,
     state: Value,
     /// This count belongs to the process, so it is state that the checker does not see.
@@ -27,7 +27,7 @@ struct Turn {
     has_exited: bool,
 }
 
-impl Turn {
+impl NodeStep {
     fn kind(&self) -> String {
         self.input["body"]["type"].as_str().unwrap().into()
     }
@@ -49,7 +49,7 @@ impl Turn {
     }
 }
 
-fn check_within(workload: Name, nodes: usize, bounds: Bounds, program: fn(&mut Turn)) -> Checked {
+fn check_within(workload: Name, nodes: usize, bounds: Bounds, program: fn(&mut NodeStep)) -> Checked {
     let start = |_| {
         let steps = Cell::new(0);
         Ok(Box::new(move |message: &str, extra: &str| {
@@ -57,10 +57,11 @@ fn check_within(workload: Name, nodes: usize, bounds: Bounds, program: fn(&mut T
             input["synod"] = serde_json::from_str(&format!("{{{extra}}}")).unwrap();
             let state = input["synod"]["state"].clone();
             let steps_of_process = steps.replace(steps.get() + 1);
-            let mut turn = Turn { input, state, steps_of_process, step: Step::default(), has_exited: false };
-            program(&mut turn);
-            turn.step.done["state"] = turn.state;
-            if turn.has_exited { Err(Stopped::Exited("exited with code 1".into())) } else { Ok(turn.step) }
+            let mut node =
+                NodeStep { input, state, steps_of_process, step: Step::default(), has_exited: false };
+            program(&mut node);
+            node.step.done["state"] = node.state;
+            if node.has_exited { Err(Stopped::Exited("exited with code 1".into())) } else { Ok(node.step) }
         }) as Exchange)
     };
     Test::new(vec!["node".into()], workload.with(Options::default()), nodes).check_with(
@@ -70,7 +71,7 @@ fn check_within(workload: Name, nodes: usize, bounds: Bounds, program: fn(&mut T
     )
 }
 
-fn check(workload: Name, nodes: usize, budget: &str, program: fn(&mut Turn)) -> Checked {
+fn check(workload: Name, nodes: usize, budget: &str, program: fn(&mut NodeStep)) -> Checked {
     check_within(workload, nodes, Bounds { budget: budget.parse().unwrap(), most_states: 100_000 }, program)
 }
 
@@ -98,46 +99,46 @@ fn insert(set: &mut Value, value: &Value) {
 
 /// Ports the broadcast example of the Python and Go libraries. On each timer it resends the values that a peer has not acknowledged
 /// (`owed`).
-fn gossip(turn: &mut Turn) {
-    let kind = turn.kind();
-    let src = turn.input["src"].as_str().unwrap().to_owned();
-    let values = if kind == "broadcast" { vec![turn.field("message")] } else { list(&turn.field("values")) };
+fn gossip(node: &mut NodeStep) {
+    let kind = node.kind();
+    let src = node.input["src"].as_str().unwrap().to_owned();
+    let values = if kind == "broadcast" { vec![node.field("message")] } else { list(&node.field("values")) };
     match &*kind {
         "init" => {
-            turn.state = json!({"seen": [], "owed": {}});
-            list(&turn.input["synod"]["records"])
+            node.state = json!({"seen": [], "owed": {}});
+            list(&node.input["synod"]["records"])
                 .iter()
-                .for_each(|value| insert(&mut turn.state["seen"], value));
+                .for_each(|value| insert(&mut node.state["seen"], value));
         }
         "topology" => {
-            for peer in list(&turn.field("topology")[turn.input["dest"].as_str().unwrap()]) {
-                turn.state["owed"][peer.as_str().unwrap()] = turn.state["seen"].clone();
+            for peer in list(&node.field("topology")[node.input["dest"].as_str().unwrap()]) {
+                node.state["owed"][peer.as_str().unwrap()] = node.state["seen"].clone();
             }
         }
         "broadcast" | "gossip" => {
-            let seen = list(&turn.state["seen"]);
+            let seen = list(&node.state["seen"]);
             for value in values.iter().filter(|value| !seen.contains(value)) {
-                turn.step.records.push(value.to_string());
-                insert(&mut turn.state["seen"], value);
-                let owed = turn.state["owed"].as_object_mut().unwrap();
+                node.step.records.push(value.to_string());
+                insert(&mut node.state["seen"], value);
+                let owed = node.state["owed"].as_object_mut().unwrap();
                 owed.iter_mut().filter(|(peer, _)| **peer != src).for_each(|(_, owed)| insert(owed, value));
             }
-            turn.reply(if kind == "gossip" { json!({"values": values}) } else { json!({}) });
+            node.reply(if kind == "gossip" { json!({"values": values}) } else { json!({}) });
         }
         "gossip_ok" => {
-            turn.state["owed"][&src].as_array_mut().unwrap().retain(|value| !values.contains(value))
+            node.state["owed"][&src].as_array_mut().unwrap().retain(|value| !values.contains(value))
         }
-        "read" => turn.reply(json!({"messages": turn.state["seen"]})),
+        "read" => node.reply(json!({"messages": node.state["seen"]})),
         _ => {
-            for (peer, owed) in turn.state["owed"].as_object().cloned().unwrap() {
+            for (peer, owed) in node.state["owed"].as_object().cloned().unwrap() {
                 if owed != json!([]) {
-                    turn.send(&peer.into(), json!({"type": "gossip", "values": owed}));
+                    node.send(&peer.into(), json!({"type": "gossip", "values": owed}));
                 }
             }
         }
     }
     if kind == "init" || kind == "timer" {
-        turn.step.timers.push(Timer { name: "gossip".into(), delay: Some(Default::default()) });
+        node.step.timers.push(Timer { name: "gossip".into(), delay: Some(Default::default()) });
     }
 }
 
@@ -152,9 +153,9 @@ fn gossip_survives_a_loss_and_a_crash() {
 
 #[test]
 fn a_node_without_records_loses_a_value_in_four_steps() {
-    let forgetful = |turn: &mut Turn| {
-        gossip(turn);
-        turn.step.records.clear();
+    let forgetful = |node: &mut NodeStep| {
+        gossip(node);
+        node.step.records.clear();
     };
     valid(&check(Name::Broadcast, 2, "requests=1,timers=2,drops=1", forgetful));
     let checked = check(Name::Broadcast, 1, "requests=1,crashes=1", forgetful);
@@ -171,10 +172,10 @@ fn a_node_without_records_loses_a_value_in_four_steps() {
 
 #[test]
 fn a_node_that_sends_once_fails_only_if_a_message_is_lost() {
-    let once = |turn: &mut Turn| {
-        gossip(turn);
-        if turn.kind() == "timer" {
-            turn.state["owed"].as_object_mut().unwrap().values_mut().for_each(|owed| *owed = json!([]));
+    let once = |node: &mut NodeStep| {
+        gossip(node);
+        if node.kind() == "timer" {
+            node.state["owed"].as_object_mut().unwrap().values_mut().for_each(|owed| *owed = json!([]));
         }
     };
     valid(&check(Name::Broadcast, 2, "requests=1,timers=1,duplicates=1", once));
@@ -184,29 +185,29 @@ fn a_node_that_sends_once_fails_only_if_a_message_is_lost() {
 }
 
 /// Serves every other workload from the records of one node, and tells no other node.
-fn loner(turn: &mut Turn) {
-    if turn.kind() == "init" {
-        turn.state = turn.input["synod"]["records"].clone();
+fn isolated_server(node: &mut NodeStep) {
+    if node.kind() == "init" {
+        node.state = node.input["synod"]["records"].clone();
         return;
     }
-    let mut log = list(&turn.state);
+    let mut log = list(&node.state);
     let before = log.len();
     let last = log.last().cloned().unwrap_or_default();
-    let (reply, new) = match &*turn.kind() {
-        "echo" => (json!({"echo": turn.field("echo")}), None),
+    let (reply, new) = match &*node.kind() {
+        "echo" => (json!({"echo": node.field("echo")}), None),
         "generate" => (json!({"id": before}), Some(json!(0))),
-        "add" => (json!({}), Some(turn.field("delta"))),
-        "read" if turn.field("key").is_null() => {
+        "add" => (json!({}), Some(node.field("delta"))),
+        "read" if node.field("key").is_null() => {
             (json!({"value": log.iter().filter_map(Value::as_i64).sum::<i64>()}), None)
         }
         "read" => (json!({"value": last}), None),
-        "write" => (json!({}), Some(turn.field("value"))),
-        "cas" if last == turn.field("from") => (json!({}), Some(turn.field("to"))),
+        "write" => (json!({}), Some(node.field("value"))),
+        "cas" if last == node.field("from") => (json!({}), Some(node.field("to"))),
         "cas" => (json!({"type": "error", "code": if before == 0 { 20 } else { 22 }}), None),
-        "send" => (json!({"offset": before}), Some(turn.field("msg"))),
+        "send" => (json!({"offset": before}), Some(node.field("msg"))),
         "poll" => (json!({"msgs": {"k": log.iter().enumerate().collect::<Vec<_>>()}}), None),
         _ => {
-            let mut operations = list(&turn.field("txn"));
+            let mut operations = list(&node.field("txn"));
             let write = operations.iter().find(|operation| operation[0] != "r").cloned();
             for read in operations.iter_mut().filter(|operation| operation[0] == "r") {
                 let written = log.iter().find(|write| write[1] == read[1]);
@@ -215,10 +216,10 @@ fn loner(turn: &mut Turn) {
             (json!({"txn": operations}), write)
         }
     };
-    turn.step.records.extend(new.iter().map(Value::to_string));
+    node.step.records.extend(new.iter().map(Value::to_string));
     log.extend(new);
-    turn.state = log.into();
-    turn.reply(reply);
+    node.state = log.into();
+    node.reply(reply);
 }
 
 #[test]
@@ -232,22 +233,22 @@ fn each_workload_accepts_one_server_and_rejects_two_that_do_not_talk() {
         (Name::TxnRwRegister, "not strict-serializable"),
         (Name::TxnListAppend, "not strict-serializable"),
     ] {
-        valid(&check(workload, 1, "requests=3,crashes=1", loner));
-        expect(&check(workload, 2, "requests=2", loner), Verdict::Invalid, finding);
+        valid(&check(workload, 1, "requests=3,crashes=1", isolated_server));
+        expect(&check(workload, 2, "requests=2", isolated_server), Verdict::Invalid, finding);
     }
-    valid(&check(Name::Echo, 2, "requests=2,crashes=1", loner));
-    let deaf = |turn: &mut Turn| turn.reply(json!({"echo": "a"}));
+    valid(&check(Name::Echo, 2, "requests=2,crashes=1", isolated_server));
+    let deaf = |node: &mut NodeStep| node.reply(json!({"echo": "a"}));
     expect(&check(Name::Echo, 1, "requests=2", deaf), Verdict::Invalid, "wrong echo");
 }
 
 #[test]
 fn two_lives_that_send_requests_start_at_different_times() {
-    let ids_from_the_clock = |turn: &mut Turn| match &*turn.kind() {
-        "init" => turn.state = turn.input["synod"]["now"].clone(),
+    let ids_from_the_clock = |node: &mut NodeStep| match &*node.kind() {
+        "init" => node.state = node.input["synod"]["now"].clone(),
         "generate" => {
-            turn.state = (turn.state.as_u64().unwrap() + 1).into();
-            turn.send(&"n0".into(), json!({"type": "ping", "msg_id": turn.state}));
-            turn.reply(json!({"id": turn.state}));
+            node.state = (node.state.as_u64().unwrap() + 1).into();
+            node.send(&"n0".into(), json!({"type": "ping", "msg_id": node.state}));
+            node.reply(json!({"id": node.state}));
         }
         _ => {}
     };
@@ -256,42 +257,42 @@ fn two_lives_that_send_requests_start_at_different_times() {
 
 #[test]
 fn a_step_that_fails_is_reported_with_its_path_even_during_the_recovery() {
-    let fragile = |turn: &mut Turn| {
-        gossip(turn);
-        turn.has_exited = turn.kind() == "gossip_ok";
+    let fragile = |node: &mut NodeStep| {
+        gossip(node);
+        node.has_exited = node.kind() == "gossip_ok";
     };
     let checked = check(Name::Broadcast, 2, "requests=1", fragile);
     expect(&checked, Verdict::Broken, "when it handled gossip_ok");
     expect(&checked, Verdict::Broken, "exited with code 1");
     assert_eq!((checked.path.len(), checked.ending.len()), (2, 1));
-    let noisy = |turn: &mut Turn| turn.step.lines.push("starting".into());
+    let noisy = |node: &mut NodeStep| node.step.lines.push("starting".into());
     expect(&check(Name::Echo, 1, "requests=1", noisy), Verdict::Broken, "is not JSON");
-    let lost = |turn: &mut Turn| turn.send(&"n7".into(), json!({"type": "ping"}));
+    let lost = |node: &mut NodeStep| node.send(&"n7".into(), json!({"type": "ping"}));
     expect(&check(Name::Echo, 1, "requests=1", lost), Verdict::Broken, "`n7`, which does not exist");
 }
 
 #[test]
 fn what_the_checker_cannot_see_is_never_called_valid_or_invalid() {
-    let unknown = |program: fn(&mut Turn), why| {
+    let unknown = |program: fn(&mut NodeStep), why| {
         expect(&check(Name::UniqueIds, 1, "requests=2", program), Verdict::Unknown, why);
     };
-    unknown(|turn| turn.reply(json!({"id": turn.steps_of_process})), "not deterministic");
+    unknown(|node| node.reply(json!({"id": node.steps_of_process})), "not deterministic");
     unknown(
-        |turn| turn.step.done["uncheckable"] = "reads the clock".into(),
+        |node| node.step.done["uncheckable"] = "reads the clock".into(),
         "reported that it reads the clock",
     );
-    unknown(|turn| turn.send(&"lin-kv".into(), json!({"type": "read"})), "has no services");
+    unknown(|node| node.send(&"lin-kv".into(), json!({"type": "read"})), "has no services");
     unknown(|_| {}, "no `generate` request was served");
-    unknown(|turn| turn.reply(json!({"type": "error", "code": 11})), "no `generate` request was served");
-    let mute = |turn: &mut Turn| {
-        if turn.kind() != "read" {
-            gossip(turn);
+    unknown(|node| node.reply(json!({"type": "error", "code": 11})), "no `generate` request was served");
+    let mute = |node: &mut NodeStep| {
+        if node.kind() != "read" {
+            gossip(node);
         }
     };
     expect(&check(Name::Broadcast, 1, "requests=1", mute), Verdict::Unknown, "does not serve its last read");
-    let never_reads = |turn: &mut Turn| {
-        if turn.kind() != "read" {
-            loner(turn);
+    let never_reads = |node: &mut NodeStep| {
+        if node.kind() != "read" {
+            isolated_server(node);
         }
     };
     let checked = check(Name::LinKv, 1, "requests=2", never_reads);

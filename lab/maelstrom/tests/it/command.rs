@@ -110,6 +110,7 @@ fn a_long_dash_is_read_as_two_short_ones() {
 #[test]
 #[ignore = "slow"]
 fn the_printed_command_replays_a_shrunk_failure() {
+    // Shrinking needs virtual time, which this machine lacks if it has only one mode.
     if modes().len() == 1 {
         return;
     }
@@ -140,7 +141,7 @@ fn a_program_that_cannot_start_gets_a_remedy() {
 
 /// Requires one sentence with the node, its last input and the end of its stderr, and that the node's child has ended too.
 #[track_caller]
-fn breaks(name: &str, options: &str, script: &str, code: i32, sentence: &str) {
+fn assert_node_fails(name: &str, options: &str, script: &str, code: i32, sentence: &str) {
     let folder = folder(name);
     let pipe = "exec 3>alive; sleep 600 >/dev/null 2>&1 &";
     let prepare = "mkfifo alive; echo ready >&2; cat alive";
@@ -170,7 +171,7 @@ fn a_line_that_is_no_message_is_quoted() {
             (&format!("src=n9; {INIT} wait"), "has a `dest` that is not a node"),
             (r#"reply '"ok"'; wait"#, "answers `init` with something other than `init_ok`"),
         ] {
-            breaks("line", mode, script, 255, sentence);
+            assert_node_fails("line", mode, script, 255, sentence);
         }
     }
 }
@@ -178,7 +179,7 @@ fn a_line_that_is_no_message_is_quoted() {
 #[test]
 fn an_exit_is_reported_with_its_code() {
     for mode in modes() {
-        breaks("exit", mode, "exit 3", 255, "✗ n0 exited with code 3");
+        assert_node_fails("exit", mode, "exit 3", 255, "✗ n0 exited with code 3");
     }
 }
 
@@ -186,7 +187,13 @@ fn an_exit_is_reported_with_its_code() {
 #[ignore = "slow"]
 fn a_line_without_an_end_is_a_flood() {
     for mode in modes() {
-        breaks("flood", mode, "cat /dev/zero", 255, "✗ n0 printed more than 100000 lines or 64 MiB at once");
+        assert_node_fails(
+            "flood",
+            mode,
+            "cat /dev/zero",
+            255,
+            "✗ n0 printed more than 100000 lines or 64 MiB at once",
+        );
     }
 }
 
@@ -194,8 +201,8 @@ fn a_line_without_an_end_is_a_flood() {
 #[test]
 fn silence_loops_and_floods_end_the_test_in_virtual_time() {
     for mode in modes().into_iter().filter(|mode| *mode == "--mode virtual") {
-        breaks("silence", mode, "wait", 255, "✗ n0 did not answer `init` within 20s");
-        breaks("silence", mode, "yes '{}'", 255, "✗ n0 printed more than 100000 lines");
+        assert_node_fails("silence", mode, "wait", 255, "✗ n0 did not answer `init` within 20s");
+        assert_node_fails("silence", mode, "yes '{}'", 255, "✗ n0 printed more than 100000 lines");
         let ran = node("silence", "--step-timeout 0.5", "while :; do :; done");
         ran.says(2, &["? n0 was still busy with one input after 500ms", "its last input"]);
     }

@@ -105,6 +105,7 @@ fn a_late_reply_does_not_answer_the_next_request() {
     let plan = Plan { items: vec![hello(0, 0), hello(1000, 0), hello(5500, 0)], end: 6000 * MS };
     let result = play(&test, &plan, slow);
     assert_eq!(outcomes(&result), [Outcome::Unknown; 2]);
+    // After a timeout, a client continues under a new process number, as in Jepsen.
     assert_ne!(result.run.calls[0].process, result.run.calls[1].process);
     assert_snapshot!(labelled(&result.explain(&test), "note:"), @r#"note: clients ignored 1 of the replies; a reply of n0 to c2 came after the timeout, or after another reply: {"echo":"hello","in_reply_to":1,"type":"echo_ok"}"#);
 }
@@ -194,6 +195,7 @@ fn a_run_keeps_a_bounded_amount_of_messages() {
     valid(&run(&test, chatty));
     let mut plan = Plan::draw(&test);
     plan.items.push(fault(0, 4000, Fault::Pause(vec![1])));
+    // Clients 1 and 3 talk to the paused n1. Without their requests, only n0's noise piles up there.
     plan.items.retain(|item| !matches!(item.action, synod_lab_maelstrom::Action::Request(1 | 3, _)));
     assert!(is_flood(&test, play(&test, &plan, chatty)), "messages wait for a paused node");
     let wordy = |node: &mut Node| node.reply(json!({"echo": "x".repeat(20_000)}));

@@ -46,6 +46,7 @@ impl Program for SlowStarter {
                 return Err(Stopped::Exited("early".into()));
             }
             (Some(_), _) => {}
+            // There is no input, so the timer has fired.
             (None, _) => {
                 if !std::mem::replace(&mut self.is_ready, true) {
                     let reply = json!({"type": "init_ok", "in_reply_to": self.init["body"]["msg_id"]});
@@ -59,6 +60,7 @@ impl Program for SlowStarter {
     }
 }
 
+/// Runs two slow starters, and restarts n0 while n1 keeps pinging it.
 fn restart(test: &Test, asks: Option<&'static str>) -> Run {
     let plan = Plan { items: vec![fault(50, 100, Fault::Kill(vec![0]))], end: 500 * MS };
     let start = |_: &Launch| Ok(Box::new(SlowStarter { asks, ..SlowStarter::default() }) as Box<dyn Program>);

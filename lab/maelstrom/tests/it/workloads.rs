@@ -39,16 +39,16 @@ fn replies_need_their_type_and_fields() {
     for reply in [json!({}), json!({"type": "ok", "id": 1}), json!({"type": "error", "code": "busy"})] {
         invalid(&run(&test, move |node| node.reply(reply.clone())), "malformed reply");
     }
-    let chatty = |node: &mut Node| {
+    let with_extra_field = |node: &mut Node| {
         node.reply(
             json!({"id": node.now.as_nanos() as u64 + node.src[1..].parse::<u64>().unwrap(), "by": "me"}),
         )
     };
-    doubted(&run(&test, chatty), "extra field");
+    doubted(&run(&test, with_extra_field), "extra field");
     let mut strict = test.clone();
     strict.is_strict = true;
-    invalid(&run(&strict, chatty), "extra field");
-    invalid(&run(&strict, move |node| (0..2).for_each(|_| chatty(node))), "odd reply");
+    invalid(&run(&strict, with_extra_field), "extra field");
+    invalid(&run(&strict, move |node| (0..2).for_each(|_| with_extra_field(node))), "odd reply");
     invalid(&run(&strict, |node| node.send(&node.src.clone(), &json!({"in_reply_to": 1.0}))), "odd reply");
     invalid(&run(&strict, |node| node.reply(json!({"type": "error", "code": 13, "text": 5}))), "odd reply");
 }
@@ -66,14 +66,14 @@ fn a_node_that_refuses_everything_is_not_valid() {
 fn errors_count_against_availability() {
     let mut test = test(Name::UniqueIds, 1);
     for code in [11, 13, 20, 22] {
-        let moody = move |node: &mut Node| match node.count("n") {
+        let refuses_once = move |node: &mut Node| match node.count("n") {
             7 => node.refuse(code),
             id => node.reply(json!({"id": id})),
         };
         test.availability = Some(0.9);
-        valid(&run(&test, moody));
+        valid(&run(&test, refuses_once));
         test.availability = Some(1.0);
-        invalid(&run(&test, moody), "unavailable");
+        invalid(&run(&test, refuses_once), "unavailable");
     }
 }
 
@@ -240,12 +240,12 @@ fn a_node_without_a_final_read_is_not_valid() {
 
 #[test]
 fn final_reads_that_differ_in_an_unacknowledged_value_raise_a_doubt() {
-    let hoarder = |node: &mut Node| match node.body["message"] == 2 {
+    let keeps_one_silently = |node: &mut Node| match node.body["message"] == 2 {
         true => node.state["2"] = 2.into(),
         false => forward(node),
     };
     let items = [1, 2].map(|value| request(value, 0, json!({"type": "broadcast", "message": value}))).into();
-    doubted(&play(&test(Name::Broadcast, 2), &Plan { items, end: 5 * MS }, hoarder), "divergence");
+    doubted(&play(&test(Name::Broadcast, 2), &Plan { items, end: 5 * MS }, keeps_one_silently), "divergence");
 }
 
 #[test]
@@ -276,6 +276,7 @@ fn a_counter_may_have_any_of_the_deltas_with_an_unknown_outcome() {
         };
         play(&test(Name::PnCounter, 1), &plan, node).findings.violations.is_empty()
     };
+    // The 1 was acknowledged and the 2 refused, so the sum is 1, plus up to four times 4, and perhaps minus 5.
     assert_eq!((-6..24).filter(is_possible).collect::<Vec<_>>(), [-4, 0, 1, 4, 5, 8, 9, 12, 13, 17]);
 }
 

@@ -34,6 +34,7 @@ mod signals;
 pub(super) use launcher::launch_if_asked;
 
 struct Traced {
+    /// The process group of the program, with the watchdog that limits the real time of a step.
     group: group::Group,
     streams: streams::Streams,
     processes: Vec<processes::Process>,
@@ -131,8 +132,10 @@ pub(super) fn start(launch: &Launch) -> Result<Box<dyn Program>, Stopped> {
         pin: None,
         ending: None,
     };
+    // This replaces the process's clock and initial random bytes with virtual ones.
     let memory = exec::prepare(first, &mut traced.random)?;
     traced.add_process(first, memory);
+    // The first thread of a process has the id of that process.
     traced.add_thread(first, first);
     Ok(Box::new(traced))
 }
@@ -150,6 +153,7 @@ impl Program for Traced {
         self.pin = pin::Pin::here();
         let result = self.run_until_idle();
         self.pin = None;
+        // If the watchdog killed the program, that reason takes precedence over the tracing error that followed.
         let result = self.group.end_step().and(result.map_err(Stopped::from));
         if result.is_err() || self.ending.is_some() {
             self.group.kill();

@@ -72,6 +72,7 @@ fn hang(name: &str) -> String {
 
 fn one_seed_gives_one_run_also_from_parallel_threads() {
     let first = answers_of_threads(1);
+    // Four threads answer each of the three lines.
     assert_eq!(first.len(), 12);
     let others: Vec<_> = (0..4).map(|_| thread::spawn(|| answers_of_threads(1))).collect();
     others.into_iter().for_each(|other| assert_eq!(other.join().unwrap(), first));
@@ -194,6 +195,7 @@ fn a_log_is_appended_to_and_keeps_the_end_of_a_flood() {
     let log = fs::read(&path).unwrap();
     fs::remove_file(path).unwrap();
     assert!(log.starts_with(b"first\nyyy") && log.ends_with(b"yyylast words\n"));
+    // A log is limited to 32 MiB, plus a short end.
     assert_eq!(log.len() >> 20, 32);
 }
 

@@ -77,6 +77,7 @@ impl<'a> Chains<'a> {
                 Effect::Miss(version) => chains.misses.push(Miss { operation: local, version }),
                 Effect::Write(to) if is_open && !chains.is_seen(to) => chains.unseen.push(local),
                 Effect::Swap { from, to } if is_open && !chains.is_seen(to) => unseen_swaps.push(from),
+                // The key never held the value that this swap expected, so the swap cannot have succeeded.
                 Effect::Swap { from: NONE, .. } => {}
                 // The swap may or may not have replaced the version that it found.
                 Effect::Swap { from, to }
@@ -112,6 +113,7 @@ impl<'a> Chains<'a> {
         version != NONE && self.versions.list[version as usize].is_seen()
     }
 
+    /// Builds the block of the initial value, and one block for each operation in `first`.
     fn link(&mut self, operations: Operations<'_>, links: &Links, first: &[u32]) -> Result<(), Impossible> {
         if self.is_unique(INITIAL) && self.is_seen(INITIAL) {
             self.follow(INITIAL, links);
@@ -163,7 +165,8 @@ impl<'a> Chains<'a> {
         }
     }
 
-    /// Makes a block of the operations from `start` on, if they can have taken effect in their order.
+    /// Makes a block of the operations from `start` on, if they can have taken effect in their order. `finds` is the version that its
+    /// first operation needs. `initial` is `INITIAL` for the block of the initial value, and otherwise `NONE`.
     fn close(
         &mut self,
         operations: Operations<'_>,

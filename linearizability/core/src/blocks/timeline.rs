@@ -88,19 +88,21 @@ impl Timeline {
     }
 }
 
+/// Returns the interval and the state change of everything that the search must order.
 fn placed(
     operations: Operations<'_>,
     chains: &Chains<'_>,
     zones: &Zones,
     tight: &[Miss],
 ) -> Result<Vec<Placed>, Impossible> {
-    let near = Near::new(operations, tight);
+    let misses_by_time = MissIntervals::new(operations, tight);
+    // A block that begins early is split into `Part::First` and `Part::Rest`, because a tight miss may fall between the two.
     let begins_early = |block: &Block| {
         let call = operations.get(chains.order[block.start as usize]).call + 1;
         block.first_return > 0
             && block.end - block.start > 1
             && !block.is_read
-            && near.any(call, block.first_return)
+            && misses_by_time.any(call, block.first_return)
     };
     let states = States::new(chains, tight, begins_early);
     let mut placed = Vec::with_capacity(chains.blocks.len() + tight.len());
@@ -151,15 +153,15 @@ fn placed(
 }
 
 /// Failed swaps sorted by return, each with the earliest call in the suffix that it begins.
-struct Near(Vec<(u64, u64)>);
+struct MissIntervals(Vec<(u64, u64)>);
 
-impl Near {
+impl MissIntervals {
     fn new(operations: Operations<'_>, misses: &[Miss]) -> Self {
         let interval = |miss: &Miss| {
             let operation = operations.get(miss.operation);
             (operation.returned + 1, operation.call + 1)
         };
-        Near(with_suffix_minimum(misses.iter().map(interval).collect()))
+        MissIntervals(with_suffix_minimum(misses.iter().map(interval).collect()))
     }
 
     /// Returns whether one of them can take effect between these moments.
@@ -243,7 +245,7 @@ impl Zones {
         if latest >= LAST { Err(Impossible::Unclear) } else { Ok(Zones(zones)) }
     }
 
-    /// Returns the first one that ends at this moment or later.
+    /// Returns the number and the block of the first zone that ends at this moment or later.
     fn first_until<'c>(&self, chains: &'c Chains<'_>, moment: u64) -> Option<(u32, &'c Block)> {
         let block = |number: u32| &chains.blocks[number as usize];
         let index = self.0.partition_point(|&number| block(number).last_call < moment);
@@ -330,6 +332,7 @@ fn fits_anywhere(
     if !chains.is_unique(miss.version) {
         return Ok(false);
     }
+    // The version is in no block, or its own block replaces it, so the key never holds it between blocks.
     if own == NONE || is_replaced {
         return Ok(true);
     }

@@ -96,12 +96,12 @@ impl Versions {
     /// Returns these operations and all possible writers of the values that they saw. Without the writers, a read would have no
     /// explanation.
     pub(super) fn with_writers(&self, core: Vec<u32>) -> Vec<u32> {
-        let mut exists = vec![false; self.effects.len()];
+        let mut is_included = vec![false; self.effects.len()];
         let mut is_needed = vec![false; self.list.len()];
         let mut todo = core;
         let mut ambiguous = false;
         while let Some(operation) = todo.pop() {
-            if std::mem::replace(&mut exists[operation as usize], true) {
+            if std::mem::replace(&mut is_included[operation as usize], true) {
                 continue;
             }
             let (Effect::Read(seen) | Effect::Swap { from: seen, .. }) = self.effects[operation as usize]
@@ -120,7 +120,7 @@ impl Versions {
                 todo.extend((0..self.effects.len() as u32).filter(writes));
             }
         }
-        (0..self.effects.len() as u32).filter(|&operation| exists[operation as usize]).collect()
+        (0..self.effects.len() as u32).filter(|&operation| is_included[operation as usize]).collect()
     }
 
     /// Notes what swaps without a response saw. Such a swap may have taken effect if some operation saw the version that it writes, and
@@ -281,6 +281,7 @@ impl<'a> VersionsBuilder<'a> {
         Ok(self.by_symbol.get(&value.0).copied())
     }
 
+    /// Strips appends from the end of a text until a written value remains. Gives each append a version, and returns that of the text.
     fn split_into_appends(&mut self, text: &'a str, witness: u32) -> Result<u32, Impossible> {
         let mut rest = text;
         let mut appends = Vec::new();

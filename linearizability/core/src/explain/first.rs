@@ -81,6 +81,7 @@ pub(crate) fn violation(
         object = everything.iter().copied().filter(|&number| history.object(number) == name).collect();
         found = search.first(&object, earlier);
     }
+    // Explain the object as it was at the contradiction. If `mistake` finds a lost or unwritten value, that makes a better reason.
     let mut violation = Prefix::new(history, &object, found.at).explained(&found, options);
     let wrong = violation.stuck;
     if let Some(mistake) = mistake(history, &object, wrong) {
@@ -194,7 +195,7 @@ impl Prefix {
         Prefix { history: history.restricted_to(&numbers).with_open(is_open), numbers }
     }
 
-    /// Explains a contradiction. All operations of this past must be on one object.
+    /// Explains a contradiction. All operations of this prefix must be on one object.
     fn explained(self, found: &Contradiction, options: &Options) -> Violation {
         let objects = objects::split(&self.history);
         let [object] = &objects[..] else { unreachable!("these are the operations on one object") };

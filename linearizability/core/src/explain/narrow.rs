@@ -139,7 +139,9 @@ fn of_element(
     let about = Operations::of(history, object).iter().filter(|(_, it)| is_about(it));
     let locals = about.map(|(local, _)| local).collect::<Vec<_>>();
     let numbers = locals.iter().map(|&local| object.operations[local as usize] as usize);
+    // Turn each read of the whole set into a test for this one element.
     let alone = history.restricted_to(&numbers.collect::<Vec<_>>()).asking_for(element);
+    // Give up unless the check finishes and finds a violation.
     refute(&alone, &options.clone().steps(STEPS)).0.ok()??;
     let all = Object { key: object.key, operations: (0..locals.len() as u32).collect() };
     let kept = shrink(&alone, &all, all.operations.clone(), options).kept;

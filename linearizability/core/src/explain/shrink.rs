@@ -48,9 +48,9 @@ pub(super) fn shrink<'a>(
     if is_long {
         cut = without_beginning.clone();
     }
-    cut.groups();
+    cut.remove_groups();
     if !is_long && cut.kept.len() > FEW && without_beginning.remove_prefix() {
-        without_beginning.groups();
+        without_beginning.remove_groups();
         if without_beginning.kept.len() < cut.kept.len() {
             cut = without_beginning;
         }
@@ -65,6 +65,7 @@ const VALUES: usize = 40;
 /// The maximum number of checks when groups of operations are removed.
 const CHECKS: usize = 400;
 
+/// The operation whose return a search could not get past, and the object's possible states there.
 pub(super) struct Stuck {
     pub(super) operation: u32,
     pub(super) states: Vec<String>,
@@ -149,7 +150,7 @@ impl Cut<'_> {
     }
 
     /// Removes each removable group that the contradiction does not need. It tries many groups at once first, then fewer and fewer.
-    fn groups(&mut self) {
+    fn remove_groups(&mut self) {
         let mut checks = 0;
         while self.effort.allows(self.kept.len()) {
             let before = self.kept.len();
@@ -276,6 +277,7 @@ impl Cut<'_> {
             };
             values.entry(value).or_default().push(local);
         }
+        // A value that a compare-and-set expects must stay, or that operation would lose its explanation.
         values.retain(|value, _| !needed.contains(value));
         Some(values)
     }
@@ -371,6 +373,7 @@ impl Cut<'_> {
         attempt(&AnyObject::of(self.history), object.task(self.history), steps, self.effort.options)
     }
 
+    /// Searches from the value `initial`, with the operations that were called before `since` made optional.
     fn attempt_since(&self, object: &Object, since: u64, initial: Option<Value>) -> (Attempted, u64) {
         let mut task = object.task(self.history);
         for interval in &mut task.intervals {

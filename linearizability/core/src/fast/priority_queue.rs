@@ -34,7 +34,7 @@ fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
     let mut first = DeadlineTree::new(lifetimes.iter().map(|lifetime| lifetime.take_call));
     let mut deadlines = vec![Deadline::NEVER; lifetimes.len()];
     for (number, lifetime) in lifetimes.iter().enumerate().rev() {
-        deadlines[number] = first.behind(lifetime.put_return);
+        deadlines[number] = first.earliest_after(lifetime.put_return);
         first.add(lifetime.take_call, Deadline::before(lifetime));
     }
     deadlines

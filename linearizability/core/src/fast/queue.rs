@@ -24,6 +24,7 @@ pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
 
 /// Returns the deadline of each value: it must be out before any value that certainly went in later.
 fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
+    // For each call of a put, in ascending order: the earliest deadline set by the values that were put from then on.
     let later = earliest_since(
         lifetimes.iter().map(|lifetime| (lifetime.put_call, Deadline::before(lifetime))).collect(),
     );
@@ -96,6 +97,7 @@ fn out_of_order(lifetimes: &[Lifetime]) -> Option<Vec<u32>> {
 fn in_queue_order(lifetimes: &[Lifetime]) -> Option<Vec<Lifetime>> {
     let mut puts = Front::new(lifetimes, |lifetime| (lifetime.put_call, lifetime.put_return));
     let mut takes = Front::new(lifetimes, |lifetime| (lifetime.take_call, lifetime.take_return));
+    // Counts the fronts that have reached each value. A value is ready once both have.
     let mut reached = vec![0_u8; lifetimes.len()];
     let mut is_done = vec![false; lifetimes.len()];
     let mut ready = Vec::new();

@@ -49,7 +49,7 @@ fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
         {
             first.add(lifetimes[other].take_call, Deadline::before(&lifetimes[other]));
         }
-        deadlines[number] = first.behind(lifetimes[number].put_return);
+        deadlines[number] = first.earliest_after(lifetimes[number].put_return);
     }
     deadlines
 }

@@ -54,6 +54,7 @@ pub(super) fn try_decide(
     try_decide: impl Fn(&Lifetimes) -> Shortcut,
 ) -> Shortcut {
     let Some(&(first_call, _)) = lifetimes.unanswered.first() else { return try_decide(&lifetimes) };
+    // The first bound: every value that never came out may be taken, from the first unanswered call on.
     let mut relaxed = lifetimes.clone();
     for lifetime in relaxed.lives.iter_mut().filter(|lifetime| lifetime.take.is_none()) {
         lifetime.take_call = lifetime.put_call.max(first_call);
@@ -74,6 +75,7 @@ pub(super) fn try_decide(
     let is_urgent = |&number: &usize| lifetimes.lives[number].take.is_none() && deadlines[number].at < NEVER;
     let mut urgent = (0..lifetimes.lives.len()).filter(is_urgent).collect::<Vec<_>>();
     urgent.sort_unstable_by_key(|&number| (deadlines[number], number));
+    // The second bound: pair the urgent values, by deadline, with the unanswered takes, by call.
     let mut settled = lifetimes;
     for (rank, &number) in urgent.iter().enumerate() {
         let taking = settled.unanswered.get(rank).filter(|(call, _)| *call <= deadlines[number].at);
@@ -116,7 +118,7 @@ impl DeadlineTree {
         }
     }
 
-    pub(super) fn behind(&self, moment: u64) -> Deadline {
+    pub(super) fn earliest_after(&self, moment: u64) -> Deadline {
         let mut index = self.moments.len() - self.moments.partition_point(|&other| other <= moment);
         let mut first = Deadline::NEVER;
         while index > 0 {

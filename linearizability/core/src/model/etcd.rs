@@ -215,6 +215,7 @@ impl Object for Etcd {
     fn apply(&self, store: &Store, op: &Op) -> Option<(Store, Output)> {
         let mut store = store.clone();
         let request = request(op)?;
+        // `true` includes the entries' versions in the output.
         let output = store.respond(&request)?.output(request.r#type, true);
         Some((store, output))
     }
@@ -229,6 +230,7 @@ impl Object for Etcd {
             store.revision == before
                 || self.may_be_unanswered(store.revision, request.steps(response.txn.failure))
         };
+        // A recorded response may come with or without the entries' versions, so both forms match.
         let matches_response = |output: &Output| {
             [true, false]
                 .into_iter()

@@ -149,10 +149,11 @@ pub(super) fn may_matter(
     let unanswered = before().filter(is_unanswered);
     let appends = || before().any(|entry| matches!(entry.op, Op::Append(_)));
     let counts = |entry: &Entry| matches!(entry.op, Op::Inc(_) | Op::FetchAdd(_));
+    // Values can show which calls matter only where writes overwrite the state. In these cases, every unanswered call is kept.
     let is_any_needed = !object.is_overwritten()
         || before().any(counts)
         || to != Difference::ToAnswers && appends()
-        || before().any(|entry| may_be_there(object, window, states, entry));
+        || before().any(|entry| failed_despite_possible_match(object, window, states, entry));
     if is_any_needed {
         return unanswered.map(|entry| entry.call).collect();
     }
@@ -175,7 +176,12 @@ pub(super) fn may_matter(
 
 /// Returns whether a swap failed although the value that it expected may have been there. Then another value was there, which perhaps no
 /// response shows.
-fn may_be_there(object: &AnyObject, window: &[Entry], states: &[&AnyState], swap: &Entry) -> bool {
+fn failed_despite_possible_match(
+    object: &AnyObject,
+    window: &[Entry],
+    states: &[&AnyState],
+    swap: &Entry,
+) -> bool {
     let (Op::Cas { from, .. }, Some(Output::Bool(false))) = (&swap.op, swap.output()) else { return false };
     let writes = |entry: &Entry| match &entry.op {
         Op::Write(value) | Op::Put(value) | Op::Cas { to: value, .. } => is_grown_from(from, value),

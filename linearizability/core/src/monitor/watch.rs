@@ -92,6 +92,7 @@ impl Watch {
     fn check_window(&mut self, steps: u64) -> Found {
         let mut left = steps;
         let mut states = Vec::new();
+        // Marks the positions whose search ran out of steps.
         let mut is_open = vec![false; self.positions.len()];
         let matters = self.may_matter(Difference::ToAnswers);
         for number in 0..self.positions.len() {
@@ -100,6 +101,7 @@ impl Watch {
                     // The positions before this one are permanently refuted, unless their search ran out of steps.
                     let mut number_of = 0..;
                     self.positions.retain(|_| number_of.next().is_none_or(|at| at >= number || is_open[at]));
+                    // Move the successful position to the front. Only the undecided ones are left before it.
                     let last = self.positions.len() - 1;
                     self.positions.swap(0, last.min(is_open.iter().filter(|&&open| open).count()));
                     return Found::Order;
@@ -117,6 +119,8 @@ impl Watch {
         Found::Nothing(states)
     }
 
+    /// Searches from one position. It subtracts its steps from `left`, and adds the states in which a refuted search got stuck to
+    /// `states`.
     fn check_window_from(
         &self,
         position: &Position,

@@ -88,12 +88,12 @@ const RIVALS_FROM: u64 = 20_000;
 pub(crate) fn decide<'a, C: Cases<'a>>(cases: &'a C, options: &Options) -> (Decision<C::Refutation>, u64) {
     let objects = (0..cases.count()).map(|_| Mutex::new(None)).collect::<Vec<_>>();
     let bytes = (0..cases.count()).map(|_| Default::default()).collect::<Vec<_>>();
-    let round = Round { cases, options, objects, bytes, total_bytes: AtomicUsize::new(0) };
+    let scheduler = Scheduler { cases, options, objects, bytes, total_bytes: AtomicUsize::new(0) };
     let mut steps = 0;
-    (round.decide(&mut steps), steps)
+    (scheduler.decide(&mut steps), steps)
 }
 
-struct Round<'a, 'o, C: Cases<'a>> {
+struct Scheduler<'a, 'o, C: Cases<'a>> {
     cases: &'a C,
     options: &'o Options,
     objects: Vec<Mutex<Option<Progress<'a, C::Refutation>>>>,
@@ -102,7 +102,7 @@ struct Round<'a, 'o, C: Cases<'a>> {
     total_bytes: AtomicUsize,
 }
 
-impl<'a, C: Cases<'a>> Round<'a, '_, C> {
+impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
     fn decide(self, spent: &mut u64) -> Decision<C::Refutation> {
         let mut open = (0..self.cases.count()).collect::<Vec<_>>();
         let mut left = self.options.steps.unwrap_or(u64::MAX);
@@ -302,10 +302,14 @@ enum Halt {
     Bound(Why),
 }
 
+/// The state that the worker threads share during one turn.
 struct Turn<'t> {
+    /// The index in `open` of the next object that a worker takes.
     next: AtomicUsize,
+    /// The steps that all searches have taken in this turn.
     used: AtomicU64,
     halt: Mutex<Option<Halt>>,
+    /// The undecided objects. Each of their searches gets `steps` steps.
     open: &'t [usize],
     steps: u64,
     has_rivals: bool,
@@ -322,6 +326,7 @@ impl Turn<'_> {
         }
     }
 
+    /// Records why the turn ends. A refutation wins over a bound, and a lower object over a higher one, whichever thread came first.
     fn stop(&self, halt: Halt) {
         let mut known = self.halt.lock().expect(NOT_POISONED);
         let is_better = match (&*known, &halt) {

@@ -136,6 +136,7 @@ pub fn contradiction(
         return Judgement::Unknown(why);
     }
     let mut kept = facts.only(&events);
+    // Remove events in ever smaller chunks, as long as the rest is still refuted.
     let mut chunk = kept.events.len().div_ceil(2).max(1);
     loop {
         let before = kept.events.len();
@@ -206,6 +207,7 @@ impl Explainer<'_> {
         let missed = self.name(first.step.from);
         let reason = self.reason(first.step, demand);
         let reader = self.whole(demand.reader);
+        // The node after all events is the beginning.
         if first.step.to == self.facts.len() {
             return format!("{reader} missed the write of {missed} ({reason}) and found the initial value");
         }

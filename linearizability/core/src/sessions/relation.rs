@@ -118,6 +118,7 @@ impl<'f> Relation<'f> {
         self.for_each_step(from, self.known(), |_, to| visit(to));
     }
 
+    /// Returns the number of pairs that were derived so far.
     pub(crate) fn known(&self) -> u32 {
         self.derived.len() as u32
     }
@@ -171,6 +172,7 @@ impl<'f> Relation<'f> {
         let nodes = self.facts.events.len() + 1;
         let mut is_left = vec![false; nodes];
         left.iter().for_each(|&node| is_left[node as usize] = true);
+        // `steps[0]` has each node's successors, and `steps[1]` its predecessors.
         let mut steps = [vec![Vec::new(); nodes], vec![Vec::new(); nodes]];
         for &from in left {
             self.for_each_successor(from, |to| {
@@ -205,6 +207,7 @@ impl<'f> Relation<'f> {
         // Each node has two places: reached in session order, and reached otherwise.
         let place = |node: u32, link: Link| node as usize * 2 + usize::from(link == Link::Session);
         let mut visits = vec![Visit { cost: u32::MAX, before: START, step: None }; self.outgoing.len() * 2];
+        // This is a 0-1 breadth-first search. An entry is (cost, place, node, link by which the node was reached).
         let mut queue = VecDeque::from([(0, START, from, Link::Beginning)]);
         while let Some((cost, here, node, link)) = queue.pop_front() {
             if here != START && cost > visits[here].cost {

@@ -190,6 +190,7 @@ fn search_parts<'a>(
         steps += search.steps();
         orders.push(search.order());
     }
+    // `merged` maps each order's local indices to the history. These orders need no mapping, so it gets the identity.
     let numbers = layout.clients.iter().flatten().map(|call| call.number + 1);
     let all = (0..numbers.max().unwrap_or(0)).collect::<Vec<u32>>();
     Decision::Order(objects::merged(&vec![&all[..]; orders.len()], &orders, call))

@@ -68,7 +68,7 @@ impl Configuration {
     }
 }
 
-/// Operations without a response are interchangeable if they have the same kind.
+/// Numbers the acquisitions of an owner, or with `acquires` false its releases. Unanswered operations of one kind are interchangeable.
 fn kind(owner: u32, acquires: bool) -> usize {
     2 * owner as usize + usize::from(acquires)
 }
@@ -128,6 +128,7 @@ impl Trails {
         *last = Some(self.entries.len() as u32 - 1);
     }
 
+    /// Returns the order that ends with the entry `last`.
     pub(super) fn until(&self, last: Option<u32>) -> Vec<(Moment, u32)> {
         let entry = |number: Option<u32>| Some(self.entries[number? as usize]);
         let backwards = std::iter::successors(entry(last), |later| entry(later.2));
@@ -232,11 +233,13 @@ impl Stepper {
             self.read_eagerly(&mut at, calls, 0);
             next.push(at);
         } else if let Some((holder, times)) = at.state.holder {
+            // The action is impossible while this holder has the lock, so let its unanswered releases free the lock first.
             if let Some(mut free) = self.with_unanswered(&at, calls, kind(holder, false), times) {
                 free.state.holder = None;
                 self.linearize(free, calls, index, next);
             }
         } else {
+            // The action is impossible on the free lock, so try an unanswered acquisition by each owner first.
             for owner in 0..calls.unanswered.len() as u32 / 2 {
                 let state = self.acquired(at.state, owner);
                 if self.step(state, action).is_some()
@@ -299,6 +302,7 @@ impl Stepper {
         }
     }
 
+    /// Adds a configuration unless a known one subsumes it. Among those that are alike, `keep` decides which stay.
     fn insert(&mut self, known: &mut Vec<Configuration>, new: Configuration) {
         self.steps += 1 + known.len() as u64 / 32;
         if known.iter().any(|old| old.subsumes(&new)) {

@@ -121,12 +121,14 @@ impl<'a> Sweep<'a> {
     fn conclude(&mut self) -> Option<End> {
         let Pass { frontier, stepper, .. } = &self.pass;
         let keep = match (frontier.first(), stepper.keep) {
+            // `Common` over-approximates, so its order may be invalid.
             (Some(_), Keep::Common) => Keep::Cheapest(4),
             (Some(end), _) => {
                 return Some(End::Order(
                     stepper.trails.of(end).into_iter().map(|(_, operation)| operation).collect(),
                 ));
             }
+            // An inexact pass has dropped paths, so its failure refutes nothing.
             (None, Keep::Cheapest(1)) if !stepper.is_exact => Keep::Common,
             (None, Keep::Cheapest(max)) if !stepper.is_exact => Keep::Cheapest(4 * max),
             (None, _) => return Some(End::Refuted),

@@ -100,6 +100,7 @@ impl<'a> Sweep<'a> {
             elements,
             reads: Vec::new(),
             branches: vec![Branch::default()],
+            // Keep every configuration, so that the sweep is exact. `false` says that these locks have no fencing tokens.
             stepper: Stepper::new(Keep::Cheapest(usize::MAX), false),
             furthest: 0,
         }
@@ -148,6 +149,7 @@ impl<'a> Sweep<'a> {
         if matches!(self.events[self.event - 1], Event::Call(_)) {
             self.branch()?;
         }
+        // Whatever this return linearizes ranks after all reads that took effect at this event.
         self.stepper.trails.now.1 = u32::MAX;
         if let Some(index) = self.reads.iter().position(|read| read.operation == operation) {
             self.reads.remove(index);
@@ -182,6 +184,7 @@ impl<'a> Sweep<'a> {
     fn read(&mut self, from: usize, index: usize) -> Option<()> {
         let Read { operation, found: Some(ref found) } = self.reads[index] else { return Some(()) };
         let mut branch = self.branches[from].clone();
+        // The operations that this read needs get an even rank, and the read itself gets the next odd one.
         self.stepper.trails.now.1 = 2 * branch.done.count_ones();
         self.stepper.steps += 1 + found.len() as u64 / 32;
         for (element, &is_found) in found.iter().enumerate() {

@@ -129,6 +129,7 @@ impl Moments {
             let answered = places[turn.answered];
             // An operation that is missing from the order did not take effect, so its call can come right after the response.
             let called = Some(places[turn.called]).filter(|&index| index < u64::MAX).unwrap_or(answered);
+            // Keys are doubled positions, so that the sum of two positions is their midpoint.
             let key = match attempt {
                 _ if answered <= called => answered + called,
                 0 | 1 => 2 * called,
@@ -136,6 +137,7 @@ impl Moments {
                 3 => answered + called,
                 _ => random.below(2 * places.len() as u64),
             };
+            // A client's keys never fall, so that its turns keep their order.
             let own = latest.entry(turn.client).or_default();
             *own = key.max(*own);
             keys.push((*own, number));

@@ -42,7 +42,7 @@ pub(super) fn is_answered(word: &str) -> bool {
 }
 
 /// Reclassifies the output column as a status column if it has only words such as `success`, and the results of reads stand in the value
-/// column.
+/// column. Each row comes with its line number.
 pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, Cells)], glossary: &Glossary) {
     let index = |column| columns.iter().position(|known| *known == Some(column));
     let (Some(output), Some(value), Some(op), None) =
@@ -52,6 +52,7 @@ pub(super) fn recognise_status(columns: &mut [Option<Column>], rows: &[(usize, C
     };
     let cell = |cells: &Cells, index| cell(cells, index).map(str::to_lowercase).unwrap_or_default();
     let function = |cells: &Cells| Function::named(&cell(cells, op));
+    // Yields the value cells of all reads, or with `false` those of all other operations.
     let values = |of_reads: bool| {
         let rows = rows.iter().filter(move |(_, cells)| {
             function(cells).is_some_and(|it| it.is_read() || Row::is_lookup(it)) == of_reads
@@ -96,6 +97,7 @@ pub(super) fn found_in(rows: &[Row<'_>]) -> Column {
     let is_word = |cell| is_acknowledgement(cell) || is_no(cell) || is_failure(cell) || is_not_found(cell);
     let has_values = reads().filter_map(|row| row.get(Column::Value)).any(|cell| !is_blank(cell));
     let has_answers = reads().filter_map(|row| row.get(Column::Output)).any(|cell| !is_word(cell));
+    // A column named `exists` holds only a flag, and never the value that was read.
     let has_column = rows.first().is_some_and(|row| {
         row.header.place(Column::Output).is_some()
             && !row.header.name(Column::Output).eq_ignore_ascii_case("exists")
@@ -110,6 +112,7 @@ pub(super) fn written_failures<'a>(rows: &'a [Row<'_>]) -> FastSet<&'a str> {
         let cells = columns.into_iter().filter_map(move |column| row.get(column));
         cells.filter(|cell| cell.contains(char::is_alphabetic) && is_failure(cell))
     };
+    // Collects the failure words that these functions wrote. An empty list stands for all functions.
     let written_by = |functions: &[Function]| {
         let rows = writes
             .clone()

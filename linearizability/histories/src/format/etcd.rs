@@ -34,7 +34,8 @@ struct Line {
 
 pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, HistoryError> {
     let mut clients = Clients::default();
-    // The revisions that writes were answered with, how many other requests may have made one, and the greatest that was seen.
+    // These detect a file that lacks other clients' writes: the revisions that writes were answered with, the number of unanswered
+    // requests that may have made one, and the greatest revision seen, with its line.
     let mut made = FastSet::default();
     let mut unknown = 0;
     let mut greatest = (1, 0);
@@ -57,6 +58,7 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
         let is_step = |step: &Request| {
             matches!(step.r#type, Kind::Range | Kind::Put | Kind::Delete) && step.range.revision == 0
         };
+        // The steps of both branches of a transaction: success, and then failure.
         let steps = || request.steps(false).iter().chain(request.steps(true));
         if matches!(request.r#type, Kind::Put | Kind::Delete | Kind::Missing) || !steps().all(is_step) {
             return Err(bad(
@@ -69,6 +71,7 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
         }
         let client = Edn::Scalar(client_id.into());
         let op = Op::Etcd(input.to_string().into());
+        // A negative or maximal return time, or an error, means that the outcome is unknown.
         let returned = u64::try_from(r#return)
             .ok()
             .filter(|at| *at < i64::MAX as u64 && response.error.is_empty() && !has_error);

@@ -77,6 +77,7 @@ impl Kind {
 pub(crate) struct Events<'a> {
     syntax: Syntax,
     reader: Reader<'a>,
+    /// Whether the reader is inside one vector that holds all events.
     is_vector: bool,
     /// The events in their order, where lines do not give it.
     sorted: Option<std::vec::IntoIter<EventPosition<'a>>>,
@@ -125,14 +126,15 @@ impl<'a> Events<'a> {
     /// Returns the next event of a client; those of the nemesis say nothing about the object.
     pub(crate) fn next_event(&mut self) -> Result<Option<Event>, HistoryError> {
         loop {
-            let Some((at, line, form)) = self.next_place()? else { return Ok(None) };
+            let Some((at, line, form)) = self.next_in_order()? else { return Ok(None) };
             if let Some(event) = Event::new(at, line, form, &mut self.unread)? {
                 return Ok(Some(event));
             }
         }
     }
 
-    fn next_place(&mut self) -> Result<Option<(Option<u64>, usize, Edn)>, HistoryError> {
+    /// Returns the next event in real-time order, as (time, line, form). It has a time only if the events were sorted by their times.
+    fn next_in_order(&mut self) -> Result<Option<(Option<u64>, usize, Edn)>, HistoryError> {
         let Some(sorted) = &mut self.sorted else {
             return Ok(self.next_form()?.map(|(line, form)| (None, line, form)));
         };
@@ -336,6 +338,8 @@ impl Event {
         match self.function.as_deref().and_then(Function::named) {
             Some(function) if function.is_silent() => self.write_response = Some(Box::new((name, output))),
             Some(function) if function.finds_values() && (has_value || is_flag(&name)) => {
+                // A read has both a value and a response. The response may be a flag for "not found", a mere status, or the value that
+                // was read.
                 let is_unset = is_blank(&self.value.text());
                 let is_only_status =
                     is_done && has_value && (output.word().is_some() || self.value != Edn::Nil)
@@ -350,6 +354,7 @@ impl Event {
                     self.value = output;
                 }
             }
+            // A read without a value has found this word, even if it looks like an acknowledgement.
             Some(function) if is_done && function.finds_values() => self.value = output,
             known if is_done && (known.is_none() || output.word().is_some()) => {}
             Some(_) if !is_failure(&text) => self.value = output,
@@ -404,6 +409,7 @@ impl<'a> Row<'a> {
             event.push((keyword("value"), forms.next_form()?.unwrap_or(Edn::Nil)));
             let error = forms.rest().trim();
             has_error = !error.is_empty();
+            // A number, string or boolean in the place of the error is probably a second value, which must not be dropped silently.
             let is_value = error.starts_with(|first: char| first.is_ascii_digit() || first == '"')
                 && !self.rest.contains('\t')
                 || error.parse::<i64>().is_ok()

@@ -38,7 +38,9 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
     let mut events = Events::new(text)?;
     events.unread = Unread::new(builder.declared());
     let mut recorder = Recorder::new(builder);
+    // Set at the first write that ends with another value than it was called with. Only that one is checked, by a pass over the text.
     let mut is_choice_known = false;
+    // The output of reading an empty collection, computed when it is first needed.
     let mut empty = None;
     while let Some(event) = events.next_event()? {
         if event.kind == EventKind::Invoke {
@@ -56,6 +58,7 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
                 }
             }
             let mut evidence = Evidence::Word(event.kind.keyword());
+            // A `nil` from a collection may mean "empty" or "no result". It counts as unknown, unless the user has defined the word.
             if let End::ReadNil { key } = end {
                 let outcome;
                 (outcome, evidence) = recorder.builder.glossary.unfamiliar("nil", Function::Read);
@@ -126,7 +129,7 @@ impl Reader {
         [called].into_iter().chain(ended).for_each(|event| event.pass_unread(columns));
         // A lock takes no value but its client, so any other value may be its name.
         if matches!(self.function(called), Ok(Function::Acquire | Function::Release)) {
-            match self.parts(called).1 {
+            match self.key_and_value(called).1 {
                 Edn::Nil => {}
                 Edn::Map(entries) => {
                     entries.iter().for_each(|(name, it)| columns.cell(&name.text(), &it.text()))
@@ -136,12 +139,13 @@ impl Reader {
         }
     }
 
+    /// Returns the outcome of a call, given its completion. `ended` is `None` if the history has none.
     fn end(&self, called: &Event, ended: Option<&Event>) -> Result<End, HistoryError> {
         let function = self.function(called)?;
         if drain::is_drain(called.name()) {
             return self.drained(called, ended);
         }
-        let (key, argument_value) = self.parts(called);
+        let (key, argument_value) = self.key_and_value(called);
         let unknown = |key| Ok(End::Unknown { key, op: self.op(function, called, &argument_value)? });
         let Some(ended) = ended.filter(|ended| ended.kind != EventKind::Info) else { return unknown(key) };
         if self.function(ended)? != function {
@@ -155,7 +159,7 @@ impl Reader {
         if ended.kind == EventKind::Fail {
             // The operation did nothing, so it does not matter if its arguments cannot be read. A client may have chosen them after the
             // call.
-            let failed = || self.op(function, called, &self.parts(ended).1);
+            let failed = || self.op(function, called, &self.key_and_value(ended).1);
             let op = self.op(function, called, &argument_value).or_else(|_| failed()).ok();
             // The logs of etcd say this of a swap that found something else.
             return Ok(match op {
@@ -165,7 +169,7 @@ impl Reader {
                 op => End::DidNotTakePlace { key, op },
             });
         }
-        let (own_key, answer) = self.parts(ended);
+        let (own_key, answer) = self.key_and_value(ended);
         let unsupported_field =
             |field, found: &Edn| Err(HistoryError::unsupported_field(ended.line, field, found, ended.name()));
         if let (Some(key), Some(other)) = (&key, &own_key)
@@ -179,6 +183,7 @@ impl Reader {
             return Err(HistoryError::NoOperation { line: ended.line, reason });
         }
         let key = key.or(own_key);
+        // The completion's value may be a boolean result, a sum, a bare acknowledgement, or a payload: what was read or written.
         let is_answer = matches!(answer, Edn::Bool(_)) && function.admits(&Output::Bool(true)).is_ok();
         if let Some(sum) = sum(function, &argument_value, &answer) {
             let op = self.op(function, called, &argument_value)?;
@@ -191,12 +196,14 @@ impl Reader {
             && function != Function::GetAndSet;
         let is_no_value = argument_value != Edn::Nil && (is_no(&answer.text()) || is_failure(&answer.text()));
         let takes_none = function.counts() || function == Function::Delete;
+        // Refuse an `:ok` whose value reads like a failure, and a payload for an operation that cannot have one.
         if differs_from_call
             && (is_no_value && !matches!(argument_value, Edn::Bool(_))
                 || takes_none && !is_acknowledgement(&answer.text()))
         {
             return unsupported_field("value", &answer);
         }
+        // A client may choose its arguments after the call, so those of the completion are preferred.
         let chooses = has_payload && !function.counts() && function != Function::GetAndSet;
         let chosen = chooses.then(|| self.op(function, called, &answer));
         let op = match (chosen, self.op(function, called, &argument_value)) {
@@ -240,7 +247,7 @@ impl Reader {
     /// Returns whether a write ended with another value than it was called with.
     fn is_changed(&self, called: &Event, op: &Op) -> bool {
         let (Op::Write(written) | Op::Put(written)) = op else { return false };
-        self.parts(called).1.value().is_some_and(|argument_value| argument_value != *written)
+        self.key_and_value(called).1.value().is_some_and(|argument_value| argument_value != *written)
     }
 
     /// A client may change its mind about what it writes. But if it ends with the value of another write, it may as well have
@@ -253,7 +260,7 @@ impl Reader {
         op: &Op,
     ) -> Result<(), HistoryError> {
         for_each_event(text, |other| {
-            let (other_key, argument_value) = self.parts(&other);
+            let (other_key, argument_value) = self.key_and_value(&other);
             let is_same = self
                 .function(&other)
                 .and_then(|function| self.op(function, &other, &argument_value))
@@ -279,17 +286,20 @@ impl Reader {
             .ok_or_else(|| drain::unfinished(called.line))?;
         if ended.kind == EventKind::Fail {
             let is_value = |form: &Edn| matches!(form, Edn::Scalar(_));
-            if self.parts(ended).1.elements().and_then(<[_]>::first).is_some_and(is_value) {
+            if self.key_and_value(ended).1.elements().and_then(<[_]>::first).is_some_and(is_value) {
                 return Err(drain::unfinished(called.line));
             }
             return Ok(End::DidNotTakePlace { key: None, op: Some(Op::Deq) });
         }
-        let (key, taken) = self.parts(ended);
-        Ok(End::Drained { key: self.parts(called).0.or(key), taken: drain::taken(ended.line, &taken)? })
+        let (key, taken) = self.key_and_value(ended);
+        Ok(End::Drained {
+            key: self.key_and_value(called).0.or(key),
+            taken: drain::taken(ended.line, &taken)?,
+        })
     }
 
     /// Returns the key and the value proper.
-    fn parts(&self, event: &Event) -> (Option<Value>, Edn) {
+    fn key_and_value(&self, event: &Event) -> (Option<Value>, Edn) {
         let key = event.key.as_ref().and_then(Edn::value);
         let second = |pair: &Edn| pair.elements().filter(|pair| pair.len() == 2).map(|pair| pair[1].clone());
         match (self.survey.shape, event.value.elements()) {

@@ -65,6 +65,7 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
             None => Operation::called(clients.of_unanswered(&call.client), call.at, op),
         };
         let operation = Operation { key, ..operation };
+        // A drain empties a queue, and is recorded as a series of dequeues.
         if any(&call.input, members::NAME).and_then(Edn::word).is_some_and(drain::is_drain) {
             return builder.push_drain(
                 call.line,
@@ -120,6 +121,7 @@ fn for_each_call(
         }
         let bad = |reason| Err(HistoryError::Log { line, reason });
         let client = || needed(line, &form, &["ClientId", "clientId"]).cloned();
+        // An object without `Kind` is a whole operation. Otherwise it is an event: a return if `Kind` is true, and a call if not.
         let Some(kind) = any(&form, &["Kind", "kind"]) else {
             let time = |form: &Edn| match form {
                 Edn::Scalar(Value::Number(time @ 0..)) => Ok(*time as u64),

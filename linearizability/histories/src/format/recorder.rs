@@ -113,6 +113,7 @@ impl Recorder {
     /// Returns the operations in call order.
     pub(super) fn finish(mut self) -> Result<History, HistoryError> {
         if !self.has_sums {
+            // Every increment was answered with its own amount, so the responses count as bare acknowledgements.
             self.builder.forget_sums();
         }
         self.builder.name_clients(&self.clients);
@@ -148,9 +149,11 @@ impl Clock {
 pub(crate) struct Clients {
     /// The client of each process name.
     known: FastMap<String, u64>,
+    /// The current client of each numbered process that has left an operation unanswered.
     replaced: FastMap<u64, u64>,
     /// The names of the processes that were given numbers, which count from `FIRST` on.
     names: Vec<String>,
+    /// The greatest process number in the file so far.
     greatest: u64,
 }
 

@@ -57,7 +57,7 @@ impl Row<'_> {
     }
 
     /// Converts a cell to a value.
-    fn datum(&self, text: &str) -> Value {
+    fn parse_value(&self, text: &str) -> Value {
         if self.values == Values::Texts { text.into() } else { value(text) }
     }
 
@@ -125,6 +125,7 @@ impl Row<'_> {
         let cells = places.filter_map(|index| Some((&*self.header.names[index], cell(&self.cells, index)?)));
         let operation = [Column::Op, Column::Key].map(|column| self.get(column).unwrap_or_default());
         for (name, text) in cells.chain(self.others.iter().map(|(name, text)| (&**name, &**text))) {
+            // A second column that only repeats the output or the value is harmless.
             let is_copy = |column| self.get(column) == Some(text) && Column::named(name) == Some(column);
             if !(is_irrelevant(name)
                 || is_copy(Column::Output)
@@ -205,11 +206,12 @@ impl Row<'_> {
         })
     }
 
+    /// Reads each argument from its column, or else from a fallback. `who` is the client, which is a lock's default owner.
     fn arguments(&self, function: Function, who: &str) -> Result<Arguments, HistoryError> {
         let mut arguments: Arguments = [None, None, None];
         for (argument, &(field, kind)) in arguments.iter_mut().zip(function.arguments()) {
             let column = Column::named(field).expect("every argument has a column");
-            let read = |text: &str| if kind == Kind::Scalar { self.datum(text) } else { value(text) };
+            let read = |text: &str| if kind == Kind::Scalar { self.parse_value(text) } else { value(text) };
             let given = self.get(column).map(read).or_else(|| match function {
                 function if function.counts() => self.get(Column::Value).map(value).or(Some(1.into())),
                 Function::Acquire | Function::Release => Some(value(who)),
@@ -217,7 +219,7 @@ impl Row<'_> {
                 Function::Cas if self.get(Column::From).is_some() => self.get(Column::Value).map(read),
                 Function::Cas => {
                     let [from, to] = pair(self.get(Column::Value)?)?;
-                    Some(self.datum(if field == "to" { &to } else { &from }))
+                    Some(self.parse_value(if field == "to" { &to } else { &from }))
                 }
                 _ => None,
             });
@@ -257,11 +259,13 @@ impl Row<'_> {
         self.get(Column::End).filter(|_| *outcome != Outcome::Unknown)
     }
 
+    /// Returns the response of an answered row.
     fn output(&self, function: Function) -> Output {
         let has_column = self.header.place(Column::Output).is_some();
         let takes_value = function.arguments().iter().any(|(field, _)| *field == "value")
             || function.counts()
             || function == Function::Cas && self.get(Column::To).is_none();
+        // Choose the column with the response. The value column serves only if there is no output column, and no argument occupies it.
         let answer = match () {
             () if Self::is_lookup(function) => self.found_in,
             () if has_column || takes_value || function == Function::Delete => Column::Output,
@@ -292,7 +296,7 @@ impl Row<'_> {
         }
         // The number of a lock is its fence, and that of an addition may be the sum.
         let has_number = matches!(function, Function::Acquire | Function::Add);
-        let whether = |answer: &str| {
+        let as_bool = |answer: &str| {
             let returns_bool = function.admits(&Output::Bool(true)).is_ok();
             let is_done = (function == Function::PutIfVersion && is_acknowledgement(answer)).then_some(true);
             yes_or_no(answer)
@@ -305,10 +309,10 @@ impl Row<'_> {
         };
         match answer {
             None => Output::Null,
-            Some(answer) => match (whether(answer), list(answer)) {
-                (Some(whether), _) => Output::Bool(whether),
+            Some(answer) => match (as_bool(answer), list(answer)) {
+                (Some(flag), _) => Output::Bool(flag),
                 (_, Some(list)) => Output::from(list),
-                _ if function.finds_values() => Output::Value(self.datum(answer)),
+                _ if function.finds_values() => Output::Value(self.parse_value(answer)),
                 _ => Output::Value(value(answer)),
             },
         }

@@ -27,6 +27,7 @@ pub(super) struct Statuses<'a> {
 }
 
 impl Statuses<'_> {
+    /// Returns a row's outcome. The user's definitions come first, and a row without an end time never counts as answered.
     pub(super) fn of<'r>(&self, row: &'r Row<'_>, function: Function) -> (Outcome, Evidence<'r>) {
         let (outcome, evidence) = self.defined(row, function).unwrap_or_else(|| self.inferred(row, function));
         match outcome {
@@ -57,6 +58,7 @@ impl Statuses<'_> {
         }
         let (outcome, evidence) = self.inferred(row, function);
         Some(match outcome {
+            // The response cell holds the status word itself, so it must not be parsed as a result.
             Outcome::Answered if response == Some(word) && !Row::is_lookup(function) => {
                 let has_none = function.admits(&Output::Null).is_ok();
                 (
@@ -83,6 +85,7 @@ impl Statuses<'_> {
             let cell = row.get(*column).filter(is_undefined)?;
             Some((http::outcome(http::number(cell)?, function), cell))
         });
+        // Collect the words that speak against success. A missing key is one only for a write other than a delete.
         let lack = absence.or(row.get(Column::Error).filter(|cell| fields::is_lack(cell)));
         let lack = lack.filter(|_| function.is_silent() && function != Function::Delete);
         let failed_response =
@@ -121,6 +124,7 @@ impl Statuses<'_> {
         }
         let bare = words.iter().copied().find(is_bare).map(|word| (Outcome::Unknown, Evidence::Word(word)));
         let meanings = specific().map(|word| self.glossary.unfamiliar(word, function)).chain(bare);
+        // The first word that does not mean success decides.
         meanings.min_by_key(|(outcome, _)| *outcome == Outcome::Answered).expect("the row has such a word")
     }
 }

@@ -59,6 +59,7 @@ impl Survey {
                 is_shape_certain = function.arguments().is_empty();
             }
             let value = survey.without_key(&event);
+            // Collect account names in case this is a bank. They are dropped below if it is not.
             survey.accounts.meet(function, value);
             if event.key.is_some() && event.kind == Kind::Ok && function.is_read() {
                 survey.reads_nil = event.value == Edn::Nil;

@@ -101,6 +101,7 @@ fn read_objects(mut builder: HistoryBuilder, text: &str, first: &str) -> Result<
         let mut row = [const { None::<(Meaning, String, serde_json::Value)> }; Column::COUNT];
         let mut others = Vec::new();
         for (name, value) in object {
+            // Of several members for one column, the one whose name ranks highest takes it. The others join the unused members.
             let other = match *meanings.entry(name.clone()).or_insert_with(|| Meaning::of(&name)) {
                 Some(meaning)
                     if row[meaning.column as usize]
@@ -213,6 +214,7 @@ fn history(
         Row { line, header: &header, cells, values: Values::Whole, found_in: Column::Output, others }
     };
     let mut rows = rows.into_iter().map(row).collect::<Vec<_>>();
+    // Only the whole table shows which kind of values it has, and which column has the results of reads.
     let values = doubts::values(&rows);
     let found_in = doubts::found_in(&rows);
     rows.iter_mut().for_each(|row| (row.values, row.found_in) = (values, found_in));
@@ -220,6 +222,7 @@ fn history(
     let codes = [Column::Code, Column::Status].into_iter().filter(has_codes).collect::<Vec<_>>();
     let mut outcomes = Vec::with_capacity(rows.len());
     let statuses = Statuses { codes, written: doubts::written_failures(&rows), glossary: &glossary };
+    // `unread` refuses a cell that no operation uses but that may change the verdict, such as a `ttl`.
     let mut unread = Unread::new(builder.declared());
     for row in &rows {
         let function = row.function()?;
@@ -231,6 +234,7 @@ fn history(
     for column in [Column::Code, Column::Status].into_iter().filter(|_| statuses.codes.is_empty()) {
         doubts::refuse_other_codes(&rows, column, &glossary)?;
     }
+    // Tell the builder which column has the responses, so that it can interpret those of writes.
     builder.answers_in(header.name(if header.place(Column::Output).is_some() {
         Column::Output
     } else {
@@ -246,11 +250,13 @@ fn history(
     let mut clients = Clients::default();
     for (row, (function, outcome)) in rows.iter().zip(outcomes) {
         if let Some(columns) = builder.columns() {
+            // Keep the unused cells, so that the caller can test whether one of their columns is really a key.
             row.pass_unread(function, columns);
         }
         let has_effect = outcome != Outcome::NoEffect;
         let operation = row.operation(function, outcome, &mut times, &mut clients)?;
         if has_effect && row.get(Column::Op).is_some_and(drain::is_drain) {
+            // A drain empties a queue, and is recorded as a series of dequeues.
             builder.push_drain(row.line, &operation, drain::taken_by(row.line, &operation)?, &mut clients)?;
         } else if has_effect {
             let pushed = builder.push_of(row.line, operation, &clients);

@@ -83,7 +83,7 @@ impl HistoryBuilder {
         let interner = Arc::make_mut(&mut self.history.interner);
         for operation in &mut self.history.operations {
             if operation.class.function.finds_values() {
-                answers.understand(interner, operation);
+                answers.reinterpret(interner, operation);
             }
         }
         answers.remarks.into_iter().for_each(|remark| self.remark(remark));
@@ -115,7 +115,7 @@ struct Answers {
 }
 
 impl Answers {
-    fn understand(&mut self, interner: &mut Interner, operation: &mut Packed) {
+    fn reinterpret(&mut self, interner: &mut Interner, operation: &mut Packed) {
         let Packed { key, line, .. } = *operation;
         match operation.class.answer {
             Answer::Value(found) if found != Symbol::NONE => {
@@ -134,6 +134,7 @@ impl Answers {
         }
     }
 
+    /// Returns the value that `found` stands for, and remarks on a reinterpretation. It can become "no value" only if `may_be_nothing`.
     fn meant(
         &mut self,
         interner: &mut Interner,

@@ -106,6 +106,7 @@ impl HistoryBuilder {
         if function.needs_key() && key.is_none() {
             return Err(HistoryError::MissingField { line, function: function.name(), field: "key" });
         }
+        // A write's response may be the old value. It is set aside here so that the checks below pass, and interpreted in `finish`.
         let reported = returned
             .as_mut()
             .map(|end| self.take_write_response(line, function, &mut end.output))
@@ -262,6 +263,7 @@ impl HistoryBuilder {
     pub fn finish(mut self) -> Result<History, HistoryError> {
         let has_ties = self.check_clients();
         self.history.has_ties = has_ties.map_err(|error| error.dated(&self.history.names.times))?;
+        // Writes that answer with the old value become `get-and-set`.
         self.interpret_writes()?;
         self.history.data_type = match self.chosen {
             Some(chosen) => chosen,
@@ -271,21 +273,24 @@ impl HistoryBuilder {
             self.history.initial = self.history.initial.or_else(|| self.absent.clone());
         }
         self.check_initial()?;
+        // A read may spell a value differently from its write, such as `"5"` for 5.
         self.interpret_answers();
         match self.history.data_type {
             DataType::Bank => {
                 self.history.accounts = self.count_accounts()?;
+                // Use the initial balances that were given. If the start is open, infer them from the first reads.
                 self.take_balances()?;
                 self.find_balances();
             }
             DataType::Set => self.read_sets(),
-            DataType::Counter => self.count_up(),
+            DataType::Counter => self.convert_adds_to_increments(),
             _ => {}
         }
         self.history.operations.shrink_to_fit();
         Ok(self.history)
     }
 
+    /// Narrows the possible data types by one operation. Fails if the operation does not fit the chosen type, or no type is left.
     fn check_type(&mut self, line: usize, op: &Op, output: Option<&Output>) -> Result<(), HistoryError> {
         let types = op.types(output);
         let numbers = output.filter(|_| self.is_from_file).and_then(answers::as_numbers);
@@ -364,7 +369,7 @@ impl HistoryBuilder {
     }
 
     /// Converts a counter's additions to increments.
-    fn count_up(&mut self) {
+    fn convert_adds_to_increments(&mut self) {
         for operation in &mut self.history.operations {
             if operation.class.function == Function::Add {
                 operation.class.function = Function::Inc;
@@ -395,14 +400,14 @@ impl HistoryBuilder {
         for number in in_time {
             let next = &operations[number as usize];
             if let Some(last) = latest[next.client as usize].replace(next) {
-                self.check_in_turn(last, next)?;
+                self.check_no_overlap(last, next)?;
                 has_ties |= last.returned == next.call;
             }
         }
         Ok(has_ties)
     }
 
-    fn check_in_turn(&self, last: &Packed, next: &Packed) -> Result<(), HistoryError> {
+    fn check_no_overlap(&self, last: &Packed, next: &Packed) -> Result<(), HistoryError> {
         let line = next.line as usize;
         let other = last.line as usize;
         let client = || name_of(self.history.clients[next.client as usize], &self.history.names.clients);

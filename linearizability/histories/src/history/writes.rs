@@ -58,6 +58,7 @@ impl HistoryBuilder {
         let Some(field) = self.answer_field.as_deref().map(brief) else { return Ok(()) };
         let interner = &self.history.interner;
         let operations = &self.history.operations;
+        // Each item is (write, symbol of its response, text of its response). `reported` leaves out the null responses.
         let answers =
             operations.iter().filter(|write| is_write(write)).map(|write| match write.class.answer {
                 Answer::Value(reported) => {
@@ -71,11 +72,13 @@ impl HistoryBuilder {
         let is_echo = |write: &Packed, reported: Symbol| write.class.arguments[0] == reported;
         // Return codes, and counts of rows.
         let is_code = is_zero(&first_text) || ["1", "200", "201", "204"].contains(&&*first_text);
+        // The responses say nothing if all are acknowledgements, all echo the written value, or all are the same code.
         let is_uninformative = reported().all(|(.., text)| is_acknowledgement(&text))
             || answers.clone().all(|(write, reported, _)| is_echo(write, reported))
             || is_code && answers.clone().all(|(_, reported, _)| reported == first_response);
         let initial = self.history.initial.clone().or_else(|| self.absent.clone());
         if !is_uninformative {
+            // The responses count as old values only if each is the initial value, or was written to its key.
             let written = operations.iter().filter_map(|it| Some((it.key, it.class.put()?)));
             let written = written.collect::<FastSet<_>>();
             let is_written = |key: Symbol, reported: Symbol| {
@@ -89,6 +92,7 @@ impl HistoryBuilder {
                 |text: &str| is_nothing(text) || initial.as_ref().is_some_and(|it| it.characters() == text);
             let unexplained = reported()
                 .filter(|(write, reported, text)| !is_written(write.key, *reported) && !is_start(text));
+            // For the error message, prefer a response that is not an acknowledgement.
             let unexplained = unexplained.min_by_key(|(.., text)| is_acknowledgement(text));
             // Some write must have been the first, and echoes alone prove nothing.
             let is_plausible = answers.clone().any(|(.., text)| text.is_none_or(|text| is_start(&text)))

@@ -64,6 +64,7 @@ pub(super) fn read(
     }
     let Recorder { mut transactions, clients, stores, columns, .. } = recorder;
     for (transaction, _) in &mut transactions {
+        // Named and replaced processes get their final numbers only now, above the greatest number in the file.
         transaction.client = clients.number(transaction.client);
     }
     Ok((TransactionHistory::with_lines(transactions, stores.store(), &clients.names())?, columns))
@@ -169,10 +170,14 @@ fn scalar(form: &Edn) -> Option<Value> {
 /// Pairs calls with their ends, process by process.
 #[derive(Default)]
 struct Recorder {
+    /// Numbers the events, unless they have times of their own.
     clock: Clock,
     clients: Clients,
+    /// Converts accesses to operations, and finds out whether the keys hold lists or registers.
     stores: Stores,
+    /// Each transaction, with the line of its call.
     transactions: Vec<(Transaction, usize)>,
+    /// The index in `transactions` of each client's pending call.
     open: FastMap<u64, usize>,
     columns: Columns,
     /// The prefix that the declared key columns add to the keys of each client's last call.

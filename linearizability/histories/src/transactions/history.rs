@@ -101,6 +101,7 @@ impl TransactionHistory {
             history.transactions.iter().for_each(|_| columns.add_operation());
             (history, columns)
         };
+        // Refuse a declared key column that no transaction has. `false` says that transactions have no ordinary `key` column.
         columns.check_found(false)?;
         Ok((history, columns))
     }
@@ -120,6 +121,7 @@ impl TransactionHistory {
         (numbers.len() > self.keys()).then_some(history)
     }
 
+    /// Validates transactions, each given with its line. `names` has the file's names of clients, for error messages.
     pub(super) fn with_lines(
         transactions: impl IntoIterator<Item = (Transaction, usize)>,
         store: Store,

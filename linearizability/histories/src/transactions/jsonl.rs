@@ -51,7 +51,7 @@ impl TransactionHistory {
 
 pub(super) fn is_recognised(text: &str) -> bool {
     let first = first_object(text);
-    // A value may be this word, too.
+    // `"txn"` may also be a value, so it counts only before a colon. An object with `process` is an event of Jepsen.
     let has_member = first.split("\"txn\"").skip(1).any(|rest| rest.trim_start().starts_with(':'));
     first.starts_with('{') && has_member && !first.contains("\"process\"")
 }
@@ -64,6 +64,7 @@ pub(super) fn read(text: &str) -> Result<TransactionHistory, TransactionError> {
         transactions.push((parse(line, record, &mut clients, &mut stores)?, line));
     }
     for (transaction, _) in &mut transactions {
+        // Named clients get their final numbers only now, above the greatest number in the file.
         transaction.client = clients.number(transaction.client);
     }
     TransactionHistory::with_lines(transactions, stores.store(), &clients.names())
@@ -92,6 +93,7 @@ fn parse(
         }
         access => access,
     });
+    // `stores` notes whether the keys hold lists or registers, and refuses a mix.
     let operations = stores.operations(line, accesses.collect())?;
     Ok(Transaction {
         client: clients.who(client),

@@ -34,6 +34,7 @@ pub(super) fn judge(history: &History, facts: &Facts, model: Consistency, bounds
         let reads = facts.events.iter().filter(|event| event.source.is_some());
         reads.map(|read| facts.writers[read.key as usize].len()).sum::<usize>().saturating_mul(LOOKUP)
     };
+    // Charge the estimated cost in advance. `spend` returns the limit that is then reached, if any.
     let met = match model {
         Consistency::Causal => {
             bounds.spend(lookups()).or_else(|| bounds.spend_table(facts.events.len(), clients))
@@ -53,10 +54,12 @@ pub(super) fn judge(history: &History, facts: &Facts, model: Consistency, bounds
     }
     match refute(facts, model, bounds) {
         Err(proof) => {
+            // Shrink the cycle to a few operations, and explain it.
             contradiction(history, facts, proof, bounds, |facts| refute(facts, model, bounds).err())
         }
         // Pairs may be missing if a bound was reached.
         Ok(_) if let Some(why) = bounds.met(0, 0) => Judgement::Unknown(why),
+        // An ambiguous operation was left out, so the order does not prove that the model holds.
         Ok(_) if facts.unclear.is_some() => not_clear(history, facts),
         Ok(order) => {
             Judgement::Holds { order: order.iter().map(|&event| facts.get(event).number as usize).collect() }
@@ -89,7 +92,7 @@ fn require(relation: &mut Relation<'_>, from: u32, reader: u32) {
 }
 
 /// Returns whether a bound is reached by the pairs that were derived, and by `more` bytes.
-fn is_over(relation: &Relation<'_>, more: usize) -> bool {
+fn exceeds_bounds(relation: &Relation<'_>, more: usize) -> bool {
     // A pair is also an edge in the lists of the relation.
     relation.bounds.hold(2 * size_of_val(&relation.derived[..]) + more).is_some()
 }
@@ -99,7 +102,7 @@ fn causal_past(relation: &mut Relation<'_>, order: &[u32]) {
     let clocks = Clocks::new(relation, order);
     let facts = relation.facts;
     for reader in (0..facts.len()).filter(|&event| facts.get(event).source.is_some()) {
-        if is_over(relation, size_of_val(clocks.rows())) {
+        if exceeds_bounds(relation, size_of_val(clocks.rows())) {
             return;
         }
         let past = clocks.of(reader);
@@ -157,7 +160,7 @@ fn earlier_writes(relation: &mut Relation<'_>) {
                 let place = seen.entry(write.client).or_default();
                 *place = (*place).max(write.place);
             }
-            if facts.get(event).source.is_some() && !is_over(relation, 0) {
+            if facts.get(event).source.is_some() && !exceeds_bounds(relation, 0) {
                 relation.bounds.spend(LOOKUP * seen.len());
                 require_earlier(relation, &seen, event);
             }
@@ -165,6 +168,7 @@ fn earlier_writes(relation: &mut Relation<'_>) {
     }
 }
 
+/// Makes visible to `event` each client's latest write of its key before the place that `seen` has for that client.
 fn require_earlier(relation: &mut Relation<'_>, seen: &BTreeMap<u32, u32>, event: u32) {
     let facts = relation.facts;
     let writers = &facts.writers[facts.get(event).key as usize];
@@ -214,7 +218,7 @@ impl Followed {
     fn derive(mut self, relation: &mut Relation<'_>, order: &[u32]) {
         let facts = relation.facts;
         for (count, &event) in order.iter().enumerate() {
-            if count % 256 == 0 && is_over(relation, self.of_write.len() * self.slots.len() * 4) {
+            if count % 256 == 0 && exceeds_bounds(relation, self.of_write.len() * self.slots.len() * 4) {
                 return;
             }
             let now = facts.get(event);
@@ -284,6 +288,7 @@ fn via(relation: &Relation<'_>, model: Consistency, from: u32, reader: u32) -> V
         }
         Consistency::WritesFollowReads => followed_by(relation, from, reads.collect()),
         _ => {
+            // The 0 excludes all derived pairs, so the path uses only `so` and `wr`.
             let path = relation.path(from, reader, 0).unwrap_or_default();
             path.iter().skip(1).map(|step| step.from).collect()
         }
@@ -295,7 +300,7 @@ fn followed_by(relation: &Relation<'_>, from: u32, reads: Vec<(u32, u32)>) -> Ve
     let facts = relation.facts;
     let readers = facts.readers();
     // For each write that was found, the read that it follows, and what was read there.
-    let mut came = FastMap::<u32, (u32, u32)>::default();
+    let mut reached_by = FastMap::<u32, (u32, u32)>::default();
     let mut found = vec![from];
     let mut done = 0;
     while let Some(&write) = found.get(done) {
@@ -304,7 +309,7 @@ fn followed_by(relation: &Relation<'_>, from: u32, reads: Vec<(u32, u32)>) -> Ve
         if let Some((last, _)) = last.filter(|_| write != from) {
             let mut via = vec![*last, write];
             let mut here = write;
-            while let Some(&(read, source)) = came.get(&here) {
+            while let Some(&(read, source)) = reached_by.get(&here) {
                 via.push(read);
                 via.push(source);
                 here = source;
@@ -316,7 +321,7 @@ fn followed_by(relation: &Relation<'_>, from: u32, reads: Vec<(u32, u32)>) -> Ve
         for &read in &readers[write as usize] {
             let later = read..facts.of_client(facts.get(read).client).end;
             for follows in later.filter(|event| facts.get(*event).writes) {
-                came.entry(follows).or_insert_with(|| {
+                reached_by.entry(follows).or_insert_with(|| {
                     found.push(follows);
                     (read, write)
                 });

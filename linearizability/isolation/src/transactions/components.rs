@@ -43,6 +43,7 @@ impl Components {
 /// A state that is being visited.
 struct Frame {
     state: u32,
+    /// The index of the next outgoing edge to follow.
     next: u32,
 }
 
@@ -74,12 +75,14 @@ struct Tarjan<'g> {
     graph: &'g Graph,
     view: View,
     stride: u32,
-    /// When a state was first seen; `UNSEEN`, or its component is finished and `low` is `UNSEEN`.
+    /// The order in which each state was first visited, or `UNSEEN`.
     index: Vec<u32>,
+    /// Each state's low-link. It becomes `UNSEEN` when the state's component is finished.
     low: Vec<u32>,
     seen: u32,
     stack: Vec<u32>,
     found: Components,
+    /// How many components with a cycle were found.
     number: u32,
 }
 
@@ -108,6 +111,7 @@ impl Tarjan<'_> {
             if !is_allowed {
                 continue;
             }
+            // An edge out of a junction continues the edge into it, so it keeps `after_rw`.
             let flag = if arc.kind == Kinds::FREE { after_rw } else { is_rw };
             let to = arc.to * self.stride + u32::from(flag) % self.stride;
             if self.index[to as usize] == UNSEEN {

@@ -78,7 +78,7 @@ fn find(graph: &Graph, order: Order, search: &mut Search<'_>, best: &mut Best) {
     if !sparse.is_empty() {
         best.sparse_from = best.sparse_from.or(Some(order));
     }
-    // There is a cycle through each member of a component. It shows that at least one class is found.
+    // Every member of a component lies on a cycle. So one unrestricted search finds an anomaly, even if those below run out of work.
     let area = SearchArea { graph, kinds: full(order).kinds, within: &all, starts: &all };
     area.class(Class::Any, 1, search, best);
     for class in CLASSES {
@@ -125,6 +125,7 @@ impl SearchArea<'_> {
                 bound = bound.min(walk.len() as u32);
             }
             best.add(walk);
+            // No cycle has fewer than two edges.
             if bound == 2 {
                 break;
             }
@@ -148,13 +149,14 @@ impl SearchArea<'_> {
 impl Best {
     fn add(&mut self, walk: Walk) {
         let kind = kind_of(&walk);
-        let same_with_less = |&(other, ..): &(AnomalyKind, Walk, bool)| {
+        let is_same_under_weaker_order = |&(other, ..): &(AnomalyKind, Walk, bool)| {
             discriminant(&other) == discriminant(&kind) && other.order() < kind.order()
         };
-        // A search that finds no G-nonadjacent without a detour cannot rule one out for a weaker order.
-        let may_be_with_less =
+        // The search can miss a G-nonadjacent cycle. If a weaker order has sparse cycles, it may have one too, so this one is not
+        // reported.
+        let may_occur_under_weaker_order =
             matches!(kind, AnomalyKind::GNonadjacent(_)) && kind.order() > self.sparse_from;
-        if may_be_with_less || self.cycles.iter().any(same_with_less) {
+        if may_occur_under_weaker_order || self.cycles.iter().any(is_same_under_weaker_order) {
             return;
         }
         match self.cycles.iter_mut().find(|(other, ..)| *other == kind) {

@@ -105,6 +105,7 @@ impl Versions<'_> {
     /// Returns all dependencies between transactions that took effect.
     pub(super) fn dependencies(&self) -> Graph {
         let mut graph = GraphBuilder::new(self.history.len() as u32);
+        // For each list, the junction that leads to its unread appends, if it has any.
         let ends: Vec<Option<u32>> =
             self.lists.iter().map(|list| self.order_appends(list, &mut graph)).collect();
         for reader in self.live() {
@@ -173,6 +174,7 @@ impl Versions<'_> {
         }
     }
 
+    /// Links each transaction to all later ones of its client, through a chain of junctions.
     fn order_sessions(&self, graph: &mut GraphBuilder) {
         let client = |number: u32| self.history.transactions()[number as usize].client;
         let mut in_turn = self.history.by_client();

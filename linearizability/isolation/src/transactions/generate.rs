@@ -78,6 +78,7 @@ impl TransactionLoad {
         let mut next_client = self.clients;
         // Each of the `events` below is a time and the place of a client, which then takes its snapshot, or commits if it has one.
         let mut clients: Vec<u64> = (0..self.clients).collect();
+        // The time of each client's next call.
         let mut free: Vec<u64> = clients.iter().map(|_| random.below(PAUSE)).collect();
         running.resize_with(clients.len(), || None);
         let mut events: BinaryHeap<Reverse<(u64, usize)>> =
@@ -101,6 +102,7 @@ impl TransactionLoad {
             };
             let is_unknown = self.unknown > 0 && random.below(self.unknown) == 0;
             let is_current = |(list, length, _): &(usize, usize, Vec<i64>)| lists[*list].0.len() == *length;
+            // A transaction of unknown outcome that could commit does so half of the time.
             let commits = (store == Store::Careless || writes.iter().all(is_current))
                 && !(is_unknown && random.below(2) == 0);
             if commits {
@@ -134,6 +136,7 @@ impl TransactionLoad {
         TransactionHistory::new(done).expect("clients take turns, and values are new")
     }
 
+    /// Draws a transaction's operations, and reads from the committed lists plus its own appends. `in_use` has the lists to choose from.
     fn begin(
         &self,
         client: u64,

@@ -199,6 +199,7 @@ pub fn check_within(history: &TransactionHistory, options: &Options) -> Report {
     anomalies.extend(cycles(&versions, &graph));
     sort::by_key(&mut anomalies, |anomaly| anomaly.kind);
     let committed_cycles = committed_cycles(history, &anomalies);
+    // `unread` has the transactions whose appends no read saw. If there are several, their order is unknown.
     let unordered = |list: &&List<'_>| list.unread.len() > 1;
     Report {
         anomalies,
@@ -218,6 +219,7 @@ fn committed_cycles(history: &TransactionHistory, anomalies: &[Anomaly]) -> Vec<
     }
     // Each anomaly shows one cycle of its kind. There may be others, of committed transactions alone.
     let mut versions = Versions::of(history);
+    // Only the side effect is needed: it marks the lists whose reads contradict each other.
     versions.anomalies_of_reads();
     let versions = versions.of_the_committed();
     let cycles = cycles(&versions, &versions.dependencies());
@@ -247,10 +249,11 @@ impl Report {
             let known = verdicts.iter().find(|(known, _)| *known == model);
             return known.map_or(Verdict::NoAnomalyFound, |(_, verdict)| verdict.clone());
         }
-        let among_committed =
+        // Under read uncommitted, a G0 cycle counts only if all its transactions committed, so it is taken from `committed_cycles`.
+        let counts_as_reported =
             |kind: &AnomalyKind| !matches!(kind, AnomalyKind::G0(_)) || model.level > Level::ReadUncommitted;
-        let found = self.anomalies.iter().map(|anomaly| anomaly.kind).filter(among_committed);
-        let committed = self.committed_cycles.iter().copied().filter(|kind| !among_committed(kind));
+        let found = self.anomalies.iter().map(|anomaly| anomaly.kind).filter(counts_as_reported);
+        let committed = self.committed_cycles.iter().copied().filter(|kind| !counts_as_reported(kind));
         let against = committed.chain(found);
         let against: Vec<AnomalyKind> = against.filter(|&kind| model.proscribes(kind)).collect();
         if !against.is_empty() {

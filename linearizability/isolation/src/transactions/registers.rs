@@ -21,6 +21,7 @@ use reads::Registers;
 pub(super) fn check(history: &TransactionHistory, options: &Options) -> Report {
     let registers = Registers::of(history);
     let mut result = RegisterAnalysis { anomalies: registers.anomalies.clone(), verdicts: Vec::new() };
+    // A strictly serial order satisfies all models at once. Its counterexample is used, and so shrunk, only if values repeat.
     let strict = search::in_real_time(history, registers.is_ambiguous, options);
     if strict == search::Found::Order && result.anomalies.is_empty() {
         result.verdicts = Model::all().map(|model| (model, Verdict::Holds)).collect();

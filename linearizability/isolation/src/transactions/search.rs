@@ -74,7 +74,9 @@ pub(super) type Walk = Vec<(u32, Kinds)>;
 struct Step {
     /// Which search wrote this.
     stamp: u32,
+    /// The number of dependencies on the path from the start.
     length: u32,
+    /// The previous state on that path, or `NOWHERE` after the first edge.
     before: u32,
     /// The kind of the edge to here, or to the junction before.
     kind: Kinds,
@@ -155,7 +157,7 @@ impl<'g> Search<'g> {
                 }
                 let is_back = arc.to == start || own_junctions.contains(&arc.to);
                 if is_back && length + 1 < bound && class.ends(phase, arc.kind) {
-                    // A junction that waits may lead back in one edge less.
+                    // Do not return yet: a junction that is still queued may lead back with one edge less.
                     bound = length + 1;
                     found = Some((state, arc.kind));
                 }

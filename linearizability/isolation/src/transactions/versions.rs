@@ -21,6 +21,7 @@ pub(super) struct Versions<'h> {
     pub(super) is_live: Vec<bool>,
     /// The list of each operation, transaction by transaction.
     list_of: Vec<u32>,
+    /// Where each transaction's operations begin in `list_of`.
     first_operation: Vec<u32>,
 }
 
@@ -118,6 +119,8 @@ impl<'h> Versions<'h> {
                 self.operations(number).filter_map(read)
             });
             let reads: Vec<(u32, u32, &[Value])> = reads.collect();
+            // Keep the longest read of each list as its order. Only that read, and those that are not its prefixes, need their writers
+            // looked up.
             let mut longer = FastSet::default();
             for &(number, index, found) in &reads {
                 let list = &mut self.lists[index as usize];

@@ -50,6 +50,7 @@ fn history(random: &mut Random) -> Vec<Transaction> {
             _ => transaction.committed(end),
         });
     }
+    // Form sessions: a transaction joins a random earlier client, if all of that client's transactions have returned by its call.
     for number in 1..transactions.len() {
         let other = random.below(number as u64) as usize;
         let follows = |other: &Transaction, this: &Transaction| {
@@ -83,6 +84,7 @@ fn fill(transactions: &mut [Transaction], reads: Reads, random: &mut Random) -> 
     if random.below(2) == 0 {
         order.sort_by_key(|&number| transactions[number].call);
     }
+    // Choose the transactions that take effect. A few aborted ones do, which produces aborted reads.
     order.retain(|&number| match transactions[number].status {
         Status::Committed => true,
         Status::Unknown => random.below(2) == 0,

@@ -71,6 +71,7 @@ pub(super) fn may_see(operation: &Operation, value: &Output) -> Option<bool> {
     }
 }
 
+/// Returns every way to choose, for each reading operation, a write or initial value that it may have seen.
 fn readings(operations: &[Operation]) -> Vec<Reading> {
     let mut all = vec![Vec::new()];
     for (number, operation) in operations.iter().enumerate() {
@@ -111,6 +112,7 @@ impl Pairs {
         self.0.len()
     }
 
+    /// Composes two relations.
     fn then(&self, next: &Pairs) -> Pairs {
         let count = self.count();
         Pairs::of(count, |one, other| {
@@ -184,6 +186,7 @@ fn arbitration_exists(reading: &Reading, model: Consistency) -> bool {
     })
 }
 
+/// Returns whether `found` accepts some completion of `order` that respects `before`.
 fn permutations(
     count: usize,
     before: &Pairs,

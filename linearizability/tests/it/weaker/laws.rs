@@ -58,6 +58,7 @@ fn agree(seed: u64, count: u64, unique: bool) -> Vec<(Consistency, [u64; 3])> {
             assert!(found.is_some() || is_weak, "{}", text());
             (model, found, expected)
         });
+        // By the definitions, a model that holds must bring along every model that it claims to imply.
         for (one, _, holds) in result {
             for (other, _, follows) in result {
                 assert!(

@@ -58,6 +58,7 @@ fn replicated(length: i64, delivery: Delivery, seed: u64) -> History {
     for time in 0..length {
         let client = random.below(CLIENTS as u64) as usize;
         let replica = &mut replicas[client];
+        // Before each operation, the replica tries to deliver two random waiting writes.
         for _ in 0..2 {
             if replica.waiting.is_empty() {
                 break;
@@ -71,6 +72,7 @@ fn replicated(length: i64, delivery: Delivery, seed: u64) -> History {
             }
         }
         let key = random.below(5) as i64;
+        // A write's value encodes its stamp, so all values are unique.
         let value = |(clock, writer): (i64, usize)| clock * CLIENTS as i64 + writer as i64;
         let (op, output) = if random.below(2) == 0 {
             let message = Message { stamp: (replica.clock + 1, client), key, seen: replica.seen };

@@ -60,6 +60,7 @@ impl Conforms for MapReduce {
 /// Checks each result against a sequential run of its job, and against the job's completion in the coordinator's records.
 #[derive(Default)]
 struct Results {
+    /// The client and call number of each job that the coordinator has accepted.
     accepted: BTreeSet<(ClientId, u64)>,
 }
 
@@ -72,6 +73,7 @@ impl Judge<MapReduceNode> for Results {
         match effect {
             Effect::Persist(Record::Accepted { caller, job }) => {
                 self.accepted.insert((caller.client, caller.number));
+                // `asked` returns the requests that the client sent under this call number.
                 let was_asked = at.asked(caller.client, caller.number).contains(job);
                 if was_asked {
                     Ok(())
@@ -85,6 +87,7 @@ impl Judge<MapReduceNode> for Results {
                 if is_open || !self.accepted.contains(&of) {
                     return Err(format!("answers {} before its job is over", call(*caller)));
                 }
+                // The reported result must equal the sequential result of one of those requests.
                 is_among(*caller, &**reported, at.asked(of.0, of.1).iter().map(sequential))
             }
             _ => Ok(()),

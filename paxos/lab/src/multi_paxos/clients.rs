@@ -93,6 +93,7 @@ pub fn wish(servers: u32, draws: &mut Draws) -> Request {
         .truncate((u64::from(MIN_ACCEPTORS) + draws.below(u64::from(servers - MIN_ACCEPTORS) + 1)) as usize);
     let mut wish = Reconfiguration::to(members);
     if draws.chance(0.5) {
+        // This is the smallest phase 2 quorum that intersects every phase 1 quorum.
         wish.quorums.phase_2 = wish.members.len() + 1 - wish.quorums.phase_1;
     }
     wish.after = draws.chance(0.3).then(|| 1 + draws.below(4));

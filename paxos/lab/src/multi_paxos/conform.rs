@@ -71,6 +71,7 @@ impl Conforms for MultiPaxos {
                     }
                     let reads =
                         done.results(at).filter(|(_, it)| matches!(it, Response::Output(Output::Value(_))));
+                    // If the action answers reads, list their calls in it.
                     tell_reads(&mut action, reads.map(|(caller, _)| json!(read_id(caller))));
                     action
                 }),

@@ -120,6 +120,7 @@ impl MultiPaxosCoverage {
         if was(RoleName::Leader) && !node.is_leader() && !is_acceptor {
             tally.reach("leader_left_the_acceptors");
         }
+        // A candidate with a quorum of the current acceptors would lead, unless it still needs a quorum of a later configuration.
         if was(RoleName::Candidate) && node.has_promises_of_the_current_acceptors() {
             tally.reach("candidate_lacked_a_quorum_of_the_next_acceptors");
         }
@@ -138,11 +139,13 @@ fn is_answered_by_lease(effects: &[Effect<MultiPaxosNode>]) -> bool {
 
 fn on_event(event: &MultiPaxosEvent, before: Option<View>, tally: &mut Tally) {
     match event {
+        // `recovered` is the last slot that phase 1 found in use. Beyond `chosen`, the new leader must propose earlier votes again.
         MultiPaxosEvent::BecameLeader { recovered, .. }
             if before.is_some_and(|view| view.chosen < *recovered) =>
         {
             tally.reach("votes_of_an_earlier_ballot_were_taken_over");
         }
+        // A server that already leads has gone back to phase 1, with a higher ballot.
         MultiPaxosEvent::Prepared { .. } if before.is_some_and(|view| view.role == RoleName::Leader) => {
             tally.reach("leader_began_again_after_a_refusal");
         }

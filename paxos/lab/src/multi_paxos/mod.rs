@@ -86,6 +86,7 @@ impl Algorithm for MultiPaxos {
         }
         let members = Self::config(nodes).members;
         let mut quorums = QuorumSizes::majorities(members.len());
+        // If phase 2 used less than a majority, use the smallest quorum that still intersects those of phase 1.
         if config.quorums.phase_2 < QuorumSizes::majorities(config.members.len()).phase_2 {
             quorums.phase_2 = members.len() + 1 - quorums.phase_1;
         }

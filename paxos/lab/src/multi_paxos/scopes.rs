@@ -170,6 +170,7 @@ impl Watch<MultiPaxosNode> for Memory {
             seen.see(OTHERS);
         }
         let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
+        // Count this step's votes, and check that no slot has two chosen values. A node that is down may have lost its last votes.
         invariants::chosen(&mut self.votes, after, moment.effects, is_up)
     }
 }

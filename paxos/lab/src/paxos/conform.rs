@@ -85,6 +85,7 @@ fn acceptor(promised: Ballot, voted: Option<Ballot>) -> Json {
 /// Checks votes and replies against the value that the spec received for each ballot.
 #[derive(Default)]
 struct Proposals {
+    /// The values that clients have proposed, each identified by its client and its number.
     asked: BTreeSet<(ClientId, u64)>,
     /// `None` until the first effect after the proposal's event shows the value.
     of_ballots: BTreeMap<Ballot, Option<Proposal>>,
@@ -92,6 +93,7 @@ struct Proposals {
 
 impl Judge<PaxosNode> for Proposals {
     fn effect(&mut self, at: &Context<'_, PaxosNode>, effect: &Effect<PaxosNode>) -> Result<(), String> {
+        // Register the step's request first, because the same step may already propose its value.
         self.stepped(at);
         if let Some((ballot, value)) = proposed(effect) {
             let first = *self.of_ballots.entry(ballot).or_default().get_or_insert(value);
@@ -104,6 +106,7 @@ impl Judge<PaxosNode> for Proposals {
         match effect {
             Effect::Event(PaxosEvent::Proposed { ballot, .. }) => drop(self.of_ballots.insert(*ballot, None)),
             Effect::Reply(caller, Answer::Done(reported)) => {
+                // The reply must carry the value of the ballot that this server knows to be chosen. `differs` fails if it does not.
                 return match at.view.chosen.and_then(|ballot| *self.of_ballots.get(&ballot)?) {
                     Some(chosen) => differs(*caller, reported, &chosen),
                     None => Err(format!("answers {} before it knows that a value is chosen", call(*caller))),

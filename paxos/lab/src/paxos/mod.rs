@@ -114,6 +114,7 @@ impl Simulated for Paxos {
         let retry = draws.pick(&[50..150, 10..300, 20..25]).cloned().unwrap_or(50..150);
         let mut config = Config { retry: ms(retry.start)..ms(retry.end), ..Self::config(nodes) };
         if draws.pick(&[false, true]) == Some(&true) {
+            // This is the smallest phase 2 quorum that intersects every phase 1 quorum.
             config.quorums.phase_2 = config.members.len() + 1 - config.quorums.phase_1;
         }
         config

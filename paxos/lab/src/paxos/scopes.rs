@@ -20,7 +20,7 @@ impl Explored for Paxos {
     fn scopes() -> Vec<Scope<PaxosNode>> {
         let none = Budget::default();
         vec![
-            known(),
+            overtaken_later(),
             overtaken("overtaken"),
             duel("duel", Budget { crashes: 1, ..none }),
             duel("medium", Budget { crashes: 1, timers: 1, ..none }),
@@ -46,7 +46,7 @@ fn overtaken(name: &'static str) -> Scope<PaxosNode> {
 
 /// The situation of `overtaken`, some steps later: the other acceptors know of the first proposer's own vote, and the first
 /// proposer has received the second one's prepare.
-fn known() -> Scope<PaxosNode> {
+fn overtaken_later() -> Scope<PaxosNode> {
     let mut scope = overtaken("small");
     let votes = [2, 3].map(|node| Opening::Deliver("Accepted", NodeId(node)));
     // The votes arrive just before the second call.
@@ -68,8 +68,8 @@ fn duel(name: &'static str, budget: Budget) -> Scope<PaxosNode> {
 const CHOSEN: &str = "a value is chosen";
 const BOUND: &str = "a proposer is bound by an earlier vote";
 const OVERRULED: &str = "a ballot is overruled";
-const TWO: &str = "votes for two values stand side by side";
-const KNOWN: &str = "somebody is told another's value";
+const VOTES_DIFFER: &str = "votes for two values stand side by side";
+const CLIENT_GETS_OTHER_VALUE: &str = "somebody is told another's value";
 
 /// The history variables: facts that the invariants need and that the nodes' current states do not show. The history checker covers the
 /// responses to clients.
@@ -83,7 +83,8 @@ pub struct Memory {
 impl Watch<PaxosNode> for Memory {
     const ALWAYS: &'static [&'static str] =
         &["Agreement", "Validity", "One value per ballot", "Promises kept"];
-    const SOMETIMES: &'static [&'static str] = &[CHOSEN, BOUND, OVERRULED, TWO, KNOWN];
+    const SOMETIMES: &'static [&'static str] =
+        &[CHOSEN, BOUND, OVERRULED, VOTES_DIFFER, CLIENT_GETS_OTHER_VALUE];
 
     fn watch(&mut self, moment: &Moment<'_, PaxosNode>, seen: &mut Seen) -> Result<(), Violation> {
         let after = moment.after;
@@ -102,10 +103,11 @@ impl Watch<PaxosNode> for Memory {
             if let (Some(ours), Some(theirs)) = (after.vote(), other.vote())
                 && ours.value != theirs.value
             {
-                seen.see(TWO);
+                seen.see(VOTES_DIFFER);
             }
         }
         let is_up = |id| id == moment.node || moment.others().any(|(other, _)| other == id);
+        // Count this server's vote, and check that only one value is chosen. A server that is down may have lost its last vote.
         invariants::chosen(&mut self.votes, after, is_up)?;
         for event in moment.events() {
             match event {
@@ -120,7 +122,7 @@ impl Watch<PaxosNode> for Memory {
             _ => false,
         });
         if told_another {
-            seen.see(KNOWN);
+            seen.see(CLIENT_GETS_OTHER_VALUE);
         }
         Ok(())
     }

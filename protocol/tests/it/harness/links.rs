@@ -60,6 +60,7 @@ impl<O: Observer<Toy>> Harness<O> {
                 let client = &mut self.clients[caller.client.0 as usize - 1];
                 let waits = client.open && client.number == caller.number;
                 if waits || self.wrong == Some(Wrong::AnswersClosedCall) {
+                    // A redirect leaves the call open, and a result ends it.
                     client.open &= matches!(answer, Answer::Elsewhere(_));
                     let mut client = caller.client;
                     if self.has_bug(Wrong::ReturnsToAnotherClient) {

@@ -104,6 +104,7 @@ impl Simulated for Abd {
     const SERVES_WITHIN: Duration = Duration::from_secs(30);
 
     fn needed(config: &Config) -> Option<u32> {
+        // Progress needs as many live servers as the larger quorum. `None` means that a majority is enough.
         let larger = config.read_quorum.max(config.write_quorum);
         (larger > majority(config.members.len())).then_some(larger as u32)
     }
@@ -113,7 +114,8 @@ impl Simulated for Abd {
         coverage::stores_a_write(node)
     }
 
-    /// With an even number of servers, half are enough for one of the two quorums.
+    /// Picks random settings for one seed, by shrinking one of the two quorums as far as they still intersect. With an even number of
+    /// servers, that is half of them.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let mut config = Self::config(nodes);
         let min = config.members.len() + 1 - config.read_quorum;

@@ -93,9 +93,11 @@ impl Watch<AbdNode> for Tags {
     const SOMETIMES: &'static [&'static str] = &[SPREAD, NEWER, RESUMED];
 
     fn watch(&mut self, moment: &Moment<'_, AbdNode>, seen: &mut Seen) -> Result<(), Violation> {
+        // Only a read writes back the value that it found.
         let is_read = moment.events().any(|event| matches!(event, AbdEvent::WritesBack { .. }));
         for event in moment.events() {
             match event {
+                // The call's server offers `tag` to its own replica, which held the tag `had` before.
                 AbdEvent::StoredOwn { tag, had, .. } if had > tag => seen.see(NEWER),
                 AbdEvent::StoredOwn { tag, had, .. } if is_read && had < tag => seen.see(SPREAD),
                 AbdEvent::Resumed { .. } => seen.see(RESUMED),

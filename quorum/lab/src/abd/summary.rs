@@ -39,6 +39,7 @@ struct Stuck {
     server: NodeId,
     /// The register with its value: `x=1`.
     value: String,
+    /// A read has returned the stuck value.
     was_read: bool,
     is_fully_reported: bool,
 }
@@ -68,6 +69,8 @@ fn names(nodes: &[NodeId]) -> String {
 }
 
 impl Summary<AbdNode> for AbdSummary {
+    /// Reports up to three moments of the first stuck write: when it gets stuck, when a read first returns it, and when a later read
+    /// returns it while its server is down.
     fn watch(&mut self, step: &Step<'_, AbdNode>, nodes: Nodes<'_, AbdNode>) -> Option<Line> {
         let Some(stuck) = &mut self.stuck else {
             let &(write, tag, _) =
@@ -93,6 +96,7 @@ impl Summary<AbdNode> for AbdSummary {
         let Stuck { server, ref value, .. } = *stuck;
         let client = call.client;
         let holders = names(&holders(tag, nodes).0);
+        // If the write itself is answered, it is no longer stuck, and there is nothing more to report.
         if call == stuck.write {
             stuck.is_fully_reported = true;
             None

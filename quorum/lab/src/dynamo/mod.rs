@@ -134,7 +134,8 @@ impl Simulated for Dynamo {
         Config { collects: false, ..config }
     }
 
-    /// With strict quorums, the servers that are down may all be homes of one key.
+    /// Returns how many servers must be up for progress, if a majority is not enough. With strict quorums, the worst case is that all
+    /// servers that are down are homes of one key.
     fn needed(config: &Config) -> Option<u32> {
         let others = if config.sloppy { 0 } else { config.members.len() - config.replicas };
         let needed = others + config.read_quorum.max(config.write_quorum);
@@ -146,7 +147,8 @@ impl Simulated for Dynamo {
         !node.hints().is_empty()
     }
 
-    /// Sweeps heal a majority. That is enough for strict quorums only if all servers are homes.
+    /// Picks random settings for one seed. When faults end, only a majority of the servers is sure to be up. Strict quorums can rely on
+    /// that only if all servers are homes, so the other configurations use sloppy quorums.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
         let all = nodes as usize;
         let max = majority(nodes as usize);

@@ -83,6 +83,7 @@ fn deleted() -> Scope<DynamoNode> {
     let (config, servers) = cluster(2, [1, 1, 1]);
     let home = servers[0];
     let stand_in = servers[1];
+    // The delete's context covers the stand-in's first write, which is the put.
     let seen =
         VersionVector::of([(Writer { server: stand_in, disk: 0, epoch: 1 }.into(), 1)]).unwrap_or_default();
     let delete = Request::Put { key: KEY, value: None, context: Some(Context { key: KEY, seen }) };
@@ -132,7 +133,8 @@ impl Watch<DynamoNode> for Memory {
     fn watch(&mut self, moment: &Moment<'_, DynamoNode>, seen: &mut Seen) -> Result<(), Violation> {
         let config = moment.after.config();
         if let Some(Input::Request(caller, Request::Get { .. })) = moment.input {
-            // A reply may still be in flight to another client, but this one has had the answers to its own puts.
+            // A get is expected to see only its own client's acknowledged puts, because the acknowledgement of another client's put may
+            // still be in flight.
             let own = self.ledger.due(KEY).into_iter().filter(|put| put.client == caller.client);
             self.due.entry((*caller).into()).or_insert(own.collect());
         }
@@ -154,6 +156,7 @@ impl Watch<DynamoNode> for Memory {
                 Effect::Reply(caller, Answer::Done(Response::Found { siblings, .. })) => {
                     let get = CallId::from(*caller);
                     match self.ledger.check_get(get, &self.due.remove(&get).unwrap_or_default(), siblings) {
+                        // A stale get is a violation only if read and write quorums must intersect. Otherwise it is a coverage goal.
                         Err(violation) if config.reads_are_fresh() => return Err(violation),
                         Err(_) => seen.see(STALE),
                         Ok(()) => {}

@@ -27,7 +27,7 @@ pub(super) struct DynamoSummary {
     conflicts: u64,
     repairs: u64,
     collected: u64,
-    /// The keys that a stand-in keeps for a home. Only the first and the last of them are worth a line.
+    /// The hinted keys, by stand-in and home. The summary highlights when such a set gets its first key, and when it becomes empty.
     hints: BTreeMap<(NodeId, NodeId), BTreeSet<Key>>,
     /// The greatest number of siblings that a get has returned.
     max_siblings: usize,
@@ -96,7 +96,7 @@ impl DynamoSummary {
 impl Summary<DynamoNode> for DynamoSummary {
     fn watch(&mut self, step: &Step<'_, DynamoNode>, nodes: Nodes<'_, DynamoNode>) -> Option<Line> {
         let stale_before = self.watch.stale_gets();
-        // The run's own invariants report a violation.
+        // This monitor only counts stale gets. Its violations are ignored, because the run's own monitor reports them.
         let _ = self.watch.observe(step, nodes);
         match step.place {
             Place::Node(node) if stale_before == 0 && self.watch.stale_gets() > 0 => Some(Line::new(

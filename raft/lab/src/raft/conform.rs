@@ -53,6 +53,7 @@ impl Conforms for Raft {
                     {
                         let mut action = action_of(action, event, message.as_ref());
                         let reads = done.results(at).filter(|(_, result)| matches!(result, Output::Value(_)));
+                        // If the action answers reads, list their calls in it.
                         tell_reads(&mut action, reads.map(|(caller, _)| json!(read_id(caller))));
                         actions.push((at, action));
                     }

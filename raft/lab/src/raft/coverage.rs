@@ -123,6 +123,7 @@ impl RaftCoverage {
     ) {
         for effect in effects {
             match effect {
+                // The record replaces everything after `after`, so it overwrites entries if the log was longer.
                 Effect::Persist(Record::Append { after, .. })
                     if before.is_some_and(|view| *after < view.last_log_index) =>
                 {
@@ -167,7 +168,7 @@ impl RaftCoverage {
             RaftEvent::HandledAppendEntries { matched: false, term, .. } => {
                 let Input::Message(_, message) = input else { return };
                 let Body::AppendEntries(request) = &message.body else { return };
-                // An entry that is missing may still be in flight.
+                // Only an entry of another term proves divergence. A missing entry may just be in flight.
                 let has = node.log().term(request.prev_log_index);
                 if message.term == *term && has.is_some_and(|has| has != request.prev_log_term) {
                     tally.reach("logs_had_diverged");
@@ -210,12 +211,14 @@ impl Sometimes<FullNode> for FullCoverage {
                     RaftEvent::Denied { why: Denial::NotCaughtUp(_), .. } => "new_voter_missed_its_deadline",
                     RaftEvent::WasAdmitted { .. } => "server_joined_with_a_new_disk",
                     RaftEvent::BeganTransfer { .. } => "leader_handed_over",
+                    // The leader's own fsync has finished, for entries that were already committed.
                     RaftEvent::Stored { index, .. } if before.is_some_and(|it| it.commit_index >= *index) => {
                         "followers_committed_before_the_leader_synced"
                     }
                     RaftEvent::ReadByLease { .. } => "read_was_answered_by_lease",
                     RaftEvent::AnsweredFollowerRead { .. } => "read_was_answered_by_a_follower",
                     RaftEvent::ExpiredSessions { sessions: 1.. } => "session_expired",
+                    // The leader has rejected a write, because too much is uncommitted or it is transferring the leadership.
                     RaftEvent::Busy { .. } => "leader_took_no_write",
                     _ => continue,
                 });

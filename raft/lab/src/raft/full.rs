@@ -136,6 +136,7 @@ impl Simulated for FullRaft {
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Settings {
         let defaults = Self::config(nodes);
         let mut settings = Settings::from(Raft::drawn_config(nodes, draws));
+        // With probability `chance`, a limit gets one of the `small` values. Otherwise it keeps its default.
         let mut limit = |chance, small: &[usize], defaults| {
             if draws.chance(chance) { draws.pick(small).copied() } else { defaults }
         };

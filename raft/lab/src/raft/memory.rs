@@ -31,11 +31,11 @@ impl<N> Default for MemoryOf<N> {
 }
 
 const LEADER: &str = "a leader is elected";
-const SECOND: &str = "another leader takes over";
+const SECOND_LEADER: &str = "another leader takes over";
 const SPLIT: &str = "two candidates stand in one term";
 const COMMITTED: &str = "a command is committed";
 const OLD_TERM: &str = "an entry of an earlier term is committed";
-const CUT: &str = "a conflicting entry is cut";
+const LOG_TRUNCATED: &str = "a conflicting entry is cut";
 const READ: &str = "a read is answered without the log";
 const SEEN_AGAIN: &str = "a call that took effect comes again";
 const DEPOSED: &str = "a leader hears of a later term";
@@ -48,11 +48,11 @@ impl<N: EitherNode> Watch<N> for MemoryOf<N> {
     const ALWAYS: &'static [&'static str] = invariants::PROPERTIES;
     const SOMETIMES: &'static [&'static str] = &[
         LEADER,
-        SECOND,
+        SECOND_LEADER,
         SPLIT,
         COMMITTED,
         OLD_TERM,
-        CUT,
+        LOG_TRUNCATED,
         READ,
         SEEN_AGAIN,
         DEPOSED,
@@ -68,7 +68,7 @@ impl<N: EitherNode> Watch<N> for MemoryOf<N> {
             invariants::leader_append_only(before, after)?;
             let cuts = |effect: &Effect<N>| matches!(effect, Effect::Persist(Record::Append { after, .. }) if *after < before.log().last_index());
             if moment.effects.iter().any(cuts) {
-                seen.see(CUT);
+                seen.see(LOG_TRUNCATED);
             }
             if before.is_leader() && after.current_term() > before.current_term() {
                 seen.see(DEPOSED);
@@ -99,7 +99,7 @@ impl<N: EitherNode> Watch<N> for MemoryOf<N> {
         }
         self.applied(after, seen)?;
         if after.is_leader() && moment.before.is_none_or(|before| !leads_same(before.server(), after)) {
-            self.elected(after, seen)?;
+            self.check_new_leader(after, seen)?;
         }
         Ok(())
     }
@@ -113,7 +113,7 @@ fn leads_same(before: &FullNode, after: &FullNode) -> bool {
 impl<N> MemoryOf<N> {
     /// Checks Election Safety and Leader Completeness for a newly elected server: no other server led its term, and its log has all entries
     /// that were committed in earlier terms.
-    fn elected(&mut self, leader: &FullNode, seen: &mut Seen) -> Result<(), Violation> {
+    fn check_new_leader(&mut self, leader: &FullNode, seen: &mut Seen) -> Result<(), Violation> {
         let id = leader.id();
         let term = leader.current_term();
         match self.leaders.binary_search_by_key(&term, |(term, _)| *term) {
@@ -124,7 +124,8 @@ impl<N> MemoryOf<N> {
             Ok(_) => {}
             Err(place) => self.leaders.insert(place, (term, id)),
         }
-        seen.see(if self.leaders.len() > 1 { SECOND } else { LEADER });
+        seen.see(if self.leaders.len() > 1 { SECOND_LEADER } else { LEADER });
+        // The entries up to the log's `base` were compacted into a snapshot, and cannot be compared.
         for ((digest, committed_in), position) in
             self.committed.iter().zip(1..).skip(leader.log().base().0 as usize)
         {

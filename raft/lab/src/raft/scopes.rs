@@ -224,7 +224,7 @@ fn late_refusal<N: EitherNode>(name: &'static str, budget: Budget) -> Scope<N> {
     // For a read, n1 asks whether it still leads. The request to n2 is delayed.
     opening.push(Opening::Call(1, N1));
     opening.extend(round_trip(N1, N3));
-    // The first check still sees the answers from before.
+    // n1 steps down only at the second quorum check, because the first still counts earlier replies.
     opening.push(Opening::Fire(N1, Timer::CheckQuorum));
     opening.push(Opening::Fire(N1, Timer::CheckQuorum));
     opening.extend(leader_contact_expires());

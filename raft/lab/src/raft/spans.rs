@@ -108,6 +108,7 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
             RaftEvent::BecameCandidate { term } => self.elections.mark(node, term),
             RaftEvent::Voted { term, candidate, granted: true, .. } => self.elections.mark(*candidate, term),
             RaftEvent::BecameLeader { .. } => self.elections.end(node, "won"),
+            // A later term, or a leader's message, ends any election that this server has in progress.
             RaftEvent::TermAdvanced { .. }
             | RaftEvent::HandledAppendEntries { .. }
             | RaftEvent::HandledHeartbeat { .. } => self.elections.end(node, "lost"),

@@ -53,6 +53,7 @@ impl Totals {
                     Line::of(node, event.describe())?.text.replace("vote", "pre-vote"),
                 ));
             }
+            // A membership that was already reported is not counted again.
             RaftEvent::CommittedMembers { index, .. } if *index <= self.members => return None,
             RaftEvent::CommittedMembers { index, .. } => {
                 (self.members, self.changes) = (*index, self.changes + 1)

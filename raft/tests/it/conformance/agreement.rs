@@ -9,7 +9,6 @@
 //! * `move_to(side, servers)` partitions the network. All servers begin on side 0, which counts as connected.
 //! * `add_appenders(clients, appends_each)` adds clients that append to key 1, and `check_appends(total)` waits for them and counts the
 //!   result.
-//! * `noted` counts the servers' events by name.
 use synod_raft::Index;
 
 use super::world::{World, play};
@@ -82,6 +81,7 @@ fn a_command_travels_to_each_follower_once() {
             world.call(put_text(key, "x".repeat(5000)));
             world.run(50);
         }
+        // Ten commands of 5,000 bytes go to two followers. The rest allows for headers and heartbeats.
         assert!(matches!(world.traffic.bytes, Some(100_000..=125_000)), "{:?}", world.traffic.bytes);
     });
 }
@@ -179,10 +179,10 @@ fn a_leader_backs_up_quickly_over_long_conflicts() {
         world.propose(second, DOOMED, 50);
         world.run(500);
         for returning in [[first, its_follower], [second, other]] {
-            let before = world.noted["handled_append_entries"];
+            let before = world.event_counts["handled_append_entries"];
             world.connect(&returning);
             world.agree();
-            assert!(world.noted["handled_append_entries"] - before <= 20);
+            assert!(world.event_counts["handled_append_entries"] - before <= 20);
             (0..50).for_each(|_| world.agree());
         }
         world.check_nobody_holds(DOOMED);
@@ -212,9 +212,9 @@ fn disks_as_slow_as_the_election_timeout_keep_one_leader() {
     play(3, defaults, &|world| {
         world.sync_ms = 150..300;
         world.agree();
-        let elections = world.noted["became_candidate"];
+        let elections = world.event_counts["became_candidate"];
         world.add_appenders(3, 20);
         world.check_appends(60);
-        assert_eq!(world.noted["became_candidate"], elections);
+        assert_eq!(world.event_counts["became_candidate"], elections);
     });
 }

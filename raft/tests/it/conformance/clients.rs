@@ -1,7 +1,7 @@
 //! Clients that try each call until it is answered, and the history of what they saw.
 //!
-//! `World` is a simulated Raft cluster whose times are in milliseconds. Its `agenda` is the queue of future events, to which `plan` adds
-//! one. A side is one part of a partitioned network, and all servers begin on side 0.
+//! `World` is a simulated Raft cluster whose times are in milliseconds. Its method `plan` adds a future event to the
+//! `event_queue`. A side is one part of a partitioned network, and all servers begin on side 0.
 use std::collections::VecDeque;
 
 use synod_kv::{Command, Output, Value, operation};
@@ -9,7 +9,7 @@ use synod_linearizability::{History, Options, Verdict, check};
 use synod_protocol::{Answer, Caller, ClientId, Time};
 use synod_raft::Response;
 
-use super::world::{Due, Ticket, World};
+use super::world::{Due, EventKey, World};
 use crate::{
     cluster::{get, n},
     extensions::servers::{ClientAnswer, put_text},
@@ -29,8 +29,8 @@ pub(super) struct Client {
     pub(super) calls: Vec<Call>,
     /// The server that answered last gets the first try of the next call.
     server: Option<u32>,
-    /// The agenda's key for this client's next attempt.
-    alarm: Ticket,
+    /// The key of this client's next attempt in the event queue.
+    alarm: EventKey,
 }
 
 pub(super) struct Call {
@@ -121,7 +121,8 @@ impl World {
         let mut operations = Vec::new();
         for (client, id) in self.clients.iter().zip(0..) {
             for call in &client.calls {
-                // A request takes time to arrive, so that a call counts as later than the answers of its millisecond.
+                // Times are doubled, so that a call sorts after the responses of the same millisecond. Its request cannot arrive before
+                // them.
                 let returned = call.returned.as_ref().map(|(at, output)| (Time(2 * at), output));
                 operations.push(operation(ClientId(id), &call.command, Time(2 * call.called + 1), returned));
             }
@@ -139,7 +140,7 @@ pub(super) fn check_linearizable(operations: Vec<synod_linearizability::Operatio
 impl World {
     /// Schedules the client's next attempt, in place of the one that was planned.
     pub(super) fn wake(&mut self, client: usize, after_ms: u64) {
-        self.agenda.remove(&self.clients[client].alarm);
+        self.event_queue.remove(&self.clients[client].alarm);
         self.clients[client].alarm = self.plan(after_ms, Due::Client(client));
     }
 
@@ -157,15 +158,16 @@ impl World {
         let command = client.calls[client.calls.len() - 1].command.clone();
         for via in client.server.take().map_or(self.all(), |server| vec![server]) {
             let caller = Caller { client: ClientId(id as u32), number, via: n(via) };
+            // `false` marks this as a request, which the network delays differently from a reply.
             self.transmit(false, Due::Request(caller, command.clone()));
         }
         self.wake(id, RETRY_MS);
     }
 
     fn random_command(&mut self, id: usize) -> Option<Command> {
-        let key = 1 + self.dice.below(self.clients[id].keys?);
+        let key = 1 + self.rng.below(self.clients[id].keys?);
         let number = self.clients[id].calls.len();
-        Some(match self.dice.below(5) {
+        Some(match self.rng.below(5) {
             0 => put_text(key, format!("{id}.{number} ")),
             1 | 2 => append(key, id, number),
             _ => get(key),

@@ -9,7 +9,6 @@
 //! * `add_appenders(clients, appends_each)` adds clients that append to key 1, and `check_appends(total)` waits for them and counts the
 //!   result.
 //! * The limits on logs and snapshots are in bytes.
-//! * `noted` counts the servers' events by name.
 use synod_raft::Settings;
 
 use super::world::{
@@ -33,6 +32,7 @@ fn agreement_goes_on_after_restarts_of_all_the_leader_and_a_follower() {
         let leader = world.leader();
         world.restart(&[leader]);
         world.agree();
+        // Crash the leader first, and then a follower.
         for position in [0, 1] {
             let away = world.roles::<2>()[position];
             world.crash(&[away]);
@@ -81,10 +81,10 @@ fn hunt_leaders(world: &mut World, rounds: u32, chance: u64, fault: Fault) {
     for _ in 0..rounds {
         let leaders = world.leaders();
         leaders.iter().for_each(|id| world.propose(*id, 0, 1));
-        let longest = if world.dice.percent(10) { 500 } else { 13 };
-        let pause = world.dice.below(longest);
+        let longest = if world.rng.percent(10) { 500 } else { 13 };
+        let pause = world.rng.below(longest);
         world.run(pause);
-        if world.dice.percent(chance) {
+        if world.rng.percent(chance) {
             fault(world, &leaders);
         }
         if world.connected().len() < 3 {
@@ -100,7 +100,8 @@ fn leaders_that_crash_with_new_entries_leave_one_log() {
         hunt_leaders(world, 1000, 100, World::crash);
         world.heal();
         world.agree();
-        assert!(world.noted["became_leader"] > 30);
+        // The test proves little unless the leader changed often.
+        assert!(world.event_counts["became_leader"] > 30);
     });
 }
 
@@ -113,7 +114,7 @@ fn leaders_that_are_cut_off_while_replies_are_late_leave_one_log() {
         }
         world.heal();
         world.agree();
-        assert!(world.noted["became_leader"] > 3);
+        assert!(world.event_counts["became_leader"] > 3);
     });
 }
 
@@ -140,7 +141,7 @@ fn no_answered_command_is_lost_in_churn() {
             for _ in 0..20 {
                 for (chance, change) in [(20, World::cut as Fault), (50, World::revive), (20, World::crash)] {
                     let servers = world.shuffled();
-                    if world.dice.percent(chance) {
+                    if world.rng.percent(chance) {
                         change(world, &servers[..1]);
                     }
                 }
@@ -169,7 +170,7 @@ fn check_snapshots(network: Network, fault: Option<Fault>) {
             // A leader keeps entries for one snapshot more, so a single burst would hardly ever make it send one.
             for _ in 0..2 {
                 let leader = world.leader();
-                let puts = 5 + world.dice.below(10);
+                let puts = 5 + world.rng.below(10);
                 world.propose(leader, 0, puts);
                 world.agree();
                 // The snapshot that is due now takes a sync.
@@ -179,7 +180,7 @@ fn check_snapshots(network: Network, fault: Option<Fault>) {
             world.heal();
             world.agree();
         }
-        assert_eq!(world.noted.contains_key("installed_snapshot"), fault.is_some());
+        assert_eq!(world.event_counts.contains_key("installed_snapshot"), fault.is_some());
     });
 }
 
@@ -204,7 +205,7 @@ fn a_server_that_was_down_gets_a_snapshot() {
 fn indexes_go_on_after_all_restart_from_snapshots() {
     play(3, snapshot_every_ten_puts, &|world| {
         for _ in 0..5 {
-            (0..10 + world.dice.below(5)).for_each(|_| world.agree());
+            (0..10 + world.rng.below(5)).for_each(|_| world.agree());
             let before = world.servers.node(1).commit_index();
             world.restart(&[1, 2, 3]);
             world.agree();
@@ -223,6 +224,6 @@ fn a_write_after_a_restart_keeps_the_snapshot() {
             world.restart(&[1, 2, 3]);
             world.agree();
         }
-        assert_eq!((world.call(get(1)), world.noted["took_snapshot"]), (holds(7), 3));
+        assert_eq!((world.call(get(1)), world.event_counts["took_snapshot"]), (holds(7), 3));
     });
 }

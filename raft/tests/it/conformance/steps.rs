@@ -23,7 +23,7 @@ impl World {
     /// All servers, in random order.
     pub(super) fn shuffled(&mut self) -> Vec<u32> {
         let mut all = self.all();
-        all.sort_by_cached_key(|_| self.dice.below(u64::MAX));
+        all.sort_by_cached_key(|_| self.rng.below(u64::MAX));
         all
     }
 
@@ -91,6 +91,7 @@ impl World {
     /// Returns whether all connected servers apply the latest proposal in time.
     pub(super) fn is_applied_within(&mut self, ms: u64) -> bool {
         let connected = self.connected();
+        // A server has applied the proposal once the session of `SCRIPT` has seen its call number.
         self.run_until(ms, &|world| {
             connected
                 .iter()

@@ -12,7 +12,6 @@
 //! * `add_busy_clients(clients, keys, pause_ms)` adds clients that make random calls.
 //! * `finish(ms)` waits at most that long for all clients.
 //! * The limits on logs and snapshots are in bytes.
-//! * `noted` counts the servers' events by name.
 use synod_kv::{Command, Output, Value};
 use synod_raft::Settings;
 
@@ -148,7 +147,7 @@ fn a_majority_can_rest_on_a_server_that_needs_a_snapshot() {
         world.cut(&[2]);
         world.connect(&[3]);
         world.agree();
-        assert_eq!((world.call(get(1)), world.noted["installed_snapshot"]), (holds(1), 1));
+        assert_eq!((world.call(get(1)), world.event_counts["installed_snapshot"]), (holds(1), 1));
         world.check_logs_within(8000);
     });
 }
@@ -172,7 +171,7 @@ fn check_under_load(servers: u32, clients: usize, with: &[With]) {
             for _ in 0..3 {
                 world.run(1000);
                 if with.contains(&Partitions) {
-                    world.sides.values_mut().for_each(|side| *side = world.dice.below(2) as u32);
+                    world.sides.values_mut().for_each(|side| *side = world.rng.below(2) as u32);
                 }
                 if with.contains(&Snapshots) {
                     world.check_logs_within(8000);
@@ -185,7 +184,7 @@ fn check_under_load(servers: u32, clients: usize, with: &[With]) {
         }
         world.finish(5000);
         assert!(world.clients.iter().all(|client| client.calls.len() >= 10));
-        assert_eq!(world.noted.contains_key("took_snapshot"), with.contains(&Snapshots));
+        assert_eq!(world.event_counts.contains_key("took_snapshot"), with.contains(&Snapshots));
         world.add_client(None, (1..=clients as u64).map(get).collect());
         world.finish(10_000);
     });

@@ -1,6 +1,6 @@
 //! DSLabs' random searches: walks without a clock, in which any message may come next and any armed timer may fire.
 //!
-//! DSLabs is the University of Washington's framework for distributed systems labs. `Dice` is a seeded random source. In the history, a
+//! DSLabs is the University of Washington's framework for distributed systems labs. In the history, a
 //! response in step s has the time 2s, and its client's next call 2s + 1, so that the two do not overlap.
 use synod_kv::operation;
 use synod_protocol::{Answer, ClientId, Time};
@@ -8,7 +8,7 @@ use synod_raft::{Response, Timer};
 
 use super::{
     clients::{append, check_linearizable},
-    world::Dice,
+    world::SeededRng,
 };
 use crate::{
     cluster::get,
@@ -19,7 +19,7 @@ use crate::{
 fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
     println!("seed {seed}");
     let mut cluster = with_leader(servers, small_snapshots);
-    let mut dice = Dice::new(seed);
+    let mut rng = SeededRng::new(seed);
     (reachable + 1..=servers).for_each(|id| cluster.isolate(id));
     let command = |client: usize, number: u64| {
         if number % 2 == client as u64 { get(1) } else { append(1, client, number as usize) }
@@ -28,23 +28,23 @@ fn walk(servers: u32, reachable: u32, seed: u64) -> usize {
     let mut open = [(1, Time(0)); 2];
     let mut history = Vec::new();
     for step in 1..=1000 {
-        let id = 1 + dice.below(reachable.into()) as u32;
-        if !cluster.network.is_empty() && dice.percent(85) {
-            let position = dice.below(cluster.network.len() as u64) as usize;
+        let id = 1 + rng.below(reachable.into()) as u32;
+        if !cluster.network.is_empty() && rng.percent(85) {
+            let position = rng.below(cluster.network.len() as u64) as usize;
             cluster.network.swap(0, position);
-            if dice.percent(10) {
+            if rng.percent(10) {
                 cluster.network.extend_from_within(..1);
             }
             cluster.deliver_one(|_| true);
-        } else if dice.percent(50) {
-            let client = dice.below(2) as usize;
+        } else if rng.percent(50) {
+            let client = rng.below(2) as usize;
             cluster.call(id, client as u32, open[client].0, command(client, open[client].0).into());
         } else {
             // These clients would not go on after their sessions had expired.
             let armed = Vec::from_iter(
                 TIMERS.iter().filter(|timer| cluster.is_armed(id, **timer) && **timer != Timer::Sessions),
             );
-            cluster.fire(id, *armed[dice.below(armed.len() as u64) as usize]);
+            cluster.fire(id, *armed[rng.below(armed.len() as u64) as usize]);
         }
         for (caller, answer) in cluster.answers.drain(..) {
             let client = caller.client.0 as usize;

@@ -37,13 +37,13 @@ pub(super) enum Due {
 }
 
 /// The key of a planned event: its time, and a sequence number that breaks ties.
-pub(super) type Ticket = (u64, u64);
+pub(super) type EventKey = (u64, u64);
 
-pub(super) struct Dice(Xoshiro256PlusPlus);
+pub(super) struct SeededRng(Xoshiro256PlusPlus);
 
-impl Dice {
-    pub(super) fn new(seed: u64) -> Dice {
-        Dice(Xoshiro256PlusPlus::seed_from_u64(seed))
+impl SeededRng {
+    pub(super) fn new(seed: u64) -> SeededRng {
+        SeededRng(Xoshiro256PlusPlus::seed_from_u64(seed))
     }
 
     /// Returns 0 if the bound is 0.
@@ -77,18 +77,18 @@ pub(super) struct World {
     pub(super) sync_ms: Range<u64>,
     /// By server. Servers hear each other if they are on the same side; all begin on side 0.
     pub(super) sides: BTreeMap<u32, u32>,
-    pub(super) dice: Dice,
+    pub(super) rng: SeededRng,
     pub(super) now: u64,
     pub(super) traffic: Traffic,
     /// How often each event was noted, by name.
-    pub(super) noted: BTreeMap<&'static str, u64>,
+    pub(super) event_counts: BTreeMap<&'static str, u64>,
     /// How many puts the test has submitted directly, without a client.
     pub(super) proposals: u64,
     /// The queue of future events.
-    pub(super) agenda: BTreeMap<Ticket, Due>,
+    pub(super) event_queue: BTreeMap<EventKey, Due>,
     planned: u64,
-    timers: BTreeMap<(u32, Timer), Ticket>,
-    syncs: BTreeMap<u32, Ticket>,
+    timers: BTreeMap<(u32, Timer), EventKey>,
+    syncs: BTreeMap<u32, EventKey>,
 }
 
 /// Plays the script with this many servers, once for each seed. `RAFT_SEEDS` sets their number.
@@ -104,12 +104,12 @@ pub(super) fn play(servers: u32, change: fn(&mut Settings), script: &dyn Fn(&mut
             network: Network::Reliable,
             sync_ms: 1..3,
             sides: (1..=servers).map(|id| (id, 0)).collect(),
-            dice: Dice::new(seed),
+            rng: SeededRng::new(seed),
             now: 0,
             traffic: Traffic::default(),
-            noted: BTreeMap::new(),
+            event_counts: BTreeMap::new(),
             proposals: 0,
-            agenda: BTreeMap::new(),
+            event_queue: BTreeMap::new(),
             planned: 0,
             timers: BTreeMap::new(),
             syncs: BTreeMap::new(),
@@ -129,7 +129,7 @@ impl World {
     pub(super) fn run_until(&mut self, ms: u64, holds: &dyn Fn(&World) -> bool) -> bool {
         let end = self.now + ms;
         while !holds(self) {
-            let Some(next) = self.agenda.first_entry().filter(|next| next.key().0 <= end) else {
+            let Some(next) = self.event_queue.first_entry().filter(|next| next.key().0 <= end) else {
                 self.now = end;
                 return false;
             };
@@ -146,7 +146,7 @@ impl World {
         for &id in ids {
             self.servers.crash(id);
             self.syncs.remove(&id);
-            self.agenda.retain(|_, due| !matches!(due, Due::Timer(of, _) | Due::Sync(of) if *of == id));
+            self.event_queue.retain(|_, due| !matches!(due, Due::Timer(of, _) | Due::Sync(of) if *of == id));
         }
     }
 
@@ -154,32 +154,32 @@ impl World {
     pub(super) fn restart(&mut self, ids: &[u32]) {
         self.crash(ids);
         for &id in ids {
+            // From now on, this server's records become durable only at a `Due::Sync`.
             self.servers.slow_disk(id);
             self.servers.restart(id);
         }
         self.take_effects();
     }
 
-    pub(super) fn plan(&mut self, after_ms: u64, due: Due) -> Ticket {
+    pub(super) fn plan(&mut self, after_ms: u64, due: Due) -> EventKey {
         self.planned += 1;
         let ticket = (self.now + after_ms, self.planned);
-        self.agenda.insert(ticket, due);
+        self.event_queue.insert(ticket, due);
         ticket
     }
 
     /// Schedules a delivery after a random delay, unless the network loses it.
     pub(super) fn transmit(&mut self, is_reply: bool, due: Due) {
+        // `loss` is a percentage, and `delay` the range of extra milliseconds.
         let (loss, delay) = match self.network {
             Network::Reliable => (0, 0..0),
-            Network::Reordering if is_reply && self.dice.below(3) > 0 => {
-                (10, 200..201 + self.dice.below(2000))
-            }
+            Network::Reordering if is_reply && self.rng.below(3) > 0 => (10, 200..201 + self.rng.below(2000)),
             network => {
                 (if network == Network::VeryLossy { 20 } else { 10 }, 0..if is_reply { 0 } else { 27 })
             }
         };
-        if !self.dice.percent(loss) {
-            let delay = 1 + self.dice.within(delay);
+        if !self.rng.percent(loss) {
+            let delay = 1 + self.rng.within(delay);
             self.plan(delay, due);
         }
     }
@@ -210,21 +210,21 @@ impl World {
                 if let Effect::SetTimer(timer, _) | Effect::CancelTimer(timer) = effect
                     && let Some(ticket) = self.timers.remove(&(id, timer))
                 {
-                    self.agenda.remove(&ticket);
+                    self.event_queue.remove(&ticket);
                 }
                 match effect {
                     Effect::SetTimer(timer, after) => {
                         let after =
-                            self.dice.within(after.start.as_millis() as u64..after.end.as_millis() as u64);
+                            self.rng.within(after.start.as_millis() as u64..after.end.as_millis() as u64);
                         let ticket = self.plan(after, Due::Timer(id, timer));
                         self.timers.insert((id, timer), ticket);
                     }
                     Effect::Persist(_) if !self.syncs.contains_key(&id) => {
-                        let after = self.dice.within(self.sync_ms.clone());
+                        let after = self.rng.within(self.sync_ms.clone());
                         let ticket = self.plan(after, Due::Sync(id));
                         self.syncs.insert(id, ticket);
                     }
-                    Effect::Event(event) => *self.noted.entry(event.name()).or_default() += 1,
+                    Effect::Event(event) => *self.event_counts.entry(event.name()).or_default() += 1,
                     _ => {}
                 }
             }

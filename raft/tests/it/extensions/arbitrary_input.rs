@@ -2,7 +2,7 @@
 //!
 //! Random messages alone hardly ever make a leader that sends a snapshot. So they are mixed into the real traffic of a cluster.
 //!
-//! `says_why` catches a panic and returns its message, and `FOUND_OUT` lists the allowed beginnings of such a message.
+//! `catch_panic` catches a panic and returns its message, and `ALLOWED_PANICS` lists the allowed beginnings of such a message.
 //! `bad_input::number(false)` generates mostly small numbers, and `bad_input::body(false)` the basic messages of Raft with such numbers.
 //!
 //! Citations refer to the extended Raft paper (Ongaro & Ousterhout 2014).
@@ -20,7 +20,7 @@ use synod_raft::{Body, Chunk, Entry, Index, Members, Payload, RaftMessage, Reque
 
 use super::{install::with_n3_behind, servers::*};
 use crate::{
-    bad_input::{self, FOUND_OUT, says_why},
+    bad_input::{self, ALLOWED_PANICS, catch_panic},
     cluster::{append_entries, n},
 };
 
@@ -207,7 +207,7 @@ fn servers_survive_whatever_comes() {
     let cases = (1..=3u32, any::<[bool; 3]>(), vec((1..=6u32, action()), 0..150));
     let outcome = runner.run(&cases, |(voters, switches, actions)| {
         let mut cluster = start(voters, switches);
-        let error = says_why(|| {
+        let error = catch_panic(|| {
             for (id, action) in actions {
                 // The numbers that no server has stand for the leader, where most can go wrong.
                 let leader = cluster.ids().find(|id| cluster.node(*id).is_leader()).unwrap_or(1);
@@ -216,7 +216,7 @@ fn servers_survive_whatever_comes() {
         });
         events_seen.borrow_mut().extend(cluster.events().iter().map(|(_, event)| event.name()));
         prop_assert!(
-            error.iter().all(|error| FOUND_OUT.iter().any(|name| error.starts_with(name))),
+            error.iter().all(|error| ALLOWED_PANICS.iter().any(|name| error.starts_with(name))),
             "{error:?}"
         );
         Ok(())

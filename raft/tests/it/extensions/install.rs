@@ -66,6 +66,7 @@ fn a_snapshot_travels_in_chunks_that_end_with_a_character() {
     assert!(cluster.terms(1).is_empty());
     check_each_byte_arrives_once(&mut cluster, 1);
     let longest = chunk_lengths(&cluster).into_iter().max();
+    // A chunk has 64 bytes here, and up to three more to complete a character.
     assert!(matches!(longest, Some(64..=67)), "{longest:?}");
 }
 

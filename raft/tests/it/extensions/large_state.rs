@@ -102,6 +102,7 @@ fn a_snapshot_takes_many_steps_and_has_the_state_of_the_first() {
     cluster.fire(1, Timer::Snapshot);
     cluster.fire(1, Timer::Snapshot);
     fill(&mut cluster, 1, "b");
+    // Cutting a piece for each key and each session takes `KEYS` steps. The first timer froze the state, and the second was one of them.
     assert_eq!(finish(&mut cluster, 1), KEYS as usize - 1);
     cluster.reboot(1);
     assert_eq!((cluster.node(1).last_applied(), cluster.node(1).replicated()), (index, &frozen));
@@ -249,6 +250,7 @@ fn a_disk_may_shorten_records_and_split_its_checkpoints() {
             }
         }
     }
+    // n1 has taken six snapshots of its own, and n3 one.
     assert!(shortened == 7 && split > 50, "{shortened}, {split}");
     cluster.reboot(1);
     cluster.elect(2);

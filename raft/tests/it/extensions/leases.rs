@@ -106,6 +106,7 @@ fn a_lease_answers_no_read_before_all_that_is_committed_is_applied() {
     cluster.ask(1, put(0, 2));
     cluster.ask(1, put(0, 3));
     cluster.deliver_but("AppendEntriesReply");
+    // The later acknowledgements arrive first, so both writes commit in one step, which may apply only one of them.
     cluster.network.reverse();
     cluster.deliver();
     let read = cluster.read(1);
@@ -133,6 +134,7 @@ fn a_leader_that_named_a_successor_has_no_lease_for_the_rest_of_its_term() {
 fn a_drift_is_refused_if_no_heartbeat_could_renew_the_lease() {
     let too_short = |ms| Err(SettingsError::LeaseTooShort(Duration::from_millis(ms)));
     let mut settings = settings(3, defaults);
+    // At a drift of one half, the lease lasts 50 ms, which is exactly the heartbeat interval.
     for (drift, verdict) in [(499_999, Ok(())), (500_000, too_short(50)), (u32::MAX, too_short(0))] {
         settings.lease_drift_ppm = Some(drift);
         assert_eq!(settings.validate(), verdict);

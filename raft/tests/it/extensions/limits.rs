@@ -48,6 +48,7 @@ fn a_message_holds_only_so_many_entries_and_bytes() {
         with_leader(3, |it| it.max_bytes_per_message = Some(4 * 56 - 1)),
     ] {
         ask_for_puts(&mut cluster, 12);
+        // Four messages may be in flight. The other eight entries wait, and are then sent in batches of at most three.
         assert_eq!(cluster.appends(1, 3), [1, 1, 1, 1]);
         cluster.deliver_link(1, 3);
         cluster.deliver_link(3, 1);
@@ -96,6 +97,7 @@ fn a_silent_follower_is_not_sent_its_entries_with_each_heartbeat() {
         cluster.deliver();
         cluster.restart(3);
         cluster.settle(1);
+        // The log has the 300 puts, and the no-op of each of the two terms.
         assert_eq!(cluster.terms(3).len(), 302);
     }
     check(Cluster::with_leader(3));

@@ -120,6 +120,7 @@ fn a_follower_answers_heartbeats_while_it_applies_a_million_entries() {
     while let Some(input) = inputs.pop() {
         let before = server.last_applied();
         out.step(Time::ZERO, &mut server, &input);
+        // 4096 is the default of `max_entries_per_apply`.
         assert!(server.last_applied() <= before.plus(4096));
         for effect in out.drain() {
             match effect {

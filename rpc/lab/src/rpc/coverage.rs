@@ -16,7 +16,8 @@ pub(super) fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
     let ms = Duration::from_millis;
     let service_time = ms(one_of(draws, &[1, 5, 20]));
     let fan_out = one_of(draws, &[1, 1, 1, 2]);
-    // In a full queue, the parts of a fan-out push each other out, so there is room for those of all clients.
+    // A fan-out splits a call into parts that must all succeed. In a full queue they displace each other, so it gets a queue with room
+    // for the parts of all clients.
     let queue = if fan_out > 1 { 16 } else { one_of(draws, &[1, 2, 8]) };
     let timeout = ms(one_of(draws, &[60, 200])) + service_time * 2 * queue;
     let order = one_of(draws, &[Order::OldestFirst, Order::NewestFirst]);
@@ -74,10 +75,11 @@ impl Sometimes<Rpc> for CoverageGoals {
     }
 
     fn watch(&mut self, step: &Step<'_, Rpc>, nodes: Nodes<'_, Rpc>, tally: &mut Tally) {
-        // The run's own invariants report a violation.
+        // This monitor only counts executions. Its violations are ignored, because the run's own monitor reports them.
         let _ = self.0.observe(step, nodes);
         let StepKind::Handled { input, effects, .. } = &step.what else { return };
         for effect in &**effects {
+            // Only a deadline can make an attempt wait for less than the configured timeout.
             if let Effect::SetTimer(Timer::Timeout(attempt), wait) = effect
                 && attempt.nth > 1
                 && nodes.iter().any(|(_, node)| wait.start < node.config().timeout)

@@ -29,6 +29,7 @@ pub(super) struct Figures {
     last_fault: Option<Time>,
     /// The attempts that were sent to servers.
     attempts: u64,
+    /// The executions of calls that had been executed before.
     repeated: u64,
     lost: BTreeSet<CallId>,
 }
@@ -64,7 +65,7 @@ impl Figures {
 
 impl Observer<Rpc> for Figures {
     fn observe(&mut self, step: &Step<'_, Rpc>, nodes: Nodes<'_, Rpc>) -> Result<(), Violation> {
-        // The run's own invariants report a violation.
+        // This monitor only counts each call's executions. Its violations are ignored, because the run's own monitor reports them.
         let _ = self.watch.observe(step, nodes);
         match &step.what {
             StepKind::Called { caller, .. } => {
@@ -81,6 +82,7 @@ impl Observer<Rpc> for Figures {
                 self.seconds[second][usize::from(outcome.is_err())] += 1;
                 self.latencies.extend(outcome.ok().map(|_| step.at - self.newest[&caller.client].1));
             }
+            // A change of the run's phase is reported as a fault event too, but is not a fault.
             _ if step.fault_event(nodes).is_some_and(|event| !matches!(*event, FaultEvent::Phase(_))) => {
                 self.last_fault = Some(step.at)
             }

@@ -112,7 +112,8 @@ impl Watch<Rpc> for Memory {
 
     fn watch(&mut self, moment: &Moment<'_, Rpc>, seen: &mut Seen) -> Result<(), Violation> {
         self.0.follow(moment.after, moment.effects)?;
-        // No scope backs off, so a call that has no attempt in progress would wait forever.
+        // No scope backs off, so an open call without an attempt in flight would wait forever. There must therefore be a permit for each
+        // call, and none when all calls have ended.
         let calls = moment.after.view().calls;
         let permits = u64::from(moment.after.permits());
         if permits < calls || calls == 0 && permits > 0 {

@@ -115,6 +115,7 @@ fn a_breaker_closes_again_from_every_state() {
     check(|settings, caller, _, _, _| {
         let mut caller = Caller { open: vec![], ..caller.clone() };
         let calls = [Step::Call, Step::End(0, Some(true))].repeat(settings.probes as usize);
+        // The worst case takes two timers: one gives up on a lost probe, and the next makes the breaker half open again.
         for step in [Step::Timer, Step::Timer].into_iter().chain(calls) {
             caller.take(step);
         }

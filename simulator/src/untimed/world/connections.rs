@@ -74,6 +74,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         }
     }
 
+    /// Breaks a connection: loses the messages in both directions, and queues a notice for each end.
     #[cold]
     pub(super) fn disconnect(&mut self, one: NodeId, other: NodeId) {
         for (from, to) in [(one, other), (other, one)] {
@@ -90,6 +91,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     pub(super) fn reconnect(&mut self, node: NodeId) {
         for peer in self.peers(node) {
             self.disconnect(node, peer);
+            // Remove the notice that `disconnect` has just queued for the booting node.
             self.discard(peer, node, 0);
         }
     }
@@ -102,6 +104,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             let notices = usize::from(self.has_pending_notice(node, peer));
             let messages = &self.flights.list.on((Place::Node(node), Place::Node(peer)))[notices..];
             let waiting = messages.iter().position(|flight| crashes && flight.packet.is_none());
+            // While a notice for this node is pending, everything that it sends goes to the broken connection.
             if let Some(kept) = if self.has_pending_notice(peer, node) { Some(0) } else { waiting } {
                 self.discard(node, peer, notices + kept);
             }

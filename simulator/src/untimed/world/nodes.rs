@@ -37,6 +37,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         let link = (address.from, address.to);
         let Some((flight, content)) = self.take(address) else { return };
         let Some(packet) = flight.packet else { return };
+        // `again` asks for a duplicate that stays in flight.
         if address.again {
             let twin = self.new_packet();
             self.emit(Place::Network, StepKind::Duplicated { packet, twin });
@@ -48,6 +49,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         }
         match (address.to, content) {
             (Place::Node(to), Content::Input(input)) => {
+                // If this is a request, its call may take effect from now on.
                 self.reached(&input);
                 self.handle(to, Some(packet), &input);
             }
@@ -64,6 +66,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         let clock = self.hosts[node_index(id)].clock(id, self.now, N::clock_bound(&self.config));
         let effects = &mut self.effects;
         effects.set_place(id);
+        // `inside_node` catches a panic of the node, and returns its message as the error.
         let view = inside_node(|| {
             effects.step(clock, node, input);
             node.view()
@@ -85,11 +88,12 @@ impl<N: Node, O: Observer<N>> World<N, O> {
 
     pub(super) fn boot(&mut self, id: NodeId) {
         self.prepare_choices(id);
-        // A clock that is behind must not stand at zero while time passes.
+        // A synchronised clock may be behind by `bound`, but cannot be negative. Time starts at `bound`, so that no clock is stuck at
+        // zero.
         let bound = N::clock_bound(&self.config);
         self.now = self.now.max(synod_protocol::Time::ZERO.after(bound.unwrap_or_default()));
         let host = &mut self.hosts[node_index(id)];
-        // The clock of a real node begins at zero, so a reading cannot tell a new disk from the lost one.
+        // Restart the clock with a new disk, as on a real node, so that an algorithm cannot use its reading to tell the disks apart.
         if host.wipes > 0 {
             host.clock_began = self.now;
         }
@@ -172,6 +176,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             }
         }
         if self.notice.is_some() {
+            // On links like TCP, drop what the node has sent on broken connections. `false` says that it is not crashing.
             self.lose_unsendable(id, false);
         }
         // Outputs that wait for no record leave now.
@@ -241,6 +246,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         self.release_outputs(id, &|waiting| waiting.after_records <= records);
         self.sync(id, records);
         if self.notice.is_some() {
+            // On links like TCP, a crash (`true`) also loses the early sends behind an unsent message, because a connection has no gaps.
             self.lose_unsendable(id, true);
         }
         let host = &mut self.hosts[node_index(id)];

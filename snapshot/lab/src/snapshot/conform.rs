@@ -78,6 +78,7 @@ impl Conforms for Snapshot {
                 // The token is passed on in the step that receives it. These are two actions, which a crash undoes together.
                 let mut receive = to_spec(name, record, &[], None);
                 receive["puts"] = set([]);
+                // The record has only the state after both actions, so -1 stands for the unknown state between them.
                 receive["written"]["state"] = json!(-1);
                 actions.push((at, receive));
                 action["action"] = json!("Send");

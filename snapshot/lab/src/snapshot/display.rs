@@ -124,7 +124,8 @@ pub(super) fn arrow(packet: &Packet) -> Option<(String, Look)> {
 /// Returns what a step adds to the lines that the timeline draws across the lanes.
 pub(super) fn snapshots(step: &Step<'_, SnapshotNode>) -> Vec<InSnapshot> {
     let StepKind::Handled { input, effects, .. } = &step.what else { return Vec::new() };
-    // The first message that a step takes is the one that arrived. Those behind it had arrived earlier, and waited for it.
+    // One packet may release further messages that had overtaken it. Only the first message that the step delivers belongs to this step's
+    // arrow.
     let mut is_first =
         matches!(&**input, Input::Message(_, Packet::Data { body: Body::Application { .. }, .. }));
     let name = |snapshot: &u64| format!("snapshot {snapshot}");

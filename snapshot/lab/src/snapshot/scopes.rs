@@ -80,7 +80,7 @@ impl Explored for Snapshot {
 const COMPLETE: &str = "a snapshot is complete";
 const IN_FLIGHT: &str = "a snapshot has a message in flight";
 
-/// The messages that may cross a cut.
+/// The invariant monitor. It is part of each explored state, because it remembers the messages that a snapshot may find in flight.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Memory(synod_snapshot::Watch<Example>);
 
@@ -97,6 +97,7 @@ impl Watch<SnapshotNode> for Memory {
                 }
             }
         }
+        // A step without an input is a boot.
         self.0.step(moment.after, moment.input.is_none(), moment.effects)
     }
 

@@ -92,6 +92,7 @@ impl Simulated for Stream {
     }
 
     fn invariants() -> Box<dyn Invariants<StreamNode>> {
+        // The first property is about complete checkpoints, so it counts as unchecked until there is one.
         let none_is_complete =
             Exemption::<StreamNode>::until(&Watch::PROPERTIES[..1], "no checkpoint was completed", |event| {
                 matches!(event, StreamEvent::Complete(_))
@@ -116,7 +117,8 @@ impl Simulated for Stream {
         Tolerance { needed: Some(nodes), ..Tolerance::default() }
     }
 
-    /// Faults prefer operators that have a copy of a checkpoint which may not be complete.
+    /// Faults prefer operators in the middle of a checkpoint. An operator with more than one copy does not know yet whether the later
+    /// checkpoint is complete.
     fn is_favourite(node: &StreamNode) -> bool {
         node.disk().copies.len() > 1
     }

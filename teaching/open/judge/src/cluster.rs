@@ -27,9 +27,9 @@ const FIRST_VALUE: u64 = 777_000;
 #[derive(Default)]
 pub(crate) struct Profile {
     /// The type of the message with which a node begins an election.
-    asks: String,
+    campaign_kind: String,
     /// The types of the messages that a settled leader sends.
-    leads: BTreeSet<String>,
+    leader_kinds: BTreeSet<String>,
     /// The round trips before the real vote, of which a pre-vote has one.
     pre_votes: usize,
     election_timeout: Duration,
@@ -157,7 +157,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
                 }
                 self.run.deliver(held);
             }
-            // Messages come before timers, because an overdue timer can make a leader resign.
+            // The node's timers run only after a hop without messages, because an overdue timer can make a leader resign.
             self.pass(HOP, &[node][..usize::from(was_quiet)]);
             was_quiet = self.due.is_empty();
         }
@@ -190,17 +190,19 @@ impl Cluster<'_, '_> {
     /// Watches an election and two writes without faults. Returns `None` unless the types of the messages tell who leads.
     pub(crate) fn learn(&mut self) -> Option<Profile> {
         let peers = self.others(0);
-        let asks = kind(self.wait_for(0, LONGEST_SILENCE, &|_| true)?);
+        let campaign_kind = kind(self.wait_for(0, LONGEST_SILENCE, &|_| true)?);
         let election_timeout = self.run.now();
         self.talk(0, &peers, election_timeout + 20 * HOP, &|_| false);
         let settled = self.seen.len();
         self.commit(0, &peers)?;
         self.talk(0, &peers, election_timeout, &|_| false);
-        let leads: BTreeSet<String> =
+        let leader_kinds: BTreeSet<String> =
             self.seen[settled..].iter().filter(|(from, ..)| *from == 0).map(|it| it.2.clone()).collect();
-        let election = self.seen.iter().take_while(|(from, _, kind)| *from != 0 || !leads.contains(kind));
+        let election =
+            self.seen.iter().take_while(|(from, _, kind)| *from != 0 || !leader_kinds.contains(kind));
+        // n1 answers once for each round before n0 acts as the leader. All rounds but the last are pre-votes.
         let pre_votes = election.filter(|(from, to, _)| (*from, *to) == (1, 0)).count().checked_sub(1)?;
-        Some(Profile { asks, leads, pre_votes, election_timeout })
+        Some(Profile { campaign_kind, leader_kinds, pre_votes, election_timeout })
     }
 
     /// Runs the timers of a node until it begins an election. A node that still leads is restarted first.
@@ -208,9 +210,10 @@ impl Cluster<'_, '_> {
         let profile = self.profile;
         let before = self.asked[node].clone();
         // A candidate may send a request again in the same term, whereas two pre-votes can be equal.
-        let is_new =
-            |held: &Held| kind(held) == profile.asks && (profile.pre_votes > 0 || *held.body != before);
-        let is_leading = |held: &Held| profile.leads.contains(&kind(held));
+        let is_new = |held: &Held| {
+            kind(held) == profile.campaign_kind && (profile.pre_votes > 0 || *held.body != before)
+        };
+        let is_leading = |held: &Held| profile.leader_kinds.contains(&kind(held));
         self.lose_all();
         if self
             .wait_for(node, LONGEST_SILENCE, &|held| is_new(held) || is_leading(held))
@@ -259,7 +262,9 @@ impl Cluster<'_, '_> {
         self.deliver(replies);
         // A new leader may be silent until its first heartbeat, which comes well before the next election.
         let profile = self.profile;
-        self.wait_for(node, profile.election_timeout * 2 / 5, &|held| profile.leads.contains(&kind(held)))?;
+        self.wait_for(node, profile.election_timeout * 2 / 5, &|held| {
+            profile.leader_kinds.contains(&kind(held))
+        })?;
         self.leader = node;
         self.note(&format!("n{node} acts as the leader"));
         Some(())
@@ -285,7 +290,8 @@ impl Cluster<'_, '_> {
 
 /// These moves handle requests.
 impl Cluster<'_, '_> {
-    /// Sends a write of a new value to a node, and returns the value. The keys are those of the first group of `open-shards`.
+    /// Sends a write of a new value to a node, and returns the key and the value. A new key is a multiple of 3, so that it belongs to the
+    /// first group in the lab `open-shards`.
     fn send_write(&mut self, node: usize, key: Option<u64>) -> (u64, u64) {
         self.writes += 1;
         let key = key.unwrap_or(3 * self.writes);

@@ -95,6 +95,7 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
                profile: &Profile,
                folder: Option<&Path>,
                moves: &mut dyn FnMut(&mut Cluster<'_, '_>) -> bool| {
+        // The test generates no load of its own (0 seconds at the rate 0), because the moves make all requests.
         let mut test = trial.test(Store::with(1, 0), nodes.unwrap_or(size), 0, 0.0, 0);
         let mut serves = true;
         test.clients = test.nodes.len() * (MANY as usize + 20);
@@ -112,6 +113,7 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
         };
         Ok::<_, String>(why.map(|why| list_moves(&result) + &why))
     };
+    // A first run without faults learns the program's message types and its election timeout.
     let mut profile = None;
     let mut follows = false;
     let broken = run(3, &Profile::default(), None, &mut |cluster| {
@@ -168,6 +170,7 @@ fn replace_leader(it: &mut Cluster<'_, '_>, voters: &[usize]) -> Option<u64> {
     it.commit(C, voters).map(|(_, value)| value)
 }
 
+/// Among five nodes, A gets the vote of B several times, while D and E elect C. A must not lead.
 fn repeated_vote(it: &mut Cluster<'_, '_>) -> Option<()> {
     let requests = it.stand(A, &[B, D, E]);
     replace_leader(it, &[D, E])?;
@@ -317,6 +320,7 @@ fn longer_follower(it: &mut Cluster<'_, '_>) -> Option<()> {
     it.elect(A, &[B])
 }
 
+/// B gets copies of old appends after a later write is committed, and must still have that write when it leads.
 fn late_append(it: &mut Cluster<'_, '_>) -> Option<()> {
     begin(it)?;
     let old = it.copies_for(B, |it| {
@@ -378,6 +382,7 @@ fn commit_index(it: &mut Cluster<'_, '_>, shared: u32) -> Option<()> {
     Some(())
 }
 
+/// C replaces A and commits a write. A then gets reads, and old replies of its followers, which must not confirm that it leads.
 fn stale_leader(it: &mut Cluster<'_, '_>) -> Option<()> {
     begin(it)?;
     let mut old = it.copies_for(A, |it| it.connect(A, &[B, C], 0));

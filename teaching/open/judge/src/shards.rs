@@ -49,6 +49,7 @@ fn outside(group: usize) -> Vec<usize> {
 fn ask_only(plan: &mut Plan, from: u64, group: usize, owns: &dyn Fn(u64) -> bool) {
     plan.items.retain_mut(|item| match &mut item.action {
         Action::Request(client, request) if item.at >= from * SECOND => {
+            // Client c calls node `c % 9`, so this picks a client of a node in the group.
             *client = *client / 9 * 9 + 3 * group + *client % 3;
             request["key"].as_u64().is_some_and(owns)
         }

@@ -66,6 +66,7 @@ impl Trial {
         }
         .map_err(|error| error.to_string())?;
         let why = match result.verdict {
+            // Maelstrom's built-in services, such as `lin-kv`, would do the lab's work for the student.
             _ if result.run.traffic.services > 0 => {
                 "the nodes use a service, which this lab does not allow".into()
             }

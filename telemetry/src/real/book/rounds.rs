@@ -2,11 +2,11 @@
 //!
 //! In a round, a node waits for a quorum of votes that the replicas broadcast. It gets one summary span (a row), with a child for each
 //! voter. A round without voters is a proposal, whose messages get a separate `batch` trace, and a round without calls is an election.
-//! `Book` holds the node's open traces (`stories`), and a `Scope` is a span with what its children inherit. `epoch` converts the node's
-//! clock to Unix time.
-use super::{Book, Context, Round, Scope, Service, Sort, Story};
+//! `OpenSpans` holds the node's open traces (`stories`), and a `Scope` is a span with what its children inherit. `epoch` converts the
+//! node's clock to Unix time.
+use super::{Context, OpenSpans, Round, Scope, Service, Sort, Story};
 
-impl Book {
+impl OpenSpans {
     /// Remembers the trace of a call whose root is at another node.
     pub(in crate::real) fn adopt(&mut self, call: Story, packet: &Scope) {
         let Some(span) = packet.root else { return };
@@ -18,7 +18,7 @@ impl Book {
     /// Writes the rows of a round that `step` ends. If the round has no voters, this returns the root of a trace for its messages.
     pub(in crate::real) fn round(&mut self, round: &Round, step: Context) -> Option<Scope> {
         if round.calls.is_empty() && self.settings.ratio > 0.0 {
-            self.elections.collected(round, self.epoch, step);
+            self.elections.record_quorum(round, self.epoch, step);
         }
         let roots = round.calls.iter().filter_map(|call| self.stories.get(&call.id));
         let calls: Vec<_> =

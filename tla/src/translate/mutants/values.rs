@@ -123,6 +123,8 @@ impl<'a> States<'a> {
 }
 
 impl<'a> Finder<'a, '_> {
+    /// Adds the mutants of a value and of its parts: another state, the next number, the opposite Boolean, or a dropped sign, operand or
+    /// update.
     pub(super) fn change(&mut self, value: Piece<'a>) {
         for Piece { node, target, shown } in value.all() {
             let span = node.span.clone();
@@ -144,7 +146,8 @@ impl<'a> Finder<'a, '_> {
                     _ => {}
                 },
                 Form::Except(_, updates) => {
-                    // To drop the only update of an assignment is the same as to drop the assignment.
+                    // An update is dropped by replacing its value with `@`. The only update of `x' = [x EXCEPT …]` stays, because the
+                    // mutant `UNCHANGED x` does the same.
                     let is_assigned = self.written(span.start - 2..span.start).starts_with('\'');
                     for (_, value) in updates.iter().filter(|_| updates.len() > 1 || !is_assigned) {
                         let start =

@@ -94,10 +94,10 @@ impl Simulated for Saga {
         matches!(response, Response::Completed { .. })
     }
 
-    /// Marks refuse many sagas on the hot keys.
+    /// The time limit of the liveness check. It is long, because marks refuse many sagas on the hot keys.
     const SERVES_WITHIN: Duration = Duration::from_secs(60);
 
-    /// No key has a second copy.
+    /// No node may fail permanently, because no key has a second copy.
     fn tolerance(nodes: u32) -> Tolerance {
         Tolerance { needed: Some(nodes), ..Tolerance::default() }
     }

@@ -68,6 +68,7 @@ fn scope(
     budget: Budget,
     sagas: &[&str],
 ) -> Scope<Server> {
+    // Script `i` belongs to client `i + 1`, whose home is the owner of the key with that number.
     let call = |script: u8| Opening::Call(script, config.owner(u64::from(script) + 1));
     Scope {
         scripts: sagas
@@ -95,8 +96,10 @@ impl Watch<Server> for Checked {
     fn watch(&mut self, moment: &Moment<'_, Server>, seen: &mut Seen) -> Result<(), Violation> {
         for event in moment.events() {
             match event {
+                // `done` is the step that was compensated, or `None` if that step had not taken effect.
                 SagaEvent::Undid { done, .. } => seen.see(if done.is_some() { UNDONE } else { BARRED }),
                 SagaEvent::Stuck { .. } => seen.see(STUCK),
+                // The flag says that the saga has ended as completed, rather than as compensated.
                 _ if matches!(event.ending(), Some((_, true))) => seen.see(COMPLETED),
                 _ => {}
             }

@@ -40,7 +40,8 @@ impl Conforms for Sharded {
                 Some(action)
             }
             Effect::Event(Event::Controller(event)) => Some(action(event)),
-            // A record counts as part of the action before it, and a crash undoes both. This placeholder protects the real actions.
+            // The validator assigns each record to the action before it, and drops that action if a crash loses the record. Raft's
+            // records do not belong to the spec's actions, so each gets a placeholder, which `arranged` removes.
             Effect::Persist(_) => Some(json!({ "action": "Log" })),
             _ => None,
         };
@@ -58,6 +59,7 @@ impl Conforms for Sharded {
         let mut applied = BTreeMap::new();
         actions.retain_mut(|(_, action)| {
             let Some(place) = action["group"].as_u64().zip(action["index"].as_u64()) else {
+                // Of the actions without a place in a log, only the controller's orders stay.
                 return action["action"].as_str().is_some_and(|name| name.starts_with("Order"));
             };
             let outcome = ["action", "shard", "number", "call", "owners"].map(|field| action[field].clone());

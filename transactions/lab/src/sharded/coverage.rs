@@ -62,10 +62,14 @@ impl Sometimes<ShardedNode> for CoverageGoals {
                 {
                     tally.reach("shard_came_back_to_a_group");
                 }
+                // A controller reports all its freeze orders when it begins, before any is carried out. One that is reported after a
+                // shard has frozen for the same change therefore comes from a new controller.
                 ShardEvent::OrderedFreeze { number, .. } if number == self.frozen_for => {
                     tally.reach("change_was_taken_over_by_a_new_controller");
                 }
                 ShardEvent::ReportedAgain { .. } => tally.reach("order_came_again"),
+                // A leader logs a call only while its group serves the shard. So if the call is turned away when it is applied, the shard
+                // has frozen in between.
                 ShardEvent::TurnedAway { .. } => {
                     tally.reach("call_met_a_shard_that_froze_after_the_leader_took_it")
                 }
@@ -75,9 +79,15 @@ impl Sometimes<ShardedNode> for CoverageGoals {
     }
 }
 
+/// Returns the conditions that a scenario can wait for. Each finds a node: a leader with a frozen shard, or the controller that works on
+/// a change (`control`) while a shard is frozen.
 pub(super) fn predicates() -> Predicates<ShardedNode> {
     fn frozen(nodes: Nodes<'_, ShardedNode>) -> Option<NodeId> {
-        nodes.iter().find(|(_, node)| node.raft().is_leader() && node.holdings().1 != 0).map(|(id, _)| id)
+        let has_frozen_shard = |node: &ShardedNode| {
+            let (_, frozen_shards) = node.holdings();
+            frozen_shards != 0
+        };
+        nodes.iter().find(|(_, node)| node.raft().is_leader() && has_frozen_shard(node)).map(|(id, _)| id)
     }
     Predicates::default().with("shard_is_frozen", frozen).with("controller_is_midway", |nodes| {
         frozen(nodes).and(nodes.iter().find(|(_, node)| node.control.is_some())).map(|(id, _)| id)
@@ -87,7 +97,9 @@ pub(super) fn predicates() -> Predicates<ShardedNode> {
 /// Measures how long a moving shard is unavailable, and how many keys it has.
 #[derive(Debug, Default)]
 pub(super) struct Pauses {
+    /// For each frozen shard, the number of its change and when it froze.
     frozen: BTreeMap<ShardId, (u64, Time)>,
+    /// For each finished move, the time from freeze to install, and the number of keys.
     moves: Vec<(std::time::Duration, usize)>,
 }
 

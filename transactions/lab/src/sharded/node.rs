@@ -161,6 +161,7 @@ impl ShardedNode {
         if !led && self.raft.is_leader() {
             self.on_elected(out);
         }
+        // Starts or stops this server's work as the controller, as its role and the applied configurations require.
         self.follow_configurations(out);
     }
 
@@ -169,6 +170,7 @@ impl ShardedNode {
         if group == GroupId::CONTROLLERS {
             self.announce_soon(out);
         }
+        // A group's state machine is blank until a `Begin` entry tells it its group and the first configuration.
         if matches!(self.machine(), Machine::Blank) {
             self.propose(
                 Entry::Begin { group, first: self.config.first(), groups: self.config.groups() },

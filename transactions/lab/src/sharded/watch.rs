@@ -27,7 +27,7 @@ struct Latest {
     index: Index,
     /// The shards that are served and those that are frozen, as bits. `None`: the group's state is not known at this index.
     holdings: Option<(u64, u64)>,
-    /// Group 0 has the owners here, while no change is in progress.
+    /// The configured group of each shard. It is set only for group 0, and only while no change is in progress.
     owners: Vec<GroupId>,
 }
 
@@ -58,7 +58,8 @@ impl Watch {
     fn check(&self, node: &ShardedNode, shard: u32) -> Result<(), Violation> {
         let known = || self.groups.iter().filter_map(|(group, latest)| Some((*group, latest.holdings?)));
         let has = |bits: u64| bits >> shard & 1 == 1;
-        let servers: Vec<GroupId> = known().filter(|(_, it)| has(it.0)).map(|(group, _)| group).collect();
+        let servers: Vec<GroupId> =
+            known().filter(|(_, (serving, _))| has(*serving)).map(|(group, _)| group).collect();
         if let [one, other, ..] = servers[..] {
             return Err(Violation::new(ONE_OWNER, format!("{one} and {other} both serve s{shard}")));
         }
@@ -66,7 +67,7 @@ impl Watch {
         if known().count() <= node.config.groups() as usize {
             return Ok(());
         }
-        if servers.is_empty() && !known().any(|(_, it)| has(it.1)) {
+        if servers.is_empty() && !known().any(|(_, (_, frozen))| has(frozen)) {
             return Err(Violation::new(NOT_LOST, format!("no group holds s{shard}")));
         }
         match self.groups[&GroupId::CONTROLLERS].owners.get(shard as usize) {

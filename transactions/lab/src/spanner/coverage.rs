@@ -45,12 +45,15 @@ impl Sometimes<SpannerNode> for CoverageGoals {
                 SpannerEvent::Served { by_leader: false, .. } => tally.reach(FOLLOWER_SERVED),
                 SpannerEvent::ReadWaits { .. } => tally.reach(READ_WAITED),
                 SpannerEvent::ReadsChanged { .. } => tally.reach(READS_CHANGED),
+                // A wait that begins during a boot belongs to a commit from before the crash.
                 SpannerEvent::Waits { .. } if matches!(step.what, StepKind::Booted { .. }) => {
                     tally.reach(REBOOTED_IN_WAIT)
                 }
+                // The server that commits begins the wait, so any other server that waits has taken over as the leader.
                 SpannerEvent::Waits { txn, .. } if self.coordinators.get(&txn) != Some(&id) => {
                     tally.reach(NEW_LEADER_WAITED)
                 }
+                // The group has applied a commit of this call, so the aborted attempt is another one.
                 SpannerEvent::Aborted { txn }
                     if nodes.get(id).is_some_and(|it| it.as_ref().group().applied(txn.call).is_some()) =>
                 {

@@ -98,7 +98,8 @@ impl Log {
         let term = self.raft.is_leader().then(|| self.raft.current_term());
         let committed = self.raft.commit_index();
         let last = self.raft.log().last_index();
-        // This comes first, because another leader may have committed other entries at the indices that outputs wait for.
+        // The server has been deposed (rule 3). This is handled before any output is released, because another leader may have committed
+        // other entries at the indices that the outputs wait for.
         if self.reign.is_some() && self.reign != term {
             self.reign = None;
             self.learned = Index::ZERO;
@@ -112,6 +113,7 @@ impl Log {
             if !records.is_empty() {
                 out.nest(|inner| server.learn(&records, inner), translate);
             }
+            // A new leader's whole log is committed, including the first entry of its own term (rule 1).
             if term.is_some() && committed == last {
                 self.reign = term;
                 self.run_server(server, out, &mut Spanner::lead);

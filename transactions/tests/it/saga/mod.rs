@@ -124,6 +124,7 @@ fn a_saga_goes_on_after_every_node_has_crashed() {
 
 #[test]
 fn a_failing_compensation_is_tried_until_somebody_repairs_it() {
+    // In orchestration, the home n2 retries. In choreography, the participant n1 keeps the saga and retries.
     for (style, retries_at) in [(Style::Orchestrated, 2), (Style::Choreographed, 1)] {
         let mut cluster = cluster(style, Marks::None);
         let stuck = call_without_n3(&mut cluster, 1, &[Step::Give { key: 0, amount: 5 }, SOLD_OUT]);

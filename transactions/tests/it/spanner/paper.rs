@@ -259,6 +259,7 @@ fn a_call_that_its_driver_has_forgotten_takes_effect_once() {
     let request = txn(&[X], &[(X, 1), (Y, 2)]);
     let write = cluster.call(2, 1, 1, request.clone());
     cluster.deliver();
+    // The driver pauses the call after the lock timeout of 1 s, and forgets it after ten times that.
     for (micros, calls) in [(1_000_001, 1), (9_000_000, 0)] {
         advance_micros(&mut cluster, micros);
         cluster.fire(2, Timer::Again(write.client));

@@ -18,8 +18,10 @@ use crate::conform::{
 
 /// Checks replies against the decisions, which the trace spec has validated, and against what the participants had stored when they voted.
 pub(super) struct CommitJudge<P: Protocol> {
+    /// Selects the participant's part of a node's durable state.
     branches: fn(&P::Durable) -> &Branches,
     branch_record: fn(&P::Record) -> Option<&BranchRecord>,
+    /// The decisions on each call that no crash has undone, by client and call number.
     decisions: BTreeMap<(ClientId, u64), Vec<Decided>>,
     /// The calls that each node has decided since its last loss of records.
     decided_since_crash: BTreeMap<NodeId, Vec<(ClientId, u64)>>,
@@ -51,6 +53,7 @@ impl<P: Protocol> CommitJudge<P> {
         if !at.asked(txn.client, txn.number).iter().any(is_part_of) {
             return Err(format!("prepares {} for {txn}, which no client requested", shown(&branch.ops)));
         }
+        // A branch is prepared again if a crash lost its record. The new reads replace the earlier ones.
         branch.ops.iter().for_each(|op| drop(self.reads.remove(&(txn, op.key()))));
         let reads = branch.ops.iter().filter(|op| op.is_read());
         for (read, list) in reads.zip((self.branches)(at.disk).reads(branch)) {
@@ -75,6 +78,7 @@ impl<P: Protocol> CommitJudge<P> {
                 Err(format!("tells {} \"committed\", which no node has decided", call(caller)))
             }
             (Response::Committed { reads }, Some(commit)) => {
+                // The reported reads must be the expected ones for some request under this call number.
                 is_among(caller, reads, asked.iter().map(|asked| self.reads_of(commit.txn, asked)))
             }
             // A client that requested two transactions under one number may receive the outcome of either.
@@ -107,6 +111,7 @@ impl<P: Protocol> Judge<P> for CommitJudge<P> {
                 self.decisions.entry((txn.client, txn.number)).or_default().push(decided);
                 self.decided_since_crash.entry(at.node).or_default().push((txn.client, txn.number));
             }
+            // This record stores the decision, so the decision survives a crash only if the record does.
             (Effect::Persist(_), Some(CommitEvent::Decided { txn, .. })) => {
                 let decided =
                     self.decisions.get_mut(&(txn.client, txn.number)).and_then(|all| all.last_mut());

@@ -19,7 +19,7 @@ use synod_runtime::{CallError, Client, Operation, Outcome};
 use super::{Nodes, SLOW_FAILURE_DETECTION, TIMEOUT, has, until};
 use crate::{copy, own};
 
-/// Makes a command of the store, and returns its output.
+/// Sends a JSON command to the key-value store, and returns its output. Multi-Paxos wraps both in an enum of its own.
 fn command(client: &mut Client, algorithm: &str, command: Json) -> Json {
     let is_wrapped = algorithm == "multipaxos";
     let request = if is_wrapped { json!({ "Command": command }) } else { command };
@@ -113,6 +113,7 @@ fn the_last_folder_of_a_cluster_makes_a_new_one_that_takes_no_survivor_in() {
     let mut old = Nodes::new("majority", "raft", 3, "");
     old.start(&[1, 2, 3], "");
     old.put("colour", "blue");
+    // Only a node that has the whole log can take over, so this makes sure that n3 has the write.
     old.call(&Operation::Transfer { to: 3 });
     [1, 2].into_iter().for_each(|id| old.wait_until_admitted(id));
     [1, 2].into_iter().for_each(|id| old.lose_folder(id));
@@ -127,6 +128,7 @@ fn the_last_folder_of_a_cluster_makes_a_new_one_that_takes_no_survivor_in() {
     has(&old.fails("admin restore n3 --config same-folders.toml", 2), "n1 is not empty");
 
     let mut new = Nodes::new("second", "raft", 3, "");
+    // The new cluster takes the old addresses, so that the surviving n3 can reach it.
     new.port = old.port;
     // Two nodes of three need each other for every call, and on a busy machine the usual timeout is too short for that.
     new.configure(3, "election_timeout = \"1s..2s\"");

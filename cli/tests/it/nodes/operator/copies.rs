@@ -40,6 +40,7 @@ fn a_node_with_a_lost_or_restored_folder_repeats_no_session() {
         nodes.put(key, "y");
     }
     nodes.kill(&[1]);
+    // If n1 had issued a session id twice, the cluster could have dropped one of these puts as a duplicate.
     ["lost", "restored", "restored-again"].iter().for_each(|key| nodes.holds(key, "y"));
 }
 
@@ -108,8 +109,8 @@ fn a_peer_does_not_remember_a_folder_that_only_greets_it() {
     fs::rename(nodes.path("n1"), nodes.path("right")).expect("it is there");
     nodes.start(&[3], "");
     nodes.wait_until_admitted(2);
-    // n2 refuses the empty folder, and n3, which has never met n1, admits it. If n2 answers too late, the folder for the recording
-    // ends n1 before it opens a stream.
+    // n1 now has an empty folder. n2 refuses it, but n3, which has never met n1, admits it. In case n2 answers too late, the impossible
+    // `--record` path makes n1 exit before it opens a stream to n3.
     nodes.is_refused(1, "--record cluster.toml/nowhere");
     assert_eq!(nodes.file("n3/peers")["1"], Json::Null);
 

@@ -90,6 +90,7 @@ fn a_spanner_node_with_a_wrong_clock_serves_nobody_and_spoils_nothing() {
     let mut nodes = Nodes::new("wrong-clock", "spanner", 3, "");
     nodes.write_edited_config("cluster.toml", "name =", "algorithm = \"spanner\"\nname =");
     std::fs::create_dir(nodes.path("n3")).expect("it is made");
+    // Under `--tortured`, this marker file sets the node's clock one day ahead.
     write_file(&nodes.folder, "n3/wrong-clock", "");
     nodes.start(&[1, 2, 3], "--tortured");
     nodes.shows(3, "is not ready: its clock is more than");

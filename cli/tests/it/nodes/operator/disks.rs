@@ -32,10 +32,11 @@ fn the_option_for_a_replaced_disk_harms_no_other_node() {
     let disks = |nodes: &Nodes| [1, 2, 3].map(|id| nodes.file(&format!("n{id}/identity"))["disk"].clone());
     assert_eq!(disks(&nodes), [1, 0, 0]);
 
-    // n1 has to have joined before another disk is lost.
+    // n1 must have rejoined before another disk is lost. A successful transfer of leadership to it proves that.
     nodes.call(&Operation::Transfer { to: 1 });
     nodes.kill(&[2]);
     nodes.empty_log(2);
+    // The prefix limits the option to n3, so n2 ignores it and fails on its emptied log.
     nodes.spawn(2, "--replaced-disk n3:1");
     has(&nodes.ends(2, 10), "start it with --replaced-disk 1");
     has(&nodes.is_refused(2, "--replaced-disk n4:1"), "the cluster has no n4");

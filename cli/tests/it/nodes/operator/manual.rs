@@ -16,8 +16,8 @@ impl Nodes {
         self.write_edited_config("cluster.toml", "name =", &format!("certs = \"{certs}\"\nname ="));
     }
 
-    /// A busy machine may let a change time out, or make a peer look down.
-    fn changes(&self, line: &str) {
+    /// Runs `synod admin members` until it succeeds, because a busy machine may let a change time out or make a peer look down.
+    fn change_members(&self, line: &str) {
         let run = || synod(&self.folder, &format!("admin members {line}"));
         until(|| stderr(&run()), || run().status.success());
     }
@@ -37,7 +37,7 @@ fn the_steps_of_the_manual_work_with_tls() {
     nodes.prints("certs");
     nodes.kill(&[1]);
     nodes.start(&[1, 2, 3], "");
-    nodes.changes("add 2,3");
+    nodes.change_members("add 2,3");
     nodes.says(1, "to n1 n2 n3\n");
 
     // Replacing a disk.
@@ -81,7 +81,7 @@ fn a_change_of_members_that_leaves_no_live_majority_needs_force() {
         has(&stderr(&run()), "no live majority");
     }
     has(&nodes.fails("admin members --timeout 60s remove 7", 2), "n7 is not a member");
-    nodes.changes("add 3 --learner");
+    nodes.change_members("add 3 --learner");
     nodes.says(2, "to n1 n2 n3 (learner)");
     nodes.holds("colour", "blue");
     // Raft does not answer the forced change, because n3 does not catch up.

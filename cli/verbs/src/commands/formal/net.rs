@@ -157,6 +157,7 @@ fn invariants(net: &Net, wants_all: bool, watch: &mut Watch<'_>, report: &mut Re
                     NoInvariants::Stopped => "not computed; use --invariants to compute them",
                 };
                 report.row(title, text);
+                // Missing invariants make the verdict inconclusive (`None`) only if the user asked for them.
                 report.require((!wants_all).then_some(true));
                 continue;
             }
@@ -176,6 +177,7 @@ fn invariants(net: &Net, wants_all: bool, watch: &mut Watch<'_>, report: &mut Re
     }
 }
 
+/// Formats an invariant as text and as JSON. A place invariant includes its constant, the weighted sum of the initial tokens.
 fn invariant(net: &Net, invariant: &Invariant, is_of_places: bool) -> (String, Value) {
     let mut terms = Vec::new();
     let mut json = json!({ "factors": {} });
@@ -219,6 +221,7 @@ fn replay(args: &NetArgs, path: &Path) -> Result<Exit, Failure> {
                 report.check("fits", None, &format!("every event before line {line} fires its transition"))
             }
         }
+        // No transaction got stuck, so `--svg` draws a sample net with two participants.
         let net = models::two_phase_commit(2);
         draw(args, || net.to_svg(&net.initial_marking()))?;
         return Ok(watch.finish(report, args.json));

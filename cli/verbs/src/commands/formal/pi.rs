@@ -233,6 +233,7 @@ fn report_comparison(comparison: Option<Comparison>, equivalence: Equivalence, r
     };
     report.check("bisimilar", Some(false), &format!("not {kind}ly: these moves tell the two apart"));
     let mut all = Vec::new();
+    // These are the rounds of the bisimulation game: one side moves, and the other must answer with a move of the same label.
     for round in &rounds {
         let (mover, other) = if round.mover == Side::Left { ("left", "right") } else { ("right", "left") };
         let answer = match round.answers {

@@ -109,6 +109,8 @@ impl ProgramArgs {
         options.inputs.extend(inputs(&self.input)?);
         options.out = local(&options.out.to_string_lossy())?.into();
 
+        // The empty arms set no reducer program: either there are no reduce tasks, or they pass their lines through, which is Hadoop's
+        // default.
         match self.reducer.as_deref() {
             Some("NONE") => options.reducers = Some(0),
             _ if options.reducers == Some(0) => {}
@@ -138,6 +140,7 @@ impl ProgramArgs {
         Ok(job)
     }
 
+    /// Applies Hadoop's `-inputformat` and `-outputformat` to the job.
     fn format(&self, job: &mut Streaming) -> Result<(), Error> {
         let format = self.inputformat.as_deref().map_or("TextInputFormat", class_name);
         // Any other format passes the offset of each line as well, unless a property says otherwise.

@@ -98,7 +98,7 @@ pub(crate) struct Extras {
     pub(crate) idle: Vec<String>,
 }
 
-/// Returns the class's name without its package. Hadoop has most of them twice.
+/// Returns the class's name without its package, because Hadoop has most classes in both its old `mapred` and its new `mapreduce` API.
 pub(crate) fn class_name(class: &str) -> &str {
     class.rsplit('.').next().unwrap_or(class)
 }
@@ -190,6 +190,7 @@ fn set_one(
         "stream.map.output.field.separator" => keys.separator = value.into(),
         "stream.num.map.output.key.fields" => keys.fields = number(typed, value)?,
         "stream.reduce.input.field.separator" => keys.reducer_separator = value.into(),
+        // `reducer_keys` is the separator of the reducer's fields, and the number of fields in its key.
         "stream.reduce.output.field.separator" => {
             streaming.output.reducer_keys.get_or_insert(("\t".into(), 1)).0 = value.into();
         }
@@ -200,8 +201,10 @@ fn set_one(
         "stream.map.input.ignoreKey" => streaming.gives_places = !is_true()?,
         "mapreduce.input.lineinputformat.linespermap" => {
             let lines = number(typed, value)?;
+            // This applies only to `NLineInputFormat`, which has set `lines` already.
             streaming.splits.lines = streaming.splits.lines.map(|_| lines);
         }
+        // These four depend on each other, so `set` applies them together.
         "mapreduce.partition.keypartitioner.options"
         | "mapreduce.partition.keycomparator.options"
         | "mapreduce.job.partitioner.class"

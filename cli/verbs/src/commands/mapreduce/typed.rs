@@ -7,10 +7,13 @@ use crate::{args::Cli, suggestions::nearest};
 
 /// The translation of a Hadoop option.
 enum Translation {
+    /// It becomes this option, and the next word is its value.
     Takes(&'static str),
+    /// It becomes this option, which has no value.
     Flag(&'static str),
     /// The option has no visible effect here.
     Nothing,
+    /// It is an error, with this advice.
     Refused(&'static str),
 }
 use Translation::{Flag, Nothing, Refused, Takes};
@@ -124,7 +127,7 @@ fn takes_value(name: &str) -> bool {
             .any(|option| name.strip_prefix('-') == option.get_long() && option.get_action().takes_values())
 }
 
-/// This program has no option with one dash but `-h` and `-D`.
+/// Returns whether an unknown name after one dash was meant as a Hadoop option. This program's own such options are only `-h` and `-D`.
 fn is_misspelt(name: &str) -> bool {
     name.len() > 1 && name.starts_with(|letter: char| letter.is_ascii_alphabetic()) && !name.starts_with('D')
 }

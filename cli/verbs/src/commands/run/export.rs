@@ -97,6 +97,7 @@ impl Exported {
         }
         let Delivery { leaders, .. } = self.outcome.as_ref().ok()?;
         let matches_line = |change: &&Change| {
+            // A title reads like `term 02: n3 leads`, so the first word that starts with `n` is the new leader.
             let leads = change.title.split(' ').find(|word| word.starts_with('n'));
             leads
                 .is_some_and(|node| line.starts_with(&format!("{:>8}  {node} leads ", change.at.to_string())))

@@ -129,6 +129,7 @@ impl Options {
         let nodes = config.nodes;
         let is_given = |wanted: &str| self.set.iter().any(|(name, _)| name == wanted);
         let tolerance = (subject.tolerance)(&config.workload(), nodes);
+        // Without `needed`, the algorithm needs a majority, and an even number of nodes tolerates no more crashes than one node fewer.
         if is_given("nodes") && nodes.is_multiple_of(2) && tolerance.needed.is_none() && !self.swarm {
             eprintln!(
                 "warning: --nodes {nodes}: with an even number, {} crashes stop the cluster, the same as with {} nodes",
@@ -137,6 +138,7 @@ impl Options {
             );
         }
         let liars = config.liars.plan.identities().len();
+        // With no calls required after the faults heal, liveness is not checked.
         if liars > 0 && config.liveness.operations == 0 {
             eprintln!(
                 "warning: {name} may not tolerate this many Byzantine nodes ({liars}), so this run checks only safety"

@@ -155,6 +155,7 @@ impl Report {
             writeln!(out, "trace hash   {:016x}", self.run.trace_hash)?;
         }
         self.write_files(out)?;
+        // The outer `None` means that no export was asked for, and the inner one that it failed.
         match self.exported.as_ref().map(Exported::text) {
             Some(Some(spans)) => writeln!(out, "exported     {spans}")?,
             // The error itself is printed on stderr, and decides the exit code.

@@ -108,11 +108,13 @@ fn starts(object: &History) -> Vec<i64> {
     for other in object.operations().filter(|other| *other != first && other.call <= at) {
         let (Op::Inc(amount) | Op::FetchAdd(amount)) = other.op else { continue };
         let without = starts.iter().map(|start| start.wrapping_sub(amount)).collect::<Vec<_>>();
+        // This increment returned before the first was called, so it has certainly taken effect. Only the candidates that subtract it
+        // remain.
         if other.returned.is_some_and(|end| end.at < first.call) {
             starts.clear();
         }
         starts.extend(without.into_iter().take(STARTS));
     }
-    // A counter that lost an increment looks as if it had begun below 0.
+    // A negative start is not suggested, because it would explain away a lost increment.
     starts.into_iter().filter(|start| *start > 0).take(STARTS).collect()
 }

@@ -132,6 +132,7 @@ pub(super) struct Links {
     cut: BTreeSet<Link>,
 }
 
+/// Tells the proxies the whole set of links that are cut.
 type Switch = Box<dyn Fn(&BTreeSet<Link>)>;
 
 impl Links {

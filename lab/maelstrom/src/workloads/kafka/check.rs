@@ -113,6 +113,7 @@ pub(super) fn check(calls: &[Call], findings: &mut Findings) {
     }
     polls.iter().for_each(|poll| check_poll(poll, &logs[&poll.key], findings));
     let entries = || logs.iter().flat_map(|(key, log)| log.entries.iter().map(move |entry| (key, entry)));
+    // A message that no poll returned is lost only if its log was read to the end. Otherwise there is no verdict.
     let mut unread = None;
     for (key, (offset, entry)) in entries().filter(|(_, (_, entry))| !entry.is_polled) {
         if logs[key].is_drained {
@@ -245,6 +246,7 @@ fn check_committed(
     for key in list.request["keys"].as_array().into_iter().flatten().filter_map(Value::as_str) {
         let commits = logs.get(key).map_or(&[][..], |log| &log.commits);
         let begun = &commits[..commits.partition_point(|(it, _)| calls[*it].began < list.ended)];
+        // A commit must be visible at its own node as soon as it has ended, and at the others `SPREADS_IN` later.
         let is_due = |it: &Call| it.ended + SPREADS_IN * u32::from(it.node != list.node) < list.began;
         let due = begun.iter().rfind(|(it, _)| calls[*it].outcome == Outcome::Ok && is_due(&calls[*it]));
         let Some(&(due, _)) = due else { continue };

@@ -62,6 +62,7 @@ const NO_CALL: u64 = u64::MAX;
 const LENGTH_OF_SYSCALL_INSTRUCTION: u64 = 2;
 
 impl Call {
+    /// Makes the call return `result`. The kernel skips the call unless it has already executed it.
     pub(super) fn answer(&self, result: i64) -> nix::Result<()> {
         // After a real call the number stays, because the kernel needs it to restart a call that a signal has interrupted.
         let orig_rax = if self.is_executed { self.registers.orig_rax } else { NO_CALL };
@@ -82,6 +83,7 @@ impl Traced {
         let registers = ptrace::getregs(thread)?;
         let user_regs_struct { rdi, rsi, rdx, r10, r8, r9, rip, rsp, orig_rax, .. } = registers;
         let state = self.thread(thread)?;
+        // `attempts` holds the calls that `repeat` has postponed. A call from the same site continues with their progress.
         let progress = match state.attempts.iter().position(|attempt| attempt.call_site == (rip, rsp)) {
             Some(index) => state.attempts.swap_remove(index),
             None => Progress { call_site: (rip, rsp), ..Progress::default() },
@@ -127,6 +129,7 @@ impl Traced {
     pub(super) fn repeat(&mut self, call: &Call) -> Tracing<()> {
         let state = self.thread(call.thread)?;
         state.attempts.push(call.progress);
+        // A thread whose call was not executed is still stopped at it. Otherwise it is moved back to its `syscall` instruction.
         state.is_at_call = !call.is_executed;
         if call.is_executed {
             let rip = call.registers.rip - LENGTH_OF_SYSCALL_INSTRUCTION;

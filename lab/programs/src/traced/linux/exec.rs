@@ -58,6 +58,7 @@ fn patch(memory: &Memory, vdso: Range<u64>) -> nix::Result<()> {
     for (name, entry) in symbols(memory, vdso.start)? {
         let Some(code) = replacement(&name, memory.clock()) else { continue };
         slot -= SLOT;
+        // A relative jump has 5 bytes, and counts from its own end.
         let distance = slot.wrapping_sub(entry + 5) as u32;
         memory.write(slot, &code)?;
         memory.write(entry, &[&b"\xe9"[..], &distance.to_le_bytes()].concat())?; // jmp slot

@@ -105,6 +105,7 @@ impl Traced {
 
     /// The driver copies stdout and stderr straight from the process's memory, so their pipes never fill.
     fn print(&mut self, call: &Call, stream: Stream) -> Tracing<Next> {
+        // Output shows progress, so the count of consecutive polls, which detects a busy wait, starts again.
         self.thread(call.thread)?.polls = 0;
         let mut total = 0;
         for (address, length) in buffers(call)? {
@@ -132,6 +133,7 @@ impl Traced {
             return Ok(Next::Answer(self.execute(call, call.number, arguments)?));
         }
         let (address, length) = first_unwritten(&buffers, call.progress.written).ok_or(Errno::EFAULT)?;
+        // The call is made with its buffer (argument 1) and its length (argument 2) narrowed to the next piece.
         let mut arguments = call.with(1, address);
         arguments[2] = length.min(room);
         let number = if call.number == libc::SYS_writev { libc::SYS_write } else { call.number };
@@ -145,7 +147,9 @@ impl Traced {
         })
     }
 
+    /// Polls the call's file without waiting. The thread repeats its call if the file is ready, and is parked otherwise.
     fn await_ready(&mut self, call: &mut Call, events: i16) -> Tracing<Next> {
+        // These are the bytes of a `struct pollfd`: the descriptor, the events, and an empty `revents`.
         let pollfd = u64::from(call.arguments[0] as u32) | ((events as u64) << 32);
         let arguments = [call.memory.scratch(), 1, 0, 0, 0, 0];
         let ready = self.execute_with(call, libc::SYS_poll, arguments, &pollfd.to_le_bytes())?;
@@ -171,6 +175,7 @@ impl Traced {
         if result != error(Errno::EWOULDBLOCK) || operation & at_once != 0 {
             return Ok(Next::Answer(result));
         }
+        // The timeout is in nanoseconds, and `false` makes it relative to now.
         call.progress.deadline = self.deadline(Some(1_000_000), false);
         Ok(Next::Park(Wait::Files))
     }
@@ -197,6 +202,7 @@ fn buffers(call: &Call) -> nix::Result<Vec<(u64, u64)>> {
     let memory = &call.memory;
     let (vector, count) = match call.number {
         libc::SYS_readv | libc::SYS_writev => (address, length),
+        // These are the offsets of `msg_iov` and `msg_iovlen` in a `msghdr`.
         libc::SYS_recvmsg | libc::SYS_sendmsg => (memory.u64(address, 16)?, memory.u64(address, 24)?),
         _ => return Ok(vec![(address, length)]),
     };

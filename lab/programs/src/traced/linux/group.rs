@@ -36,6 +36,7 @@ pub(super) struct Group {
 struct Watchdog {
     state: Mutex<State>,
     dismissed: Condvar,
+    /// The id of the thread that runs now, so that the watchdog can say what it is blocked in.
     running: AtomicI32,
 }
 

@@ -39,6 +39,7 @@ pub(super) struct Thread {
     pub(super) attempts: Vec<Progress>,
     /// The number of polls since the thread last waited or printed.
     pub(super) polls: u64,
+    /// The CPU core to which the driver last pinned the thread, if any.
     pub(super) core: Option<usize>,
 }
 
@@ -121,6 +122,7 @@ impl Traced {
         }
         self.newborn.retain(|&other| other != child);
         let call = self.call(parent)?;
+        // The parent has advanced its own copy of the virtual clock, and the child must not start at an earlier time.
         self.read_clock(&call.memory);
         let flags = match call.number {
             libc::SYS_clone => call.arguments[0],
@@ -158,6 +160,7 @@ impl Traced {
     /// Lets one thread end, while its process may go on.
     pub(super) fn exit_thread(&mut self, call: &Call) -> Tracing<()> {
         ptrace::cont(call.thread, None)?;
+        // The kernel reports the end of a first thread only with that of its whole process, so the driver must not wait for it here.
         if call.thread == call.process {
             self.forget_thread(call.thread);
         }
@@ -208,6 +211,7 @@ impl Traced {
         const NO_HANG: u64 = libc::WNOHANG as u64;
         const OFFSET_OF_PID_IN_SIGINFO: u64 = 16;
         let is_wait4 = call.number == libc::SYS_wait4;
+        // This is the position of the `options` argument.
         let index = if is_wait4 { 2 } else { 3 };
         let info = call.arguments[2];
         let options = call.arguments[index];

@@ -53,6 +53,7 @@ pub(super) enum Wait {
 impl Traced {
     pub(super) fn run_until_idle(&mut self) -> Tracing<()> {
         let now = self.now;
+        // All threads whose deadlines have passed wake up, marked as timed out.
         self.wake(usize::MAX, true, &|parked| parked.call.progress.deadline.is_some_and(|at| at <= now));
         self.fire_timers()?;
         while self.ending.is_none() {
@@ -60,6 +61,7 @@ impl Traced {
             if self.streams.feed() {
                 self.wake_all(&|parked| matches!(parked.wait, Wait::Input | Wait::Files));
             }
+            // A parked thread with a pending signal goes first, before another thread can take that signal.
             let Some(thread) = self.interrupt_one().or_else(|| self.ready.pop_front()) else { break };
             match self.run(thread) {
                 Err(Trouble::Os(Errno::ESRCH)) => self.await_death(thread)?,
@@ -80,9 +82,11 @@ impl Traced {
         let state = self.thread(thread)?;
         let process = state.process;
         let is_at_call = mem::take(&mut state.is_at_call);
+        // Other threads may have run, so a postponed call can no longer assume that its file is ready.
         state.attempts.iter_mut().for_each(|attempt| attempt.is_ready = false);
         let memory = self.process(process)?.memory.clone();
         self.show_clock(&memory);
+        // The thread may still be stopped at a system call that has not been handled.
         if is_at_call && !self.decide(thread)? {
             return Ok(());
         }
@@ -128,6 +132,7 @@ impl Traced {
         if let (Some(pin), Some(state)) = (&self.pin, self.threads.get_mut(&thread)) {
             pin.bring(thread, &mut state.core);
         }
+        // Now and then the tracer waits unpinned, so that the kernel can move it to an idle core.
         let moves = pin::is_time_to_move() && self.pin.take().is_some();
         ptrace::cont(thread, signal)?;
         let stop = self.next_stop(thread);
@@ -150,6 +155,7 @@ impl Traced {
         };
         match next {
             Next::Pass => {}
+            // This poll was already delayed once, so it now goes to the kernel.
             Next::Poll if call.progress.has_rested => {}
             Next::Poll => {
                 let state = self.thread(thread)?;

@@ -40,6 +40,7 @@ impl Traced {
     pub(super) fn send_signal(&mut self, call: &mut Call) -> Tracing<Next> {
         let next = self.call_with_real_id(call);
         self.signals_sent = true;
+        // If the signal has killed a process, its death must be complete before another thread runs.
         self.await_killed()?;
         next
     }
@@ -50,6 +51,7 @@ impl Traced {
             libc::SYS_pause => (None, 0),
             libc::SYS_rt_sigsuspend => (Some(call.memory.u64(set, 0)?), 0),
             _ => {
+                // This is `rt_sigtimedwait`, whose timeout is relative.
                 call.progress.deadline = self.deadline(call.memory.time(timeout, NANOS)?, false);
                 (None, call.memory.u64(set, 0)?)
             }
@@ -89,6 +91,7 @@ impl Traced {
             _ if wait == Wait::Futex || timeout_argument(call.number).is_some() => {
                 call.answer(error(Errno::EINTR))
             }
+            // An interrupted write returns the number of bytes written so far.
             _ if call.progress.written > 0 => call.answer(call.progress.written as i64),
             _ => call.answer(RESTART_OR_FAIL),
         };
@@ -96,6 +99,8 @@ impl Traced {
     }
 }
 
+/// Reads from `/proc` whether a signal is pending that ends this thread's wait. Returns `None` if the wait cannot be interrupted, or the
+/// status is unreadable.
 fn has_signal(parked: &Parked) -> Option<bool> {
     let (blocked, accepted) = match parked.wait {
         Wait::Rest | Wait::Vfork(_) => return None,

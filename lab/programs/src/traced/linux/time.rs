@@ -70,6 +70,7 @@ impl Traced {
         (deadline < u64::MAX).then(|| deadline.max(self.now.saturating_add(MICROS)))
     }
 
+    /// Answers `clock_gettime`, `gettimeofday` and `time`.
     pub(super) fn tell_time(&mut self, call: &mut Call) -> Tracing<Next> {
         self.now = self.now.saturating_add(READING);
         self.show_clock(&call.memory);
@@ -116,6 +117,7 @@ impl Traced {
             libc::FUTEX_WAKE_BITSET | libc::FUTEX_REQUEUE | libc::FUTEX_CMP_REQUEUE => usize::MAX,
             command => return unsupported(&format!("futex operation {command}")),
         };
+        // Up to `max` waiters wake up. `false` says that they did not time out.
         let woken = self.wake(max, false, &|Parked { call: waiter, wait }| {
             // Memory that `fork` has shared is at the same address in both processes.
             let shares_memory =

@@ -24,6 +24,7 @@ use super::{
 pub(super) struct Timer {
     writer: File,
     identity: Identity,
+    /// The virtual time of the next expiration in nanoseconds, or `None` if the timer is disarmed.
     pub(super) next: Option<u64>,
     /// The period, or zero for a timer that fires once.
     interval: u64,
@@ -59,6 +60,7 @@ impl Traced {
         let flags = call.arguments[1] & (libc::O_NONBLOCK | libc::O_CLOEXEC) as u64;
         let arguments = [call.memory.scratch(), flags, 0, 0, 0, 0];
         let path = timer.path() + "\0";
+        // In place of its `timerfd_create`, the program opens the driver's pipe. `execute_with` puts the path into its scratch memory.
         let file = self.execute_with(call, libc::SYS_open, arguments, path.as_bytes())?;
         self.timers.push(timer);
         Ok(Next::Answer(file))
@@ -109,6 +111,7 @@ impl Traced {
             has_fired = true;
         }
         if has_fired {
+            // This wakes the threads that wait for a file, so that they see the expirations.
             self.files_change();
         }
         Ok(())

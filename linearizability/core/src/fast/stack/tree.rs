@@ -15,7 +15,7 @@ pub(super) struct Tree<'a> {
 /// A summary of the remaining values below a node.
 #[derive(Clone, Copy)]
 struct Node {
-    any: bool,
+    has_values: bool,
     /// Moment `i` is the return of push `i`. This is the minimum, over the moments below, of the number of remaining intervals that cover
     /// the moment, excluding what ancestors add.
     covers: u32,
@@ -27,7 +27,7 @@ struct Node {
 }
 
 const GONE: Node = Node {
-    any: false,
+    has_values: false,
     covers: u32::MAX / 2,
     added: 0,
     first_push_call: u64::MAX,
@@ -41,7 +41,7 @@ impl<'a> Tree<'a> {
         let mut tree = Tree { lives, size, nodes: vec![GONE; 2 * size] };
         for (index, lifetime) in lives.iter().enumerate() {
             tree.nodes[size + index] = Node {
-                any: true,
+                has_values: true,
                 covers: 0,
                 added: 0,
                 first_push_call: lifetime.put_call,
@@ -50,7 +50,7 @@ impl<'a> Tree<'a> {
             };
         }
         for node in (1..size).rev() {
-            tree.pull(node);
+            tree.update_from_children(node);
         }
         for index in 0..lives.len() {
             tree.cover(index, true);
@@ -60,7 +60,7 @@ impl<'a> Tree<'a> {
 
     /// Returns the first value left in this range.
     pub(super) fn first(&self, start: usize, end: usize) -> Option<usize> {
-        self.find(1, (0, self.size), (start, end), &|node| node.any)
+        self.find(1, (0, self.size), (start, end), &|node| node.has_values)
     }
 
     /// Returns the first remaining value in this range whose push returns while no other value is certainly in the stack.
@@ -72,7 +72,7 @@ impl<'a> Tree<'a> {
     pub(super) fn bottom(&self, start: usize, end: usize) -> Option<usize> {
         let (first_return, last_call) = self.bounds(start, end)?;
         self.find(1, (0, self.size), (start, end), &|node| {
-            node.any && node.first_push_call <= first_return && node.last_pop_return >= last_call
+            node.has_values && node.first_push_call <= first_return && node.last_pop_return >= last_call
         })
     }
 
@@ -82,13 +82,13 @@ impl<'a> Tree<'a> {
         self.nodes[node] = GONE;
         while node > 1 {
             node /= 2;
-            self.pull(node);
+            self.update_from_children(node);
         }
     }
 
     /// Returns the operations of all values left in a range.
     pub(super) fn core(&self, start: usize, end: usize) -> Vec<u32> {
-        let left = (start..end).filter(|index| self.nodes[self.size + index].any);
+        let left = (start..end).filter(|index| self.nodes[self.size + index].has_values);
         left.flat_map(|index| self.lives[index].operations()).collect()
     }
 
@@ -113,7 +113,8 @@ impl<'a> Tree<'a> {
         Some((self.lives[first].put_return, last_call))
     }
 
-    /// Returns the first leaf of a range below nodes that all fit.
+    /// Returns the first leaf in `range` that `fits`, skipping each subtree whose summary does not. `node` spans the leaves `low..high`,
+    /// and node 1 is the root.
     fn find(
         &self,
         node: usize,
@@ -132,6 +133,7 @@ impl<'a> Tree<'a> {
             .or_else(|| self.find(2 * node + 1, (middle, high), range, fits))
     }
 
+    /// Descends as `find` does. `above` is the sum of `added` over the ancestors of `node`.
     fn find_uncovered(
         &self,
         node: usize,
@@ -140,7 +142,7 @@ impl<'a> Tree<'a> {
         above: u32,
     ) -> Option<usize> {
         let here = &self.nodes[node];
-        if high <= range.0 || range.1 <= low || !here.any || here.covers + above > 0 {
+        if high <= range.0 || range.1 <= low || !here.has_values || here.covers + above > 0 {
             return None;
         }
         if node >= self.size {
@@ -169,7 +171,7 @@ impl<'a> Tree<'a> {
             if node < self.size {
                 here.added = if add { here.added + 1 } else { here.added - 1 };
             }
-            if here.any {
+            if here.has_values {
                 here.covers = if add { here.covers + 1 } else { here.covers - 1 };
             }
             return;
@@ -177,17 +179,17 @@ impl<'a> Tree<'a> {
         let middle = usize::midpoint(low, high);
         self.change(2 * node, (low, middle), range, add);
         self.change(2 * node + 1, (middle, high), range, add);
-        self.pull(node);
+        self.update_from_children(node);
     }
 
-    fn pull(&mut self, node: usize) {
+    fn update_from_children(&mut self, node: usize) {
         let left = self.nodes[2 * node];
         let right = self.nodes[2 * node + 1];
         let added = self.nodes[node].added;
-        let any = left.any || right.any;
+        let has_values = left.has_values || right.has_values;
         self.nodes[node] = Node {
-            any,
-            covers: if any { left.covers.min(right.covers) + added } else { GONE.covers },
+            has_values,
+            covers: if has_values { left.covers.min(right.covers) + added } else { GONE.covers },
             added,
             first_push_call: left.first_push_call.min(right.first_push_call),
             last_pop_call: left.last_pop_call.max(right.last_pop_call),

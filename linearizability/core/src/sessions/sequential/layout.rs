@@ -55,6 +55,7 @@ impl<'a> Layout<'a> {
     /// The search begins near an order, if one is given.
     pub(super) fn new(history: &History, known: Option<Known<'a>>, time: Time, near: &[usize]) -> Self {
         let hints = places_in(near);
+        // The object and the class of each operation.
         let mut places = vec![(NONE, NONE); history.len()];
         let mut objects = Vec::new();
         for object in objects::split(history) {

@@ -20,6 +20,7 @@ pub(super) struct Ordering<'a> {
     facts: &'a Facts,
     readers: Vec<Vec<u32>>,
     clients: usize,
+    /// One table for each `Side`, with a row for each event and a column for each client.
     rows: [Vec<u32>; 2],
     /// The former contents of the rows that changed, and which rows these are, so that changes can be taken back.
     old: Vec<u32>,
@@ -58,6 +59,7 @@ struct Frame {
     /// The writers to try; `next` is the next one.
     writers: Vec<usize>,
     next: usize,
+    /// The length of the undo log before this choice.
     changed: usize,
 }
 
@@ -99,6 +101,7 @@ impl<'a> Ordering<'a> {
             if let Some(why) = bounds.met(self.steps, self.old.len() * 4) {
                 return Err(why);
             }
+            // Take back this frame's previous choice, and then try its next writer.
             let placed = &mut self.placed[frame.key as usize];
             if let Some(last) = frame.next.checked_sub(1) {
                 placed[frame.writers[last]] -= 1;

@@ -44,7 +44,7 @@ struct Progress {
     events: Vec<u32>,
     /// How many reads of each write, or beginning of a key, are still to come.
     unread: Vec<u32>,
-    /// The current value of each of the part's objects.
+    /// For each of the part's objects, the node that wrote its current value, or `NONE` if the facts lack it.
     current: Vec<u32>,
 }
 
@@ -56,7 +56,9 @@ struct Done {
 }
 
 struct Frame {
+    /// How many operations were applied when this configuration was entered.
     done: usize,
+    /// The indices in `candidates` of this frame's first candidate, and of its next one.
     first: usize,
     next: usize,
     /// Which outcome of the next candidate's step is tried next.
@@ -224,14 +226,14 @@ impl<'a> Search<'a> {
         self.transitions[self.object_index[call.object as usize] as usize].is_read_only(call.class)
     }
 
-    fn state_of(&self, object: u32) -> usize {
+    fn state_index(&self, object: u32) -> usize {
         self.part.clients.len() + object as usize
     }
 
     /// Returns the state that follows, and whether there are others.
     fn step(&mut self, call: &Call, branch: u32) -> Option<(u32, More)> {
         let object = self.object_index[call.object as usize];
-        let state = self.configuration[self.state_of(object)];
+        let state = self.configuration[self.state_index(object)];
         self.transitions[object as usize].step(state, call.class, branch)
     }
 
@@ -241,6 +243,7 @@ impl<'a> Search<'a> {
         let last_write = progress.current[self.object_index[call.object as usize] as usize];
         let mut unread = if last_write == NONE { 0 } else { progress.unread[last_write as usize] };
         if call.event != NONE {
+            // A write that also reads the current value, such as a compare-and-set, must not wait for itself.
             unread -=
                 u32::from(last_write != NONE && Layout::source(known.facts, call.event) == Some(last_write));
             let waits_for = known.saturated.clocks.of(call.event);
@@ -254,7 +257,7 @@ impl<'a> Search<'a> {
     fn apply(&mut self, client: u32, call: &Call, next: u32) {
         let object = self.object_index[call.object as usize];
         let writes = !self.is_read_only(call);
-        let index = self.state_of(object);
+        let index = self.state_index(object);
         let state = std::mem::replace(&mut self.configuration[index], next);
         self.configuration[client as usize] += 1;
         self.required -= usize::from(!call.is_optional);
@@ -278,7 +281,7 @@ impl<'a> Search<'a> {
         self.configuration[client as usize] -= 1;
         let call = self.next(client).expect("it took place");
         let object = self.object_index[call.object as usize];
-        let index = self.state_of(object);
+        let index = self.state_index(object);
         self.configuration[index] = state;
         self.required += usize::from(!call.is_optional);
         if let (Some(progress), Some(known)) = (&mut self.known, self.layout.known) {

@@ -102,6 +102,7 @@ impl Cut {
         if let Effect::Change(change) = entry.effect {
             if entry.returned == NEVER {
                 let kind = ledger.unanswered.partition_point(|(other, _)| *other < change);
+                // The entries of a kind take effect in call order, so this one must be the next unused one.
                 ledger.unanswered[kind].1.get(cut.used[kind] as usize).filter(|next| **next == number)?;
                 Arc::make_mut(&mut cut.used)[kind] += 1;
             }

@@ -203,6 +203,7 @@ impl Walk {
         let round = frame.round;
         frame.round += 1;
         let (mut reads, until) = self.next_reads(cut);
+        // The last round takes one read at a time, and repeats until none is left.
         if frame.round == ROUNDS.len() {
             frame.read += 1;
             frame.round -= usize::from(frame.read < reads.len());
@@ -252,7 +253,8 @@ impl Walk {
         let span = Span { from, until, symmetric: until };
         let mut share = Fuel(fuel.0 / 64);
         fuel.0 -= share.0;
-        // Increments that returned their sums are not among the choices, though they may come before the read.
+        // Increments that returned their sums are not among the choices, though they may come before the read. The visitor stops at the
+        // first choice, so `None` means that one exists or that the fuel ran out.
         let may = cut.left(&self.ledger, until).any(|it| self.ledger.adds(it) != 0)
             || [0..=0, 1..=usize::MAX]
                 .into_iter()
@@ -390,6 +392,7 @@ impl Specialist for Walk {
         }
         *steps += 1 + (FUEL - fuel.0) / FUEL_PER_STEP;
         if !frame.leaps.is_empty() || frame.round < ROUNDS.len() {
+            // Only round 0 spends nothing. If leaps are listed already, `round` is one past theirs.
             let spends = frame.round > usize::from(!frame.leaps.is_empty());
             let delay = if spends && self.ledger.is_counter { SPENDING_DELAY } else { 0 };
             self.frames.insert((frame.cut.at.next.saturating_sub(frame.delay + delay), place), frame);

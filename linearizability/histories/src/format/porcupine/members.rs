@@ -70,6 +70,7 @@ impl Conventions {
         let (key, op) = input.op(is_mit_lab)?;
         input.refuse_others(builder)?;
         if let Some(columns) = builder.columns() {
+            // The caller later tests whether one of the unused members is really a key.
             input.others().for_each(|(name, member)| columns.cell(&name.text(), &member.text()));
         }
         if call.returned.is_none() {
@@ -140,6 +141,7 @@ struct Members<'a> {
 }
 
 impl<'a> Members<'a> {
+    /// Notes that a member was read, so that `refuse_others` accepts it. Returns it unless it is null.
     fn mark(&mut self, member: Option<&'a Edn>) -> Option<&'a Edn> {
         self.read.extend(member);
         member.filter(|member| **member != Edn::Nil)
@@ -164,6 +166,7 @@ impl<'a> Members<'a> {
         self.form.entries().iter().filter(move |(_, member)| !is_read(member))
     }
 
+    /// Fails if a member that was not read may carry a meaning.
     fn refuse_others(&self, builder: &HistoryBuilder) -> Result<(), HistoryError> {
         let is_harmless = |(name, member): &(Edn, Edn)| {
             let name = name.text();
@@ -249,6 +252,7 @@ impl<'a> Members<'a> {
             return Err(self.unsupported_field(other));
         }
         let word = value.filter(|value| !is_blank(&value.text()));
+        // Go writes `false` for an unused flag, so `false` counts only if the flag is true for another call of this function.
         let is_denied = |flag: &&Edn, names: &[&'static str]| {
             **flag == Edn::Bool(false) && conventions.flags.contains(&(function, names[0]))
         };
@@ -310,12 +314,13 @@ impl<'a> Members<'a> {
         })
     }
 
-    /// Returns the response of a get or a put of the labs.
+    /// Returns a get or put of the labs with its response, which is `None` if unknown. `word` is `OK` or one of `LAB_ERRORS`.
     fn lab_response(&mut self, op: Op, word: &str) -> Result<(Op, Option<Output>), HistoryError> {
         let version = any(self.form, VERSION);
         let output = match op {
             Op::PutIfVersion { version: asked, .. } => match word {
                 "ErrVersion" => Output::Bool(false),
+                // The output is the version that the put found, which is 0 for a missing key.
                 "ErrNoKey" => Output::Value(0.into()),
                 "ErrMaybe" => Output::Null,
                 _ => {

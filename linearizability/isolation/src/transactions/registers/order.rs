@@ -38,6 +38,7 @@ pub(super) enum Found {
 struct Arc {
     to: u32,
     kind: Kinds,
+    /// The register's index. Session and real-time edges concern no register, and have 0.
     key: u32,
 }
 
@@ -180,6 +181,7 @@ impl<'a> Precedence<'a> {
             self.arc(junction, self.second(version.writer), Kinds::FREE, key);
         }
         for &reader in readers {
+            // Through the junction, a reader that also writes would precede itself, so it gets direct edges.
             if writes(reader) {
                 let others = versions.iter().filter(|version| version.writer != reader);
                 others.for_each(|version| self.add(reader, version.writer, Kinds::RW, key));
@@ -217,20 +219,20 @@ impl<'a> Precedence<'a> {
     /// Returns all nodes, each after those that lead to it, and otherwise in the order in which transactions took effect, or `None` if
     /// there is a cycle.
     fn sorted_nodes(&self, moments: &[u64]) -> Option<Vec<u32>> {
-        let mut entries = vec![0_u32; self.arcs.len()];
-        self.arcs.iter().flatten().for_each(|arc| entries[arc.to as usize] += 1);
+        let mut in_degree = vec![0_u32; self.arcs.len()];
+        self.arcs.iter().flatten().for_each(|arc| in_degree[arc.to as usize] += 1);
         // Second nodes and junctions are not transactions, and come as early as possible.
         let moment = |node: u32| moments.get(node as usize).copied().unwrap_or(0);
         let mut free: BinaryHeap<Reverse<(u64, u32)>> = BinaryHeap::new();
-        let is_free = |&node: &u32| entries[node as usize] == 0;
+        let is_free = |&node: &u32| in_degree[node as usize] == 0;
         free.extend((0..self.arcs.len() as u32).filter(is_free).map(|node| Reverse((moment(node), node))));
         let mut sorted_nodes = Vec::with_capacity(self.arcs.len());
         while let Some(Reverse((_, node))) = free.pop() {
             sorted_nodes.push(node);
             for arc in &self.arcs[node as usize] {
-                let entries = &mut entries[arc.to as usize];
-                *entries -= 1;
-                if *entries == 0 {
+                let in_degree = &mut in_degree[arc.to as usize];
+                *in_degree -= 1;
+                if *in_degree == 0 {
                     free.push(Reverse((moment(arc.to), arc.to)));
                 }
             }
@@ -239,7 +241,7 @@ impl<'a> Precedence<'a> {
     }
 
     /// Puts the first version of a pair before the second, or the other way round.
-    fn put(&mut self, Pair { key, versions: [one, other] }: Pair, is_first: bool) {
+    fn order_pair(&mut self, Pair { key, versions: [one, other] }: Pair, is_first: bool) {
         let (earlier, later) = if is_first { (one, other) } else { (other, one) };
         let versions = &self.registers.keys[key as usize].versions;
         let earlier = &versions[earlier as usize];
@@ -273,6 +275,7 @@ impl<'a> Precedence<'a> {
                     contradiction = contradiction.or(Some(pair));
                 }
                 if first || second {
+                    // If the reverse order closes a cycle, the pair's first version must come first, and otherwise last.
                     certain.push((pair, second));
                 }
                 !first && !second
@@ -280,12 +283,12 @@ impl<'a> Precedence<'a> {
             if let Some(pair) = contradiction {
                 let [one, other] = [true, false].map(|is_first| {
                     let mut one = self.clone();
-                    one.put(pair, is_first);
+                    one.order_pair(pair, is_first);
                     one.cycle()
                 });
                 return Found::Cycle(milder(one, other));
             }
-            certain.into_iter().for_each(|(pair, is_first)| self.put(pair, is_first));
+            certain.into_iter().for_each(|(pair, is_first)| self.order_pair(pair, is_first));
             if open.len() == before {
                 break;
             }
@@ -297,7 +300,7 @@ impl<'a> Precedence<'a> {
         for moments in &self.registers.moments {
             guesses = self.guessed(&open, moments);
             let mut guessed = self.clone();
-            guesses.iter().for_each(|&(pair, is_first)| guessed.put(pair, is_first));
+            guesses.iter().for_each(|&(pair, is_first)| guessed.order_pair(pair, is_first));
             if guessed.sorted_nodes(moments).is_some() {
                 return Found::Order;
             }
@@ -309,12 +312,12 @@ impl<'a> Precedence<'a> {
         let (pair, is_first) = guesses[0];
         let rest = open.split_off(1);
         let mut one = self.clone();
-        one.put(pair, is_first);
+        one.order_pair(pair, is_first);
         let found = match one.decide(rest.clone(), budget) {
             Found::Cycle(found) => found,
             found => return found,
         };
-        self.put(pair, !is_first);
+        self.order_pair(pair, !is_first);
         match self.decide(rest, budget) {
             Found::Cycle(other) => Found::Cycle(milder(found, other)),
             other => other,
@@ -335,6 +338,7 @@ impl<'a> Precedence<'a> {
         open.iter().map(|pair| (*pair, is_first(pair))).collect()
     }
 
+    /// Returns whether one of the edges that `order_pair` would add closes a cycle.
     fn closes_cycle(&self, reach: &Reach, Pair { key, versions }: Pair, is_first: bool) -> bool {
         let [one, other] = versions;
         let (earlier, later) = if is_first { (one, other) } else { (other, one) };

@@ -97,6 +97,7 @@ impl<'h> Registers<'h> {
         &self.history.transactions()[transaction as usize].operations
     }
 
+    /// Notes the writer of each value, and returns each register's index in `keys`.
     fn collect_writes(&mut self) -> FastMap<&'h Value, u32> {
         let mut numbers = FastMap::<&Value, u32>::default();
         let mut latest = FastMap::<u32, (u32, &Value)>::default();
@@ -157,6 +158,7 @@ impl<'h> Registers<'h> {
         }
     }
 
+    /// Assigns each read of a live transaction to the version that it saw, or reports its anomaly.
     fn read(&mut self, numbers: &FastMap<&'h Value, u32>) {
         for reader in self.live().collect::<Vec<_>>() {
             // What the transaction knows of a register from its own operations.

@@ -33,6 +33,7 @@ pub(super) fn in_real_time(history: &TransactionHistory, explain: bool, options:
 
 /// Returns an order that explains all reads.
 pub(super) fn in_any_order(history: &TransactionHistory, options: &Options) -> Found {
+    // All calls get the time 0 and all returns the time 1, so that all transactions are concurrent.
     find(history, options.clone().explain(true), |_, returned| (0, returned.map(|_| 1)))
 }
 
@@ -86,6 +87,7 @@ fn find(
     }
 }
 
+/// One access, as (key, value). Both are numbered.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Step {
     Write(u32, u32),
@@ -157,6 +159,7 @@ impl Memory {
     }
 }
 
+/// Hashes one register. The hashes are combined by XOR, so that a write can update the total.
 fn mixed(key: u32, value: u32) -> u64 {
     if value == 0 {
         return 0;

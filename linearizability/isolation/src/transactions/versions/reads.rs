@@ -25,9 +25,10 @@ struct Own<'h> {
     others: Vec<&'h [Value]>,
 }
 
-/// The lowest position at which the order of a list shows each of these.
+/// The first position of each defect in a list's order, or the order's length if there is none. A longer read shows the defect.
 #[derive(Clone, Copy)]
 struct Marks {
+    /// An append of an aborted transaction.
     aborted: usize,
     /// A transaction's append that comes after a later one of it.
     reversed: usize,
@@ -198,6 +199,7 @@ impl<'h> Versions<'h> {
         });
     }
 
+    /// Reports a future read if the transaction that now appends `value` has read it before.
     fn check_future(&self, list: &List<'h>, reader: u32, value: &Value, own: &Own<'h>, found: &mut Found) {
         let position = list.append_of(value).and_then(|append| append.position);
         let was_read = position.is_some_and(|position| (position as usize) < own.longest.len())

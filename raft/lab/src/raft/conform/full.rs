@@ -87,19 +87,19 @@ impl Conforms for FullRaft {
             action
         };
         let mut actions: Vec<_> =
-            of_input(done).map(|action| (0, with_message(action))).into_iter().collect();
+            action_of_input(done).map(|action| (0, with_message(action))).into_iter().collect();
         for (at, effect) in done.effects.iter().enumerate() {
             let action = match effect {
-                Effect::Event(event) => of_event(event, done).map(with_message).map(|mut action| {
+                Effect::Event(event) => action_of_event(event, done).map(with_message).map(|mut action| {
                     let reads =
                         done.results(at).filter(|(_, it)| matches!(it, Response::Output(Output::Value(_))));
+                    // If the action answers reads, list their calls in it.
                     tell_reads(&mut action, reads.map(|(caller, _)| id_of(caller)));
                     action
                 }),
                 // In the spec a request names no addressee, so the same request to several followers is one message.
-                Effect::Send(_, message) => {
-                    of_send(&message.body).filter(|send| actions.last().is_none_or(|(_, last)| last != send))
-                }
+                Effect::Send(_, message) => action_of_send(&message.body)
+                    .filter(|send| actions.last().is_none_or(|(_, last)| last != send)),
                 _ => None,
             };
             actions.extend(action.map(|action| (at, action)));
@@ -156,9 +156,9 @@ fn with_unnamed_disks(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
 }
 
 /// A server notes no event when it takes a read or its index, so these actions are recognised by the input.
-fn of_input(done: &Done<'_, FullNode>) -> Option<Json> {
+fn action_of_input(done: &Done<'_, FullNode>) -> Option<Json> {
     use RaftEvent::{IgnoredNonsense, ReadByLease, SawCallAgain, TermAdvanced};
-    let does_otherwise = |effect: &Effect<FullNode>| {
+    let bypasses_read_path = |effect: &Effect<FullNode>| {
         matches!(
             effect,
             Effect::Event(
@@ -166,7 +166,7 @@ fn of_input(done: &Done<'_, FullNode>) -> Option<Json> {
             )
         )
     };
-    let before = done.before.filter(|_| !done.effects.iter().any(does_otherwise))?;
+    let before = done.before.filter(|_| !done.effects.iter().any(bypasses_read_path))?;
     let leads = before.role == RoleName::Leader;
     match done.input? {
         Input::Request(caller, Request::Command(command)) if leads && Store::is_read_only(command) => {
@@ -185,7 +185,7 @@ fn of_input(done: &Done<'_, FullNode>) -> Option<Json> {
     }
 }
 
-fn of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json> {
+fn action_of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json> {
     let action = event.action()?;
     let (sender, body) = match done.input {
         Some(Input::Message(from, message)) => (*from, Some(&message.body)),
@@ -196,6 +196,7 @@ fn of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json> {
         RaftEvent::SentHeartbeat { .. } => return None,
         RaftEvent::BecameCandidate { .. } => {
             let action = if matches!(body, Some(Body::TimeoutNow)) { "HandleTimeoutNow" } else { action };
+            // A candidate with a replaced disk puts the disk's number in its requests, and the spec needs that number.
             let named = done.effects.iter().find_map(|effect| match effect {
                 Effect::Send(_, RaftMessage { body: Body::RequestVoteWithDisk { disk, .. }, .. }) => {
                     Some(disk)
@@ -230,7 +231,7 @@ fn of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json> {
 }
 
 /// The action that does nothing but send this. Other messages are sent by the action of an event.
-fn of_send(body: &Body<Command>) -> Option<Json> {
+fn action_of_send(body: &Body<Command>) -> Option<Json> {
     Some(match body {
         Body::AppendEntries(append) => super::sends(append),
         Body::Heartbeat { committed, .. } => {

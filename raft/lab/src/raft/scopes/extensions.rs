@@ -76,7 +76,7 @@ fn membership(name: &'static str, budget: Budget) -> Scope<FullNode> {
 fn joint(name: &'static str, budget: Budget) -> Scope<FullNode> {
     let mut scope = membership(name, budget);
     scope.opening.extend([
-        // The first check still sees the answers from before.
+        // n1 steps down only at the second quorum check, because the first still counts earlier replies.
         Opening::Fire(N1, Timer::CheckQuorum),
         Opening::Fire(N1, Timer::CheckQuorum),
         Opening::Fire(N2, Timer::Election),

@@ -24,6 +24,7 @@ fn cluster(clock: Clock) -> Cluster {
 /// Cuts n1 off, which goes on believing that it leads, and elects n2.
 fn depose(cluster: &mut Cluster) {
     cluster.isolate(1);
+    // The followers first let their contact with n1 expire, because they refuse to vote while they have a live leader.
     for (id, timer) in
         [(2, raft::Timer::LeaderContact), (3, raft::Timer::LeaderContact), (2, raft::Timer::Election)]
     {
@@ -47,6 +48,7 @@ fn read(cluster: &mut Cluster, via: u32, client: u32) -> Caller {
     ask(cluster, via, client, Request::Transaction { reads: vec![0], appends: vec![] })
 }
 
+/// Advances the clocks past the commit wait of the first prepared transaction at this server, and fires its timer.
 fn end_wait(cluster: &mut Cluster, id: u32) {
     let txn = *cluster.node(id).as_ref().group().prepared.keys().next().expect("a transaction waits");
     cluster.now = cluster.now.after(Duration::from_millis(20));

@@ -122,6 +122,7 @@ fn bounded(net: &Net, analysis: &Analysis, report: &mut Report) -> Finding {
 fn safe(net: &Net, analysis: &Analysis) -> Finding {
     let above =
         places(net, analysis, |bound| !matches!(bound, Bound::Exactly(0 | 1) | Bound::AtLeast(0 | 1)));
+    // `AtLeast` is only a lower bound from an incomplete search, so any such place leaves the answer unknown.
     if above.is_empty() {
         return (
             places(net, analysis, |bound| matches!(bound, Bound::AtLeast(_))).is_empty().then_some(true),
@@ -157,6 +158,7 @@ fn live(net: &Net, analysis: &Analysis, report: &mut Report) -> Finding {
     (Some(false), lines)
 }
 
+/// Returns whether the marking is reachable (`None` if unknown), lines that explain it, and the witness as JSON.
 fn reachability(net: &Net, answer: &Reachability) -> (Option<bool>, Vec<String>, Value) {
     match answer {
         Reachability::Reachable(Some(found)) => {
