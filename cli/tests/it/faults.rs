@@ -107,7 +107,7 @@ fn a_timeline_has_the_same_faults_from_events_alone_and_from_text_alone() {
 #[test]
 fn a_sweep_injects_such_a_kind_in_runs_of_a_few_seconds() {
     let sweep = report(&folder("power-failure-sweep"), "sweep raft --seeds 0..2 --faults power-failure");
-    assert!(sweep["counts"]["crashes"].as_u64().unwrap() >= 3, "{sweep}");
+    assert!(sweep["tally"]["counts"]["crashes"].as_u64().unwrap() >= 3, "{sweep}");
 }
 
 #[test]

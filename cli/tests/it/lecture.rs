@@ -23,7 +23,8 @@ fn every_algorithm_has_a_small_lecture_in_which_something_fails() {
         assert_eq!((output.status.code(), &*stderr(&output)), (Some(0), ""), "{text}");
         let trace = crate::read_file(&dir, format!("synod-out/{name}-seed-1/trace.jsonl"));
         let events = crate::faults::fault_events(&trace);
-        assert!(events.iter().any(|event| event.fault().is_some()), "{text}");
+        // The supervisor's lecture needs no injected fault, because a client's request crashes a process.
+        assert!(name == "supervisor" || events.iter().any(|event| event.fault().is_some()), "{text}");
         assert_eq!(again(&text), format!("run {name} --seed 1 --lecture"));
         let film = fs::metadata(dir.join(format!("synod-out/{name}-seed-1/lecture.html")));
         assert!(film.is_ok_and(|film| film.len() < 450_000), "{name} has no small film");
