@@ -113,7 +113,7 @@ impl<'a, N: Node> Moment<'a, N> {
     }
 }
 
-/// The coverage goals that a step reached. There are at most 64.
+/// The coverage goals that a step reached. There are at most 57.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Seen {
     pub(crate) names: &'static [&'static str],

@@ -368,7 +368,7 @@ fn victims(
     draws.shuffle(&mut nodes);
     let count = match action.who {
         Who::Any => 1,
-        Who::Minority => nodes.len() - majority(nodes.len()),
+        Who::Minority => nodes.len().saturating_sub(majority(nodes.len())),
         Who::Majority => majority(nodes.len()),
         Who::All => nodes.len(),
         Who::Favourite | Who::It | Who::Node(_) => {
