@@ -53,7 +53,8 @@ fn types_without_a_page(page: &str) -> Vec<String> {
     let mut types = Vec::new();
     for signature in declaration.chain(between(own, "\"code-header\">", "</h")) {
         let mut text = String::new();
-        // The text before the first tag may start with the name of a variant.
+        // The text before the first tag may start with the name of a variant, after its attribute.
+        let signature = signature.trim_start_matches("<div class=\"code-attribute\">#[non_exhaustive]</div>");
         for part in format!(">{}", signature.trim_start_matches(char::is_alphanumeric)).split('<') {
             let (tag, content) = part.split_once('>').unwrap_or_default();
             let has_page = tag.starts_with("a ") && !tag.contains("../synod_");

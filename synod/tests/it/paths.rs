@@ -18,7 +18,7 @@ use synod::{
     protocol::{
         Borrowed, Calls, Choice, Image, Keys, Renamed, Seen,
         deployment::{Need, Settings},
-        liars::Liars,
+        liars::{Liars, Mutation, Split},
         note::{Importance, Reply, RoleChange, Shown},
     },
     record::{RecordError, Recorded, Wanted},
