@@ -95,13 +95,13 @@ impl Docs {
         let generics = if is_derived { &block["generics"]["params"] } else { &block["generics"] };
         let header = json!([generics, block["trait"], block["for"]]);
         let members = list(&block["items"]).map(|id| self.item(id));
-        // A trait of another crate has no item here.
-        let of_trait = self.item(&block["trait"]["id"]);
+        // A trait or type of another crate has no item here. rustdoc also lists `impl Trait<Public> for Private` under `Public`.
+        let is_public = |id: &Value| self.item(id).is_null() || self.item(id)["visibility"] == "public";
         if block["trait"].is_null() {
             members
                 .filter(|it| it["visibility"] == "public")
                 .for_each(|it| self.add_member(it, "", &header, to));
-        } else if of_trait.is_null() || of_trait["visibility"] == "public" {
+        } else if is_public(&block["trait"]["id"]) && is_public(&block["for"]["resolved_path"]["id"]) {
             let name =
                 format!(" as {}", self.normalised(&block["trait"])["path"].as_str().unwrap_or_default());
             to.insert((name.clone(), self.normalised(&header).to_string()));
@@ -150,6 +150,7 @@ fn current_name(name: &str) -> &str {
         "Lent" => "Borrowed",
         "Shelf" => "SpecDir",
         "NodeTeller" => "NodeSpans",
+        "Judged" => "CheckedRun",
         other => other,
     }
 }
