@@ -19,7 +19,9 @@ use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, script};
 // `borrows` in lab.toml brings this file.
 #[rustfmt::skip]
 #[allow(dead_code, reason = "only the rows of the timeline are used")]
-mod summary;
+// The borrowed file needs `crate::summary` to be the module of the lab.
+#[path = "summary.rs"]
+mod swim_summary;
 mod states;
 
 type SwimNode = Swim;
@@ -227,7 +229,7 @@ impl Simulated for Group {
     }
 
     fn holds() -> Option<Box<dyn film::Holds<Swim>>> {
-        Some(Box::new(summary::rows))
+        Some(Box::new(swim_summary::rows))
     }
 
     fn roles() -> Option<Box<dyn film::Roles<Swim>>> {
