@@ -2,11 +2,11 @@
 use std::{env, fmt::Write, fs, path::Path};
 
 fn main() {
-    let here = env::var("CARGO_MANIFEST_DIR").expect("cargo says where the crate is");
+    let dir = env::var("CARGO_MANIFEST_DIR").expect("cargo says where the crate is");
     // Cargo watches the whole folder, so that it also notices the specs of a new algorithm.
-    println!("cargo:rerun-if-changed={here}");
+    println!("cargo:rerun-if-changed={dir}");
     let mut files = Vec::new();
-    for folder in fs::read_dir(&here).expect("the crate's folder can be read") {
+    for folder in fs::read_dir(&dir).expect("the crate's folder can be read") {
         let folder = folder.expect("the crate's folder can be read").path();
         let is_algorithm = folder.is_dir() && !["src", "tests"].iter().any(|other| folder.ends_with(other));
         if is_algorithm {
@@ -16,7 +16,7 @@ fn main() {
         }
     }
     files.sort();
-    let root = Path::new(&here);
+    let root = Path::new(&dir);
     let mut list = String::from("&[\n");
     for file in files {
         let file = Path::new(&file);

@@ -71,7 +71,8 @@ impl fmt::Display for PaxosCommitMessage {
             Phase1a { ballot, not_over: None } => write!(f, "{txn} 1a {ballot}"),
             Phase1a { ballot, .. } => write!(f, "{txn} 1a {ballot}: it is not over"),
             Phase1b { ballot, accepted } => {
-                let votes = accepted.iter().map(|(of, (at, vote))| format!("{of} {} in {at}", said(vote)));
+                let votes =
+                    accepted.iter().map(|(of, (at, vote))| format!("{of} {} in {at}", vote_text(vote)));
                 write!(f, "{txn} 1b {ballot}: {}", votes.collect::<Vec<_>>().join(", "))
             }
             Phase2a { ballot, votes, .. } => write!(f, "{txn} 2a {ballot}: {}", all(votes)),
@@ -91,10 +92,10 @@ fn operations(branch: &Branch) -> String {
 }
 
 fn all(votes: &Votes) -> String {
-    votes.iter().map(|(of, vote)| format!("{of} {}", said(vote))).collect::<Vec<_>>().join(", ")
+    votes.iter().map(|(of, vote)| format!("{of} {}", vote_text(vote))).collect::<Vec<_>>().join(", ")
 }
 
-fn said(vote: &Vote) -> &'static str {
+fn vote_text(vote: &Vote) -> &'static str {
     match vote {
         Vote::Prepared { .. } => "yes",
         Vote::Aborted => "no",

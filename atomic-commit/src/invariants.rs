@@ -68,8 +68,8 @@ pub fn check<N: Protocol>(nodes: Nodes<'_, N>) -> Checked {
 pub fn locks_are_kept<N: Protocol>(node: &N) -> Checked {
     let prepared: Vec<(TxnId, &Branch)> =
         node.branches().prepared().map(|(txn, branch)| (txn, &**branch)).collect();
-    for (place, (txn, branch)) in prepared.iter().enumerate() {
-        for (other, other_branch) in &prepared[..place] {
+    for (index, (txn, branch)) in prepared.iter().enumerate() {
+        for (other, other_branch) in &prepared[..index] {
             let clash = branch.ops.iter().find(|op| {
                 let clashes = |theirs: &&crate::MicroOp| {
                     theirs.key() == op.key() && !(theirs.is_read() && op.is_read())

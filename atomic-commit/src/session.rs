@@ -50,10 +50,10 @@ pub(crate) fn committed<'a>(
     let mut reads = Vec::new();
     for op in transaction.0.iter().filter(|op| matches!(op, MicroOp::Read { .. })) {
         let owner = config.owner(op.key());
-        let place = taken.entry(owner).or_default();
-        let read = reads_of(owner).and_then(|lists| lists.get(*place));
+        let index = taken.entry(owner).or_default();
+        let read = reads_of(owner).and_then(|lists| lists.get(*index));
         reads.push(read.cloned().unwrap_or_default());
-        *place += 1;
+        *index += 1;
     }
     Response::Committed { reads }
 }

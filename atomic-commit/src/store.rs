@@ -175,10 +175,10 @@ impl Branches {
     /// Returns the results of a branch's reads. Each sees the committed list and the branch's own earlier appends.
     pub fn reads(&self, branch: &Branch) -> Vec<List> {
         let mut seen = Vec::new();
-        for (place, op) in branch.ops.iter().enumerate() {
+        for (index, op) in branch.ops.iter().enumerate() {
             let MicroOp::Read { key } = op else { continue };
             let mut list = self.lists.get(key).cloned().unwrap_or_default();
-            for earlier in &branch.ops[..place] {
+            for earlier in &branch.ops[..index] {
                 if let MicroOp::Append { key: to, value } = earlier
                     && to == key
                 {

@@ -27,7 +27,7 @@ use crate::{
 /// another node may have heard of them.
 #[derive(Clone, Debug)]
 pub struct Watch<N> {
-    transactions: BTreeMap<TxnId, Known>,
+    transactions: BTreeMap<TxnId, Facts>,
     disks: BTreeMap<NodeId, Disk>,
     /// The votes that the acceptors of Paxos Commit have accepted.
     tally: Tally,
@@ -37,7 +37,7 @@ pub struct Watch<N> {
 
 /// The facts about a transaction. Each has the number of records that it needs: it holds as long as its node has that many.
 #[derive(Clone, Debug, Default)]
-struct Known {
+struct Facts {
     participants: Option<Arc<[NodeId]>>,
     /// The participants that voted yes, each with the number of records that its vote needs.
     yes: BTreeMap<NodeId, u64>,
@@ -181,7 +181,7 @@ impl<N: Protocol> Watch<N> {
     /// At most one run of a call commits. Another command under the same number is not a run of this call.
     fn exactly_once(&self, txn: TxnId) -> Checked {
         // Only ids with an incarnation number (`life`) are runs of one call. In Paxos Commit, another id means another command.
-        let is_run = |(other, _): &(&TxnId, &Known)| **other != txn && other.run.life().is_some();
+        let is_run = |(other, _): &(&TxnId, &Facts)| **other != txn && other.run.life().is_some();
         for (other, known) in self.transactions.range(txn.of_call()).filter(is_run) {
             if known.decisions.values().any(|(_, decision)| *decision == Decision::Commit) {
                 let message = format!("{txn} commits, and so did {other}: the same call, twice");
@@ -208,7 +208,7 @@ impl<N: Protocol> Watch<N> {
     }
 }
 
-impl Known {
+impl Facts {
     fn agreement(&self, txn: TxnId, who: (NodeId, Role), decision: Decision) -> Checked {
         let other = self.decisions.iter().find(|(_, (_, other))| *other != decision);
         let Some(((other, _), (_, theirs))) = other else { return Ok(()) };

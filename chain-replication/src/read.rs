@@ -56,8 +56,8 @@ impl<C> Default for WaitingReads<C> {
 
 impl<C> WaitingReads<C> {
     /// Starts the rounds of a new incarnation. Replies to earlier ones say nothing about the present.
-    pub(crate) fn live(&mut self, life: u64) {
-        self.round = Round { life, number: 0 };
+    pub(crate) fn live(&mut self, incarnation: u64) {
+        self.round = Round { life: incarnation, number: 0 };
     }
 
     fn next_round(&mut self) -> Round {

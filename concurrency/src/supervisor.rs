@@ -52,10 +52,16 @@ impl Process {
     /// Handles the exit of a child that the supervisor did not stop itself.
     ///
     /// Spec: Supervisor!LetGo
-    pub(crate) fn on_exit(&mut self, index: usize, life: u32, reason: Reason, out: &mut Effects<Self>) {
+    pub(crate) fn on_exit(
+        &mut self,
+        index: usize,
+        incarnation: u32,
+        reason: Reason,
+        out: &mut Effects<Self>,
+    ) {
         let child = &mut self.children[index];
         // The restart of a sibling may have replaced the child while this exit waited in the mailbox.
-        if child.state != ChildState::Up(life) {
+        if child.state != ChildState::Up(incarnation) {
             return;
         }
         child.state = ChildState::Down;
@@ -138,7 +144,10 @@ impl Process {
     /// Spec: Supervisor!StopChild
     pub(crate) fn stop_child(&mut self, index: usize, out: &mut Effects<Self>) {
         let Child { place, state, shutdown, .. } = self.children[index];
-        let is_its_exit = |mail: &Mail| matches!(*mail, Mail::FromChild(of, life, _) if of == index && state == ChildState::Up(life));
+        let is_its_exit = |mail: &Mail| {
+            matches!(*mail, Mail::FromChild(of, incarnation, _)
+                if of == index && state == ChildState::Up(incarnation))
+        };
         if self.mailbox.iter().any(is_its_exit) {
             return self.stopped(index, out);
         }
@@ -173,8 +182,8 @@ impl Process {
         }
         let awaits = |job| self.plan.front() == Some(&job);
         match packet.signal {
-            Signal::Started(life) if awaits(Job::Start(index)) => {
-                self.children[index].state = ChildState::Up(life);
+            Signal::Started(incarnation) if awaits(Job::Start(index)) => {
+                self.children[index].state = ChildState::Up(incarnation);
                 self.job_done();
                 let child = self.children[index].place;
                 let is_last = self.plan.is_empty();
@@ -184,7 +193,9 @@ impl Process {
                 self.start_failed(index, out)
             }
             Signal::Exit(..) if awaits(Job::Stop(index)) => self.stopped(index, out),
-            Signal::Exit(life, reason) => self.mailbox.push_back(Mail::FromChild(index, life, reason)),
+            Signal::Exit(incarnation, reason) => {
+                self.mailbox.push_back(Mail::FromChild(index, incarnation, reason))
+            }
             _ => {}
         }
     }

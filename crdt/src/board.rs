@@ -159,7 +159,7 @@ impl Document for Board {
 
     fn prepare(&self, replica: ProcessId, change: &Change) -> Result<Self, CrdtError> {
         let mut delta = Board::default();
-        let place = |share: u8, places: usize| usize::from(share) * places / 256;
+        let index_at = |share: u8, len: usize| usize::from(share) * len / 256;
         match *change {
             Change::Vote(by) => delta.votes = self.votes.clone().add(replica, by.into())?,
             Change::Tag { topic, tag } => {
@@ -179,11 +179,11 @@ impl Document for Board {
                 delta.title = self.title.prepare(replica, |register, dot| register.write(title, dot))?;
             }
             Change::Type { at, letter } => {
-                let index = place(at, self.text.len() + 1);
+                let index = index_at(at, self.text.len() + 1);
                 delta.text = self.text.insertion(replica, index, [letter])?;
             }
             Change::Delete { at } if !self.text.is_empty() => {
-                delta.text = self.text.deletion(place(at, self.text.len()))?;
+                delta.text = self.text.deletion(index_at(at, self.text.len()))?;
             }
             Change::Delete { .. } => {}
             Change::Move { folder, into } => {

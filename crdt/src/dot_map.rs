@@ -76,7 +76,7 @@ impl<K: Ord, S> DotMap<K, S> {
             self.stores.extend(store.map(Some));
             exists
         });
-        self.index = self.index.iter().map(|(dot, place)| (*dot, moved[*place as usize])).collect();
+        self.index = self.index.iter().map(|(dot, position)| (*dot, moved[*position as usize])).collect();
         self.removed = 0;
     }
 }

@@ -131,7 +131,7 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
         iter::successors(self.parent(node), |(node, _)| self.parent(node)).map(|(node, _)| node)
     }
 
-    fn carry_out(&mut self, stamp: LamportStamp, moved: Move<N, L>) {
+    fn do_move(&mut self, stamp: LamportStamp, moved: Move<N, L>) {
         let Move { child, parent, label } = &moved;
         let is_into_itself = child == parent || self.ancestors(parent).any(|above| above == child);
         let before = match is_into_itself {
@@ -163,7 +163,7 @@ impl<N: Clone + Ord, L: Clone + Eq> Lattice for MovableTree<N, L> {
         for (stamp, logged) in self.log.split_off(first).into_iter().rev() {
             again.insert(stamp, self.undo(logged));
         }
-        again.into_iter().for_each(|(stamp, moved)| self.carry_out(stamp, moved));
+        again.into_iter().for_each(|(stamp, moved)| self.do_move(stamp, moved));
     }
 
     fn latest_by(&self, replica: ProcessId) -> u64 {
@@ -185,7 +185,7 @@ impl<N: Clone + Ord, L: Clone + Eq> From<Vec<(LamportStamp, Move<N, L>)>> for Mo
         let mut tree = Self::default();
         // The map sorts the moves by their stamps, and keeps each only once.
         let moves: BTreeMap<_, _> = moves.into_iter().collect();
-        moves.into_iter().for_each(|(stamp, moved)| tree.carry_out(stamp, moved));
+        moves.into_iter().for_each(|(stamp, moved)| tree.do_move(stamp, moved));
         tree
     }
 }

@@ -143,7 +143,7 @@ pub fn rings(up: &[&Chord]) -> Vec<Vec<NodeId>> {
 /// Names the cycles.
 pub fn one_ring(up: &[&Chord]) -> Result<(), Violation> {
     let rings = rings(up);
-    let story = match (&rings[..], up.first()) {
+    let message = match (&rings[..], up.first()) {
         ([ring], Some(node)) => {
             // In an ordered ring, the identifiers rise at every link but the one that wraps around.
             let next = ring.iter().cycle().skip(1);
@@ -163,7 +163,7 @@ pub fn one_ring(up: &[&Chord]) -> Result<(), Violation> {
             format!("the members form {} rings: {}", rings.len(), each.join(" and "))
         }
     };
-    Err(Violation::new(ONE_RING, story))
+    Err(Violation::new(ONE_RING, message))
 }
 
 /// Explains why the nodes are not the *ideal* ring, in which all that have not left are members, all pointers but fingers are right, and

@@ -53,11 +53,11 @@ impl Film {
         let mut lanes_and_steps = Vec::new();
         for (number, act) in (1..).zip(acts) {
             let lane = act.node.map_or(shared, |node| node as u32);
-            let here = recording.steps.len() as u32;
-            lanes_and_steps.push((lane, here));
+            let step_index = recording.steps.len() as u32;
+            lanes_and_steps.push((lane, step_index));
             let packet = act.handled.as_ref().and_then(|handled| {
                 let (from, sent) = *lanes_and_steps.get(handled.sent)?;
-                (from != lane).then(|| recording.handled(from, sent, lane, here, &handled.message))
+                (from != lane).then(|| recording.handled(from, sent, lane, step_index, &handled.message))
             });
             let name = recording.names.intern(&act.name).into();
             // `number` counts from 1, so the previous act is at `number - 2`.

@@ -94,17 +94,17 @@ impl Reading {
             return Ok(());
         };
         let (Place::Node(node), true) = (step.place, exists) else { return Ok(()) };
-        let place = recording.steps.len() - 1;
-        recording.clocks.add(place, node.0 - 1, step.at, clock.unwrap_or(step.at));
+        let index = recording.steps.len() - 1;
+        recording.clocks.add(index, node.0 - 1, step.at, clock.unwrap_or(step.at));
         for part in self.interpreter.iter_mut().flat_map(|interpreter| interpreter.snapshots()) {
-            recording.snapshots.add(place, node.0 - 1, part);
+            recording.snapshots.add(index, node.0 - 1, part);
         }
         let caption = self.interpreter.as_mut().and_then(|interpreter| interpreter.caption());
         // All nodes emit the same events when the run begins.
         if let Some(caption) = caption.filter(|_| step.at.0 > 0) {
-            recording.caption(place, &format!("{node}: {caption}"));
+            recording.caption(index, &format!("{node}: {caption}"));
             if self.interpreter.as_mut().is_some_and(|interpreter| interpreter.opens_lecture()) {
-                recording.subject.get_or_insert(place);
+                recording.subject.get_or_insert(index);
             }
         }
         // The interpreter cannot track a node through missing steps. `add_rows_after_gaps` adds these rows at the end.
@@ -113,7 +113,7 @@ impl Reading {
         }
         let rows = self.interpreter.as_mut().and_then(|interpreter| interpreter.holds());
         self.has_rows |= rows.is_some();
-        recording.add_rows(place, rows.unwrap_or_else(|| lists_in(view.get())));
+        recording.add_rows(index, rows.unwrap_or_else(|| lists_in(view.get())));
         Ok(())
     }
 

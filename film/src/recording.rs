@@ -143,8 +143,8 @@ pub(crate) struct Recording {
     pub calls: Calls,
     pub snapshots: Snapshots,
     pub clocks: Clocks,
-    /// Caches: the place of each view, what each state of a node shows by itself, and the name of each message.
-    places: HashMap<View, u32>,
+    /// Caches: the index of each view, what each state of a node shows by itself, and the name of each message.
+    view_indices: HashMap<View, u32>,
     view_of: HashMap<u32, View>,
     pub name_of: HashMap<u32, u32>,
     /// The lane of each client id.
@@ -202,7 +202,7 @@ impl Recording {
 
     /// Adds the next step with its interpretation.
     pub(crate) fn add(&mut self, line: &Line<'_>, interpretation: Interpretation) {
-        let here = self.steps.len() as u32;
+        let step_index = self.steps.len() as u32;
         let lane = self.lane(line.place);
         let step = |kind| Step::new(line.number, line.at.0, kind, lane);
         let step = match &line.what {
@@ -225,10 +225,10 @@ impl Recording {
                 };
                 let value = self.values.intern(value.get());
                 let packet = match packet {
-                    Some(id) => Some(self.end_packet(*id, here, Delivery::Arrived)),
+                    Some(id) => Some(self.end_packet(*id, step_index, Delivery::Arrived)),
                     None => from.map(|_| {
                         self.packets.push(Packet {
-                            end: Some(here),
+                            end: Some(step_index),
                             delivery: Delivery::Arrived,
                             ..Packet::new(from, None)
                         });
@@ -249,20 +249,22 @@ impl Recording {
                 let to = self.lane(*to);
                 let cause = self.steps.binary_search_by_key(cause, |step| step.number).ok();
                 let cause = cause.map(|cause| cause as u32);
-                let packet =
-                    self.start_packet(*packet, Packet { to, value, cause, ..Packet::new(lane, Some(here)) });
+                let packet = self.start_packet(
+                    *packet,
+                    Packet { to, value, cause, ..Packet::new(lane, Some(step_index)) },
+                );
                 Step { packet: Some(packet), ..step(Kind::Sent) }
             }
             What::Called { packet, caller, request } => {
                 let value = Some(self.values.intern(request.get()));
                 let to = self.lane(Place::Node(caller.via));
                 let packet =
-                    self.start_packet(*packet, Packet { to, value, ..Packet::new(lane, Some(here)) });
+                    self.start_packet(*packet, Packet { to, value, ..Packet::new(lane, Some(step_index)) });
                 Step { packet: Some(packet), detail: caller.number, ..step(Kind::Called) }
             }
             What::Returned { packet, caller, answer } => {
                 let value = self.values.intern(answer.get());
-                let packet = self.end_packet(*packet, here, Delivery::Arrived);
+                let packet = self.end_packet(*packet, step_index, Delivery::Arrived);
                 let arrived = &mut self.packets[packet as usize];
                 arrived.to = lane;
                 arrived.value = Some(value);
@@ -274,7 +276,7 @@ impl Recording {
                     Loss::Partitioned => Delivery::CutOff,
                     Loss::Down => Delivery::Down,
                 };
-                Step { packet: Some(self.end_packet(*packet, here, delivery)), ..step(Kind::Dropped) }
+                Step { packet: Some(self.end_packet(*packet, step_index, delivery)), ..step(Kind::Dropped) }
             }
             What::Duplicated { packet, twin } => {
                 let original = self.in_flight(*packet);
@@ -354,14 +356,14 @@ impl Recording {
         renamed: &[(&str, &str)],
     ) -> Step {
         let mut did = String::new();
-        for (place, effect) in (0..).zip(effects) {
+        for (index, effect) in (0..).zip(effects) {
             let (what, value) = match effect {
                 Effect::Send(to, message) => {
-                    self.add_pending_output((step.number, place), Place::Node(NodeId(*to)), message);
+                    self.add_pending_output((step.number, index), Place::Node(NodeId(*to)), message);
                     continue;
                 }
                 Effect::Reply(to, answer) => {
-                    self.add_pending_output((step.number, place), Place::Client(to.client), answer);
+                    self.add_pending_output((step.number, index), Place::Client(to.client), answer);
                     continue;
                 }
                 Effect::Persist(record) => {
@@ -410,11 +412,11 @@ impl Recording {
             }
         };
         let next = self.views.len() as u32;
-        let place = *self.places.entry(view).or_insert(next);
-        if place == next {
+        let index = *self.view_indices.entry(view).or_insert(next);
+        if index == next {
             self.views.push(view);
         }
-        place
+        index
     }
 
     fn lane(&mut self, place: Place) -> Option<u32> {
@@ -433,25 +435,25 @@ impl Recording {
     }
 
     fn start_packet(&mut self, id: PacketId, packet: Packet) -> u32 {
-        let place = self.packets.len() as u32;
+        let index = self.packets.len() as u32;
         self.packets.push(packet);
-        self.underway.insert(id, place);
-        place
+        self.underway.insert(id, index);
+        index
     }
 
     /// Returns the index of a packet in flight. A packet that was sent during a gap gets an empty entry.
     fn in_flight(&mut self, id: PacketId) -> u32 {
         match self.underway.get(&id) {
-            Some(place) => *place,
+            Some(index) => *index,
             None => self.start_packet(id, Packet::new(None, None)),
         }
     }
 
-    fn end_packet(&mut self, id: PacketId, here: u32, delivery: Delivery) -> u32 {
+    fn end_packet(&mut self, id: PacketId, step_index: u32, delivery: Delivery) -> u32 {
         let index = self.in_flight(id);
         self.underway.remove(&id);
         let packet = &mut self.packets[index as usize];
-        packet.end = Some(here);
+        packet.end = Some(step_index);
         packet.delivery = delivery;
         index
     }

@@ -49,7 +49,7 @@ pub(crate) struct Snapshot {
 pub(crate) struct Snapshots {
     /// The lines, in the order in which they begin.
     pub lines: Vec<Snapshot>,
-    places: HashMap<String, usize>,
+    indices: HashMap<String, usize>,
     /// The looks that are not plain, by the names of their messages.
     pub looks: BTreeMap<u32, Look>,
     /// The name that the interpreter gave each message, by the index of its value.
@@ -59,7 +59,7 @@ pub(crate) struct Snapshots {
 impl Snapshots {
     pub(crate) fn add(&mut self, step: usize, lane: u32, part: InSnapshot) {
         let (InSnapshot::State(name) | InSnapshot::Message(name) | InSnapshot::Complete(name)) = &part;
-        let index = *self.places.entry(name.clone()).or_insert_with(|| {
+        let index = *self.indices.entry(name.clone()).or_insert_with(|| {
             self.lines.push(Snapshot { name: name.clone(), ..Snapshot::default() });
             self.lines.len() - 1
         });

@@ -111,9 +111,9 @@ pub(crate) fn draw(
     // Messages that did not arrive get their labels first, because labels without room are left out.
     names.sort_by_key(|(is_missing, ..)| !is_missing);
     for (is_missing, name, [x1, y1, x2, y2]) in names {
-        let places =
+        let positions =
             [0.5, 0.35, 0.65, 0.25, 0.75].map(|part| (x1 + (x2 - x1) * part + 4.0, y1 + (y2 - y1) * part));
-        picture.label(&mut out, &name, if is_missing { "b" } else { "q" }, &places)?;
+        picture.label(&mut out, &name, if is_missing { "b" } else { "q" }, &positions)?;
     }
     if let Some(x) = picture.at(footer.violation.and(footer.broken_at).map(|step| step as u32)) {
         write!(out, "<line class=\"d\" x1=\"{x:.1}\" y1=\"{TOP}\" x2=\"{x:.1}\" y2=\"{bottom:.1}\"/>")?;
@@ -156,15 +156,15 @@ struct Picture<'a> {
 impl<'a> Picture<'a> {
     fn new(recording: &'a Recording, range: Range<usize>) -> Picture<'a> {
         let steps = &recording.steps[range.clone()];
-        let mut place = MARGIN;
+        let mut position = MARGIN;
         let mut last = steps.first().map_or(0, |step| step.at);
         let x = steps.iter().map(|step| {
             if has_own_column(step.kind) {
                 let pause = step.at.saturating_sub(last) as f64;
-                place += STEP * (0.5 + 0.25 * (1.0 + pause / 1e5).log10());
+                position += STEP * (0.5 + 0.25 * (1.0 + pause / 1e5).log10());
                 last = step.at;
             }
-            place
+            position
         });
         let x = x.collect();
         let mut lanes: Vec<u32> =
@@ -391,8 +391,8 @@ impl<'a> Picture<'a> {
         let is_news = |event: &String| counts[event] < 6 || self.recording.is_of_spec;
         noted.retain(|(event, ..)| is_news(event));
         for (event, x, y) in noted {
-            let places = [(x + 3.0, y - BAND / 2.0 - 5.0), (x + 3.0, y + BAND / 2.0 + 12.0)];
-            self.label(out, &event, "", &places)?;
+            let positions = [(x + 3.0, y - BAND / 2.0 - 5.0), (x + 3.0, y + BAND / 2.0 + 12.0)];
+            self.label(out, &event, "", &positions)?;
         }
         Ok(())
     }
@@ -402,10 +402,10 @@ impl<'a> Picture<'a> {
         self.recording.names.texts[name as usize].split('(').next().unwrap_or_default().to_owned()
     }
 
-    /// Writes a text at the first of these places that is free, or not at all.
-    fn label(&mut self, out: &mut String, text: &str, class: &str, places: &[(f64, f64)]) -> fmt::Result {
+    /// Writes a text at the first of these positions that is free, or not at all.
+    fn label(&mut self, out: &mut String, text: &str, class: &str, positions: &[(f64, f64)]) -> fmt::Result {
         let width = text.chars().count() as f64 * LETTER;
-        for &(x, y) in places {
+        for &(x, y) in positions {
             let [left, top, right, bottom] = [x - 2.0, y - 9.0, x + width + 3.0, y + 3.0];
             let is_free = |it: &[f64; 4]| left >= it[2] || right <= it[0] || top >= it[3] || bottom <= it[1];
             if self.taken.iter().all(is_free) {

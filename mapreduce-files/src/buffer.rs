@@ -146,11 +146,11 @@ impl<'a> Buffer<'a> {
     pub(crate) fn look_up(&mut self) {
         if self.waiting.len() > 1 {
             let mask = self.table.len() - 1;
-            let mut places = [0; MAX_WAITING];
-            for (index, Waiting { hash, .. }) in places.iter_mut().zip(&self.waiting) {
+            let mut indices = [0; MAX_WAITING];
+            for (index, Waiting { hash, .. }) in indices.iter_mut().zip(&self.waiting) {
                 *index = self.table[*hash as usize & mask].1;
             }
-            let found = places.iter().filter_map(|index| self.bytes.get(*index as usize));
+            let found = indices.iter().filter_map(|index| self.bytes.get(*index as usize));
             black_box(found.fold(0, |all, byte| all ^ byte));
         }
         let mut waiting = mem::take(&mut self.waiting);

@@ -107,7 +107,7 @@ impl<'a> Engine<'a> {
                 // The time does not matter: the coordinator reads no clock, and its timers are here.
                 out.step(Time::ZERO, &mut coordinator, &input);
                 for effect in out.drain() {
-                    self.carry_out(effect)?;
+                    self.apply_effect(effect)?;
                 }
             }
             if let Some(finished) = self.finished.take() {
@@ -207,7 +207,7 @@ impl<'a> Engine<'a> {
         Ok(())
     }
 
-    fn carry_out(&mut self, effect: Effect<Coordinator<Tasks>>) -> Result<(), Error> {
+    fn apply_effect(&mut self, effect: Effect<Coordinator<Tasks>>) -> Result<(), Error> {
         match effect {
             // A message to a process that has ended is dropped, because `WorkerOutput::End` will follow.
             Effect::Send(to, message) => {

@@ -100,10 +100,10 @@ impl Program for Grep {
     /// Uses the line's position as the key, so that the output keeps the input order.
     fn map(&self, record: &Record<'_>, out: &mut Buffer<'_>) {
         if memmem::find(record.line, record.argument).is_some() {
-            let mut place = [0; 12];
-            place[..4].copy_from_slice(&record.file.to_be_bytes());
-            place[4..].copy_from_slice(&record.offset.to_be_bytes());
-            out.emit(&place, record.line);
+            let mut position = [0; 12];
+            position[..4].copy_from_slice(&record.file.to_be_bytes());
+            position[4..].copy_from_slice(&record.offset.to_be_bytes());
+            out.emit(&position, record.line);
         }
     }
 

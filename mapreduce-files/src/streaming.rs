@@ -14,7 +14,7 @@ mod output;
 mod place;
 mod tasks;
 pub(crate) use place::ship;
-pub(crate) use tasks::carry_out;
+pub(crate) use tasks::run_task;
 
 /// Two programs, each with its arguments. They are started without a shell. [`Streaming`] has all settings of such a job.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -43,7 +43,7 @@ impl From<Error> for Ended {
 pub(crate) type Done = (Option<Part>, Counters);
 
 /// Runs an assigned task, and polls `is_wanted` for cancellation.
-pub(crate) fn carry_out(
+pub(crate) fn run_task(
     order: &Order<Tasks>,
     plan: &Plan,
     program: &dyn Program,

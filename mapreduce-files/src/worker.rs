@@ -27,7 +27,7 @@ use crate::{
     plan::{Code, Plan, Tasks},
     program::Program,
     streaming,
-    task::{Ended, carry_out},
+    task::{Ended, run_task},
 };
 
 /// An environment variable that makes a process a worker. It holds the worker's incarnation, the heartbeat interval in milliseconds, and
@@ -146,7 +146,7 @@ fn work(programs: &[&'static dyn Program], incarnation: u64, interval: Duration)
             let mut job = None;
             ordered
                 .into_iter()
-                .for_each(|order| carry_out_and_report(&order, &mut job, &programs, incarnation, &state));
+                .for_each(|order| run_and_report(&order, &mut job, &programs, incarnation, &state));
         }
     });
     thread::spawn({
@@ -183,12 +183,12 @@ fn work(programs: &[&'static dyn Program], incarnation: u64, interval: Duration)
     }
 }
 
-fn send_heartbeat_or_report(life: u64, state: &Mutex<State>) {
+fn send_heartbeat_or_report(incarnation: u64, state: &Mutex<State>) {
     let state = lock(state);
     let heartbeat = || {
         // Map output is in shared files, so a worker neither fetches it from others (`is_reading`) nor holds it for them (`keeps`).
         let doing = state.attempt.map(|attempt| Doing { attempt, is_reading: false });
-        Message::Heartbeat { life, doing, keeps: None }
+        Message::Heartbeat { life: incarnation, doing, keeps: None }
     };
     write_line(&WorkerLine::Message(state.report.clone().unwrap_or_else(heartbeat)));
 }
@@ -204,11 +204,11 @@ fn plan_of<'a>(order: &Order<Tasks>, job: &'a mut CachedPlan) -> Result<&'a Plan
     job.as_ref().map(|(plan, _)| plan).ok_or_else(|| Error::Usage("a worker has no plan".into()))
 }
 
-fn carry_out_and_report(
+fn run_and_report(
     order: &Order<Tasks>,
     job: &mut CachedPlan,
     programs: &[&'static dyn Program],
-    life: u64,
+    incarnation: u64,
     state: &Mutex<State>,
 ) {
     let attempt = order.attempt;
@@ -221,17 +221,17 @@ fn carry_out_and_report(
         Err(error) => return write_line(&WorkerLine::Failed(error.to_string())),
     };
     let done = match &plan.code {
-        Code::Programs(programs) => streaming::carry_out(order, plan, programs, &is_wanted),
+        Code::Programs(programs) => streaming::run_task(order, plan, programs, &is_wanted),
         Code::Functions { program: name, argument } => {
             let Some(program) = programs.iter().find(|program| program.name() == name) else {
                 return write_line(&WorkerLine::Failed(format!("the workers know no job {name:?}")));
             };
-            carry_out(order, plan, *program, argument, &is_wanted)
+            run_task(order, plan, *program, argument, &is_wanted)
         }
     };
     let report = match done {
-        Ok((output, counters)) => Message::Completed { life, attempt, output, counters },
-        Err(Ended::Panicked(record)) => Message::Failed { life, attempt, record },
+        Ok((output, counters)) => Message::Completed { life: incarnation, attempt, output, counters },
+        Err(Ended::Panicked(record)) => Message::Failed { life: incarnation, attempt, record },
         Err(Ended::Cancelled) => return,
         Err(Ended::Failed(error)) => return write_line(&WorkerLine::Failed(error.to_string())),
     };

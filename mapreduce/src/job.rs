@@ -70,20 +70,19 @@ pub struct Finished<O> {
 /// If a function crashes on a record that it should skip.
 pub fn sequential<W: Work>(work: &W) -> Finished<W::Output> {
     let mut finished = Finished { outputs: Vec::new(), counters: Counters::new(), skipped: BTreeSet::new() };
-    let regions: Vec<Vec<W::Region>> = (0..work.maps())
-        .map(|task| finished.carry_out(Phase::Map, task, |bad| work.map(task, bad)))
-        .collect();
+    let regions: Vec<Vec<W::Region>> =
+        (0..work.maps()).map(|task| finished.run_task(Phase::Map, task, |bad| work.map(task, bad))).collect();
     for task in 0..work.reduces() {
         let regions: Vec<_> =
             regions.iter().filter_map(|regions| regions.get(task as usize)).cloned().collect();
-        let output = finished.carry_out(Phase::Reduce, task, |bad| work.reduce(task, &regions, bad));
+        let output = finished.run_task(Phase::Reduce, task, |bad| work.reduce(task, &regions, bad));
         finished.outputs.push(output);
     }
     finished
 }
 
 impl<O> Finished<O> {
-    fn carry_out<T>(
+    fn run_task<T>(
         &mut self,
         phase: Phase,
         task: u32,

@@ -104,7 +104,7 @@ impl<W: Work> Node for Worker<W> {
                 self.report(out);
                 self.read_missing(out);
             }
-            Timer::Work => self.carry_out(out),
+            Timer::Work => self.run_task(out),
             Timer::Lease(_) => {}
         }
     }
@@ -232,7 +232,7 @@ impl<W: Work> Worker<W> {
     /// Runs the task when its simulated time has passed.
     ///
     /// Spec: MapReduce!CarryOut, MapReduce!Fail
-    fn carry_out(&mut self, out: &mut Out<W>) {
+    fn run_task(&mut self, out: &mut Out<W>) {
         let State::Working(Order { attempt, task, job, skipped, .. }, regions) = &self.state else { return };
         let attempt = *attempt;
         let task = *task;

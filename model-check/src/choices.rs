@@ -86,10 +86,10 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             if chosen.is_empty() {
                 return;
             }
-            let place = self.starts.len();
+            let index = self.starts.len();
             let opening = std::mem::take(&mut self.opening);
             let opened = std::mem::replace(&mut self.start, unbooted.clone());
-            self.starts.push((Action::Start { place, chosen, opening }, opened));
+            self.starts.push((Action::Start { place: index, chosen, opening }, opened));
         }
     }
 

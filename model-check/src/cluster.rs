@@ -374,16 +374,16 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         Some(state)
     }
 
-    /// Follows a path from the initial state. Each place is the index of an action among those of the state that the path has reached.
+    /// Follows a path from the initial state. Each index is that of an action among those of the state that the path has reached.
     /// Returns the actions and the last state.
-    pub(crate) fn follow(&self, places: &[usize]) -> (Vec<Action<N>>, State<N, W>) {
+    pub(crate) fn follow(&self, path_indices: &[usize]) -> (Vec<Action<N>>, State<N, W>) {
         let mut path = Vec::new();
         let mut state = self.start.clone();
         let mut actions = Vec::new();
-        for place in places {
+        for index in path_indices {
             self.enabled(&state, &mut actions);
             // A nondeterministic node may have reached a different state this time.
-            let Some(action) = actions.get(*place).cloned() else { break };
+            let Some(action) = actions.get(*index).cloned() else { break };
             actions.clear();
             let Some(after) = self.successor(&state, action.clone()) else { break };
             path.push(action);
@@ -518,9 +518,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
 /// Returns the indices of these addresses in sorted order.
 fn in_order(addresses: &[(Place, Place, &'static str)]) -> Vec<usize> {
-    let mut places: Vec<usize> = (0..addresses.len()).collect();
-    places.sort_by_key(|place| addresses[*place]);
-    places
+    let mut indices: Vec<usize> = (0..addresses.len()).collect();
+    indices.sort_by_key(|index| addresses[*index]);
+    indices
 }
 
 pub(crate) fn broken(property: &'static str, message: String) -> Option<Arc<Violation>> {

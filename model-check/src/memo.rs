@@ -34,18 +34,18 @@ pub(crate) struct Memo<T> {
 
 /// The table holds indices, so that it is compiled once for all value types.
 struct Shard<T> {
-    places: Places,
+    indices: Indices,
     values: Vec<T>,
 }
 
 #[derive(Default)]
-struct Places(ByDigest<u32>);
+struct Indices(ByDigest<u32>);
 
 const SHARDS: usize = 64;
 /// The capacity of one shard. All shards together hold a quarter of a million, each a server and its outputs.
 const MAX_PER_SHARD: usize = 4_096;
 
-impl Places {
+impl Indices {
     fn of(&self, key: u64) -> Option<usize> {
         self.0.get(&key).map(|index| *index as usize)
     }
@@ -63,7 +63,7 @@ impl<T: Clone> Memo<T> {
     pub(crate) fn new() -> Self {
         let mut shards = Vec::with_capacity(SHARDS);
         while shards.len() < SHARDS {
-            shards.push(Mutex::new(Shard { places: Places::default(), values: Vec::new() }));
+            shards.push(Mutex::new(Shard { indices: Indices::default(), values: Vec::new() }));
         }
         Memo { shards }
     }
@@ -72,7 +72,7 @@ impl<T: Clone> Memo<T> {
         // The hash table uses the low bits for its bucket and the top bits for its tag, so shards use the middle.
         let shard = &self.shards[(key >> 32) as usize % SHARDS];
         let known = lock(shard);
-        if let Some(index) = known.places.of(key) {
+        if let Some(index) = known.indices.of(key) {
             return known.values[index].clone();
         }
         drop(known);
@@ -80,11 +80,11 @@ impl<T: Clone> Memo<T> {
         let made = make();
         let mut shard = lock(shard);
         if shard.values.len() >= MAX_PER_SHARD {
-            shard.places.clear();
+            shard.indices.clear();
             shard.values.clear();
         }
         let index = shard.values.len();
-        shard.places.insert(key, index);
+        shard.indices.insert(key, index);
         shard.values.push(made.clone());
         made
     }

@@ -274,7 +274,7 @@ impl<N: Node> Stepped<N> {
     fn of(mut server: Server<N>, id: NodeId, effects: Effects<N>, may_crash: bool) -> Self {
         let mut outputs = Vec::new();
         let mut wrote = false;
-        for (place, effect) in effects.as_slice().iter().enumerate() {
+        for (index, effect) in effects.as_slice().iter().enumerate() {
             let (to, content) = match effect {
                 Effect::Send(to, message) => {
                     (Place::Node(*to), Content::Input(Input::Message(id, message.clone())))
@@ -301,7 +301,7 @@ impl<N: Node> Stepped<N> {
                 Effect::Reply(_, Answer::Elsewhere(_)) | Effect::Event(_) => continue,
             };
             let relies = if may_crash { server.unsynced.len() as u32 } else { 0 };
-            let relies = (!effects.is_early(place)).then_some(relies);
+            let relies = (!effects.is_early(index)).then_some(relies);
             outputs.push((Packet::new(Place::Node(id), to, content), relies));
         }
         let after = Some(Shared::new(server));

@@ -336,11 +336,11 @@ pub(crate) fn depth_first(
     brake.is_on.store(false, Ordering::Relaxed);
     let left_some_out = brake.left_some_out.load(Ordering::Relaxed);
     let found = checker.discoveries().into_iter().filter(|(name, _)| always.contains(name));
-    let places = |(_, path): (_, stateright::Path<_, AnyAction>)| -> Vec<usize> {
+    let indices = |(_, path): (_, stateright::Path<_, AnyAction>)| -> Vec<usize> {
         path.into_actions().into_iter().map(|action| action.action_index).collect()
     };
     // Break ties between equally long paths deterministically.
-    let path = found.map(places).min_by_key(|path| (path.len(), path.clone()));
+    let path = found.map(indices).min_by_key(|path| (path.len(), path.clone()));
     let counts = counts();
     let has_enough = limits.states.is_some_and(|max| counts.generated >= max);
     let is_exhausted = path.is_none() && !left_some_out && !has_enough;

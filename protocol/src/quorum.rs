@@ -76,8 +76,8 @@ impl Quorum {
             many.resize_with(count, || None);
             &mut many[..]
         };
-        for (place, &member) in values.iter_mut().zip(self.members.iter()) {
-            *place = Some(value(member));
+        for (slot, &member) in values.iter_mut().zip(self.members.iter()) {
+            *slot = Some(value(member));
         }
         values.sort_unstable_by(|a, b| b.cmp(a));
         values.get_mut(self.size.checked_sub(1)?)?.take()

@@ -42,8 +42,8 @@ impl Names {
 
     /// Returns the node's new id. Ids outside the permutation are unchanged.
     pub fn of(&self, id: NodeId) -> NodeId {
-        let place = (id.0 as usize).checked_sub(1);
-        place.and_then(|place| self.0.get(place)).copied().unwrap_or(id)
+        let index = (id.0 as usize).checked_sub(1);
+        index.and_then(|index| self.0.get(index)).copied().unwrap_or(id)
     }
 }
 

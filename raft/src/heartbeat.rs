@@ -57,13 +57,13 @@ impl<S: StateMachine> Server<S> {
         if repeats_probe {
             progress.in_flight.clear();
         }
-        let place = leadership.followers.place_of(follower).filter(|_| repeats_probe);
+        let index = leadership.followers.place_of(follower).filter(|_| repeats_probe);
         if self.settings.send_early || !is_in_doubt {
             self.send_heartbeat(follower, matched, out);
         }
-        if let Some(place) = place {
+        if let Some(index) = index {
             // `None` means that there is no batch of entries to reuse, so they are read from the log.
-            self.replicate_to(place, &mut None, out);
+            self.replicate_to(index, &mut None, out);
         } else if is_in_doubt {
             self.send_append(follower, sent, Arc::default(), out);
         }

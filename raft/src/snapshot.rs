@@ -112,12 +112,15 @@ impl<S: StateMachine> Server<S> {
     }
 
     fn is_snapshot_due(&self) -> bool {
-        let Some(least) = self.settings.snapshot_after_bytes else { return false };
+        let Some(min_bytes) = self.settings.snapshot_after_bytes else { return false };
         let last = self.log().snapshot().map_or(0, |snapshot| snapshot.head.bytes) / self.snapshot_rate();
         // Compaction moves the entries that stay. While a long log is applied, it waits until it drops at least as many.
         let (dropped, staying) =
             (self.last_applied.0 - self.log().base().0, self.commit_index.0 - self.last_applied.0);
-        self.applied_bytes >= least && self.applied_bytes > last && dropped >= staying && !self.is_cutting()
+        self.applied_bytes >= min_bytes
+            && self.applied_bytes > last
+            && dropped >= staying
+            && !self.is_cutting()
     }
 
     /// Spec: RaftSnapshots!TakeSnapshot · §7

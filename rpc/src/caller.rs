@@ -109,9 +109,9 @@ impl Rpc {
             return NodeId(self.id.0 + 1);
         }
         let moves = if self.config.semantics == Semantics::AtLeastOnce { made } else { 0 };
-        let place =
+        let offset =
             u128::from(call.client.0) + u128::from(call.number) + u128::from(call.part) + u128::from(moves);
-        NodeId(self.id.0 + 1 + (place % u128::from(self.config.nodes - self.id.0)) as u32)
+        NodeId(self.id.0 + 1 + (offset % u128::from(self.config.nodes - self.id.0)) as u32)
     }
 
     /// An answer to an attempt that has timed out is dropped, as on a closed connection: the work for it was wasted.
@@ -133,8 +133,8 @@ impl Rpc {
     /// Ends an attempt that is under way, and decides what becomes of its call.
     pub(crate) fn settle(&mut self, attempt: AttemptId, outcome: Outcome, out: &mut Effects<Self>) {
         let open = self.call(attempt.serial);
-        let place = open.under_way.iter().position(|it| it.id == attempt).expect("the attempt is under way");
-        let (call, Attempt { to, ticket, .. }) = (open.id, open.under_way.remove(place));
+        let index = open.under_way.iter().position(|it| it.id == attempt).expect("the attempt is under way");
+        let (call, Attempt { to, ticket, .. }) = (open.id, open.under_way.remove(index));
         out.note(RpcEvent::Settled { call, attempt, failure: outcome.err() });
         self.release(attempt, to, out);
         let transient = outcome.err().filter(|why| why.is_transient());

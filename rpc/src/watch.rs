@@ -59,8 +59,8 @@ impl History {
                 format!("{id} makes attempt {} at {call}, but the limit is {}", attempt.nth, config.attempts),
             ),
             RpcEvent::Ended { call, outcome: Ok(receipt), .. } => {
-                let place = receipt.number.wrapping_sub(1) as usize;
-                if self.executed.get(&receipt.server).and_then(|calls| calls.get(place)) == Some(&call) {
+                let index = receipt.number.wrapping_sub(1) as usize;
+                if self.executed.get(&receipt.server).and_then(|calls| calls.get(index)) == Some(&call) {
                     return Ok(());
                 }
                 (1, format!("{id} ends {call} with {receipt}, which is not an execution of that call"))

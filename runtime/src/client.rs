@@ -213,8 +213,8 @@ impl Connections {
     }
 
     pub(crate) async fn statuses(&self) -> Vec<Result<proto::StatusResponse, String>> {
-        let ask = |place| {
-            let mut admin = AdminClient::new(self.channel(place, None));
+        let ask = |index| {
+            let mut admin = AdminClient::new(self.channel(index, None));
             tokio::spawn(async move { timeout(ATTEMPT_TIMEOUT, admin.status(proto::StatusRequest {})).await })
         };
         let mut statuses = Vec::new();

@@ -190,19 +190,21 @@ async fn wait_for_recovery(
     deadline: Instant,
     highest_term: &mut Option<u64>,
 ) -> Vec<String> {
-    let mut due = None;
+    let mut expected = None;
     loop {
         let statuses = connections.statuses().await;
         let up = || statuses.iter().flatten();
         *highest_term = up().filter_map(|status| status.term).max().max(*highest_term);
-        due = due.or(up().filter_map(|status| status.commit_index).max());
+        expected = expected.or(up().filter_map(|status| status.commit_index).max());
         let complaints = statuses.iter().zip(1..).filter_map(|(status, id)| match status {
             Err(why) => Some(format!("{} is not back: {why}", NodeId(id))),
             // A node that is not a member gets no entries.
             Ok(it) if !it.voters.contains(&id) && !it.learners.contains(&id) => None,
-            Ok(it) => it.commit_index.zip(due).filter(|(has, due)| has < due).map(|(has, due)| {
-                format!("{} has committed {has} of {due} entries, and does not catch up", NodeId(id))
-            }),
+            Ok(it) => it.commit_index.zip(expected).filter(|(has, expected)| has < expected).map(
+                |(has, expected)| {
+                    format!("{} has committed {has} of {expected} entries, and does not catch up", NodeId(id))
+                },
+            ),
         });
         let complaints: Vec<_> = complaints.collect();
         if complaints.is_empty() || Instant::now() > deadline {

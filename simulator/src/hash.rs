@@ -80,9 +80,9 @@ impl TraceHash {
     }
 
     #[inline]
-    pub(crate) fn plain(&mut self, at: Time, here: Place, what: Plain<'_>) {
+    pub(crate) fn plain(&mut self, at: Time, place: Place, what: Plain<'_>) {
         let hash = &mut self.0;
-        let here = place_bits(here);
+        let place = place_bits(place);
         // A send needs no time or node, because the step before it has the same ones.
         if !matches!(what, Plain::Sent { .. }) {
             hash.word(at.0);
@@ -94,11 +94,11 @@ impl TraceHash {
                 hash.word(cause);
             }
             Plain::Synced { records } => {
-                hash.word(3 << 60 | here);
+                hash.word(3 << 60 | place);
                 hash.word(records);
             }
             Plain::Dropped { packet, why } => {
-                hash.word(6 << 60 | here);
+                hash.word(6 << 60 | place);
                 hash.word(match why {
                     Loss::Lost => 1,
                     Loss::Partitioned => 2,
@@ -107,29 +107,29 @@ impl TraceHash {
                 hash.word(packet.0);
             }
             Plain::Duplicated { packet, twin } => {
-                hash.word(7 << 60 | here);
+                hash.word(7 << 60 | place);
                 hash.word(packet.0);
                 hash.word(twin.0);
             }
             Plain::Crashed { records } => {
-                hash.word(9 << 60 | here);
+                hash.word(9 << 60 | place);
                 hash.word(records);
             }
             Plain::Ended { why } => {
-                hash.word(10 << 60 | here);
+                hash.word(10 << 60 | place);
                 why.hash(hash);
             }
-            Plain::Wiped => hash.word(13 << 60 | here),
+            Plain::Wiped => hash.word(13 << 60 | place),
             Plain::GaveUp { caller } => {
-                hash.word(11 << 60 | here);
+                hash.word(11 << 60 | place);
                 caller.hash(hash);
             }
             Plain::Fault { text, .. } => {
-                hash.word(12 << 60 | here);
+                hash.word(12 << 60 | place);
                 text.hash(hash);
             }
             Plain::Chose { choices } => {
-                hash.word(14 << 60 | here);
+                hash.word(14 << 60 | place);
                 choices.hash(hash);
             }
         }

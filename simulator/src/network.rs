@@ -89,7 +89,7 @@ pub(crate) struct LinkModel {
 #[derive(Clone, Debug)]
 enum Sampler {
     Uniform(Span),
-    Exponential { least: u64, mean: u64, most: u64 },
+    Exponential { min: u64, mean: u64, max: u64 },
     Bimodal { near: Span, far: Span, far_chance: Chance },
 }
 
@@ -98,7 +98,7 @@ impl LinkModel {
         let delay = match &config.network.delay {
             Delay::Uniform(range) => Sampler::Uniform(Span::new(range)),
             Delay::Exponential { least, mean, most } => {
-                Sampler::Exponential { least: nanos(*least), mean: nanos(*mean), most: nanos(*most) }
+                Sampler::Exponential { min: nanos(*least), mean: nanos(*mean), max: nanos(*most) }
             }
             Delay::Bimodal { near, far, far_probability } => Sampler::Bimodal {
                 near: Span::new(near),
@@ -149,8 +149,8 @@ impl Sampler {
         let k = packet << 2 | copy;
         match self {
             Sampler::Uniform(span) => span.at(key.bits(k)),
-            Sampler::Exponential { least, mean, most } => {
-                least.saturating_add(exponential_nanos(key.bits(k), *mean as f64)).min(*most)
+            Sampler::Exponential { min, mean, max } => {
+                min.saturating_add(exponential_nanos(key.bits(k), *mean as f64)).min(*max)
             }
             Sampler::Bimodal { near, far, far_chance } => {
                 let span = if far_chance.hits(key.bits(k | 1)) { far } else { near };
@@ -202,11 +202,11 @@ fn nearly_exponential(bits: u64) -> f64 {
 /// 1 / c and ln c for the middles c of 64 parts of 1..2.
 static LOGARITHMS: [(f64, f64); 64] = {
     let mut table = [(0.0, 0.0); 64];
-    let mut place = 0;
-    while place < 64 {
-        let c = 1.0 + (place as f64 + 0.5) / 64.0;
-        table[place] = (1.0 / c, logarithm(c));
-        place += 1;
+    let mut index = 0;
+    while index < 64 {
+        let c = 1.0 + (index as f64 + 0.5) / 64.0;
+        table[index] = (1.0 / c, logarithm(c));
+        index += 1;
     }
     table
 };

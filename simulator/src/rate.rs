@@ -13,7 +13,7 @@ use crate::draw::{Draws, Site, nanos};
 pub(crate) const RATE: &str = "client.rate";
 
 /// The syntax of a rate, for error messages.
-pub(crate) const DUE: &str =
+pub(crate) const SYNTAX: &str =
     "calls a second from 1 to 100000, or \"40 then 80 at 10s then 40 at 15s\" with ascending times, or none";
 
 const MAX_PER_SECOND: u32 = 100_000;
@@ -109,7 +109,7 @@ impl Config {
 
     pub(crate) fn check_rate(&self) -> Result<(), ConfigError> {
         let Some(text) = self.load.get(RATE) else { return Ok(()) };
-        let unreadable = || KnobError::Value { name: RATE.to_owned(), value: text.clone(), due: DUE };
+        let unreadable = || KnobError::Value { name: RATE.to_owned(), value: text.clone(), due: SYNTAX };
         match (Rate::parse(text).ok_or_else(unreadable)?.calls_within(self.safety) + 0.5) as u32 {
             0..=MAX_CALLS => Ok(()),
             value => Err(ConfigError::TooMany {

@@ -39,7 +39,7 @@ impl<K: Ord, V> SortedMap<K, V> {
     }
 
     pub(crate) fn remove(&mut self, key: &K) -> Option<V> {
-        self.search(key).ok().map(|place| self.0.remove(place).1)
+        self.search(key).ok().map(|index| self.0.remove(index).1)
     }
 
     pub(crate) fn clear(&mut self) {

@@ -123,10 +123,10 @@ impl<M: Steppable> TimeTravel<M> {
         if self.position == self.copies.len() as u64 * self.every {
             self.copies.push(self.present.clone());
             if self.copies.len() > MAX_COPIES {
-                let mut place = 0;
+                let mut position = 0;
                 self.copies.retain(|_| {
-                    place += 1;
-                    place % 2 == 1
+                    position += 1;
+                    position % 2 == 1
                 });
                 self.every *= 2;
             }

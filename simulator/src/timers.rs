@@ -71,8 +71,8 @@ impl<T: Copy + Eq + Hash> Timers<T> {
         if self.list.len() <= FEW {
             return self.list.iter_mut().find(|(known, _)| *known == timer).map(|(_, alarm)| alarm);
         }
-        let place = *self.indices.get(&timer)?;
-        self.list.get_mut(place).map(|(_, alarm)| alarm)
+        let index = *self.indices.get(&timer)?;
+        self.list.get_mut(index).map(|(_, alarm)| alarm)
     }
 
     /// Cancels a timer. If there are many, it is also removed from the index, because it may never be armed again.

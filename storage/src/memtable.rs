@@ -45,11 +45,11 @@ impl Memtable {
             self.bytes += key.len() + value.map_or(0, <[u8]>::len) + ENTRY_OVERHEAD;
             let version = (sequence, value.map(Box::from));
             match self.keys.entry(key.into()) {
-                btree_map::Entry::Vacant(place) => {
-                    _ = place.insert(Versions { newest: version, older: Vec::new() })
+                btree_map::Entry::Vacant(entry) => {
+                    _ = entry.insert(Versions { newest: version, older: Vec::new() })
                 }
-                btree_map::Entry::Occupied(place) => {
-                    let Versions { newest, older } = place.into_mut();
+                btree_map::Entry::Occupied(entry) => {
+                    let Versions { newest, older } = entry.into_mut();
                     // The replaced version is kept for snapshots, unless it is from the same batch: no reader can see that one.
                     older.extend(Some(mem::replace(newest, version)).filter(|old| old.0 < sequence));
                 }

@@ -74,7 +74,7 @@ pub(crate) struct Built {
     pub(crate) program: Option<PathBuf>,
     pub(crate) errors: Vec<String>,
     /// For each error, the bytes of the solution that it points at. The primary range comes first.
-    pub(crate) places: Vec<Vec<Range<usize>>>,
+    pub(crate) spans: Vec<Vec<Range<usize>>>,
     warnings: Vec<String>,
     ended: Ended,
 }
@@ -180,11 +180,11 @@ impl<'a> Desk<'a> {
         Ok(Built {
             program: program.map(PathBuf::from),
             errors: describe("error"),
-            places: messages
+            spans: messages
                 .iter()
                 .map(|it| &it["message"])
                 .filter(|it| it["level"] == "error")
-                .map(places)
+                .map(spans)
                 .collect(),
             warnings: describe("warning"),
             ended,
@@ -225,7 +225,7 @@ pub(crate) fn shown(text: &str, folders: &[&Path]) -> String {
 }
 
 /// Returns the ranges of the solution that a message of the compiler points at.
-fn places(message: &Json) -> Vec<Range<usize>> {
+fn spans(message: &Json) -> Vec<Range<usize>> {
     let mut spans: Vec<&Json> = message["spans"].as_array().into_iter().flatten().collect();
     spans.retain(|span| span["file_name"].as_str().is_some_and(|name| name.ends_with("solution.rs")));
     spans.sort_by_key(|span| span["is_primary"] != true);

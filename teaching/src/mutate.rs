@@ -134,7 +134,7 @@ fn built(desk: &Desk<'_>, project: &Project, mutants: &[Mutant]) -> Result<(Path
         }
         // Each compiler error is traced to the mutant that caused it. Each round leaves out at least one more mutant, or is the last.
         let before = uncompilable.len();
-        uncompilable.extend(built.places.iter().filter_map(|places| schema.culprit(places)));
+        uncompilable.extend(built.spans.iter().filter_map(|spans| schema.culprit(spans)));
         if uncompilable.len() == before {
             return Err(Error::Build { lab: project.lab.name.clone(), told: built.errors.concat() });
         }

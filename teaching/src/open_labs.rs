@@ -112,7 +112,7 @@ impl<'a> Grader<'a> {
                 .args(options.release.then_some("--release"));
             let built =
                 language::cargo_build(build.current_dir(checkout.root()), &folder.join("open-judge"))?;
-            (built.map_err(|told| Error::Build { lab: lab.name.clone(), told })?, &[][..])
+            (built.map_err(|output| Error::Build { lab: lab.name.clone(), told: output })?, &[][..])
         };
         Ok(Grader { checkout, lab, options: DeskOptions { folder, ..options.clone() }, judge, _lock: lock })
     }
@@ -174,12 +174,12 @@ impl<'a> Grader<'a> {
             language.build(&folder, &self.options.folder.join("open-nodes").join(&self.lab.name), is_trusted)
         };
         // The empty node is built first, so that a missing compiler never becomes a student's zero.
-        build(&empty, true)?.map_err(|told| Error::Build { lab: self.lab.name.clone(), told })?;
+        build(&empty, true)?.map_err(|output| Error::Build { lab: self.lab.name.clone(), told: output })?;
         // The starter code supplies the files that the submission lacks, such as the library.
         for (path, bytes) in empty.0 {
             sources.0.entry(path).or_insert(bytes);
         }
-        Ok(build(&sources, false)?.map_err(|told| self.shown(&format!("it does not build:\n{told}"))))
+        Ok(build(&sources, false)?.map_err(|output| self.shown(&format!("it does not build:\n{output}"))))
     }
 
     fn judge(&self, program: &[OsString], part: &Part, failures: Option<&Path>) -> Result<Option<Story>> {

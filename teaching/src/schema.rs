@@ -14,7 +14,7 @@ pub(crate) struct Schema {
 }
 
 impl Schema {
-    /// Mutants are numbered by their places in `mutants`. Those in `left_out` get no switch.
+    /// Mutants are numbered by their indices in `mutants`. Those in `left_out` get no switch.
     pub(crate) fn of(solution: &str, mutants: &[Mutant], left_out: &BTreeSet<usize>) -> Schema {
         // At one byte, code closes before other code opens, and the switch of a longer range encloses that of a shorter one.
         let mut insertions = Vec::new();
@@ -57,17 +57,17 @@ impl Schema {
         Schema { text, pieces }
     }
 
-    /// Returns the mutant that has most likely caused a compiler's error at these places, the primary one first.
-    pub(crate) fn culprit(&self, places: &[Range<usize>]) -> Option<usize> {
-        let at = |place: &Range<usize>| self.pieces.iter().find(|(_, piece)| piece.contains(&place.start));
-        if let Some((number, _)) = places.iter().find_map(at) {
+    /// Returns the mutant that has most likely caused a compiler's error at these spans, the primary one first.
+    pub(crate) fn culprit(&self, spans: &[Range<usize>]) -> Option<usize> {
+        let at = |span: &Range<usize>| self.pieces.iter().find(|(_, piece)| piece.contains(&span.start));
+        if let Some((number, _)) = spans.iter().find_map(at) {
             return Some(*number);
         }
         // The error is in original code, so the innermost switch around it is blamed, or else the last one before its end.
-        let place = places.first()?;
-        let mut before = self.pieces.iter().rev().filter(|(_, piece)| piece.start < place.end);
+        let span = spans.first()?;
+        let mut before = self.pieces.iter().rev().filter(|(_, piece)| piece.start < span.end);
         let closes_later =
-            |number| self.pieces.iter().any(|(it, piece)| *it == number && piece.start >= place.end);
+            |number| self.pieces.iter().any(|(it, piece)| *it == number && piece.start >= span.end);
         let around = before.clone().find(|(number, _)| closes_later(*number));
         around.or_else(|| before.next()).map(|(number, _)| *number)
     }

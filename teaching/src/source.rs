@@ -140,8 +140,8 @@ pub(crate) fn edited(text: &str, piece: &str, by: &str) -> Result<String, String
 /// Replaces `word` where it is not a part of a longer name. `by` gets the text that follows it.
 pub(crate) fn renamed(text: &str, word: &str, by: impl Fn(&str) -> String) -> String {
     let is_of_a_name = |c: char| c.is_alphanumeric() || c == '_';
-    let places = text.match_indices(word).map(|(start, _)| start..start + word.len());
-    let alone = places
+    let ranges = text.match_indices(word).map(|(start, _)| start..start + word.len());
+    let alone = ranges
         .filter(|at| !text[..at.start].ends_with(is_of_a_name) && !text[at.end..].starts_with(is_of_a_name));
     spliced(text, alone.map(|at| (at.clone(), by(&text[at.end..]))).collect())
 }

@@ -78,7 +78,7 @@ pub struct Teller<N, R> {
     /// Each node's unsent outputs, by step number and effect index.
     outputs: BTreeMap<NodeId, BTreeMap<(u64, u32), Output>>,
     /// Each node's boot count, and the story of its current incarnation.
-    lives: BTreeMap<NodeId, (u32, Option<usize>)>,
+    incarnations: BTreeMap<NodeId, (u32, Option<usize>)>,
     /// The input for the summary traces, which are built at the end.
     notes: Notes,
     /// The first step after those that were left out. What began before it may be unknown.
@@ -97,7 +97,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
             now: Time::ZERO,
             packets: BTreeMap::new(),
             outputs: BTreeMap::new(),
-            lives: BTreeMap::new(),
+            incarnations: BTreeMap::new(),
             notes: Notes::default(),
             resumed: None,
             was_left_out: false,
@@ -131,7 +131,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         match &step.what {
             StepKind::Booted { effects, view, .. } => {
                 let node = node_of(step)?;
-                if self.narrator.leader(view) == Some(node) && !self.lives.contains_key(&node) {
+                if self.narrator.leader(view) == Some(node) && !self.incarnations.contains_key(&node) {
                     self.notes.first_leader = Some(node);
                 }
                 self.booted(node, effects);
@@ -192,7 +192,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         for output in self.outputs.into_values().flat_map(BTreeMap::into_values) {
             self.book.extend(output.cause, end);
         }
-        for story in self.lives.into_values().filter_map(|(_, story)| story) {
+        for story in self.incarnations.into_values().filter_map(|(_, story)| story) {
             self.book.extend(At::root_of(story), end);
         }
         let ids = self.book.ids;

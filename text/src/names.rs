@@ -47,9 +47,9 @@ impl Text {
         let placed = self.find_name(name).and_then(|left| self.order.place_after(left));
         let placed = placed.ok_or(TextError::NoSuchElement(name))?;
         let index = self.order.index_of(placed);
-        let here = self.order.place(index);
+        let current = self.order.place(index);
         // If an insertion at this index would get the same parent and side, the history can store just the index.
-        let follows = (here.parent, here.side) == (placed.parent, placed.side);
+        let follows = (current.parent, current.side) == (placed.parent, placed.side);
         self.insert_placed(self.agent, placed, index as usize, follows, text, len);
         Ok(index as usize)
     }
@@ -68,7 +68,7 @@ impl Text {
 
     /// Returns the index of this character, or `None` if it was deleted, or never was here.
     pub fn index_of(&self, name: ElementId) -> Option<usize> {
-        self.place_of(name).filter(|place| self.name_at(*place) == Some(name))
+        self.place_of(name).filter(|index| self.name_at(*index) == Some(name))
     }
 
     /// Returns the index of this character or, if it was deleted, the index that it would have: what is inserted there stands where it

@@ -402,8 +402,8 @@ impl Text {
         let index = self.order.index_of(placed);
         // If inserting by index would have done the same, the index is enough to save this entry.
         if first.time == self.order.latest + 1 && self.history.is_all_seen(entry.agent, &entry.seen) {
-            let here = self.order.place(index);
-            entry.index = ((here.parent, here.side) == (parent, side)).then_some(index);
+            let current = self.order.place(index);
+            entry.index = ((current.parent, current.side) == (parent, side)).then_some(index);
         }
         self.order.insert(placed, first, entry.len);
         self.content.insert(index as usize, text, entry.len as usize);

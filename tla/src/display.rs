@@ -51,7 +51,7 @@ pub(crate) fn display(expr: &Expr) -> String {
             format!("[{}]", fields.iter().map(field).collect::<Vec<_>>().join(", "))
         }
         Expr::RecordAccess(record, name) => format!("{}.{name}", inner(record)),
-        Expr::TupleAccess(tuple, place) => format!("{}[{place}]", inner(tuple)),
+        Expr::TupleAccess(tuple, index) => format!("{}[{index}]", inner(tuple)),
         Expr::FnApp(function, argument) => format!("{}[{}]", inner(function), display(argument)),
         Expr::FnCall(name, arguments) => format!("{name}({})", list(arguments)),
         Expr::Cardinality(set) => format!("Cardinality({})", display(set)),

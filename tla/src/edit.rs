@@ -66,10 +66,10 @@ impl Edit {
             return Err(bad(format!("{} breaks without the edit, too; name a model that holds", model.cfg)));
         }
         let text = specs.read(&self.file)?;
-        let places = text.matches(&self.replace).count();
-        if places != 1 {
+        let occurrences = text.matches(&self.replace).count();
+        if occurrences != 1 {
             return Err(bad(format!(
-                "the text to replace occurs {places} times in {}; it must occur once",
+                "the text to replace occurs {occurrences} times in {}; it must occur once",
                 self.file
             )));
         }

@@ -112,9 +112,11 @@ pub(crate) fn search(
     };
     let mut report = match violated {
         None => search.finished(model).map_err(|stop| search.unfinished(*stop, model, at))?,
-        Some(Ok(property)) => search.report(Some(property), search.story()),
+        Some(Ok(property)) => search.report(Some(property), search.counterexample()),
         Some(Err(stop)) => match *stop {
-            Stop::Assertion(message) => search.report(Some(format!("the Assert {message}")), search.story()),
+            Stop::Assertion(message) => {
+                search.report(Some(format!("the Assert {message}")), search.counterexample())
+            }
             stop => return Err(search.unfinished(stop, model, at)),
         },
     };
@@ -391,7 +393,7 @@ impl Search {
     }
 
     /// Returns the counterexample: the path from an initial state to the one that is being checked.
-    fn story(&self) -> Vec<Moment> {
+    fn counterexample(&self) -> Vec<Moment> {
         let path = self.path(self.current).map(|(row, from)| (row, from.and_then(|(_, action)| action)));
         let last = self.successor.iter().map(|(row, action)| (row, *action));
         let mut states: Vec<_> = last.chain(path).map(|(row, action)| self.moment(row, action)).collect();

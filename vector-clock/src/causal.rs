@@ -137,9 +137,9 @@ impl<M: Clone + Eq> CausalBuffer<M> {
     pub fn missing(&self) -> Vec<Dot> {
         let mut needed: VersionVector = VersionVector::default();
         self.waiting.values().for_each(|message| needed.join(&message.clock));
-        let first_missing = |(process, most)| {
+        let first_missing = |(process, last)| {
             let first = self.delivered.next(process).ok()?.counter;
-            let mut needed = (first..=most).map(|counter| Dot { process, counter });
+            let mut needed = (first..=last).map(|counter| Dot { process, counter });
             needed.find(|dot| !self.waiting.contains_key(dot))
         };
         needed.iter().filter_map(first_missing).collect()

@@ -31,12 +31,12 @@ pub trait Counters: Clone + Debug + Default + Eq + Hash {
 
     /// Returns the pointwise minimum, which is the greatest lower bound.
     fn meet(&self, other: &Self) -> Self {
-        let mut least = Self::default();
+        let mut min = Self::default();
         for (process, counter) in self.iter() {
             // A process that has a place in `self` has one in its copy.
-            let _ = least.raise(process, counter.min(other.get(process)));
+            let _ = min.raise(process, counter.min(other.get(process)));
         }
-        least
+        min
     }
 }
 
@@ -47,14 +47,14 @@ pub struct Sparse(Vec<(ProcessId, u64)>);
 
 impl Counters for Sparse {
     fn get(&self, process: ProcessId) -> u64 {
-        self.place(process).map_or(0, |place| self.0[place].1)
+        self.search(process).map_or(0, |index| self.0[index].1)
     }
 
     fn raise(&mut self, process: ProcessId, to: u64) -> Result<(), ClockError> {
-        match self.place(process) {
-            Ok(place) => self.0[place].1 = self.0[place].1.max(to),
+        match self.search(process) {
+            Ok(index) => self.0[index].1 = self.0[index].1.max(to),
             Err(_) if to == 0 => {}
-            Err(place) => self.0.insert(place, (process, to)),
+            Err(index) => self.0.insert(index, (process, to)),
         }
         Ok(())
     }
@@ -73,12 +73,12 @@ impl Counters for Sparse {
         }
         // Mostly both know the same processes, and nothing moves.
         let mut missing = Vec::new();
-        let mut place = 0;
+        let mut index = 0;
         for &(process, counter) in &other.0 {
-            while self.0.get(place).is_some_and(|(ours, _)| *ours < process) {
-                place += 1;
+            while self.0.get(index).is_some_and(|(ours, _)| *ours < process) {
+                index += 1;
             }
-            match self.0.get_mut(place) {
+            match self.0.get_mut(index) {
                 Some((ours, known)) if *ours == process => *known = counter.max(*known),
                 _ => missing.push((process, counter)),
             }
@@ -148,7 +148,7 @@ fn compare_run(ours: &Entries, theirs: &Entries) -> Option<(bool, bool)> {
 }
 
 impl Sparse {
-    fn place(&self, process: ProcessId) -> Result<usize, usize> {
+    fn search(&self, process: ProcessId) -> Result<usize, usize> {
         // Entries often come in order, and then each is the new last one.
         if self.0.last().is_none_or(|(last, _)| *last < process) {
             return Err(self.0.len());
@@ -169,20 +169,20 @@ impl Dense {
 
 impl Counters for Dense {
     fn get(&self, process: ProcessId) -> u64 {
-        let place = usize::try_from(process.0).ok();
-        place.and_then(|place| self.0.get(place)).copied().unwrap_or(0)
+        let index = usize::try_from(process.0).ok();
+        index.and_then(|index| self.0.get(index)).copied().unwrap_or(0)
     }
 
     fn raise(&mut self, process: ProcessId, to: u64) -> Result<(), ClockError> {
         if process.0 >= Dense::PLACES {
             return Err(ClockError::NoPlace { process, places: Dense::PLACES });
         }
-        let place = process.0 as usize;
+        let index = process.0 as usize;
         // The last counter is never 0, or equal clocks could differ in length.
-        if to > 0 && place >= self.0.len() {
-            self.0.resize(place + 1, 0);
+        if to > 0 && index >= self.0.len() {
+            self.0.resize(index + 1, 0);
         }
-        if let Some(counter) = self.0.get_mut(place) {
+        if let Some(counter) = self.0.get_mut(index) {
             *counter = to.max(*counter);
         }
         Ok(())

@@ -76,7 +76,7 @@ impl IntervalTreeClock {
         if self.is_anonymous() {
             return Err(ClockError::Anonymous);
         }
-        if self.events.most() >= Events::MAX_COUNT {
+        if self.events.max_count() >= Events::MAX_COUNT {
             return Err(ClockError::Exhausted);
         }
         self.events = self.events.inflate(&self.id);

@@ -251,13 +251,13 @@ impl PaxosCommit {
         let participants = Arc::clone(&branch.participants);
         out.note(CommitEvent::InDoubt { txn });
         out.set_timer(Timer::Doubt(txn), self.config.doubt.clone());
-        if let Entry::Vacant(place) = self.leading.entry(txn) {
+        if let Entry::Vacant(vacant) = self.leading.entry(txn) {
             let phase = Phase::One(BTreeMap::new());
             let ballot = Ballot::ZERO;
             let seen = Ballot::ZERO;
             let transaction = None;
             let caller = None;
-            place.insert(Leading { participants, transaction, caller, ballot, seen, phase });
+            vacant.insert(Leading { participants, transaction, caller, ballot, seen, phase });
             self.start_ballot(txn, out);
         }
     }

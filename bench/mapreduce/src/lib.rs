@@ -34,7 +34,7 @@ fn alias_table(mut weights: Vec<f64>) -> Vec<(u32, u32)> {
     let mean = weights.iter().sum::<f64>() / weights.len() as f64;
     weights.iter_mut().for_each(|weight| *weight /= mean);
     let (mut small, mut large): (Vec<usize>, Vec<usize>) =
-        (0..weights.len()).partition(|place| weights[*place] < 1.0);
+        (0..weights.len()).partition(|index| weights[*index] < 1.0);
     let mut table = vec![(u32::MAX, 0); weights.len()];
     while let (Some(less), Some(more)) = (small.pop(), large.pop()) {
         table[less] = ((weights[less] * f64::from(u32::MAX)) as u32, more as u32);
@@ -48,8 +48,8 @@ fn alias_table(mut weights: Vec<f64>) -> Vec<(u32, u32)> {
 fn word(rank: u64) -> ([u8; 9], u8) {
     // The factor is coprime to 26, so different ranks get different prefixes.
     let first = rank * 7_654_321 % 26u64.pow(5);
-    let letters = (0..5).map(|place| first / 26u64.pow(place) % 26);
-    let more = (0..4).map(|place| mix64(rank) >> (8 * place) & 15);
+    let letters = (0..5).map(|index| first / 26u64.pow(index) % 26);
+    let more = (0..4).map(|index| mix64(rank) >> (8 * index) & 15);
     let mut word = [b'a'; 9];
     letters.chain(more).zip(&mut word).for_each(|(letter, byte)| *byte += letter as u8);
     (word, 5 + (rank % 5) as u8)
@@ -72,8 +72,8 @@ pub fn write_records(path: &Path, count: u64) -> io::Result<()> {
     let mut out = BufWriter::with_capacity(1 << 20, File::create(path)?);
     for record in 0..count {
         let mut line = [b'\n'; 100];
-        for (place, bytes) in line[..99].chunks_mut(9).enumerate() {
-            let draw = mix64(record * 11 + place as u64);
+        for (index, bytes) in line[..99].chunks_mut(9).enumerate() {
+            let draw = mix64(record * 11 + index as u64);
             (0..).zip(bytes).for_each(|(at, byte)| *byte = b' ' + (draw >> (6 * at) & 63) as u8);
         }
         out.write_all(&line)?;

@@ -57,8 +57,8 @@ fn compare_buckets() -> u64 {
         let (clock, mut now) = (FakeRelativeClock::default(), Time::ZERO);
         let theirs = RateLimiter::direct_with_clock(quota, clock.clone());
         for step in 0..STEPS {
-            let most = if below(100) == 0 { 2 * burst * period } else { period + 1 };
-            let pause = Duration::from_nanos(below(most));
+            let max = if below(100) == 0 { 2 * burst * period } else { period + 1 };
+            let pause = Duration::from_nanos(below(max));
             clock.advance(pause);
             now = now.after(pause);
             let decision = if ours.try_take(now) { Ok(()) } else { Err(ours.wait(now)) };
@@ -84,8 +84,8 @@ async fn compare_budgets() -> (u64, u64) {
         for step in 0..STEPS {
             if below(20) == 0 {
                 // The pauses are quarters of a slot, so that some end exactly with one.
-                let most = if below(20) == 0 { 60 } else { 6 };
-                let pause = window / 40 * below(most) as u32;
+                let max = if below(20) == 0 { 60 } else { 6 };
+                let pause = window / 40 * below(max) as u32;
                 tokio::time::advance(pause).await;
                 now = now.after(pause);
             }

@@ -125,19 +125,19 @@ fn preference(config: &Config) -> Vec<NodeId> {
     config.ring().expect("it has servers").preference(0).copied().collect()
 }
 
-/// A delay in milliseconds, as Bailis et al. (2012) fit it to LinkedIn's: with probability `share` it is Pareto with `least` and
+/// A delay in milliseconds, as Bailis et al. (2012) fit it to LinkedIn's: with probability `share` it is Pareto with `min` and
 /// `shape`, and otherwise exponential with `rate`.
 #[derive(Clone, Copy)]
 struct Delay {
     share: f64,
-    least: f64,
+    min: f64,
     shape: f64,
     rate: f64,
 }
 
-const SSD: Delay = Delay { share: 0.9122, least: 0.235, shape: 10.0, rate: 1.66 };
+const SSD: Delay = Delay { share: 0.9122, min: 0.235, shape: 10.0, rate: 1.66 };
 /// Only writes are slower with disks.
-const DISK: Delay = Delay { share: 0.38, least: 1.05, shape: 1.51, rate: 0.183 };
+const DISK: Delay = Delay { share: 0.38, min: 1.05, shape: 1.51, rate: 0.183 };
 
 /// Counts its draws, so that every run gives the same figures.
 struct Chance(u64);
@@ -149,8 +149,8 @@ impl Chance {
         ((mix64(self.0) >> 11) + 1) as f64 / (1u64 << 53) as f64
     }
 
-    fn delay(&mut self, Delay { share, least, shape, rate }: Delay) -> f64 {
-        if self.unit() <= share { least / self.unit().powf(1.0 / shape) } else { -self.unit().ln() / rate }
+    fn delay(&mut self, Delay { share, min, shape, rate }: Delay) -> f64 {
+        if self.unit() <= share { min / self.unit().powf(1.0 / shape) } else { -self.unit().ln() / rate }
     }
 }
 

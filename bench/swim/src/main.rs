@@ -48,12 +48,12 @@ struct Network<T> {
 }
 
 impl<T> Network<T> {
-    fn up_to(&mut self, most: Duration) -> Duration {
+    fn up_to(&mut self, max: Duration) -> Duration {
         self.random = mix64(self.random);
-        Duration::from_nanos(self.random % most.as_nanos() as u64)
+        Duration::from_nanos(self.random % max.as_nanos() as u64)
     }
 
-    fn carry_out(&mut self, id: u32, now: Duration, outputs: Outputs<T>) {
+    fn apply_outputs(&mut self, id: u32, now: Duration, outputs: Outputs<T>) {
         for (to, bytes) in outputs.packets {
             (self.packets, self.bytes, self.count) =
                 (self.packets + 1, self.bytes + bytes.len(), self.count + 1);
@@ -74,7 +74,7 @@ fn run<M: Member>(config: &Config, seed: u64) -> [f64; 4] {
     for id in 1..=config.addresses {
         let (mut outputs, phase) = (Outputs::default(), network.up_to(config.period));
         members.push(M::boot(id, config, mix64(seed << 32 | u64::from(id)), &mut outputs));
-        network.carry_out(id, phase, outputs);
+        network.apply_outputs(id, phase, outputs);
     }
     let (crash, mut removals) = (config.period * CRASH, Vec::new());
     while let Some(((now, _), (id, input))) = network.queue.pop_first()
@@ -92,7 +92,7 @@ fn run<M: Member>(config: &Config, seed: u64) -> [f64; 4] {
         if member.others() < before {
             removals.push((now - crash).div_duration_f64(config.period));
         }
-        network.carry_out(id, now, outputs);
+        network.apply_outputs(id, now, outputs);
     }
     assert_eq!(removals.len(), members.len() - 1, "each survivor removes one member (seed {seed})");
     let each = f64::from(config.addresses * PERIODS);

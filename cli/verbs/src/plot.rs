@@ -89,7 +89,7 @@ impl Plot<'_> {
         let to = to.unwrap_or_default();
         // Points at the ends of the axis would be cut off without a margin.
         let margin = if to > from { (to - from) / 25.0 } else { 1.0 };
-        let name = |x: &f64| self.names.iter().find(|(place, _)| place == x);
+        let name = |x: &f64| self.names.iter().find(|(position, _)| position == x);
         let mut chart = ChartBuilder::on(cell)
             .caption(&panel.title, ("sans-serif", 14))
             .margin(6)

@@ -32,11 +32,12 @@ pub const SWIM: Listing = Listing::of(
 #[used]
 static HOT: &[fn()] = &[hot::explored::<Rumour>, hot::explored::<Swim>];
 
-/// Parses a workload whose only parameter is named `known`, a number up to `max`. `due` describes the valid values for the error message.
+/// Parses a workload whose only parameter is named `known`, a number up to `max`. `expected` describes the valid values for the error
+/// message.
 fn only_setting(
     words: &load::WorkloadParams,
     known: &'static str,
-    (max, due): (u64, &'static str),
+    (max, expected): (u64, &'static str),
 ) -> Result<Option<u64>, simulator::KnobError> {
     if let Some(name) = words.keys().find(|name| *name != known) {
         return Err(simulator::KnobError::Load { name: name.clone(), known });
@@ -44,7 +45,11 @@ fn only_setting(
     let Some(value) = words.get(known) else { return Ok(None) };
     match value.trim().parse() {
         Ok(number) if number <= max => Ok(Some(number)),
-        _ => Err(simulator::KnobError::Value { name: format!("load.{known}"), value: value.clone(), due }),
+        _ => Err(simulator::KnobError::Value {
+            name: format!("load.{known}"),
+            value: value.clone(),
+            due: expected,
+        }),
     }
 }
 

@@ -66,10 +66,16 @@ impl Swim {
     ///
     /// A founder that restarts lists all founders again, and the gossip about the gone ones may be long over. So the acks of its
     /// first probes name them all. If those acks are lost, it is corrected when it spreads its suspicion of such a member.
-    pub(super) fn on_ping(&mut self, from: NodeId, probe: Probe, told: &[Update], out: &mut Effects<Self>) {
+    pub(super) fn on_ping(
+        &mut self,
+        from: NodeId,
+        probe: Probe,
+        received: &[Update],
+        out: &mut Effects<Self>,
+    ) {
         let has_booted = probe.prober == from && probe.period <= FIRST_PROBES;
         let founders = (1..=self.config.founders).take_while(|_| has_booted).map(NodeId);
-        let suspects = told.iter().filter(|it| it.status.state == State::Suspect).map(|it| it.member);
+        let suspects = received.iter().filter(|it| it.status.state == State::Suspect).map(|it| it.member);
         let mut updates = self.piggyback(from);
         for update in founders.chain(suspects).map(|member| self.update_on(member)) {
             if matches!(update.status.state, State::Failed | State::Left) && !updates.contains(&update) {

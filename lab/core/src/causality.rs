@@ -372,13 +372,13 @@ impl EventBuilder {
     }
 
     fn note_outputs(&mut self, step: u64, effects: &[Json]) {
-        for (place, effect) in (0..).zip(effects) {
+        for (index, effect) in (0..).zip(effects) {
             let what = match (effect.get("Send"), effect.get("Reply")) {
                 (Some(send), _) => kind(&send[1]),
                 (_, Some(reply)) => answer_to(&reply[0]["number"], &reply[1]),
                 _ => continue,
             };
-            self.outputs.insert((step, place), what);
+            self.outputs.insert((step, index), what);
         }
     }
 }

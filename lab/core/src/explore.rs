@@ -223,7 +223,8 @@ pub(crate) fn cluster<A: Simulated, M: Watch<A::Node>>(scope: Scope<A::Node>) ->
 /// Returns the violation if these calls break what clients were promised.
 fn promise_violation<A: Simulated>(calls: &[Call<'_, A::Node>]) -> Option<Violation> {
     // The model has no time, so each position in the order of events becomes one millisecond.
-    let seen: Vec<_> = calls.iter().map(|call| call.to_owned_at(|place| Time(place * 1_000_000))).collect();
+    let seen: Vec<_> =
+        calls.iter().map(|call| call.to_owned_at(|position| Time(position * 1_000_000))).collect();
     match verdict::clients::<A>(&seen) {
         Clients::Unexplained(violation) => Some(violation),
         Clients::Explained | Clients::Undecided => None,

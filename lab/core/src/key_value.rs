@@ -42,11 +42,13 @@ pub fn read(words: &WorkloadParams) -> Result<Workload, KnobError> {
     let mut reads = 50;
     let mut values = Values::Unique;
     for (name, value) in words {
-        let wrong = |due| KnobError::Value { name: format!("load.{name}"), value: value.clone(), due };
+        let wrong =
+            |expected| KnobError::Value { name: format!("load.{name}"), value: value.clone(), due: expected };
         match name.as_str() {
             "keys" => {
-                let due = "a number of keys from 1 to 10000";
-                keys = value.parse().ok().filter(|keys| (1..=10_000).contains(keys)).ok_or(wrong(due))?;
+                let expected = "a number of keys from 1 to 10000";
+                keys =
+                    value.parse().ok().filter(|keys| (1..=10_000).contains(keys)).ok_or(wrong(expected))?;
             }
             "skew" => {
                 skew = match value.as_str() {

@@ -36,8 +36,8 @@ pub struct Settings {
 
 impl Settings {
     /// Creates settings that leave everything at these defaults.
-    pub fn new(usual: RunDefaults) -> Settings {
-        Settings { usual, faults: None, scenario: None, set: Vec::new(), is_lecture: false }
+    pub fn new(defaults: RunDefaults) -> Settings {
+        Settings { usual: defaults, faults: None, scenario: None, set: Vec::new(), is_lecture: false }
     }
 
     /// Returns the configuration of the simulator and of each node.

@@ -286,7 +286,7 @@ pub(crate) fn without_down_nodes(event: &FaultEvent, is_up: &dyn Fn(NodeId) -> b
 mod tests {
     use super::*;
 
-    fn story(lines: u64, everything: bool) -> Story {
+    fn summary_of(lines: u64, everything: bool) -> Story {
         let mut summary = Story { everything, ..Story::default() };
         for number in 0..lines {
             summary.tell(number, Time(number), Line::new(format!("line {number}")));
@@ -309,14 +309,14 @@ mod tests {
     #[test]
     fn a_long_story_is_cut_while_it_is_told() {
         for lines in [0, 1, 40, 41, 45, 46, 47, 10_000] {
-            let cut = story(lines, false);
-            let whole = story(lines, true);
+            let cut = summary_of(lines, false);
+            let whole = summary_of(lines, true);
             assert_eq!(cut.text(false), whole.text(false), "{lines} lines");
             assert!(cut.lines.len() + cut.end.len() <= MAX_LINES + AT_THE_END);
             assert_eq!(whole.text(true).len() as u64, 2 * lines);
             assert_eq!(cut.moments().len() as u64, lines);
         }
-        let text = story(10_000, false).text(false);
+        let text = summary_of(10_000, false).text(false);
         assert_eq!((text.len(), text[13].contains("9981 more lines")), (20, true), "{text:?}");
         assert!(text[19].ends_with("line 9999"), "{text:?}");
     }

@@ -77,7 +77,7 @@ impl Ended {
         let history = outcome.violation.is_none().then(|| check_history::<A>(&outcome.calls, &mut anomalies));
         let end = End::of(config, outcome);
         let mut verdicts =
-            properties.verdicts(&end, history.as_ref().map(Clients::judged).as_ref(), why_not_checked);
+            properties.verdicts(&end, history.as_ref().map(Clients::result).as_ref(), why_not_checked);
         let (violation, is_undecided) = match history {
             None => (outcome.violation.clone(), false),
             Some(Clients::Unexplained(violation)) => (Some(violation), false),
@@ -146,7 +146,7 @@ pub(crate) enum Clients {
 
 impl Clients {
     /// Converts this to the form of verdict that reports use.
-    pub(crate) fn judged(&self) -> Judged {
+    pub(crate) fn result(&self) -> Judged {
         match self {
             Clients::Explained => Judged::Kept(String::new()),
             Clients::Undecided => Judged::Undecided("the history is too hard to check".to_owned()),

@@ -114,7 +114,7 @@ impl fmt::Debug for Timer {
         match self {
             Timer::Tick => f.write_str("Tick"),
             Timer::Flush => f.write_str("Flush"),
-            Timer::Chore(place) => f.write_str(current().chores.get(*place).unwrap_or(&"Chore")),
+            Timer::Chore(index) => f.write_str(current().chores.get(*index).unwrap_or(&"Chore")),
         }
     }
 }

@@ -92,10 +92,10 @@ impl Node for Hosted {
         let cluster = current();
         let id = id.0.into();
         let nodes = settings.get(NODES);
-        let life = records.boots;
+        let incarnation = records.boots;
         let disk = Disk::recovered(id, records, &settings.clones);
-        let seed = digest(&(settings.get(SEED), id, life));
-        let boot = Boot { id, nodes, life, seed, disk, values: settings.values.clone() };
+        let seed = digest(&(settings.get(SEED), id, incarnation));
+        let boot = Boot { id, nodes, life: incarnation, seed, disk, values: settings.values.clone() };
         let mut io = Io::new(&boot, cluster.tick, mem::take(out));
         let mut guest = (cluster.boot)(&boot);
         arm_tick(&mut io);
@@ -142,8 +142,8 @@ impl Node for Hosted {
             match message {
                 Message::Library { bytes, .. } => guest.library().receive(from.0.into(), &bytes.0, io),
                 Message::Reconnected => guest.library().reconnected(from.0.into(), io),
-                Message::Synced { life, nth } => {
-                    while let Some(number) = io.next_synced(*life, *nth) {
+                Message::Synced { life: incarnation, nth } => {
+                    while let Some(number) = io.next_synced(*incarnation, *nth) {
                         guest.library().synced(number, io);
                     }
                 }

@@ -172,8 +172,8 @@ impl Trace {
 
     /// Returns the id of a node or service. A service gets one when it is first used, so that timelines have no empty lanes.
     pub(crate) fn id(&mut self, at: Duration, name: &str) -> NodeId {
-        if let Some(place) = self.names.iter().position(|known| known == name) {
-            return NodeId(place as u32 + 1);
+        if let Some(index) = self.names.iter().position(|known| known == name) {
+            return NodeId(index as u32 + 1);
         }
         self.names.push(name.to_owned());
         let id = NodeId(self.names.len() as u32);

@@ -8,7 +8,7 @@
 //! "does not apply"; then the search decides. Monitors of this kind have been published and found unsound
 //! (Abdulla et al. 2025), so orders and cores are both checked against the definition by the tests.
 pub(crate) mod bank;
-mod lives;
+mod lifetimes;
 pub(crate) mod log;
 mod priority_queue;
 mod queue;

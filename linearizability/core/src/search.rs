@@ -261,7 +261,7 @@ impl<'a, K: Mask> Search<'a, K> {
     fn is_new(&mut self) -> bool {
         // A stage may limit how many unanswered operations follow one another. At that limit the search has fewer candidates, so the memo
         // must not take this visit for one below the limit. The lowest bit of the state tells the two apart.
-        let is_last_in_row = matches!(self.stages.current, Stage::InARow(most) if self.at.in_a_row >= most);
+        let is_last_in_row = matches!(self.stages.current, Stage::InARow(max) if self.at.in_a_row >= max);
         let state = self.at.state << 1 | u32::from(is_last_in_row);
         let configuration = (self.at.event as u32, state, self.at.linearized.clone());
         self.seen.insert(configuration, &self.unanswered, &self.window.kinds)

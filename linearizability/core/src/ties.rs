@@ -62,7 +62,7 @@ pub(crate) fn check<H: Tied>(history: &H, options: &Options) -> Checked {
         decided => return decided,
     };
     // The order that ignores the ties may happen to reverse no client's operations.
-    if attempt.moments.exchanged(&moments::places(&order, attempt.moments.operations())).is_empty() {
+    if attempt.moments.exchanged(&moments::positions(&order, attempt.moments.operations())).is_empty() {
         return Verdict::Linearizable { order }.into();
     }
     match history.check_in_turn(&order, &attempt.within(STEPS, MEMORY)) {
@@ -109,14 +109,14 @@ impl<H: Tied> Attempt<'_, H> {
         let mut attempts = vec![0; self.moments.len()];
         let mut left = PLANS;
         loop {
-            let places = moments::places(&order, self.moments.operations());
-            let exchanged = self.moments.exchanged(&places);
+            let positions = moments::positions(&order, self.moments.operations());
+            let exchanged = self.moments.exchanged(&positions);
             if exchanged.is_empty() {
                 return Some(Verdict::Linearizable { order });
             }
             exchanged.iter().for_each(|&moment| attempts[moment] += 1);
             for (moment, plan) in plans.iter_mut().enumerate().filter(|(_, plan)| **plan == Plan::Ignored) {
-                *plan = self.moments.near(moment, &places, attempts[moment]);
+                *plan = self.moments.near(moment, &positions, attempts[moment]);
             }
             // The latest moment that a refutation is about is ignored again; if that does not help, the two before it, and so on.
             let mut ignored = 1;

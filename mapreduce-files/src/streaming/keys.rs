@@ -96,7 +96,7 @@ impl KeyPart {
     fn read(text: &str) -> Option<KeyPart> {
         let (from, to) = text.split_once(',').map_or((text, None), |(from, to)| (from, Some(to)));
         let mut part = KeyPart::default();
-        let mut place = |text: &str, first: u32| {
+        let mut position = |text: &str, first: u32| {
             let digits = text.trim_end_matches(['n', 'r']);
             for letter in text[digits.len()..].chars() {
                 *(if letter == 'n' { &mut part.is_number } else { &mut part.is_reverse }) = true;
@@ -105,9 +105,9 @@ impl KeyPart {
             let byte = if byte.is_empty() && !digits.ends_with('.') { first } else { byte.parse().ok()? };
             Some((field.parse().ok().filter(|field| *field > 0)?, byte))
         };
-        let from = place(from, 1).filter(|(_, byte)| *byte > 0)?;
+        let from = position(from, 1).filter(|(_, byte)| *byte > 0)?;
         let to = match to {
-            Some(to) => Some(place(to, 0)?),
+            Some(to) => Some(position(to, 0)?),
             None => None,
         };
         Some(KeyPart { from, to, ..part })

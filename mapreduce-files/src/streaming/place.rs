@@ -86,11 +86,11 @@ impl WorkDir {
         // Programs get the path of their folder, and do not run where the job was started.
         let folder = absolute(plan.scratch.join(format!("at-{name}"))).map_err(Error::file(&plan.scratch))?;
         fs::create_dir(&folder).map_err(Error::file(&folder))?;
-        let place = WorkDir { folder: Some(folder.clone()) };
+        let work_dir = WorkDir { folder: Some(folder.clone()) };
         for (name, path) in &streaming.files {
             link(path, &folder.join(name)).map_err(Error::file(path))?;
         }
-        Ok(place)
+        Ok(work_dir)
     }
 }
 

@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// Runs a task, and retries it as often as the job allows if its program fails.
-pub(crate) fn carry_out(
+pub(crate) fn run_task(
     order: &Order<Tasks>,
     plan: &Plan,
     streaming: &Streaming,
@@ -34,7 +34,7 @@ pub(crate) fn carry_out(
         // No two tries have the same number, whichever process makes them.
         let attempt = Attempt(order.attempt.0 * u64::from(tries) + u64::from(number) - 1);
         let task = Task { order, plan, streaming, attempt, is_wanted };
-        match task.carry_out() {
+        match task.execute() {
             Err(Ended::Failed(error @ Error::Program { .. })) if number < tries => {
                 number += 1;
                 eprintln!("warning: {error}; this is try {number} of {tries}");
@@ -67,7 +67,7 @@ struct Pairs<'a> {
 }
 
 impl Task<'_> {
-    fn carry_out(&self) -> Result<Done, Ended> {
+    fn execute(&self) -> Result<Done, Ended> {
         match self.order.task.phase {
             Phase::Map => self.map(),
             // Only reduce tasks write output, so the tasks of a map-only job are assigned as reduce tasks.

@@ -39,9 +39,9 @@ impl<N: Node> Calls<N> {
             }
             return self.open(caller).map(drop);
         }
-        let due = newest.map_or(1, |call| call.number + 1);
-        if number != due {
-            return breach(rule::CALLS, format!("{client} made call {number}, expected call {due}"));
+        let expected = newest.map_or(1, |call| call.number + 1);
+        if number != expected {
+            return breach(rule::CALLS, format!("{client} made call {number}, expected call {expected}"));
         }
         if newest.is_some_and(|call| call.open) {
             return breach(rule::CALLS, format!("{client} made call {number} before its last one was over"));

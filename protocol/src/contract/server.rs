@@ -231,23 +231,22 @@ impl<N: Node> Server<N> {
         let id = self.id;
         let synced = self.synced;
         let what = format!("effect {effect} of step {cause}");
-        let place_in_line = self.outputs.iter().position(|o| (o.cause, o.effect) == (cause, effect));
-        let Some((place, output)) =
-            place_in_line.and_then(|place| Some((place, self.outputs.remove(place)?)))
+        let position = self.outputs.iter().position(|o| (o.cause, o.effect) == (cause, effect));
+        let Some((index, output)) = position.and_then(|index| Some((index, self.outputs.remove(index)?)))
         else {
             return breach(rule::LINKS, format!("{what} is not a pending output of {id}"));
         };
         if !output.is_early
-            && let Some(first) = self.outputs.range(..place).find(|other| !other.is_early)
+            && let Some(first) = self.outputs.range(..index).find(|other| !other.is_early)
         {
             let before = format!("effect {} of step {}", first.effect, first.cause);
             return breach(rule::OUTPUTS_WAIT, format!("{id} sent {what} before {before}"));
         }
         if !output.is_early && output.after_records > synced {
-            let due = output.after_records;
+            let required = output.after_records;
             return breach(
                 rule::OUTPUTS_WAIT,
-                format!("{id} sent {what} when {synced} of the {due} records before it were durable"),
+                format!("{id} sent {what} when {synced} of the {required} records before it were durable"),
             );
         }
         if output.to != to {

@@ -76,12 +76,12 @@ impl<N: Node> Effects<N> {
     #[inline(never)]
     fn rewrite(&mut self, input: Option<&Input<N>>) {
         let Some(Lying { plan, seen }) = self.lying.as_deref_mut() else { return };
-        let here = self.place;
+        let own_place = self.place;
         let me = plan.identity(self.place);
-        if seen.len() <= here.0 as usize {
-            seen.resize(here.0 as usize + 1, Vec::new());
+        if seen.len() <= own_place.0 as usize {
+            seen.resize(own_place.0 as usize + 1, Vec::new());
         }
-        let seen = &mut seen[here.0 as usize];
+        let seen = &mut seen[own_place.0 as usize];
         let remembers = remembers(plan, me);
         seen.drain(..seen.len().saturating_sub(remembers.unwrap_or(0)));
         if let (Some(Input::Message(_, message)), Some(_)) = (input, remembers) {
@@ -93,7 +93,7 @@ impl<N: Node> Effects<N> {
                 Effect::Send(to, message) => (to, message),
                 // The node saw its identity in `via`, but the harness expects the place that the client called.
                 Effect::Reply(caller, answer) if caller.via == me => {
-                    self.list.push(Effect::Reply(Caller { via: here, ..caller }, answer));
+                    self.list.push(Effect::Reply(Caller { via: own_place, ..caller }, answer));
                     continue;
                 }
                 effect => {
@@ -114,7 +114,7 @@ impl<N: Node> Effects<N> {
                 }
             };
             // A receiver with a twin has two places, and the plan says which of them hear this sender now.
-            for place in plan.receivers(here, to, self.now).into_iter().flatten() {
+            for place in plan.receivers(own_place, to, self.now).into_iter().flatten() {
                 if early.contains(&number) {
                     self.early.push(self.list.len());
                 }

@@ -24,13 +24,13 @@ impl<S: Ord> Servers<S> {
     /// Fails if there is no server, one is named twice, a weight is zero, or the weights add up to more than [`MOST_PLACES`].
     pub fn weighted(servers: impl IntoIterator<Item = (S, u32)>) -> Result<Self, HashingError> {
         let mut servers: Vec<_> = servers.into_iter().zip(0..).collect();
-        if let Some((_, place)) = servers.iter().find(|((_, weight), _)| *weight == 0) {
-            return Err(HashingError::ZeroWeight { place: *place });
+        if let Some((_, index)) = servers.iter().find(|((_, weight), _)| *weight == 0) {
+            return Err(HashingError::ZeroWeight { place: *index });
         }
         // Everything that is built from this list sees the servers in the order of their names.
         servers.sort_by(|((one, _), _), ((other, _), _)| one.cmp(other));
-        if let Some([_, (_, place)]) = servers.array_windows().find(|[one, other]| one.0.0 == other.0.0) {
-            return Err(HashingError::NamedTwice { place: *place });
+        if let Some([_, (_, index)]) = servers.array_windows().find(|[one, other]| one.0.0 == other.0.0) {
+            return Err(HashingError::NamedTwice { place: *index });
         }
         let servers = Servers(servers.into_iter().map(|(server, _)| server).collect());
         match servers.total_weight() {

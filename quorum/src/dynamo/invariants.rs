@@ -150,10 +150,10 @@ impl Ledger {
                     format!("{call} of key {key} was acknowledged and never replaced, but no disk has it");
                 return Err(Violation::new(NO_WRITE_IS_LOST, message));
             }
-            let due = write_quorum - write.disks_lost;
-            if copies < due {
+            let required = write_quorum - write.disks_lost;
+            if copies < required {
                 let message = format!(
-                    "{call} of key {key} was acknowledged, but is on only {copies} of the required {due} disks"
+                    "{call} of key {key} was acknowledged, but is on only {copies} of the required {required} disks"
                 );
                 return Err(Violation::new(WRITES_HAVE_W_COPIES, message));
             }

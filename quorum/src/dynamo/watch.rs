@@ -68,8 +68,8 @@ impl<V: Data> Observer<Dynamo<V>> for Watch<V> {
             (StepKind::Called { caller, request, .. }, _) => {
                 let (Request::Get { key } | Request::Put { key, .. }) = **request;
                 if self.open.get(&caller.client).is_none_or(|(number, ..)| *number < caller.number) {
-                    let due = [self.ledger.due(key), self.ledger.due_deletes(key)];
-                    self.open.insert(caller.client, (caller.number, key, due));
+                    let expected = [self.ledger.due(key), self.ledger.due_deletes(key)];
+                    self.open.insert(caller.client, (caller.number, key, expected));
                 }
                 Ok(())
             }

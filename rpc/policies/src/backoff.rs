@@ -50,7 +50,7 @@ impl Backoff {
     /// Only [`Jitter::Decorrelated`] reads `previous`, the wait before the previous retry. Pass zero if there was none.
     pub fn wait(&self, retry: u32, previous: Duration) -> Range<Duration> {
         let limit = self.base.saturating_mul(2u64.saturating_pow(retry)).min(self.cap);
-        let (least, most) = match self.jitter {
+        let (min, max) = match self.jitter {
             Jitter::None => (limit, limit),
             Jitter::Equal => (limit / 2, limit),
             Jitter::Full => (0, limit),
@@ -58,7 +58,7 @@ impl Backoff {
                 (self.base, nanos(previous).max(self.base).saturating_mul(3).min(self.cap))
             }
         };
-        Duration::from_nanos(least)..Duration::from_nanos(most)
+        Duration::from_nanos(min)..Duration::from_nanos(max)
     }
 }
 

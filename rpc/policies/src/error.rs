@@ -29,10 +29,10 @@ impl fmt::Display for PolicyError {
 impl core::error::Error for PolicyError {}
 
 /// Refuses a setting outside `1..=most`.
-pub(crate) fn one_to(most: u64, value: impl Into<u64>, what: &'static str) -> Result<(), PolicyError> {
+pub(crate) fn one_to(max: u64, value: impl Into<u64>, what: &'static str) -> Result<(), PolicyError> {
     match value.into() {
         0 => Err(PolicyError::Zero { what }),
-        value if value > most => Err(PolicyError::TooLarge { what, most }),
+        value if value > max => Err(PolicyError::TooLarge { what, most: max }),
         _ => Ok(()),
     }
 }

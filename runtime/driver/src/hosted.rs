@@ -242,10 +242,10 @@ impl<N: Node> Hosted for Typed<N> {
 
     fn take_effects(&mut self, now: Time, to: &mut dyn Effects) {
         let (list, is_early) = self.effects.drain_with_early();
-        for (effect, place) in list.zip(0..) {
+        for (effect, index) in list.zip(0..) {
             match effect {
-                Effect::Send(node, message) => to.send(place, node, Box::new(message), is_early(place)),
-                Effect::Reply(caller, answer) => to.reply(place, caller, AnyAnswer(Box::new(answer))),
+                Effect::Send(node, message) => to.send(index, node, Box::new(message), is_early(index)),
+                Effect::Reply(caller, answer) => to.reply(index, caller, AnyAnswer(Box::new(answer))),
                 Effect::Persist(record) => {
                     // The algorithm may offer a shorter form of the record for the log.
                     let short = N::shortened(&record);

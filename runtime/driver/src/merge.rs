@@ -169,7 +169,7 @@ fn survey(
 /// The steps of one node through all its incarnations, with times since 1970.
 #[derive(Default)]
 struct Lane {
-    lives: VecDeque<Recording>,
+    incarnations: VecDeque<Recording>,
     reading: Option<(Recording, Lines)>,
     ready: VecDeque<(u64, Json)>,
     /// Maps the recorded number of each step with outputs to its number in the trace, and to how many of its outputs are still unsent.
@@ -181,7 +181,7 @@ impl Lane {
     fn fill(&mut self, run_ends: u64) -> Result<(), MergeError> {
         while self.ready.is_empty() {
             let Some((incarnation, lines)) = &mut self.reading else {
-                let Some(incarnation) = self.lives.pop_front() else { return Ok(()) };
+                let Some(incarnation) = self.incarnations.pop_front() else { return Ok(()) };
                 let mut lines = Lines::open(&incarnation.path)?;
                 lines.next()?;
                 self.reading = Some((incarnation, lines));
@@ -200,7 +200,7 @@ impl Lane {
             };
             let crashed = |records| at_node(json!({ "crashed": { "records": records } }));
             // A crash reports how many records survived it. The next boot shows that, unless the disk was replaced.
-            match self.lives.front() {
+            match self.incarnations.front() {
                 Some(next) if next.number("disk") != incarnation.number("disk") => {
                     self.ready.extend([crashed(incarnation.synced), at_node(json!("wiped"))]);
                 }
@@ -251,9 +251,9 @@ pub fn merge(folder: &Path, trace: &Path) -> Result<Merged, MergeError> {
     for incarnation in incarnations {
         let lane = lanes.entry(incarnation.number("node")).or_default();
         merged.began_earlier.extend(
-            (lane.lives.is_empty() && incarnation.booted_with > 0).then(|| incarnation.number("node")),
+            (lane.incarnations.is_empty() && incarnation.booted_with > 0).then(|| incarnation.number("node")),
         );
-        lane.lives.push_back(incarnation);
+        lane.incarnations.push_back(incarnation);
     }
     let header = json!({
         "schema": "synod.trace/1", "algorithm": head["algorithm"], "seed": 0, "nodes": head["nodes"],

@@ -148,7 +148,7 @@ fn remind(validity: &Validity, reminders: &mut Vec<((SystemTime, &'static str, b
     let left = ends.duration_since(SystemTime::now()).ok();
     let topic = (*ends, *of, left.is_some());
     reminders.retain(|(_, at)| at.elapsed() < REMINDER);
-    if left.is_some_and(|left| left > notice) || reminders.iter().any(|(said, _)| *said == topic) {
+    if left.is_some_and(|left| left > notice) || reminders.iter().any(|(reminded, _)| *reminded == topic) {
         return;
     }
     reminders.push((topic, Instant::now()));

@@ -140,15 +140,19 @@ impl Operator<'_> {
     /// Waits until all nodes are up, all servers of a chain are in it, and all members of a log have committed what any had at first.
     async fn wait_until_caught_up(&self) -> bool {
         let began = Instant::now();
-        let mut due = None;
+        let mut expected = None;
         while began.elapsed() < RECOVERY {
             let statuses: Result<Vec<_>, _> = self.connections.statuses().await.into_iter().collect();
             if let Ok(statuses) = statuses {
-                due = due.or(statuses.iter().filter_map(|it| it.commit_index).max().filter(|due| *due > 0));
+                expected = expected.or(statuses
+                    .iter()
+                    .filter_map(|it| it.commit_index)
+                    .max()
+                    .filter(|expected| *expected > 0));
                 let is_level = |it: &StatusResponse| {
                     !it.voters.contains(&it.id)
                         || it.commit_index.is_none()
-                        || due.is_some() && it.commit_index >= due
+                        || expected.is_some() && it.commit_index >= expected
                 };
                 if statuses.iter().all(is_level) && is_chain_whole(&statuses) {
                     return true;

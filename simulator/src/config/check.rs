@@ -16,9 +16,9 @@ impl Config {
     /// Returns the first invalid setting, with the values that it accepts.
     pub fn check(&self) -> Result<(), ConfigError> {
         // Accepts values from 1 to the limit. Settings that may be 0 are passed through `max(1)`.
-        let within = |knob, value, most| match value {
+        let within = |knob, value, max| match value {
             0 => Err(ConfigError::Zero { knob }),
-            value if value > most => Err(ConfigError::TooMany { knob, value, most }),
+            value if value > max => Err(ConfigError::TooMany { knob, value, most: max }),
             _ => Ok(()),
         };
         within("nodes", self.nodes, 1_000)?;
@@ -59,7 +59,7 @@ impl Config {
         }
         // If one of these is zero, virtual time may stand still for ever.
         for (knob, min) in [
-            ("network.delay", self.network.delay.least()),
+            ("network.delay", self.network.delay.min()),
             ("network.to_self", self.network.to_self),
             ("network.flap", self.network.flap.start),
             ("process.loop_up", self.process.loop_up.start + self.process.loop_down.start),
@@ -116,7 +116,7 @@ impl Config {
             ("client.try_for", client.try_for),
             ("client.back_off", of(&client.back_off)),
             ("client.give_up_after", client.give_up_after),
-            ("network.delay", network.delay.most()),
+            ("network.delay", network.delay.max()),
             ("network.to_self", network.to_self),
             ("network.flap", of(&network.flap)),
             ("disk.sync", of(&disk.sync)),
@@ -147,7 +147,7 @@ impl Config {
 const A_YEAR: Duration = Duration::from_secs(366 * 24 * 60 * 60);
 
 impl Delay {
-    fn most(&self) -> Duration {
+    fn max(&self) -> Duration {
         match self {
             Delay::Uniform(range) => range.start.max(range.end),
             Delay::Exponential { least, mean, most } => *least.max(mean).max(most),
@@ -155,7 +155,7 @@ impl Delay {
         }
     }
 
-    fn least(&self) -> Duration {
+    fn min(&self) -> Duration {
         match self {
             Delay::Uniform(range) => range.start,
             Delay::Exponential { least, .. } => *least,

@@ -18,7 +18,7 @@ use synod_protocol::Time;
 /// 4. All other keys are in `far`. Cancelled ones stay there, but the first one is never cancelled.
 #[derive(Clone)]
 struct Keys {
-    /// A key is the time, then a running number, then the place of the event in the slab, so that one comparison of 16 bytes
+    /// A key is the time, then a running number, then the slot of the event in the slab, so that one comparison of 16 bytes
     /// orders events.
     due: Vec<u128>,
     hand: u64,
@@ -34,9 +34,9 @@ struct Keys {
     far: BinaryHeap<Reverse<u128>>,
     /// The tick of the first key in `far`, or [`NEVER`].
     far_tick: u64,
-    /// For each place of the slab, the key of its event. 0 if the event was cancelled and its key is still in `far`.
+    /// For each slot of the slab, the key of its event. 0 if the event was cancelled and its key is still in `far`.
     links: Vec<Link>,
-    /// The first free place of the slab. Each free place names the next one.
+    /// The first free slot of the slab. Each free slot names the next one.
     free: u32,
     pushed: u64,
 }
@@ -48,7 +48,7 @@ struct Link {
     before: u32,
 }
 
-/// Ends a list. No event has this place of the slab, so that links to it may be written without a check.
+/// Ends a list. No event has this slot of the slab, so that links to it may be written without a check.
 const NONE: u32 = 0;
 /// After all ticks.
 const NEVER: u64 = u64::MAX;
@@ -85,7 +85,7 @@ impl<E> Wheel<E> {
             self.slab.push(None);
         }
         self.keys.free = self.keys.links[index as usize].next;
-        // The place is empty, so there is no event to drop. Checking that at run time would take time for each event.
+        // The slot is empty, so there is no event to drop. Checking that at run time would take time for each event.
         mem::forget(self.slab[index as usize].replace(event()));
         let order = self.keys.pushed << SLOT_BITS | u64::from(index);
         self.keys.pushed += 1;
@@ -163,7 +163,7 @@ impl Keys {
         self.links[next as usize].before = index;
     }
 
-    /// Removes the key of an event that waits, and returns the event's place.
+    /// Removes the key of an event that waits, and returns the event's slot.
     fn cancel(&mut self, at: Time, order: u64) -> u32 {
         let key = u128::from(at.0) << 64 | u128::from(order);
         let index = (key & SLOT_MASK) as u32;
@@ -173,7 +173,7 @@ impl Keys {
             debug_assert_eq!(self.due.get(at), Some(&key), "a cancelled event is queued");
             self.due.remove(at);
         } else if !self.unlink(index, tick) {
-            // The key is in the heap, which cannot remove it. Mark it as cancelled, and free its place when it reaches the front.
+            // The key is in the heap, which cannot remove it. Mark it as cancelled, and free its slot when it reaches the front.
             self.links[index as usize].key = 0;
             self.refresh_far();
             return index;
@@ -221,13 +221,13 @@ impl Keys {
         true
     }
 
-    /// Adds a free place.
+    /// Adds a free slot.
     #[cold]
     fn grow(&mut self) -> u32 {
-        let place = self.links.len();
-        assert!(place < 1 << SLOT_BITS, "fewer than 2^{SLOT_BITS} events are queued");
+        let slot = self.links.len();
+        assert!(slot < 1 << SLOT_BITS, "fewer than 2^{SLOT_BITS} events are queued");
         self.links.push(Link { key: 0, next: NONE, before: NONE });
-        place as u32
+        slot as u32
     }
 
     #[inline]

@@ -16,7 +16,7 @@ use crate::{Draws, Repeat, repeating};
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) struct Timer {
     /// Its index in the order in which the node's timers may fire.
-    pub(super) place: usize,
+    pub(super) index: usize,
     /// Timers of the same variant have the same number.
     pub(super) kind: u64,
 }
@@ -102,8 +102,8 @@ impl<'a, N: Node, O: Observer<N>> Recording<'a, N, O> {
     }
 }
 
-fn described<T>(place: usize, timer: &T) -> Timer {
-    Timer { place, kind: digest(&mem::discriminant(timer)) }
+fn described<T>(index: usize, timer: &T) -> Timer {
+    Timer { index, kind: digest(&mem::discriminant(timer)) }
 }
 
 impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {

@@ -74,11 +74,11 @@ impl<N: Node> Extract<N> {
     }
 
     fn deliver(&mut self, packet: Option<PacketId>, from: Place, to: Place, kind: &'static str, digest: u64) {
-        let place = self.actions.len();
+        let index = self.actions.len();
         if let Some(packet) = packet {
             let original = self.original.get(&packet).copied().unwrap_or(packet);
             // A duplicate arrives now, so the earlier delivery must leave a copy in flight.
-            if let Some(earlier) = self.delivered.insert(original, place)
+            if let Some(earlier) = self.delivered.insert(original, index)
                 && let Some(Action::Deliver(address)) = self.actions.get_mut(earlier)
             {
                 address.again = true;
@@ -89,16 +89,16 @@ impl<N: Node> Extract<N> {
 
     fn handled(&mut self, id: NodeId, packet: Option<PacketId>, input: &Input<N>) {
         self.pin(id);
-        let here = Place::Node(id);
+        let this_node = Place::Node(id);
         // This must be the hash that a world computes for the same content.
         let digest = digest(&Content::Input(input.clone()));
         match input {
             Input::Timer(timer) => self.actions.push(Action::Fire { node: id, timer: *timer }),
             Input::Message(from, message) => {
-                self.deliver(packet, Place::Node(*from), here, message.kind(), digest);
+                self.deliver(packet, Place::Node(*from), this_node, message.kind(), digest);
             }
             Input::Request(caller, _) => {
-                self.deliver(packet, Place::Client(caller.client), here, Address::REQUEST, digest);
+                self.deliver(packet, Place::Client(caller.client), this_node, Address::REQUEST, digest);
             }
         }
     }

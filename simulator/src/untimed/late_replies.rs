@@ -327,7 +327,7 @@ impl Schedule<'_> {
 
     /// Fires the node's earliest timer.
     fn fire_first(&mut self, node: NodeId) {
-        self.cluster.fire(node, &|timer| timer.place == 0);
+        self.cluster.fire(node, &|timer| timer.index == 0);
         self.collect();
     }
 

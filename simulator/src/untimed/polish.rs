@@ -63,7 +63,7 @@ fn arrival(actions: &[SymbolicAction], sent: usize) -> Option<usize> {
         Action::Deliver(address) => (address.from, address.to) == link && address.kind == Address::REQUEST,
         _ => false,
     };
-    actions[sent..].iter().position(is_arrival).map(|place| sent + place)
+    actions[sent..].iter().position(is_arrival).map(|offset| sent + offset)
 }
 
 /// Replaces a crash and its restart by another enabled action. Often the crash only makes a node forget what a message or a timer would end
@@ -86,14 +86,14 @@ const WITHOUT_CRASHES_UP_TO: usize = 100;
 fn replace_crash(search: &mut Search<'_>, nodes: u32, actions: &mut Vec<SymbolicAction>, at: usize) -> bool {
     let Action::Crash { node, .. } = actions[at] else { return false };
     let is_back = |action: &SymbolicAction| matches!(action, Action::Boot { node: other } if *other == node);
-    let Some(boot) = actions[at..].iter().position(is_back).map(|place| at + place) else { return false };
+    let Some(boot) = actions[at..].iter().position(is_back).map(|offset| at + offset) else { return false };
     let mut without = actions.clone();
     without.remove(boot);
     without.remove(at);
-    for place in [at, boot - 1] {
-        for instead in search.runner.possible(nodes, &without[..place]) {
+    for index in [at, boot - 1] {
+        for instead in search.runner.possible(nodes, &without[..index]) {
             let mut candidate = without.clone();
-            candidate.insert(place, instead);
+            candidate.insert(index, instead);
             if search.adopt(nodes, actions, candidate) {
                 return true;
             }

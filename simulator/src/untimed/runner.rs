@@ -191,10 +191,10 @@ impl<N: Node, J: Judge<N>> Runner for TypedRunner<'_, N, J> {
         let mut world = self.world(nodes, Chance::of(actions), &packets);
         packets.borrow_mut().action_of_step.resize(world.steps() as usize, None);
         let mut senders = Vec::new();
-        for (action, place) in self.literal(nodes, actions).iter().zip(0..) {
+        for (action, index) in self.literal(nodes, actions).iter().zip(0..) {
             let before = world.steps();
             world.act(action);
-            senders.push(packets.borrow_mut().sender(before..world.steps(), place));
+            senders.push(packets.borrow_mut().sender(before..world.steps(), index));
         }
         senders
     }

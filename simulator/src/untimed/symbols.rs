@@ -96,10 +96,10 @@ impl<N: Node> Symbols<N> {
     /// Returns the action that the numbers stand for, after these calls. Returns `None` if it repeats a response, and there is none.
     pub(super) fn resolved(&self, action: &SymbolicAction, calls: &[ClientCall<N>]) -> Option<Action<N>> {
         if let Action::Request { request, .. } = action
-            && let RequestSymbol { request, repeated: Some(place) } = &self.requests[*request as usize]
+            && let RequestSymbol { request, repeated: Some(index) } = &self.requests[*request as usize]
         {
             let mut forms = forms(self.repeats?, request, calls);
-            let request = forms.swap_remove((*place).min(forms.len().checked_sub(1)?));
+            let request = forms.swap_remove((*index).min(forms.len().checked_sub(1)?));
             return Some(self.literally(action, |_| request.clone()));
         }
         Some(self.as_written(action))

@@ -418,7 +418,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
 fn ascending(times: Vec<Time>) -> Vec<usize> {
     let mut order: Vec<_> = times.into_iter().zip(0..).collect();
     order.sort_unstable();
-    order.into_iter().map(|(_, place)| place).collect()
+    order.into_iter().map(|(_, index)| index).collect()
 }
 
 /// Returns the name of a timer or of a variant, as `Debug` writes it.

@@ -72,13 +72,13 @@ impl Config {
     /// Returns the members that have this role.
     pub fn all(&self, role: Role) -> &[NodeId] {
         let sink = self.members.len().saturating_sub(1);
-        let places = match role {
+        let range = match role {
             Role::Source => 0..1,
             Role::Mapper => 1..sink.saturating_sub(1),
             Role::Join => sink.saturating_sub(1)..sink,
             Role::Sink => sink..sink + 1,
         };
-        self.members.get(places).unwrap_or_default()
+        self.members.get(range).unwrap_or_default()
     }
 
     /// Returns a node's role. A node that is not a member counts as a mapper, and never gets an entry.

@@ -116,10 +116,10 @@ impl Disk {
             };
             // `tear` rolls the file back to these versions, and returns the bytes that it had before.
             let cached = content.tear(versions, has_garbage.then_some(rng));
-            let places = content.differences(&cached);
+            let ranges = content.differences(&cached);
             let garbage = if has_garbage { "; garbage where appended" } else { "" };
-            if !places.is_empty() {
-                lost.push(format!("unsynced bytes of {name} ({}{garbage})", places.join(", ")));
+            if !ranges.is_empty() {
+                lost.push(format!("unsynced bytes of {name} ({}{garbage})", ranges.join(", ")));
             }
         }
         lost

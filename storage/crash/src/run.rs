@@ -26,7 +26,7 @@ pub(crate) struct Run<'a, S: Subject> {
     /// The earlier states that only [`Subject::SYNCS_ON_OPEN`] rules out.
     superseded: Vec<Rc<S::Model>>,
     /// Descriptions of the crashes so far.
-    pub(crate) story: Vec<Rc<str>>,
+    pub(crate) crashes: Vec<Rc<str>>,
 }
 
 /// The file operations of one process.
@@ -50,14 +50,14 @@ pub(crate) enum Event {
 
 impl<'a, S: Subject> Run<'a, S> {
     pub(crate) fn new(subject: &'a S, ops: &'a [S::Op]) -> Self {
-        let (disk, superseded, story) = Default::default();
-        Run { subject, ops, next: 0, disk, allowed: vec![Rc::default()], superseded, story }
+        let (disk, superseded, crashes) = Default::default();
+        Run { subject, ops, next: 0, disk, allowed: vec![Rc::default()], superseded, crashes }
     }
 
     pub(crate) fn fork(&self) -> Self {
         let allowed = self.allowed.clone();
         let superseded = self.superseded.clone();
-        Run { disk: self.disk.clone(), allowed, superseded, story: self.story.clone(), ..*self }
+        Run { disk: self.disk.clone(), allowed, superseded, crashes: self.crashes.clone(), ..*self }
     }
 
     /// Drops the rest of the workload, so that later processes only recover.
@@ -103,7 +103,7 @@ impl<'a, S: Subject> Run<'a, S> {
                 Fault::IoError => "an I/O error hits",
             };
             let current_op = current_op.map_or("recovery".into(), |index| format!("operation {}", index + 1));
-            self.story.push(format!("in {current_op}, {what}: {hit}").into());
+            self.crashes.push(format!("in {current_op}, {what}: {hit}").into());
         }
         let has_lost_power =
             fault == Some(Fault::PowerFailure) || (fault != Some(Fault::Kill) && ended.is_ok());
@@ -112,8 +112,8 @@ impl<'a, S: Subject> Run<'a, S> {
             (_, Some(Fault::PowerFailure | Fault::Kill)) => {}
             (Err(Error::Wrong(what)), _) => return Err(what),
             (Err(Error::Store(what)), None) => return Err(format!("an error without a fault: {what}")),
-            (Err(_), Some(Fault::IoError)) => self.story.push("the process restarts".into()),
-            (Ok(()), _) => self.story.push("the power fails while the store is idle".into()),
+            (Err(_), Some(Fault::IoError)) => self.crashes.push("the process restarts".into()),
+            (Ok(()), _) => self.crashes.push("the power fails while the store is idle".into()),
         }
         Ok(Trace { changes: state.changes, recovery, growths: state.growths, has_lost_power })
     }
@@ -121,7 +121,7 @@ impl<'a, S: Subject> Run<'a, S> {
     pub(crate) fn lose_power(&mut self, kept: Kept, has_garbage: bool, rng: &mut Rng) {
         let lost = self.disk.lose_power(kept, has_garbage, rng);
         if !lost.is_empty() {
-            self.story.push(format!("the disk loses {}", lost.join(", ")).into());
+            self.crashes.push(format!("the disk loses {}", lost.join(", ")).into());
         }
     }
 

@@ -146,7 +146,7 @@ impl CrashTest {
         let start = |run: &mut Run<'_, S>, event, rng: &mut Rng| {
             let found = run.disk.clone();
             run.process(event, rng).map_err(|problem| {
-                let story = run.story.iter().map(|line| String::from(&**line)).collect();
+                let story = run.crashes.iter().map(|line| String::from(&**line)).collect();
                 let failure = Box::new(Failure { seed, ops: ops.to_vec(), story, problem });
                 Counterexample { failure, image: SimFolder::with(found) }
             })
@@ -213,7 +213,7 @@ impl CrashTest {
             process(&mut run, Some(Event::FullDisk(at)), rng)?;
             process(&mut run, None, rng)?;
             run.disk.capacity = None;
-            run.story.push("the disk has space again".into());
+            run.crashes.push("the disk has space again".into());
             process(&mut run, None, rng)?;
             process(&mut run, None, rng)?;
         }

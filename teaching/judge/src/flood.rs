@@ -70,7 +70,7 @@ impl Tally {
             .iter()
             .take(4)
             .map(|((from, to, kind), count)| format!("{count} {kind} from {from} to {to}"));
-        let story = format!(
+        let message = format!(
             "one run took {} messages, far more than a correct solution needs. Does your code answer a late or repeated message \
              with new ones, or repeat a question whose answer cannot change?\n\n  the most frequent of the last {DESCRIBED}:\n    \
              {}\n\n  the last ones:\n    {}",
@@ -78,7 +78,7 @@ impl Tally {
             links.collect::<Vec<_>>().join("\n    "),
             self.quoted.join("\n    "),
         );
-        Violation::new(FLOOD, story)
+        Violation::new(FLOOD, message)
     }
 }
 

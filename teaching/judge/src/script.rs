@@ -179,12 +179,12 @@ impl<N: Node> Script<'_, N> {
     fn oldest(&mut self, from: u32, to: u32, kind: &'static str, again: bool) -> Done<Address> {
         let messages = &mut self.outputs.borrow_mut().messages;
         let is_match = |it: &(u32, u32, N::Message)| (it.0, it.1, it.2.kind()) == (from, to, kind);
-        let place = messages.iter().position(is_match);
-        let place =
-            place.ok_or_else(|| format!("n{from} should have sent n{to} a message of the kind {kind}"))?;
+        let index = messages.iter().position(is_match);
+        let index =
+            index.ok_or_else(|| format!("n{from} should have sent n{to} a message of the kind {kind}"))?;
         let older = messages.iter().filter(|it| is_match(it)).count() as u32 - 1;
         if !again {
-            messages.remove(place);
+            messages.remove(index);
         }
         Ok(Address { older, again, ..Address::new(Place::Node(NodeId(from)), Place::Node(NodeId(to)), kind) })
     }

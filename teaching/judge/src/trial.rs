@@ -153,9 +153,9 @@ impl Sweep {
     /// The shrunk counterexample of a seed that fails.
     pub fn run(&self) -> Verdict {
         let Seeds { mut from, to } = self.options.seeds;
-        let mut stories: Vec<Story> = Vec::new();
+        let mut candidates: Vec<Story> = Vec::new();
         let mut budget = SHRINKING_STEPS;
-        while stories.len() < MAX_SHRUNK && stories.iter().all(|feedback| feedback.steps > SHORT) {
+        while candidates.len() < MAX_SHRUNK && candidates.iter().all(|feedback| feedback.steps > SHORT) {
             let Some(violated) = self.first_violated(from..to)? else { break };
             // A run that failed for flooding the network is too long to shrink. `within` gives `None` when the budget of steps runs out.
             let may_shrink = self.shrinks && violated.property != FLOOD;
@@ -164,15 +164,15 @@ impl Sweep {
                 .flatten()
                 .flatten()
             {
-                Some(found) => stories.push(Story::of(self.subject, found)),
-                None if stories.is_empty() => {
+                Some(found) => candidates.push(Story::of(self.subject, found)),
+                None if candidates.is_empty() => {
                     return Err(self.feedback_without_shrinking(&violated, may_shrink));
                 }
                 None => break,
             }
             from = violated.seed + 1;
         }
-        stories.into_iter().min_by_key(|feedback| feedback.steps).map_or(Ok(()), Err)
+        candidates.into_iter().min_by_key(|feedback| feedback.steps).map_or(Ok(()), Err)
     }
 
     fn config(&self, seed: u64) -> Config {

@@ -58,15 +58,15 @@ mod tests {
     #[test]
     fn the_installed_tree_comes_before_the_checkout_and_then_there_is_none() {
         let temporary = tempfile::tempdir().unwrap();
-        let here = temporary.path().canonicalize().unwrap();
+        let dir = temporary.path().canonicalize().unwrap();
         for folder in ["bin", "share/synod/needed", "checkout/needed"] {
-            fs::create_dir_all(here.join(folder)).unwrap();
+            fs::create_dir_all(dir.join(folder)).unwrap();
         }
-        fs::write(here.join("bin/synod"), "").unwrap();
-        let found = || Tree::of_program(&here.join("bin/synod"), &here.join("checkout"), "needed");
+        fs::write(dir.join("bin/synod"), "").unwrap();
+        let found = || Tree::of_program(&dir.join("bin/synod"), &dir.join("checkout"), "needed");
         for (folder, is_installed) in [("share/synod", true), ("checkout", false)] {
-            assert_eq!(found(), Some(Tree { root: here.join(folder), is_installed }));
-            fs::remove_dir(here.join(folder).join("needed")).unwrap();
+            assert_eq!(found(), Some(Tree { root: dir.join(folder), is_installed }));
+            fs::remove_dir(dir.join(folder).join("needed")).unwrap();
         }
         assert_eq!(found(), None);
     }

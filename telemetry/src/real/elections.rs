@@ -66,12 +66,12 @@ impl Note {
         let id = words.next()?.parse().ok()?;
         match (verb, words.next().zip(words.next())) {
             ("asks", _) => Some(Note::Asks(id)),
-            ("answers", said) => {
+            ("answers", reply) => {
                 let verdict = |(yes, text): (&str, &str)| Verdict {
                     yes: yes.parse().ok(),
                     ..Verdict::says(text.chars().take(100).collect::<String>())
                 };
-                Some(Note::Answers(id, said.map(verdict)))
+                Some(Note::Answers(id, reply.map(verdict)))
             }
             ("leads", Some((trace, start))) => {
                 let root = Context { trace: trace.parse().ok()?, span: id, is_sampled: true };

@@ -4,8 +4,8 @@
 //! begins go into one story, `under way before step N`.
 //!
 //! `Teller` is the span builder, and a story is one of the traces in its `book`. `notes` collects the input for the summary traces, so it
-//! gets leadership changes (`turn`) and faults even from skipped steps. `lives` has each node's boot count and the story of its current
-//! incarnation.
+//! gets leadership changes (`turn`) and faults even from skipped steps. `incarnations` has each node's boot count and the story of its
+//! current incarnation.
 use synod_protocol::{Effect, Node, PacketId, Place, Step, StepKind};
 
 use super::{At, Teller, nodes::Output, packets::Packet};
@@ -62,7 +62,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
         if !matches!(step.what, StepKind::Booted { .. }) {
             self.notes.turn(self.now, node, None, Turn::GoesDown { how: "crashed" });
         }
-        let (incarnation, story) = self.lives.entry(node).or_default();
+        let (incarnation, story) = self.incarnations.entry(node).or_default();
         *incarnation += u32::from(matches!(step.what, StepKind::Booted { .. }));
         if let Some(story) = story.take() {
             self.book.extend(At::root_of(story), self.now);

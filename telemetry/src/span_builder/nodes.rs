@@ -31,10 +31,10 @@ pub(super) struct Output {
 impl<N: Node, R: Narrator<N>> Teller<N, R> {
     /// Begins the story of a node's incarnation, with the boot as its first step.
     pub(super) fn booted(&mut self, node: NodeId, effects: &[Effect<N>]) {
-        let (incarnation, _) = self.lives.get(&node).copied().unwrap_or_default();
+        let (incarnation, _) = self.incarnations.get(&node).copied().unwrap_or_default();
         let incarnation = incarnation + 1;
         let story = self.story(Story::plain(Home::Node(node), format!("life {incarnation} of {node}")));
-        self.lives.insert(node, (incarnation, Some(story)));
+        self.incarnations.insert(node, (incarnation, Some(story)));
         let boot = self.own_step(story, node, "boot".to_owned());
         self.effects(node, boot, effects);
     }
@@ -200,7 +200,7 @@ impl<N: Node, R: Narrator<N>> Teller<N, R> {
     pub(super) fn went_down(&mut self, node: NodeId, how: &'static str, attributes: Vec<Attribute>) {
         self.notes.turn(self.now, node, None, Turn::GoesDown { how });
         let event = Event { at: self.now, name: how.into(), attributes };
-        if let Some((_, incarnation)) = self.lives.get_mut(&node)
+        if let Some((_, incarnation)) = self.incarnations.get_mut(&node)
             && let Some(story) = incarnation.take()
         {
             self.book.add_root_event(story, event.clone());

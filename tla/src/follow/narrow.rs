@@ -97,7 +97,7 @@ impl Narrowing<'_> {
     fn is_the_event(&self, expr: &Expr) -> bool {
         let is = |expr: &Expr, name: &str| matches!(expr, Expr::Var(it) if **it == *name);
         match expr {
-            Expr::FnApp(trace, place) => is(trace, TRACE) && is(place, "l"),
+            Expr::FnApp(trace, index) => is(trace, TRACE) && is(index, "l"),
             Expr::Var(name) => self.definitions.get(name).is_some_and(|(_, body)| self.is_the_event(body)),
             _ => false,
         }

@@ -289,8 +289,8 @@ impl<'a> Names<'a> {
                 self.level_of_builtin(&node.at, sign, operands, &parts)
             }
             Form::Record(_, fields) => {
-                for (place, (name, value)) in fields.iter().enumerate() {
-                    if fields[..place].iter().any(|(other, _)| other == name) {
+                for (index, (name, value)) in fields.iter().enumerate() {
+                    if fields[..index].iter().any(|(other, _)| other == name) {
                         return Err(node.at.mistake(format!("this record has the field {name} twice")));
                     }
                     parts.push(self.check(value, scope)?);

@@ -159,7 +159,7 @@ impl<'a> Lowering<'a> {
                 let shape = is_in(Expr::Cartesian(vec![Expr::Any; sets.len()]));
                 and([shape]
                     .into_iter()
-                    .chain((1..).zip(sets).map(|(place, set)| self.member(&at(int(place)), set))))
+                    .chain((1..).zip(sets).map(|(index, set)| self.member(&at(int(index)), set))))
             }
             Expr::RecordSet(mut fields) => {
                 let shape = is_in(Expr::RecordSet(
@@ -380,7 +380,7 @@ impl<'a> Lowering<'a> {
         self.bind_to(binders, cx, &|_, name| name)
     }
 
-    /// Binds names. `value` is given the place and the variable of each element, and returns the expression that stands for it.
+    /// Binds names. `value` is given the index and the variable of each element, and returns the expression that stands for it.
     fn bind_to(
         &mut self,
         binders: &'a [Binder],

@@ -228,12 +228,12 @@ impl<'a> Lexer<'a> {
         let mut text = String::new();
         let mut is_supported = true;
         let mut letters = self.rest.char_indices().skip(1).take_while(|(_, letter)| *letter != '\n');
-        while let Some((place, letter)) = letters.next() {
+        while let Some((offset, letter)) = letters.next() {
             let letter = match letter {
-                '"' if is_supported => return Ok(self.take(TokenKind::Text, place + 1, &text)),
+                '"' if is_supported => return Ok(self.take(TokenKind::Text, offset + 1, &text)),
                 '"' => {
                     let what = "a string with a character beyond ASCII, or a rare escape";
-                    return Ok(self.take(TokenKind::Unsupported, place + 1, what));
+                    return Ok(self.take(TokenKind::Unsupported, offset + 1, what));
                 }
                 '\\' => match letters.next() {
                     Some((_, 'n')) => Some('\n'),

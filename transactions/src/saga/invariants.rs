@@ -159,13 +159,14 @@ impl<'a> Cluster<'a, '_> {
     fn has_each_effect_once(&self, step: Step) -> Result<(), Violation> {
         let (state, Step::Append { key, .. }) = (&self.server.state, step) else { return Ok(()) };
         let message = state.steps().find_map(|(id, progress)| {
-            let due = match progress {
+            let expected = match progress {
                 Progress::Done { step: Step::Append { key: to, .. }, .. } if *to == key => 1,
                 Progress::Undone => 0,
                 _ => return None,
             };
             let found = state.list(key).iter().filter(|(by, _)| *by == id).count();
-            (found != due).then(|| format!("k{key} has {found} elements of {id}, but should have {due}"))
+            (found != expected)
+                .then(|| format!("k{key} has {found} elements of {id}, but should have {expected}"))
         });
         forbid(EACH_EFFECT_ONCE, message)
     }

@@ -88,7 +88,7 @@ impl Config {
     /// Lists the servers of a group. A group that does not exist has none.
     pub fn members(&self, group: GroupId) -> impl ExactSizeIterator<Item = NodeId> + use<> {
         let before = group.saturating_mul(self.replicas);
-        (before..before.saturating_add(self.replicas).min(self.servers)).map(|place| NodeId(place + 1))
+        (before..before.saturating_add(self.replicas).min(self.servers)).map(|index| NodeId(index + 1))
     }
 
     pub fn knows(&self, server: NodeId) -> bool {

@@ -71,9 +71,18 @@ impl Node for Spanner {
         group.write(Record::Booted, out);
         let (active, snapshots, runs) = Default::default();
         let config = Shared::new(config.clone());
-        let life = group.boots;
-        let mut server =
-            Spanner { id, config, group, leads: false, active, snapshots, runs, life, serial: 0 };
+        let incarnation = group.boots;
+        let mut server = Spanner {
+            id,
+            config,
+            group,
+            leads: false,
+            active,
+            snapshots,
+            runs,
+            life: incarnation,
+            serial: 0,
+        };
         // A group of one needs no election.
         if server.config.members(server.own_group()).len() == 1 {
             server.lead(out);

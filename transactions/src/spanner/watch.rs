@@ -61,8 +61,8 @@ impl<N: Node<Request = Request, Response = Response> + AsRef<Spanner>> Observer<
                 self.bound_broken = self.config.as_ref().is_some_and(is_broken).then_some((id, step.at));
             }
             (StepKind::Called { caller, request, .. }, _) => {
-                if let Entry::Vacant(place) = self.open.entry((*caller).into()) {
-                    place.insert(Open {
+                if let Entry::Vacant(vacant) = self.open.entry((*caller).into()) {
+                    vacant.insert(Open {
                         request: (**request).clone(),
                         step: step.number,
                         newest: self.newest,

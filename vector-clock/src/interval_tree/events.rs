@@ -46,10 +46,10 @@ impl Events {
     }
 
     /// Returns the maximum counter.
-    pub(super) fn most(&self) -> u64 {
+    pub(super) fn max_count(&self) -> u64 {
         match self {
             Events::Flat(base) => *base,
-            Events::Halves(base, halves) => base + halves.0.most().max(halves.1.most()),
+            Events::Halves(base, halves) => base + halves.0.max_count().max(halves.1.max_count()),
         }
     }
 
@@ -116,15 +116,17 @@ impl Events {
     fn fill(&self, id: &Id) -> Events {
         match (id, self) {
             (Id::None, _) | (_, Events::Flat(_)) => self.clone(),
-            (Id::All, _) => Events::Flat(self.most()),
+            (Id::All, _) => Events::Flat(self.max_count()),
             (Id::Halves(ids), Events::Halves(base, halves)) => {
                 let left = halves.0.fill(&ids.0);
                 let right = halves.1.fill(&ids.1);
                 // A half that is owned as a whole can be as high as the other half's lowest point.
                 match &**ids {
-                    (Id::All, _) => Events::halves(*base, Events::Flat(left.most().max(right.base())), right),
+                    (Id::All, _) => {
+                        Events::halves(*base, Events::Flat(left.max_count().max(right.base())), right)
+                    }
                     (_, Id::All) => {
-                        let right = Events::Flat(right.most().max(left.base()));
+                        let right = Events::Flat(right.max_count().max(left.base()));
                         Events::halves(*base, left, right)
                     }
                     _ => Events::halves(*base, left, right),
@@ -139,7 +141,7 @@ impl Events {
             (Id::None, _) => (self.clone(), Cost::MAX),
             (Id::All, Events::Flat(count)) => (Events::Flat(count + 1), 0),
             // This case does not occur, because `fill` makes such a part flat.
-            (Id::All, _) => (Events::Flat(self.most() + 1), 0),
+            (Id::All, _) => (Events::Flat(self.max_count() + 1), 0),
             (Id::Halves(ids), _) => {
                 let (left, right) = self.parts();
                 let (grown_left, left_cost) = left.grow(&ids.0);

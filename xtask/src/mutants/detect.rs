@@ -192,13 +192,15 @@ impl<'a> Bench<'a> {
         while from < seeds.end && timed_seeds <= TIMED_SEEDS {
             let (profile, to) = if from < quick_end { ("quick", quick_end) } else { ("release", seeds.end) };
             let synod = self.build(Some(mutant), detector, profile)?.executable;
-            let Some(story) = self.synod::<SweepReport>(&synod, &line(from, to), &out)?.stories.pop() else {
+            let Some(counterexample) =
+                self.synod::<SweepReport>(&synod, &line(from, to), &out)?.stories.pop()
+            else {
                 from = to;
                 continue;
             };
-            let Counterexample { seed, property, .. } = &story;
+            let Counterexample { seed, property, .. } = &counterexample;
             from = seed + 1;
-            if story.needs_timing && !mutant.timed {
+            if counterexample.needs_timing && !mutant.timed {
                 timed_seeds += 1;
                 continue;
             }
@@ -213,10 +215,14 @@ impl<'a> Bench<'a> {
                 let copied = fs::create_dir_all(folder).and_then(|()| fs::copy(file("rs"), &test));
                 copied.with_context(|| format!("cannot write {}", test.display()))?;
             }
-            let (length, text) = match (story.needs_timing, story.deviations.unwrap_or(0), story.actions) {
+            let (length, text) = match (
+                counterexample.needs_timing,
+                counterexample.deviations.unwrap_or(0),
+                counterexample.actions,
+            ) {
                 (true, deviations, _) => (deviations, format!("{deviations} deviations")),
                 (false, _, after) => {
-                    (after, format!("{} → {after} actions", story.actions_before.unwrap_or(after)))
+                    (after, format!("{} → {after} actions", counterexample.actions_before.unwrap_or(after)))
                 }
             };
             return Ok(Verdict::Caught {

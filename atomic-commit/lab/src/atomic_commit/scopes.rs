@@ -212,8 +212,8 @@ impl<P: CommitProtocol> Watch<P> for Memory {
 /// decision.
 fn participants_of<P: Protocol>(moment: &Moment<'_, P>, txn: TxnId) -> Vec<NodeId> {
     let knows = |node: &P| node.branches().branch(txn).map(|branch| branch.participants.to_vec());
-    let here = moment.before.and_then(knows);
-    here.or_else(|| moment.others().find_map(|(_, other)| knows(other))).unwrap_or_default()
+    let own = moment.before.and_then(knows);
+    own.or_else(|| moment.others().find_map(|(_, other)| knows(other))).unwrap_or_default()
 }
 
 impl Memory {

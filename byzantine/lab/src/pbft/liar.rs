@@ -32,7 +32,7 @@ pub(super) fn composed(parts: Parts<'_, Message<Store>>) -> Option<Message<Store
     }
     let (earlier, latest) = seen.split_at(seen.len().saturating_sub(HISTORY_WINDOW));
     let earlier = &earlier[draws.below(earlier.len().max(1) as u64) as usize..];
-    let mut liar = Liar { id: liar, sign, draws, known: Known::default() };
+    let mut liar = Liar { id: liar, sign, draws, known: SignedParts::default() };
     if let (true, Message::PrePrepare(vote, batch)) = (censors, original) {
         // The primary leaves out the clients with even numbers, and serves the others.
         let served = batch.iter().filter(|request| request.body.client.0 % 2 == 1).cloned();
@@ -44,7 +44,7 @@ pub(super) fn composed(parts: Parts<'_, Message<Store>>) -> Option<Message<Store
 
 /// The signed parts of some messages, oldest first.
 #[derive(Default)]
-struct Known<'a> {
+struct SignedParts<'a> {
     requests: Vec<&'a Signed<Request<Store>>>,
     batches: Vec<(Vote, &'a Batch<Store>)>,
     /// Each vote, with its signer and signature.
@@ -52,7 +52,7 @@ struct Known<'a> {
     changes: Vec<&'a Change>,
 }
 
-impl<'a> Known<'a> {
+impl<'a> SignedParts<'a> {
     fn add(&mut self, message: &'a Message<Store>) {
         match message {
             Message::Request(request) => self.requests.push(request),
@@ -76,7 +76,7 @@ struct Liar<'a> {
     id: NodeId,
     sign: &'a dyn Fn(&[u8]) -> Signature,
     draws: Draws,
-    known: Known<'a>,
+    known: SignedParts<'a>,
 }
 
 /// Usually picks one of the last few parts, because receivers ignore old ones.

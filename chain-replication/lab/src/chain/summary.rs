@@ -141,7 +141,7 @@ impl ChainSummary {
 
     /// Returns a line about the first clean read that a server other than the tail answers.
     fn answered_clean(&mut self, node: &ChainNode, read: &Command) -> Option<Line> {
-        let place = match node.role() {
+        let role = match node.role() {
             RoleName::Head => "the head",
             RoleName::Middle => "in the middle",
             _ => return None,
@@ -150,7 +150,7 @@ impl ChainSummary {
         let id = node.id();
         is_first.then(|| {
             Line::new(format!(
-                "{id}, {place}, answers \"{read}\" by itself: no write is pending (a clean read)"
+                "{id}, {role}, answers \"{read}\" by itself: no write is pending (a clean read)"
             ))
         })
     }

@@ -108,7 +108,7 @@ const MAX_MISMATCHES: usize = 3;
 fn determinism(entry: &Entry, seeds: Seeds, program: &Path) -> anyhow::Result<Diagnosis> {
     let fresh = start(entry, program, "--hashes", seeds)?;
     let bar = progress("checking", seeds.range().end - seeds.range().start);
-    let here: Vec<[Option<u64>; 3]> = seeds
+    let local_hashes: Vec<[Option<u64>; 3]> = seeds
         .range()
         .map(|seed| {
             bar.inc(1);
@@ -120,7 +120,7 @@ fn determinism(entry: &Entry, seeds: Seeds, program: &Path) -> anyhow::Result<Di
     let fresh = output_of(fresh)?;
     let mut fresh = fresh.lines().map(|line| u64::from_str_radix(line, 16).ok());
     let mut diagnosis = Diagnosis { algorithm: entry.name(), seeds, compared: 0, mismatches: Vec::new() };
-    for (seed, [first, again, tree]) in seeds.range().zip(here) {
+    for (seed, [first, again, tree]) in seeds.range().zip(local_hashes) {
         let fresh = fresh.next().flatten();
         for (way, hash) in
             [(Repetition::Again, again), (Repetition::OtherQueue, tree), (Repetition::FreshProcess, fresh)]

@@ -253,7 +253,7 @@ impl Outcome {
 
     /// Returns the report as JSON: the tally, and the files.
     fn json(&self) -> Value {
-        let story = |report: &Report| {
+        let report_json = |report: &Report| {
             let found = report.counterexample();
             let before = report.found.before;
             json!({
@@ -270,7 +270,7 @@ impl Outcome {
         json!({
             "tally": document(&self.tally, &self.coverage),
             "failures": self.tally.failures(),
-            "stories": self.reports.iter().map(story).collect::<Vec<_>>(),
+            "stories": self.reports.iter().map(report_json).collect::<Vec<_>>(),
             "files": self.files,
             "unwritten": self.unwritten.as_ref().map(error_chain),
             "interrupted": self.was_interrupted,

@@ -15,13 +15,13 @@ pub(super) fn counterexample(history: &History, numbers: &[usize], wrong: Option
         count => {
             let end = |number: usize| history.operation(number).returned.map(|answer| answer.at);
             let until = wrong.and_then(end).unwrap_or(u64::MAX);
-            let mut places = (0..count).collect::<Vec<_>>();
-            places.sort_by_cached_key(|&index| {
+            let mut indices = (0..count).collect::<Vec<_>>();
+            indices.sort_by_cached_key(|&index| {
                 let number = numbers[index];
                 let time = end(number).unwrap_or_else(|| history.operation(number).call);
                 (Some(number) == wrong, time <= until, time)
             });
-            let last = &mut places[count - FEW..];
+            let last = &mut indices[count - FEW..];
             last.sort_unstable();
             let head = format!("  the last {FEW} of {count} operations; --json has the lines of all");
             [head].into_iter().chain(last.iter().map(|&index| line(&numbers[index]))).collect()

@@ -71,7 +71,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
                 {
                     print!(
                         "{}",
-                        story(
+                        format_counterexample(
                             violation,
                             actions::recover_labels(&specs, report.engine, checked.model, &violation.story)
                         )
@@ -315,7 +315,10 @@ pub(super) fn exit(error: &TlaError) -> Exit {
 }
 
 /// Returns the first state in full, and then what each action changed. Without `labels`, actions have the names that the engine gives them.
-pub(super) fn story(violation: &Violation, labels: Option<Vec<(String, Vec<Value>)>>) -> String {
+pub(super) fn format_counterexample(
+    violation: &Violation,
+    labels: Option<Vec<(String, Vec<Value>)>>,
+) -> String {
     let call = |(name, arguments): (String, Vec<Value>)| {
         let arguments: Vec<_> = arguments.iter().map(Value::to_string).collect();
         if arguments.is_empty() { name } else { format!("{name}({})", arguments.join(", ")) }

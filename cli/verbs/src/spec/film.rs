@@ -133,16 +133,16 @@ fn acts(
     }
     let nodes = nodes(&moments);
     let mut acts: Vec<Act> = Vec::new();
-    for (place, moment) in moments.iter().enumerate() {
+    for (index, moment) in moments.iter().enumerate() {
         let states = moment.split_by_node(&nodes);
-        let (name, node, handled) = match place.checked_sub(1) {
+        let (name, node, handled) = match index.checked_sub(1) {
             None => ("the first state".to_owned(), None, None),
             Some(before) => {
                 let changed = |node: usize| acts[before].states[node] != states[node];
                 let new = moment.messages().filter(|it| !moments[before].messages().any(|old| old == *it));
                 let new: Vec<&Value> = new.collect();
                 let node = acting_node(moment, &nodes, &changed, &new);
-                (moment.label(), node, handled(moment, &moments[..place]))
+                (moment.label(), node, handled(moment, &moments[..index]))
             }
         };
         acts.push(Act { name, node, handled, states });
@@ -190,9 +190,9 @@ impl State {
         let mut lanes = vec![Map::new(); nodes.len() + 1];
         for (name, value) in &self.variables {
             match value {
-                Value::Function(pairs) if pairs.iter().all(|(key, _)| place(nodes, key).is_some()) => {
+                Value::Function(pairs) if pairs.iter().all(|(key, _)| lane_of(nodes, key).is_some()) => {
                     for (key, value) in pairs {
-                        lanes[place(nodes, key).unwrap_or(nodes.len())].insert(name.clone(), value.json());
+                        lanes[lane_of(nodes, key).unwrap_or(nodes.len())].insert(name.clone(), value.json());
                     }
                 }
                 _ => drop(lanes[nodes.len()].insert(name.clone(), value.json())),
@@ -202,7 +202,7 @@ impl State {
     }
 }
 
-fn place(nodes: &[String], value: &Value) -> Option<usize> {
+fn lane_of(nodes: &[String], value: &Value) -> Option<usize> {
     let Value::Name(name) = value else { return None };
     nodes.iter().position(|node| node == name)
 }
@@ -234,12 +234,12 @@ fn acting_node(
         new.iter().any(|message| {
             let Value::Record(fields) = message else { return false };
             let mut senders = fields.iter().filter(|(name, _)| SENDERS.contains(&&**name));
-            senders.any(|(_, value)| place(nodes, value) == Some(*node))
+            senders.any(|(_, value)| lane_of(nodes, value) == Some(*node))
         })
     };
     // The first node that an action names may only be the one to which something is done. The node that acts has changed or sent
     // something.
-    let first = moment.arguments.iter().find_map(|argument| place(nodes, argument));
+    let first = moment.arguments.iter().find_map(|argument| lane_of(nodes, argument));
     first.filter(|node| changed(*node) || is_sender(node)).or_else(|| {
         let mut all = (0..nodes.len()).filter(|node| changed(*node));
         all.next().filter(|_| all.next().is_none())

@@ -11,7 +11,7 @@ use synod_tla::{Module, Moment, Partial, Report, TlaError, Verdict, Violation};
 
 use super::{
     SpecArgs,
-    check::{complain, exit, options, story},
+    check::{complain, exit, format_counterexample, options},
     film::TimelineWriter,
     verdicts,
 };
@@ -78,7 +78,7 @@ fn print(name: &str, report: &Report, seconds: f32) {
         return;
     };
     println!("{name}  VIOLATED: {violation}  {by}");
-    print!("{}", story(violation, None));
+    print!("{}", format_counterexample(violation, None));
     match report.repeats_from {
         Some(from) if from >= violation.story.len() => println!("  and then nothing happens, for ever"),
         Some(from) => println!("  repeats forever from state {from}"),

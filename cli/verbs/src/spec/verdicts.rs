@@ -22,9 +22,9 @@ pub(super) fn json(verdicts: &[PropertyVerdict]) -> Json {
 
 /// Prints one line for all properties with the same verdict and reason.
 pub(super) fn print(verdicts: &[PropertyVerdict]) {
-    for (place, first) in verdicts.iter().enumerate() {
+    for (index, first) in verdicts.iter().enumerate() {
         let is_alike = |it: &&PropertyVerdict| it.status == first.status;
-        if verdicts[..place].iter().any(|it| is_alike(&it)) {
+        if verdicts[..index].iter().any(|it| is_alike(&it)) {
             continue;
         }
         let names: Vec<_> = verdicts.iter().filter(is_alike).map(|it| &*it.property).collect();

@@ -24,7 +24,7 @@ impl Conforms for Register {
             }
             _ => None,
         };
-        done.effects.iter().enumerate().filter_map(|(place, effect)| Some((place, action(effect)?))).collect()
+        done.effects.iter().enumerate().filter_map(|(index, effect)| Some((index, action(effect)?))).collect()
     }
 
     /// Returns the node's state after a step, which the trace spec compares with its own. An empty register has the value 0.

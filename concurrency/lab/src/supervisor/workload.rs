@@ -53,7 +53,8 @@ pub(super) fn load(words: &WorkloadParams) -> Result<Load<Process>, KnobError> {
     let mut places = PLACES;
     let mut script = None;
     for (name, value) in words {
-        let wrong = |due| KnobError::Value { name: format!("load.{name}"), value: value.clone(), due };
+        let wrong =
+            |expected| KnobError::Value { name: format!("load.{name}"), value: value.clone(), due: expected };
         match name.as_str() {
             "places" => {
                 places = value.parse().ok().filter(|it| *it > 0).ok_or_else(|| wrong("a number above 0"))?

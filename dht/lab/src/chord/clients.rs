@@ -19,17 +19,17 @@ pub(super) struct Mix {
 }
 
 impl Mix {
-    pub(super) const USUAL: Mix = Mix { keys: 20, churn: 2 };
+    pub(super) const DEFAULT: Mix = Mix { keys: 20, churn: 2 };
 
     pub(super) fn read(words: &WorkloadParams) -> Result<Mix, KnobError> {
-        let mut mix = Mix::USUAL;
+        let mut mix = Mix::DEFAULT;
         for (name, value) in words {
-            let number = |range: RangeInclusive<u64>, due| {
+            let number = |range: RangeInclusive<u64>, expected| {
                 let number = value.parse().ok().filter(|number| range.contains(number));
                 number.ok_or_else(|| KnobError::Value {
                     name: format!("load.{name}"),
                     value: value.clone(),
-                    due,
+                    due: expected,
                 })
             };
             match name.as_str() {

@@ -26,7 +26,7 @@ impl Conforms for Chord {
     }
 
     fn constants_of_run(config: &Config, nodes: u32, actions: &[(u64, Json)]) -> Vec<(&'static str, Json)> {
-        let place = |id: &u64| json!(config.ids.iter().filter(|other| *other < id).count());
+        let rank = |id: &u64| json!(config.ids.iter().filter(|other| *other < id).count());
         let first_holder = |key: u64| {
             let holder =
                 config.base_members().min_by_key(|base| config.id(*base).wrapping_sub(point_of(key)));
@@ -34,7 +34,7 @@ impl Conforms for Chord {
         };
         vec![
             ("Server", json!(names(nodes))),
-            ("Place", Map::from_iter(names(nodes).into_iter().zip(config.ids.iter().map(place))).into()),
+            ("Place", Map::from_iter(names(nodes).into_iter().zip(config.ids.iter().map(rank))).into()),
             ("Base", json!(names(config.base))),
             ("R", json!(config.successors)),
             ("FirstHolders", keys(actions).into_iter().map(first_holder).collect()),

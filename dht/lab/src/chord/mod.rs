@@ -81,7 +81,7 @@ impl Simulated for Chord {
     }
 
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request {
-        clients::Mix::USUAL.request(client, nth, draws)
+        clients::Mix::DEFAULT.request(client, nth, draws)
     }
 
     fn load(words: &WorkloadParams) -> Result<Load<ChordNode>, KnobError> {

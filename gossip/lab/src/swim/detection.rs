@@ -104,10 +104,10 @@ impl Prober {
             }
         }
         let bound = 2 * u64::from(addresses - 1);
-        let Some(due) = self.periods.checked_sub(bound).filter(|due| *due >= self.left) else {
+        let Some(cutoff) = self.periods.checked_sub(bound).filter(|cutoff| *cutoff >= self.left) else {
             return Ok(());
         };
-        let is_silent = |other: &NodeId| self.heard.get(other).is_none_or(|heard| *heard <= due);
+        let is_silent = |other: &NodeId| self.heard.get(other).is_none_or(|heard| *heard <= cutoff);
         others().filter(is_silent).find(|it| node.status(*it).state == State::Alive).map_or(
             Ok(()),
             |silent| {
@@ -135,9 +135,9 @@ fn check_first_ack(id: NodeId, node: &SwimNode, to: NodeId, updates: &[Update]) 
 
 fn check_answer(id: NodeId, node: &SwimNode, group: &[NodeId]) -> Result<(), Violation> {
     let is_expected = |member: &NodeId| node.status(id).is_listed() && node.status(*member).is_listed();
-    let due: Vec<_> = (1..=node.config().addresses).map(NodeId).filter(is_expected).collect();
+    let expected: Vec<_> = (1..=node.config().addresses).map(NodeId).filter(is_expected).collect();
     let names = |nodes: &[NodeId]| nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
     let message =
-        || format!("{id} returned the members [{}], but its list has [{}]", names(group), names(&due));
-    if group == due { Ok(()) } else { Err(Violation::new(ANSWERS_ARE_THE_LIST, message())) }
+        || format!("{id} returned the members [{}], but its list has [{}]", names(group), names(&expected));
+    if group == expected { Ok(()) } else { Err(Violation::new(ANSWERS_ARE_THE_LIST, message())) }
 }

@@ -67,11 +67,11 @@ impl Synchrony {
             }
             _ => {}
         }
-        for (effect, place) in step.what.effects().iter().zip(0..) {
+        for (effect, index) in step.what.effects().iter().zip(0..) {
             if let (Effect::Send(to, message), Place::Node(from)) = (effect, step.place) {
                 let envelope =
                     Envelope { step: step.number, at: step.at, from, to: *to, kind: message.kind() };
-                self.unsent.insert((step.number, place), envelope);
+                self.unsent.insert((step.number, index), envelope);
             }
         }
     }

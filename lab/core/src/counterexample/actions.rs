@@ -51,5 +51,5 @@ pub(crate) fn parsed<'l, N: Node>(
 /// Returns the actions of a counterexample, which were checked when it was read.
 pub(crate) fn typed<N: Node>(lines: &[Line]) -> Vec<Action<N>> {
     parsed(lines.iter().map(|line| &*line.json))
-        .unwrap_or_else(|(place, error)| panic!("action {}: {error}", place + 1))
+        .unwrap_or_else(|(index, error)| panic!("action {}: {error}", index + 1))
 }

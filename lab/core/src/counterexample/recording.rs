@@ -87,16 +87,16 @@ impl Recording {
     /// Fails if the crates differ. The error names both.
     pub fn check_code(&self, subject: &Subject) -> Result<(), String> {
         let name = subject.name;
-        let here = code((subject.path)());
+        let current = code((subject.path)());
         let whose = |code: &str| {
             if code == OURS { "Synod's own".to_owned() } else { format!("the crate `{code}`'s") }
         };
-        match self.code == here {
+        match self.code == current {
             true => Ok(()),
             false => Err(format!(
                 "this is a run of {} {name}, and this program has {} {name}",
                 whose(&self.code),
-                whose(&here)
+                whose(&current)
             )),
         }
     }

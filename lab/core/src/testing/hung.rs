@@ -100,7 +100,7 @@ pub(super) fn last_step(
 }
 
 /// Returns the report for a seed that hangs. `last` is the last step that finished.
-pub(super) fn story(seed: u64, test: &Test, poll_interval: Duration, last: Option<String>) -> String {
+pub(super) fn report(seed: u64, test: &Test, poll_interval: Duration, last: Option<String>) -> String {
     let waited = if poll_interval == A_LOOK {
         "a minute".to_owned()
     } else {

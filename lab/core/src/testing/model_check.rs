@@ -87,8 +87,9 @@ impl<A: Simulated> ModelCheck<A> {
     /// Limits the exhaustive search. The default of three million states needs less than a gigabyte for small nodes.
     pub fn max_states(mut self, states: u64) -> Self {
         let Effort { first, walked, .. } = Effort::default();
-        let most = states.max(1);
-        self.effort = Effort { first: first.min(most), walked: walked.min(most), most };
+        let max_states = states.max(1);
+        self.effort =
+            Effort { first: first.min(max_states), walked: walked.min(max_states), most: max_states };
         self
     }
 

@@ -38,7 +38,7 @@ fn both(what: &str, one: &str, other: &str) -> String {
 }
 
 /// Returns the report for a nondeterministic algorithm.
-pub(super) fn story(seed: u64, difference: Option<String>) -> String {
+pub(super) fn report(seed: u64, difference: Option<String>) -> String {
     let difference = difference.map(|difference| format!("\n\n{difference}")).unwrap_or_default();
     format!(
         "the algorithm is not deterministic: seed {seed} gives a different run each time. A failure could not be reproduced, and a test \

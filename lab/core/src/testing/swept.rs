@@ -289,16 +289,16 @@ impl Sweep {
 
     /// Shrinks, saves and reports this seed's failure.
     fn failure(&self, violated: &Violated, options: &Options) -> String {
-        let &Violated { seed, ref property, ref story } = violated;
+        let &Violated { seed, ref property, story: ref message } = violated;
         let _muted = step_log::mute();
         let subject = self.subject;
         if let Err(report) = self.check_determinism(seed) {
             return report;
         }
         say(&format!(
-            "\n{}, seed {seed}: {}: {story}\n  shrinking its counterexample",
+            "\n{}, seed {seed}: {}: {message}\n  shrinking its counterexample",
             self.test.name,
-            synod_protocol::Violation::heading_of(property, story)
+            synod_protocol::Violation::heading_of(property, message)
         ));
         let limit = Limit::start(self.shrinks_for, say);
         let config = draw(subject, seed, &options.faults, &options.overrides);
@@ -308,7 +308,7 @@ impl Sweep {
                 .or_else(|| search::investigate_moves(subject, &config));
         let Some(search::Found { counterexample, before, effort }) = found else {
             // The seed failed in the sweep and passes now, so it is reported as nondeterministic, with no differing step to show.
-            return repeated::story(seed, None);
+            return repeated::report(seed, None);
         };
         let path = self.test.file(seed);
         let kept = keep(subject, &counterexample, &path);
@@ -336,7 +336,7 @@ impl Sweep {
 
     fn hang_report(&self, seed: u64, options: &Options) -> String {
         let config = draw(self.subject, seed, &options.faults, &options.overrides);
-        hung::story(
+        hung::report(
             seed,
             &self.test,
             self.poll_interval,
@@ -356,7 +356,7 @@ impl Sweep {
             return Ok(());
         }
         let config = draw(self.subject, seed, &options.faults, &options.overrides);
-        Err(repeated::story(seed, repeated::difference(self.tell, &config)))
+        Err(repeated::report(seed, repeated::difference(self.tell, &config)))
     }
 
     /// Replays a saved failure. If the algorithm has changed so that its steps cannot happen, the replay proves nothing, and its seed runs

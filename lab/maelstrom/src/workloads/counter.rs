@@ -9,14 +9,14 @@ use serde_json::json;
 use super::{Requests, Workload, check_final_reads, integer};
 use crate::{Call, Findings, Outcome, Test};
 
-/// Deltas are from `least` to 4.
+/// Deltas are from `min_delta` to 4.
 pub(super) struct Counter {
-    pub(super) least: i64,
+    pub(super) min_delta: i64,
 }
 
 impl Workload for Counter {
     fn name(&self) -> &'static str {
-        if self.least == 0 { "g-counter" } else { "pn-counter" }
+        if self.min_delta == 0 { "g-counter" } else { "pn-counter" }
     }
 
     fn properties(&self) -> Vec<String> {
@@ -24,7 +24,7 @@ impl Workload for Counter {
     }
 
     fn requests(&self, _: &Test) -> Requests {
-        let min = self.least;
+        let min = self.min_delta;
         Box::new(move |random| match random.below(2) {
             0 => json!({"type": "read"}),
             _ => json!({"type": "add", "delta": min + random.below((5 - min) as usize) as i64}),

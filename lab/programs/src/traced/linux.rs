@@ -150,7 +150,7 @@ impl Program for Traced {
             self.streams.queue(line);
         }
         self.group.begin_step();
-        self.pin = pin::Pin::here();
+        self.pin = pin::Pin::to_current_cpu();
         let result = self.run_until_idle();
         self.pin = None;
         // If the watchdog killed the program, that reason takes precedence over the tracing error that followed.

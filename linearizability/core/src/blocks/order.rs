@@ -43,7 +43,7 @@ impl Blocks<'_> {
         let mut order = Vec::with_capacity(operations.len() + positions.len());
         let mut rest = positions.into_iter().peekable();
         for index in 0..=operations.len() {
-            while let Some((_, miss)) = rest.next_if(|&(here, _)| here == index) {
+            while let Some((_, miss)) = rest.next_if(|&(position, _)| position == index) {
                 order.push(miss);
             }
             order.extend(operations.get(index));

@@ -69,8 +69,8 @@ fn cross_check(history: &History) -> (Option<bool>, bool) {
 fn corrupted(history: &History, random: &mut Random) -> History {
     let mut operations = history.operations().collect::<Vec<Operation>>();
     let answer = |operation: &Operation| operation.returned.as_ref().map(|end| end.output.clone());
-    let has_result = |place: &usize| {
-        operations[*place].op.arguments()[0].is_none() || operations[*place].op.name() == "cas"
+    let has_result = |index: &usize| {
+        operations[*index].op.arguments()[0].is_none() || operations[*index].op.name() == "cas"
     };
     let with_result = (0..operations.len()).filter(has_result).collect::<Vec<_>>();
     let mut pick =

@@ -10,7 +10,7 @@
 //! the history to the search.
 use super::{
     Operations, Shortcut,
-    lives::{Covered, Lifetime, Lifetimes, NEVER, cover_of, refuted},
+    lifetimes::{Covered, Lifetime, Lifetimes, NEVER, cover_of, refuted},
     unanswered::{self, Deadline, DeadlineTree},
 };
 use crate::{function::Function, sort};
@@ -21,15 +21,15 @@ pub(super) fn try_decide(operations: Operations<'_>) -> Shortcut {
         Err(finding) => return finding,
     };
     let interner = operations.history.interner();
-    if lifetimes.lives.iter().all(|lifetime| lifetime.value.is_small()) {
-        lifetimes.lives.sort_unstable_by_key(|lifetime| lifetime.value);
+    if lifetimes.values.iter().all(|lifetime| lifetime.value.is_small()) {
+        lifetimes.values.sort_unstable_by_key(|lifetime| lifetime.value);
     } else {
-        sort::by_key(&mut lifetimes.lives, |lifetime| interner.value(lifetime.value));
+        sort::by_key(&mut lifetimes.values, |lifetime| interner.value(lifetime.value));
     }
     unanswered::try_decide(lifetimes, deadlines, check_lifetimes)
 }
 
-/// Returns the deadline of each value: it must be out before a greater one is taken. The lives are sorted by value.
+/// Returns the deadline of each value: it must be out before a greater one is taken. The lifetimes are sorted by value.
 fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
     let mut first = DeadlineTree::new(lifetimes.iter().map(|lifetime| lifetime.take_call));
     let mut deadlines = vec![Deadline::NEVER; lifetimes.len()];
@@ -42,12 +42,12 @@ fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
 
 fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
     let mut covered = Covered::default();
-    let mut moments = Vec::with_capacity(2 * lifetimes.lives.len() + lifetimes.empties.len());
-    for (rank, lifetime) in lifetimes.lives.iter().enumerate() {
+    let mut moments = Vec::with_capacity(2 * lifetimes.values.len() + lifetimes.empties.len());
+    for (rank, lifetime) in lifetimes.values.iter().enumerate() {
         let taken = covered.first_gap(lifetime.take_call);
         if taken > lifetime.take_return {
             let mut core =
-                cover_of(lifetimes.lives[..rank].iter().copied(), lifetime.take_call, lifetime.take_return);
+                cover_of(lifetimes.values[..rank].iter().copied(), lifetime.take_call, lifetime.take_return);
             core.extend(lifetime.operations());
             return refuted(core);
         }
@@ -66,7 +66,7 @@ fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
     for empty in &lifetimes.empties {
         let moment = covered.first_gap(empty.call);
         if moment > empty.returned {
-            let mut core = cover_of(lifetimes.lives.iter().copied(), empty.call, empty.returned);
+            let mut core = cover_of(lifetimes.values.iter().copied(), empty.call, empty.returned);
             core.push(empty.take);
             return refuted(core);
         }

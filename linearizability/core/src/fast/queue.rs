@@ -10,7 +10,7 @@
 //! the search.
 use super::{
     Operations, Shortcut,
-    lives::{Lifetime, Lifetimes, NEVER, refuted},
+    lifetimes::{Lifetime, Lifetimes, NEVER, refuted},
     unanswered::{self, Deadline, earliest_since},
 };
 use crate::function::Function;
@@ -35,7 +35,7 @@ fn deadlines(lifetimes: &[Lifetime]) -> Vec<Deadline> {
 }
 
 fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
-    if let Some(core) = out_of_order(&lifetimes.lives) {
+    if let Some(core) = out_of_order(&lifetimes.values) {
         return refuted(core);
     }
     let gaps = match lifetimes.empty_moments() {
@@ -43,7 +43,7 @@ fn check_lifetimes(lifetimes: &Lifetimes) -> Shortcut {
         Err(core) => return refuted(core),
     };
     // In theory, there is an order now. Should this code find none all the same, the search decides.
-    in_parts(lifetimes.lives.clone(), gaps).map_or(Shortcut::DoesNotApply, Shortcut::Order)
+    in_parts(lifetimes.values.clone(), gaps).map_or(Shortcut::DoesNotApply, Shortcut::Order)
 }
 
 /// Returns an order in which the queue is empty at every gap: values that can be dequeued by then come before the gap, and the others after

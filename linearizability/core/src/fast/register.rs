@@ -261,7 +261,7 @@ impl Numbers {
     /// Returns false if the value has a cluster.
     fn insert(&mut self, value: Symbol, cluster: u32) -> bool {
         match self.table.get_mut(value.0 as usize) {
-            Some(place) => std::mem::replace(place, cluster) == DROPPED,
+            Some(slot) => std::mem::replace(slot, cluster) == DROPPED,
             None => self.map.insert(value.0, cluster).is_none(),
         }
     }

@@ -6,7 +6,7 @@
 //!
 //! The result is a linearization (`Shortcut::Order`), a *core* of operations that has none, or `DoesNotApply`, which leaves the history
 //! to the search. `local` is an operation's index within its object.
-use super::{Operations, Shortcut, lives::refuted};
+use super::{Operations, Shortcut, lifetimes::refuted};
 use crate::{
     function::Function,
     hash::FastMap,

@@ -17,7 +17,7 @@
 //! (`Shortcut::Order`), a *core* of operations that has none, or `DoesNotApply`, which leaves the history to the search.
 use super::{
     Operations, Shortcut,
-    lives::{Lifetime, Lifetimes, refuted},
+    lifetimes::{Lifetime, Lifetimes, refuted},
     unanswered::{self, Deadline, DeadlineTree},
 };
 use crate::function::Function;
@@ -62,7 +62,7 @@ fn check_lifetimes(operations: Operations<'_>, lifetimes: &Lifetimes) -> Shortcu
     empties.sort_unstable();
 
     let (mut inside, beside): (Vec<Lifetime>, Vec<Lifetime>) =
-        lifetimes.lives.iter().copied().partition(|lifetime| lifetime.presence().is_some());
+        lifetimes.values.iter().copied().partition(|lifetime| lifetime.presence().is_some());
     inside.sort_unstable_by_key(|lifetime| (lifetime.put_return, lifetime.put));
     match nested(&inside, &empties) {
         Ok(order) => Shortcut::Order(with_pairs(operations, &order, &beside)),

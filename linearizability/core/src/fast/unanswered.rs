@@ -12,7 +12,7 @@
 //! for one value. A *core* is a set of operations that has no linearization.
 use super::{
     Shortcut,
-    lives::{Lifetime, Lifetimes, NEVER, refuted},
+    lifetimes::{Lifetime, Lifetimes, NEVER, refuted},
 };
 use crate::distinct;
 
@@ -56,7 +56,7 @@ pub(super) fn try_decide(
     let Some(&(first_call, _)) = lifetimes.unanswered.first() else { return try_decide(&lifetimes) };
     // The first bound: every value that never came out may be taken, from the first unanswered call on.
     let mut relaxed = lifetimes.clone();
-    for lifetime in relaxed.lives.iter_mut().filter(|lifetime| lifetime.take.is_none()) {
+    for lifetime in relaxed.values.iter_mut().filter(|lifetime| lifetime.take.is_none()) {
         lifetime.take_call = lifetime.put_call.max(first_call);
     }
     if let Shortcut::Core(core) = try_decide(&relaxed) {
@@ -67,13 +67,13 @@ pub(super) fn try_decide(
     let empties =
         empties.map(|empty| (empty.call, Deadline { at: empty.returned, because_of: [empty.take; 2] }));
     let empties = earliest_since(empties.collect());
-    let mut deadlines = deadlines(&lifetimes.lives);
-    for (deadline, lifetime) in deadlines.iter_mut().zip(&lifetimes.lives) {
+    let mut deadlines = deadlines(&lifetimes.values);
+    for (deadline, lifetime) in deadlines.iter_mut().zip(&lifetimes.values) {
         let later = empties.partition_point(|&(call, _)| call <= lifetime.put_return);
         *deadline = empties.get(later).map_or(*deadline, |&(_, empty)| empty.min(*deadline));
     }
-    let is_urgent = |&number: &usize| lifetimes.lives[number].take.is_none() && deadlines[number].at < NEVER;
-    let mut urgent = (0..lifetimes.lives.len()).filter(is_urgent).collect::<Vec<_>>();
+    let is_urgent = |&number: &usize| lifetimes.values[number].take.is_none() && deadlines[number].at < NEVER;
+    let mut urgent = (0..lifetimes.values.len()).filter(is_urgent).collect::<Vec<_>>();
     urgent.sort_unstable_by_key(|&number| (deadlines[number], number));
     // The second bound: pair the urgent values, by deadline, with the unanswered takes, by call.
     let mut settled = lifetimes;
@@ -82,13 +82,13 @@ pub(super) fn try_decide(
         let Some(&(call, take)) = taking else {
             let too_many = urgent[..=rank].iter().flat_map(|&number| {
                 let Deadline { because_of: [one, other], .. } = deadlines[number];
-                [settled.lives[number].put, one, other]
+                [settled.values[number].put, one, other]
             });
             return refuted(
                 too_many.chain(settled.unanswered[..rank].iter().map(|&(_, take)| take)).collect(),
             );
         };
-        let lifetime = &mut settled.lives[number];
+        let lifetime = &mut settled.values[number];
         (lifetime.take, lifetime.take_call) = (Some(take), lifetime.put_call.max(call));
     }
     match try_decide(&settled) {

@@ -57,20 +57,20 @@ impl Object for WholeSet {
     }
 
     fn apply(&self, state: &Vec<Value>, op: &Op) -> Option<(Vec<Value>, Output)> {
-        let place = |value: &Value| state.binary_search(value);
+        let search = |value: &Value| state.binary_search(value);
         Some(match op {
-            Op::Add(value) => match place(value) {
+            Op::Add(value) => match search(value) {
                 Ok(_) => (state.clone(), Output::Bool(false)),
-                Err(place) => {
-                    let (less, greater) = state.split_at(place);
+                Err(index) => {
+                    let (less, greater) = state.split_at(index);
                     ([less, std::slice::from_ref(value), greater].concat(), Output::Bool(true))
                 }
             },
-            Op::Remove(value) => match place(value) {
-                Ok(place) => ([&state[..place], &state[place + 1..]].concat(), Output::Bool(true)),
+            Op::Remove(value) => match search(value) {
+                Ok(index) => ([&state[..index], &state[index + 1..]].concat(), Output::Bool(true)),
                 Err(_) => (state.clone(), Output::Bool(false)),
             },
-            Op::Contains(value) => (state.clone(), Output::Bool(place(value).is_ok())),
+            Op::Contains(value) => (state.clone(), Output::Bool(search(value).is_ok())),
             Op::Read => (state.clone(), Output::Array(state.clone())),
             _ => return None,
         })

@@ -106,8 +106,8 @@ impl<K: Mask> Seen<K> {
                 let is_within = |few: u64, many: u64| few & !many == 0;
                 let (first, others) = match sets.entry(configuration) {
                     Entry::Occupied(known) => known.into_mut(),
-                    Entry::Vacant(place) => {
-                        place.insert((taken, Vec::new()));
+                    Entry::Vacant(vacant) => {
+                        vacant.insert((taken, Vec::new()));
                         return true;
                     }
                 };

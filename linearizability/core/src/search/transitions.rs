@@ -144,10 +144,10 @@ impl<'m, M: Model> States<'m, M> {
         let next = self.states.len() as u32;
         match self.numbers.entry(state) {
             Entry::Occupied(known) => *known.get(),
-            Entry::Vacant(place) => {
-                self.heap_bytes += 2 * block(self.model.heap_bytes(place.key()));
-                self.states.push(place.key().clone());
-                *place.insert(next)
+            Entry::Vacant(vacant) => {
+                self.heap_bytes += 2 * block(self.model.heap_bytes(vacant.key()));
+                self.states.push(vacant.key().clone());
+                *vacant.insert(next)
             }
         }
     }

@@ -173,8 +173,8 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
 
     fn work(&self, turn: &Turn<'_>) {
         loop {
-            let place = turn.next.fetch_add(1, Ordering::Relaxed);
-            let Some(&object) = turn.open.get(place) else { return };
+            let index = turn.next.fetch_add(1, Ordering::Relaxed);
+            let Some(&object) = turn.open.get(index) else { return };
             if turn.is_over(object) {
                 return;
             }

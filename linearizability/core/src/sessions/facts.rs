@@ -195,13 +195,13 @@ impl Facts {
         let mut starts = vec![0];
         let mut writers: Vec<Vec<Writer>> = Vec::new();
         let mut last = None;
-        for (place, event) in events.iter_mut().enumerate() {
+        for (index, event) in events.iter_mut().enumerate() {
             if last.is_some_and(|last| last != event.client) {
-                starts.push(place as u32);
+                starts.push(index as u32);
             }
             last = Some(event.client);
             event.client = starts.len() as u32 - 1;
-            event.place = place as u32 - starts[event.client as usize];
+            event.place = index as u32 - starts[event.client as usize];
             if writers.len() <= event.key as usize {
                 writers.resize(event.key as usize + 1, Vec::new());
             }
@@ -314,7 +314,7 @@ impl<'a> FactsBuilder<'a> {
     fn facts(mut self, time: Time) -> Facts {
         let took_effect = self.took_effect();
         let mut keys = FastMap::<u32, u32>::default();
-        let mut places = FastMap::<u32, u32>::default();
+        let mut indices = FastMap::<u32, u32>::default();
         let mut events = Vec::new();
         for number in std::mem::take(&mut self.order) {
             let packed @ Packed { client, key, class, .. } = self.packed[number as usize];
@@ -336,7 +336,7 @@ impl<'a> FactsBuilder<'a> {
             }
             let next = keys.len() as u32;
             let key = *keys.entry(key.0).or_insert(next);
-            places.insert(number, events.len() as u32);
+            indices.insert(number, events.len() as u32);
             events.push(Event {
                 number,
                 client,
@@ -349,10 +349,10 @@ impl<'a> FactsBuilder<'a> {
                 returned: packed.returned,
             });
         }
-        // Each write has its place among the events now, which replaces its number in the history.
+        // Each write has its index among the events now, which replaces its number in the history.
         for event in &mut events {
             if let Some(Source::Event(write)) = &mut event.source {
-                *write = places[&*write];
+                *write = indices[&*write];
             }
         }
         Facts { unclear: self.unclear, ..Facts::new(events, time) }

@@ -162,7 +162,7 @@ impl<'f> Relation<'f> {
         let pairs = derived.chain(read).filter(|&(from, to)| is_together(from) && is_together(to));
         // The shortest cycle is the easiest to explain, but the explanation needs time, too.
         let pairs =
-            (0..CYCLES).zip(pairs).take_while(|(place, _)| *place == 0 || !self.bounds.is_half_spent());
+            (0..CYCLES).zip(pairs).take_while(|(index, _)| *index == 0 || !self.bounds.is_half_spent());
         let cycles = pairs.filter_map(|(_, (from, _))| self.path(from, from, self.known()));
         Err(cycles.min_by_key(Vec::len).expect("a component has cycles"))
     }
@@ -204,26 +204,26 @@ impl<'f> Relation<'f> {
     /// Returns a shortest path, of at least one step. Consecutive steps in session order count as one.
     pub fn path(&self, from: u32, to: u32, known: u32) -> Option<Vec<Step>> {
         self.bounds.spend(NODE_COST * self.outgoing.len() + PAIR_COST * self.derived.len());
-        // Each node has two places: reached in session order, and reached otherwise.
-        let place = |node: u32, link: Link| node as usize * 2 + usize::from(link == Link::Session);
+        // Each node has two indices: reached in session order, and reached otherwise.
+        let index_of = |node: u32, link: Link| node as usize * 2 + usize::from(link == Link::Session);
         let mut visits = vec![Visit { cost: u32::MAX, before: START, step: None }; self.outgoing.len() * 2];
-        // This is a 0-1 breadth-first search. An entry is (cost, place, node, link by which the node was reached).
+        // This is a 0-1 breadth-first search. An entry is (cost, index, node, link by which the node was reached).
         let mut queue = VecDeque::from([(0, START, from, Link::Beginning)]);
-        while let Some((cost, here, node, link)) = queue.pop_front() {
-            if here != START && cost > visits[here].cost {
+        while let Some((cost, current, node, link)) = queue.pop_front() {
+            if current != START && cost > visits[current].cost {
                 continue;
             }
-            if here != START && node == to {
-                return Some(walk_back(&visits, here));
+            if current != START && node == to {
+                return Some(walk_back(&visits, current));
             }
             self.for_each_step(node, known, |next_link, next| {
                 let continues_session = link == Link::Session && next_link == Link::Session;
-                let there = place(next, next_link);
+                let target = index_of(next, next_link);
                 let cost = cost + u32::from(!continues_session);
-                if cost < visits[there].cost {
+                if cost < visits[target].cost {
                     let step = Some(Step { from: node, to: next, link: next_link });
-                    visits[there] = Visit { cost, before: here, step };
-                    let entry = (cost, there, next, next_link);
+                    visits[target] = Visit { cost, before: current, step };
+                    let entry = (cost, target, next, next_link);
                     if continues_session { queue.push_front(entry) } else { queue.push_back(entry) }
                 }
             });
@@ -240,7 +240,7 @@ const PAIR_COST: usize = 10;
 const CYCLES: usize = 30;
 const START: usize = usize::MAX;
 
-/// How a place was reached.
+/// How a node was reached.
 #[derive(Clone, Copy)]
 struct Visit {
     cost: u32,

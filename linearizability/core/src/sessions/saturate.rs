@@ -21,17 +21,17 @@ const ROUNDS: u32 = 1000;
 
 /// The facts of a history, and the order that follows from them.
 #[derive(Clone, Copy)]
-pub(super) struct Known<'a> {
+pub(super) struct Constraints<'a> {
     pub(super) facts: &'a Facts,
     pub(super) saturated: &'a Saturated,
 }
 
-/// What must come before (`clocks`) and after (`first`) each event. `places` is each event's number of predecessors minus its number of
+/// What must come before (`clocks`) and after (`first`) each event. `ranks` is each event's number of predecessors minus its number of
 /// successors, so sorting by it gives a topological order.
 pub(super) struct Saturated {
     pub(super) clocks: Clocks,
     pub(super) first: FirstAfter,
-    pub(super) places: Vec<i64>,
+    pub(super) ranks: Vec<i64>,
 }
 
 /// Why saturation ended without a result.
@@ -72,7 +72,7 @@ pub(super) fn saturate(facts: &Facts, bounds: &Bounds) -> Result<Saturated, Stop
         order = relation.cycle_or_order().map_err(|cycle| Stop::Cycle(Proof::of(&relation, &cycle)))?;
         rounds += 1;
     };
-    let place = |event: u32| {
+    let rank = |event: u32| {
         let before = clocks.of(event).iter().map(|&count| i64::from(count)).sum::<i64>();
         let after = |(client, &place): (u32, &u32)| {
             let events = facts.of_client(client).len() as i64;
@@ -80,8 +80,8 @@ pub(super) fn saturate(facts: &Facts, bounds: &Bounds) -> Result<Saturated, Stop
         };
         before - (0..).zip(first.of(event)).map(after).sum::<i64>()
     };
-    let places = (0..facts.len()).map(place).collect();
-    Ok(Saturated { clocks, first, places })
+    let ranks = (0..facts.len()).map(rank).collect();
+    Ok(Saturated { clocks, first, ranks })
 }
 
 /// Any other write of the same key that comes before a read also comes before the write that was read.

@@ -16,7 +16,7 @@ use super::{
     contradiction::{Proof, contradiction},
     facts::{self, Facts},
     order::Time,
-    saturate::{Known, Stop, saturate},
+    saturate::{Constraints, Stop, saturate},
 };
 use crate::{
     DataType, History, Options, Why,
@@ -110,16 +110,17 @@ fn decide(history: &History, facts: Option<&Facts>, time: Time, near: &[usize], 
     if let Some(why) = bounds.met(0, 0) {
         return Decision::Unknown(why);
     }
-    let known = facts.zip(saturated.as_ref()).map(|(facts, saturated)| Known { facts, saturated });
-    if let Some(known) = known.filter(|known| known.facts.unclear.is_none()) {
-        let mut ordering = Ordering::new(known);
+    let constraints =
+        facts.zip(saturated.as_ref()).map(|(facts, saturated)| Constraints { facts, saturated });
+    if let Some(constraints) = constraints.filter(|constraints| constraints.facts.unclear.is_none()) {
+        let mut ordering = Ordering::new(constraints);
         return match ordering.search(bounds) {
             Ok(Outcome::Found) => Decision::Order(ordering.order()),
             Ok(_) => Decision::Exhausted,
             Err(why) => Decision::Unknown(why),
         };
     }
-    search_positions(history, &Layout::new(history, known, time, near), bounds)
+    search_positions(history, &Layout::new(history, constraints, time, near), bounds)
 }
 
 /// Searches without knowing which write each read saw.

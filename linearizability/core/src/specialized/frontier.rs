@@ -6,7 +6,7 @@
 //! order: every change of the holder passes through the free lock, so any further unanswered operations can take effect later.
 //!
 //! A *configuration* is one possible state of the lock, with the operations that are linearized so far. The *frontier* is the set of all
-//! possible ones at an event. A *fence* is an increasing fencing token. A *place* is an index into `Calls::open`.
+//! possible ones at an event. A *fence* is an increasing fencing token. An open operation is named by its index in `Calls::open`.
 use std::sync::Arc;
 
 /// The effect or observation of an answered operation on a lock. Owners are numbered from 0.
@@ -37,7 +37,7 @@ struct State {
 #[derive(Clone, Debug)]
 pub(super) struct Configuration {
     state: State,
-    /// Which of the open operations are linearized, by their places in [`Calls`].
+    /// Which of the open operations are linearized, by their indices in [`Calls`].
     done: u64,
     /// How many operations without a response took effect, of each [`kind`].
     used: Arc<[u32]>,
@@ -73,10 +73,10 @@ fn kind(owner: u32, acquires: bool) -> usize {
     2 * owner as usize + usize::from(acquires)
 }
 
-/// Removes one bit from a set of places, and moves the higher ones down.
-pub(super) fn without(places: u64, index: usize) -> u64 {
+/// Removes one bit from a set of indices, and moves the higher ones down.
+pub(super) fn without(indices: u64, index: usize) -> u64 {
     let lower = (1 << index) - 1;
-    places & lower | places >> 1 & !lower
+    indices & lower | indices >> 1 & !lower
 }
 
 /// An operation that was called, and will return.
@@ -103,7 +103,7 @@ impl Calls {
         self.unanswered[kind(owner, acquires)].push(operation);
     }
 
-    pub(super) fn place(&self, operation: u32) -> usize {
+    pub(super) fn index_of(&self, operation: u32) -> usize {
         self.open
             .iter()
             .position(|open| open.operation == operation)
@@ -180,7 +180,7 @@ impl Stepper {
         frontier.iter_mut().for_each(|at| self.read_eagerly(at, calls, calls.open.len() - 1));
     }
 
-    /// Processes the return of the open operation at this place. Returns `None` if there are too many configurations.
+    /// Processes the return of the open operation at this index. Returns `None` if there are too many configurations.
     pub(super) fn returned(
         &mut self,
         frontier: &mut Vec<Configuration>,
@@ -266,7 +266,7 @@ impl Stepper {
         Some(after)
     }
 
-    /// Linearizes the open operations from place `first` on that only read, and are right in this state.
+    /// Linearizes the open operations from index `first` on that only read, and are right in this state.
     fn read_eagerly(&mut self, at: &mut Configuration, calls: &Calls, first: usize) {
         for (index, open) in calls.open.iter().enumerate().skip(first) {
             let only_reads = matches!(open.action, Action::Held { .. } | Action::NotHeldBy(_));

@@ -95,9 +95,9 @@ impl<'a> Sweep<'a> {
     fn answer(&mut self, operation: u32) -> Option<()> {
         let Pass { event, calls, frontier, stepper } = &mut self.pass;
         self.furthest = self.furthest.max((*event, operation));
-        let place = calls.place(operation);
-        stepper.returned(frontier, calls, place)?;
-        calls.open.remove(place);
+        let index = calls.index_of(operation);
+        stepper.returned(frontier, calls, index)?;
+        calls.open.remove(index);
         Some(())
     }
 

@@ -30,7 +30,7 @@ pub(super) struct Sweep<'a> {
     operations: Operations<'a>,
     events: Vec<Event>,
     event: usize,
-    /// The place of each element in `elements`.
+    /// The index of each element in `elements`.
     numbers: FastMap<Symbol, usize>,
     elements: Vec<Element>,
     /// The open reads of the whole set.
@@ -158,7 +158,7 @@ impl<'a> Sweep<'a> {
         } else {
             let element = self.numbers[&self.operations.get(operation).class.arguments[0]];
             let Element { calls, frontier } = &mut self.elements[element];
-            let index = calls.place(operation);
+            let index = calls.index_of(operation);
             let own = self.branches.iter_mut().filter_map(|branch| branch.own.get_mut(&element));
             own.chain([frontier]).try_for_each(|frontier| self.stepper.returned(frontier, calls, index))?;
             calls.open.remove(index);
@@ -180,7 +180,7 @@ impl<'a> Sweep<'a> {
         Some(())
     }
 
-    /// Adds the branch in which the read at this place follows branch `from` now, if that is possible and new.
+    /// Adds the branch in which the read at this index follows branch `from` now, if that is possible and new.
     fn read(&mut self, from: usize, index: usize) -> Option<()> {
         let Read { operation, found: Some(ref found) } = self.reads[index] else { return Some(()) };
         let mut branch = self.branches[from].clone();

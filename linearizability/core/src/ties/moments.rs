@@ -2,7 +2,7 @@
 //!
 //! Equal timestamps count as concurrent, which would lose the order of a client's own operations. So such a moment is *stretched* into
 //! several ticks. A `Span` is an operation's client, call time and return time; `span.turn` is a sort key that keeps each client's order.
-//! A parameter `places` gives each operation's position in a candidate linearization.
+//! A parameter `positions` gives each operation's position in a candidate linearization.
 use crate::{
     distinct,
     generate::Random,
@@ -36,7 +36,7 @@ pub(super) enum Plan {
     InStep,
     /// It has no length, and its ties are ignored.
     Ignored,
-    /// Each turn has a place of its own.
+    /// Each turn has a position of its own.
     InOrder(Vec<u64>),
 }
 
@@ -88,19 +88,19 @@ impl Moments {
     /// Returns a new call and return for each operation, or none if there is no room for that before the end of time.
     pub(super) fn stretched(&self, plans: &[Plan]) -> Option<(Vec<(u64, u64)>, Clock)> {
         // Each call and return gets a position within its moment. An operation spans the whole moment, unless a turn narrows it.
-        let mut places = vec![(0, u64::MAX); self.spans.len()];
+        let mut positions = vec![(0, u64::MAX); self.spans.len()];
         let mut lengths = Vec::new();
         for (moment, plan) in self.moments.iter().zip(plans) {
             let mut length = 0;
-            for (turn, place) in moment.turns.iter().zip(moment.places(plan)) {
-                places[turn.answered].1 = place;
-                places[turn.called].0 = place + 1;
-                length = length.max(place + 1);
+            for (turn, position) in moment.turns.iter().zip(moment.positions(plan)) {
+                positions[turn.answered].1 = position;
+                positions[turn.called].0 = position + 1;
+                length = length.max(position + 1);
             }
             lengths.push((moment.at, length));
         }
         let clock = Clock::new(&self.spans, &lengths)?;
-        let times = self.spans.iter().zip(places).map(|(span, (called, answered))| {
+        let times = self.spans.iter().zip(positions).map(|(span, (called, answered))| {
             let returned = match span.returned {
                 u64::MAX => u64::MAX,
                 returned => clock.stretched(returned, answered),
@@ -111,31 +111,31 @@ impl Moments {
     }
 
     /// Returns the moments at which an order has a client's operations the wrong way round.
-    pub(super) fn exchanged(&self, places: &[u64]) -> Vec<usize> {
-        let is_exchanged = |turn: &Turn| places[turn.called] < places[turn.answered];
+    pub(super) fn exchanged(&self, positions: &[u64]) -> Vec<usize> {
+        let is_exchanged = |turn: &Turn| positions[turn.called] < positions[turn.answered];
         (0..self.moments.len())
             .filter(|&moment| self.moments[moment].turns.iter().any(is_exchanged))
             .collect()
     }
 
     /// Returns a plan for a moment that is as near to an order as possible. If the order has a client's next call before its response, both
-    /// get one place: that of the call, in the second attempt that of the response, then the middle, and in later attempts a random one.
-    pub(super) fn near(&self, moment: usize, places: &[u64], attempt: u32) -> Plan {
+    /// get one position: that of the call, in the second attempt that of the response, then the middle, and in later attempts a random one.
+    pub(super) fn near(&self, moment: usize, positions: &[u64], attempt: u32) -> Plan {
         let Moment { at, turns, .. } = &self.moments[moment];
         let mut random = Random::new(at ^ u64::from(attempt) << 48);
         let mut latest = FastMap::<u64, u64>::default();
         let mut keys = Vec::with_capacity(turns.len());
         for (number, turn) in turns.iter().enumerate() {
-            let answered = places[turn.answered];
+            let answered = positions[turn.answered];
             // An operation that is missing from the order did not take effect, so its call can come right after the response.
-            let called = Some(places[turn.called]).filter(|&index| index < u64::MAX).unwrap_or(answered);
+            let called = Some(positions[turn.called]).filter(|&index| index < u64::MAX).unwrap_or(answered);
             // Keys are doubled positions, so that the sum of two positions is their midpoint.
             let key = match attempt {
                 _ if answered <= called => answered + called,
                 0 | 1 => 2 * called,
                 2 => 2 * answered,
                 3 => answered + called,
-                _ => random.below(2 * places.len() as u64),
+                _ => random.below(2 * positions.len() as u64),
             };
             // A client's keys never fall, so that its turns keep their order.
             let own = latest.entry(turn.client).or_default();
@@ -166,26 +166,26 @@ impl Moments {
 
 impl Moment {
     /// Returns the position of each turn, or nothing if the ties are ignored.
-    fn places(&self, plan: &Plan) -> Vec<u64> {
+    fn positions(&self, plan: &Plan) -> Vec<u64> {
         match plan {
-            Plan::InOrder(places) if self.is_shared => places.clone(),
+            Plan::InOrder(positions) if self.is_shared => positions.clone(),
             Plan::Ignored if self.is_shared => Vec::new(),
             _ => {
                 let mut next = FastMap::<u64, u64>::default();
-                let place = |turn: &Turn| {
+                let position = |turn: &Turn| {
                     let next = next.entry(turn.client).or_default();
                     *next += 1;
                     *next - 1
                 };
-                self.turns.iter().map(place).collect()
+                self.turns.iter().map(position).collect()
             }
         }
     }
 }
 
 /// Returns where each operation stands in an order; `u64::MAX` if it did not take effect.
-pub(super) fn places(order: &[usize], operations: usize) -> Vec<u64> {
-    let mut places = vec![u64::MAX; operations];
-    (0..).zip(order).for_each(|(place, &number)| places[number] = place);
-    places
+pub(super) fn positions(order: &[usize], operations: usize) -> Vec<u64> {
+    let mut positions = vec![u64::MAX; operations];
+    (0..).zip(order).for_each(|(position, &number)| positions[number] = position);
+    positions
 }

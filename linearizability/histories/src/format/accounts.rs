@@ -31,7 +31,7 @@ impl Name {
         }
     }
 
-    /// Returns the name of an account that stands at this place of a vector.
+    /// Returns the name of an account that stands at this index of a vector.
     fn numbered(index: usize) -> Name {
         Name(Value::Number(index as i64))
     }
@@ -63,7 +63,7 @@ impl Accounts {
 
     /// Numbers the accounts, once all names are known.
     pub(super) fn settle(&mut self) {
-        (0..).zip(self.numbers.values_mut()).for_each(|(place, number)| *number = place);
+        (0..).zip(self.numbers.values_mut()).for_each(|(index, number)| *number = index);
     }
 
     pub(super) fn number(&self, name: &Edn) -> u32 {

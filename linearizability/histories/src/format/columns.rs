@@ -174,8 +174,8 @@ pub(super) struct Meaning {
 impl Meaning {
     /// Interprets a name. An exact synonym ranks highest, then a time with a unit (2), then a latency without one (1).
     pub(super) fn of(name: &str) -> Option<Meaning> {
-        if let Some((column, place)) = Column::ranked(name) {
-            return Some(Meaning { column, unit: None, rank: u8::MAX - place as u8 });
+        if let Some((column, index)) = Column::ranked(name) {
+            return Some(Meaning { column, unit: None, rank: u8::MAX - index as u8 });
         }
         let name = name.trim().to_lowercase();
         let letters = letters(&name);
@@ -242,13 +242,13 @@ impl Header {
     }
 
     /// Returns the index of a column in the table.
-    pub(super) fn place(&self, column: Column) -> Option<usize> {
+    pub(super) fn index_of(&self, column: Column) -> Option<usize> {
         self.columns.iter().position(|known| *known == Some(column))
     }
 
     /// Returns a column's name in the file, or an empty string if it is absent.
     pub(super) fn name(&self, column: Column) -> &str {
-        self.place(column).map_or("", |index| &self.names[index])
+        self.index_of(column).map_or("", |index| &self.names[index])
     }
 
     /// Refuses a table without the required columns, and one whose times have different units.
@@ -281,7 +281,8 @@ impl Header {
     }
 
     fn check_units(&self) -> Result<(), HistoryError> {
-        let [Some(start), Some(end)] = [Column::Start, Column::End].map(|column| self.place(column)) else {
+        let [Some(start), Some(end)] = [Column::Start, Column::End].map(|column| self.index_of(column))
+        else {
             return Ok(());
         };
         match (self.units[start], self.units[end]) {

@@ -99,7 +99,7 @@ pub(super) fn found_in(rows: &[Row<'_>]) -> Column {
     let has_answers = reads().filter_map(|row| row.get(Column::Output)).any(|cell| !is_word(cell));
     // A column named `exists` holds only a flag, and never the value that was read.
     let has_column = rows.first().is_some_and(|row| {
-        row.header.place(Column::Output).is_some()
+        row.header.index_of(Column::Output).is_some()
             && !row.header.name(Column::Output).eq_ignore_ascii_case("exists")
     });
     if has_column && (has_answers || !has_values) { Column::Output } else { Column::Value }

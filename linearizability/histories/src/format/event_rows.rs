@@ -28,7 +28,7 @@ pub(super) fn of(text: &str) -> Result<Option<String>, HistoryError> {
     let records = table.records()?;
     let header = Header::new(Some(table.line), table.names);
     let index = |name: &str| header.names.iter().position(|known| known.eq_ignore_ascii_case(name));
-    let column = |column| header.place(column);
+    let column = |column| header.index_of(column);
     // These columns get Jepsen's names. The others keep their own.
     let known = [
         ("time", index("time")),

@@ -215,11 +215,12 @@ impl<'a> Events<'a> {
             let keys = positions.iter().filter_map(key);
             keys.clone().zip(keys.skip(1)).all(|(one, next)| one < next || may_be_equal && one == next)
         };
-        let index: fn(&EventPosition<'a>) -> Option<i64> = |place| place.index;
-        let time: fn(&EventPosition<'a>) -> Option<i64> = |place| place.time;
-        let has_all =
-            |key: fn(&EventPosition<'a>) -> Option<i64>| positions.iter().all(|place| key(place).is_some());
-        let has_index = positions.iter().any(|place| place.index.is_some());
+        let index: fn(&EventPosition<'a>) -> Option<i64> = |position| position.index;
+        let time: fn(&EventPosition<'a>) -> Option<i64> = |position| position.time;
+        let has_all = |key: fn(&EventPosition<'a>) -> Option<i64>| {
+            positions.iter().all(|position| key(position).is_some())
+        };
+        let has_index = positions.iter().any(|position| position.index.is_some());
         if has_index && is_in_order(index, false) || !has_index && is_in_order(time, true) {
             return Ok(None);
         }
@@ -227,14 +228,14 @@ impl<'a> Events<'a> {
             let mut indices: Vec<Option<i64>> = positions.iter().map(index).collect();
             sort::by(&mut indices, Ord::cmp);
             if indices.windows(2).all(|pair| pair[0] != pair[1]) {
-                sort::by_key(&mut positions, |place| place.index);
+                sort::by_key(&mut positions, |position| position.index);
                 // The order of the indices counts, so times that disagree are left out.
-                positions.iter_mut().for_each(|place| place.time = None);
+                positions.iter_mut().for_each(|position| position.time = None);
                 return Ok(Some(positions));
             }
         }
-        if has_all(time) && positions.iter().all(|place| place.time >= Some(0)) {
-            sort::by_key(&mut positions, |place| place.time);
+        if has_all(time) && positions.iter().all(|position| position.time >= Some(0)) {
+            sort::by_key(&mut positions, |position| position.time);
             return Ok(Some(positions));
         }
         let key = if has_index { index } else { time };

@@ -27,7 +27,7 @@ enum Start {
 struct Call {
     client: Option<String>,
     start: Start,
-    /// Its place among all rows.
+    /// Its index among all rows.
     number: usize,
     /// `None` if there was no response.
     latency: Option<Decimal>,
@@ -36,7 +36,7 @@ struct Call {
 /// Writes the end of each row into its column for latencies, which is the column for ends from then on.
 pub(super) fn add_ends(header: &mut Header, rows: &mut [(usize, Cells)]) -> Result<(), HistoryError> {
     let [Some(client), Some(start), Some(latency)] =
-        [Column::Client, Column::Start, Column::Latency].map(|column| header.place(column))
+        [Column::Client, Column::Start, Column::Latency].map(|column| header.index_of(column))
     else {
         return Ok(());
     };

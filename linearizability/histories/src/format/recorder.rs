@@ -224,15 +224,15 @@ impl Clients {
     /// Returns the number that a client has in the end: those without one follow the greatest that there is.
     pub(crate) fn number(&self, client: u64) -> u64 {
         match client.checked_sub(Self::FIRST) {
-            Some(place) if place < self.names.len() as u64 => self.greatest + 1 + place,
+            Some(index) if index < self.names.len() as u64 => self.greatest + 1 + index,
             _ => client,
         }
     }
 
     /// Returns the name in the file of a client whose final number is not known yet.
     pub(crate) fn name(&self, client: u64) -> String {
-        let place = client.checked_sub(Self::FIRST).and_then(|place| usize::try_from(place).ok());
-        place.and_then(|place| self.names.get(place)).map_or_else(|| client.to_string(), brief)
+        let index = client.checked_sub(Self::FIRST).and_then(|index| usize::try_from(index).ok());
+        index.and_then(|index| self.names.get(index)).map_or_else(|| client.to_string(), brief)
     }
 
     /// Returns the names of the clients that were assigned numbers.

@@ -52,8 +52,8 @@ pub(super) enum Values {
 impl Row<'_> {
     /// Returns the cell of a column, or `None` if it is empty.
     pub(super) fn get(&self, column: Column) -> Option<&str> {
-        let place = self.header.place(column)?;
-        if column.is_text() { self.cells.get(place)?.as_deref() } else { cell(&self.cells, place) }
+        let index = self.header.index_of(column)?;
+        if column.is_text() { self.cells.get(index)?.as_deref() } else { cell(&self.cells, index) }
     }
 
     /// Converts a cell to a value.
@@ -114,15 +114,15 @@ impl Row<'_> {
         let is_read = |index: usize| match self.header.columns[index] {
             Some(column @ (Column::From | Column::To | Column::Amount | Column::Version)) => is_taken(column),
             Some(Column::Value) if function == Function::Delete => false,
-            Some(column) => self.header.place(column) == Some(index),
+            Some(column) => self.header.index_of(column) == Some(index),
             None => self.header.names[index].is_empty(),
         };
         // A field cannot cast more doubt on an operation of unknown outcome, and a failed read changed nothing.
         let is_irrelevant = |name: &str| {
             *outcome == Outcome::Unknown && (function.is_read() || !fields::qualifies_write(name))
         };
-        let places = (0..self.header.columns.len()).filter(|index| !is_read(*index));
-        let cells = places.filter_map(|index| Some((&*self.header.names[index], cell(&self.cells, index)?)));
+        let indices = (0..self.header.columns.len()).filter(|index| !is_read(*index));
+        let cells = indices.filter_map(|index| Some((&*self.header.names[index], cell(&self.cells, index)?)));
         let operation = [Column::Op, Column::Key].map(|column| self.get(column).unwrap_or_default());
         for (name, text) in cells.chain(self.others.iter().map(|(name, text)| (&**name, &**text))) {
             // A second column that only repeats the output or the value is harmless.
@@ -159,10 +159,10 @@ impl Row<'_> {
         let is_of_lock = matches!(function, Function::Acquire | Function::Release);
         for (index, (column, name)) in self.header.columns.iter().zip(&self.header.names).enumerate() {
             let Some(text) = self.cells.get(index).and_then(Option::as_deref) else { continue };
-            let is_unread = match column.filter(|column| self.header.place(*column) == Some(index)) {
+            let is_unread = match column.filter(|column| self.header.index_of(*column) == Some(index)) {
                 Some(Column::Key) => continue,
                 Some(Column::Owner) => !is_of_lock,
-                Some(Column::Value) => is_of_lock && self.header.place(Column::Output).is_some(),
+                Some(Column::Value) => is_of_lock && self.header.index_of(Column::Output).is_some(),
                 read => read.is_none(),
             };
             if name.is_empty() && is_unread {
@@ -245,7 +245,7 @@ impl Row<'_> {
                 "`{name}` has the value `{}`, and a swap has two: write them into the columns `from` and `to`, or as `1 -> 2`",
                 brief(found)
             ),
-            None if self.header.place(column).is_some() => format!(
+            None if self.header.index_of(column).is_some() => format!(
                 "`{name}` needs a value in the column `{field}`; an empty text is written \"\", and a text such as null in \
                  quotes, too"
             ),
@@ -261,7 +261,7 @@ impl Row<'_> {
 
     /// Returns the response of an answered row.
     fn output(&self, function: Function) -> Output {
-        let has_column = self.header.place(Column::Output).is_some();
+        let has_column = self.header.index_of(Column::Output).is_some();
         let takes_value = function.arguments().iter().any(|(field, _)| *field == "value")
             || function.counts()
             || function == Function::Cas && self.get(Column::To).is_none();

@@ -235,7 +235,7 @@ fn history(
         doubts::refuse_other_codes(&rows, column, &glossary)?;
     }
     // Tell the builder which column has the responses, so that it can interpret those of writes.
-    builder.answers_in(header.name(if header.place(Column::Output).is_some() {
+    builder.answers_in(header.name(if header.index_of(Column::Output).is_some() {
         Column::Output
     } else {
         Column::Value
@@ -245,7 +245,7 @@ fn history(
         let times = [row.get(Column::Start), row.end(outcome)];
         times.into_iter().flatten().map(|time| (row.line, time))
     });
-    let unit = header.place(Column::Start).and_then(|start| header.units[start]);
+    let unit = header.index_of(Column::Start).and_then(|start| header.units[start]);
     let mut times = Times::of(written, unit);
     let mut clients = Clients::default();
     for (row, (function, outcome)) in rows.iter().zip(outcomes) {

@@ -166,15 +166,15 @@ pub(super) fn decimal(text: &str) -> Option<Decimal> {
     }
     let point = i32::try_from(before.len()).ok()? + exponent;
     // Treat the digits as padded with zeros on both sides.
-    let digit = |place: i32| {
-        let place = usize::try_from(place).ok();
-        let written = place.and_then(|place| match place.checked_sub(before.len()) {
-            None => before.as_bytes().get(place),
-            Some(place) => after.as_bytes().get(place),
+    let digit = |index: i32| {
+        let index = usize::try_from(index).ok();
+        let written = index.and_then(|index| match index.checked_sub(before.len()) {
+            None => before.as_bytes().get(index),
+            Some(index) => after.as_bytes().get(index),
         });
         written.map_or(0, |digit| u64::from(digit - b'0'))
     };
-    let append = |number: u64, place| number.checked_mul(10)?.checked_add(digit(place));
+    let append = |number: u64, index| number.checked_mul(10)?.checked_add(digit(index));
     Some(Decimal {
         whole: (0..point).try_fold(0, append)?,
         billionths: (point..point + DECIMALS as i32).try_fold(0, append)?,

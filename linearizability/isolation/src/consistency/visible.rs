@@ -308,11 +308,11 @@ fn followed_by(relation: &Relation<'_>, from: u32, reads: Vec<(u32, u32)>) -> Ve
         let last = reads.iter().find(|(_, source)| *source == write);
         if let Some((last, _)) = last.filter(|_| write != from) {
             let mut via = vec![*last, write];
-            let mut here = write;
-            while let Some(&(read, source)) = reached_by.get(&here) {
+            let mut current = write;
+            while let Some(&(read, source)) = reached_by.get(&current) {
                 via.push(read);
                 via.push(source);
-                here = source;
+                current = source;
             }
             via.pop();
             via.reverse();

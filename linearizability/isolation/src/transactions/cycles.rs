@@ -208,8 +208,8 @@ fn is_sparse(walk: &[(u32, Kinds)]) -> bool {
 /// of the other is.
 fn simple(mut walk: Walk) -> Walk {
     let twice = |walk: &Walk| {
-        let mut places = FastMap::default();
-        (0..walk.len()).find_map(|index| Some((places.insert(walk[index].0, index)?, index)))
+        let mut indices = FastMap::default();
+        (0..walk.len()).find_map(|index| Some((indices.insert(walk[index].0, index)?, index)))
     };
     while let Some((first, again)) = twice(&walk) {
         let was_sparse = is_sparse(&walk);

@@ -49,7 +49,7 @@ pub(super) struct List<'h> {
 pub(super) struct Append {
     pub(super) transaction: u32,
     /// Grows with the order in which its transaction appended.
-    place: u32,
+    serial: u32,
     /// No append of the same transaction to the list comes after it.
     is_last: bool,
     /// Its position in the version order.
@@ -208,8 +208,8 @@ impl<'h> List<'h> {
             self.appends.get_mut(before).expect("it was inserted").is_last = false;
         }
         self.latest = Some((transaction, value));
-        let place = self.appends.len() as u32;
-        self.appends.insert(value, Append { transaction, place, is_last: true, position: None });
+        let serial = self.appends.len() as u32;
+        self.appends.insert(value, Append { transaction, serial, is_last: true, position: None });
     }
 
     pub(super) fn append_of(&self, value: &Value) -> Option<Append> {

@@ -38,8 +38,8 @@ const MIN_ACCEPTORS: u32 = 3;
 /// Returns the number of servers from which acceptors are drawn. With 0, there are no reconfigurations.
 fn churn(params: &WorkloadParams) -> Result<u32, KnobError> {
     let Some(value) = params.get(CHURN) else { return Ok(0) };
-    let due = "the number of servers to draw acceptors from, from 3 to 9, or 0";
-    let wrong = || KnobError::Value { name: format!("load.{CHURN}"), value: value.clone(), due };
+    let expected = "the number of servers to draw acceptors from, from 3 to 9, or 0";
+    let wrong = || KnobError::Value { name: format!("load.{CHURN}"), value: value.clone(), due: expected };
     value
         .parse()
         .ok()

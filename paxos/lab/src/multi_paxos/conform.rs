@@ -225,8 +225,8 @@ fn reconfigured(effects: &[Effect<MultiPaxosNode>]) -> Json {
         Effect::Event(event) => Some(event),
         _ => None,
     });
-    let here = events.take_while(|event| synod_protocol::Event::action(*event).is_none());
-    let changes = here.filter_map(|event| match event {
+    let of_this_action = events.take_while(|event| synod_protocol::Event::action(*event).is_none());
+    let changes = of_this_action.filter_map(|event| match event {
         Event::Reconfigured { epoch, from } => Some(json!({ "epoch": epoch, "from": from.0 })),
         _ => None,
     });

@@ -21,10 +21,10 @@ pub(super) struct Mix {
 }
 
 impl Mix {
-    pub(super) const USUAL: Mix = Mix { keys: 2, reads: 60, writers: 0 };
+    pub(super) const DEFAULT: Mix = Mix { keys: 2, reads: 60, writers: 0 };
 
     pub(super) fn read(words: &WorkloadParams) -> Result<Mix, KnobError> {
-        let mut mix = Mix::USUAL;
+        let mut mix = Mix::DEFAULT;
         for (name, value) in words {
             match name.as_str() {
                 "keys" => mix.keys = keys(value)?,
@@ -56,10 +56,19 @@ pub(crate) fn percent(name: &str, value: &str) -> Result<u64, KnobError> {
     number(name, value.trim_end_matches('%'), 0..=100, "a percentage from 0 to 100")
 }
 
-/// Parses a numeric parameter. `due` describes the valid values for the error message.
-fn number(name: &str, value: &str, range: RangeInclusive<u64>, due: &'static str) -> Result<u64, KnobError> {
+/// Parses a numeric parameter. `expected` describes the valid values for the error message.
+fn number(
+    name: &str,
+    value: &str,
+    range: RangeInclusive<u64>,
+    expected: &'static str,
+) -> Result<u64, KnobError> {
     let number = value.parse().ok().filter(|number| range.contains(number));
-    number.ok_or_else(|| KnobError::Value { name: format!("load.{name}"), value: value.to_owned(), due })
+    number.ok_or_else(|| KnobError::Value {
+        name: format!("load.{name}"),
+        value: value.to_owned(),
+        due: expected,
+    })
 }
 
 /// Draws the workload parameters. With few keys, calls conflict.

@@ -32,10 +32,10 @@ pub(super) struct Mix {
 }
 
 impl Mix {
-    pub(super) const USUAL: Mix = Mix { keys: 3, reads: 50, deletes: 30 };
+    pub(super) const DEFAULT: Mix = Mix { keys: 3, reads: 50, deletes: 30 };
 
     pub(super) fn read(words: &WorkloadParams) -> Result<Mix, KnobError> {
-        let mut mix = Mix::USUAL;
+        let mut mix = Mix::DEFAULT;
         for (name, value) in words {
             match name.as_str() {
                 "keys" => mix.keys = keys(value)?,
@@ -124,7 +124,7 @@ pub(super) fn written(request: &Request<i64>) -> String {
 }
 
 /// Formats a response, with `|` between siblings.
-pub(super) fn said(response: &Response<i64>) -> String {
+pub(super) fn response_text(response: &Response<i64>) -> String {
     match response {
         Response::Found { siblings, context } => {
             let values: Vec<_> = siblings.iter().map(|sibling| sibling.value.to_string()).collect();

@@ -86,14 +86,14 @@ impl Simulated for Dynamo {
         predicates: coverage::predicates(),
         label: ToString::to_string,
         ask: clients::written,
-        say: clients::said,
+        say: clients::response_text,
         holds: state_view::versions,
         summary: summary::DynamoSummary::default(),
         narrator: spans::DynamoNarrator::default(),
     }
 
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request<i64> {
-        clients::Mix::USUAL.request(client, nth, draws)
+        clients::Mix::DEFAULT.request(client, nth, draws)
     }
 
     /// Copies the context from an earlier response into a request.

@@ -117,12 +117,12 @@ impl<N> MemoryOf<N> {
         let id = leader.id();
         let term = leader.current_term();
         match self.leaders.binary_search_by_key(&term, |(term, _)| *term) {
-            Ok(place) if self.leaders[place].1 != id => {
-                let message = format!("{} and {id} were both elected in term {term}", self.leaders[place].1);
+            Ok(index) if self.leaders[index].1 != id => {
+                let message = format!("{} and {id} were both elected in term {term}", self.leaders[index].1);
                 return Err(Violation::new("Election Safety", message));
             }
             Ok(_) => {}
-            Err(place) => self.leaders.insert(place, (term, id)),
+            Err(index) => self.leaders.insert(index, (term, id)),
         }
         seen.see(if self.leaders.len() > 1 { SECOND_LEADER } else { LEADER });
         // The entries up to the log's `base` were compacted into a snapshot, and cannot be compared.

@@ -71,7 +71,7 @@ impl Conforms for Snapshot {
                 _ => None,
             });
             let mut action = to_spec(name, record, effects, done.input);
-            let mut place = at;
+            let mut position = at;
             if let Some(Record { change: Some(Change::Received { to, .. }), .. }) = record
                 && !to.is_empty()
             {
@@ -83,9 +83,9 @@ impl Conforms for Snapshot {
                 actions.push((at, receive));
                 action["action"] = json!("Send");
                 action["takes"] = set([]);
-                place = end - 1;
+                position = end - 1;
             }
-            actions.push((place, action));
+            actions.push((position, action));
         }
         actions
     }

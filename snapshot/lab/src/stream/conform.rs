@@ -110,7 +110,9 @@ fn record(record: &Record) -> Json {
         Record::Joined(it) => attempt(it),
         Record::Copied { epoch, copy } => {
             let stored = copy.stored.iter().flat_map(|(from, items)| {
-                (1..).zip(items).map(move |(place, it): (u64, _)| json!({ "from": from.to_string(), "place": place, "offset": it.offset }))
+                (1..).zip(items).map(move |(position, it): (u64, _)| {
+                    json!({ "from": from.to_string(), "place": position, "offset": it.offset })
+                })
             });
             let state = &copy.state;
             json!({

@@ -30,8 +30,8 @@ pub(super) fn rows(node: &StreamNode) -> Vec<Row> {
     let queues = node.queues().map(|(from, queue, barrier)| {
         let mut cells: Vec<String> =
             queue.iter().take(MOST_CELLS - 1).map(|item| item.offset.to_string()).collect();
-        if let Some(place) = barrier.filter(|place| *place <= cells.len()) {
-            cells.insert(place, "barrier".to_owned());
+        if let Some(index) = barrier.filter(|index| *index <= cells.len()) {
+            cells.insert(index, "barrier".to_owned());
         }
         Row::list(&format!("from {from}"), cells).out_of(queue.len() + usize::from(barrier.is_some()))
     });

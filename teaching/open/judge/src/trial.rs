@@ -74,9 +74,9 @@ impl Trial {
                 Ok(()) => return Ok(()),
                 Err(why) => why,
             },
-            _ => {
-                shrunk.as_ref().map_or_else(|| result.explain(test), |it| it.explain(test) + &short_story(it))
-            }
+            _ => shrunk
+                .as_ref()
+                .map_or_else(|| result.explain(test), |it| it.explain(test) + &short_report(it)),
         };
         let folder =
             self.folder.as_ref().map(|it| if shrunk.is_some() { it.join("shrunk") } else { it.clone() });
@@ -90,7 +90,7 @@ pub(crate) fn files_in(folder: &Path) -> String {
 }
 
 /// Lists a shrunk run, unless it is too long to read.
-fn short_story(shrunk: &CheckedRun) -> String {
+fn short_report(shrunk: &CheckedRun) -> String {
     let feedback = shrunk.story();
     if feedback.lines().count() > 25 {
         String::new()

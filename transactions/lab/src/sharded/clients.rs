@@ -27,11 +27,11 @@ pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Request<
 /// `groups`.
 pub(super) fn load(words: &WorkloadParams) -> Result<Load<ShardedNode>, KnobError> {
     let mut words = words.clone();
-    let mut take = |name: &str, default: u64, min: u64, due| match words.remove(name) {
+    let mut take = |name: &str, default: u64, min: u64, expected| match words.remove(name) {
         None => Ok(default),
         Some(value) => {
             let number = value.parse().ok().filter(|number| (min..=100).contains(number));
-            number.ok_or(KnobError::Value { name: format!("load.{name}"), value, due })
+            number.ok_or(KnobError::Value { name: format!("load.{name}"), value, due: expected })
         }
     };
     let changes = take("changes", 2, 0, "the percentage of calls that request a change")?;

@@ -58,12 +58,12 @@ impl Conforms for Sharded {
     fn arranged(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
         let mut applied = BTreeMap::new();
         actions.retain_mut(|(_, action)| {
-            let Some(place) = action["group"].as_u64().zip(action["index"].as_u64()) else {
-                // Of the actions without a place in a log, only the controller's orders stay.
+            let Some(position) = action["group"].as_u64().zip(action["index"].as_u64()) else {
+                // Of the actions without a position in a log, only the controller's orders stay.
                 return action["action"].as_str().is_some_and(|name| name.starts_with("Order"));
             };
             let outcome = ["action", "shard", "number", "call", "owners"].map(|field| action[field].clone());
-            match applied.insert(place, outcome.clone()) {
+            match applied.insert(position, outcome.clone()) {
                 None => true,
                 Some(first) => {
                     action["action"] = json!("Diverge");

@@ -29,7 +29,7 @@ impl Mix {
     pub(super) fn read(words: &WorkloadParams) -> Result<Mix, KnobError> {
         let mut mix = Mix::USUAL;
         for (name, value) in words {
-            let (field, range, due) = match name.as_str() {
+            let (field, range, expected) = match name.as_str() {
                 "keys" => (&mut mix.keys, 1..=10_000, "a number of keys from 1 to 10000"),
                 "reads" => (&mut mix.reads, 0..=100, "a percentage from 0 to 100"),
                 "size" => (&mut mix.size, 1..=100, "a number of keys from 1 to 100"),
@@ -45,7 +45,7 @@ impl Mix {
             *field = number.ok_or_else(|| KnobError::Value {
                 name: format!("load.{name}"),
                 value: value.clone(),
-                due,
+                due: expected,
             })?;
         }
         Ok(mix)

@@ -46,7 +46,7 @@ fn axis(values: &[&str]) -> (Vec<f64>, &'static str) {
         values.iter().map(|text| unit(text).filter(|x| x.is_finite())).collect::<Option<Vec<f64>>>()
     };
     let Some(numbers) = units.iter().find_map(all) else {
-        return ((0..values.len()).map(|place| place as f64).collect(), "");
+        return ((0..values.len()).map(|index| index as f64).collect(), "");
     };
     let mut sorted = numbers.clone();
     sorted.sort_by(f64::total_cmp);

@@ -97,7 +97,7 @@ impl Options {
             let faults = self.faults.as_deref().unwrap_or(subject.faults);
             return try_draw(subject, seed, faults, &Overrides { scenario: None, set: set.to_vec() });
         }
-        let mut settings = Settings::new(self.lecture.clone().unwrap_or_else(|| self.usual(set)));
+        let mut settings = Settings::new(self.lecture.clone().unwrap_or_else(|| self.defaults(set)));
         settings.faults = self.faults.clone();
         settings.scenario = scenario.cloned();
         settings.set = set.to_vec();
@@ -107,7 +107,7 @@ impl Options {
 
     /// Returns the defaults of a run. An algorithm's own defaults are made for its own faults and its own number of nodes. With others, the
     /// defaults are the common ones, a minute of faults, but the cluster does not shrink.
-    fn usual(&self, set: &[Override]) -> RunDefaults {
+    fn defaults(&self, set: &[Override]) -> RunDefaults {
         let own = (self.entry.usual)();
         let common = RunDefaults::default();
         let nodes = set.iter().rfind(|(name, _)| name == "nodes").map(|(_, nodes)| nodes.trim().parse());

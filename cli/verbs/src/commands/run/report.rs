@@ -68,7 +68,7 @@ impl Report {
         }
     }
 
-    fn story(&self, verbose: bool) -> Vec<String> {
+    fn main_events(&self, verbose: bool) -> Vec<String> {
         match self.options.lecture.is_some() && !verbose {
             true => self.run.story.text_of_lecture(),
             false => self.run.story.text(verbose),
@@ -113,7 +113,7 @@ impl Report {
             self.write_settings(out)?;
         }
         writeln!(out)?;
-        for line in self.story(verbose) {
+        for line in self.main_events(verbose) {
             self.write_line(out, &line)?;
         }
         writeln!(out, "{:>8}  the end", self.run.end.to_string())?;
@@ -293,7 +293,7 @@ impl Report {
             "sometimes": self.run.sometimes,
             "end_ns": self.run.end,
             "config": self.config,
-            "story": self.story(verbose),
+            "story": self.main_events(verbose),
             "files": self.written.iter().flatten().map(|file| &file.path).collect::<Vec<_>>(),
             "exported": exported,
             "recorded": self.recorded.map(|(steps, of)| json!({ "steps": steps, "of": of })),

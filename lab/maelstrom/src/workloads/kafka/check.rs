@@ -247,16 +247,17 @@ fn check_committed(
         let commits = logs.get(key).map_or(&[][..], |log| &log.commits);
         let begun = &commits[..commits.partition_point(|(it, _)| calls[*it].began < list.ended)];
         // A commit must be visible at its own node as soon as it has ended, and at the others `SPREADS_IN` later.
-        let is_due = |it: &Call| it.ended + SPREADS_IN * u32::from(it.node != list.node) < list.began;
-        let due = begun.iter().rfind(|(it, _)| calls[*it].outcome == Outcome::Ok && is_due(&calls[*it]));
-        let Some(&(due, _)) = due else { continue };
+        let is_expected = |it: &Call| it.ended + SPREADS_IN * u32::from(it.node != list.node) < list.began;
+        let expected =
+            begun.iter().rfind(|(it, _)| calls[*it].outcome == Outcome::Ok && is_expected(&calls[*it]));
+        let Some(&(expected, _)) = expected else { continue };
         // A node may keep the latest commit instead of the highest, so any that can have come later excuses a lower offset.
-        let is_later = |it: &Call| it.outcome == Outcome::Unknown || it.ended >= calls[due].began;
+        let is_later = |it: &Call| it.outcome == Outcome::Unknown || it.ended >= calls[expected].began;
         let min = begun.iter().filter(|(it, _)| is_later(&calls[*it])).map(|it| it.1).min().unwrap_or(0);
         if integer(&offsets[key]).unwrap_or(0) < min {
             let text =
                 || format!("offset {min} of log {key} was committed, and the list has {}", offsets[key]);
-            findings.doubt("lost commit", &[due, call], &text);
+            findings.doubt("lost commit", &[expected, call], &text);
         }
     }
 }

@@ -20,7 +20,7 @@ pub(super) struct Pin {
 }
 
 impl Pin {
-    pub(super) fn here() -> Option<Pin> {
+    pub(super) fn to_current_cpu() -> Option<Pin> {
         let pin = Pin { allowed: sched_getaffinity(THIS_THREAD).ok()?, core: sched_getcpu().ok()? };
         pin.bring(THIS_THREAD, &mut None);
         Some(pin)

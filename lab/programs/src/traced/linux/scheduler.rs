@@ -137,7 +137,7 @@ impl Traced {
         ptrace::cont(thread, signal)?;
         let stop = self.next_stop(thread);
         if moves {
-            self.pin = Pin::here();
+            self.pin = Pin::to_current_cpu();
         }
         stop
     }

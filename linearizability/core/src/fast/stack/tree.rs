@@ -3,11 +3,11 @@
 //! The linearizability check of a stack uses it to split a history where the stack can be empty, and to find a value that can lie at the
 //! bottom. In a `Lifetime`, `put` is the push and `take` is the pop. A value's *interval* runs from the return of its push to the call of
 //! its pop: it is certainly in the stack then.
-use super::super::lives::Lifetime;
+use super::super::lifetimes::Lifetime;
 
 /// Segment tree; leaf `i` is value `i`, and values can be removed.
 pub(super) struct Tree<'a> {
-    lives: &'a [Lifetime],
+    lifetimes: &'a [Lifetime],
     size: usize,
     nodes: Vec<Node>,
 }
@@ -36,10 +36,10 @@ const GONE: Node = Node {
 };
 
 impl<'a> Tree<'a> {
-    pub(super) fn new(lives: &'a [Lifetime]) -> Self {
-        let size = lives.len().next_power_of_two();
-        let mut tree = Tree { lives, size, nodes: vec![GONE; 2 * size] };
-        for (index, lifetime) in lives.iter().enumerate() {
+    pub(super) fn new(lifetimes: &'a [Lifetime]) -> Self {
+        let size = lifetimes.len().next_power_of_two();
+        let mut tree = Tree { lifetimes, size, nodes: vec![GONE; 2 * size] };
+        for (index, lifetime) in lifetimes.iter().enumerate() {
             tree.nodes[size + index] = Node {
                 has_values: true,
                 covers: 0,
@@ -52,7 +52,7 @@ impl<'a> Tree<'a> {
         for node in (1..size).rev() {
             tree.update_from_children(node);
         }
-        for index in 0..lives.len() {
+        for index in 0..lifetimes.len() {
             tree.cover(index, true);
         }
         tree
@@ -89,7 +89,7 @@ impl<'a> Tree<'a> {
     /// Returns the operations of all values left in a range.
     pub(super) fn core(&self, start: usize, end: usize) -> Vec<u32> {
         let left = (start..end).filter(|index| self.nodes[self.size + index].has_values);
-        left.flat_map(|index| self.lives[index].operations()).collect()
+        left.flat_map(|index| self.lifetimes[index].operations()).collect()
     }
 
     /// Returns the first return of a push, and the last call of a pop.
@@ -110,7 +110,7 @@ impl<'a> Tree<'a> {
             low /= 2;
             high /= 2;
         }
-        Some((self.lives[first].put_return, last_call))
+        Some((self.lifetimes[first].put_return, last_call))
     }
 
     /// Returns the first leaf in `range` that `fits`, skipping each subtree whose summary does not. `node` spans the leaves `low..high`,
@@ -141,15 +141,15 @@ impl<'a> Tree<'a> {
         range: (usize, usize),
         above: u32,
     ) -> Option<usize> {
-        let here = &self.nodes[node];
-        if high <= range.0 || range.1 <= low || !here.has_values || here.covers + above > 0 {
+        let current = &self.nodes[node];
+        if high <= range.0 || range.1 <= low || !current.has_values || current.covers + above > 0 {
             return None;
         }
         if node >= self.size {
             return Some(node - self.size);
         }
         let middle = usize::midpoint(low, high);
-        let above = above + here.added;
+        let above = above + current.added;
         self.find_uncovered(2 * node, (low, middle), range, above)
             .or_else(|| self.find_uncovered(2 * node + 1, (middle, high), range, above))
     }
@@ -157,8 +157,8 @@ impl<'a> Tree<'a> {
     /// Adds a value's interval to the moments within it, or takes it away. Of values whose pushes returned at
     /// one moment, the earlier ones cover the later ones: nothing can be split between them.
     fn cover(&mut self, index: usize, add: bool) {
-        let pop_call = self.lives[index].take_call;
-        let end = self.lives.partition_point(|lifetime| lifetime.put_return < pop_call);
+        let pop_call = self.lifetimes[index].take_call;
+        let end = self.lifetimes.partition_point(|lifetime| lifetime.put_return < pop_call);
         self.change(1, (0, self.size), (index + 1, end), add);
     }
 
@@ -167,12 +167,12 @@ impl<'a> Tree<'a> {
             return;
         }
         if range.0 <= low && high <= range.1 {
-            let here = &mut self.nodes[node];
+            let current = &mut self.nodes[node];
             if node < self.size {
-                here.added = if add { here.added + 1 } else { here.added - 1 };
+                current.added = if add { current.added + 1 } else { current.added - 1 };
             }
-            if here.has_values {
-                here.covers = if add { here.covers + 1 } else { here.covers - 1 };
+            if current.has_values {
+                current.covers = if add { current.covers + 1 } else { current.covers - 1 };
             }
             return;
         }

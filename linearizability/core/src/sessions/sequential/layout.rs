@@ -1,13 +1,13 @@
 //! The search's input: each client's operations with their objects, and the known facts.
 //!
-//! The search looks for a sequentially consistent order. For registers, `Known` has the *facts*: the operations that certainly took
-//! effect (*events*), the write that each read saw, and a topological rank for each event in `saturated.places`. A *class* is a distinct
+//! The search looks for a sequentially consistent order. For registers, `Constraints` has the *facts*: the operations that certainly took
+//! effect (*events*), the write that each read saw, and a topological rank for each event in `saturated.ranks`. A *class* is a distinct
 //! pair of request and response.
 use super::{
     super::{
         facts::{Facts, Source},
         order::{Time, in_session_order},
-        saturate::Known,
+        saturate::Constraints,
     },
     CustomOp,
 };
@@ -18,7 +18,7 @@ pub(super) const NONE: u32 = u32::MAX;
 pub(super) struct Layout<'a> {
     pub(super) clients: Vec<Vec<Call>>,
     pub(super) objects: Vec<Classes>,
-    pub(super) known: Option<Known<'a>>,
+    pub(super) constraints: Option<Constraints<'a>>,
     /// For each object, the number of its key in the facts.
     pub(super) keys: Vec<u32>,
 }
@@ -53,28 +53,33 @@ pub(super) struct Part {
 
 impl<'a> Layout<'a> {
     /// The search begins near an order, if one is given.
-    pub(super) fn new(history: &History, known: Option<Known<'a>>, time: Time, near: &[usize]) -> Self {
+    pub(super) fn new(
+        history: &History,
+        constraints: Option<Constraints<'a>>,
+        time: Time,
+        near: &[usize],
+    ) -> Self {
         let hints = places_in(near);
         // The object and the class of each operation.
-        let mut places = vec![(NONE, NONE); history.len()];
+        let mut objects_and_classes = vec![(NONE, NONE); history.len()];
         let mut objects = Vec::new();
         for object in objects::split(history) {
             let task = object.task(history);
             for (interval, &number) in task.intervals.iter().zip(&object.operations) {
-                places[number as usize] = (objects.len() as u32, interval.class);
+                objects_and_classes[number as usize] = (objects.len() as u32, interval.class);
             }
             objects.push(task.classes);
         }
         let mut events = vec![NONE; history.len()];
-        if let Some(Known { facts, .. }) = known {
-            (0..).zip(&facts.events).for_each(|(place, event)| events[event.number as usize] = place);
+        if let Some(Constraints { facts, .. }) = constraints {
+            (0..).zip(&facts.events).for_each(|(index, event)| events[event.number as usize] = index);
         }
-        let all_is_known = known.is_some_and(|known| known.facts.unclear.is_none());
+        let all_is_known = constraints.is_some_and(|constraints| constraints.facts.unclear.is_none());
         let mut keys = vec![NONE; objects.len()];
         let mut clients = vec![Vec::new(); history.clients()];
         for number in in_session_order(history) {
             let packed = &history.packed()[number as usize];
-            let (object, class) = places[number as usize];
+            let (object, class) = objects_and_classes[number as usize];
             let event = events[number as usize];
             let is_optional = packed.is_open() && event == NONE;
             if object == NONE || is_optional && all_is_known {
@@ -82,9 +87,9 @@ impl<'a> Layout<'a> {
                 continue;
             }
             let mut hint = i64::try_from(packed.returned).unwrap_or(i64::MAX);
-            if let (Some(Known { facts, saturated }), true) = (known, event != NONE) {
+            if let (Some(Constraints { facts, saturated }), true) = (constraints, event != NONE) {
                 keys[object as usize] = facts.get(event).key;
-                hint = saturated.places[event as usize];
+                hint = saturated.ranks[event as usize];
             }
             if !near.is_empty() {
                 hint = hints.get(&(number as usize)).copied().unwrap_or(i64::MAX);
@@ -96,7 +101,7 @@ impl<'a> Layout<'a> {
             let call = Call { number, object, class, event, is_optional, hint, call, returned };
             clients[packed.client as usize].push(call);
         }
-        Layout { clients, objects, known, keys }
+        Layout { clients, objects, constraints, keys }
     }
 
     /// Returns the layout of the operations of a custom model, for which there are no facts.
@@ -104,10 +109,10 @@ impl<'a> Layout<'a> {
         let hints = places_in(near);
         let mut in_turn = operations.to_vec();
         sort::by_key(&mut in_turn, |operation| operation.span.turn(operation.number as usize));
-        let mut places = FastMap::<u64, usize>::default();
+        let mut indices = FastMap::<u64, usize>::default();
         let mut clients: Vec<Vec<Call>> = Vec::new();
         for CustomOp { number, span, object, class } in in_turn {
-            let index = *places.entry(span.client).or_insert(clients.len());
+            let index = *indices.entry(span.client).or_insert(clients.len());
             if index == clients.len() {
                 clients.push(Vec::new());
             }
@@ -123,7 +128,7 @@ impl<'a> Layout<'a> {
             });
         }
         let (objects, keys) = (vec![Classes::new(); objects], vec![NONE; objects]);
-        Layout { clients, objects, known: None, keys }
+        Layout { clients, objects, constraints: None, keys }
     }
 
     /// Returns the parts that have no client and no object in common, in the order of their first clients.
@@ -136,18 +141,18 @@ impl<'a> Layout<'a> {
                 leader[one as usize] = other;
             }
         }
-        let mut places = FastMap::<u32, usize>::default();
+        let mut indices = FastMap::<u32, usize>::default();
         let mut parts = Vec::new();
         for (client, calls) in (0..).zip(&self.clients) {
             let Some(first) = calls.first() else { continue };
-            let index = *places.entry(find(&mut leader, first.object)).or_insert_with(|| {
+            let index = *indices.entry(find(&mut leader, first.object)).or_insert_with(|| {
                 parts.push(Part { clients: Vec::new(), objects: Vec::new() });
                 parts.len() - 1
             });
             parts[index].clients.push(client);
         }
         for object in 0..self.objects.len() as u32 {
-            if let Some(&index) = places.get(&find(&mut leader, object)) {
+            if let Some(&index) = indices.get(&find(&mut leader, object)) {
                 parts[index].objects.push(object);
             }
         }

@@ -10,7 +10,7 @@
 //!
 //! An *event* is an operation that certainly took effect, and its `place` is its index among its client's events. `Facts` lists the
 //! events, with the write that each read saw. A *writer* is one client's list of writes to a key.
-use super::{super::saturate::Known, Bounds, Outcome};
+use super::{super::saturate::Constraints, Bounds, Outcome};
 use crate::{
     sessions::facts::{Facts, Source},
     sort,
@@ -30,7 +30,7 @@ pub(super) struct Ordering<'a> {
     /// For each key and each of its writers how many of its writes are placed.
     placed: Vec<Vec<usize>>,
     /// A topological rank for each event. Writes with a lower rank are tried first.
-    places: &'a [i64],
+    ranks: &'a [i64],
     steps: u64,
 }
 
@@ -64,8 +64,8 @@ struct Frame {
 }
 
 impl<'a> Ordering<'a> {
-    pub(super) fn new(known: Known<'a>) -> Self {
-        let Known { facts, saturated } = known;
+    pub(super) fn new(constraints: Constraints<'a>) -> Self {
+        let Constraints { facts, saturated } = constraints;
         let rows = [saturated.clocks.rows().to_vec(), saturated.first.rows().to_vec()];
         Ordering {
             facts,
@@ -76,7 +76,7 @@ impl<'a> Ordering<'a> {
             changed: Vec::new(),
             pairs: Vec::new(),
             placed: facts.writers.iter().map(|writers| vec![0; writers.len()]).collect(),
-            places: &saturated.places,
+            ranks: &saturated.ranks,
             steps: 0,
         }
     }
@@ -94,7 +94,7 @@ impl<'a> Ordering<'a> {
         }
         let mut list =
             (0..self.facts.len()).filter(|&event| self.facts.get(event).writes).collect::<Vec<_>>();
-        sort::by_key(&mut list, |&write| (self.places[write as usize], write));
+        sort::by_key(&mut list, |&write| (self.ranks[write as usize], write));
         let Some(first) = self.frame(&list, 0) else { return Ok(Outcome::Found) };
         let mut frames = vec![first];
         while let Some(frame) = frames.last_mut() {
@@ -151,7 +151,7 @@ impl<'a> Ordering<'a> {
             |write: u32| !writers().filter_map(|other| next(&other)).any(|other| self.precedes(other, write));
         let mut candidates =
             writers().filter(|writer| next(writer).is_some_and(comes_first)).collect::<Vec<_>>();
-        sort::by_key(&mut candidates, |writer| next(writer).map(|write| self.places[write as usize]));
+        sort::by_key(&mut candidates, |writer| next(writer).map(|write| self.ranks[write as usize]));
         Some(Frame { listed, key, writers: candidates, next: 0, changed: self.changed.len() })
     }
 
@@ -236,14 +236,16 @@ impl<'a> Ordering<'a> {
         self.steps += 1;
         let start = event as usize * self.clients;
         let row = &mut self.rows[side as usize][start..start + self.clients];
-        let knew = |(known, more): (&u32, &u32)| if side == Past { known >= more } else { known <= more };
+        let knew = |(constraints, more): (&u32, &u32)| {
+            if side == Past { constraints >= more } else { constraints <= more }
+        };
         if row.iter().zip(more).all(knew) {
             return false;
         }
         self.old.extend_from_slice(row);
         self.changed.push((side, event));
-        for (known, more) in row.iter_mut().zip(more) {
-            *known = if side == Past { *more.max(known) } else { *more.min(known) };
+        for (constraints, more) in row.iter_mut().zip(more) {
+            *constraints = if side == Past { *more.max(constraints) } else { *more.min(constraints) };
         }
         true
     }

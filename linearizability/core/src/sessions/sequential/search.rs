@@ -28,7 +28,7 @@ pub(super) struct Search<'a> {
     configuration: Vec<u32>,
     /// Operations that must still take effect.
     required: usize,
-    known: Option<Progress>,
+    progress: Option<Progress>,
     done: Vec<Done>,
     frames: Vec<Frame>,
     /// Indices of clients to try, of all frames, one after the other.
@@ -71,8 +71,8 @@ impl<'a> Search<'a> {
         let mut object_index = vec![NONE; layout.objects.len()];
         (0..).zip(&part.objects).for_each(|(position, &object)| object_index[object as usize] = position);
         let calls = part.clients.iter().flat_map(|&client| &layout.clients[client as usize]);
-        let known = layout.known.map(|known| {
-            let facts = known.facts;
+        let progress = layout.constraints.map(|constraints| {
+            let facts = constraints.facts;
             let mut unread = vec![0; facts.events.len() + facts.writers.len()];
             for event in 0..facts.len() {
                 Layout::source(facts, event).into_iter().for_each(|source| unread[source as usize] += 1);
@@ -91,7 +91,7 @@ impl<'a> Search<'a> {
             object_index,
             configuration: vec![0; part.clients.len() + part.objects.len()],
             required: calls.filter(|call| !call.is_optional).count(),
-            known,
+            progress,
             done: Vec::new(),
             frames: Vec::new(),
             candidates: Vec::new(),
@@ -239,14 +239,17 @@ impl<'a> Search<'a> {
 
     /// Returns whether a write has nothing to wait for.
     fn is_ready(&self, call: &Call) -> bool {
-        let (Some(progress), Some(known)) = (&self.known, self.layout.known) else { return true };
+        let (Some(progress), Some(constraints)) = (&self.progress, self.layout.constraints) else {
+            return true;
+        };
         let last_write = progress.current[self.object_index[call.object as usize] as usize];
         let mut unread = if last_write == NONE { 0 } else { progress.unread[last_write as usize] };
         if call.event != NONE {
             // A write that also reads the current value, such as a compare-and-set, must not wait for itself.
-            unread -=
-                u32::from(last_write != NONE && Layout::source(known.facts, call.event) == Some(last_write));
-            let waits_for = known.saturated.clocks.of(call.event);
+            unread -= u32::from(
+                last_write != NONE && Layout::source(constraints.facts, call.event) == Some(last_write),
+            );
+            let waits_for = constraints.saturated.clocks.of(call.event);
             if progress.events.iter().zip(waits_for).any(|(done, waits_for)| done < waits_for) {
                 return false;
             }
@@ -262,14 +265,14 @@ impl<'a> Search<'a> {
         self.configuration[client as usize] += 1;
         self.required -= usize::from(!call.is_optional);
         let mut current = NONE;
-        if let (Some(progress), Some(known)) = (&mut self.known, self.layout.known) {
+        if let (Some(progress), Some(constraints)) = (&mut self.progress, self.layout.constraints) {
             current = progress.current[object as usize];
             if writes {
                 progress.current[object as usize] = call.event;
             }
             if call.event != NONE {
-                progress.events[known.facts.get(call.event).client as usize] += 1;
-                let source = Layout::source(known.facts, call.event);
+                progress.events[constraints.facts.get(call.event).client as usize] += 1;
+                let source = Layout::source(constraints.facts, call.event);
                 source.into_iter().for_each(|source| progress.unread[source as usize] -= 1);
             }
         }
@@ -284,11 +287,11 @@ impl<'a> Search<'a> {
         let index = self.state_index(object);
         self.configuration[index] = state;
         self.required += usize::from(!call.is_optional);
-        if let (Some(progress), Some(known)) = (&mut self.known, self.layout.known) {
+        if let (Some(progress), Some(constraints)) = (&mut self.progress, self.layout.constraints) {
             progress.current[object as usize] = current;
             if call.event != NONE {
-                progress.events[known.facts.get(call.event).client as usize] -= 1;
-                let source = Layout::source(known.facts, call.event);
+                progress.events[constraints.facts.get(call.event).client as usize] -= 1;
+                let source = Layout::source(constraints.facts, call.event);
                 source.into_iter().for_each(|source| progress.unread[source as usize] += 1);
             }
         }

@@ -1,7 +1,7 @@
 //! The ordering of writes and the search over positions agree, even if the ordering tries unlikely writes first.
 //!
 //! Both decide sequential consistency. `Ordering` knows which write each read saw, and orders the writes of each key; it tries them by
-//! the rank in `saturated.places`. The other search interleaves the clients' operations.
+//! the rank in `saturated.ranks`. The other search interleaves the clients' operations.
 use super::*;
 use crate::{
     DataType, Op, Operation,
@@ -44,9 +44,9 @@ fn by_ordering(history: &History, bounds: &Bounds, unlikely_first: bool) -> bool
     let facts = facts::of(history, Time::Ignored).expect("a register");
     let Ok(mut saturated) = saturate(&facts, bounds) else { return false };
     if unlikely_first {
-        saturated.places.iter_mut().for_each(|place| *place = -*place);
+        saturated.ranks.iter_mut().for_each(|rank| *rank = -*rank);
     }
-    let mut ordering = Ordering::new(Known { facts: &facts, saturated: &saturated });
+    let mut ordering = Ordering::new(Constraints { facts: &facts, saturated: &saturated });
     let found = matches!(ordering.search(bounds), Ok(Outcome::Found));
     if found {
         assert_eq!(crate::sessions::order::verify_sequential(history, &ordering.order()), Ok(()));

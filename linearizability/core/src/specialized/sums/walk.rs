@@ -50,9 +50,9 @@ const PLENTY: usize = 12;
 
 pub(super) struct Walk {
     pub(super) ledger: Ledger,
-    /// The cuts with something left to try, by how far they have come and by their places in `orders`.
+    /// The cuts with something left to try, by how far they have come and by their indices in `orders`.
     frames: BTreeMap<(u32, usize), Frame>,
-    /// For each cut that was entered, the place of the cut before it and the entries between the two.
+    /// For each cut that was entered, the index of the cut before it and the entries between the two.
     orders: Vec<(Option<usize>, Vec<u32>)>,
     /// Some leaps have too many orders to try. These are the cuts in which they would end if every transfer were covered and every test
     /// right. The walk enters them last. After that it can still refute the history, but an order that it finds may be invalid.
@@ -141,10 +141,10 @@ impl Walk {
         }
     }
 
-    /// Returns the operations that lead to the cut at this place of `orders`.
+    /// Returns the operations that lead to the cut at this index of `orders`.
     fn order(&self, last: usize) -> Vec<u32> {
-        let places = std::iter::successors(Some(last), |&index| self.orders[index].0).collect::<Vec<_>>();
-        places
+        let indices = std::iter::successors(Some(last), |&index| self.orders[index].0).collect::<Vec<_>>();
+        indices
             .iter()
             .rev()
             .flat_map(|&index| &self.orders[index].1)
@@ -178,12 +178,12 @@ impl Walk {
         let is_read = |it: &u32| ledger.found(*it).is_some();
         let returned = |it: &u32| ledger.get(*it).returned;
         let open = cut.at.open.iter().copied().filter(is_read);
-        let Some(due) = open.chain(ledger.due_read[cut.at.next as usize]).min_by_key(returned) else {
+        let Some(next_read) = open.chain(ledger.due_read[cut.at.next as usize]).min_by_key(returned) else {
             let last = cut.left(ledger, NEVER).max_by_key(returned).expect("the walk is not at its end");
             self.depend_on(last);
             return (vec![None], NEVER);
         };
-        let until = returned(&due);
+        let until = returned(&next_read);
         let mut reads = cut.left(ledger, until).filter(is_read).collect::<Vec<_>>();
         sort::by_number(&mut reads, returned);
         if ledger.only_grows {
@@ -193,7 +193,7 @@ impl Walk {
                 Vec::from_iter(reads.into_iter().min_by_key(|&it| (ledger.found(it), ledger.adds(it), it)));
             self.depend_on(reads[0]);
         }
-        self.depend_on(due);
+        self.depend_on(next_read);
         (reads.into_iter().map(Some).collect(), until)
     }
 
@@ -366,7 +366,7 @@ fn bytes_of(leap: &Leap) -> usize {
 
 impl Specialist for Walk {
     fn advance(&mut self, steps: &mut u64) -> Option<End> {
-        let Some(((_, place), mut frame)) = self.frames.pop_last() else {
+        let Some(((_, index), mut frame)) = self.frames.pop_last() else {
             let Some(arrival) = self.unproven.pop().filter(|_| self.is_exact) else {
                 return Some(if self.is_exact { End::Refuted } else { End::GaveUp });
             };
@@ -375,13 +375,13 @@ impl Specialist for Walk {
             return None;
         };
         if frame.cut.at.open.is_empty() {
-            return Some(if self.can_find { End::Order(self.order(place)) } else { End::GaveUp });
+            return Some(if self.can_find { End::Order(self.order(index)) } else { End::GaveUp });
         }
         let mut fuel = Fuel(FUEL);
         if let Some(leap) = frame.leaps.pop() {
             self.bytes -= bytes_of(&leap);
             for arrival in self.follow(&frame.cut, &leap, &mut fuel) {
-                self.enter(Some(place), arrival);
+                self.enter(Some(index), arrival);
             }
         } else {
             self.is_exact &= self.list_leaps(&mut frame, &mut fuel).is_some();
@@ -395,7 +395,7 @@ impl Specialist for Walk {
             // Only round 0 spends nothing. If leaps are listed already, `round` is one past theirs.
             let spends = frame.round > usize::from(!frame.leaps.is_empty());
             let delay = if spends && self.ledger.is_counter { SPENDING_DELAY } else { 0 };
-            self.frames.insert((frame.cut.at.next.saturating_sub(frame.delay + delay), place), frame);
+            self.frames.insert((frame.cut.at.next.saturating_sub(frame.delay + delay), index), frame);
         }
         None
     }

@@ -326,13 +326,12 @@ impl<'a> Precedence<'a> {
 
     /// Orders each pair as its transactions can follow one another, by these moments.
     fn guessed(&self, open: &[Pair], moments: &[u64]) -> Vec<(Pair, bool)> {
-        let mut places = vec![0_u32; self.arcs.len()];
+        let mut ranks = vec![0_u32; self.arcs.len()];
         let sorted_nodes = self.sorted_nodes(moments).unwrap_or_default();
-        (0..).zip(sorted_nodes).for_each(|(place, node)| places[node as usize] = place);
+        (0..).zip(sorted_nodes).for_each(|(rank, node)| ranks[node as usize] = rank);
         let is_first = |pair: &Pair| {
             let versions = &self.registers.keys[pair.key as usize].versions;
-            let [one, other] =
-                pair.versions.map(|version| places[versions[version as usize].writer as usize]);
+            let [one, other] = pair.versions.map(|version| ranks[versions[version as usize].writer as usize]);
             one < other
         };
         open.iter().map(|pair| (*pair, is_first(pair))).collect()

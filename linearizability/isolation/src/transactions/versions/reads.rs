@@ -1,7 +1,7 @@
 //! The anomalies that one read shows, or two: each is sought before any cycle, since cycles rest on the order.
 //!
 //! Transactions append to lists and read them. A list's `order` is its longest read, and `writers` has the transaction behind each
-//! element. An append's `place` grows with its position in its own transaction. G1a is a read of an aborted append, and G1b a read of an
+//! element. An append's `serial` grows with its position in its own transaction. G1a is a read of an aborted append, and G1b a read of an
 //! intermediate state (Adya 1999). `Name` and `Shown` format a key and a list.
 use super::{List, Versions};
 use crate::{
@@ -103,12 +103,12 @@ impl<'h> Versions<'h> {
         let mut reversed = end;
         let mut furthest = FastMap::<u32, u32>::default();
         for (position, writer) in list.writers.iter().enumerate() {
-            let place = list.appends[&list.order[position]].place;
-            let before = furthest.entry(*writer).or_insert(place);
-            if *before > place {
+            let serial = list.appends[&list.order[position]].serial;
+            let before = furthest.entry(*writer).or_insert(serial);
+            if *before > serial {
                 reversed = reversed.min(position);
             }
-            *before = place.max(*before);
+            *before = serial.max(*before);
         }
         Marks { aborted, reversed }
     }

@@ -33,7 +33,7 @@ pub(super) struct Empty {
 
 #[derive(Clone, Debug)]
 pub(super) struct Lifetimes {
-    pub(super) lives: Vec<Lifetime>,
+    pub(super) values: Vec<Lifetime>,
     pub(super) empties: Vec<Empty>,
     /// Takes without a response and their calls: see [`unanswered`](super::unanswered).
     pub(super) unanswered: Vec<(u64, u32)>,
@@ -43,27 +43,25 @@ impl Lifetimes {
     /// Returns a moment for each take that found nothing, with that take. Fails with a core if the container cannot have been empty.
     pub(super) fn empty_moments(&self) -> Result<Vec<(u64, u32)>, Vec<u32>> {
         let mut covered = Covered::default();
-        self.lives.iter().filter_map(Lifetime::presence).for_each(|span| covered.add(span));
+        self.values.iter().filter_map(Lifetime::presence).for_each(|span| covered.add(span));
         let place = |empty: &Empty| match covered.first_gap(empty.call) {
             moment if moment <= empty.returned => Ok((moment, empty.take)),
-            _ => {
-                Err([cover_of(self.lives.iter().copied(), empty.call, empty.returned), vec![empty.take]]
-                    .concat())
-            }
+            _ => Err([cover_of(self.values.iter().copied(), empty.call, empty.returned), vec![empty.take]]
+                .concat()),
         };
         self.empties.iter().map(place).collect()
     }
 
     /// Pairs each put with its take. Fails with `DoesNotApply` if a value was put twice, and with a core if a take is impossible.
     pub(super) fn new(operations: Operations<'_>, put: Function, take: Function) -> Result<Self, Shortcut> {
-        let mut lives: Vec<Lifetime> = Vec::new();
+        let mut lifetimes: Vec<Lifetime> = Vec::new();
         let mut numbers = FastMap::<u32, u32>::default();
         for (local, operation) in operations.iter().filter(|(_, operation)| operation.class.function == put) {
             let value = operation.class.arguments[0];
-            if numbers.insert(value.0, lives.len() as u32).is_some() {
+            if numbers.insert(value.0, lifetimes.len() as u32).is_some() {
                 return Err(Shortcut::DoesNotApply);
             }
-            lives.push(Lifetime {
+            lifetimes.push(Lifetime {
                 value,
                 put: local,
                 put_call: operation.call,
@@ -85,15 +83,15 @@ impl Lifetimes {
                     let Some(&number) = numbers.get(&value.0) else {
                         return Err(Shortcut::Core(vec![local]));
                     };
-                    lives[number as usize].taken(local, call, returned)?;
+                    lifetimes[number as usize].taken(local, call, returned)?;
                 }
                 _ => unanswered.push((call, local)),
             }
         }
         // A put without a response is left out if no operation took its value.
-        lives.retain(|lifetime| lifetime.take.is_some() || !operations.get(lifetime.put).is_open());
-        lives.iter_mut().for_each(Lifetime::tighten);
-        Ok(Lifetimes { lives, empties, unanswered })
+        lifetimes.retain(|lifetime| lifetime.take.is_some() || !operations.get(lifetime.put).is_open());
+        lifetimes.iter_mut().for_each(Lifetime::tighten);
+        Ok(Lifetimes { values: lifetimes, empties, unanswered })
     }
 }
 
@@ -160,7 +158,7 @@ impl Covered {
     }
 }
 
-/// Returns the operations on values that cover a span without a gap, for a core: a chain of overlapping lives.
+/// Returns the operations on values that cover a span without a gap, for a core: a chain of overlapping lifetimes.
 pub(super) fn cover_of(lifetimes: impl Iterator<Item = Lifetime>, from: u64, to: u64) -> Vec<u32> {
     let mut present =
         lifetimes.filter_map(|lifetime| lifetime.presence().map(|span| (span, lifetime))).collect::<Vec<_>>();
