@@ -45,8 +45,10 @@ pub(crate) const LEADER: &str = "synod-leader";
 pub(crate) const EXPECTED_WAIT: &str = "expected_wait_ms";
 /// An overload error names the refusing node in this metadata.
 pub(crate) const REFUSED_BY: &str = "node_id";
+/// Begins the text of a refusal for overload. `CallError::Refused` has room only for a text.
 const OVERLOADED: &str = "the cluster is overloaded, and the call has not taken effect; try again later";
-const OTHER_CLUSTER: &str = "this node is of another cluster";
+/// Begins the text of a refusal by a node of another cluster. Nodes of earlier releases send the same text, and nothing else to tell by.
+pub(crate) const OTHER_CLUSTER: &str = "this node is of another cluster";
 
 pub(crate) fn other_cluster(its: &str, meant: &str) -> String {
     printable(&format!("{OTHER_CLUSTER}: {its}, and not {meant}; check the client's config"))

@@ -30,6 +30,7 @@ pub use local::{Launch, Local, free_ports};
 #[cfg(unix)]
 pub mod torture;
 
+mod markers;
 mod logs;
 pub use logs::{flush_log, log_to_stderr, warn};
 

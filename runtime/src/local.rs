@@ -16,7 +16,7 @@ use nix::{
 };
 use synod_protocol::NodeId;
 
-use crate::{Client, Config, Error};
+use crate::{Client, Config, Error, markers::LISTENS};
 
 /// A node that has not shut down after this time is killed.
 const SHUTDOWN: Duration = Duration::from_secs(5);
@@ -158,7 +158,7 @@ impl Local {
     /// Returns the error or panic at the end of a node's log, or else a pointer to the log.
     pub fn last_words(&self, id: NodeId) -> String {
         let log = fs::read_to_string(self.log(id)).unwrap_or_default();
-        let last_run = log.rsplit(" listens on ").next().unwrap_or_default();
+        let last_run = log.rsplit(LISTENS).next().unwrap_or_default();
         let reason = last_run.rsplit_once("error: ").or_else(|| last_run.rsplit_once("panicked at "));
         let hint = match reason.is_some_and(|(_, words)| words.contains("--replaced-disk")) {
             true => format!(". For `synod cluster`, that is --replace-disk-of {}", id.0),

@@ -22,7 +22,7 @@ use synod_runtime_driver::{Boot, Life, Recorder, Unbooted};
 use synod_runtime_log::{Folder, Forgetful, LogError, Opened, OsFolder};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::{Config, ConfigFile, Error, metrics::Metric, tls::Tls};
+use crate::{Config, ConfigFile, Error, markers::LISTENS, metrics::Metric, tls::Tls};
 
 mod start;
 mod waiting;
@@ -280,7 +280,7 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     let name = &config.name;
     let address = &member.listen;
     tracing::info!(
-        "{id} of {name} listens on {address} ({security}); boot {boots} has read {records} records{torn}"
+        "{id} of {name}{LISTENS}{address} ({security}); boot {boots} has read {records} records{torn}"
     );
 
     let disk = disk::Disk::start(log, data, snapshot_bytes, segment_bytes as u64, control)?;

@@ -21,10 +21,14 @@ pub enum LogError {
     Foreign { path: PathBuf, why: String },
 }
 
+/// Ends the error for a full disk. A torture test looks for it in the node's log.
+#[doc(hidden)]
+pub const FULL_DISK_REMEDY: &str = "make room and start the node again; nothing that it acknowledged is lost";
+
 fn remedy(error: &io::Error) -> &'static str {
     match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded | io::ErrorKind::FileTooLarge => {
-            "make room and start the node again; nothing that it acknowledged is lost"
+            FULL_DISK_REMEDY
         }
         io::ErrorKind::WouldBlock => "another process uses this data folder: is the node running already?",
         _ => "the node needs a data folder that it can read and write",

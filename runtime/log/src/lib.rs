@@ -12,7 +12,7 @@ mod forgetful;
 pub use forgetful::Forgetful;
 
 mod error;
-pub use error::LogError;
+pub use error::{FULL_DISK_REMEDY, LogError};
 mod identity;
 pub use identity::{FORMAT, Identity, Owner};
 mod log;

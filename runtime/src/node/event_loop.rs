@@ -28,6 +28,7 @@ use super::{
 use crate::{
     Error,
     error::printable,
+    markers::DISK_HANGS,
     metrics::Metric,
     proto,
     store::{self, Reason},
@@ -231,7 +232,7 @@ impl EventLoop {
     fn update_readiness(&mut self) {
         let hung = self
             .is_disk_hung()
-            .then(|| format!("its disk hangs: an fsync has taken more than {:?}", PULSE * HUNG_AFTER_PULSES));
+            .then(|| format!("{DISK_HANGS}: an fsync has taken more than {:?}", PULSE * HUNG_AFTER_PULSES));
         self.paused = hung.or(self.facts.clock.fault(&self.outputs.peers.offsets()));
         // Each node with a bound on clocks is paused for a moment after its boot, which needs no warning.
         if let Some(why) = self.paused.as_ref().filter(|_| self.facts.clock.booted.elapsed() > 10 * PULSE) {

@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 use synod_protocol::{NodeId, deployment::Settings};
 use tonic::{Status, metadata::MetadataMap};
 
-use crate::{Config, error::printable, proto::Origin};
+use crate::{Config, error::printable, markers::MEMBERS_DIFFER, proto::Origin};
 
 /// A greeting has the fixed settings in this metadata.
 pub(super) const FIXED: &str = "synod-fixed-bin";
@@ -139,10 +139,7 @@ impl FirstMembers {
 
     /// Formats the error for two sources that disagree on the first members.
     pub(super) fn differ(&self, (one, its): (&str, &str), (other, others): (&str, &str)) -> String {
-        format!(
-            "the first members differ: {one} has `{its}`, and {other} has `{others}`. {}",
-            self.way_to_grow
-        )
+        format!("{MEMBERS_DIFFER}: {one} has `{its}`, and {other} has `{others}`. {}", self.way_to_grow)
     }
 }
 

@@ -35,6 +35,7 @@ use super::{
 use crate::{
     Error,
     error::reason,
+    markers::WAITS_FOR_MEMBERS,
     proto::{Hello, Origin},
     tls::{PING_TIMEOUT, Tls},
 };
@@ -94,7 +95,7 @@ impl Start<'_> {
             }
             let names = missing.iter().map(NodeId::to_string).collect::<Vec<_>>().join(", ");
             let line = format!(
-                "{id} has an empty data folder, and waits for {names}: with `begin_with_all`, a new cluster needs all its nodes{}",
+                "{id} has an empty data folder, and{WAITS_FOR_MEMBERS}{names}: with `begin_with_all`, a new cluster needs all its nodes{}",
                 String::from_iter(reasons)
             );
             // Nodes that start together are not all up at once, which needs no warning.

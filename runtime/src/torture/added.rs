@@ -12,7 +12,13 @@ use synod_protocol::NodeId;
 use tokio::time::sleep;
 
 use super::mistakes::{POLL, REFUSED, TIMEOUT};
-use crate::{Config, Error, Launch, Member, certs, config::MOST_NODES, free_ports, signing};
+use crate::{
+    Config, Error, Launch, Member, certs,
+    config::MOST_NODES,
+    free_ports,
+    markers::{LISTENS, MEMBERS_DIFFER, WAITS_FOR_MEMBERS},
+    signing,
+};
 
 /// A node that should not be there. It is killed when this is dropped.
 struct Added {
@@ -112,14 +118,12 @@ impl Added {
             let end = self.child.try_wait();
             let log = fs::read_to_string(&self.log).unwrap_or_default();
             match end.ok().flatten() {
-                _ if log.contains(" listens on ") => break "takes part".to_owned(),
-                Some(status)
-                    if status.code() == Some(REFUSED) && log.contains("the first members differ") =>
-                {
+                _ if log.contains(LISTENS) => break "takes part".to_owned(),
+                Some(status) if status.code() == Some(REFUSED) && log.contains(MEMBERS_DIFFER) => {
                     return None;
                 }
                 Some(status) => break format!("ended ({status})"),
-                None if log.contains(" waits for ") => return None,
+                None if log.contains(WAITS_FOR_MEMBERS) => return None,
                 None if began.elapsed() > TIMEOUT => break "neither ends nor says that it waits".to_owned(),
                 None => sleep(POLL).await,
             }

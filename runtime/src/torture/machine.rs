@@ -11,13 +11,14 @@ use std::{
 };
 
 use nix::sys::signal::Signal;
+use synod_runtime_log::FULL_DISK_REMEDY;
 use tokio::time::sleep;
 
 use super::{
     Fault,
     mistakes::{FAILED, Operator, POLL, TIMEOUT},
 };
-use crate::Error;
+use crate::{Error, markers::DISK_HANGS};
 
 /// The node has this long to notice a hung disk, which it does after five seconds.
 const NOTICE: Duration = Duration::from_secs(9);
@@ -44,7 +45,8 @@ impl Operator<'_> {
                 // This is the error at the end of the node's log.
                 let words = self.local.last_words(id);
                 self.report.missing.extend(
-                    (!words.contains("make room")).then(|| format!("{id} misreads a full disk: {words}")),
+                    (!words.contains(FULL_DISK_REMEDY))
+                        .then(|| format!("{id} misreads a full disk: {words}")),
                 );
                 "was started with a full disk"
             }
@@ -88,7 +90,7 @@ impl Operator<'_> {
     async fn hang(&mut self) -> &'static str {
         let began = Instant::now();
         while began.elapsed() < NOTICE {
-            if self.status().await.is_some_and(|it| it.not_ready_because.contains("disk hangs")) {
+            if self.status().await.is_some_and(|it| it.not_ready_because.contains(DISK_HANGS)) {
                 self.local.signal(self.id, Signal::SIGTERM);
                 self.must_end(FAILED, "after SIGTERM, with a hung disk").await;
                 return "noticed that its disk hung, and was stopped";

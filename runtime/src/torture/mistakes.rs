@@ -17,7 +17,7 @@ use tokio::time::sleep;
 use super::{Fault, RECOVERY, Report, added::add_nodes};
 use crate::{
     CallError, Config, Error, Launch, Local, Operation,
-    client::Connections,
+    client::{Connections, OTHER_CLUSTER},
     next_disk,
     node::is_known_to_all,
     proto::{Session, StatusResponse},
@@ -193,7 +193,7 @@ impl Operator<'_> {
             let session = Session { client: u32::MAX >> 1, number: 1 };
             let call = Operation::Call("stranger".into());
             match connections.call(session, &call, tokio::time::Instant::now() + TIMEOUT / 6).await {
-                Err(CallError::Refused(why)) if why.contains("another cluster") => {}
+                Err(CallError::Refused(why)) if why.contains(OTHER_CLUSTER) => {}
                 Err(CallError::Unknown(_) | CallError::Unreachable(_)) => return Ok(None),
                 _ => self.report.missing.push("a client of another cluster is served".into()),
             }
