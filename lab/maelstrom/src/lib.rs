@@ -25,6 +25,7 @@ mod engine;
 // These modules check it, and report.
 pub mod workloads;
 mod verdict;
+mod finding_kind;
 mod properties;
 mod shrink;
 mod investigate;

@@ -4,21 +4,29 @@
 //! why a run proves too little. `Verdict::unless(reason)` is "holds" for `None`, and otherwise "not checked".
 use synod_protocol::verdicts::{Verdict, Verdicts};
 
-use crate::{CheckedRun, Findings, Test};
+use crate::{CheckedRun, Findings, Test, finding_kind};
 
 const WELL_FORMED: &str = "Well-Formed Replies";
 const EVERY_REPLY: &str = "Every Request Is Answered";
 const AVAILABILITY: &str = "Availability";
 
+/// These findings are about the form of a reply.
+const ILL_FORMED: [&str; 4] = [
+    finding_kind::MALFORMED_REPLY,
+    finding_kind::EXTRA_FIELD,
+    finding_kind::REFUSED_REPLY,
+    finding_kind::ODD_REPLY,
+];
+
 /// These findings are warnings unless the test has `--strict`. They go beyond the workload's property, so each is a property of its own.
 const STRICT: [&str; 7] = [
-    "invented value",
-    "duplicate value",
-    "refused value",
-    "divergence",
-    "offset never committed",
-    "lost commit",
-    "impossible read",
+    finding_kind::INVENTED_VALUE,
+    finding_kind::DUPLICATE_VALUE,
+    finding_kind::REFUSED_VALUE,
+    finding_kind::DIVERGENCE,
+    finding_kind::OFFSET_NEVER_COMMITTED,
+    finding_kind::LOST_COMMIT,
+    finding_kind::IMPOSSIBLE_READ,
 ];
 
 impl Test {
@@ -33,11 +41,11 @@ impl Test {
     /// Returns the property that a finding of this kind violates. A kind that belongs to none stands for itself.
     pub(crate) fn property_of(&self, kind: &str) -> String {
         let properties = self.workload.properties();
-        let named = properties.iter().find(|property| kind.strip_prefix("not ") == Some(property));
+        let named = properties.iter().find(|property| kind == finding_kind::violation_of(property));
         match (kind, named, &properties[..]) {
-            ("malformed reply" | "extra field" | "refused reply" | "odd reply", ..) => WELL_FORMED,
-            ("no reply", ..) => EVERY_REPLY,
-            ("unavailable", ..) => AVAILABILITY,
+            _ if ILL_FORMED.contains(&kind) => WELL_FORMED,
+            (finding_kind::NO_REPLY, ..) => EVERY_REPLY,
+            (finding_kind::UNAVAILABLE, ..) => AVAILABILITY,
             (_, Some(property), _) => property,
             _ if STRICT.contains(&kind) => kind,
             // A workload's only property takes all other findings, except that an isolation level is violated only by "not LEVEL".
@@ -57,7 +65,7 @@ impl CheckedRun {
             (None, true) => Some("no request was made"),
             (None, false) => None,
         };
-        let is_malformed = violations.iter().any(|finding| finding.kind == "malformed reply");
+        let is_malformed = violations.iter().any(|finding| finding.kind == finding_kind::MALFORMED_REPLY);
         let of_workload = of_all.or(is_malformed.then_some("a reply is malformed")).map(str::to_owned);
         let of_workload = of_workload.or_else(|| (!unknown.is_empty()).then(|| unknown.join("; ")));
         let mut verdicts = test.all_properties(&Verdict::unless(of_workload));

@@ -4,7 +4,7 @@ use std::time::Duration;
 use serde_json::{Map, Value};
 use synod_lab_programs::Stopped;
 
-use crate::{Action, Call, Fault, Outcome, Run, Test};
+use crate::{Action, Call, Fault, Outcome, Run, Test, finding_kind};
 
 /// The result of a test.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,12 +69,14 @@ impl Findings {
 
     /// Adds the violation that a reply lacks a field or has one of the wrong type. `expected` is like "an integer `value`".
     pub fn malformed(&mut self, call: usize, expected: &str) {
-        self.violate("malformed reply", &[call], &|| format!("the reply needs {expected}"));
+        self.violate(finding_kind::MALFORMED_REPLY, &[call], &|| format!("the reply needs {expected}"));
     }
 
     /// Adds the doubt that Maelstrom's schema does not allow something in a reply.
     pub(crate) fn refused(&mut self, call: usize, what: &str) {
-        self.doubt("refused reply", &[call], &|| format!("Maelstrom would refuse {what} in this reply"));
+        self.doubt(finding_kind::REFUSED_REPLY, &[call], &|| {
+            format!("Maelstrom would refuse {what} in this reply")
+        });
     }
 }
 
@@ -92,10 +94,10 @@ impl Test {
             None => {}
         }
         if let Some(what) = &run.refused {
-            findings.doubt("refused reply", &[], &|| format!("Maelstrom would refuse {what}"));
+            findings.doubt(finding_kind::REFUSED_REPLY, &[], &|| format!("Maelstrom would refuse {what}"));
         }
         // `ignored` describes a reply that breaks the protocol, and that Maelstrom's clients would silently drop.
-        run.ignored.iter().for_each(|what| findings.doubt("odd reply", &[], &|| what.clone()));
+        run.ignored.iter().for_each(|what| findings.doubt(finding_kind::ODD_REPLY, &[], &|| what.clone()));
         self.check_calls(&run.calls, &mut findings);
         self.check_progress(&run.calls, &mut findings);
         if self.workload.needs_every_reply() {
@@ -132,8 +134,9 @@ impl Test {
                 if !body["code"].is_u64() {
                     findings.malformed(index, "an integer `code`");
                 } else if !body["text"].is_string() && !body["text"].is_null() {
-                    findings
-                        .doubt("odd reply", &[index], &|| "the `text` of an error must be a string".into());
+                    findings.doubt(finding_kind::ODD_REPLY, &[index], &|| {
+                        "the `text` of an error must be a string".into()
+                    });
                 }
             } else if body["type"] != format!("{kind}_ok") {
                 findings.malformed(index, &format!("the type `{kind}_ok` or `error`"));
@@ -168,7 +171,7 @@ impl Test {
             let all = calls.len();
             let percent = 100.0 * min;
             let text = || format!("{served} of {all} requests were served, and {percent} % must be");
-            findings.violate("unavailable", &first, &text);
+            findings.violate(finding_kind::UNAVAILABLE, &first, &text);
         }
         // A node that refuses everything breaks no safety property.
         for (kind, [ok, ..]) in outcomes(calls) {
@@ -184,10 +187,10 @@ impl Test {
 pub(crate) fn refusal(body: &Value, fields: &[&str]) -> Option<(&'static str, String)> {
     let is_known = |name: &str| ["type", "msg_id", "in_reply_to"].contains(&name) || fields.contains(&name);
     if let Some(extra) = body.as_object()?.keys().find(|name| !is_known(name)) {
-        return Some(("extra field", format!("the field `{extra}`")));
+        return Some((finding_kind::EXTRA_FIELD, format!("the field `{extra}`")));
     }
     let id = body.get("msg_id").filter(|id| !id.is_i64() && !id.is_u64())?;
-    Some(("refused reply", format!("the `msg_id` {id}")))
+    Some((finding_kind::REFUSED_REPLY, format!("the `msg_id` {id}")))
 }
 
 /// Reports each unanswered call as a violation, unless its node was killed or paused at some time in the run.
@@ -200,7 +203,7 @@ fn check_timeouts(run: &Run, findings: &mut Findings) {
     }
     for (index, call) in run.calls.iter().enumerate() {
         if call.reply.is_none() && !stopped.contains(&call.node) {
-            findings.violate("no reply", &[index], &|| "a request timed out".into());
+            findings.violate(finding_kind::NO_REPLY, &[index], &|| "a request timed out".into());
         }
     }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::{Requests, Workload, check_final_reads, integer};
-use crate::{Call, Findings, Outcome, Test};
+use crate::{Call, Findings, Outcome, Test, finding_kind};
 
 /// Deltas are from `min_delta` to 4.
 pub(super) struct Counter {
@@ -81,7 +81,7 @@ impl Workload for Counter {
                 let (_, min, max) = reach[reach.partition_point(|(began, ..)| *began <= call.ended) - 1];
                 if !(min..=max).contains(&value) {
                     let text = || format!("a read returns {value}, and the adds so far give {min} to {max}");
-                    findings.doubt("impossible read", &[index], &text);
+                    findings.doubt(finding_kind::IMPOSSIBLE_READ, &[index], &text);
                 }
                 continue;
             }
@@ -98,7 +98,8 @@ impl Workload for Counter {
             }
             let (first, first_value) = *first_final.get_or_insert((index, value));
             if value != first_value {
-                findings.doubt("divergence", &[first, index], &|| "two final reads differ".into());
+                findings
+                    .doubt(finding_kind::DIVERGENCE, &[first, index], &|| "two final reads differ".into());
             }
         }
         check_final_reads(calls, findings);

@@ -7,7 +7,7 @@ use std::{collections::HashMap, time::Duration};
 use serde_json::{Value, json};
 
 use super::{Requests, Workload, check_final_reads, integer};
-use crate::{Call, Findings, Outcome, Test, verdict::quantiles};
+use crate::{Call, Findings, Outcome, Test, finding_kind, verdict::quantiles};
 
 /// The two workloads differ in the names of their messages and fields.
 pub(super) struct Set {
@@ -92,15 +92,19 @@ impl Workload for Set {
                 let element =
                     integer(value).and_then(|it| index_of_value.get(&it)).map(|it| &mut elements[*it]);
                 let Some(element) = element.filter(|it| calls[it.added_by].began < read.ended) else {
-                    findings.doubt("invented value", &[index], &|| format!("no client had added {value}"));
+                    findings.doubt(finding_kind::INVENTED_VALUE, &[index], &|| {
+                        format!("no client had added {value}")
+                    });
                     continue;
                 };
                 if element.last_present.replace(index) == Some(index) {
-                    findings.doubt("duplicate value", &[index], &|| format!("a read has {value} twice"));
+                    findings.doubt(finding_kind::DUPLICATE_VALUE, &[index], &|| {
+                        format!("a read has {value} twice")
+                    });
                 }
                 if matches!(calls[element.added_by].outcome, Outcome::Failed(_)) {
                     let text = || format!("{value} was refused with a definite error, and is in a read");
-                    findings.doubt("refused value", &[element.added_by, index], &text);
+                    findings.doubt(finding_kind::REFUSED_VALUE, &[element.added_by, index], &text);
                 }
                 if element.known_by.is_none_or(|known| read.ended < calls[known].ended) {
                     element.known_by = Some(index);
@@ -130,7 +134,7 @@ fn check_elements(elements: &[Element], calls: &[Call], findings: &mut Findings)
             Some(read) => latencies.push(calls[read].began - calls[known].ended),
             None => match last_absent.filter(|read| calls[*read].is_final) {
                 // The value was never acknowledged, and the final reads were the first to show it.
-                Some(read) => findings.doubt("divergence", &[known, read], &|| {
+                Some(read) => findings.doubt(finding_kind::DIVERGENCE, &[known, read], &|| {
                     format!("only some of the final reads have {value}")
                 }),
                 None => latencies.push(Duration::ZERO),

@@ -9,7 +9,7 @@ use synod_linearizability::transactions::{
 };
 
 use super::{Options, Requests, Workload, keys::Keys, lin_kv::datum, models::Bounds, search_limits};
-use crate::{Call, Findings, Outcome, Test};
+use crate::{Call, Findings, Outcome, Test, finding_kind};
 
 /// A report shows at most this many transactions of a cycle.
 const MAX_LISTED: usize = 12;
@@ -93,7 +93,7 @@ impl Workload for Txn {
                     "{model} is not checked: Synod knows that it holds only if {stronger} does, which is violated"
                 )),
                 Verdict::Violated(kinds) => {
-                    let kind = format!("not {model}");
+                    let kind = finding_kind::violation_of(model);
                     let anomaly = report.anomalies.iter().find(|anomaly| kinds.contains(&anomaly.kind));
                     let shown =
                         anomaly.map_or(&[][..], |it| &it.transactions[..it.transactions.len().min(MAX_LISTED)]);

@@ -11,7 +11,7 @@ use std::{
 
 use serde_json::{Map, Value};
 
-use crate::{Call, Findings, Outcome, workloads::integer};
+use crate::{Call, Findings, Outcome, finding_kind, workloads::integer};
 
 /// A commit has this long to reach the other nodes, because the workload has no rule of recency.
 const SPREADS_IN: Duration = Duration::from_secs(1);
@@ -239,7 +239,7 @@ fn check_committed(
         // A node may name the next offset to read, and 0 for a log without a commit.
         if offset > begun.map(|(_, offset)| offset.saturating_add(1)).max().unwrap_or(0) {
             let text = || format!("no client had committed offset {offset} of log {key}");
-            findings.doubt("offset never committed", &[call], &text);
+            findings.doubt(finding_kind::OFFSET_NEVER_COMMITTED, &[call], &text);
         }
     }
     let list = &calls[call];
@@ -257,7 +257,7 @@ fn check_committed(
         if integer(&offsets[key]).unwrap_or(0) < min {
             let text =
                 || format!("offset {min} of log {key} was committed, and the list has {}", offsets[key]);
-            findings.doubt("lost commit", &[expected, call], &text);
+            findings.doubt(finding_kind::LOST_COMMIT, &[expected, call], &text);
         }
     }
 }
