@@ -48,7 +48,7 @@ pub trait Summary<N: Node> {
 pub use Summary as Chronicle;
 pub(crate) use firsts::WithFirsts;
 pub use leaders::{Elected, Leaders};
-pub use waits::Waits;
+pub use waits::{Waits, waiting_call};
 
 /// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives the warning.
 #[doc(hidden)]

@@ -1,5 +1,5 @@
 //! Finds the call that waited longest across a change of leader.
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, fmt::Display, time::Duration};
 
 use synod_protocol::{Answer, Caller, ClientId, Node, NodeId, Step, StepKind, Time};
 
@@ -108,12 +108,18 @@ impl<R: Clone> Waits<R> {
         let Wait { client, call: Call { request, change, .. }, took, is_answered } = longest;
         let (before, after) = change?;
         let took = took.as_secs_f64();
-        let describe = describe(&request);
+        let call = waiting_call(client, &describe(&request));
         let in_vain = if is_answered { "" } else { " without a response" };
         Some(format!(
-            "longest wait over a change of leader: {took:.3} s{in_vain}, by {client} for `{describe}`, while {after} took over from {before}"
+            "longest wait over a change of leader: {took:.3} s{in_vain}, {call}, while {after} took over from {before}"
         ))
     }
+}
+
+/// Names the call in the line about the longest wait. `synod run --otlp` finds that line by this text, to add the id of the call's trace.
+#[doc(hidden)]
+pub fn waiting_call(client: impl Display, request: &str) -> String {
+    format!("by {client} for `{request}`")
 }
 
 #[cfg(test)]

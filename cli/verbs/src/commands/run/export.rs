@@ -6,7 +6,7 @@ use std::{
 
 use anstream::eprintln;
 use serde_json::{Value, json};
-use synod_lab_core::styles::DIM;
+use synod_lab_core::{styles::DIM, summary::waiting_call};
 use synod_protocol::Time;
 pub(super) use synod_telemetry::live::Target;
 use synod_telemetry::{
@@ -149,7 +149,5 @@ impl Exported {
 fn mentions_wait(text: &str, title: &str, lasted: Duration) -> bool {
     let call = title.rsplit_once(' ').and_then(|(asked, call)| Some((asked, call.split_once('#')?.0)));
     let lasted = format!(" {:.3} s", lasted.as_secs_f64());
-    call.is_some_and(|(asked, client)| {
-        text.contains(&format!(" by {client} for `{asked}`")) && text.contains(&lasted)
-    })
+    call.is_some_and(|(asked, client)| text.contains(&waiting_call(client, asked)) && text.contains(&lasted))
 }
