@@ -265,6 +265,10 @@ pub enum HistoryError {
 /// The remedy that errors name for a line that is not an operation.
 pub(crate) const LEAVE_OUT: &str = "leave out lines that are not operations, for example with";
 
+/// Stands between the field and the function in the error for a field that is not understood. `NoOperation` has room only for a text, so
+/// `possible_key` finds the field by this.
+const FIELD_OF_FUNCTION: &str = "` of this `";
+
 impl HistoryError {
     /// Reports a line of text among JSON objects.
     pub(crate) fn no_json(line: usize, text: &str) -> Self {
@@ -290,7 +294,7 @@ impl HistoryError {
         let found = brief(found);
         let function = brief(function);
         let reason = format!(
-            "`{field}` of this `{function}` is {found}, which may change the verdict and is not understood; {remedy}; if it \
+            "`{field}{FIELD_OF_FUNCTION}{function}` is {found}, which may change the verdict and is not understood; {remedy}; if it \
              makes no difference, remove it"
         );
         Self::NoOperation { line, reason }
@@ -300,7 +304,7 @@ impl HistoryError {
     #[doc(hidden)]
     pub fn possible_key(&self) -> Option<&str> {
         let Self::NoOperation { reason, .. } = self else { return None };
-        let (field, _) = reason.strip_prefix('`')?.split_once("` of this `")?;
+        let (field, _) = reason.strip_prefix('`')?.split_once(FIELD_OF_FUNCTION)?;
         Some(field).filter(|field| crate::format::fields::may_be_key(field))
     }
 
