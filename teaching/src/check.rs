@@ -2,7 +2,7 @@
 //!
 //! A *part* is one graded check, and a solution *loses* it by failing. A `Desk` is the lab's build directory, in which solutions are
 //! built and graded. `Bodies` selects the version of the student's functions that is graded.
-use crate::{Bodies, Desk, DeskOptions, Format, Grade, Project, Result, Submission};
+use crate::{Bodies, Desk, DeskOptions, Format, Grade, Project, Result, Submission, cut::TODO_PREFIX};
 
 /// The maximum number of steps in the feedback on a typical mistake.
 const MAX_STEPS: usize = 30;
@@ -38,9 +38,9 @@ pub fn check(
         print(&if shows_all || !is_right { row + &Format::Text.write(&[grade]) } else { row })
     };
     expect("the reference gets all points", Bodies::Reference, &|grade| grade.points == grade.of)?;
+    let todo_panic = format!("not yet implemented: {TODO_PREFIX}");
     expect("`todo!` gets none, and the first part says what to write", Bodies::Todo, &|grade| {
-        grade.points == 0
-            && grade.failed().any(|(_, feedback)| feedback.text.contains("not yet implemented: write `"))
+        grade.points == 0 && grade.failed().any(|(_, feedback)| feedback.text.contains(&todo_panic))
     })?;
     expect("empty bodies get none", Bodies::Empty, &|grade| grade.points == 0 && grade.problem.is_none())?;
     for mistake in &lab.mistakes {

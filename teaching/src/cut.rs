@@ -16,6 +16,9 @@ use crate::{
     source::{self, Function, Parameter, as_body, renamed, spliced},
 };
 
+/// Begins the message of the `todo!` in a function that the student must write. The function's name follows.
+pub(crate) const TODO_PREFIX: &str = "write `";
+
 /// The contents of the student's function bodies.
 #[derive(Clone, Copy, Debug)]
 pub enum Bodies<'a> {
@@ -122,7 +125,7 @@ impl Cut {
         let name = self.write.name();
         let body = match bodies {
             Bodies::Empty if self.function.output.is_none() => String::new(),
-            Bodies::Todo | Bodies::Empty => as_body(&format!("todo!(\"write `{name}`\")"), ""),
+            Bodies::Todo | Bodies::Empty => as_body(&format!("todo!(\"{TODO_PREFIX}{name}`\")"), ""),
             Bodies::Reference => self.solution_body(&self.body)?,
             Bodies::Mistaken(mistake) => {
                 self.solution_body(&self.body.replace(&mistake.replace, &mistake.by))?

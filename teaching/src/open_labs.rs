@@ -277,7 +277,22 @@ impl<'a> Grader<'a> {
     }
 }
 
+/// The judge's feedback has this if a node exited. It is a copy, so that `cargo lab` need not compile the judge's crates.
+const EXITED_WITH_CODE: &str = "exited with code";
+
 /// An edit that only crashes the node proves nothing about a part.
 fn is_a_crash(feedback: &str) -> bool {
-    feedback.contains("exited with code")
+    feedback.contains(EXITED_WITH_CODE)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_crash_is_recognised_by_the_text_that_the_judge_prints() {
+        let original = Path::new(env!("CARGO_MANIFEST_DIR")).join("../lab/programs/src/lib.rs");
+        let source = fs::read_to_string(original).expect("the checkout has it");
+        assert!(source.contains(&format!("const EXITED_WITH_CODE: &str = {EXITED_WITH_CODE:?};")));
+    }
 }

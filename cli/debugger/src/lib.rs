@@ -32,6 +32,10 @@ impl Answer {
     }
 }
 
+/// Begins the command that the timeline of a student's run offers. The judge writes it, and `synod play` recognises such a page by it.
+#[doc(hidden)]
+pub const LAB_PLAY_COMMAND: &str = "`cargo lab play ";
+
 /// The modules of the page, each after those that it imports from.
 const MODULES: &[&str] = &[
     include_str!("page/controls.js"),

@@ -120,7 +120,10 @@ fn in_thread(work: Box<dyn FnOnce() + Send>) -> io::Result<()> {
 }
 
 fn exited(status: ExitStatus) -> String {
-    status.code().map_or_else(|| format!("was ended by {status}"), |code| format!("exited with code {code}"))
+    status.code().map_or_else(
+        || format!("was ended by {status}"),
+        |code| format!("{} {code}", crate::EXITED_WITH_CODE),
+    )
 }
 
 fn read_lines(stdout: &mut dyn BufRead, mut printed: Box<dyn FnMut(Printed) -> bool + Send>) {

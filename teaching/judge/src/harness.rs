@@ -103,7 +103,8 @@ fn print_feedback(part: &Part, feedback: &Story) {
     if let Ok(Some(film)) = caught(|| feedback.film()) {
         let path = folder.join(format!("{}.html", part.name));
         // `synod play` has only the reference's code, so the timeline offers the project's own debugger.
-        let film = film.replace("`synod play ${word} ", &format!("`cargo lab play {} ", part.name));
+        let command = format!("{}{} ", synod_cli_debugger::LAB_PLAY_COMMAND, part.name);
+        let film = film.replace("`synod play ${word} ", &command);
         match kept.and_then(|()| fs::write(&path, film)) {
             Ok(()) => println!("  film:  {OPEN} {}", path.display()),
             Err(error) => println!("  the timeline was not written: {}: {error}", path.display()),

@@ -201,7 +201,7 @@ fn replay_in_timeline(file: &Path) -> Result<Option<String>, Failure> {
         return Ok(None);
     }
     let page = String::from_utf8_lossy(&bytes);
-    if page.contains("`cargo lab play ") {
+    if page.contains(synod_cli_debugger::LAB_PLAY_COMMAND) {
         return Err(Failure::usage(anyhow::anyhow!(
             "{}: this is a run of a student's code, which this program lacks; use `cargo lab play` in the lab's project",
             file.display()

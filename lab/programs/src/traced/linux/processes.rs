@@ -94,7 +94,7 @@ impl Traced {
     /// Waits until any thread stops or ends. It returns a stop, and records an end.
     fn next_event(&mut self) -> Tracing<Option<WaitStatus>> {
         let (thread, how) = match self.group.wait() {
-            Ok(WaitStatus::Exited(thread, code)) => (thread, format!("exited with code {code}")),
+            Ok(WaitStatus::Exited(thread, code)) => (thread, format!("{} {code}", crate::EXITED_WITH_CODE)),
             Ok(WaitStatus::Signaled(thread, signal, _)) => (thread, format!("was killed by {signal}")),
             // `nix` has no names for these signals, and so cannot pass them on.
             Err(Errno::EINVAL) => return unsupported("a real-time signal"),
