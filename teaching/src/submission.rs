@@ -106,10 +106,11 @@ mod tests {
             "fn f() { { static CALLS: u8 = 0; } }",
         ] {
             let why = admitted(&format!("//! A.\n{code}")).unwrap_err();
-            assert!(why.starts_with("src/solution.rs:2: a solution may not have the word"), "{why}");
+            assert!(why.starts_with("src/solution.rs:2: "), "{why}");
         }
+        insta::assert_snapshot!(admitted("mod a;").unwrap_err(), @"src/solution.rs:1: a solution may not have the word `mod`: it computes with its arguments, `core` and `alloc` alone. Unit tests belong in `#[cfg(test)] mod tests { … }` at the top level of the file");
         assert_eq!(admitted("// extern\nconst A: &'static str = \"mod\"; fn included() {}"), Ok(()));
-        assert!(admitted("fn f() {\n").unwrap_err().starts_with("it does not compile: src/solution.rs:1"));
+        insta::assert_snapshot!(admitted("fn f() {\n").unwrap_err(), @"it does not compile: src/solution.rs:1: a bracket, a quote or a comment is not closed, or a character is stray");
         assert!(admitted("#!/* \nextern crate std; // */").is_err());
     }
 

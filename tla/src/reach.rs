@@ -192,6 +192,12 @@ mod tests {
         };
         assert_eq!(compare("A!Up", "A!Up"), Ok(()));
         let complaints = compare("A!Up", "A!Down").unwrap_err();
-        assert!(complaints.contains("part = '''A!Up'''") && complaints.contains("remove its row: A!Down"));
+        insta::assert_snapshot!(complaints, @r#"
+        no model takes this; add one that does, or this row:
+        [[unreached]]
+        part = '''A!Up'''
+        why = ""
+        a model takes this, or the spec lacks it; remove its row: A!Down
+        "#);
     }
 }

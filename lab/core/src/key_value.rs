@@ -123,12 +123,14 @@ mod tests {
         }
         let refused = |name: &str, value: &str| {
             let words = WorkloadParams::from([(name.to_owned(), value.to_owned())]);
-            read(&words).expect_err("it makes no sense").to_string()
+            read(&words).expect_err("it makes no sense")
         };
-        assert!(refused("key", "3").contains("there is no load.key; this algorithm has keys, skew"));
-        assert!(refused("reads", "101").contains("the percentage of calls that read"));
+        assert!(matches!(refused("key", "3"), KnobError::Load { name, .. } if name == "key"));
+        insta::assert_snapshot!(refused("reads", "101"), @r#"load.reads cannot be "101"; write the percentage of calls that read"#);
         for (name, value) in [("keys", "0"), ("skew", "steep"), ("values", "few 0"), ("values", "few")] {
-            assert!(refused(name, value).starts_with(&format!("load.{name} cannot be \"{value}\"; write")));
+            let error = refused(name, value);
+            let KnobError::Value { name: setting, value: found, .. } = error else { panic!("{error}") };
+            assert_eq!((setting, found.as_str()), (format!("load.{name}"), value));
         }
     }
 }

@@ -317,7 +317,8 @@ mod tests {
             assert_eq!(cut.moments().len() as u64, lines);
         }
         let text = summary_of(10_000, false).text(false);
-        assert_eq!((text.len(), text[13].contains("9981 more lines")), (20, true), "{text:?}");
+        assert_eq!(text.len(), 20);
+        insta::assert_snapshot!(text[13].trim_start(), @"…  9981 more lines (--verbose shows them)");
         assert!(text[19].ends_with("line 9999"), "{text:?}");
     }
 }

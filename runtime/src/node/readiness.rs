@@ -376,7 +376,8 @@ mod tests {
         let master = |epoch| (4, Some(Standing { leads: true, epoch, ..Standing::default() }));
         let server = |epoch| (1, Some(Standing { is_in_chain: true, epoch, ..Standing::default() }));
         assert_eq!(node.next(view("middle", 1, 3), &[server(1)]).0, "it reaches no master that leads");
-        assert!(node.next(view("middle", 1, 3), &[master(2), server(1)]).0.contains("latest epoch"));
+        let (reason, _) = node.next(view("middle", 1, 3), &[master(2), server(1)]);
+        insta::assert_snapshot!(reason, @"it has not heard of the chain's latest epoch");
         let (_, lines) = node.next(view("joining", 3, 3), &[master(3), server(3)]);
         assert_eq!(lines, "n2 begins to catch up from index 3");
         node.2.push(("restored", 1));

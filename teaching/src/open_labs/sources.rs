@@ -132,7 +132,7 @@ mod tests {
             ["notes.pdf", "a/main.go", "a/raft/log.go", "a/old/node.py", "a/target/big", "a/.git/HEAD"];
         let files = ["main.go", "old/node.py", "raft/log.go"].map(String::from).to_vec();
         assert_eq!(found(&nested), Ok((Language::Go, files)));
-        assert!(found(&["synod_node/node.py", "mynode.py"]).unwrap_err().starts_with("there is no node.py"));
-        assert!(found(&["node.py", "src/main.rs"]).unwrap_err().ends_with("keep one"));
+        insta::assert_snapshot!(found(&["synod_node/node.py", "mynode.py"]).unwrap_err(), @"there is no node.py, main.go or src/main.rs");
+        insta::assert_snapshot!(found(&["node.py", "src/main.rs"]).unwrap_err(), @"it has more than one node.py, main.go or src/main.rs: keep one");
     }
 }

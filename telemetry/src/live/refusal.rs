@@ -203,6 +203,6 @@ mod tests {
         assert_eq!((300..600).filter(is_retryable).collect::<Vec<_>>(), [429, 502, 503, 504]);
         let mut moved = answer(308);
         moved.headers.insert(LOCATION, HeaderValue::from_static("http://there/v1/traces"));
-        assert!(Refusal::of_http(&moved).why.ends_with("name http://there/v1/traces instead"), "{moved:?}");
+        insta::assert_snapshot!(Refusal::of_http(&moved).why, @"HTTP 308 Permanent Redirect: name http://there/v1/traces instead");
     }
 }

@@ -52,14 +52,11 @@ mod tests {
     fn only_ranges_of_whole_numbers_are_expanded() {
         let over: Over = "a = 1..3, 10,1ms..5ms,7..=8".parse().expect("it is a list");
         assert_eq!((&*over.setting, over.values.join(" ")), ("a", "1 2 3 10 1ms..5ms 7 8".to_owned()));
-        for (text, expected) in [
-            ("nodes", "SETTING=VALUES"),
-            ("=3", "SETTING=VALUES"),
-            ("nodes=3,,5", "missing"),
-            ("nodes=5..3", "write 3..5"),
-            ("nodes=0..18446744073709551615", "more than 1000"),
-        ] {
-            assert!(text.parse::<Over>().is_err_and(|why| why.contains(expected)), "{text}");
-        }
+        let refused = |text: &str| text.parse::<Over>().expect_err(text);
+        insta::assert_snapshot!(refused("nodes"), @"write SETTING=VALUES, such as nodes=3,5,7 or clients=1..10");
+        insta::assert_snapshot!(refused("=3"), @"write SETTING=VALUES, such as nodes=3,5,7 or clients=1..10");
+        insta::assert_snapshot!(refused("nodes=3,,5"), @"a value is missing; write SETTING=VALUES, such as nodes=3,5,7 or clients=1..10");
+        insta::assert_snapshot!(refused("nodes=5..3"), @"5..3 is empty; write 3..5");
+        insta::assert_snapshot!(refused("nodes=0..18446744073709551615"), @"there are more than 1000 values; list fewer, such as 10,100,1000");
     }
 }

@@ -174,9 +174,8 @@ mod tests {
             Some(longest)
         );
         // A call that is still pending at the end counts too.
-        assert!(
-            longest_wait_line(&[(1, 9, Some(12)), (2, 7, None), (3, 19, None)])
-                .is_some_and(|line| line.contains("by c2"))
-        );
+        let pending =
+            longest_wait_line(&[(1, 9, Some(12)), (2, 7, None), (3, 19, None)]).expect("a call waits");
+        insta::assert_snapshot!(pending, @"longest wait over a change of leader: 12.000 s without a response, by c2 for `it`, while n2 took over from n1");
     }
 }

@@ -72,9 +72,17 @@ mod tests {
             Some("n1 is asked, and does not do the same each time:\n  once: Send(n2)\n  then: Send(n3)")
         );
         let fewer = [boot.clone(), step("n1 is asked", &["Persist"])];
-        assert!(difference_from(&fewer).is_some_and(|text| text.ends_with("then: nothing more")));
+        insta::assert_snapshot!(difference_from(&fewer).unwrap(), @r"
+        n1 is asked, and does not do the same each time:
+          once: Send(n2)
+          then: nothing more
+        ");
         let other = [boot.clone(), step("n2 is asked", &[])];
-        assert!(difference_from(&other).is_some_and(|text| text.starts_with("The first step that differs")));
+        insta::assert_snapshot!(difference_from(&other).unwrap(), @r"
+        The first step that differs:
+          once: n1 is asked
+          then: n2 is asked
+        ");
         assert_eq!(difference_from(&[boot]).as_deref(), Some("one of them is longer"));
     }
 }

@@ -256,8 +256,6 @@ mod tests {
             "line 3: this row has 4 cells and the header 3, so `7` belongs to no column; put quotes around a value with a `,` in \
              it, or give the column a name"
         );
-        assert!(
-            refused("client,op,value\n1,put,\"5\n\n").starts_with("line 2: this row has an unclosed quote; ")
-        );
+        insta::assert_snapshot!(refused("client,op,value\n1,put,\"5\n\n"), @"line 2: this row has an unclosed quote; close it, or write a quote within quotes twice");
     }
 }

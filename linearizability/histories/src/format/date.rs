@@ -1,5 +1,13 @@
 //! Dates as programs write them, by ISO 8601 and RFC 3339: `2024-05-01T12:00:00.000314Z`.
 
+// The reasons why a text that looks like a date is refused.
+const NO_SUCH_DAY: &str = "there is no such day";
+const NO_TIME: &str = "a time such as T12:00:00 must follow the day";
+const NO_SUCH_TIME: &str = "there is no such time of day";
+const BAD_FRACTION: &str = "a fraction of a second has one to nine digits";
+const BAD_OFFSET: &str = "only Z or an offset such as +02:00 may follow the time";
+const YEAR_OUT_OF_RANGE: &str = "only the years from 1970 to 2261 are read; leave an unknown time empty";
+
 /// A moment, in nanoseconds since the beginning of 1970.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Date {
@@ -23,21 +31,21 @@ pub(super) fn parse(text: &str) -> Option<Result<Date, &'static str>> {
 
 fn moment([year, month, day]: [i64; 3], rest: &str) -> Result<Date, &'static str> {
     if !(1..=12).contains(&month) || !(1..=days_in(year, month)).contains(&day) {
-        return Err("there is no such day");
+        return Err(NO_SUCH_DAY);
     }
-    let (seconds, rest) = time_of_day(rest).ok_or("a time such as T12:00:00 must follow the day")?;
+    let (seconds, rest) = time_of_day(rest).ok_or(NO_TIME)?;
     let [hour, minute, second] = seconds;
     if hour > 23 || minute > 59 || second > 60 {
-        return Err("there is no such time of day");
+        return Err(NO_SUCH_TIME);
     }
-    let (mut fraction, rest) = fraction(rest).ok_or("a fraction of a second has one to nine digits")?;
-    let offset = offset(rest).ok_or("only Z or an offset such as +02:00 may follow the time")?;
+    let (mut fraction, rest) = fraction(rest).ok_or(BAD_FRACTION)?;
+    let offset = offset(rest).ok_or(BAD_OFFSET)?;
     let mut seconds = days_before(year, month, day) * DAY + hour * 3_600 + minute * 60 + second;
     seconds -= offset.unwrap_or(0);
     if second == 60 {
         // Days have no room for a leap second, so it is the last moment of the second before.
         if offset.is_some() && seconds % DAY != 0 {
-            return Err("there is no such time of day");
+            return Err(NO_SUCH_TIME);
         }
         seconds -= 1;
         fraction = SECOND - 1;
@@ -45,7 +53,7 @@ fn moment([year, month, day]: [i64; 3], rest: &str) -> Result<Date, &'static str
     let nanoseconds = seconds.checked_mul(SECOND).and_then(|whole| whole.checked_add(fraction));
     match nanoseconds.map(u64::try_from) {
         Some(Ok(nanoseconds)) => Ok(Date { nanoseconds, has_offset: offset.is_some() }),
-        _ => Err("only the years from 1970 to 2261 are read; leave an unknown time empty"),
+        _ => Err(YEAR_OUT_OF_RANGE),
     }
 }
 
@@ -151,7 +159,7 @@ mod tests {
     #[track_caller]
     fn refuses(text: &str, reason: &str) {
         let error = parse(text).expect("it looks like a date").expect_err(text);
-        assert!(error.contains(reason), "{text}: {error}");
+        assert_eq!(error, reason, "{text}");
     }
 
     #[test]
@@ -177,8 +185,8 @@ mod tests {
         reads("2024-05-01T12:00:00.000314Z", 1_714_564_800, 314_000);
         reads("2024-05-01 12:00:00.123456789Z", 1_714_564_800, 123_456_789);
         reads("2024-05-01t12:00:00,5z", 1_714_564_800, 500_000_000);
-        refuses("2024-05-01T12:00:00.1234567890Z", "one to nine digits");
-        refuses("2024-05-01T12:00:00.Z", "one to nine digits");
+        refuses("2024-05-01T12:00:00.1234567890Z", BAD_FRACTION);
+        refuses("2024-05-01T12:00:00.Z", BAD_FRACTION);
     }
 
     #[test]
@@ -189,7 +197,7 @@ mod tests {
         reads("2023-12-31T00:00:00Z", 1_703_980_800, 0);
         reads("2100-03-01T00:00:00Z", 4_107_542_400, 0);
         for day in ["2023-02-29", "2100-02-29", "2024-02-30"] {
-            refuses(&format!("{day}T00:00:00Z"), "no such day");
+            refuses(&format!("{day}T00:00:00Z"), NO_SUCH_DAY);
         }
     }
 
@@ -210,7 +218,7 @@ mod tests {
         assert!(has_offset("2024-05-01T12:00:00Z") && has_offset("2024-05-01T12:00:00-00:00"));
         assert!(!has_offset("2024-05-01T12:00:00"));
         for wrong in ["+24:00", "+02:60", "+02:", "+2", "+02:000", "CEST", "Zulu", "é"] {
-            refuses(&format!("2024-05-01T12:00:00{wrong}"), "an offset such as");
+            refuses(&format!("2024-05-01T12:00:00{wrong}"), BAD_OFFSET);
         }
     }
 
@@ -218,23 +226,23 @@ mod tests {
     fn a_leap_second_comes_before_the_next_day() {
         reads("2016-12-31T23:59:60.5Z", 1_483_228_799, 999_999_999);
         reads("2017-01-01T00:59:60+01:00", 1_483_228_799, 999_999_999);
-        refuses("2016-12-31T12:00:60Z", "no such time");
+        refuses("2016-12-31T12:00:60Z", NO_SUCH_TIME);
     }
 
     #[test]
     fn nonsense_is_refused() {
         for day in ["2024-13-01", "2024-00-01", "2024-04-31", "2024-04-00"] {
-            refuses(&format!("{day}T00:00:00Z"), "no such day");
+            refuses(&format!("{day}T00:00:00Z"), NO_SUCH_DAY);
         }
         for time in ["24:00:00", "12:60:00", "12:00:61"] {
-            refuses(&format!("2024-05-01T{time}Z"), "no such time");
+            refuses(&format!("2024-05-01T{time}Z"), NO_SUCH_TIME);
         }
         for time in ["", "T", "T12", "T12:00", "T12:00Z", "X12:00:00", "T1é:00:00"] {
-            refuses(&format!("2024-05-01{time}"), "must follow the day");
+            refuses(&format!("2024-05-01{time}"), NO_TIME);
         }
         // Some languages write this date for "never".
-        refuses("0001-01-01T00:00:00Z", "from 1970 to 2261");
-        refuses("9999-12-31T23:59:59Z", "from 1970 to 2261");
+        refuses("0001-01-01T00:00:00Z", YEAR_OUT_OF_RANGE);
+        refuses("9999-12-31T23:59:59Z", YEAR_OUT_OF_RANGE);
         for other in [
             "",
             "soon",

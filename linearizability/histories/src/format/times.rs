@@ -237,9 +237,6 @@ mod tests {
         let mut times = Times::of([(1, "0.25"), (2, "9223372036854775807")].into_iter(), None);
         assert!(times.read(1, "0.25").expect("a time") > 0);
         let error = times.read(2, "9223372036854775807").expect_err("there is no room").to_string();
-        assert!(
-            error.starts_with("line 2: `9223372036854775807` is too large for times with 2 digits"),
-            "{error}"
-        );
+        insta::assert_snapshot!(error, @"line 2: `9223372036854775807` is too large for times with 2 digits after the point; leave an unknown `end` empty");
     }
 }

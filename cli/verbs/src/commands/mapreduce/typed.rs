@@ -155,6 +155,6 @@ mod tests {
             assert_eq!(translated(same).as_deref(), Ok(same));
         }
         let error = translated("synod mapreduce streaming -libjars a.jar").expect_err("no Java");
-        assert!(error.starts_with("-libjars is not supported: "), "{error}");
+        insta::assert_snapshot!(error, @"-libjars is not supported: no Java classes run here: leave it out");
     }
 }
