@@ -21,7 +21,7 @@ use synod_lab::{
 };
 
 use crate::{
-    SHORT, exits, fails, folder, has, json_of, names_in, refuses, stderr, stdout, synod, usage_error,
+    SHORT, exits, fails, folder, json_of, names_in, stderr, stdout, synod, usage_error, usage_errors,
     write_file,
 };
 
@@ -29,71 +29,170 @@ use crate::{
 #[ignore = "slow"]
 fn flags_that_make_no_sense_are_refused() {
     let dir = folder("flags");
-    for (line, expected) in [
-        ("run raft --nodes 0", "--nodes"),
-        ("run raft --nodes five", "--nodes"),
-        ("run 2pc --nodes 0", "0 is not in 1..=1000"),
-        ("run 3pc --nodes 0", "0 is not in 1..=1000"),
-        ("run paxos-commit --nodes 0", "0 is not in 1..=1000"),
-        ("run paxos-commit --nodes 4294967296", "4294967296 is not in 1..=1000"),
-        ("sweep 2pc --nodes 0 --seeds 1", "--nodes"),
-        ("check 2pc --nodes 0", "0 is not in 1..=9"),
-        ("check 3pc --nodes 0", "0 is not in 1..=9"),
-        ("check paxos-commit --nodes 0", "0 is not in 1..=9"),
+    let lines = [
+        "run raft --nodes 0",
+        "run raft --nodes five",
+        "run 2pc --nodes 0",
+        "run 3pc --nodes 0",
+        "run paxos-commit --nodes 0",
+        "run paxos-commit --nodes 4294967296",
+        "sweep 2pc --nodes 0 --seeds 1",
+        "check 2pc --nodes 0",
+        "check 3pc --nodes 0",
+        "check paxos-commit --nodes 0",
         // `chain-raft` defines no model-checking scopes, so `check` does not offer it.
-        ("check chain-raft", "invalid value 'chain-raft' for '<ALGORITHM>'"),
-        ("run paxos --nodes 0", "0 is not in 1..=1000"),
-        ("run multipaxos --nodes 0", "0 is not in 1..=1000"),
-        ("run chain --nodes 0", "0 is not in 1..=1000"),
-        ("run craq --nodes 1001", "1001 is not in 1..=1000"),
-        ("run chain-raft --nodes 1", "nodes=1: chain-raft needs 2 nodes at least"),
-        ("run chain-raft --set nodes=1", "nodes=1: chain-raft needs 2 nodes at least"),
-        ("run multipaxos --set nodes=0", "nodes=0: multipaxos needs 1 nodes at least"),
-        ("run multipaxos --set node.window=0", "--set node.window=0: window, max_slots_per_message and"),
-        ("run multipaxos --set node.window=-1", "invalid value: "),
-        (
-            "run multipaxos --set node.windows=1",
-            "a node has no setting \"windows\" there; there are election_timeout,",
-        ),
-        ("run multipaxos --set node.quorums.phase_1=1", "need not share a member"),
-        (
-            "run multipaxos --set node.members=[1,2,3]",
-            "n4 is one of 5 nodes but is missing from this configuration",
-        ),
-        ("run paxos --set node.quorums.phase_2=2", "need not share a member"),
-        ("run paxos --set node.members=[1,2,3,4,4]", "listed twice"),
-        ("run raft --set node.members=[]", "at least one member"),
-        ("run raft --set node.max_appends_in_flight=0", "must be at least 1"),
-        ("run raft --set node.heartbeat_interval=soon", "invalid value: write a time, such as 50ms"),
-        ("run raft --set node.election_timeout=2s", "write a range of times, such as 150ms..300ms"),
-        ("run chain --set node.servers=[]", "a chain needs at least one server"),
-        ("run chain --set node.servers=[1,2,1]", "listed twice"),
-        ("run craq --set node.least=5", "no chain is long enough to answer"),
-        ("run chain --set node.master=9", "n5 is one of 5 nodes but is missing"),
-        ("run chain-raft --set node.chain.least=0", "no chain is long enough to answer"),
-        ("sweep multipaxos --set node.window=0", "--set node.window=0: window, max_slots_per_message and"),
-        ("sweep crdt --set node.replication=gossip", "invalid value: "),
-        (
-            "run crdt --set node.type=tag",
-            "load.type cannot be \"tag\"; write votes, tags, title, text or folders",
-        ),
-        ("run crdt --set node.kind=tags", "a node has no setting \"kind\" there; there are "),
-        ("run raft --faults crash,earthquake", "there is no fault class \"earthquake\"; there are loss"),
-        ("run raft --clients 0", "--clients"),
-        ("run raft --ops 0", "--ops"),
-        ("run raft --sim-time soon", "write 60s, 5m or 1500ms"),
-        ("run raft --sim-time 0s", "between a millisecond and a week"),
-        ("run raft --seed -1", "a seed is a whole number from 0 on"),
-        ("run raftt", "raft"),
-        ("run", "which algorithm? `synod run raft`"),
-        ("rnu raft", "unrecognized subcommand 'rnu'"),
-        ("run raft --otlp ::::", "--otlp"),
-        ("run raft --scenario nowhere.toml", "--scenario nowhere.toml"),
-        ("run raft --scenario x.toml --swarm", "--swarm"),
-        ("run raft --swarm --scenario s.toml", "--swarm"),
-    ] {
-        refuses(&dir, line, expected);
-    }
+        "check chain-raft",
+        "run paxos --nodes 0",
+        "run multipaxos --nodes 0",
+        "run chain --nodes 0",
+        "run craq --nodes 1001",
+        "run chain-raft --nodes 1",
+        "run chain-raft --set nodes=1",
+        "run multipaxos --set nodes=0",
+        "run multipaxos --set node.window=0",
+        "run multipaxos --set node.window=-1",
+        "run multipaxos --set node.windows=1",
+        "run multipaxos --set node.quorums.phase_1=1",
+        "run multipaxos --set node.members=[1,2,3]",
+        "run paxos --set node.quorums.phase_2=2",
+        "run paxos --set node.members=[1,2,3,4,4]",
+        "run raft --set node.members=[]",
+        "run raft --set node.max_appends_in_flight=0",
+        "run raft --set node.heartbeat_interval=soon",
+        "run raft --set node.election_timeout=2s",
+        "run chain --set node.servers=[]",
+        "run chain --set node.servers=[1,2,1]",
+        "run craq --set node.least=5",
+        "run chain --set node.master=9",
+        "run chain-raft --set node.chain.least=0",
+        "sweep multipaxos --set node.window=0",
+        "sweep crdt --set node.replication=gossip",
+        "run crdt --set node.type=tag",
+        "run crdt --set node.kind=tags",
+        "run raft --faults crash,earthquake",
+        "run raft --clients 0",
+        "run raft --ops 0",
+        "run raft --sim-time soon",
+        "run raft --sim-time 0s",
+        "run raft --seed -1",
+        "run raftt",
+        "run",
+        "rnu raft",
+        "run raft --otlp ::::",
+        "run raft --scenario nowhere.toml",
+        "run raft --scenario x.toml --swarm",
+        "run raft --swarm --scenario s.toml",
+    ];
+    assert_snapshot!(usage_errors(&dir, &lines), @r#"
+    $ run raft --nodes 0
+    error: invalid value '0' for '--nodes <N>': 0 is not in 1..=1000
+    $ run raft --nodes five
+    error: invalid value 'five' for '--nodes <N>': write a whole number from 1 to 1000
+    $ run 2pc --nodes 0
+    error: invalid value '0' for '--nodes <N>': 0 is not in 1..=1000
+    $ run 3pc --nodes 0
+    error: invalid value '0' for '--nodes <N>': 0 is not in 1..=1000
+    $ run paxos-commit --nodes 0
+    error: invalid value '0' for '--nodes <N>': 0 is not in 1..=1000
+    $ run paxos-commit --nodes 4294967296
+    error: invalid value '4294967296' for '--nodes <N>': 4294967296 is not in 1..=1000
+    $ sweep 2pc --nodes 0 --seeds 1
+    error: unexpected argument '--nodes' found
+    $ check 2pc --nodes 0
+    error: invalid value '0' for '--nodes <N>': 0 is not in 1..=9
+    $ check 3pc --nodes 0
+    error: invalid value '0' for '--nodes <N>': 0 is not in 1..=9
+    $ check paxos-commit --nodes 0
+    error: invalid value '0' for '--nodes <N>': 0 is not in 1..=9
+    $ check chain-raft
+    error: invalid value 'chain-raft' for '<ALGORITHM>'
+      [possible values: raft, paxos, multipaxos, 2pc, 3pc, paxos-commit, chain, craq, broadcast, crdt, mapreduce, abd, dynamo, snapshot, stream, rumour, swim, chord, sharded, spanner, saga, bracha, pbft, supervisor, rpc, basic-raft]
+      tip: a similar value exists: 'chain'
+    $ run paxos --nodes 0
+    error: invalid value '0' for '--nodes <N>': 0 is not in 1..=1000
+    $ run multipaxos --nodes 0
+    error: invalid value '0' for '--nodes <N>': 0 is not in 1..=1000
+    $ run chain --nodes 0
+    error: invalid value '0' for '--nodes <N>': 0 is not in 1..=1000
+    $ run craq --nodes 1001
+    error: invalid value '1001' for '--nodes <N>': 1001 is not in 1..=1000
+    $ run chain-raft --nodes 1
+    error: nodes=1: chain-raft needs 2 nodes at least
+    $ run chain-raft --set nodes=1
+    error: nodes=1: chain-raft needs 2 nodes at least
+    $ run multipaxos --set nodes=0
+    error: nodes=0: multipaxos needs 1 nodes at least
+    $ run multipaxos --set node.window=0
+    error: --set node.window=0: window, max_slots_per_message and max_runs_in_flight must be at least 1
+    $ run multipaxos --set node.window=-1
+    error: --set node.window=-1: invalid value: write a number, such as 1024; invalid value: integer `-1`, expected usize
+    $ run multipaxos --set node.windows=1
+    error: --set node.windows=1: a node has no setting "windows" there; there are election_timeout, heartbeat_interval, kept_behind_snapshot, lease, max_runs_in_flight, max_slots_per_message, members, quorums, snapshot_every, spares, window
+    $ run multipaxos --set node.quorums.phase_1=1
+    error: --set node.quorums.phase_1=1: a phase-1 quorum of 1 and a phase-2 quorum of 3 among 5 need not share a member, and then two values could be chosen: their sizes must add up to more than 5
+    $ run multipaxos --set node.members=[1,2,3]
+    error: --set node.members=[1,2,3]: n4 is one of 5 nodes but is missing from this configuration
+    $ run paxos --set node.quorums.phase_2=2
+    error: --set node.quorums.phase_2=2: a phase-1 quorum of 3 and a phase-2 quorum of 2 among 5 need not share a member, and then two values could be chosen: their sizes must add up to more than 5
+    $ run paxos --set node.members=[1,2,3,4,4]
+    error: --set node.members=[1,2,3,4,4]: a member is listed twice: each has one vote
+    $ run raft --set node.members=[]
+    error: --set node.members=[]: a cluster needs at least one member
+    $ run raft --set node.max_appends_in_flight=0
+    error: --set node.max_appends_in_flight=0: max_entries_per_append and max_appends_in_flight must be at least 1
+    $ run raft --set node.heartbeat_interval=soon
+    error: --set node.heartbeat_interval=soon: invalid value: write a time, such as 50ms
+    $ run raft --set node.election_timeout=2s
+    error: --set node.election_timeout=2s: invalid value: write a range of times, such as 150ms..300ms
+    $ run chain --set node.servers=[]
+    error: --set node.servers=[]: a chain needs at least one server
+    $ run chain --set node.servers=[1,2,1]
+    error: --set node.servers=[1,2,1]: a server is listed twice: each has one place in the chain
+    $ run craq --set node.least=5
+    error: --set node.least=5: least must be at least 1, and at most the number of servers, or no chain is long enough to answer
+    $ run chain --set node.master=9
+    error: --set node.master=9: n5 is one of 5 nodes but is missing from this configuration
+    $ run chain-raft --set node.chain.least=0
+    error: --set node.chain.least=0: least must be at least 1, and at most the number of servers, or no chain is long enough to answer
+    $ sweep multipaxos --set node.window=0
+    sweeping multipaxos seeds 0..1000
+    error: --set node.window=0: window, max_slots_per_message and max_runs_in_flight must be at least 1
+    $ sweep crdt --set node.replication=gossip
+    sweeping crdt seeds 0..1000
+    error: --set node.replication=gossip: invalid value: unknown variant `gossip`, expected one of `state`, `delta`, `op`
+    $ run crdt --set node.type=tag
+    error: load.type cannot be "tag"; write votes, tags, title, text or folders
+    $ run crdt --set node.kind=tags
+    error: --set node.kind=tags: a node has no setting "kind" there; there are exchange_interval, members, most_kept, replication
+    $ run raft --faults crash,earthquake
+    error: invalid value 'crash,earthquake' for '--faults <LIST>': there is no fault class "earthquake"; there are loss, duplication, delay, partition, one-way, crash, disk, clock, torn, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe, disconnect, power-failure
+    $ run raft --clients 0
+    error: invalid value '0' for '--clients <N>': 0 is not in 1..=10000
+    $ run raft --ops 0
+    error: invalid value '0' for '--ops <N>': 0 is not in 1..=10000000
+    $ run raft --sim-time soon
+    error: invalid value 'soon' for '--sim-time <D>': expected number at 0; write 60s, 5m or 1500ms
+    $ run raft --sim-time 0s
+    error: invalid value '0s' for '--sim-time <D>': it must be between a millisecond and a week of virtual time
+    $ run raft --seed -1
+    error: invalid value '-1' for '--seed <N>': a seed is a whole number from 0 on
+    $ run raftt
+    error: invalid value 'raftt' for '<ALGORITHM>'
+      [possible values: raft, paxos, multipaxos, 2pc, 3pc, paxos-commit, chain, craq, chain-raft, broadcast, crdt, mapreduce, abd, dynamo, snapshot, stream, rumour, swim, chord, sharded, spanner, saga, bracha, pbft, supervisor, rpc, basic-raft]
+      tip: a similar value exists: 'raft'
+    $ run
+    error: which algorithm? `synod run raft`, or another: raft, paxos, multipaxos, 2pc, 3pc, paxos-commit, chain, craq, chain-raft, broadcast, crdt, mapreduce, abd, dynamo, snapshot, stream, rumour, swim, chord, sharded, spanner, saga, bracha, pbft, supervisor, rpc, basic-raft
+    $ rnu raft
+    error: unrecognized subcommand 'rnu'
+    $ run raft --otlp ::::
+    error: --otlp: "::::" is not an OTLP endpoint: invalid authority; expected one like http://127.0.0.1:4317
+    $ run raft --scenario nowhere.toml
+    error: --scenario nowhere.toml: there is no such file
+    $ run raft --scenario x.toml --swarm
+    error: the argument '--scenario <FILE>' cannot be used with '--swarm'
+    $ run raft --swarm --scenario s.toml
+    error: the argument '--swarm' cannot be used with '--scenario <FILE>'
+    "#);
     assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 0, "nothing was written");
 }
 
@@ -130,7 +229,7 @@ fn a_folder_that_cannot_be_written_to_is_named_before_the_run() {
     let dir = folder("unwritable");
     write_file(&dir, "file", "in the way");
     let output = exits(&dir, &format!("{SHORT} --out file/inside"), 10);
-    has(&stderr(&output), "--out file/inside: the folder cannot be written to");
+    assert_snapshot!(stderr(&output), @"error: --out file/inside: the folder cannot be written to; name another: Not a directory (os error 20)");
     assert!(output.stdout.is_empty(), "{}", stdout(&output));
     assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 1);
 }
@@ -153,7 +252,9 @@ fn an_endpoint_that_does_not_answer_spoils_no_run() {
     let port = TcpListener::bind("127.0.0.1:0").and_then(|it| it.local_addr()).expect("a free port").port();
     let dir = folder("deaf");
     let output = exits(&dir, &format!("{SHORT} --json --out o --otlp http://127.0.0.1:{port}"), 10);
-    has(&stderr(&output), "--otlp: nothing accepts OTLP over gRPC");
+    let error = stderr(&output).replace(&port.to_string(), "[port]");
+    // The number of the error depends on the system.
+    assert_snapshot!(crate::without_numbers(&error), @"error: --otlp: nothing accepts OTLP over gRPC at http://127.0.0.1:[port]/: Connection refused (os error #); is Jaeger up, and is this its gRPC port (# by default)?");
     let document = json_of(&output);
     assert_eq!(document["verdict"], "holds");
     assert!(document["exported"]["error"].is_string());

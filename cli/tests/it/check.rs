@@ -16,7 +16,7 @@ use insta::assert_snapshot;
 use serde_json::Value;
 use synod_tests_child::labelled;
 
-use crate::{exits, folder, has_all, json_of, prints, program, stderr, stderr_of, stdout, synod};
+use crate::{exits, folder, has, has_all, json_of, prints, program, stderr, stderr_of, stdout, synod};
 
 #[test]
 fn bounds_and_verdict_are_printed_and_the_exit_code_says_the_same() {
@@ -34,7 +34,10 @@ fn bounds_and_verdict_are_printed_and_the_exit_code_says_the_same() {
     let json = json_of(&exits(&folder, "check raft --scope boot --max-states 100 --json", 3));
     assert_eq!((&json["verdict"], &json["exhausted"]), (&Value::from("inconclusive"), &Value::from(false)));
     let cut = stdout(&synod(&folder, "check raft --scope boot --max-states 100"));
-    has_all(&cut, &["? search incomplete", "  covered    every path of up to 3 actions\n"]);
+    assert_snapshot!([labelled(&cut, "covered"), labelled(&cut, "?")].join("\n"), @"
+    covered    every path of up to 3 actions
+    ? search incomplete: no violation in the explored states
+    ");
     exits(&folder, "check raft --scope boot --engine simulation --max-states 2000", 3);
     let scopes = synod(&folder, "check raft --scopes");
     assert!(stdout(&scopes).lines().any(|line| line.starts_with("medium ")), "{}", stdout(&scopes));
@@ -42,7 +45,7 @@ fn bounds_and_verdict_are_printed_and_the_exit_code_says_the_same() {
 
 /// A scope lists what it checks, and not what another configuration would promise.
 #[test]
-fn only_what_is_promised_is_said_to_hold() {
+fn only_what_is_promised_is_reported_to_hold() {
     let folder = folder("check-promised");
     let always = |scope: &str| {
         let text = stdout(&synod(&folder, &format!("check {scope} --max-states 10")));
@@ -70,8 +73,9 @@ fn the_way_to_an_event_is_shown() {
     has_all(&text, &["LEADS TERM 1", "holds"]);
     let command = text.lines().find_map(|line| line.strip_prefix("  synod replay ")).expect("a command");
     let replayed = prints(&folder, &format!("replay {command}"), 0);
-    assert!(replayed.starts_with("  until a leader is elected; nothing was violated"), "{replayed}");
-    assert!(replayed.contains("LEADS TERM 1") && replayed.ends_with("  nothing is violated\n"), "{replayed}");
+    assert_snapshot!(replayed.lines().next().expect("it has a headline"), @"  until a leader is elected; nothing was violated");
+    has(&replayed, "LEADS TERM 1");
+    assert_snapshot!(replayed.lines().last().expect("it has a verdict"), @"  nothing is violated");
     let never = stdout(&synod(&folder, &format!("{boot} --show another-leader-takes-over")));
     assert_snapshot!(never, @"
     raft · scope boot: elections with crash and restart, from the first boot
@@ -106,7 +110,7 @@ fn a_scope_without_calls_names_one_that_has_some() {
 }
 
 #[test]
-fn nonsense_is_refused() {
+fn bad_input_is_refused() {
     let folder = folder("check-nonsense");
     let mut messages = Vec::new();
     for line in [

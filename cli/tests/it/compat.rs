@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use insta::assert_snapshot;
 use synod_tests_child::labelled;
 
-use crate::{copy, exits, folder, has, json_of, own, prints};
+use crate::{copy, exits, folder, json_of, own, prints};
 
 /// Returns a folder of this test's own, with all of these files.
 fn files(test: &str) -> PathBuf {
@@ -20,44 +20,42 @@ fn files(test: &str) -> PathBuf {
 
 #[test]
 fn counterexamples_of_version_0_1_end_as_they_did() {
-    let here = files("compat-replay");
-    for (file, headline, actions) in [
-        (
-            "3pc-seed-2.replay.jsonl",
-            "✗ seed 2: AC1 Agreement violated: of c2.1, n2 decides abort, and n3 decided commit\n",
-            6,
-        ),
-        (
-            "3pc-asynchronous-ac1-agreement.replay.jsonl",
-            "✗ AC1 Agreement violated: of c1.1, n2 decides commit, and n1 decided abort\n",
-            8,
-        ),
-    ] {
-        let replayed = prints(&here, &format!("replay {file}"), 1);
-        assert!(replayed.starts_with(headline), "{replayed}");
-        has(&replayed, &format!("  {actions} actions, in a cluster of "));
-        let document = json_of(&exits(&here, &format!("replay {file} --json"), 1));
+    let dir = files("compat-replay");
+    let mut headlines = Vec::new();
+    for (file, actions) in
+        [("3pc-seed-2.replay.jsonl", 6), ("3pc-asynchronous-ac1-agreement.replay.jsonl", 8)]
+    {
+        let replayed = prints(&dir, &format!("replay {file}"), 1);
+        headlines.extend(replayed.lines().take(2).map(str::to_owned));
+        let document = json_of(&exits(&dir, &format!("replay {file} --json"), 1));
         assert_eq!((&document["as_told"], &document["stopped"]), (&true.into(), &false.into()));
-        let shrunk = json_of(&exits(&here, &format!("shrink {file} --json"), 1));
+        let shrunk = json_of(&exits(&dir, &format!("shrink {file} --json"), 1));
         assert_eq!(shrunk["property"], "AC1 Agreement");
         assert_eq!(shrunk["actions_before"], actions);
         assert!(shrunk["actions"].as_u64() <= Some(actions), "{shrunk}");
     }
+    assert_snapshot!(headlines.join("\n"), @"
+    ✗ seed 2: AC1 Agreement violated: of c2.1, n2 decides abort, and n3 decided commit
+      6 actions, in a cluster of 3; messages that are not shown never arrive
+    ✗ AC1 Agreement violated: of c1.1, n2 decides commit, and n1 decided abort
+      8 actions, in a cluster of 2; messages that are not shown never arrive
+    ");
 }
 
 #[test]
 fn tallies_of_version_0_1_add_up() {
     let dir = files("compat-merge");
     let merged = prints(&dir, "sweep --merge sweep-0-of-2.json sweep-1-of-2.json", 0);
+    assert_snapshot!(labelled(&merged, "seeds"), @"seeds        200 of 200, 0 violated, 0 undecided");
     assert!(
-        merged.starts_with("seeds        200 of 200, 0 violated, 0 undecided\nsimulated    "),
+        merged.lines().map(|line| line.split(' ').next()).take(2).eq(["seeds", "simulated"].map(Some)),
         "{merged}"
     );
     let document = json_of(&exits(&dir, "sweep --json --merge sweep-0-of-2.json sweep-1-of-2.json", 0));
     assert_eq!(document["hashes"], "8de32047b366dbc6");
     let violated = prints(&dir, "sweep --merge 3pc.sweep.json", 1);
     assert_snapshot!(labelled(&violated, "✗"), @"✗ seed 2: AC1 Agreement violated: of c2.18, n2 decides abort, and n3 decided commit");
-    has(&violated, "seeds        3 of 300, 1 violated, 0 undecided\n");
+    assert_snapshot!(labelled(&violated, "seeds"), @"seeds        3 of 300, 1 violated, 0 undecided");
 }
 
 #[test]
@@ -73,10 +71,10 @@ fn histories_of_version_0_1_are_judged_as_they_were() {
 #[test]
 #[ignore = "slow"]
 fn traces_of_version_0_1_are_read() {
-    let here = files("compat-trace");
+    let dir = files("compat-trace");
     for name in ["raft", "paxos", "multipaxos", "2pc", "3pc", "paxos-commit", "chain", "craq", "chain-raft"] {
         let file = format!("{name}.trace.jsonl");
-        let shrunk = prints(&here, &format!("shrink {file}"), 0);
+        let shrunk = prints(&dir, &format!("shrink {file}"), 0);
         assert_eq!(shrunk, "nothing is violated: there is nothing to shrink\n", "{file}");
     }
 }

@@ -52,27 +52,15 @@ fn what_is_not_linearizable_keeps_something_weaker() {
     assert_snapshot!(lines[1], @r#"buffers: 4 operations on kv: ✗ not linearizable: line 3: client 1 [10, 15]: get of "y" returned null, but every valid order of these 2 operations gives 2; still causal"#);
     assert_snapshot!(lines[2], @r#"forgetful: 2 operations on kv: ✗ not linearizable: line 2: client 1 [10, 15]: get of "x" returned null, but every valid order of these 2 operations gives 1; still monotonic-reads, monotonic-writes, writes-follow-reads"#);
     // The weakest models that are violated have a line of their own, and so has the reason.
-    assert!(
-        weaker[0] == "  not sequential:" && weaker[1].starts_with("    no order explains the reads, "),
-        "{text}"
-    );
-    assert_eq!(
-        weaker[2..4],
-        [
-            "  not read-your-writes:",
-            "    line 2: client 1: get of \"x\" → null [10, 15] missed the write of line 1 (one client called line 1 and \
-             then line 2) and found the initial value"
-        ]
-    );
-    assert!(
-        weaker[4] == "  not even sequential:"
-            && weaker[5].starts_with("    no order of these 2 operations, "),
-        "{text}"
-    );
-    assert!(
-        weaker.len() == 6 && !lines[3].contains("causal"),
-        "what makes no sense for a queue is not spoken of: {text}"
-    );
+    assert_snapshot!(weaker.join("\n"), @r#"
+    not sequential:
+      no order explains the reads, such as line 3: client 1: get of "y" → null [10, 15]: line 3 comes before line 2: it read what line 2 overwrites in every order; line 2 comes before line 4 in the order of client 2; line 4 comes before line 1: it read what line 1 overwrites in every order; line 1 comes before line 3 in the order of client 1
+    not read-your-writes:
+      line 2: client 1: get of "x" → null [10, 15] missed the write of line 1 (one client called line 1 and then line 2) and found the initial value
+    not even sequential:
+      no order of these 2 operations, consistent with each client's order, explains the results
+    "#);
+    assert!(!lines[3].contains("causal"), "a model that does not apply to a queue is not named: {text}");
     let document = json_of(&synod(&dir, "lin --json stale buffers"));
     let weaker = |file: usize| &document["files"][file]["weaker"];
     assert_eq!(weaker(0)["sequential"], json!({ "verdict": "holds" }));

@@ -94,7 +94,7 @@ fn craq_tells_its_dirty_reads_and_a_chain_has_none() {
 /// An algorithm's own run is a default: options override it, and the command that is printed makes the same run.
 #[test]
 #[ignore = "slow"]
-fn what_a_person_asks_for_is_not_overruled_by_what_is_usual() {
+fn explicit_options_override_the_defaults() {
     let default = summary("usual", "run paxos --seed 3");
     assert_eq!(again(&default), "run paxos --seed 3");
     assert!(default.starts_with("paxos, seed 3: "), "{default}");

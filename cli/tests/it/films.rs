@@ -2,11 +2,14 @@
 //!
 //! A film is the HTML timeline that `--html` writes, a picture is the diagram of `--svg`, and a verb is a subcommand.
 //!
-//! `exits`, `prints` and `fails` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a violation, 2
+//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a violation, 2
 //! for bad input.
 use std::{fs, path::Path};
 
-use crate::{exits, fails, folder, has, names_in, prints, read_file, stderr, synod, write_file};
+use insta::assert_snapshot;
+use synod_tests_child::labelled;
+
+use crate::{exits, folder, names_in, prints, read_file, stderr, stderr_of, synod, write_file};
 
 /// The replay files that are drawn in the documentation.
 const DOC_REPLAYS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/stories");
@@ -21,7 +24,10 @@ fn the_pictures_in_the_documentation_are_what_the_code_does() {
     for name in replays {
         let text = prints(&dir, &format!("replay {DOC_REPLAYS}/{name}.replay.jsonl --svg {name}.svg"), 0);
         // They were played by hand, and never violated anything.
-        assert!(text.contains("\n  nothing is violated\n") && !text.contains("Nothing violated"), "{text}");
+        insta::allow_duplicates! {
+            assert_snapshot!(labelled(&text, "nothing"), @"nothing is violated");
+        }
+        assert!(!text.contains("Nothing violated"), "{text}");
         let drawn = fs::read(dir.join(format!("{name}.svg"))).expect("it was drawn");
         let known = fs::read(format!("{DOC_REPLAYS}/{name}.svg")).unwrap_or_default();
         assert!(
@@ -38,7 +44,7 @@ fn every_verb_that_finds_something_films_it() {
     let dir = folder("films");
     let is_film = |name: &str| {
         let page = fs::read_to_string(dir.join(name)).unwrap_or_default();
-        assert!(page.contains("Film of a run") && page.ends_with("</html>\n"), "{name} is no film");
+        assert!(page.ends_with("</html>\n") && !crate::film_data(&page).is_empty(), "{name} is no film");
     };
     // In an asynchronous network, three-phase commit is not safe: that is known, and no fault is needed.
     exits(&dir, "check 3pc --scope asynchronous --out found --html check.html", 1);
@@ -57,7 +63,7 @@ fn every_verb_that_finds_something_films_it() {
 fn without_a_violation_there_is_no_film_of_one() {
     let dir = folder("no-film");
     let output = synod(&dir, "sweep raft --seeds 0..1 --html sweep.html");
-    has(&stderr(&output), "nothing is violated, so no timeline was written");
+    assert_snapshot!(labelled(&stderr(&output), "--html:"), @"--html: nothing is violated, so no timeline was written; `synod run --html` makes one of any run");
     assert!(!dir.join("sweep.html").exists());
 }
 
@@ -75,7 +81,7 @@ fn a_model_that_breaks_has_a_film() {
         &[">StartElection<", ">BecomeLeader<", ">RequestVote<", ">shared<", "leader · term 2"],
     );
     let output = synod(&dir, "spec paxos --cfg live --html none.html");
-    has(&stderr(&output), "no model has a counterexample, so no timeline was written");
+    assert_snapshot!(labelled(&stderr(&output), "--html:"), @"--html: no model has a counterexample, so no timeline was written; name one that has with --cfg, such as wit_… or bug_…");
     assert!(!dir.join("none.html").exists());
 }
 
@@ -85,12 +91,18 @@ fn no_film_takes_the_place_of_another_file() {
     let dir = folder("kept");
     write_file(&dir, "notes.txt", "mine");
     let replay_file = format!("{DOC_REPLAYS}/raft-election.replay.jsonl");
+    let mut errors = Vec::new();
     for line in [
         "run raft --seed 7 --ops 20 --files none --html notes.txt".to_owned(),
         format!("replay {replay_file} --html notes.txt"),
         format!("replay {replay_file} --svg notes.txt"),
     ] {
-        fails(&dir, &line, 2, "name a new one");
+        errors.push(stderr_of(&dir, &line, 2));
     }
+    assert_snapshot!(errors.concat(), @"
+    error: --html notes.txt: the file exists and is not an HTML page; name a new one
+    error: --html notes.txt: the file exists and is not an HTML page; name a new one
+    error: --svg notes.txt: the file exists and is not an SVG; name a new one
+    ");
     assert_eq!(read_file(&dir, "notes.txt"), "mine");
 }

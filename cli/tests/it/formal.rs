@@ -8,7 +8,7 @@ use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_tests_child::labelled;
 
-use crate::{copy, fails, folder, json_of, own, read_file, stderr_of, stdout, synod, write_file};
+use crate::{copy, folder, json_of, own, read_file, stderr_of, stdout, synod, usage_errors, write_file};
 
 /// Returns a folder with the models of both crates.
 fn with_models(test: &str) -> PathBuf {
@@ -42,7 +42,7 @@ fn the_pages_show_what_their_commands_print() {
 
 #[test]
 fn exit_codes_and_json_have_the_verdict() {
-    let here = with_models("formal-verdicts");
+    let dir = with_models("formal-verdicts");
     let cases = [
         ("net mutex.pnml --check live,safe", 0, "/state_space/markings", json!(8)),
         ("net mutex.pnml --reach critical_1,critical_2", 1, "/conditions/0/reachable", json!(false)),
@@ -64,7 +64,7 @@ fn exit_codes_and_json_have_the_verdict() {
         ("pi buffer.pi --step", 0, "/next/0/label", json!("in(_1)")),
     ];
     for (line, code, pointer, expected) in cases {
-        let (exit, json) = report(&here, line);
+        let (exit, json) = report(&dir, line);
         assert_eq!((exit, json.pointer(pointer)), (code, Some(&expected)), "{line}: {json:#}");
     }
 }
@@ -152,10 +152,12 @@ fn a_name_that_is_another_places_id_is_refused() {
         <transition id="t"/><arc id="a" source="p1" target="t"/><arc id="b" source="t" target="p2"/>
         </net></pnml>"#;
     write_file(&dir, "n.pnml", net);
-    for flag in ["--never", "--reach"] {
-        let remedy = "write `id:p2` for the place named `p3`, or `id:p3` for the place named `wait`";
-        fails(&dir, &format!("net n.pnml {flag} p3"), 2, remedy);
-    }
+    assert_snapshot!(usage_errors(&dir, &["net n.pnml --never p3", "net n.pnml --reach p3"]), @"
+    $ net n.pnml --never p3
+    error: --never 'p3': `p3` is ambiguous: it fits 2 places; write `id:p2` for the place named `p3`, or `id:p3` for the place named `wait`
+    $ net n.pnml --reach p3
+    error: --reach 'p3': `p3` is ambiguous: it fits 2 places; write `id:p2` for the place named `p3`, or `id:p3` for the place named `wait`
+    ");
     assert_eq!(report(&dir, "net n.pnml --never name:p3").0, 1);
     assert_eq!(report(&dir, "net n.pnml --never id:p3").0, 0);
 }

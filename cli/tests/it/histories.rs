@@ -7,127 +7,115 @@ use std::{fs, io::Write, path::Path};
 use flate2::{Compression, write::GzEncoder};
 use insta::assert_snapshot;
 
-use crate::{folder, names_in, read_file, stderr, stdout, synod, write_file};
+use crate::{exits, folder, names_in, read_file, stderr, stdout, synod, write_file};
 
-/// Each case has a file of `tests/histories` with flags, the exit code, and the expected output.
-const CASES: [(&str, i32, &str); 95] = [
+/// Each case has a file of `tests/histories` with flags, and the exit code.
+const CASES: [(&str, i32); 95] = [
     // The initial balances of a bank are inferred, or given by a flag.
-    ("bank-first-account-has-all.edn", 0, "3 operations on bank"),
-    ("bank-first-account-has-all.edn --initial {0,100,1,0}", 0, "✓ linearizable"),
-    ("bank-first-account-has-all.edn --initial {0,50,1,50}", 1, "✗ not linearizable"),
-    ("bank-first-account-has-all.edn --initial {0,50}", 2, "give a balance for each"),
-    ("bank-first-account-has-all.edn --initial lots", 2, "a bank cannot start with lots"),
-    ("bank-accounts-from-1.edn", 3, "on bank"),
-    ("bank-account-opened-later.edn", 0, "3 operations on bank"),
-    ("bank-fail-has-a-value.edn", 3, "1 operation on bank"),
-    ("kv-nil-for-absent.edn", 0, "on kv"),
-    ("processes-by-name.edn", 1, "read → 2"),
-    ("processes-by-string.edn", 1, "read → 2"),
+    ("bank-first-account-has-all.edn", 0),
+    ("bank-first-account-has-all.edn --initial {0,100,1,0}", 0),
+    ("bank-first-account-has-all.edn --initial {0,50,1,50}", 1),
+    ("bank-first-account-has-all.edn --initial {0,50}", 2),
+    ("bank-first-account-has-all.edn --initial lots", 2),
+    ("bank-accounts-from-1.edn", 3),
+    ("bank-account-opened-later.edn", 0),
+    ("bank-fail-has-a-value.edn", 3),
+    ("kv-nil-for-absent.edn", 0),
+    ("processes-by-name.edn", 1),
+    ("processes-by-string.edn", 1),
     // A recorder that failed must not pass for a good store.
-    ("empty.edn", 3, "? not checked: no operation was recorded"),
-    ("only-nemesis.edn", 3, "? not checked: no operation was recorded"),
-    ("blank.jsonl", 3, "? not checked: no operation was recorded"),
-    ("only-timeouts.edn", 3, "? not checked: no operation was ever answered"),
+    ("empty.edn", 3),
+    ("only-nemesis.edn", 3),
+    ("blank.jsonl", 3),
+    ("only-timeouts.edn", 3),
     // The order of the events.
-    ("merged-hides.edn", 1, "read → null"),
-    ("merged-by-time.edn", 1, "read → null"),
-    ("in-doubt.edn", 2, "line 1: the order of the events is in doubt"),
-    ("value-at-completion.edn", 0, ""),
-    ("value-changed-at-completion.edn", 0, ""),
-    ("goes-on-after-info.edn", 0, "3 operations on register"),
+    ("merged-hides.edn", 1),
+    ("merged-by-time.edn", 1),
+    ("in-doubt.edn", 2),
+    ("value-at-completion.edn", 0),
+    ("value-changed-at-completion.edn", 0),
+    ("goes-on-after-info.edn", 0),
     // Transactions.
-    ("elle-d5.edn --consistency read-uncommitted", 0, "✓ read-uncommitted"),
-    ("elle-d5.edn", 1, "✗ not serializable"),
-    ("elle-d5-fail.edn --consistency read-uncommitted", 0, "✓ read-uncommitted"),
-    ("jepsen-append-doc.edn", 1, "T0 read 1 from 3, which no transaction appended"),
-    ("elle-cli-30.edn", 1, "✗ not serializable: G2"),
-    ("elle-cli-30.edn --consistency snapshot-isolation", 0, ""),
-    ("txn-in-a-list.edn", 3, "1 call: 1 succeeded"),
-    ("registers.edn", 0, "2 transactions on 2 registers: ✓ serializable; and strict-serializable"),
-    ("registers-write-skew.edn", 1, "T0 read y as null before T1 wrote 1"),
-    ("registers-write-skew.edn --consistency snapshot-isolation", 0, "✓ snapshot-isolation"),
-    ("registers.jsonl", 0, "✓ serializable; and strict-serializable"),
-    ("multi-register.edn", 0, "✓ serializable; and strict-serializable"),
-    ("multi-register-torn.edn", 1, "✗ not serializable"),
+    ("elle-d5.edn --consistency read-uncommitted", 0),
+    ("elle-d5.edn", 1),
+    ("elle-d5-fail.edn --consistency read-uncommitted", 0),
+    ("jepsen-append-doc.edn", 1),
+    ("elle-cli-30.edn", 1),
+    ("elle-cli-30.edn --consistency snapshot-isolation", 0),
+    ("txn-in-a-list.edn", 3),
+    ("registers.edn", 0),
+    ("registers-write-skew.edn", 1),
+    ("registers-write-skew.edn --consistency snapshot-isolation", 0),
+    ("registers.jsonl", 0),
+    ("multi-register.edn", 0),
+    ("multi-register-torn.edn", 1),
     // Inference of the data type and of the objects.
-    ("reads-only.edn", 1, "1 operation on register: ✗"),
-    ("reads-only.jsonl", 2, "register, cas-register, kv, counter; name the one that is meant with --model"),
-    ("reads-only.jsonl --model counter", 1, "1 operation on counter"),
-    ("starts-at-0.edn", 1, "if that is the initial value, pass --initial 0"),
-    ("starts-at-0.edn --initial 0", 0, ""),
-    ("independent-keyword-keys.edn", 0, ""),
-    ("independent-reads-only.edn", 3, ""),
-    ("etcd-versioned.edn", 0, ""),
-    ("error-mentions-txn.edn", 0, "on register"),
-    ("set-add-read.edn", 0, "2 operations on set"),
-    ("set-lost.edn", 1, "it lacks 1, which line 1 had added"),
-    ("counter.edn", 0, "4 operations on counter"),
-    ("counter-lost.edn", 1, "operations gives 2; still sequential\n"),
-    ("lock-holds.edn", 0, "3 operations on lock"),
-    ("lock-held-twice.edn", 1, "operations gives a lock that is held"),
-    ("lock-reentrant.edn", 1, "pass --model reentrant-lock"),
-    ("lock-reentrant.edn --model reentrant-lock", 0, "on reentrant-lock"),
-    ("lock-reentrant-stolen.edn --model reentrant-lock", 1, "operations gives a lock that 0 holds"),
-    ("lock-fenced.edn", 0, "3 operations on fenced-lock"),
-    ("lock-fence-goes-back.edn", 1, "after fence 5"),
-    ("locks.jsonl", 0, "3 operations on lock"),
+    ("reads-only.edn", 1),
+    ("reads-only.jsonl", 2),
+    ("reads-only.jsonl --model counter", 1),
+    ("starts-at-0.edn", 1),
+    ("starts-at-0.edn --initial 0", 0),
+    ("independent-keyword-keys.edn", 0),
+    ("independent-reads-only.edn", 3),
+    ("etcd-versioned.edn", 0),
+    ("error-mentions-txn.edn", 0),
+    ("set-add-read.edn", 0),
+    ("set-lost.edn", 1),
+    ("counter.edn", 0),
+    ("counter-lost.edn", 1),
+    ("lock-holds.edn", 0),
+    ("lock-held-twice.edn", 1),
+    ("lock-reentrant.edn", 1),
+    ("lock-reentrant.edn --model reentrant-lock", 0),
+    ("lock-reentrant-stolen.edn --model reentrant-lock", 1),
+    ("lock-fenced.edn", 0),
+    ("lock-fence-goes-back.edn", 1),
+    ("locks.jsonl", 0),
     // The results of increments, and the initial values of counters.
-    (
-        "incr-answers.csv",
-        1,
-        "it also fails if it starts at 7: line 3: client web-2 [30, 40]: inc(1) of \"hits\" returned 8, but",
-    ),
-    ("incr-answers.edn", 1, "line 1: client 0 [1, 2]: inc(1) returned 8, but no operation"),
-    ("incr-answers.csv --initial 7", 1, "✗ not linearizable: line 3: client web-2"),
+    ("incr-answers.csv", 1),
+    ("incr-answers.edn", 1),
+    ("incr-answers.csv --initial 7", 1),
     // Which answer is wrong, and why.
-    ("first-violation.csv", 1, "line 4: client 2 [50, 60]: get of \"x\" returned 1, but"),
-    ("blames-the-append.jsonl", 1, "152, 154], but it lacks 110, which line 1 had appended"),
-    ("read-of-a-failed-write.edn", 1, ", but only line 3 wrote it, and that failed\n  not even"),
-    ("set-lost-element-3000.edn.gz --memory 100MB", 1, ", but it lacks"),
-    ("unwritten-value-3000.jsonl.gz", 1, "no operation wrote that value"),
+    ("first-violation.csv", 1),
+    ("blames-the-append.jsonl", 1),
+    ("read-of-a-failed-write.edn", 1),
+    ("set-lost-element-3000.edn.gz --memory 100MB", 1),
+    ("unwritten-value-3000.jsonl.gz", 1),
     // One thing in several spellings.
-    ("nothing-words.csv", 0, "1 operation on kv"),
-    ("nothing-words.csv --initial (nil)", 0, "1 operation on kv"),
-    ("number-written-text-read.edn", 0, "2 operations on register"),
-    ("cas-key-old-new.edn", 0, "3 operations on cas-register"),
+    ("nothing-words.csv", 0),
+    ("nothing-words.csv --initial (nil)", 0),
+    ("number-written-text-read.edn", 0),
+    ("cas-key-old-new.edn", 0),
     // Fields that change the verdict.
-    ("porcupine-refused-put-is-read.json", 1, "only line 2 wrote it, and that failed"),
-    ("porcupine-refused-put.json", 0, "3 operations on versioned-kv"),
-    ("put-answers-old-value.csv", 1, "line 4: client 1: get of 3 → 40"),
-    ("put-answers-timeout.csv", 0, "3 operations on kv"),
-    ("enq-answers-false.csv", 2, "line 3: `output` of this `enq` is \"false\", which may change the verdict"),
-    ("etcd-operations.json", 0, "2 operations on etcd"),
-    (
-        "starts-with-0-written-later.txt",
-        1,
-        "only lines 3, 7 and 9 wrote it, and each of them failed or was called later; if 0 is the initial value, pass --initial 0",
-    ),
-    ("starts-with-0-written-later.txt --initial 0", 0, ""),
+    ("porcupine-refused-put-is-read.json", 1),
+    ("porcupine-refused-put.json", 0),
+    ("put-answers-old-value.csv", 1),
+    ("put-answers-timeout.csv", 0),
+    ("enq-answers-false.csv", 2),
+    ("etcd-operations.json", 0),
+    ("starts-with-0-written-later.txt", 1),
+    ("starts-with-0-written-later.txt --initial 0", 0),
     // File formats.
-    ("error-of-several-lines.txt", 0, "3 operations on cas-register"),
-    ("csv-with-index.csv", 0, "2 operations on kv"),
-    ("csv-with-trailing-comma.csv", 0, "2 operations on kv"),
-    ("events-with-client.json", 3, "1 operation on register"),
-    ("info-crash.edn", 0, ""),
-    ("info-without-invoke.edn", 3, ""),
-    ("keyword-values.edn", 0, ""),
-    ("unicode-escape.edn", 3, ""),
-    ("floats.edn", 3, ""),
-    ("history.txt", 1, "read → 2"),
-    ("jepsen.log", 3, "1 operation"),
-    ("jepsen-2021.log", 3, "1 operation"),
-    ("etcd-with-nemesis.log", 0, "2 operations"),
-    ("json-array.json", 1, "read → null"),
-    ("spread.json", 0, "2 operations"),
-    ("jepsen.json", 1, "read → 2"),
-    ("names.jsonl", 3, "1 operation"),
-    ("porcupine-operations.jsonl", 0, "2 operations on kv"),
-    (
-        "float-times.jsonl",
-        2,
-        "line 1, column 22: invalid type: floating point `0.5`, expected a non-negative integer",
-    ),
-    ("big-int.jsonl", 2, "the number 18446744073709551615 does not fit a signed 64-bit integer"),
+    ("error-of-several-lines.txt", 0),
+    ("csv-with-index.csv", 0),
+    ("csv-with-trailing-comma.csv", 0),
+    ("events-with-client.json", 3),
+    ("info-crash.edn", 0),
+    ("info-without-invoke.edn", 3),
+    ("keyword-values.edn", 0),
+    ("unicode-escape.edn", 3),
+    ("floats.edn", 3),
+    ("history.txt", 1),
+    ("jepsen.log", 3),
+    ("jepsen-2021.log", 3),
+    ("etcd-with-nemesis.log", 0),
+    ("json-array.json", 1),
+    ("spread.json", 0),
+    ("jepsen.json", 1),
+    ("names.jsonl", 3),
+    ("porcupine-operations.jsonl", 0),
+    ("float-times.jsonl", 2),
+    ("big-int.jsonl", 2),
 ];
 
 const HISTORIES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/histories");
@@ -138,21 +126,16 @@ const RUST_JARGON: [&str; 8] = ["u64", "i64", "struct ", "Scalar(", "Keyword(", 
 #[test]
 #[ignore = "slow"]
 fn each_history_gets_its_answer() {
-    let mut wrong = Vec::new();
-    for (line, code, expected) in CASES {
-        let output = synod(Path::new(HISTORIES), &format!("lin {line}"));
-        let text = stdout(&output);
-        let errors = stderr(&output);
-        let message = if code == 2 { &errors } else { &text };
+    let outputs = CASES.map(|(line, code)| {
+        let output = exits(Path::new(HISTORIES), &format!("lin {line}"), code);
+        let (text, errors) = (stdout(&output), stderr(&output));
         let has_jargon = RUST_JARGON.iter().any(|word| text.contains(word) || errors.contains(word));
-        if output.status.code() != Some(code) || !message.contains(expected) || has_jargon {
-            wrong.push(format!(
-                "{line}: {code} {expected:?}, not {:?}:\n{text}{errors}",
-                output.status.code()
-            ));
-        }
-    }
-    assert!(wrong.is_empty(), "{} of {} are wrong:\n{}", wrong.len(), CASES.len(), wrong.join("\n"));
+        assert!(!has_jargon, "{line}:\n{text}{errors}");
+        // One history has a read of 3000 elements, which is too long for the snapshot.
+        let lines = if code == 2 { &errors } else { &text }.split_inclusive('\n');
+        crate::transcript(line, &lines.filter(|line| line.len() < 2_000).collect::<String>())
+    });
+    assert_snapshot!(outputs.concat());
 }
 
 /// Every file has a case; the same file gzipped, with a byte order mark, in UTF-16 or with the line ends of Windows gets the same answer.

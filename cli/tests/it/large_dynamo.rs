@@ -13,7 +13,7 @@ fn a_cluster_of_51_has_the_time_to_converge() {
 #[cfg(feature = "spec")]
 #[test]
 #[ignore = "slow"]
-fn the_spec_is_told_the_homes_of_every_key_that_a_run_uses() {
+fn the_spec_gets_the_homes_of_every_key_that_a_run_uses() {
     let dir = folder("dynamo-keys");
     synod(&dir, "run dynamo --seed 2 --ops 10 --sim-time 1s --set load.keys=10000 --out . --whole");
     let printed = stdout(&synod(&dir, "conform trace.jsonl"));

@@ -33,7 +33,7 @@ fn every_algorithm_has_a_small_lecture_in_which_something_fails() {
 
 #[test]
 #[ignore = "slow"]
-fn the_stories_of_the_quorums_tell_their_ideas() {
+fn the_summaries_of_the_quorums_show_their_ideas() {
     let dir = folder("lectures-of-quorums");
     let stale =
         "dynamo --seed 1 --ops 400 --faults partition --set node.read_quorum=1 --set node.write_quorum=1 -v";
@@ -156,9 +156,9 @@ fn the_captions_of_a_lecture_tell_its_idea() {
 
 #[test]
 #[ignore = "slow"]
-fn the_printed_story_of_each_lecture_tells_its_algorithm() {
+fn the_printed_summary_of_each_lecture_shows_its_algorithm() {
     let dir = folder("lecture-stories");
-    let story = |name: &str| -> Vec<String> {
+    let summary = |name: &str| -> Vec<String> {
         let json = report(&dir, &format!("run {name} --lecture --files trace --whole --out {name}"));
         serde_json::from_value(json["story"].clone()).expect("it is a list of lines")
     };
@@ -166,18 +166,18 @@ fn the_printed_story_of_each_lecture_tells_its_algorithm() {
         ("spanner", ["commits c1.1", "back: its clock may be wrong by", "wait: "]),
         ("saga", ["commits take", "refuses take", "compensates take"]),
     ] {
-        let story = story(name).join("\n");
-        assert!(expected.iter().all(|words| story.contains(words)), "{expected:?} is not in\n{story}");
+        let summary = summary(name).join("\n");
+        assert!(expected.iter().all(|words| summary.contains(words)), "{expected:?} is not in\n{summary}");
     }
     for name in ALGORITHMS.iter().map(|entry| entry.name()) {
-        let story = story(name);
+        let summary = summary(name);
         // The algorithm's lines are what remains without the crashes, the restarts, and one line for each other fault.
         let trace = crate::read_file(&dir, format!("{name}/trace.jsonl"));
         let faults = crate::faults::fault_events(&trace).iter().filter(|event| !event.is_crash()).count();
-        let own = story
+        let own = summary
             .iter()
             .filter(|line| !line.contains(" crashes") && !line.contains(" restarts with"))
             .skip(faults);
-        assert!(own.count() >= 2 && story.len() <= 50, "{name}: {story:#?}");
+        assert!(own.count() >= 2 && summary.len() <= 50, "{name}: {summary:#?}");
     }
 }

@@ -1,6 +1,6 @@
 //! Recorded histories, tested end to end.
 //!
-//! `exits`, `prints`, `says`, `fails` and `output_of` run a `synod` command line and assert the exit code that follows it: 0 for success,
+//! `exits`, `prints`, `fails` and `output_of` run a `synod` command line and assert the exit code that follows it: 0 for success,
 //! 1 for a violation, 2 for bad input, 3 for no verdict, 10 for a failure of the environment.
 use std::{fs, io::Write};
 
@@ -8,8 +8,8 @@ use insta::assert_snapshot;
 use synod_tests_child::labelled;
 
 use crate::{
-    exits, fails, folder, has, json_of, output_of, prints, program, read_file, refuses, says, stderr, stdout,
-    synod, write_file,
+    exits, fails, folder, has, json_of, output_of, prints, program, read_file, stderr, stderr_of, stdout,
+    synod, usage_error, write_file,
 };
 
 const GOOD: &str = r#"{"client":1,"call":0,"return":10,"op":{"f":"write","value":3},"output":null}
@@ -62,7 +62,7 @@ fn standard_input_is_a_file() {
 
 /// A file may fit two formats: the program says which one it chose, if the verdict depends on it.
 #[test]
-fn a_guess_that_counts_is_said() {
+fn a_guess_that_counts_is_reported() {
     let dir = folder("lin-guess");
     let log = "INFO  jepsen.util - 0\t:invoke\t:cas\t[1 2]\nINFO  jepsen.util - 0\t:fail\t:cas\t[1 2]\n";
     write_file(&dir, "old.log", log);
@@ -93,16 +93,15 @@ fn ignored_columns_and_interpreted_responses_are_named() {
 #[test]
 fn a_counter_gets_a_hint() {
     let dir = folder("lin-counter");
-    let check = |header: &str, numbers: [u32; 2], found: u32, hint: &str| {
+    let verdict = |header: &str, numbers: [u32; 2], found: u32| {
         let [one, two] = numbers;
         let rows = format!("a,incr,{one},1,2\nb,incr,{two},3,4\nb,read,{found},5,6\n");
         write_file(&dir, "c.csv", format!("client,op,{header},start,end\n{rows}"));
-        says(&dir, "lin c.csv", 1, hint);
+        labelled(&prints(&dir, "lin c.csv", 1), "c.csv:")
     };
-    check("output", [8, 9], 9, "; if it starts at 7, pass --initial 7");
-    check("output", [0, 1], 2, "; if increments return the previous value, call them `fetch-add`");
-    let results = "; if the numbers of the increments are their results, name their column `output`";
-    check("value", [1, 2], 2, results);
+    assert_snapshot!(verdict("output", [8, 9], 9), @"c.csv: 3 operations on counter: ✗ not linearizable: line 2: client a [1, 2]: inc(1) returned 8, but no operation called by then explains that result; if it starts at 7, pass --initial 7");
+    assert_snapshot!(verdict("output", [0, 1], 2), @"c.csv: 3 operations on counter: ✗ not linearizable: line 2: client a [1, 2]: inc(1) returned 0, but no operation called by then explains that result; if increments return the previous value, call them `fetch-add`");
+    assert_snapshot!(verdict("value", [1, 2], 2), @"c.csv: 3 operations on counter: ✗ not linearizable: line 4: client b [5, 6]: read returned 2, but every valid order of these 3 operations gives 3; if the numbers of the increments are their results, name their column `output`; still sequential");
     exits(&dir, "lin c.csv --initial 7", 1);
 }
 
@@ -122,22 +121,27 @@ fn a_page_is_written_whole_or_not_at_all() {
 fn what_is_no_history_is_refused() {
     let dir = folder("lin-bad");
     let cases = [
-        ("syntax", "{\"client\":1,", "line 1"),
-        ("backwards", r#"{"client":1,"call":9,"return":3,"op":{"f":"read"},"output":null}"#, "line 1"),
+        ("syntax", "{\"client\":1,"),
+        ("backwards", r#"{"client":1,"call":9,"return":3,"op":{"f":"read"},"output":null}"#),
         (
             "twice",
             "{\"client\":1,\"call\":0,\"return\":9,\"op\":{\"f\":\"read\"},\"output\":null}\n{\"client\":1,\"call\":5,\"return\":8,\"op\":{\"f\":\"read\"},\"output\":null}",
-            "line 2",
         ),
-        ("sheet", "PK\u{3}\u{4}\n[Content_Types].xml", "it is a spreadsheet; save it as CSV"),
-        ("unknown", r#"{"client":1,"call":0,"return":3,"op":{"f":"frob"},"output":null}"#, "frob"),
+        ("sheet", "PK\u{3}\u{4}\n[Content_Types].xml"),
+        ("unknown", r#"{"client":1,"call":0,"return":3,"op":{"f":"frob"},"output":null}"#),
     ];
-    for (name, text, expected) in cases {
+    let errors = cases.map(|(name, text)| {
         write_file(&dir, name, text);
-        let error = refuses(&dir, &format!("lin {name}"), expected);
-        assert!(error.starts_with(&format!("error: {name}: ")), "{error}");
-    }
-    fails(&dir, "lin nowhere", 10, "nowhere: cannot be read");
+        usage_error(&dir, &format!("lin {name}"))
+    });
+    assert_snapshot!(errors.concat(), @r#"
+    error: syntax: line 1, column 12: EOF while parsing a value; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
+    error: backwards: line 1: client 1 returns at 3, before its call at 9; check the clock that stamps calls and returns: it must be one monotonic clock
+    error: twice: line 2: client 1 calls at 5 while its operation of line 1 is open until 9; a client has one operation at a time: give concurrent operations different client ids
+    error: sheet: it is a spreadsheet; save it as CSV
+    error: unknown: line 1: unknown operation `frob`; use one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, and also set, del, compare-and-set, compare-and-swap, compare-and-exchange, compare-exchange, check-and-set, getset, get-and-put, exchange, enqueue, dequeue, drain, broadcast, increment, incr, incr-by, increment-and-get, add-and-get, decrement, decr, decr-by, decrement-and-get, fetch-and-add, get-and-add, get-and-increment, fetch-and-increment, extract-min, lock, try-lock, try-acquire, unlock, in upper or lower case
+    "#);
+    assert_snapshot!(stderr_of(&dir, "lin nowhere", 10), @"error: nowhere: cannot be read: No such file or directory (os error 2); check that it exists and is a file");
     exits(&dir, "lin", 2);
     exits(&dir, "lin syntax twice --html o.html", 2);
     exits(&dir, "lin --model heap syntax", 2);
@@ -201,7 +205,7 @@ fn a_bound_leads_to_unknown() {
 
 /// One kind of lock may be released by any client, another only by its owner, and the file does not say which one it is about.
 #[test]
-fn who_may_release_a_lock_is_said() {
+fn the_output_names_who_may_release_a_lock() {
     let dir = folder("lin-owners");
     let taken = (r#""f":"acquire","owner":"a""#, "true");
     let release = r#""f":"release","owner":"b""#;

@@ -1,5 +1,7 @@
 //! `synod lin` catches each kind of error that Jepsen's checker of a workload reports. The comments name those checkers.
-use crate::{folder, says, write_file};
+use insta::assert_snapshot;
+
+use crate::{folder, prints, says, write_file};
 
 /// Checks histories with a common beginning. An operation is Jepsen's `TYPE F VALUE`, such as `ok enqueue 1`. Each ending has further
 /// operations, flags, and the exit code: 0 for valid, 1 for a violation, 2 for ambiguous or bad input, and 3 if nothing could be checked.
@@ -51,7 +53,16 @@ fn drains_that_overlap_leave_the_queue_empty_too() {
         write_file(&dir, "log", enqueue(1) + &enqueue(2) + &drains);
         let rows = format!("0,enq,1,1,2\n0,enq,2,3,4\n1,drain,[1],5,7\n2,drain,{second},6,8");
         write_file(&dir, "csv", format!("client,op,value,start,end\n{rows}"));
-        ["lin log", "lin csv"].into_iter().for_each(|line| says(&dir, line, code, "4 calls: 4 succeeded"));
+        let counts = ["lin log", "lin csv"].map(|line| {
+            let text = prints(&dir, line, code);
+            text[text.find("4 calls").expect("the calls are counted")..].to_owned()
+        });
+        insta::allow_duplicates! {
+            assert_snapshot!(counts.concat(), @"
+            4 calls: 4 succeeded (`:ok`), 0 failed, 0 unknown
+            4 calls: 4 succeeded (with a response), 0 failed, 0 unknown
+            ");
+        }
     }
 }
 

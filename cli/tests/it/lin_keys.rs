@@ -1,7 +1,9 @@
 //! `synod lin` on histories whose key has an unusual name, and on columns that only look like keys.
 use std::path::Path;
 
-use crate::{folder, says, write_file};
+use insta::assert_snapshot;
+
+use crate::{folder, has, has_all, output_of, write_file};
 
 /// An operation, the cell of the column in question, and the value that was written or read.
 type Row<'a> = (&'a str, &'a str, &'a str);
@@ -40,34 +42,38 @@ fn formats(column: &str, rows: &[Row<'_>]) -> [String; 7] {
     texts
 }
 
-/// Runs `synod lin` with `flags` on `text`. Asserts the exit code (0 valid, 1 violated, 2 refused as ambiguous) and that the output has
-/// `words`.
+/// Runs `synod lin` with `flags` on `text`. Asserts the exit code (0 valid, 1 violated, 2 refused as ambiguous), and returns the output.
 #[track_caller]
-fn check(dir: &Path, text: &str, flags: &str, code: i32, words: &str) {
+fn check(dir: &Path, text: &str, flags: &str, code: i32) -> String {
     write_file(dir, "h", text);
     let is_default = text.contains(":txn") && !flags.contains("--consistency");
     let model = if is_default { "--consistency strict-serializable" } else { "" };
-    says(dir, &format!("lin h {model} {flags}"), code, words);
+    output_of(dir, &format!("lin h {model} {flags}"), code)
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_column_that_changes_the_verdict_is_refused_in_every_format() {
     let dir = folder("lin-keys");
+    assert_snapshot!(check(&dir, &formats("path", &WRONG)[0], "", 2), @"error: h: the verdict depends on `path`, which is not read: the history is linearizable without it, and not linearizable with it in the key; pass --key path if it names the object of an operation, or --not-key path if it does not");
+    assert_snapshot!(check(&dir, &formats("path", &WRONG)[0], "--key pth", 2), @"
+    error: h: line 1: no operation has a `pth` to take as its key; unused columns: path
+    note: h: these columns were ignored: path; if one names the object of an operation, pass --key
+    ");
     // The numbers are the exit codes with and without `path` as the key.
     for (rows, with, without) in [(WRONG, 1, 0), (RIGHT, 0, 1)] {
         for text in formats("path", &rows) {
-            let advice = "--key path if it names the object of an operation, or --not-key path";
-            check(&dir, &text, "", 2, advice);
-            check(&dir, &text, "--key :Path", with, "");
-            check(&dir, &text, "--not-key path", without, "");
-            check(&dir, &text, "--key pth", 2, "no operation has a `pth`");
+            let error = check(&dir, &text, "", 2);
+            has_all(&error, &["`path`", "--key path", "--not-key path"]);
+            check(&dir, &text, "--key :Path", with);
+            check(&dir, &text, "--not-key path", without);
+            has(&check(&dir, &text, "--key pth", 2), "`pth`");
         }
         for column in ["account", "owner", "id", "name", "bucket"] {
-            check(&dir, &formats(column, &rows)[0], "", 2, &format!("depends on `{column}`"));
+            has(&check(&dir, &formats(column, &rows)[0], "", 2), &format!("--not-key {column}"));
         }
-        check(&dir, &formats("", &rows)[0], "", 2, "--key column-3");
-        check(&dir, &formats("", &rows)[0], "--key column-3", with, "");
+        has(&check(&dir, &formats("", &rows)[0], "", 2), "--key column-3");
+        check(&dir, &formats("", &rows)[0], "--key column-3", with);
     }
 }
 
@@ -82,10 +88,10 @@ fn every_mode_refuses_such_a_column() {
         "--json",
         "--html h.html",
     ] {
-        check(&dir, text, flags, 2, "depends on `path`");
+        has_all(&check(&dir, text, flags, 2), &["--key path", "--not-key path"]);
     }
     assert!(!dir.join("h.html").exists());
-    check(&dir, text, "--key path --not-key path", 2, "both name `path`");
+    assert_snapshot!(check(&dir, text, "--key path --not-key path", 2), @"error: --key and --not-key both name `path`; leave one of them out");
 }
 
 #[test]
@@ -96,7 +102,7 @@ fn a_column_without_effect_is_ignored() {
     let stale = [("write", "/b", "3"), ("write", "/a", "1"), ("write", "/a", "2"), ("read", "/a", "1")];
     for (rows, code) in [(apart, 0), (stale, 1)] {
         for text in formats("path", &rows).iter().chain(&formats("table", &rows)) {
-            check(&dir, text, "", code, "");
+            check(&dir, text, "", code);
         }
     }
 }
@@ -107,8 +113,8 @@ fn labels_and_serial_numbers_keep_the_verdict() {
     let dir = folder("lin-keys-labels");
     for column in ["node", "leaderNodeId", "request_id", "latency"] {
         for (wrong, right) in formats(column, &WRONG).iter().zip(&formats(column, &RIGHT)) {
-            check(&dir, wrong, "", 0, "");
-            check(&dir, right, "", 1, &format!("if that names the object, pass --key {column}"));
+            check(&dir, wrong, "", 0);
+            has(&check(&dir, right, "", 1), &format!("--key {column}"));
         }
     }
     let numbers: Vec<String> = (0..20).map(|number| number.to_string()).collect();
@@ -118,19 +124,19 @@ fn labels_and_serial_numbers_keep_the_verdict() {
         let read = numbers[1..length].iter().map(|cell| ("read", &**cell, "null"));
         [("write", "0", "1")].into_iter().chain(read).collect()
     };
-    check(&dir, &formats("index", &lost(2))[0], "", 1, "");
-    check(&dir, &formats("ticket", &lost(2))[0], "", 2, "`ticket`");
-    check(&dir, &formats("ticket", &lost(20))[0], "", 1, "");
+    check(&dir, &formats("index", &lost(2))[0], "", 1);
+    has(&check(&dir, &formats("ticket", &lost(2))[0], "", 2), "`ticket`");
+    check(&dir, &formats("ticket", &lost(20))[0], "", 1);
     let mut retried: Vec<Row<'_>> = lost(20).into_iter().map(|(op, cell, _)| (op, cell, "1")).collect();
     retried.push(("read", "19", "1"));
-    check(&dir, &formats("ticket", &retried)[0], "", 2, "`ticket`");
+    has(&check(&dir, &formats("ticket", &retried)[0], "", 2), "`ticket`");
     let put = "client,op,path,value,start,end\n1,put,a,1,0,1\n";
-    check(&dir, put, "--key pth", 2, "--key pth: the file has no such column");
+    assert_snapshot!(check(&dir, put, "--key pth", 2), @"error: h: --key pth: the file has no such column; check its spelling");
     let loads = [("write", "0.5", "1"), ("write", "2", "2"), ("read", "0.5", "2")];
-    check(&dir, &formats("load", &loads)[0], "", 0, "");
+    check(&dir, &formats("load", &loads)[0], "", 0);
     let last = "{:process 1 :type :invoke :f :add :value 1}\n{:process 1 :type :ok :f :add :value 1}\n\
         {:process 1 :type :invoke :f :read :final? true}\n{:process 1 :type :ok :f :read :value #{} :final? true}";
-    check(&dir, last, "", 1, "✗");
+    has(&check(&dir, last, "", 1), "✗");
 }
 
 #[test]
@@ -138,14 +144,14 @@ fn a_key_may_have_several_columns() {
     let dir = folder("lin-keys-several");
     let rows = "1,write,a,x,1,0,1\n1,write,a,y,2,2,3\n1,write,b,x,3,4,5\n1,read,a,x,1,6,7\n";
     let text = format!("client,op,dir,file,value,start,end\n{rows}");
-    check(&dir, &text, "", 2, "--key dir,file");
-    check(&dir, &text, "--key dir", 2, "--key file");
-    check(&dir, &text, "--key dir,file", 0, "");
-    check(&dir, &text.replace("file", "key"), "", 2, "--key dir");
-    check(&dir, &text.replace("file", "key"), "--key dir,key", 0, "");
+    has(&check(&dir, &text, "", 2), "--key dir,file");
+    has(&check(&dir, &text, "--key dir", 2), "--key file");
+    check(&dir, &text, "--key dir,file", 0);
+    has(&check(&dir, &text.replace("file", "key"), "", 2), "--key dir");
+    check(&dir, &text.replace("file", "key"), "--key dir,key", 0);
     let joined = "client,op,dir,file,value,start,end\n1,write,a|b,c,1,0,1\n1,read,a,b|c,1,2,3\n";
-    check(&dir, joined, "--key dir,file", 1, "");
-    check(&dir, &text.replace("write", "put"), "", 2, "with --key");
+    check(&dir, joined, "--key dir,file", 1);
+    has(&check(&dir, &text.replace("write", "put"), "", 2), "with --key");
 }
 
 #[test]
@@ -154,18 +160,18 @@ fn keys_are_found_in_other_places_too() {
     // Move `Path` from the top level of each operation into Porcupine's `Input`.
     let input =
         formats("Path", &WRONG)[3].replace("},\"Path\"", ",\"Path\"").replace(",\"Call\"", "},\"Call\"");
-    check(&dir, &input, "", 2, "name it with --key");
-    check(&dir, &input, "--key Path", 1, "");
-    check(&dir, &input.replace("Path", "Id"), "", 2, "depends on `Id`");
+    assert_snapshot!(check(&dir, &input, "", 2), @r#"error: h: line 1: `Path` of this `write` is "/a", which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it, or name it with --not-key; if it names the object of an operation, name it with --key"#);
+    check(&dir, &input, "--key Path", 1);
+    assert_snapshot!(check(&dir, &input.replace("Path", "Id"), "", 2), @"error: h: the verdict depends on `Id`, which is not read: the history is linearizable without it, and not linearizable with it in the key; pass --key Id if it names the object of an operation, or --not-key Id if it does not");
     // The answers come in another order than the calls.
     let locks = "{:process 1 :type :invoke :f :acquire :value :a}\n{:process 2 :type :invoke :f :acquire :value :b}\n\
         {:process 2 :type :ok :f :acquire}\n{:process 1 :type :ok :f :acquire}\n\
         {:process 1 :type :invoke :f :release :value :a}\n{:process 1 :type :ok :f :release}\n\
         {:process 1 :type :invoke :f :acquire :value :a}\n{:process 1 :type :ok :f :acquire}\n";
-    check(&dir, locks, "", 2, "--key value");
-    check(&dir, locks, "--key value", 0, "");
+    has(&check(&dir, locks, "", 2), "--key value");
+    check(&dir, locks, "--key value", 0);
     let late = "{:process 1 :type :invoke :f :write :value 1 :path :a}\n{:process 2 :type :invoke :f :write :value 2 :path :b}\n\
         {:process 2 :type :ok :f :write :value 2}\n{:process 1 :type :ok :f :write :value 1}\n\
         {:process 1 :type :invoke :f :read :path :a}\n{:process 1 :type :ok :f :read :value 2}\n";
-    check(&dir, late, "", 2, "depends on `path`");
+    assert_snapshot!(check(&dir, late, "", 2), @"error: h: the verdict depends on `path`, which is not read: the history is linearizable without it, and not linearizable with it in the key; pass --key path if it names the object of an operation, or --not-key path if it does not");
 }

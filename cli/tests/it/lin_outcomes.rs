@@ -5,50 +5,63 @@ use insta::assert_snapshot;
 use proptest::{prelude::*, sample::select};
 use serde_json::{Value, json};
 
-use crate::{folder, json_of, output_of, program, says, stdout, write_file};
+use crate::{folder, has, json_of, output_of, program, says, stdout, write_file};
 
 /// Runs `synod lin` on sequential operations on one key. A row is `op,value` followed by the cells of `columns`. Asserts the exit code (0
-/// valid, 1 violated, 2 refused as ambiguous, 3 not checked) and that the output has `words`.
+/// valid, 1 violated, 2 refused as ambiguous, 3 not checked), and returns the output.
 #[track_caller]
-fn check(dir: &Path, columns: &str, rows: &[&str], flags: &str, code: i32, words: &str) {
+fn check(dir: &Path, columns: &str, rows: &[&str], flags: &str, code: i32) -> String {
     let rows = rows.iter().zip(1..).map(|(row, time)| format!("1,k,{time}0,{time}5,{row}\n"));
     write_file(dir, "h", format!("client,key,start,end,op,value,{columns}\n{}", rows.collect::<String>()));
-    says(dir, &format!("lin h {flags}"), code, words);
+    output_of(dir, &format!("lin h {flags}"), code)
 }
 
 #[test]
 fn an_unfamiliar_word_needs_its_meaning_if_the_verdict_depends_on_it() {
     let dir = folder("lin-words");
     let stale = ["put,a,ACK", "put,b,ACK", "get,a,ok"];
-    check(
-        &dir,
-        "status",
-        &stale,
-        "",
-        2,
-        "`ACK` (2 operations, first in line 2)\n  state it with --outcome ACK=",
-    );
-    check(
-        &dir,
-        "status",
-        &stale,
-        "--outcome ack=ok",
-        1,
-        "3 calls: 3 succeeded (2 `ACK`, 1 `ok`), 0 failed, 0 unknown",
-    );
-    check(&dir, "status", &stale, "--outcome *=unknown", 0, "2 unknown (`ACK`)");
-    check(&dir, "status", &stale, "--outcome ACK=yes", 2, "WORD=ok");
-    check(&dir, "status", &["put,a,ok", "get,a,ok", "put,b,odd"], "", 0, "1 unknown (unfamiliar `odd`)");
-    check(
-        &dir,
-        "status",
-        &["put,a,ok", "get,z,ok", "put,b,odd"],
-        "--outcome od=ok",
-        1,
-        "`od` decides no operation",
-    );
+    assert_snapshot!(check(&dir, "status", &stale, "", 2), @"
+    error: h: the verdict may depend on the meaning of `ACK` (2 operations, first in line 2)
+      state it with --outcome ACK=MEANING, once for each word; a `*` in the word stands for any text. MEANING is one of
+        ok         the operation succeeded
+        fail       it certainly had no effect
+        unknown    it may have taken effect, as after a timeout
+        not-found  a read found no value
+        false      its condition did not hold, as for a `cas` that found another value
+    ");
+    assert_snapshot!(check(&dir, "status", &stale, "--outcome ack=ok", 1), @r#"
+    h: 3 operations on kv: ✗ not linearizable: line 4: client 1 [30, 35]: get of "k" returned "a", but every valid order of these 3 operations gives "b"; still monotonic-reads, monotonic-writes, writes-follow-reads
+      line 2: client 1: put("a") of "k" → null [10, 15]
+      line 3: client 1: put("b") of "k" → null [20, 25]
+      line 4: client 1: get of "k" → "a" [30, 35]
+      not read-your-writes:
+        line 4: client 1: get of "k" → "a" [30, 35] missed the write of line 3 (one client called line 3 and then line 4) and found the older value of line 2 (line 2 comes before line 3 in the order of client 1)
+      3 calls: 3 succeeded (2 `ACK`, 1 `ok`), 0 failed, 0 unknown
+    "#);
+    assert_snapshot!(check(&dir, "status", &stale, "--outcome *=unknown", 0), @"h: 3 operations on kv: ✓ linearizable; 3 calls: 1 succeeded (`ok`), 0 failed, 2 unknown (`ACK`)");
+    assert_snapshot!(check(&dir, "status", &stale, "--outcome ACK=yes", 2), @"
+    error: invalid value 'ACK=yes' for '--outcome <WORD=MEANING>': write WORD=ok, WORD=fail, WORD=unknown, WORD=not-found or WORD=false, with one word for each flag
+
+    For more information, try '--help'.
+    ");
+    assert_snapshot!(check(&dir, "status", &["put,a,ok", "get,a,ok", "put,b,odd"], "", 0), @"h: 3 operations on kv: ✓ linearizable; 3 calls: 2 succeeded (`ok`), 0 failed, 1 unknown (unfamiliar `odd`)");
+    assert_snapshot!(check(&dir, "status", &["put,a,ok", "get,z,ok", "put,b,odd"], "--outcome od=ok", 1), @r#"
+    h: 3 operations on kv: ✗ not linearizable: line 3: client 1 [20, 25]: get of "k" returned "z", but no operation called by then explains that result; no operation wrote that value: does the history begin in the middle, or is a client's file missing?
+      not even read-your-writes or monotonic-reads or monotonic-writes or writes-follow-reads:
+        line 3: client 1: get of "k" → "z" [20, 25] read a value that was never written
+      3 calls: 2 succeeded (`ok`), 0 failed, 1 unknown (unfamiliar `odd`)
+    note: h: --outcome `od` decides no operation; it must match a whole status or error
+    "#);
     // Neither word changes the verdict alone.
-    check(&dir, "status", &["get,,ok", "put,a,ACK", "get,,gone"], "", 2, "`gone`");
+    assert_snapshot!(check(&dir, "status", &["get,,ok", "put,a,ACK", "get,,gone"], "", 2), @"
+    error: h: the verdict may depend on the meaning of `ACK` (1 operation, first in line 3), `gone` (1 operation, first in line 4)
+      state it with --outcome ACK=MEANING, once for each word; a `*` in the word stands for any text. MEANING is one of
+        ok         the operation succeeded
+        fail       it certainly had no effect
+        unknown    it may have taken effect, as after a timeout
+        not-found  a read found no value
+        false      its condition did not hold, as for a `cas` that found another value
+    ");
 }
 
 #[test]
@@ -67,36 +80,30 @@ fn each_meaning_decides_its_rows() {
         ("status,error", ["put,a,ACK,E0", "put,b,ACK,E0", "get,a,ok,"], "ACK=ok --outcome E*=ok"),
         ("ok,code", ["put,a,true,200", "get,a,true,200", "get,,false,404"], "404=not-found"),
     ] {
-        check(&dir, columns, &rows, "", 2, "--outcome");
-        check(&dir, columns, &rows, &format!("--outcome {definition}"), 1, "✗");
+        has(&check(&dir, columns, &rows, "", 2), "--outcome");
+        has(&check(&dir, columns, &rows, &format!("--outcome {definition}"), 1), "✗");
     }
-    check(
-        &dir,
-        "status,error",
-        &["put,a,FAILED,warning", "get,,ok,"],
-        "--outcome warn*=ok",
-        0,
-        "1 unknown (`FAILED`)",
-    );
-    check(
-        &dir,
-        "status,error",
-        &["put,a,error,timeout", "get,a,ok,"],
-        "--outcome error=fail",
-        0,
-        "1 unknown (`timeout`)",
-    );
-    check(&dir, "status", &["put,a,ACK", "get,a,ok"], "--outcome AKC=ok", 2, "`AKC` decides no operation");
-    check(&dir, "status", &["put,a,ACK"], "--outcome ACK=ok --outcome ack=fail", 2, "two meanings");
+    assert_snapshot!(check(&dir, "status,error", &["put,a,FAILED,warning", "get,,ok,"], "--outcome warn*=ok", 0), @"
+    h: 2 operations on kv: ✓ linearizable; 2 calls: 1 succeeded (`ok`), 0 failed, 1 unknown (`FAILED`)
+    note: h: --outcome `warn*` decides no operation; it must match a whole status or error
+    ");
+    assert_snapshot!(check(&dir, "status,error", &["put,a,error,timeout", "get,a,ok,"], "--outcome error=fail", 0), @"
+    h: 2 operations on kv: ✓ linearizable; 2 calls: 1 succeeded (`ok`), 0 failed, 1 unknown (`timeout`)
+    note: h: --outcome `error` decides no operation; it must match a whole status or error
+    ");
+    assert_snapshot!(check(&dir, "status", &["put,a,ACK", "get,a,ok"], "--outcome AKC=ok", 2), @"
+    error: h: the verdict may depend on the meaning of `ACK` (1 operation, first in line 2)
+      --outcome `AKC` decides no operation; it must match a whole status or error
+      state it with --outcome ACK=MEANING, once for each word; a `*` in the word stands for any text. MEANING is one of
+        ok         the operation succeeded
+        fail       it certainly had no effect
+        unknown    it may have taken effect, as after a timeout
+        not-found  a read found no value
+        false      its condition did not hold, as for a `cas` that found another value
+    ");
+    assert_snapshot!(check(&dir, "status", &["put,a,ACK"], "--outcome ACK=ok --outcome ack=fail", 2), @"error: --outcome gives `ACK` two meanings; leave one of them out");
     let lost = ["put,a,ACK,", "put,b,ACK,read tcp: i/o timeout", "get,a,ACK,"];
-    check(
-        &dir,
-        "status,error",
-        &lost,
-        "--outcome ACK=ok --outcome *=fail",
-        0,
-        "1 unknown (`read tcp: i/o timeout`)",
-    );
+    assert_snapshot!(check(&dir, "status,error", &lost, "--outcome ACK=ok --outcome *=fail", 0), @"h: 3 operations on kv: ✓ linearizable; 3 calls: 2 succeeded (`ACK`), 0 failed, 1 unknown (`read tcp: i/o timeout`)");
 }
 
 #[test]
@@ -121,16 +128,18 @@ fn a_status_in_porcupines_output_needs_its_meaning() {
 #[test]
 fn a_history_without_a_response_that_could_be_wrong_is_not_checked() {
     let dir = folder("lin-unchecked");
-    check(
-        &dir,
-        "status",
-        &["put,a,ok", "get,,timeout"],
-        "",
-        3,
-        "? not checked: no response could have been wrong",
-    );
-    check(&dir, "status", &["put,a,ok"], "--consistency causal", 3, "not checked");
-    check(&dir, "status", &["put,a,400"], "", 3, "1 failed (`400`)");
+    assert_snapshot!(check(&dir, "status", &["put,a,ok", "get,,timeout"], "", 3), @"
+    h: 2 operations on kv: ? not checked: no response could have been wrong, because no read succeeded
+      2 calls: 1 succeeded (`ok`), 0 failed, 1 unknown (`timeout`)
+    ");
+    assert_snapshot!(check(&dir, "status", &["put,a,ok"], "--consistency causal", 3), @"
+    h: 1 operation on kv: ? not checked: no response could have been wrong, because no read succeeded
+      1 call: 1 succeeded (`ok`), 0 failed, 0 unknown
+    ");
+    assert_snapshot!(check(&dir, "status", &["put,a,400"], "", 3), @"
+    h: ? not checked: no operation succeeded
+      1 call: 0 succeeded, 1 failed (`400`), 0 unknown
+    ");
 }
 
 #[cfg(target_os = "linux")]
@@ -148,7 +157,7 @@ fn a_search_ends_within_the_memory_that_the_process_may_have() {
     );
     let mut shell = synod_tests_child::Program::new("sh");
     shell.args(["-c", "ulimit -v 400000; exec \"$0\" lin h", env!("CARGO_BIN_EXE_synod")]).current_dir(&dir);
-    crate::has(&stdout(&shell.output()), "try a larger --memory");
+    crate::has(&stdout(&shell.output()), "--memory");
 }
 
 /// An operation and its value, which is `None` for a read that found nothing.

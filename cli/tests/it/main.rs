@@ -128,18 +128,35 @@ fn usage_error(folder: &Path, line: &str) -> String {
     stderr(&output)
 }
 
-/// Asserts a part of [`output_of`]. Use this and the next two only where the output varies, and a snapshot elsewhere.
+/// Runs each line, asserts that it is a usage error with no result, and returns a [`transcript`].
+#[track_caller]
+fn usage_errors(folder: &Path, lines: &[&str]) -> String {
+    lines.iter().map(|line| transcript(line, &usage_error(folder, line))).collect()
+}
+
+/// Returns a command line and its output for a snapshot. It leaves out empty lines, and the reminders that clap adds to each error.
+fn transcript(line: &str, output: &str) -> String {
+    let is_reminder = |line: &str| line.starts_with("Usage: ") || line.starts_with("For more information");
+    let output = output.lines().filter(|line| !line.is_empty() && !is_reminder(line));
+    output.fold(format!("$ {line}\n"), |text, line| text + line + "\n")
+}
+
+/// Replaces each number by `#`. Use it for counts and offsets that change with the simulator or the machine.
+fn without_numbers(text: &str) -> String {
+    let is_digit = |letter: char| letter.is_ascii_digit();
+    let masked = text.split(' ').map(|word| match (word.find(is_digit), word.rfind(is_digit)) {
+        (Some(first), Some(last)) if ["", "("].contains(&&word[..first]) => {
+            format!("{}#{}", &word[..first], &word[last + 1..])
+        }
+        _ => word.to_owned(),
+    });
+    masked.collect::<Vec<_>>().join(" ")
+}
+
+/// Asserts a part of [`output_of`]. Use this and the next one only where the output varies, and a snapshot elsewhere.
 #[track_caller]
 fn says(folder: &Path, line: &str, code: i32, expected: &str) {
     has(&output_of(folder, line, code), expected);
-}
-
-/// Asserts a part of [`usage_error`], and returns all of it.
-#[track_caller]
-fn refuses(folder: &Path, line: &str, expected: &str) -> String {
-    let error = usage_error(folder, line);
-    has(&error, expected);
-    error
 }
 
 /// Asserts a part of [`stderr_of`].

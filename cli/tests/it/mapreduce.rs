@@ -1,14 +1,13 @@
 //! `synod mapreduce`: jobs on files, with workers that are processes of `synod` itself.
 //!
-//! `exits`, `fails` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input,
+//! `exits` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input,
 //! 10 for a failure of the environment.
 use std::fs;
 
 use insta::assert_snapshot;
+use synod_tests_child::labelled;
 
-use crate::{
-    exits, fails, folder, has, json_of, program, read_file, stderr, stderr_of, stdout, synod, write_file,
-};
+use crate::{exits, folder, json_of, prints, program, read_file, stderr, stderr_of, write_file};
 
 #[test]
 #[ignore = "slow"]
@@ -23,32 +22,62 @@ fn words_are_counted_though_workers_are_killed() {
     let counts = read_file(&dir, "counts/part-00000");
     assert_eq!(counts, "be\t2\nis\t1\nnot\t1\nor\t1\nquestion\t1\nthat\t1\nthe\t1\nto\t2\n");
 
-    has(&stdout(&synod(&dir, "mapreduce grep --pattern to texts --out found")), "input     4 lines\n");
+    assert_snapshot!(labelled(&prints(&dir, "mapreduce grep --pattern to texts --out found", 0), "input"), @"input     4 lines");
     assert_eq!(fs::read(dir.join("found/part-00000")).expect("it is there"), b"to be or\nnot to be\n");
 }
 
 #[test]
 #[ignore = "slow"]
-fn what_cannot_be_done_is_said() {
+fn an_impossible_job_is_refused() {
     let dir = folder("mapreduce-nonsense");
     write_file(&dir, "text", "a\n");
-    for (line, code, expected) in [
-        ("mapreduce wordcount nowhere --out out", 10, "nowhere: No such file"),
-        ("mapreduce wordcount text --out .", 2, "the folder for the output is not empty"),
-        ("mapreduce wordcount text", 2, "--out"),
-        ("mapreduce grep text --out out", 2, "--pattern"),
-        ("mapreduce streaming text --mapper cat --out out", 2, "--reducer"),
-        ("mapreduce streaming text --mapper nowhere --reducer cat --out out", 10, "nowhere: No such file"),
-        ("mapreduce count text --out out", 2, "wordcount"),
-        ("mapreduce sort text --pattern a --out out", 2, "--pattern is for `grep`: `sort` would ignore it"),
-        ("mapreduce grep text --pattern a --mapper cat --out out", 2, "--mapper is for `streaming`"),
-        ("mapreduce grep text --pattern a --reducers 4 --out out", 2, "which has one reduce task"),
-        ("mapreduce sort text --out out --workers 0", 2, "not in 1..=256"),
-        ("mapreduce sort text --out out --memory 1KB", 2, "from 1 MiB to 2 GiB"),
+    let mut errors = Vec::new();
+    for (line, code) in [
+        ("mapreduce wordcount nowhere --out out", 10),
+        ("mapreduce wordcount text --out .", 2),
+        ("mapreduce wordcount text", 2),
+        ("mapreduce grep text --out out", 2),
+        ("mapreduce streaming text --mapper cat --out out", 2),
+        ("mapreduce streaming text --mapper nowhere --reducer cat --out out", 10),
+        ("mapreduce count text --out out", 2),
+        ("mapreduce sort text --pattern a --out out", 2),
+        ("mapreduce grep text --pattern a --mapper cat --out out", 2),
+        ("mapreduce grep text --pattern a --reducers 4 --out out", 2),
+        ("mapreduce sort text --out out --workers 0", 2),
+        ("mapreduce sort text --out out --memory 1KB", 2),
     ] {
-        fails(&dir, line, code, expected);
+        errors.push(crate::transcript(line, &stderr_of(&dir, line, code)));
         assert!(!dir.join("out").exists(), "{line} has left something");
     }
+    assert_snapshot!(errors.join(""), @"
+    $ mapreduce wordcount nowhere --out out
+    error: nowhere: No such file or directory (os error 2)
+    $ mapreduce wordcount text --out .
+    error: .: the folder for the output is not empty
+    $ mapreduce wordcount text
+    error: the following required arguments were not provided:
+      --out <DIR>
+    $ mapreduce grep text --out out
+    error: the following required arguments were not provided:
+      --pattern <TEXT>
+    $ mapreduce streaming text --mapper cat --out out
+    error: --reducer is missing; with `--reducers 0`, the output is what the mapper prints
+    $ mapreduce streaming text --mapper nowhere --reducer cat --out out
+    error: nowhere: No such file or directory (os error 2)
+    $ mapreduce count text --out out
+    error: invalid value 'count' for '<JOB>'
+      [possible values: wordcount, index, grep, sort, streaming]
+    $ mapreduce sort text --pattern a --out out
+    error: --pattern is for `grep`: `sort` would ignore it, so leave it out
+    $ mapreduce grep text --pattern a --mapper cat --out out
+    error: --mapper is for `streaming`: `grep` would ignore it, so leave it out
+    $ mapreduce grep text --pattern a --reducers 4 --out out
+    error: --reducers is for jobs other than `grep`, which has one reduce task: `grep` would ignore it, so leave it out
+    $ mapreduce sort text --out out --workers 0
+    error: invalid value '0' for '--workers <N>': 0 is not in 1..=256
+    $ mapreduce sort text --out out --memory 1KB
+    error: 1000 bytes of memory for each worker: the size must be from 1 MiB to 2 GiB
+    ");
 }
 
 /// A reduce-side join. Records are partitioned by user and sorted by user and number, so a user's city comes before the orders.

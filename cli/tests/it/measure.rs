@@ -71,7 +71,7 @@ fn a_violation_is_counted_left_out_and_repeatable() {
 }
 
 #[test]
-fn nonsense_is_refused_with_its_remedy() {
+fn bad_input_is_refused_with_its_remedy() {
     let dir = folder("measured-nonsense");
     let mut messages = Vec::new();
     for words in [

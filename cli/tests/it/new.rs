@@ -1,14 +1,14 @@
 //! `synod new`: what it writes, and what it refuses. The tests of the crate `synod` run the project itself.
 //!
-//! `exits`, `prints` and `fails` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input.
+//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input.
 use std::{collections::BTreeSet, fs, path::Path};
 
 use insta::assert_snapshot;
-use synod_tests_child::{Program, labelled};
+use synod_tests_child::{Program, labelled, redacted};
 
 use crate::{
-    exits, fails, folder, has, has_all, names_in, own, prints, program, read_file, stderr, stdout, synod,
-    write_file,
+    exits, folder, has, has_all, names_in, own, prints, program, read_file, stderr, stdout, synod,
+    usage_errors, write_file,
 };
 
 const CHECKOUT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
@@ -194,7 +194,7 @@ fn a_project_inside_a_workspace_says_how_to_keep_out_of_it() {
     let dir = folder("new-in-workspace");
     write_file(&dir, "Cargo.toml", "[workspace]\nmembers = [\"crates/*\"]\n");
     let printed = stdout(&synod(&dir, "new crates/sim --library"));
-    has(&printed, "add `exclude = [\"crates/sim\"]` there");
+    assert_snapshot!(redacted(printed.lines().find(|line| line.contains("exclude")).expect("it has advice")), @r#"note: this project is a workspace of its own. If `members` in [dir]/Cargo.toml matches it, add `exclude = ["crates/sim"]` there."#);
 }
 
 #[test]
@@ -203,8 +203,7 @@ fn a_class_is_not_graded_halfway_if_a_compiler_is_missing() {
     exits(&dir, "lab start open-broadcast ann --language go", 0);
     let output = program(&dir, "lab grade ann").env("PATH", "").output();
     assert_eq!(output.status.code(), Some(10), "{}", stderr(&output));
-    let expected = "ann: nothing was graded, because this submission needs go: this program was not found";
-    has(&stderr(&output), expected);
+    assert_snapshot!(labelled(&stderr(&output), "error:"), @"error: ann: nothing was graded, because this submission needs go: this program was not found; a node in Go needs Go on the PATH");
 }
 
 #[test]
@@ -213,19 +212,38 @@ fn nothing_is_overwritten_and_no_name_is_taken_that_is_none() {
     let dir = folder("new-refused");
     fs::create_dir(dir.join("mine")).expect("a folder can be made");
     write_file(&dir, "mine/notes", "keep");
-    for (line, expected) in [
-        ("new mine", "mine exists already, and nothing in it was changed"),
-        ("new 2pc", "\"2pc\" is not a valid crate name; try: synod new my-2pc"),
-        ("new sub/Register", "try: synod new sub/register"),
-        ("new synod", "is a reserved name; try: synod new my-synod"),
-        ("new x --git git@example.org:a/b.git", "write ssh://git@example.org/a/b.git"),
-        ("new x --git ../synod", "for a folder, use --path"),
-        ("new x --rev v1", "--git <URL>"),
-        ("new x --rev v1 --copy", "cannot be used with"),
-        ("new x --path mine", "--path mine: there is no checkout of Synod"),
-    ] {
-        fails(&dir, line, 2, expected);
-    }
+    let lines = [
+        "new mine",
+        "new 2pc",
+        "new sub/Register",
+        "new synod",
+        "new x --git git@example.org:a/b.git",
+        "new x --git ../synod",
+        "new x --rev v1",
+        "new x --rev v1 --copy",
+        "new x --path mine",
+    ];
+    assert_snapshot!(usage_errors(&dir, &lines), @r#"
+    $ new mine
+    error: mine exists already, and nothing in it was changed; give a new or empty folder
+    $ new 2pc
+    error: "2pc" is not a valid crate name; try: synod new my-2pc
+    $ new sub/Register
+    error: "Register" is not a valid crate name; try: synod new sub/register
+    $ new synod
+    error: "synod" is a reserved name; try: synod new my-synod
+    $ new x --git git@example.org:a/b.git
+    error: invalid value 'git@example.org:a/b.git' for '--git <URL>': Cargo needs a URL with a scheme: write ssh://git@example.org/a/b.git
+    $ new x --git ../synod
+    error: invalid value '../synod' for '--git <URL>': Cargo needs a URL that begins with https://, ssh:// or file://; for a folder, use --path
+    $ new x --rev v1
+    error: the following required arguments were not provided:
+      --git <URL>
+    $ new x --rev v1 --copy
+    error: the argument '--rev <REV>' cannot be used with '--copy'
+    $ new x --path mine
+    error: --path mine: there is no checkout of Synod; name a clone, or share/synod of a release
+    "#);
     assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 1, "nothing was written");
     assert_eq!(read_file(&dir, "mine/notes"), "keep");
 }

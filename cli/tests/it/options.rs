@@ -3,7 +3,7 @@
 //! A sweep simulates a range of seeds, and its tally is the report that sums them up. A part is one `--shard` of it. A scenario is a TOML
 //! file whose rules inject faults; `at = "50%"` is a share of the run's duration.
 //!
-//! `exits`, `prints`, `fails` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a
+//! `exits`, `prints` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a
 //! violation, 2 for bad input, 3 for no verdict.
 use std::fs;
 
@@ -11,18 +11,18 @@ use insta::assert_snapshot;
 use synod_tests_child::labelled;
 
 use crate::{
-    exits, fails, folder, has, has_all, interrupted, json_of, prints, stderr, stderr_of, stdout, synod,
-    write_file,
+    exits, folder, has, has_all, interrupted, json_of, prints, stderr, stderr_of, stdout, synod,
+    usage_errors, write_file,
 };
 
 /// The path of the output folder is a file.
 #[test]
-fn what_was_found_is_told_where_nothing_can_be_written() {
+fn a_violation_is_printed_where_nothing_can_be_written() {
     let dir = folder("unwritable-sweep");
     write_file(&dir, "synod-out", "");
     let output = exits(&dir, "sweep 3pc --seeds 6..7 --faults all", 1);
     has_all(&stdout(&output), &["1 violated", "DECIDES"]);
-    has(&stderr(&output), "the folder cannot be written to");
+    assert_snapshot!(stderr(&output).lines().find(|line| line.contains("synod-out")).expect("the folder is named"), @"error: --out synod-out/sweep-3pc: the folder cannot be written to; name another: Not a directory (os error 20)");
 }
 
 /// If more disks are lost than the cluster tolerates, liveness is not checked, and that does not count as a success.
@@ -82,17 +82,25 @@ fn a_sweep_has_the_nodes_that_its_scenario_names() {
 /// Two-phase commit needs every disk, so none is damaged. A warning says so, however the fault was requested.
 #[test]
 #[ignore = "slow"]
-fn damage_that_strikes_nobody_is_told() {
+fn damage_that_hits_no_disk_gets_a_warning() {
     let dir = folder("idle");
     write_file(&dir, "s.toml", "[[rule]]\nat = \"1s\"\npick = [{ do = \"bit-rot\", lasts = \"10ms\" }]\n");
+    let mut warnings = Vec::new();
     for line in [
         "run 2pc --seed 1 --sim-time 2s --scenario s.toml",
         "run 2pc --seed 1 --sim-time 2s --ops 20 --set disk.sync=1ms..2ms --faults bit-rot",
         "sweep 2pc --seeds 0..2 --faults bit-rot",
         "sweep 2pc --seeds 0..2 --scenario s.toml",
     ] {
-        fails(&dir, line, 0, "bit-rot will damage no disk");
+        warnings.push(labelled(&stderr_of(&dir, line, 0), "warning:"));
     }
+    assert_snapshot!(warnings.join("\n"), @"
+    warning: bit-rot will damage no disk: 2pc cannot tolerate the loss of any of its 5 nodes. --set disk.damaged_at_most=1 injects the fault anyway
+    warning: rule 1 of the scenario injected no fault: its trigger never occurred, or no node matched it
+    warning: bit-rot will damage no disk: 2pc cannot tolerate the loss of any of its 5 nodes. --set disk.damaged_at_most=1 injects the fault anyway
+    warning: bit-rot will damage no disk: 2pc cannot tolerate the loss of any of its 5 nodes. --set disk.damaged_at_most=1 injects the fault anyway
+    warning: bit-rot will damage no disk: 2pc cannot tolerate the loss of any of its 5 nodes. --set disk.damaged_at_most=1 injects the fault anyway
+    ");
     let default = synod(&dir, "sweep 2pc --seeds 0..2");
     assert!(!stderr(&default).contains("warning"), "{}", stderr(&default));
 }
@@ -103,7 +111,7 @@ fn parts_that_are_missing_are_counted_and_a_few_named() {
     let line = format!("sweep raft --seeds 0..4 --shard 3/{} --out o", u64::MAX);
     exits(&dir, &line, 0);
     let error = stderr(&exits(&dir, &format!("sweep --merge o/sweep-3-of-{}.json", u64::MAX), 2));
-    has(&error, "18446744073709551614 of ");
+    assert_snapshot!(error, @"error: --merge: 18446744073709551614 of 18446744073709551615 parts are missing: 0/18446744073709551615 1/18446744073709551615 2/18446744073709551615 4/18446744073709551615 5/18446744073709551615 6/18446744073709551615 7/18446744073709551615 8/18446744073709551615 9/18446744073709551615 10/18446744073709551615 11/18446744073709551615 12/18446744073709551615");
     assert!(error.len() < 600, "{error}");
 }
 
@@ -129,10 +137,16 @@ fn what_was_not_shrunk_is_named() {
 fn a_sweep_with_too_few_nodes_is_refused() {
     let dir = folder("too-few-nodes");
     write_file(&dir, "s.toml", "[config]\nnodes = 1\n");
-    for more in ["--set nodes=1", "--scenario s.toml"] {
-        let expected = "nodes=1: chain-raft needs 2 nodes at least";
-        fails(&dir, &format!("sweep chain-raft --seeds 0..2 {more}"), 2, expected);
-    }
+    let lines =
+        ["sweep chain-raft --seeds 0..2 --set nodes=1", "sweep chain-raft --seeds 0..2 --scenario s.toml"];
+    assert_snapshot!(usage_errors(&dir, &lines), @"
+    $ sweep chain-raft --seeds 0..2 --set nodes=1
+    sweeping chain-raft seeds 0..2
+    error: nodes=1: chain-raft needs 2 nodes at least
+    $ sweep chain-raft --seeds 0..2 --scenario s.toml
+    sweeping chain-raft seeds 0..2
+    error: nodes=1: chain-raft needs 2 nodes at least
+    ");
 }
 
 /// A job array may have more shards than there are seeds.

@@ -10,7 +10,9 @@ use std::{
     thread,
 };
 
+use insta::assert_snapshot;
 use serde_json::Value;
+use synod_tests_child::labelled;
 
 use crate::{SHORT, exits, folder, has, json_of, prints, program, read_file, stderr, stdout};
 
@@ -65,8 +67,7 @@ fn a_run_arrives_and_can_be_found_although_the_collector_throttles_and_rejects_a
     let (address, received) = collector();
     let output =
         exits(&folder("otlp"), &format!("{SHORT} --files none --otlp http://{address}/v1/traces"), 0);
-    let warning = format!("warning: --otlp: http://{address}/v1/traces rejected 3 spans: too old");
-    assert!(stderr(&output).contains(&warning), "{}", stderr(&output));
+    assert_snapshot!(labelled(&stderr(&output), "warning:").replace(&address.to_string(), "[address]"), @"warning: --otlp: http://[address]/v1/traces rejected 3 spans: too old");
     let text = stdout(&output);
     let line = text.lines().find(|line| line.starts_with("exported ")).expect("it is said");
     let (service, run) =
@@ -116,21 +117,18 @@ fn the_environment_says_where_and_two_exports_of_one_run_are_two() {
     command.env("OTEL_EXPORTER_OTLP_TIMEOUT", "soon").env("OTEL_EXPORTER_OTLP_HEADERS", "key");
     let output = command.output();
     assert_eq!(output.status.code(), Some(2), "{}", stderr(&output));
-    let expected = "error: --otlp: OTEL_EXPORTER_OTLP_HEADERS: part 1 is not of the form name=value";
-    has(&stderr(&output), expected);
+    assert_snapshot!(labelled(&stderr(&output), "error:"), @"error: --otlp: OTEL_EXPORTER_OTLP_HEADERS: part 1 is not of the form name=value");
 
     let mut command = program(&dir, &format!("{SHORT} --files none --otlp http://{address}/v1/traces"));
     let output = command.env("OTEL_EXPORTER_OTLP_TIMEOUT", "soon").output();
     assert_eq!(output.status.code(), Some(0), "{}", stderr(&output));
-    let expected =
-        "warning: --otlp: OTEL_EXPORTER_OTLP_TIMEOUT is ignored: \"soon\" is not a number of milliseconds";
-    has(&stderr(&output), expected);
+    assert_snapshot!(labelled(&stderr(&output), "warning:"), @r#"warning: --otlp: OTEL_EXPORTER_OTLP_TIMEOUT is ignored: "soon" is not a number of milliseconds, such as 10000"#);
 }
 
 /// The summary and the spans name the same voters for each leader. A refused vote has the reason that Raft gives.
 #[test]
 #[ignore = "slow"]
-fn jaeger_shows_the_votes_that_the_story_tells() {
+fn jaeger_shows_the_votes_that_the_summary_lists() {
     let dir = folder("otlp-votes");
     let run = "run raft --seed 7 --ops 400 --sim-time 20s --verbose --whole --out run --files trace,jaeger";
     let summary = prints(&dir, run, 0);
@@ -193,7 +191,7 @@ fn jaeger_shows_the_votes_that_the_story_tells() {
         has(span, "synod.packet") && !has(span, "synod.duplicate") && span["operationName"] != "request"
     });
     assert_eq!(packets.count(), sent);
-    assert!(refusals.iter().any(|name| name.starts_with("no: its log is older")), "{refusals:?}");
+    assert_snapshot!(refusals.iter().find(|name| name.contains(" log ")).expect("a vote is refused for its log"), @"no: its log is older (pre-vote)");
 }
 
 /// The summary of Raft mentions the longest wait over a change of leader. Its trace is that of the same call.
@@ -211,7 +209,7 @@ fn the_longest_wait_has_its_trace_beside_it() {
         wait
     };
     let wait = run("run raft --seed 7 --ops 400 --sim-time 20s");
-    assert!(wait.starts_with("longest wait over a change of leader: "), "{wait}");
+    assert_snapshot!(wait.split_once(':').expect("it has a label").0, @"longest wait over a change of leader");
     let wait = run("run 2pc --seed 7 --ops 100 --sim-time 4s");
     has(&wait, " s, transaction: ");
 }

@@ -1,8 +1,10 @@
 //! These tests use Raft's leases and settings from the command line, as `docs/raft.md` describes them.
 //!
-//! `prints` and `fails` run a `synod` command line and assert the exit code that follows it: 0 for success, 1 for a violation, 2 for bad
+//! `prints` runs a `synod` command line and asserts the exit code that follows it: 0 for success, 1 for a violation, 2 for bad
 //! input.
-use crate::{fails, folder, has, prints, stdout, synod};
+use insta::assert_snapshot;
+
+use crate::{folder, has, prints, stdout, synod, usage_error};
 
 const LEASE_HUNT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../scenarios/lease-hunt.toml");
 
@@ -24,13 +26,22 @@ fn settings_are_read_as_the_manual_writes_them() {
     has(&output_for("node.snapshot_after_bytes=1KiB"), "\nsnapshots ");
     has(&output_for("load.churn=20"), "\ndenied ");
     has(&output_for("node.session_timeout=100ms"), "\nsessions ");
-    for (set, expected) in [
-        ("snapshot_after_bytes=1000", "is written node.snapshot_after_bytes"),
-        ("node.follower_reads=yes", "write true or false"),
-        ("node.max_bytes_in_flight=much", "write a size"),
-        ("node.heartbeat_interval=0ms", "heartbeat_interval must be above 0"),
-        ("node.members=[1,2,3,4,5,6,7]", "n6 is not among the 5 nodes"),
-    ] {
-        fails(&dir, &format!("{run} {set}"), 2, expected);
-    }
+    let errors = [
+        "snapshot_after_bytes=1000",
+        "node.follower_reads=yes",
+        "node.max_bytes_in_flight=much",
+        "node.heartbeat_interval=0ms",
+        "node.members=[1,2,3,4,5,6,7]",
+    ]
+    .map(|set| usage_error(&dir, &format!("{run} {set}")));
+    assert_snapshot!(errors.concat(), @r#"
+    error: invalid value 'snapshot_after_bytes=1000' for '--set <NAME=VALUE>': there is no setting "snapshot_after_bytes"; valid names: nodes, clients, operations, safety, max_steps, liveness.operations, liveness.within, liveness.overtime, liveness.promise, require.max_outage, require.stable_leader, client.rate, client.think, client.try_for, client.back_off, client.give_up_after, client.keeps_id, network.delay, network.to_self, network.loss, network.duplication, network.bandwidth, network.flap, network.priorities, disk.sync, disk.slow_sync, disk.torn, disk.checksums, disk.damaged_at_most, clock.drift_ppm, clock.offset, clock.jump, clock.strobe, process.slow_step, process.loop_up, process.loop_down, nemesis.at_favourite, nemesis.partition, nemesis.one-way, nemesis.crash, nemesis.disk, nemesis.failed-sync, nemesis.full-disk, nemesis.bit-rot, nemesis.latent-error, nemesis.misdirection, nemesis.crash-loop, nemesis.pause, nemesis.slow-node, nemesis.clock-jump, nemesis.clock-strobe, nemesis.clog, nemesis.filter, nemesis.flapping, nemesis.wipe, nemesis.disconnect, nemesis.power-failure
+    A setting of the nodes is written node.snapshot_after_bytes
+
+    For more information, try '--help'.
+    error: --set node.follower_reads=yes: invalid value: write true or false
+    error: --set node.max_bytes_in_flight=much: invalid value: write a size, such as 4096 or 1MiB
+    error: --set node.heartbeat_interval=0ms: heartbeat_interval must be above 0, or the leader does nothing but send heartbeats
+    error: --set node.members=[1,2,3,4,5,6,7]: the member n6 is not among the 5 nodes: add nodes, or remove the member
+    "#);
 }

@@ -21,8 +21,8 @@ use synod_protocol::{
 use synod_telemetry::trace_file::{Reader, TraceFileError};
 
 use crate::{
-    SHORT, again, exits, fails, folder, has, has_all, json_of, names_in, prints, read_file, report, stderr,
-    stderr_of, stdout, synod, write_file,
+    SHORT, again, exits, folder, has, has_all, json_of, names_in, prints, read_file, report, stderr,
+    stderr_of, stdout, synod, without_numbers, write_file,
 };
 
 #[test]
@@ -40,12 +40,12 @@ fn help_has_examples_and_exit_codes() {
 
 #[test]
 #[ignore = "slow"]
-fn a_run_is_told_and_judged() {
+fn a_run_is_summarised_and_checked() {
     let dir = folder("told");
     let output = exits(&dir, SHORT, 0);
     assert!(output.stderr.is_empty(), "{}", stderr(&output));
     let text = stdout(&output);
-    assert!(text.starts_with("raft, seed 7: 5 nodes, 8 clients, all faults\n"), "{text}");
+    assert_snapshot!(text.lines().next().expect("it has a headline"), @"raft, seed 7: 5 nodes, 8 clients, all faults");
     has_all(
         &text,
         &["leads term", "the end", "elections ", "✓ invariants", "✓ liveness", "✓ linearizability"],
@@ -177,7 +177,7 @@ fn a_long_run_is_written_in_stretches() {
     let dir = folder("long");
     let long = "run raft --seed 7 --ops 1000 --sim-time 20s";
     let text = stdout(&synod(&dir, &format!("{long} --out o")));
-    has(&text, " steps, around the main events; --whole keeps all");
+    assert_snapshot!(without_numbers(text.lines().find(|line| line.contains("--whole")).expect("the flag is named")), @"             they have # of # steps, around the main events; --whole keeps all");
     let bytes = |file: &str| fs::metadata(dir.join(file)).expect("it was written").len();
     assert!(bytes("o/trace.jsonl") < 4_000_000, "{}", bytes("o/trace.jsonl"));
     let all = ["trace.jsonl", "history.jsonl", "trace.otlp.jsonl", "trace.jaeger.json"];
@@ -201,13 +201,18 @@ fn a_long_run_is_written_in_stretches() {
     assert_roles_match_after_gaps(&String::from_utf8_lossy(&trace), &whole);
 
     // A timeline and a picture of it say what they lack, on the terminal, too.
+    let mut notes = Vec::new();
     for (option, name) in [("--html", "film.html"), ("--svg", "picture.svg")] {
         let printed = stdout(&synod(&dir, &format!("trace o/trace.jsonl {option} {name}")));
         let (_, left_out) = printed.split_once(&format!("wrote {name}\n  ")).expect("it was written");
-        assert!(left_out.contains(" steps are left out: ") && left_out.contains("--whole"), "{printed}");
+        notes.push(without_numbers(left_out));
         let drawn = read_file(&dir, name);
         assert!(option == "--html" || drawn.contains(left_out.trim_end()), "{printed}");
     }
+    assert_snapshot!(notes.concat(), @"
+    # of # steps are left out: `synod run --whole` records all
+    # of # steps are left out: `synod trace TRACE --svg FILE --steps FIRST LAST` draws others, and `synod run --whole` records all
+    ");
     // A user who chooses steps knows that there are others, so the program does not mention them.
     let printed = stdout(&synod(&dir, "trace o/trace.jsonl --svg chosen.svg --steps 10 30"));
     assert_eq!(printed, "wrote chosen.svg\n");
@@ -244,7 +249,8 @@ fn assert_causal_order_matches(dir: &Path, excerpts: &[u8], whole: &[u8]) {
     let part = read(excerpts);
     let all = read(whole);
     let numbers: Vec<usize> = part.events().iter().map(|event| event.number).collect();
-    let gap = (0..).zip(&numbers).position(|(due, number)| due != *number).expect("some were left out");
+    let gap =
+        (0..).zip(&numbers).position(|(expected, number)| expected != *number).expect("some were left out");
     let mut known = 0;
     let mut unknown = 0;
     let spread = |parts: usize| numbers.iter().copied().step_by(numbers.len() / parts);
@@ -265,17 +271,13 @@ fn assert_causal_order_matches(dir: &Path, excerpts: &[u8], whole: &[u8]) {
     assert!(known > 10 && unknown > 0, "{known} known, {unknown} unknown");
     assert_eq!(part.order(12, gap - 1), all.order(12, gap - 1), "both are before the first gap");
 
-    let left_out = format!("trace o/trace.jsonl --before 12 {gap}");
-    for (line, code, expected) in [
-        ("trace o/trace.jsonl --before 12 45", 0, ""),
-        (left_out.as_str(), 2, " steps were left out of this trace of a long run"),
-        (left_out.as_str(), 2, "`synod run raft --seed 7 --whole`"),
-        ("trace o/trace.jsonl --to shiviz", 2, " were left out of this trace"),
-    ] {
-        fails(dir, line, code, expected);
-    }
+    exits(dir, "trace o/trace.jsonl --before 12 45", 0);
+    let error = stderr_of(dir, &format!("trace o/trace.jsonl --before 12 {gap}"), 2);
+    has(&error, "`synod run raft --seed 7 --whole`");
+    assert_snapshot!(without_numbers(&error), @"error: o/trace.jsonl: step # is not in it: # of # steps were left out of this trace of a long run. To have them all, record it again with --whole, and the other options that it had: `synod run raft --seed # --whole`");
+    assert_snapshot!(without_numbers(&stderr_of(dir, "trace o/trace.jsonl --to shiviz", 2)), @"error: o/trace.jsonl: vector clocks need every step: # of # steps were left out of this trace of a long run. To have them all, record it again with --whole, and the other options that it had: `synod run raft --seed # --whole`");
     let listed = stdout(&synod(dir, "trace o/trace.jsonl"));
-    assert!(listed.contains(" steps left out; `synod run --whole` keeps them\n"), "{listed:.2000}");
+    assert_snapshot!(without_numbers(listed.lines().find(|line| line.contains("--whole")).expect("a gap is marked").trim()), @"… # steps left out; `synod run --whole` keeps them");
 }
 
 /// The example scenario injects the faults that it describes, and the printed command repeats the run.
@@ -335,7 +337,7 @@ fn a_swarm_is_the_run_that_a_sweep_makes_of_the_seed() {
 
 #[test]
 #[ignore = "slow"]
-fn what_was_reached_is_told_and_what_was_not_is_called_untested() {
+fn what_was_reached_is_listed_and_what_was_not_is_called_untested() {
     let dir = folder("sometimes");
     let calm = "run raft --faults none --nodes 3 --ops 100 --sim-time 5s --seed 1 --verbose --files none";
     let text = stdout(&synod(&dir, calm));

@@ -3,7 +3,7 @@
 //! The setting `safety` is the duration of the phase with faults. After it the simulator heals the faults, and `liveness.operations`
 //! calls must then succeed within `liveness.within`. `report` runs a command with `--json`.
 //!
-//! `exits`, `prints` and `fails` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input, 3
+//! `exits` and `prints` run a `synod` command line and assert the exit code that follows it: 0 for success, 2 for bad input, 3
 //! for no verdict.
 use std::path::Path;
 
@@ -16,7 +16,7 @@ use proptest::{
 use serde_json::Value;
 use synod_tests_child::labelled;
 
-use crate::{exits, fails, folder, has, prints, report, stderr, stdout, synod, write_file};
+use crate::{exits, folder, prints, report, stderr, stdout, synod, usage_errors, write_file};
 
 /// The ways to give one setting.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -64,7 +64,7 @@ proptest! {
         ways in prop::collection::vec(select(&[Way::Flag, Way::Set, Way::Scenario][..]), 6),
         varied in 0..6usize,
     ) {
-        let here = folder("settings-ways");
+        let dir = folder("settings-ways");
         let settings = [
             ("nodes", nodes.to_string()),
             ("clients", clients.to_string()),
@@ -74,18 +74,18 @@ proptest! {
             ("liveness.operations", after_heal.to_string()),
         ];
         let run = |ways: &[Way]| {
-            report(&here, &format!("run {algorithm} --seed 1 --files none {}", options(&here, &settings, ways)))
+            report(&dir, &format!("run {algorithm} --seed 1 --files none {}", options(&dir, &settings, ways)))
         };
         let (flags, mixed) = (run(&[Way::Flag; 6]), run(&ways));
         prop_assert_eq!(&flags["trace_hash"], &mixed["trace_hash"]);
         let again = mixed["command"].as_str().and_then(|it| it.strip_prefix("synod ")).expect("a command");
-        prop_assert_eq!(&report(&here, &format!("{again} --files none"))["trace_hash"], &flags["trace_hash"]);
+        prop_assert_eq!(&report(&dir, &format!("{again} --files none"))["trace_hash"], &flags["trace_hash"]);
 
         // A measurement prints no hash. Its rate depends on the number of calls and on the nanosecond at which the run ends.
         let mut others = settings.to_vec();
         let (name, value) = others.remove(varied);
         let line = format!("measure {algorithm} --seeds 1..2 --over {name}={value} --columns calls_per_s --format csv");
-        let table = stdout(&synod(&here, &format!("{line} {}", options(&here, &others, &ways))));
+        let table = stdout(&synod(&dir, &format!("{line} {}", options(&dir, &others, &ways))));
         let measured = table.lines().nth(1).and_then(|row| row.split(',').nth(1)?.parse::<f64>().ok());
         let number = |value: &Value| value.as_f64().expect("a number");
         let expected = number(&flags["operations"]["ok"]) / number(&flags["end_ns"]) * 1e9;
@@ -119,16 +119,30 @@ fn slow_clients_are_no_violation_of_liveness() {
 fn sizes_are_validated_before_anything_is_derived_from_them() {
     let dir = folder("settings-huge");
     write_file(&dir, "huge.toml", "[config]\nnodes = 4000000000\n");
-    for line in [
+    let lines = [
         "run raft --scenario huge.toml",
         "run chord --set nodes=4000000000",
         "run chord --swarm --set nodes=4000000000",
         "sweep chord --scenario huge.toml",
         "sweep sharded --set nodes=4000000000",
         "measure raft --over nodes=3,4000000000",
-    ] {
-        fails(&dir, line, 2, "nodes is 4000000000; it may be at most 1000");
-    }
+    ];
+    assert_snapshot!(usage_errors(&dir, &lines), @"
+    $ run raft --scenario huge.toml
+    error: nodes is 4000000000; it may be at most 1000
+    $ run chord --set nodes=4000000000
+    error: nodes is 4000000000; it may be at most 1000
+    $ run chord --swarm --set nodes=4000000000
+    error: nodes is 4000000000; it may be at most 1000
+    $ sweep chord --scenario huge.toml
+    sweeping chord seeds 0..1000
+    error: nodes is 4000000000; it may be at most 1000
+    $ sweep sharded --set nodes=4000000000
+    sweeping sharded seeds 0..1000
+    error: nodes is 4000000000; it may be at most 1000
+    $ measure raft --over nodes=3,4000000000
+    error: with nodes=4000000000: nodes is 4000000000; it may be at most 1000
+    ");
 }
 
 #[test]
@@ -168,37 +182,60 @@ fn a_setting_that_cannot_do_what_it_says_gets_a_warning() {
     let measure = "measure raft --seeds 0..1 --ops 20 --sim-time 1s --faults none";
     let supervisor = "run supervisor --seed 1 --clients 1 --ops 1 --faults none --files none";
     write_file(&dir, "n9.toml", "[config]\nload.script = \"crash n9\"\n");
-    // An empty `warning` means that none may be printed.
-    for (command, options, warning) in [
-        (run, "--set clock.jump=1s", "clock.jump=1s has no effect: the run is the same without it"),
-        (run, "--scenario idle.toml", "process.slow_step=1s has no effect"),
-        (run, "--set node.max_bytes_in_flight=1GiB", "node.max_bytes_in_flight=1GiB has no effect"),
-        (run, "--clients 2 --set clients=3", "clients is given twice: 3 replaces 2"),
-        (run, "--set client.think=9s --set liveness.within=1s", "raise liveness.within"),
-        (run, "--set client.rate=10", "operations (--ops) has no effect beside client.rate"),
-        (
-            "run raft --seed 1 --ops 5 --sim-time 1s --files none",
-            "--faults clock-jump",
-            "no such fault was injected",
-        ),
+    let mut warnings = Vec::new();
+    for (command, options) in [
+        (run, "--set clock.jump=1s"),
+        (run, "--scenario idle.toml"),
+        (run, "--set node.max_bytes_in_flight=1GiB"),
+        (run, "--clients 2 --set clients=3"),
+        (run, "--set client.think=9s --set liveness.within=1s"),
+        (run, "--set client.rate=10"),
+        ("run raft --seed 1 --ops 5 --sim-time 1s --files none", "--faults clock-jump"),
         (
             "run rpc --seed 1 --ops 20 --sim-time 1s --faults none --files none",
             "--set node.checked_as=at-most-once",
-            "",
         ),
-        (sweep, "--set clock.jump=1s", "the first 2 seeds are the same without it"),
-        (measure, "--over clock.jump=1s,2s", "--over clock.jump has no effect"),
-        (supervisor, "--scenario n9.toml", "load.script names n9, and the nodes are n1 to n7"),
+        (sweep, "--set clock.jump=1s"),
+        (measure, "--over clock.jump=1s,2s"),
+        (supervisor, "--scenario n9.toml"),
         (
             run,
             "--set network.delay=2ms --set node.heartbeat_interval=20ms --set load.keys=2 --set network.loss=0",
-            "",
         ),
-        (measure, "--over network.delay=1ms,2ms", ""),
+        (measure, "--over network.delay=1ms,2ms"),
     ] {
-        let warned = stderr(&synod(&dir, &format!("{command} {options}")));
-        assert!(warned.contains(warning) && warned.is_empty() == warning.is_empty(), "{options}: {warned}");
+        let log = stderr(&synod(&dir, &format!("{command} {options}")));
+        // The speed of a sweep varies.
+        let log: String = log.split_inclusive('\n').filter(|line| !line.contains("seeds/s")).collect();
+        warnings.push(crate::transcript(options, &log));
     }
+    assert_snapshot!(warnings.concat(), @"
+    $ --set clock.jump=1s
+    warning: clock.jump=1s has no effect: the run is the same without it; it may need a fault, another setting or a longer run
+    $ --scenario idle.toml
+    warning: process.slow_step=1s has no effect: the run is the same without it; it may need a fault, another setting or a longer run
+    $ --set node.max_bytes_in_flight=1GiB
+    warning: node.max_bytes_in_flight=1GiB has no effect: the run is the same without it; it may need a fault, another setting or a longer run
+    $ --clients 2 --set clients=3
+    warning: clients is given twice: 3 replaces 2
+    $ --set client.think=9s --set liveness.within=1s
+    warning: clients think for up to 9s, so they may not make 10 calls in liveness.within=1s, and a correct cluster may be reported as overloaded; raise liveness.within, or leave it out
+    $ --set client.rate=10
+    warning: operations (--ops) has no effect beside client.rate, whose calls last for the whole run
+    $ --faults clock-jump
+    warning: --faults clock-jump: no such fault was injected; make the run longer, or try another seed
+    $ --set node.checked_as=at-most-once
+    $ --set clock.jump=1s
+    sweeping raft seeds 0..2
+    warning: clock.jump=1s has no effect: the first 2 seeds are the same without it; it may need a fault, another setting or a longer run
+    note: the untimed runs are skipped, because they cannot be limited to the chosen faults
+    $ --over clock.jump=1s,2s
+    warning: --over clock.jump has no effect: all its values make the same first runs
+    $ --scenario n9.toml
+    warning: load.script names n9, and the nodes are n1 to n7, so that part tests nothing
+    $ --set network.delay=2ms --set node.heartbeat_interval=20ms --set load.keys=2 --set network.loss=0
+    $ --over network.delay=1ms,2ms
+    ");
 }
 
 #[test]
@@ -215,5 +252,5 @@ fn a_run_whose_steps_explode_stops_at_its_limit_and_holds_nothing() {
     ? receipts         not checked: no call was answered
     ");
     exits(&dir, "measure raft --over time --seeds 1 --sim-time 3s --faults none --set max_steps=500", 3);
-    has(&prints(&dir, "sweep raft --seeds 0..2 --set max_steps=100", 3), "0 violated, 2 undecided");
+    assert_snapshot!(labelled(&prints(&dir, "sweep raft --seeds 0..2 --set max_steps=100", 3), "seeds"), @"seeds        2 of 2, 0 violated, 2 undecided");
 }

@@ -3,13 +3,15 @@
 //! A model is a TLA+ module with a cfg, and `expected.toml` lists the expected result of each. A witness (`wit_*`) is a model whose
 //! invariant is meant to fail, which proves that a state is reachable. `own` resolves a path from this crate's folder.
 //!
-//! `exits`, `prints`, `says`, `fails` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success,
+//! `exits`, `prints`, `output_of` and `stderr_of` run a `synod` command line and assert the exit code that follows it: 0 for success,
 //! 1 for a violation, 2 for bad input.
 use std::{fs, path::Path};
 
 use insta::assert_snapshot;
 
-use crate::{copy, exits, folder, has, own, prints, read_file, says, stderr, stderr_of, stdout, write_file};
+use crate::{
+    copy, exits, folder, has, output_of, own, prints, read_file, stderr, stderr_of, stdout, write_file,
+};
 
 #[test]
 #[ignore = "slow"]
@@ -57,22 +59,74 @@ const OWN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../tla/tests/specs");
 
 #[test]
 fn a_module_is_checked_with_its_cfg() {
-    for (line, code, expected) in [
-        ("spec Lease.tla", 0, "holds: 2 distinct states, depth 2; no deadlock"),
-        ("spec Wallet.tla", 1, "balance = 150"),
-        ("spec TwoLocks.tla", 1, "deadlock: no action is enabled"),
-        ("spec Clock.tla --cfg ends", 0, "deadlocks were not checked"),
-        ("spec Clock.tla --cfg weak", 1, "repeats forever"),
-        ("spec Square.tla --json", 1, "\"violated\": \"NotNegative\""),
-        ("spec Clock.tla", 2, "name one with --cfg"),
-        (
-            "spec Library.tla --cfg Bit.small.cfg --engine tla-checker",
-            2,
-            "Bit.small.cfg:1: `Spec` is not defined",
-        ),
+    let mut outputs = Vec::new();
+    for (line, code) in [
+        ("spec Lease.tla", 0),
+        ("spec Wallet.tla", 1),
+        ("spec TwoLocks.tla", 1),
+        ("spec Clock.tla --cfg ends", 0),
+        ("spec Clock.tla --cfg weak", 1),
+        ("spec Clock.tla", 2),
+        ("spec Library.tla --cfg Bit.small.cfg --engine tla-checker", 2),
     ] {
-        says(Path::new(OWN), line, code, expected);
+        let output = output_of(Path::new(OWN), line, code);
+        // The headline ends with the engine and a wall time.
+        let lines =
+            output.lines().map(|line| line.split_once("  (tla-checker").map_or(line, |(verdict, _)| verdict));
+        outputs.push(crate::transcript(line, &lines.collect::<Vec<_>>().join("\n")));
     }
+    assert_snapshot!(outputs.concat(), @r#"
+    $ spec Lease.tla
+    Lease.small.cfg  holds: 2 distinct states, depth 2; no deadlock
+      holds        TypeOK, deadlock freedom
+    $ spec Wallet.tla
+    Wallet.small.cfg  VIOLATED: WithinLimit
+        1 initial state
+            balance = 0
+        2 Change
+            balance = 50
+        3 Change
+            balance = 100
+        4 Change
+            balance = 150
+      violated     WithinLimit
+      not checked  deadlock freedom (the search stopped at the violation of WithinLimit)
+    $ spec TwoLocks.tla
+    TwoLocks.small.cfg  VIOLATED: deadlock freedom
+        1 initial state
+            owner = [a |-> "nobody", b |-> "nobody"]
+        2 Take
+            owner = [a |-> "p", b |-> "nobody"]
+        3 Take
+            owner = [a |-> "p", b |-> "q"]
+      deadlock: no action is enabled. Look for a wrong guard or a missing prime. If the spec may end, write CHECK_DEADLOCK FALSE into its cfg
+      violated     deadlock freedom
+    $ spec Clock.tla --cfg ends
+    Clock.ends.cfg  holds: 2 distinct states, depth 1; deadlocks were not checked
+      not checked  deadlock freedom (CHECK_DEADLOCK is off)
+      never fired  Ring
+    warning: the cfg names no INVARIANT and no PROPERTY, so none was checked
+    $ spec Clock.tla --cfg weak
+    Clock.weak.cfg  VIOLATED: Rings
+        1 initial state
+            hour = 0
+            rang = false
+        2 Tick
+            hour = 1
+        3 Tick
+            hour = 2
+        4 Tick
+            hour = 0
+      repeats forever from state 2
+      violated     Rings
+      holds        deadlock freedom
+    $ spec Clock.tla
+    error: Clock.tla: there is no Clock.cfg; name one with --cfg: Clock.bounded.cfg, Clock.constraint.cfg, Clock.ends.cfg, Clock.initial.cfg, Clock.no_ring.cfg, Clock.steps.cfg, Clock.strong.cfg, Clock.unfair.cfg, Clock.weak.cfg
+    $ spec Library.tla --cfg Bit.small.cfg --engine tla-checker
+    error: Bit.small.cfg:1: `Spec` is not defined
+    "#);
+    let document = crate::json_of(&exits(Path::new(OWN), "spec Square.tla --json", 1));
+    assert_eq!(document["violated"], "NotNegative");
 }
 
 #[test]
@@ -129,5 +183,5 @@ fn a_cfg_in_the_subfolder_is_found_by_its_name_or_as_if_it_lay_beside_its_module
         let line = format!("spec atomic-commit/MCTCommit.tla --cfg {cfg}");
         crate::says(&crate::own("../tla"), &line, 1, "MCTCommit.small.cfg  VIOLATED: deadlock");
     }
-    crate::fails(&crate::own("../tla/raft"), "spec Raft.tla", 2, "check its model, MCRaft.tla");
+    assert_snapshot!(crate::stderr_of(&crate::own("../tla/raft"), "spec Raft.tla", 2), @"error: Raft.tla: there is no Raft.cfg; check its model, MCRaft.tla");
 }

@@ -6,8 +6,11 @@ use std::{fs, path::PathBuf};
 
 use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
+use synod_tests_child::labelled;
 
-use crate::{exits, folder, has, json_of, prints, program, report, stderr, stdout, synod, write_file};
+use crate::{
+    exits, folder, has, json_of, prints, program, report, stderr, stdout, synod, usage_errors, write_file,
+};
 
 /// Returns a folder with these modules, each a name and a body, and with a cfg for the last one.
 pub(crate) fn model(test: &str, modules: &[(&str, &str)], cfg: &str) -> PathBuf {
@@ -75,8 +78,11 @@ fn the_document_has_a_verdict_for_each_property() {
 fn a_model_without_an_end_stops_at_the_memory_limit() {
     let dir = model("spec-memory", &[("M", QUEUE)], "INIT Init NEXT Next");
     let output = exits(&dir, "spec M.tla --engine tla-checker --memory 4MB", 3);
-    assert!(stderr(&output).contains("try a larger --memory"), "{output:?}");
-    has(&stdout(&output), "not checked  deadlock freedom (the search reached its memory limit");
+    assert_snapshot!(crate::without_numbers(&stderr(&output)), @"
+    error: tla-checker stopped at a limit (memory) in M.cfg, after # states: there is no verdict
+      try a larger --memory, smaller constants, or --engine tlc. If a variable can grow without end, bound it with a CONSTRAINT
+    ");
+    assert_snapshot!(crate::without_numbers(&labelled(&stdout(&output), "not")), @"not checked  deadlock freedom (the search reached its memory limit after # states)");
 }
 
 #[test]
@@ -85,9 +91,11 @@ fn safety_holds_if_only_liveness_reaches_the_memory_limit() {
     let cfg = "INIT Init NEXT Next INVARIANT Typed PROPERTY Live VIEW Typed";
     let dir = model("spec-liveness", &[("M", &body)], cfg);
     let output = exits(&dir, "spec M.tla --engine tla-checker --memory 1200KB", 3);
-    let expected =
-        "  holds        Typed, deadlock freedom\n  not checked  Live (all 2000 states were searched";
-    assert!(stdout(&output).starts_with(expected) && stderr(&output).contains("note: VIEW"), "{output:?}");
+    assert_snapshot!(stdout(&output).lines().take(2).collect::<Vec<_>>().join("\n"), @"
+    holds        Typed, deadlock freedom
+    not checked  Live (all 2000 states were searched, and only the check of liveness ran out of memory)
+    ");
+    has(&stderr(&output), "note: VIEW");
     let document = report(&dir, "spec M.tla --engine tla-checker --memory 100KB");
     assert_eq!(document["properties"][0]["verdict"], "not-checked");
     assert!(document["notes"][0].as_str().is_some_and(|note| note.starts_with("VIEW")), "{document}");
@@ -95,10 +103,13 @@ fn safety_holds_if_only_liveness_reaches_the_memory_limit() {
 
 #[test]
 fn the_module_of_a_name_or_a_cfg_is_suggested() {
-    let here = model("spec-suggested", &[("Q", COUNTER)], "INIT Init NEXT Next");
-    for line in ["spec Q", "spec Q.cfg"] {
-        has(&stderr(&synod(&here, line)), "did you mean `synod spec Q.tla");
-    }
+    let dir = model("spec-suggested", &[("Q", COUNTER)], "INIT Init NEXT Next");
+    assert_snapshot!(usage_errors(&dir, &["spec Q", "spec Q.cfg"]), @"
+    $ spec Q
+    error: there is no spec of Q; did you mean `synod spec Q.tla`?
+    $ spec Q.cfg
+    error: there is no spec of Q.cfg; did you mean `synod spec Q.tla --cfg Q.cfg`?
+    ");
 }
 
 #[cfg(unix)]

@@ -21,7 +21,7 @@ fn a_sweep_of_raft_holds() {
     let dir = folder("holds");
     let output = exits(&dir, QUICK, 0);
     let text = stdout(&output);
-    assert!(text.starts_with("seeds        12 of 12, 0 violated, 0 undecided\n"), "{text}");
+    assert_snapshot!(text.lines().next().expect("it has a tally"), @"seeds        12 of 12, 0 violated, 0 undecided");
     has(&stderr(&output), " seeds/s");
     assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 0, "nothing to tell, nothing written");
 }
@@ -70,7 +70,7 @@ fn the_merged_parts_are_the_whole() {
     write_file(&dir, "index.json", part.replace("\"index\": 0", "\"index\": 9"));
     write_file(&dir, "of.json", part.replace("\"of\": 3", "\"of\": 0"));
     write_file(&dir, "cut.json", &whole[..whole.len() / 2]);
-    has(&stderr_of(&dir, "sweep --merge cut.json", 2), "cut.json: it is not a sweep report");
+    assert_snapshot!(crate::without_numbers(&stderr_of(&dir, "sweep --merge cut.json", 2)), @"error: cut.json: it is not a sweep report, or it was cut short (EOF while parsing a list at line # column #)");
     write_file(&dir, "other.json", whole.replace("synod.sweep/1", "synod.sweep/9"));
     let mut messages = Vec::new();
     for file in ["other.json", "runs.json", "index.json", "of.json"] {
@@ -185,7 +185,7 @@ fn the_doctor_finds_every_seed_to_be_one_run() {
 
 #[test]
 #[ignore = "slow"]
-fn the_trace_of_a_run_that_holds_has_no_story() {
+fn the_trace_of_a_run_that_holds_has_no_counterexample() {
     let dir = folder("no-story");
     exits(&dir, "run raft --seed 7 --ops 60 --sim-time 2s --out o", 0);
     assert_snapshot!(prints(&dir, "shrink o/trace.jsonl", 0), @"nothing is violated: there is nothing to shrink");

@@ -8,9 +8,11 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use insta::assert_snapshot;
+
 use crate::{
     SHORT, exits, folder, has, has_all, interrupted, json_of, prints, program, stderr, stdout, synod,
-    write_file,
+    usage_errors, write_file,
 };
 
 /// Returns a folder with the files of a run.
@@ -20,43 +22,66 @@ fn with_a_run(test: &str) -> PathBuf {
     dir
 }
 
-/// Asserts a usage error that contains `expected` exactly once, and no raw message of a parser or of the system.
-fn explains(dir: &Path, line: &str, expected: &str) {
-    let error = stderr(&exits(dir, line, 2));
-    assert_eq!(error.matches(expected).count(), 1, "{line}: {expected:?} must be there once\n{error}");
+/// Asserts that each line is a usage error with no raw message of a parser or of the system, and returns a transcript.
+fn explanations(dir: &Path, lines: &[&str]) -> String {
+    let errors = usage_errors(dir, lines);
     for cryptic in ["invalid digit", "-- -", "os error", "unrecognized subcommand 'raft'"] {
-        assert!(!error.contains(cryptic), "{line}: {cryptic:?} is in\n{error}");
+        assert!(!errors.contains(cryptic), "{cryptic:?} is in\n{errors}");
     }
+    errors
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_verb_that_is_left_out_or_misspelt_is_found() {
-    let here = with_a_run("verbs");
-    for (line, expected) in [
-        ("raft", "did you mean `synod run raft`?"),
-        ("raft --seed 7 --nodes 3", "did you mean `synod run raft --seed 7 --nodes 3`?"),
-        ("rfat", "did you mean `synod run raft`?"),
-        ("swep raft", "a similar subcommand exists: 'sweep'"),
-        ("o/trace.jsonl", "did you mean `synod shrink o/trace.jsonl`?"),
-        ("o/history.jsonl", "did you mean `synod lin o/history.jsonl`?"),
-        ("run", "which algorithm? `synod run raft`, or another: "),
-        ("sweep", "which algorithm? `synod sweep raft`, or another: "),
+    let dir = with_a_run("verbs");
+    let lines = [
+        "raft",
+        "raft --seed 7 --nodes 3",
+        "rfat",
+        "swep raft",
+        "o/trace.jsonl",
+        "o/history.jsonl",
+        "run",
+        "sweep",
         // Each subcommand offers the algorithms that it takes.
-        ("check", "chain, craq, broadcast, "),
-        ("run", "chain, craq, chain-raft, broadcast, "),
-        ("run --seed 7", "which algorithm? `synod run raft --seed 7`, or another: "),
-        ("run o/history.jsonl", "did you mean `synod lin o/history.jsonl`?"),
-        (
-            "replay raft --seed 7",
-            "`replay` takes a file, and raft is an algorithm; `synod run raft --seed 7` runs a seed again",
-        ),
-        ("shrink raft", "`synod run raft` simulates a run"),
-    ] {
-        explains(&here, line, expected);
-    }
+        "check",
+        "run --seed 7",
+        "run o/history.jsonl",
+        "replay raft --seed 7",
+        "shrink raft",
+    ];
+    assert_snapshot!(explanations(&dir, &lines), @"
+    $ raft
+    error: raft is an algorithm, not a command; did you mean `synod run raft`?
+    $ raft --seed 7 --nodes 3
+    error: raft is an algorithm, not a command; did you mean `synod run raft --seed 7 --nodes 3`?
+    $ rfat
+    error: there is no command rfat; did you mean `synod run raft`?
+    $ swep raft
+    error: unrecognized subcommand 'swep'
+      tip: a similar subcommand exists: 'sweep'
+    $ o/trace.jsonl
+    error: o/trace.jsonl is a file, not a command; did you mean `synod shrink o/trace.jsonl`?
+    $ o/history.jsonl
+    error: o/history.jsonl is a file, not a command; did you mean `synod lin o/history.jsonl`?
+    $ run
+    error: which algorithm? `synod run raft`, or another: raft, paxos, multipaxos, 2pc, 3pc, paxos-commit, chain, craq, chain-raft, broadcast, crdt, mapreduce, abd, dynamo, snapshot, stream, rumour, swim, chord, sharded, spanner, saga, bracha, pbft, supervisor, rpc, basic-raft
+    $ sweep
+    error: which algorithm? `synod sweep raft`, or another: raft, paxos, multipaxos, 2pc, 3pc, paxos-commit, chain, craq, chain-raft, broadcast, crdt, mapreduce, abd, dynamo, snapshot, stream, rumour, swim, chord, sharded, spanner, saga, bracha, pbft, supervisor, rpc, basic-raft
+    $ check
+    error: which algorithm? `synod check raft`, or another: raft, paxos, multipaxos, 2pc, 3pc, paxos-commit, chain, craq, broadcast, crdt, mapreduce, abd, dynamo, snapshot, stream, rumour, swim, chord, sharded, spanner, saga, bracha, pbft, supervisor, rpc, basic-raft
+    $ run --seed 7
+    error: which algorithm? `synod run raft --seed 7`, or another: raft, paxos, multipaxos, 2pc, 3pc, paxos-commit, chain, craq, chain-raft, broadcast, crdt, mapreduce, abd, dynamo, snapshot, stream, rumour, swim, chord, sharded, spanner, saga, bracha, pbft, supervisor, rpc, basic-raft
+    $ run o/history.jsonl
+    error: `run` takes an algorithm, and o/history.jsonl is a file; did you mean `synod lin o/history.jsonl`?
+    $ replay raft --seed 7
+    error: `replay` takes a file, and raft is an algorithm; `synod run raft --seed 7` runs a seed again
+    $ shrink raft
+    error: `shrink` takes a file, and raft is an algorithm; `synod run raft` simulates a run
+    ");
     for (line, expected) in [("help", "Usage: synod [COMMAND]"), ("help sweep", "--keep-going")] {
-        has(&prints(&here, line, 0), expected);
+        has(&prints(&dir, line, 0), expected);
     }
 }
 
@@ -64,22 +89,37 @@ fn a_verb_that_is_left_out_or_misspelt_is_found() {
 #[ignore = "slow"]
 fn a_file_that_a_verb_does_not_read_leads_to_the_one_that_it_does() {
     let dir = with_a_run("files-and-folders");
-    for (line, expected) in [
-        ("shrink o", "o is a folder; did you mean a file in it? `synod shrink o/trace.jsonl`"),
-        ("lin o", "`synod lin o/history.jsonl`"),
-        (
-            "replay o",
-            "o is a folder with a recorded run; `synod shrink o/trace.jsonl` writes what `replay` reads",
-        ),
-        ("replay .", ". is a folder, and no file in it is one that `replay` reads"),
-        ("lin o/trace.jsonl", "the client history is next to it: `synod lin o/history.jsonl`"),
-        ("run raft --scenario o", "--scenario o: it is a folder"),
-        ("check raft --engine tlc", "spec NAME --engine tlc"),
-        ("check raft --engine=stateright", "`--engine dfs`"),
-        ("sweep --merge o", "o: it is a folder"),
-    ] {
-        explains(&dir, line, expected);
-    }
+    let lines = [
+        "shrink o",
+        "lin o",
+        "replay o",
+        "replay .",
+        "lin o/trace.jsonl",
+        "run raft --scenario o",
+        "check raft --engine tlc",
+        "check raft --engine=stateright",
+        "sweep --merge o",
+    ];
+    assert_snapshot!(explanations(&dir, &lines), @"
+    $ shrink o
+    error: o is a folder; did you mean a file in it? `synod shrink o/trace.jsonl`
+    $ lin o
+    error: o is a folder; did you mean a file in it? `synod lin o/history.jsonl`
+    $ replay o
+    error: o is a folder with a recorded run; `synod shrink o/trace.jsonl` writes what `replay` reads, if the run failed
+    $ replay .
+    error: . is a folder, and no file in it is one that `replay` reads
+    $ lin o/trace.jsonl
+    error: o/trace.jsonl is a trace, with every step of a run; the client history is next to it: `synod lin o/history.jsonl`
+    $ run raft --scenario o
+    error: --scenario o: it is a folder; name a file in it
+    $ check raft --engine tlc
+    error: `check` explores the Rust code, and TLC checks a TLA+ spec: `synod spec NAME --engine tlc`
+    $ check raft --engine=stateright
+    error: stateright's checker is `--engine dfs`
+    $ sweep --merge o
+    error: o: it is a folder; name a file in it
+    ");
     // Without the engine there is no verdict, but it is clear whose spec was meant.
     let output = synod(&dir, "conform o/trace.jsonl");
     assert!(!stderr(&output).contains("invalid value"), "{}", stderr(&output));
@@ -91,23 +131,45 @@ fn a_file_that_a_verb_does_not_read_leads_to_the_one_that_it_does() {
 
 #[test]
 #[ignore = "slow"]
-fn numbers_and_lists_that_are_none_are_told_what_would_be() {
+fn invalid_numbers_and_lists_get_a_remedy() {
     let dir = folder("numbers");
-    for (line, expected) in [
-        ("run raft --seed abc", "a seed is a whole number from 0 on"),
-        ("run raft --seed -1", "a seed is a whole number from 0 on"),
-        ("run raft --seed 3.5", "a seed is a whole number from 0 on"),
-        ("run raft --nodes -3", "write a whole number from 1 to 1000"),
-        ("run raft --ops many", "write a whole number from 1 to 10000000"),
-        ("run raft --sim-time -5s", "write 60s, 5m or 1500ms"),
-        ("check raft --max-states -1", "write a whole number from 0 on"),
-        ("check raft --budget crash=1", "there is no part `crash`; did you mean `crashes`?"),
-        ("check raft --budget crashes=1,timer=2", "there is no part `timer`; did you mean `timers`?"),
-        ("check raft --budget crashes=many", "is not a number from 0 to 255"),
-        ("sweep raft --seeds 0", "write 100 for the first hundred"),
-    ] {
-        explains(&dir, line, expected);
-    }
+    let lines = [
+        "run raft --seed abc",
+        "run raft --seed -1",
+        "run raft --seed 3.5",
+        "run raft --nodes -3",
+        "run raft --ops many",
+        "run raft --sim-time -5s",
+        "check raft --max-states -1",
+        "check raft --budget crash=1",
+        "check raft --budget crashes=1,timer=2",
+        "check raft --budget crashes=many",
+        "sweep raft --seeds 0",
+    ];
+    assert_snapshot!(explanations(&dir, &lines), @"
+    $ run raft --seed abc
+    error: invalid value 'abc' for '--seed <N>': a seed is a whole number from 0 on
+    $ run raft --seed -1
+    error: invalid value '-1' for '--seed <N>': a seed is a whole number from 0 on
+    $ run raft --seed 3.5
+    error: invalid value '3.5' for '--seed <N>': a seed is a whole number from 0 on
+    $ run raft --nodes -3
+    error: invalid value '-3' for '--nodes <N>': write a whole number from 1 to 1000
+    $ run raft --ops many
+    error: invalid value 'many' for '--ops <N>': write a whole number from 1 to 10000000
+    $ run raft --sim-time -5s
+    error: invalid value '-5s' for '--sim-time <D>': expected number at 0; write 60s, 5m or 1500ms
+    $ check raft --max-states -1
+    error: invalid value '-1' for '--max-states <N>': write a whole number from 0 on
+    $ check raft --budget crash=1
+    error: invalid value 'crash=1' for '--budget <LIST>': there is no part `crash`; did you mean `crashes`?
+    $ check raft --budget crashes=1,timer=2
+    error: invalid value 'crashes=1,timer=2' for '--budget <LIST>': there is no part `timer`; did you mean `timers`?
+    $ check raft --budget crashes=many
+    error: invalid value 'crashes=many' for '--budget <LIST>': `many` is not a number from 0 to 255
+    $ sweep raft --seeds 0
+    error: invalid value '0' for '--seeds <A..B>': that is 0 seeds; write 100 for the first hundred, or A..B
+    ");
     assert_eq!(fs::read_dir(&dir).expect("a folder").count(), 0, "nothing was written");
     has(&stderr(&exits(&dir, "sweep raft --seeds 3", 0)), "seeds 0..3");
 }
@@ -116,18 +178,40 @@ fn numbers_and_lists_that_are_none_are_told_what_would_be() {
 #[test]
 fn a_flag_that_a_verb_does_not_have_leads_to_the_one_that_was_meant() {
     let dir = folder("flags-of-others");
-    for (line, expected) in [
-        ("sweep raft --seed 7", "a similar argument exists: '--seeds 7..8'"),
-        ("sweep raft --seed=7", "a similar argument exists: '--seeds 7..8'"),
-        ("sweep raft --runs 100", "a similar argument exists: '--seeds'"),
-        ("run raft --duration 10s", "a similar argument exists: '--sim-time'"),
-        ("check raft --jobs 2", "a similar argument exists: '--threads'"),
-        ("sweep raft --threads 2", "a similar argument exists: '--jobs'"),
-        ("replay FILE --seed 7", "unexpected argument '--seed' found\n\nUsage"),
-        ("run raft --faults partitions", "there is no fault class \"partitions\"; did you mean partition?\n"),
-    ] {
-        explains(&dir, line, expected);
-    }
+    let lines = [
+        "sweep raft --seed 7",
+        "sweep raft --seed=7",
+        "sweep raft --runs 100",
+        "run raft --duration 10s",
+        "check raft --jobs 2",
+        "sweep raft --threads 2",
+        "replay FILE --seed 7",
+        "run raft --faults partitions",
+    ];
+    assert_snapshot!(explanations(&dir, &lines), @r#"
+    $ sweep raft --seed 7
+    error: unexpected argument '--seed' found
+      tip: a similar argument exists: '--seeds 7..8'
+    $ sweep raft --seed=7
+    error: unexpected argument '--seed' found
+      tip: a similar argument exists: '--seeds 7..8'
+    $ sweep raft --runs 100
+    error: unexpected argument '--runs' found
+      tip: a similar argument exists: '--seeds'
+    $ run raft --duration 10s
+    error: unexpected argument '--duration' found
+      tip: a similar argument exists: '--sim-time'
+    $ check raft --jobs 2
+    error: unexpected argument '--jobs' found
+      tip: a similar argument exists: '--threads'
+    $ sweep raft --threads 2
+    error: unexpected argument '--threads' found
+      tip: a similar argument exists: '--jobs'
+    $ replay FILE --seed 7
+    error: unexpected argument '--seed' found
+    $ run raft --faults partitions
+    error: invalid value 'partitions' for '--faults <LIST>': there is no fault class "partitions"; did you mean partition?
+    "#);
 }
 
 /// The first screen has what happened, the verdict, the files and what to type next. The rest needs --verbose.
@@ -162,9 +246,7 @@ fn the_first_screen_is_one() {
 fn a_violation_beyond_the_promise_says_so() {
     let dir = folder("beyond");
     let output = exits(&dir, "run 3pc --seed 7 --faults all --files none", 1);
-    let note = "3pc promises this only while no message is lost or late, no link is cut, no disk is slow, damaged, full or replaced, \
-                no clock is wrong and no node is slow; faults outside that assumption: loss, delay, partition";
-    assert!(stdout(&output).contains(note), "{}", stdout(&output));
+    assert_snapshot!(stdout(&output).lines().find(|line| line.contains("3pc promises")).expect("it has a note").trim(), @"3pc promises this only while no message is lost or late, no link is cut, no disk is slow, damaged, full or replaced, no clock is wrong and no node is slow; faults outside that assumption: loss, delay, partition, one-way, disk, clock, clock-jump, clock-strobe, bandwidth, clog, filter");
     // No disk of its nodes can be spared, so none was damaged, although that was asked for.
     assert!(!stdout(&output).contains("bit-rot"), "{}", stdout(&output));
 }
@@ -180,13 +262,24 @@ fn a_full_disk_is_no_defect_and_a_closed_pipe_no_error() {
         let output = program(&dir, line).stdout(full()).output();
         assert_eq!(output.status.code(), Some(10), "{line}: {}", stderr(&output));
         let last = stderr(&output).lines().last().map(str::to_owned).unwrap_or_default();
-        assert!(last.starts_with("error: the result cannot be printed: stdout: "), "{line}: {last}");
+        insta::allow_duplicates! {
+            assert_snapshot!(last, @"error: the result cannot be printed: stdout: No space left on device (os error 28)");
+        }
     }
+    let mut errors = Vec::new();
     for line in ["--help", "help run", "run --help", "--version", "completions bash", "man"] {
         let output = program(&dir, line).stdout(full()).output();
         assert_eq!(output.status.code(), Some(10), "{line}: {}", stderr(&output));
-        assert!(stderr(&output).contains("cannot be printed: "), "{line}: {}", stderr(&output));
+        errors.push(stderr(&output));
     }
+    assert_snapshot!(errors.concat(), @"
+    error: the output cannot be printed: No space left on device (os error 28)
+    error: the output cannot be printed: No space left on device (os error 28)
+    error: the output cannot be printed: No space left on device (os error 28)
+    error: the output cannot be printed: No space left on device (os error 28)
+    error: the result cannot be printed: stdout: No space left on device (os error 28)
+    error: the result cannot be printed: stdout: No space left on device (os error 28)
+    ");
     let replay_file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/compat/3pc-seed-2.replay.jsonl");
     let walk = format!("replay {replay_file} --walk");
     write_file(&dir, "commands", "n\nn\nd\nq\n");

@@ -4,9 +4,10 @@
 //! happened.
 use std::collections::BTreeMap;
 
+use insta::assert_snapshot;
 use serde_json::Value;
 
-use crate::{SHORT, exits, fails, folder, has, has_all, json_of, stdout, synod, write_file};
+use crate::{SHORT, exits, folder, has, json_of, stdout, synod, usage_errors, write_file};
 
 /// Returns what the program says of these two steps, as JSON.
 fn order(dir: &std::path::Path, a: usize, b: usize) -> Value {
@@ -66,7 +67,7 @@ fn assert_valid_for_shiviz(log: &str) {
 }
 
 #[test]
-fn nonsense_is_refused() {
+fn bad_input_is_refused() {
     let dir = folder("trace-nonsense");
     let header = r#"{"schema":"synod.trace/1","algorithm":"mine","seed":1,"nodes":1,"config":null}"#;
     let boots = r#"{"number":0,"at":0,"place":{"node":1},"what":{"booted":{"clock":0,"records":0,"effects":[],"view":0}}}"#;
@@ -74,18 +75,35 @@ fn nonsense_is_refused() {
     write_file(&dir, "none.jsonl", format!("{header}\n"));
     write_file(&dir, "other.jsonl", format!("{header}\n{}\n", boots.replace("booted", "flown")));
     write_file(&dir, "cut.jsonl", format!("{header}\n{}", &boots[..40]));
-    for (line, expected) in [
-        ("trace one.jsonl --before 0 1", "there is no step 1: the steps are 0 to 0"),
-        ("trace none.jsonl --before 0 0", "the trace has no steps"),
-        ("trace other.jsonl", "line 2 of the trace is not a step"),
-        ("trace cut.jsonl", "is cut off"),
-        ("trace one.jsonl --before 0", "2 values required"),
-        ("trace one.jsonl --before 0 x", "invalid value 'x'"),
-        ("trace one.jsonl --to pdf", "shiviz"),
-        ("trace .", "is a folder"),
-    ] {
-        fails(&dir, line, 2, expected);
-    }
+    let lines = [
+        "trace one.jsonl --before 0 1",
+        "trace none.jsonl --before 0 0",
+        "trace other.jsonl",
+        "trace cut.jsonl",
+        "trace one.jsonl --before 0",
+        "trace one.jsonl --before 0 x",
+        "trace one.jsonl --to pdf",
+        "trace .",
+    ];
+    assert_snapshot!(usage_errors(&dir, &lines), @"
+    $ trace one.jsonl --before 0 1
+    error: there is no step 1: the steps are 0 to 0
+    $ trace none.jsonl --before 0 0
+    error: the trace has no steps
+    $ trace other.jsonl
+    error: other.jsonl: line 2 of the trace is not a step of this algorithm (unknown variant `flown`, expected one of `booted`, `handled`, `sent`, `dropped`, `duplicated`, `synced`, `crashed`, `ended`, `wiped`, `called`, `returned`, `gave_up`, `fault`, `chose`); was it recorded by another version? Record the run again
+    $ trace cut.jsonl
+    error: cut.jsonl: line 2, the last one of the trace, is cut off: the run was ended while it was recorded. Record it again, or delete that line to keep the steps before it
+    $ trace one.jsonl --before 0
+    error: 2 values required for '--before <A> <B>' but 1 was provided
+    $ trace one.jsonl --before 0 x
+    error: invalid value 'x' for '--before <A> <B>': invalid digit found in string
+    $ trace one.jsonl --to pdf
+    error: invalid value 'pdf' for '--to <FORMAT>'
+      [possible values: shiviz]
+    $ trace .
+    error: . is a folder; did you mean a file in it? `synod trace ./cut.jsonl`
+    ");
     // An algorithm that this program does not know.
     assert!(stdout(&synod(&dir, "trace one.jsonl")).contains("n1       boots"));
 }
@@ -102,12 +120,10 @@ fn the_list_names_events_requests_and_both_ends_of_what_is_lost() {
 "#;
     write_file(&dir, "trace.jsonl", trace);
     let listed = stdout(&synod(&dir, "trace trace.jsonl"));
-    has_all(
-        &listed,
-        &[
-            "c1       makes call 1 at n1: put key 6, value 1\n",
-            "network  loses call 1 from c1 to n1: receiver down\n",
-            "n1       Election fires; became leader\n",
-        ],
-    );
+    assert_snapshot!(listed, @"
+    0    0.000s n1       boots
+    1    0.000s c1       makes call 1 at n1: put key 6, value 1
+    2    0.000s network  loses call 1 from c1 to n1: receiver down
+    3    0.000s n1       Election fires; became leader
+    ");
 }

@@ -4,7 +4,7 @@
 use insta::assert_snapshot;
 use serde_json::json;
 
-use crate::{exits, folder, json_of, prints, refuses, write_file};
+use crate::{exits, folder, json_of, prints, usage_errors, write_file};
 
 const LOST_UPDATE: &str = r#"{"client":1,"call":0,"return":10,"txn":[["r","x",[]],["append","x",1]],"ok":true}
 {"client":2,"call":0,"return":10,"txn":[["r","x",[]],["append","x",2]],"ok":true}
@@ -109,19 +109,29 @@ fn what_makes_no_sense_is_refused() {
     write_file(&dir, "unended", STALE.replace("}]", ""));
     let read = r#"{"client":1,"call":0,"return":1,"op":{"f":"read"},"output":null}"#;
     write_file(&dir, "operations", read);
-    let refused = |line: &str, reason: &str| refuses(&dir, &format!("lin {line}"), reason);
-    refused("twice", "error: twice: line 2: 1 is appended to x again, after line 1; ");
-    refused("unended", "error: unended: line 5: a form is missing at the end; ");
-    refused(
-        "good --consistency causal",
-        "error: good: these are transactions; check them with --consistency serial",
-    );
-    refused("operations --consistency serializable", "error: operations: these are not transactions; ");
-    refused("good --html page.html", "these are transactions, and --html shows single operations");
-    refused("good --model kv", "error: good: line 1, column 38: unknown field `txn`");
-    refused("good --consistency repeatable", "choose one of linearizable, sequential, ");
-    refused(
-        "good --consistency repeatable",
-        "; and for transactions read-uncommitted, strong-session-read-unc",
-    );
+    let lines = [
+        "lin twice",
+        "lin unended",
+        "lin good --consistency causal",
+        "lin operations --consistency serializable",
+        "lin good --html page.html",
+        "lin good --model kv",
+        "lin good --consistency repeatable",
+    ];
+    assert_snapshot!(usage_errors(&dir, &lines), @r#"
+    $ lin twice
+    error: twice: line 2: 1 is appended to x again, after line 1; append a value to a key only once, or the checker cannot tell which append was read
+    $ lin unended
+    error: unended: line 5: a form is missing at the end; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}
+    $ lin good --consistency causal
+    error: good: these are transactions; check them with --consistency serializable, snapshot-isolation, strict-serializable and the like
+    $ lin operations --consistency serializable
+    error: operations: these are not transactions; check single operations with --consistency linearizable, sequential, causal and the like
+    $ lin good --html page.html
+    error: good: these are transactions, and --html shows single operations; leave it out
+    $ lin good --model kv
+    error: good: line 1, column 38: unknown field `txn`, expected one of `client`, `call`, `return`, `op`, `output`; leave out lines that are not operations, for example with `grep '"op"'`; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
+    $ lin good --consistency repeatable
+    error: invalid value 'repeatable' for '--consistency <C>': unknown consistency model `repeatable`; choose one of linearizable, sequential, causal, read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads; and for transactions read-uncommitted, strong-session-read-uncommitted, strong-read-uncommitted, read-committed, strong-session-read-committed, strong-read-committed, snapshot-isolation, strong-session-snapshot-isolation, strong-snapshot-isolation, serializable, strong-session-serializable, strict-serializable
+    "#);
 }

@@ -33,7 +33,7 @@ pick = [{ do = "filter", who = "n5", kind = "Notify", lasts = "600ms" }]
 
 #[test]
 #[ignore = "slow"]
-fn invariants_that_a_lost_message_switches_off_are_not_said_to_hold() {
+fn invariants_that_a_lost_message_switches_off_are_not_reported_to_hold() {
     let dir = folder("verdicts-chord");
     write_file(&dir, "loss.toml", LOSES_A_MESSAGE);
     let line = "run chord --seed 1 --scenario loss.toml --files none";

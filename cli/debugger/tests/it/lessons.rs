@@ -15,10 +15,8 @@ fn a_write_that_reached_no_majority_is_overwritten_and_never_answered() {
     assert!(leaders(&state).iter().any(|id| *id != old), "{state}");
     let state = order(&mut session, &format!("heal n{old}; until 1200000"));
     let captions = captions(&mut session);
-    assert!(
-        captions.iter().any(|it| it.contains("x=1 of term 1 in log[2] is overwritten by no-op of term 2")),
-        "{captions:#?}"
-    );
+    let about_the_write = captions.iter().rfind(|caption| caption.contains("x=1"));
+    assert_snapshot!(about_the_write.expect("the write has a caption"), @"n2: COMMITS up to 2. n2: x=1 of term 1 in log[2] is overwritten by no-op of term 2");
     assert_eq!((&state["waiting"], &state["violation"]), (&json!([1]), &Json::Null));
 }
 

@@ -112,34 +112,45 @@ fn what_cannot_happen_changes_nothing() {
     let mut session = session("raft", 3);
     assert_snapshot!(refusal(&mut session, "undo"), @"there is nothing to undo");
     order(&mut session, "crash n3");
-    for (command, why) in [
-        ("explode n1", "is not a command"),
-        ("cut n1 n1", "is not a command"),
-        ("until soon", "not a whole number"),
-        ("crash n17", "the nodes are n1 to n3"),
-        ("boot n1", "cannot happen now"),
-        ("ask n3 x=1", "n3 is down"),
-        ("retry c1 n1", "cannot happen now"),
-        ("deliver RequestVote n1 n2", "cannot happen now"),
-        ("fire n1 Lunch", "has no timer Lunch"),
-        ("act {", "invalid action"),
-        ("instead 0", "no such message"),
+    let mut errors = Vec::new();
+    for command in [
+        "explode n1",
+        "cut n1 n1",
+        "until soon",
+        "crash n17",
+        "boot n1",
+        "ask n3 x=1",
+        "retry c1 n1",
+        "deliver RequestVote n1 n2",
+        "fire n1 Lunch",
+        "act {",
+        "instead 0",
     ] {
-        let error = refusal(&mut session, command);
-        assert!(error.contains(why), "{command}: {error}");
+        errors.push(format!("{command}: {}", refusal(&mut session, command)));
     }
+    assert_snapshot!(errors.join("\n"), @"
+    explode n1: “explode n1” is not a command; the manual of the debugger lists them
+    cut n1 n1: “cut n1 n1” is not a command; the manual of the debugger lists them
+    until soon: “soon” is not a whole number
+    crash n17: there is no node “n17”; the nodes are n1 to n3
+    boot n1: this cannot happen now
+    ask n3 x=1: n3 is down: ask a node that is up
+    retry c1 n1: this cannot happen now
+    deliver RequestVote n1 n2: this cannot happen now
+    fire n1 Lunch: n1 has no timer Lunch now
+    act {: invalid action: EOF while parsing an object at line 1 column 1
+    instead 0: there is no such message
+    ");
     assert_eq!(session.get("etc/passwd").status, 404);
-    for (nodes, setting, why) in [
-        (26, "node.follower_reads=true", "1 to 25 nodes"),
-        (3, "clients=9", "neither"),
-        (3, "node.no=1", "no"),
-    ] {
-        assert!(
-            Session::new(&entry("raft").subject, nodes, 1, &[setting])
-                .is_err_and(|error| error.contains(why)),
-            "{setting}"
-        );
+    let mut errors = Vec::new();
+    for (nodes, setting) in [(26, "node.follower_reads=true"), (3, "clients=9"), (3, "node.no=1")] {
+        errors.push(Session::new(&entry("raft").subject, nodes, 1, &[setting]).err().expect(setting));
     }
+    assert_snapshot!(errors.join("\n"), @r#"
+    raft takes 1 to 25 nodes
+    “clients=9” is neither node.NAME=VALUE nor liars.NAME=VALUE
+    --set node.no=1: a node has no setting "no" there; there are catch_up_timeout, cluster, election_timeout, follower_reads, heartbeat_interval, lease_drift_ppm, max_appends_in_flight, max_backoffs, max_bytes_in_flight, max_bytes_per_message, max_entries_per_append, max_entries_per_apply, max_uncommitted_bytes, max_uncommitted_entries, members, send_early, session_timeout, snapshot_after_bytes, snapshot_piece_bytes, spares
+    "#);
 }
 
 #[test]

@@ -10,6 +10,8 @@ use std::{
     time::{SystemTime, UNIX_EPOCH},
 };
 
+use insta::assert_snapshot;
+
 use super::{Cluster, eventually, frame};
 use crate::{exits, read_file, stderr, synod};
 
@@ -45,7 +47,8 @@ fn a_node_is_ready_when_it_has_a_leader_and_has_caught_up() {
     cluster.edit(|text| text + "[settings]\nsnapshot_after_bytes = 1\n");
     let mut first = cluster.start("--id 1");
     let page = cluster.page(1, "/readyz");
-    assert!(page.starts_with("HTTP/1.0 503") && page.ends_with("not ready: it knows no leader\n"), "{page}");
+    assert!(page.starts_with("HTTP/1.0 503"), "{page}");
+    assert_snapshot!(page.lines().last().expect("it has a body"), @"not ready: it knows no leader");
     assert!(cluster.page(1, "/livez").starts_with("HTTP/1.0 200"));
 
     let second = cluster.start("--id 2");

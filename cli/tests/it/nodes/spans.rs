@@ -12,6 +12,7 @@ use std::{
     time::Duration,
 };
 
+use insta::assert_snapshot;
 use serde_json::Value as Json;
 use synod_tests_child::Child;
 
@@ -314,8 +315,8 @@ fn a_leader_that_is_cut_off_by_hand_is_replaced_in_a_flat_trace_that_begins_at_i
     assert_eq!(cluster.says(&format!("cluster cut {voter}")).matches('↔').count(), 2);
     // No put can be acknowledged now unless the links of the old leader are healed.
     eventually("a put", || cluster.says("kv put a c").starts_with("[0]").then_some(()));
-    assert!(cluster.says("cluster cut 4").starts_with("[2] error: the cluster has no n4"));
-    assert!(cluster.says("cluster cut 1,2,3").contains("leave a node for the other side"));
+    assert_snapshot!(cluster.says("cluster cut 4"), @"[2] error: the cluster has no n4: its ids are 1 to 3");
+    assert_snapshot!(cluster.says("cluster cut 1,2,3"), @"[2] error: there is no link between these nodes; leave a node for the other side");
     drop(cluster);
     fails(&folder, "cluster heal", 10, "--cuttable");
     assert!(!read_file(&folder, "synod-cluster/cluster.toml").contains("routes"));

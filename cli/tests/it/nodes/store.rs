@@ -4,10 +4,11 @@
 //! are 1 for a negative answer, 2 for a refusal, 3 for an unknown outcome and 10 if no node is reached.
 use std::time::Instant;
 
+use insta::assert_snapshot;
 use synod_runtime::{CallError, Client, Config, Operation};
 
 use super::{Cluster, TIMEOUT};
-use crate::{copy, exits, own, stderr, stdout, synod};
+use crate::{copy, exits, own, stderr, stderr_of, stdout, synod};
 
 impl Cluster {
     /// Runs the line until it ends with this code, and returns all that it prints.
@@ -39,7 +40,9 @@ impl Cluster {
             {
                 assert_eq!(prints(line), "OK\n", "{line}");
             }
-            assert!(self.at(*id, "kv cas é/2 --absent x", 1).contains("holds a value"));
+            insta::allow_duplicates! {
+                assert_snapshot!(self.at(*id, "kv cas é/2 --absent x", 1), @"not set: the key holds a value");
+            }
             assert_eq!(prints("get é/1"), "c\n");
             assert_eq!(prints("put 9 a\u{1}\u{1b}]b") + &prints("get 9"), "OK\na\u{1}\u{1b}]b\n");
             assert_eq!(prints("list"), "10\n9\né/1\né/2\n");
@@ -64,7 +67,7 @@ fn any_node_of_raft_serves_the_store_over_tls() {
         assert_eq!(cluster.at(id, r#"call {"get":{"key":10}}"#, 0), "{\"value\":\"e\"}\n");
     }
     cluster.until("admin status", 0, &[1, 10]);
-    cluster.refuses("kv get a --node 4", 2, "its ids are 1 to 3");
+    assert_snapshot!(stderr_of(&cluster.folder, "kv get a --node 4", 2), @"error: the config has no node 4: its ids are 1 to 3");
     cluster.refuses("kv cas a b", 2, "--absent");
 }
 
@@ -98,10 +101,14 @@ fn a_listing_goes_over_pages_and_what_is_too_long_is_refused() {
     for _ in 0..4 {
         append("long", 1_000_000).expect("it fits");
     }
-    for (length, expected) in [(1, "past 4000000 bytes"), (2 << 20, "the request is too long")] {
-        let refused = append("long", length);
-        assert!(matches!(&refused, Err(CallError::Refused(why)) if why.contains(expected)), "{refused:?}");
-    }
+    let reasons = [1, 2 << 20].map(|length| match append("long", length) {
+        Err(CallError::Refused(why)) => why,
+        other => panic!("{other:?}"),
+    });
+    assert_snapshot!(reasons.join("\n"), @"
+    the value would grow past 4000000 bytes; go on under another key
+    the request is too long: found 2097180 bytes, the limit is: 1048576 bytes
+    ");
     cluster.prints("kv delete long");
     cluster.prints("admin snapshot 1");
     drop(node);

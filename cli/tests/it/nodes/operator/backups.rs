@@ -13,6 +13,7 @@ use std::{
     thread,
 };
 
+use insta::assert_snapshot;
 use serde_json::{Value as Json, json};
 use synod_runtime::{CallError, Client, Operation, Outcome};
 
@@ -184,27 +185,35 @@ fn a_bad_source_is_refused_and_a_failed_backup_leaves_the_last_one() {
     nodes.put("colour", "blue");
     nodes.prints("admin backup good --timeout 90s");
     has(&nodes.prints("admin restore good --check"), "keys: 1;");
-    has(&nodes.fails("admin backup cluster.toml", 2), "is not a backup");
+    assert_snapshot!(&nodes.fails("admin backup cluster.toml", 2), @"error: cluster.toml exists, and is not a backup; name another file");
     nodes.write_edited_config("other.toml", "bad-backups", "theirs");
     let is_refused =
         || crate::synod(&nodes.folder, "admin backup good --config other.toml").status.code() == Some(2);
     until(|| "a stranger is not refused".into(), is_refused);
     nodes.write_edited_config("other.toml", "raft", "abd");
-    has(&nodes.fails("admin backup good --config other.toml", 2), "abd cannot be backed up or restored");
+    assert_snapshot!(&nodes.fails("admin backup good --config other.toml", 2), @"error: a cluster of abd cannot be backed up or restored by this program. That needs the replicated key-value store, which it has for raft, multipaxos, chain, craq, chain-raft. A build with the feature `algorithms` has it for Multi-Paxos and chains too");
 
     let good = fs::read(nodes.path("good")).expect("it is there");
     let changed = |at: usize, byte: u8| [&good[..at], &[byte], &good[at + 1..]].concat();
-    for (bytes, why) in [
-        (changed(good.len() - 40, 1), "damaged or cut short"),
-        (good[..good.len() - 1].to_vec(), "damaged or cut short"),
-        (good[..14].to_vec(), "damaged or cut short"),
-        (changed(13, b'2'), "has format 2"),
-        (Vec::new(), "neither a file of `synod admin backup` nor a data folder"),
+    let mut errors = Vec::new();
+    for bytes in [
+        changed(good.len() - 40, 1),
+        good[..good.len() - 1].to_vec(),
+        good[..14].to_vec(),
+        changed(13, b'2'),
+        Vec::new(),
     ] {
         fs::write(nodes.path("bad"), bytes).expect("it is written");
-        has(&nodes.fails("admin restore bad --check", 2), why);
+        errors.push(nodes.fails("admin restore bad --check", 2));
     }
-    has(&nodes.fails("admin restore . --check", 2), "name the data folder of one node");
+    assert_snapshot!(errors.join(""), @"
+    error: bad: the backup is damaged or cut short; take another copy of it
+    error: bad: the backup is damaged or cut short; take another copy of it
+    error: bad: the backup is damaged or cut short; take another copy of it
+    error: bad: the backup has format 2, and this program reads 1: use a later release
+    error: bad: this is neither a file of `synod admin backup` nor a data folder
+    ");
+    assert_snapshot!(&nodes.fails("admin restore . --check", 2), @"error: .: it has no file `identity`; name the data folder of one node, such as n3");
 
     nodes.empty_log(1);
     has(&nodes.fails("admin backup good --timeout 90s", 10), "failed verification, and is discarded");

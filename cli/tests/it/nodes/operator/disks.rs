@@ -8,7 +8,9 @@
 //! exit code. `holds(key, value)` asserts a read.
 use std::{fs, time::Duration};
 
+use insta::assert_snapshot;
 use synod_runtime::Operation;
+use synod_tests_child::{labelled, redacted};
 
 use super::{Nodes, SLOW_FAILURE_DETECTION, has, is_chain_complete, until};
 
@@ -77,19 +79,30 @@ fn each_server_of_a_chain_survives_a_lost_disk_and_the_master_refuses() {
 #[test]
 #[ignore = "slow"]
 fn the_option_for_a_replaced_disk_is_refused_where_it_cannot_work() {
-    for (algorithm, count, settings, why) in [
-        ("raft", 1, "", "too few other nodes"),
-        ("raft", 2, "", "too few other nodes"),
-        ("multipaxos", 3, "", "cannot rejoin"),
-        ("chain", 4, "rejoins = false", "only with the setting rejoins = true"),
-        ("craq", 4, "master = 1\nservers = [2, 3, 4]", "n1 is a master"),
-        ("chain", 3, "master = 3\nservers = [1, 2, 3]", "only with the setting rejoins = true"),
-        ("chain-raft", 4, "", "n1 is a master"),
-        ("dynamo", 4, "collects = true", "only with the setting collects = false"),
+    let mut errors = Vec::new();
+    for (algorithm, count, settings) in [
+        ("raft", 1, ""),
+        ("raft", 2, ""),
+        ("multipaxos", 3, ""),
+        ("chain", 4, "rejoins = false"),
+        ("craq", 4, "master = 1\nservers = [2, 3, 4]"),
+        ("chain", 3, "master = 3\nservers = [1, 2, 3]"),
+        ("chain-raft", 4, ""),
+        ("dynamo", 4, "collects = true"),
     ] {
         let mut nodes = Nodes::new("cannot", algorithm, count, settings);
-        has(&nodes.is_refused(1, "--replaced-disk 1"), why);
+        errors.push(redacted(&labelled(&nodes.is_refused(1, "--replaced-disk 1"), "error:")));
     }
+    assert_snapshot!(errors.join("\n"), @"
+    error: n1 cannot rejoin after the loss of its disk: too few other nodes are left to let it in
+    error: n1 cannot rejoin after the loss of its disk: too few other nodes are left to let it in
+    error: a node of multipaxos cannot rejoin after the loss of its disk; continue without n1
+    error: a node of chain can rejoin after the loss of its disk only with the setting rejoins = true
+    error: n1 is a master of this craq cluster, and cannot rejoin after the loss of its disk: no server knows what it decided
+    error: a node of chain can rejoin after the loss of its disk only with the setting rejoins = true
+    error: n1 is a master of this chain-raft cluster, and cannot rejoin after the loss of its disk: no server knows what it decided
+    error: a node of dynamo can rejoin after the loss of its disk only with the setting collects = false
+    ");
 }
 
 #[test]
