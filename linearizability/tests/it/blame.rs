@@ -75,51 +75,34 @@ fn events(operations: &[(&str, &str, &str, &str)]) -> String {
 }
 
 #[test]
-fn it_is_said_where_a_value_cannot_have_come_from() {
-    let check = |operations: &[(&str, &str, &str, &str)], mistake: Option<&str>| {
-        let text = events(operations);
-        let violation = violation(&text);
-        assert_eq!(violation.mistake.as_deref(), mistake, "{text}");
-        assert!(mistake.is_none_or(|mistake| violation.reason.contains(mistake)), "{violation}");
+fn a_violation_explains_where_a_value_cannot_have_come_from() {
+    let mistake = |operations: &[(&str, &str, &str, &str)]| {
+        let violation = violation(&events(operations));
+        assert!(violation.mistake.iter().all(|mistake| violation.reason.contains(mistake)), "{violation}");
+        violation.mistake
     };
     let failed = ("write", "42", "fail", "42");
-    check(&[failed, ("read", "nil", "ok", "42")], Some("only line 1 wrote it, and that failed"));
+    assert_snapshot!(mistake(&[failed, ("read", "nil", "ok", "42")]).unwrap(), @"only line 1 wrote it, and that failed");
     // A swap that took effect must have found it.
-    check(&[failed, ("cas", "[42 1]", "ok", "[42 1]")], Some("only line 1 wrote it, and that failed"));
-    check(&[("write", "1", "ok", "1"), ("read", "nil", "ok", "42")], None);
+    assert_snapshot!(mistake(&[failed, ("cas", "[42 1]", "ok", "[42 1]")]).unwrap(), @"only line 1 wrote it, and that failed");
+    assert_eq!(mistake(&[("write", "1", "ok", "1"), ("read", "nil", "ok", "42")]), None);
     let later = [("read", "nil", "ok", "42"), ("write", "42", "ok", "42")];
-    check(&later, Some("only line 3 wrote it, and that was called later"));
+    assert_snapshot!(mistake(&later).unwrap(), @"only line 3 wrote it, and that was called later");
     let early = ("read", "nil", "ok", "42");
-    check(&[failed, failed, early], Some("only lines 1 and 3 wrote it, and each of them failed"));
-    check(
-        &[early, later[1], later[1]],
-        Some("only lines 3 and 5 wrote it, and each of them was called later"),
-    );
-    check(
-        &[failed, early, later[1]],
-        Some("only lines 1 and 5 wrote it, and each of them failed or was called later"),
-    );
-    check(
-        &[failed, failed, failed, failed, failed, early],
-        Some("5 operations wrote it, from line 1 on, and each of them failed"),
-    );
-    check(
-        &[("cas", "[1 42]", "ok", "false"), failed, early],
-        Some("only lines 1 and 3 wrote it, and each of them failed"),
-    );
+    assert_snapshot!(mistake(&[failed, failed, early]).unwrap(), @"only lines 1 and 3 wrote it, and each of them failed");
+    assert_snapshot!(mistake(&[early, later[1], later[1]]).unwrap(), @"only lines 3 and 5 wrote it, and each of them was called later");
+    assert_snapshot!(mistake(&[failed, early, later[1]]).unwrap(), @"only lines 1 and 5 wrote it, and each of them failed or was called later");
+    assert_snapshot!(mistake(&[failed, failed, failed, failed, failed, early]).unwrap(), @"5 operations wrote it, from line 1 on, and each of them failed");
+    assert_snapshot!(mistake(&[("cas", "[1 42]", "ok", "false"), failed, early]).unwrap(), @"only lines 1 and 3 wrote it, and each of them failed");
     let keyword = [("write", ":a", "ok", ":a"), ("read", "nil", "ok", "\"a\"")];
-    let both = "line 1 wrote the keyword :a, and this is the text \"a\"; if they are the same value, write both the same way";
-    check(&keyword, Some(both));
+    assert_snapshot!(mistake(&keyword).unwrap(), @r#"line 1 wrote the keyword :a, and this is the text "a"; if they are the same value, write both the same way"#);
 
     let [one, two] = [("add", "1", "ok", "1"), ("add", "2", "fail", "2")];
-    check(
-        &[one, two, ("read", "nil", "ok", "#{1 2}")],
-        Some("it has 2, which only line 3 added, and that failed"),
-    );
-    check(&[one, ("read", "nil", "ok", "#{1 2}")], Some("it has 2, which no operation had added"));
-    check(&[one, ("read", "nil", "ok", "#{}")], Some("it lacks 1, which line 1 had added"));
+    assert_snapshot!(mistake(&[one, two, ("read", "nil", "ok", "#{1 2}")]).unwrap(), @"it has 2, which only line 3 added, and that failed");
+    assert_snapshot!(mistake(&[one, ("read", "nil", "ok", "#{1 2}")]).unwrap(), @"it has 2, which no operation had added");
+    assert_snapshot!(mistake(&[one, ("read", "nil", "ok", "#{}")]).unwrap(), @"it lacks 1, which line 1 had added");
     let queue = [("enqueue", "1", "fail", "1"), ("dequeue", "nil", "ok", "1")];
-    check(&queue, Some("only line 1 enqueued it, and that failed"));
+    assert_snapshot!(mistake(&queue).unwrap(), @"only line 1 enqueued it, and that failed");
 }
 
 /// A refused request did not write, and the file says so by its code.
@@ -176,7 +159,7 @@ fn an_answer_before_a_wrong_total_is_named_if_it_is_wrong() {
 /// No even amounts lead to the odd balances of the first read, but only a search finds that out.
 #[test]
 #[ignore = "slow"]
-fn it_is_said_if_an_earlier_answer_may_be_wrong() {
+fn a_violation_notes_if_an_earlier_answer_may_be_wrong() {
     let history = bank([[399, 401], [400, 377]]).initial(400.into()).finish().unwrap();
     assert_eq!(crate::violation(&history).unwrap().stuck, 30);
     let verdict = check(&history, &Options::default().timeout(Duration::ZERO));

@@ -1,11 +1,12 @@
 //! The columns of a table as load tests write them: HTTP codes for outcomes, and times of any kind.
 //!
-//! `read` parses a history in any format, and `refused` returns the parse error. `check_refusal` asserts how that error begins. `table`
+//! `read` parses a history in any format, and `refused` returns the parse error. `table`
 //! adds the header `client,op,key,value,start,end`. `refuted` returns the violation of a history that must have one. A *swap* is a
 //! compare-and-set.
+use insta::assert_snapshot;
 use synod_linearizability::{Consistency, Options, check_consistency, consistency::Judgement};
 
-use crate::{check_refusal, html, read, refused, refuted, table};
+use crate::{html, read, refused, refuted, table};
 
 /// Whether these rows are linearizable: a client, an operation, a key, a value, the start, the end, and a code.
 #[track_caller]
@@ -142,10 +143,7 @@ fn dates_are_times() {
     assert_eq!(read, expected);
     let dated = |end: &str| in_json("\"2024-05-01T12:00:00Z\"", &format!("\"{end}\""));
     assert_eq!(crate::read(&dated("2024-05-01T12:00:01Z")).operation(0).call, noon);
-    check_refusal(
-        &dated("2024-05-32T12:00:01Z"),
-        "line 1: `2024-05-32T12:00:01Z` is not a time: there is no such day",
-    );
+    assert_snapshot!(refused(&dated("2024-05-32T12:00:01Z")), @"line 1: `2024-05-32T12:00:01Z` is not a time: there is no such day");
 }
 
 #[test]
@@ -176,21 +174,11 @@ fn in_json(start: &str, end: &str) -> String {
 
 #[test]
 fn a_file_has_one_kind_of_times() {
-    let check = |rows: &str, message: &str| check_refusal(&timed(rows), message);
     let date = "2024-05-01T12:00:00";
-    check(
-        &format!("a,write,1,5,6\nb,write,2,{date}Z,{date}Z"),
-        "line 3: `2024-05-01T12:00:00Z` is a date with an offset, but line 2 has a number; write all times",
-    );
-    check(&format!("a,write,1,{date}Z,6"), "line 2: `6` is a number, but line 2 has a date with an offset; ");
-    check(
-        &format!("a,write,1,{date},{date}\nb,write,2,{date}Z,{date}Z"),
-        "line 3: `2024-05-01T12:00:00Z` is a date with an offset, but line 2 has a date without an offset; ",
-    );
-    check(
-        "a,write,1,soon,6",
-        "line 2: `soon` is not a time: expected a non-negative number that fits 64 bits, in any unit, or a",
-    );
+    assert_snapshot!(refused(&timed(&format!("a,write,1,5,6\nb,write,2,{date}Z,{date}Z"))), @"line 3: `2024-05-01T12:00:00Z` is a date with an offset, but line 2 has a number; write all times of the file as numbers of one unit, or all as dates with an offset");
+    assert_snapshot!(refused(&timed(&format!("a,write,1,{date}Z,6"))), @"line 2: `6` is a number, but line 2 has a date with an offset; write all times of the file as numbers of one unit, or all as dates with an offset");
+    assert_snapshot!(refused(&timed(&format!("a,write,1,{date},{date}\nb,write,2,{date}Z,{date}Z"))), @"line 3: `2024-05-01T12:00:00Z` is a date with an offset, but line 2 has a date without an offset; write all times of the file as numbers of one unit, or all as dates with an offset");
+    assert_snapshot!(refused(&timed("a,write,1,soon,6")), @"line 2: `soon` is not a time: expected a non-negative number that fits 64 bits, in any unit, or a date such as 2024-05-01T12:00:00.000314Z");
     assert_eq!(
         refused("client;op;value;start;end\na;write;1;0,5;0,75"),
         "line 2: `0,5` has a comma; write fractions with a point, as in 0.5"
@@ -213,20 +201,12 @@ fn explanations_have_the_names_and_times_of_the_file() {
     let reason = explained(
         "worker-0,put,x,1,1714564800000.10,1714564800000.314\nworker-1,get,x,,1714564800001,1714564800002.5",
     );
-    assert!(
-        reason.contains("client worker-1 [1714564800001, 1714564800002.5]: get of \"x\" returned null"),
-        "{reason}"
-    );
+    assert_snapshot!(reason, @r#"line 3: client worker-1 [1714564800001, 1714564800002.5]: get of "x" returned null, but every valid order of these 2 operations gives 1"#);
     let reason = explained(
         "worker-0,put,x,1,2024-05-01T12:00:00Z,2024-05-01T12:00:01Z\n\
          worker-1,get,x,,2024-05-01 14:00:02.50+02:00,2024-05-01 14:00:03+02:00",
     );
-    assert!(
-        reason.contains(
-            "[2024-05-01 14:00:02.50+02:00, 2024-05-01 14:00:03+02:00]: get of \"x\" returned null"
-        ),
-        "{reason}"
-    );
+    assert_snapshot!(reason, @r#"line 3: client worker-1 [2024-05-01 14:00:02.50+02:00, 2024-05-01 14:00:03+02:00]: get of "x" returned null, but every valid order of these 2 operations gives 1"#);
 }
 
 #[test]
@@ -237,16 +217,11 @@ fn the_order_of_a_client_has_its_name() {
     );
     let result = check_consistency(&history, Consistency::MonotonicReads, &Options::default());
     let Judgement::Violated(contradiction) = result else { panic!("{result:?}") };
-    assert!(contradiction.reason.contains("in the order of client worker-0"), "{}", contradiction.reason);
+    assert_snapshot!(contradiction.reason, @r#"line 5: client worker-1: get of "x" → 1 [6, 7] missed the write of line 3 (line 3 happens before line 5 through line 4) and found the older value of line 2 (line 2 comes before line 3 in the order of client worker-0)"#);
 }
 
 #[test]
 fn refusals_have_the_times_of_the_file() {
-    let check = |rows: &str, message: &str| check_refusal(&timed(rows), message);
-    check("w-1,write,1,5,0.50", "line 2: client w-1 returns at 0.50, before its call at 5; check the clock");
-    check(
-        "7,write,1,2024-05-01T12:00:00Z,2024-05-01T12:00:02Z\n7,write,2,2024-05-01T12:00:01Z,2024-05-01T12:00:03Z",
-        "line 3: client 7 calls at 2024-05-01T12:00:01Z while its operation of line 2 is open until \
-         2024-05-01T12:00:02Z; a client has",
-    );
+    assert_snapshot!(refused(&timed("w-1,write,1,5,0.50")), @"line 2: client w-1 returns at 0.50, before its call at 5; check the clock that stamps calls and returns: it must be one monotonic clock");
+    assert_snapshot!(refused(&timed("7,write,1,2024-05-01T12:00:00Z,2024-05-01T12:00:02Z\n7,write,2,2024-05-01T12:00:01Z,2024-05-01T12:00:03Z")), @"line 3: client 7 calls at 2024-05-01T12:00:01Z while its operation of line 2 is open until 2024-05-01T12:00:02Z; a client has one operation at a time: give concurrent operations different client ids");
 }

@@ -1,17 +1,17 @@
 //! The `operations.json` of etcd's robustness tests.
 //!
-//! The expected result is `✓` (linearizable), `✗` (not linearizable), or a part of the message with which the file is refused. The last
+//! The expected result is `✓` (linearizable) or `✗` (not linearizable). The last
 //! argument of `txn`, `put` and `list` is the store's revision in the response. `list(0, ..)` reads the current state.
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 
-use crate::expect;
+use crate::{expect, refused};
 
 /// A request and its response, as JSON.
 type Exchange = (Value, Value);
 
-/// Checks these requests and responses, which follow two puts: `a` is 1 since revision 2, and `b` is 2 since revision 3.
-#[track_caller]
-fn check(exchanges: &[Exchange], expected: &str) {
+/// Returns a file of these requests and responses, which follow two puts: `a` is 1 since revision 2, and `b` is 2 since revision 3.
+fn history(exchanges: &[Exchange]) -> String {
     let start = [put("a", "1", 2), put("b", "2", 3)];
     let line = |(index, (input, output)): (i64, &Exchange)| {
         let end = if output.get("Error").is_some() { -1 } else { 2 * index + 1 };
@@ -20,7 +20,12 @@ fn check(exchanges: &[Exchange], expected: &str) {
             json!({"ClientId": 1, "Input": input, "Call": 2 * index, "Output": output, "Return": end})
         )
     };
-    expect(&(0..).zip(start.iter().chain(exchanges)).map(line).collect::<String>(), expected);
+    (0..).zip(start.iter().chain(exchanges)).map(line).collect()
+}
+
+#[track_caller]
+fn check(exchanges: &[Exchange], expected: &str) {
+    expect(&history(exchanges), expected);
 }
 
 fn txn(step: &Value, result: &Value, revision: i64) -> Exchange {
@@ -104,16 +109,10 @@ fn conditions_leases_and_failures_are_judged() {
 
 #[test]
 fn what_is_not_understood_is_refused() {
-    check(
-        &[put("c", "3", 9)],
-        "line 3: `Revision` is 9, and the writes of this file lead to 4 at most; check all",
-    );
+    assert_snapshot!(refused(&history(&[put("c", "3", 9)])), @"line 3: `Revision` is 9, and the writes of this file lead to 4 at most; check all clients of the run together: `cat client-*/operations.json > all.json`");
     let (mut request, response) = list(0, &[A, B], 3);
     request["Range"]["Descending"] = true.into();
-    check(
-        &[(request, response)],
-        "line 3: this operation of etcd is not understood: unknown field `Descending`",
-    );
+    assert_snapshot!(refused(&history(&[(request, response)])), @"line 3: this operation of etcd is not understood: unknown field `Descending`, expected one of `Start`, `End`, `Limit`, `Revision`, `KeysOnly`; correct it, or remove what makes no difference");
 }
 
 #[test]

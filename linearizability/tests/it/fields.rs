@@ -1,21 +1,19 @@
 //! A field that may change the verdict is checked, or the file is refused with its name.
 //!
-//! The expected result is `✓` (linearizable), `✗` (not linearizable), or a part of the message with which the file is refused. `refused`
-//! returns that message. A *member* is a field of a JSON object or an EDN map.
+//! The expected result is `✓` (linearizable) or `✗` (not linearizable). `refused`
+//! returns the message with which a file is refused. A *member* is a field of a JSON object or an EDN map.
 use insta::assert_snapshot;
 use synod_linearizability::{History, ReadOptions, transactions::TransactionHistory};
 
 use crate::{event_pair, expect, refused};
 
-/// A table of one client on the key `x`. Rows are separated by `;`, and have the operation and then these columns.
-#[track_caller]
-fn table(columns: &str, rows: &str, expected: &str) {
+/// Returns a table of one client on the key `x`, as CSV and as JSON. Rows are separated by `;`, and have the operation and these columns.
+fn table_texts(columns: &str, rows: &str) -> [String; 2] {
     let rows = rows
         .split(';')
         .enumerate()
         .map(|(index, row)| format!("1,x,{},{},{}\n", 2 * index, 2 * index + 1, row.trim()));
     let text = format!("client,key,start,end,op,{columns}\n{}", rows.collect::<String>());
-    expect(&text, expected);
     // The same rows as JSON.
     let names = text.lines().next().expect("a header").split(',');
     let object = |row: &str| {
@@ -25,7 +23,23 @@ fn table(columns: &str, rows: &str, expected: &str) {
         });
         format!("{{{}}}\n", members.collect::<Vec<_>>().join(","))
     };
-    expect(&text.lines().skip(1).map(object).collect::<String>(), expected);
+    let json = text.lines().skip(1).map(object).collect();
+    [text, json]
+}
+
+/// Asserts the verdict, `✓` or `✗`, on both [`table_texts`].
+#[track_caller]
+fn table(columns: &str, rows: &str, expected: &str) {
+    for text in table_texts(columns, rows) {
+        expect(&text, expected);
+    }
+}
+
+/// Returns why both [`table_texts`] are refused. A reason that differs only in its line number is given once.
+fn table_error(columns: &str, rows: &str) -> String {
+    let mut errors = table_texts(columns, rows).map(|text| refused(&text)).to_vec();
+    errors.dedup_by_key(|error| error.split_once(": ").map(|(_, reason)| reason.to_owned()));
+    errors.join("\n")
 }
 
 #[test]
@@ -36,8 +50,8 @@ fn a_put_may_answer_the_old_value() {
     table("value,output", "put,4,; put,7,4.0; put,8,4.0", "✗");
     table("value,output", "getset,4,; getset,7,9", "✗");
     // These may be revisions, or lengths.
-    table("value,output", "put,4,; put,7,9", "`put` returned `9` in `output`, which is ambiguous");
-    table("value,result", "put,2,1; put,1,2", "call the operation `get-and-set`");
+    assert_snapshot!(table_error("value,output", "put,4,; put,7,9"), @"line 3: `put` returned `9` in `output`, which is ambiguous; if it is the value that was there before, call the operation `get-and-set`; if it is a status, define it with `synod lin --outcome`; otherwise leave `output` empty for writes");
+    assert_snapshot!(table_error("value,result", "put,2,1; put,1,2"), @"line 2: `put` returned `1` in `result`, which is ambiguous; if it is the value that was there before, call the operation `get-and-set`; if it is a status, define it with `synod lin --outcome`; otherwise leave `result` empty for writes");
     for [one, two] in [["4", "7"], ["OK", "OK"], ["true", ""], ["0", "0"], ["1", "1"], ["200", "200"]] {
         table("value,output", &format!("put,4,{one}; put,7,{two}; get,,7"), "✓");
         table("value,output", &format!("put,4,{one}; put,7,{two}; get,,4"), "✗");
@@ -52,11 +66,11 @@ fn an_answer_may_be_a_failure() {
     table("value,result", "put,1,OK; get,,TimeoutError", "✓");
     table("value,result", "put,timeout,OK; put,1,OK; get,,timeout", "✗");
     table("value,status", "put,1,not found; get,,ok", "✓");
-    table("value,output", "enq,1,true; enq,2,false", "`output` of this `enq` is \"false\"");
-    table("value,output", "put,1,true; put,2,false", "`put` returned `false` in `output`");
-    table("value,output", "put,1,; delete,,0", "`output` of this `delete` is 0");
-    table("value,output", "append,a,; append,b,a", "`output` of this `append` is \"a\"");
-    table("value,code", "put,1,14; get,,0", "`code` of this `put` is 14");
+    assert_snapshot!(table_error("value,output", "enq,1,true; enq,2,false"), @r#"line 3: `output` of this `enq` is "false", which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it"#);
+    assert_snapshot!(table_error("value,output", "put,1,true; put,2,false"), @"line 3: `put` returned `false` in `output`, which is ambiguous; if it is the value that was there before, call the operation `get-and-set`; if it is a status, define it with `synod lin --outcome`; otherwise leave `output` empty for writes");
+    assert_snapshot!(table_error("value,output", "put,1,; delete,,0"), @"line 3: `output` of this `delete` is 0, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it");
+    assert_snapshot!(table_error("value,output", "append,a,; append,b,a"), @r#"line 3: `output` of this `append` is "a", which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it"#);
+    assert_snapshot!(table_error("value,code", "put,1,14; get,,0"), @"line 2: `code` of this `put` is 14, which may change the verdict and is not understood; put it into a table's column `status`, and define each word or number, as in `synod lin --outcome 2=fail`; if it makes no difference, remove it");
 }
 
 #[test]
@@ -72,7 +86,7 @@ fn a_read_may_have_its_value_beside_a_column_for_answers() {
     table("value,from,to,result", "put,1,,,; cas,,1,2,true; get,1,,,ok", "✗");
     table("value,found", "get,0,false; put,1,; get,1,true", "✓");
     table("value,found", "put,1,; get,1,true; get,0,false", "✗");
-    table("value,output", "put,1,; get,,1; get,2,", "this `get` has a `value` and no `output`");
+    assert_snapshot!(table_error("value,output", "put,1,; get,,1; get,2,"), @"line 4: this `get` has a `value` and no `output`, where other rows have what they found; write that into one column, and leave the other empty for reads");
 }
 
 #[test]
@@ -86,16 +100,19 @@ fn a_column_that_may_matter_is_refused() {
         ("type", "fail"),
         ("retval", "7"),
     ];
-    for (name, cell) in columns {
-        table(
-            &format!("value,{name}"),
-            &format!("put,1,{cell}"),
-            &format!("`{name}` of this `put` is {cell}, which may"),
-        );
-    }
-    table("value,error,exception", "put,1,,Refused", "`exception` of this `put` is Refused");
-    table("value,bucket", "put,1,a; get,,b", "make it a part of the key");
-    table("value", "put,1; delete,2", "`value` of this `delete` is 2");
+    let errors = columns.map(|(name, cell)| table_error(&format!("value,{name}"), &format!("put,1,{cell}")));
+    assert_snapshot!(errors.join("\n"), @"
+    line 2: `version` of this `put` is 0, which may change the verdict and is not understood; versions are checked only for `put-if-version` and `get-versioned`, in a field `version`; if it makes no difference, remove it
+    line 2: `expected` of this `put` is 3, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it
+    line 2: `ttl` of this `put` is 30, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it
+    line 2: `timed_out` of this `put` is true, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it
+    line 2: `applied` of this `put` is false, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it
+    line 2: `type` of this `put` is fail, which may change the verdict and is not understood; put it into a table's column `status`, and define each word or number, as in `synod lin --outcome 2=fail`; if it makes no difference, remove it
+    line 2: `retval` of this `put` is 7, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it
+    ");
+    assert_snapshot!(table_error("value,error,exception", "put,1,,Refused"), @"line 2: `exception` of this `put` is Refused, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it");
+    assert_snapshot!(table_error("value,bucket", "put,1,a; get,,b"), @"line 3: `bucket` of this `get` is b, which may change the verdict and is not understood; make it a part of the key; if it makes no difference, remove it");
+    assert_snapshot!(table_error("value", "put,1; delete,2"), @"line 3: `value` of this `delete` is 2, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
     table("value,version,ttl,timeout,bucket,host", "put,1,1.2.3,0,5000,a,b; get,2,1.2.3,0,5000,a,c", "✗");
 }
 
@@ -126,7 +143,7 @@ fn each_member_of_porcupine_is_judged_or_refused() {
     check(&[(a, "'Value':''"), (b, "'Value':'a'"), (a, "'Value':'a'")], "✗");
     // Go writes every struct field, so a flag that is never true is taken to belong to other operations.
     check(&[(a, "'Value':'','Ok':false"), (get, "'Value':'a','Ok':false")], "✓");
-    check(&[(a, "'Ok':true"), (b, "'Ok':false")], "line 2: `Ok` of this `put` is false");
+    assert_snapshot!(refused(&porcupine(&[(a, "'Ok':true"), (b, "'Ok':false")])), @"line 2: `Ok` of this `put` is false, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it");
     check(&[(get, "'Value':0,'Exists':false"), (a, ""), (get, "'Value':'a','Exists':true")], "✓");
     check(&[(a, "'Result':'ok'"), (get, "'Value':'a','Result':'ok'"), (get, "'Ok':'a'")], "✓");
     let swap = "'Op':'cas','Old':'a','New':'b'";
@@ -134,10 +151,10 @@ fn each_member_of_porcupine_is_judged_or_refused() {
     check(&[(a, ""), (swap, "'Value':'','Ok':false")], "✗");
     check(&[("'Op':'inc','Value':5", ""), ("'Op':'read'", "'Value':5")], "✓");
     check(&[("'Op':'put','Value':'a','Seq':7,'TTL':0", ""), found_a], "✓");
-    check(&[("'Op':'put','Value':'a','TTL':9", "")], "`TTL` of this `put` is 9");
-    check(&[(a, ""), (get, "'Value':'a','Version':4")], "`Version` of this `get` is 4");
-    check(&[(a, "'Err':'ErrVersion'")], "`Err` of this `put` is \"ErrVersion\"");
-    check(&[("'Op':'append','Value':'a'", "'Value':'b'")], "`Value` of this `append` is \"b\"");
+    assert_snapshot!(refused(&porcupine(&[("'Op':'put','Value':'a','TTL':9", "")])), @"line 1: `TTL` of this `put` is 9, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
+    assert_snapshot!(refused(&porcupine(&[(a, ""), (get, "'Value':'a','Version':4")])), @"line 2: `Version` of this `get` is 4, which may change the verdict and is not understood; versions are checked only for `put-if-version` and `get-versioned`, in a field `version`; if it makes no difference, remove it");
+    assert_snapshot!(refused(&porcupine(&[(a, "'Err':'ErrVersion'")])), @r#"line 1: `Err` of this `put` is "ErrVersion", which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it"#);
+    assert_snapshot!(refused(&porcupine(&[("'Op':'append','Value':'a'", "'Value':'b'")])), @r#"line 1: `Value` of this `append` is "b", which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it"#);
     assert!(!TransactionHistory::is_recognised(&porcupine(&[("'Op':'put','Value':'txn'", "")])));
 }
 
@@ -154,21 +171,15 @@ fn each_member_of_an_event_is_judged_or_refused() {
     check(&[one, ("read", "nil", ":value 1, :result :ok")], "✓");
     check(&[one, ("cas", "[1 2]", ":value [1 2], :result false")], "✗");
     check(&[one, ("write", "2", ":value 2, :result 1"), ("write", "3", ":value 3, :result 1")], "✗");
-    check(
-        &[one, ("write", "2", ":value 1")],
-        "line 4: the `value` of this `write` is 1, which line 1 writes",
-    );
+    assert_snapshot!(refused(&events(&[one, ("write", "2", ":value 1")])), @"line 4: the `value` of this `write` is 1, which line 1 writes, and not what it was called with; if that is the value that was there before, call the operation `get-and-set`; if it is what was written, write it in the call, too");
     check(&[("get-and-set", "1", ":value nil"), ("get-and-set", "2", ":value 1")], "✓");
-    check(&[("enqueue", "1", ":value false")], "`value` of this `enqueue` is false");
-    check(&[("write", "1", ":value :timeout")], "`value` of this `write` is :timeout");
-    check(&[one, ("cas", "[1 2]", ":value {:swapped false}")], "`value` of this `cas` is {:swapped false}");
-    check(
-        &[("cas", "{:from 1, :to 2, :create_if_not_exists true}", ":value nil")],
-        "`create_if_not_exists` of",
-    );
-    check(&[("write", "1", ":value 1, :version 3")], "`version` of this `write` is 3");
-    check(&[("write", "1", ":value 1, :success false")], "`success` of this `write` is false");
-    check(&[("read", "[1 nil]", ":value [2 nil]")], "this answer has the key 2, and its call 1");
+    assert_snapshot!(refused(&events(&[("enqueue", "1", ":value false")])), @"line 2: `value` of this `enqueue` is false, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
+    assert_snapshot!(refused(&events(&[("write", "1", ":value :timeout")])), @"line 2: `value` of this `write` is :timeout, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
+    assert_snapshot!(refused(&events(&[one, ("cas", "[1 2]", ":value {:swapped false}")])), @"line 4: `value` of this `cas` is {:swapped false}, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
+    assert_snapshot!(refused(&events(&[("cas", "{:from 1, :to 2, :create_if_not_exists true}", ":value nil")])), @"line 1: `create_if_not_exists` of this `cas` is true, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
+    assert_snapshot!(refused(&events(&[("write", "1", ":value 1, :version 3")])), @"line 2: `version` of this `write` is 3, which may change the verdict and is not understood; versions are checked only for `put-if-version` and `get-versioned`, in a field `version`; if it makes no difference, remove it");
+    assert_snapshot!(refused(&events(&[("write", "1", ":value 1, :success false")])), @"line 2: `success` of this `write` is false, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it");
+    assert_snapshot!(refused(&events(&[("read", "[1 nil]", ":value [2 nil]")])), @"line 2: this answer has the key 2, and its call 1; write the same in both");
     let noted = History::read(&events(&[("write", "1", ":value 1, :node \"n1\"")]), &ReadOptions::default());
     assert_eq!(
         noted.expect("a history").remarks_on_answers(),
@@ -189,10 +200,7 @@ fn an_error_may_have_several_lines_and_a_damaged_event_is_none_of_them() {
     expect(&format!("{start}1\t:invoke\t:read\tnil\n1\t:ok\t:read\t4\n"), "✗");
     assert_snapshot!(refused(&format!("{start}1\t:invok\t:read\tnil\n")), @"line 6: `1	:invok	:read	nil` is not an event; expected PROCESS :invoke :f VALUE; correct it, or name the format that it is in");
     assert_snapshot!(refused("0\t:invoke\t:write\t3\nsomething\n"), @"line 2: `something` is not an event; expected PROCESS :invoke :f VALUE; correct it, or name the format that it is in");
-    expect(
-        "INFO jepsen.util - 0\t:invoke\t:read\tnil\nINFO jepsen.util - 0\t:okay\t:read\t1\n",
-        "is not an event",
-    );
+    assert_snapshot!(refused("INFO jepsen.util - 0\t:invoke\t:read\tnil\nINFO jepsen.util - 0\t:okay\t:read\t1\n"), @"line 2: `INFO jepsen.util - 0	:okay	:read	1` is not an event; expected PROCESS :invoke :f VALUE; correct it, or name the format that it is in");
     assert_snapshot!(refused("0 :invoke :write \"x\" 3\n"), @r#"line 1: `3` follows the value of this event, which has one; write a key and a value as a pair, such as ["k" 1]"#);
 }
 
@@ -208,8 +216,8 @@ fn a_stale_read_is_found_if_its_value_looks_like_a_failure() {
 #[test]
 fn a_write_that_may_have_failed_keeps_its_conditions() {
     table("value,error", "put,a,missing; get,,", "✓");
-    table("value,error,ttl", "put,a,timeout,5; get,a,,; get,,,", "`ttl` of this `put` is 5");
-    table("value,error,bucket", "put,a,timeout,A; get,a,,B", "`bucket` of this `get` is B");
+    assert_snapshot!(table_error("value,error,ttl", "put,a,timeout,5; get,a,,; get,,,"), @"line 2: `ttl` of this `put` is 5, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
+    assert_snapshot!(table_error("value,error,bucket", "put,a,timeout,A; get,a,,B"), @"line 3: `bucket` of this `get` is B, which may change the verdict and is not understood; make it a part of the key; if it makes no difference, remove it");
 }
 
 #[test]
@@ -239,5 +247,5 @@ fn a_member_beside_the_value_of_a_read_does_not_replace_it() {
 fn a_flag_that_is_never_true_is_mentioned() {
     let text = r#"{"ClientId":0,"Input":{"Op":"put","Key":"x","Value":"1"},"Call":0,"Output":{"Ok":false},"Return":1}"#;
     let history = History::read(text, &ReadOptions::default()).expect("a history");
-    assert!(history.remarks_on_answers().iter().any(|remark| remark.contains("`Ok` is true for no `put`")));
+    assert_snapshot!(history.remarks_on_answers().join("\n"), @"`Ok` is true for no `put`, so false does not count as a failure");
 }

@@ -119,7 +119,7 @@ fn a_lost_swap_proves_nothing_if_somebody_else_can_have_written_the_same() {
 }
 
 #[test]
-fn a_budget_that_is_used_up_is_said() {
+fn a_budget_that_is_used_up_is_reported() {
     // Each value twice, so that no polynomial path applies, in any order.
     let enqueue = |client: u64| {
         Operation::called(client, 0, Op::Enq((client as i64 / 2).into())).returned(9, Output::Null)

@@ -1,13 +1,13 @@
 //! Logs of stores as people have them: their names for operations, latencies in place of ends, and lines of other kinds.
 //!
-//! `read` parses a history in any format, and `refused` returns the parse error. `check_refusal` asserts how that error begins.
+//! `read` parses a history in any format, and `refused` returns the parse error.
 use std::time::{Duration, Instant};
 
 use insta::assert_snapshot;
 use serde_json::Value;
 use synod_linearizability::{DataType, Options, Verdict, Why, check};
 
-use crate::{check_refusal, html, read, refused};
+use crate::{html, read, refused};
 
 /// The same two operations as JSON lines and as a table must give this data type and these descriptions.
 #[track_caller]
@@ -34,7 +34,7 @@ fn check_names(names: [&str; 2], data_type: DataType, described: [&str; 2]) {
 }
 
 #[test]
-fn operations_have_their_usual_names_in_any_case() {
+fn operations_have_their_common_names_in_any_case() {
     let set = ["client 7: write(1) of \"x\" → null [0, 1]", "client 7: get of \"x\" → 1 [2, 3]"];
     for names in [["SET", "GET"], ["set", "Get"], ["Write", "GET"]] {
         check_names(names, DataType::KeyValue, set);
@@ -58,10 +58,12 @@ fn operations_have_their_usual_names_in_any_case() {
 fn an_unknown_operation_is_quoted_with_all_that_are_known() {
     let line = r#"{"client":1,"call":0,"return":1,"op":{"f":"Frob"},"output":null}"#;
     let event = "{:process 0 :type :invoke :f :Frob :value nil}";
-    for (text, line) in [(line, 1), ("client,op,value,start,end\na,Frob,1,0,1", 2), (event, 1)] {
-        check_refusal(text, &format!("line {line}: unknown operation `Frob`; use one of read, write, cas, "));
-        assert!(refused(text).contains("set, "), "{}", refused(text));
-    }
+    let errors = [line, "client,op,value,start,end\na,Frob,1,0,1", event].map(refused);
+    assert_snapshot!(errors.join("\n"), @"
+    line 1: unknown operation `Frob`; use one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, and also set, del, compare-and-set, compare-and-swap, compare-and-exchange, compare-exchange, check-and-set, getset, get-and-put, exchange, enqueue, dequeue, drain, broadcast, increment, incr, incr-by, increment-and-get, add-and-get, decrement, decr, decr-by, decrement-and-get, fetch-and-add, get-and-add, get-and-increment, fetch-and-increment, extract-min, lock, try-lock, try-acquire, unlock, in upper or lower case
+    line 2: unknown operation `Frob`; use one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, and also set, del, compare-and-set, compare-and-swap, compare-and-exchange, compare-exchange, check-and-set, getset, get-and-put, exchange, enqueue, dequeue, drain, broadcast, increment, incr, incr-by, increment-and-get, add-and-get, decrement, decr, decr-by, decrement-and-get, fetch-and-add, get-and-add, get-and-increment, fetch-and-increment, extract-min, lock, try-lock, try-acquire, unlock, in upper or lower case
+    line 1: unknown operation `Frob`; use one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, and also set, del, compare-and-set, compare-and-swap, compare-and-exchange, compare-exchange, check-and-set, getset, get-and-put, exchange, enqueue, dequeue, drain, broadcast, increment, incr, incr-by, increment-and-get, add-and-get, decrement, decr, decr-by, decrement-and-get, fetch-and-add, get-and-add, get-and-increment, fetch-and-increment, extract-min, lock, try-lock, try-acquire, unlock, in upper or lower case
+    ");
 }
 
 #[test]
@@ -121,9 +123,8 @@ fn a_start_without_a_unit_must_be_a_time_since_1970() {
         assert!(!crate::is_linearizable(&read(&text(begun))), "{begun:?}");
     }
     // Here are 15 ms, in nanoseconds since the machine started 17 days ago.
-    let refusal = "line 1: the column `start` does not say its unit, ";
-    check_refusal(&text(["1500000000000000", "1500000015000000", "1500000009000000"]), refusal);
-    check_refusal(&text(["100", "115", "120"]), refusal);
+    assert_snapshot!(refused(&text(["1500000000000000", "1500000015000000", "1500000009000000"])), @"line 1: the column `start` does not say its unit, so the end times are unknown; name the unit, as in `start_ms` (or _s, _us, _ns), or write the time of each `end`");
+    assert_snapshot!(refused(&text(["100", "115", "120"])), @"line 1: the column `start` does not say its unit, so the end times are unknown; name the unit, as in `start_ms` (or _s, _us, _ns), or write the time of each `end`");
 }
 
 /// A start of 100 ms may be 100.9, and a latency of 10 ms may be 10.9.
@@ -141,22 +142,13 @@ fn a_rounded_latency_accuses_nobody() {
 
 #[test]
 fn a_latency_in_doubt_is_refused() {
-    let check = |header: &str, row: &str, message: &str| check_refusal(&miss(header, row, row), message);
+    let error = |header: &str, row: &str| refused(&miss(header, row, row));
     let date = "2024-05-01T12:00:00Z";
-    check(
-        "start,latency",
-        &format!("{date},10"),
-        "line 1: the column `latency` does not say its unit, so the end times are unknown; name the \
-         unit, as in `latency_ms`",
-    );
-    check("start,latency_ms", "100,10", "line 1: the column `start` does not say its unit, ");
-    check("start,latency", "100,10", "line 1: the columns `start` and `latency` do not say their units, ");
-    check("start_ms,latency_ms", "100,fast", "line 2: `fast` is not a latency: ");
-    check(
-        "start_ms,end_us",
-        "100,110000",
-        "line 1: the columns `start_ms` and `end_us` have different units",
-    );
+    assert_snapshot!(error("start,latency", &format!("{date},10")), @"line 1: the column `latency` does not say its unit, so the end times are unknown; name the unit, as in `latency_ms` (or _s, _us, _ns), or write the time of each `end`");
+    assert_snapshot!(error("start,latency_ms", "100,10"), @"line 1: the column `start` does not say its unit, so the end times are unknown; name the unit, as in `start_ms` (or _s, _us, _ns), or write the time of each `end`");
+    assert_snapshot!(error("start,latency", "100,10"), @"line 1: the columns `start` and `latency` do not say their units, so the end times are unknown; name the unit, as in `start_ms` (or _s, _us, _ns), or write the time of each `end`");
+    assert_snapshot!(error("start_ms,latency_ms", "100,fast"), @"line 2: `fast` is not a latency: expected a non-negative number; leave it empty if no answer came");
+    assert_snapshot!(error("start_ms,end_us", "100,110000"), @"line 1: the columns `start_ms` and `end_us` have different units; use the same unit for both");
     // An end counts more than a latency, whatever its unit.
     let history = read(&miss("start,end,latency", "100,110,10", "120,130,10"));
     assert_eq!(history.describe(0), "client a: put(1) of \"x\" → null [100, 110]");
@@ -191,28 +183,16 @@ fn lines_of_another_kind_are_left_out() {
 #[test]
 fn lines_that_may_be_operations_are_refused() {
     let whole = r#"{"client":"a","op":"put","key":"x","value":1,"start":1,"end":2}"#;
-    let check = |line: &str, message: &str| check_refusal(&format!("{whole}\n{line}"), message);
-    check(
-        r#"{"client":"a","value":1,"end":3}"#,
-        "line 2: this line has no `op` and no `start`; complete it, or leave out lines that are not operations, for \
-         example with `grep '\"op\"'`",
-    );
-    check(
-        r#"{"op":"put","key":"x","value":1,"start":1}"#,
-        "line 2: this line has no `client`; complete it, ",
-    );
-    check(
-        "the server restarts",
-        "line 2: `the server restarts` is not JSON; leave out lines that are not operations, for example with `grep '^{'`",
-    );
+    let error = |line: &str| refused(&format!("{whole}\n{line}"));
+    assert_snapshot!(error(r#"{"client":"a","value":1,"end":3}"#), @r#"line 2: this line has no `op` and no `start`; complete it, or leave out lines that are not operations, for example with `grep '"op"'`"#);
+    assert_snapshot!(error(r#"{"op":"put","key":"x","value":1,"start":1}"#), @r#"line 2: this line has no `client`; complete it, or leave out lines that are not operations, for example with `grep '"op"'`"#);
+    assert_snapshot!(error("the server restarts"), @"line 2: `the server restarts` is not JSON; leave out lines that are not operations, for example with `grep '^{'`");
     let own = r#"{"client":1,"call":1,"return":2,"op":{"f":"write","value":1},"output":null}"#;
-    for line in [r#"{"client":1,"call":3,"msg":"retry"}"#, "the server restarts"] {
-        let error = refused(&format!("{own}\n{line}"));
-        assert!(
-            error.starts_with("line 2, column ") && error.contains("leave out lines that are"),
-            "{error}"
-        );
-    }
+    let lines = [r#"{"client":1,"call":3,"msg":"retry"}"#, "the server restarts"];
+    assert_snapshot!(lines.map(|line| refused(&format!("{own}\n{line}"))).join("\n"), @r#"
+    line 2, column 26: unknown field `msg`, expected one of `client`, `call`, `return`, `op`, `output`; leave out lines that are not operations, for example with `grep '"op"'`; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
+    line 2, column 2: expected ident; leave out lines that are not operations, for example with `grep '^{'`; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
+    "#);
     assert_snapshot!(refused(&format!("the test begins\n{whole}")), @"line 1: `the test begins` is not JSON; leave out lines that are not operations, for example with `grep '^{'`");
 }
 

@@ -28,14 +28,10 @@ use synod_linearizability::{
     DataType, History, HistoryBuilder, Op, Operation, Options, ReadOptions, Verdict, Violation, check, verify,
 };
 
-/// Reads and checks a text. `expected` is `✓`, `✗`, or a part of the reason why it is refused.
+/// Reads and checks a text. `expected` is `✓` or `✗`.
 #[track_caller]
 fn expect(text: &str, expected: &str) {
-    let found = match History::read(text, &ReadOptions::default()) {
-        Ok(history) => if is_linearizable(&history) { "✓" } else { "✗" }.to_owned(),
-        Err(error) => error.to_string(),
-    };
-    assert!(found.contains(expected), "{text}\nfound:    {found}\nexpected: {expected}");
+    assert_eq!(if is_linearizable(&read(text)) { "✓" } else { "✗" }, expected, "{text}");
 }
 
 fn read(text: &str) -> History {
@@ -44,12 +40,6 @@ fn read(text: &str) -> History {
 
 fn refused(text: &str) -> String {
     History::read(text, &ReadOptions::default()).expect_err(text).to_string()
-}
-
-#[track_caller]
-fn check_refusal(text: &str, message: &str) {
-    let error = refused(text);
-    assert!(error.starts_with(message), "{text}\nsays:   {error}\nwanted: {message}");
 }
 
 /// Returns Jepsen's events for one operation of process 0. `rest` has the other members of its end.

@@ -68,26 +68,22 @@ fn times() {
 /// The reader of the message looks for the name in the file.
 #[test]
 fn clients_are_called_as_in_the_file() {
-    let check = crate::check_refusal;
     let read = |call: u64, end: &str| {
         format!(r#"{{"client":"web-3","call":{call},"return":{end},"op":{{"f":"read"}},"output":null}}"#)
     };
-    check(&read(5, "2"), "line 1: client web-3 returns at 2, before its call at 5; ");
-    check(&[read(1, "5"), read(3, "9")].join("\n"), "line 2: client web-3 calls at 3 while its ");
-    check(&[read(1, "null"), read(3, "9")].join("\n"), "line 2: client web-3 calls at 3 although its ");
+    assert_snapshot!(crate::refused(&read(5, "2")), @"line 1: client web-3 returns at 2, before its call at 5; check the clock that stamps calls and returns: it must be one monotonic clock");
+    assert_snapshot!(crate::refused(&[read(1, "5"), read(3, "9")].join("\n")), @"line 2: client web-3 calls at 3 while its operation of line 1 is open until 5; a client has one operation at a time: give concurrent operations different client ids");
+    assert_snapshot!(crate::refused(&[read(1, "null"), read(3, "9")].join("\n")), @"line 2: client web-3 calls at 3 although its operation of line 1 never got an answer and so stays open; a client that gave up must continue under a new client id");
 
     let table = |rows: &str| format!("client,op,value,start,end\n{rows}");
-    check(&table("web-3,write,1,5,2"), "line 2: client web-3 returns at 2, before its call at 5; ");
-    check(&table("web-3,write,1,1,5\nweb-3,write,2,3,9"), "line 3: client web-3 calls at 3 while its ");
+    assert_snapshot!(crate::refused(&table("web-3,write,1,5,2")), @"line 2: client web-3 returns at 2, before its call at 5; check the clock that stamps calls and returns: it must be one monotonic clock");
+    assert_snapshot!(crate::refused(&table("web-3,write,1,1,5\nweb-3,write,2,3,9")), @"line 3: client web-3 calls at 3 while its operation of line 2 is open until 5; a client has one operation at a time: give concurrent operations different client ids");
 
     let porcupine =
         r#"{"ClientId":"web-3","Input":{"Op":"put","Key":"x","Value":"1"},"Call":5,"Output":{},"Return":2}"#;
-    check(porcupine, "line 1: client web-3 returns at 2, before its call at 5; ");
+    assert_snapshot!(crate::refused(porcupine), @"line 1: client web-3 returns at 2, before its call at 5; check the clock that stamps calls and returns: it must be one monotonic clock");
 
     let event = |kind: &str| format!("{{:process :web-3, :type {kind}, :f :write, :value 1}}");
-    check(&[event(":invoke"), event(":invoke")].join("\n"), "line 2: process :web-3 calls although its ");
-    check(
-        &[event(":invoke"), event(":ok"), event(":ok")].join("\n"),
-        "line 3: process :web-3 has a response without a pending call",
-    );
+    assert_snapshot!(crate::refused(&[event(":invoke"), event(":invoke")].join("\n")), @"line 2: process :web-3 calls although its operation of line 1 has not ended; a process has one operation at a time: give concurrent ones different processes");
+    assert_snapshot!(crate::refused(&[event(":invoke"), event(":ok"), event(":ok")].join("\n")), @"line 3: process :web-3 has a response without a pending call; add the call, or remove the response");
 }

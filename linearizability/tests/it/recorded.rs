@@ -10,7 +10,7 @@ use crate::is_linearizable;
 fn recorded_histories_have_their_known_verdicts() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/histories");
     let verdicts = fs::read_to_string(folder.join("verdicts.tsv")).unwrap();
-    let mut judged = 0;
+    let mut checked = 0;
     for row in verdicts.lines().skip(1) {
         let [file, count, verdict] = row.split('\t').collect::<Vec<_>>()[..] else { panic!("{row}") };
         let text = fs::read_to_string(folder.join(file)).unwrap();
@@ -21,7 +21,7 @@ fn recorded_histories_have_their_known_verdicts() {
         let called = text.matches(":invoke").count();
         assert_eq!(count.parse(), Ok(called), "{file}");
         assert_eq!(is_linearizable(&history), verdict == "ok", "{file}");
-        judged += 1;
+        checked += 1;
     }
-    assert_eq!(judged, 56);
+    assert_eq!(checked, 56);
 }

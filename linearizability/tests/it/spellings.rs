@@ -210,7 +210,7 @@ fn counters_and_queues_are_read_in_any_form() {
 
 /// Redis answers an addition to a set with how many elements are new.
 #[test]
-fn an_addition_may_be_told_how_many_are_new() {
+fn an_addition_may_return_how_many_are_new() {
     let read = ("read", "nil", "#{5}");
     assert_verdict(&events(&[("add", "5", "1"), ("add", "5", "0"), read]), true);
     assert_verdict(&events(&[("add", "5", "1"), ("add", "5", "1"), read]), false);

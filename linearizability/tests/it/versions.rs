@@ -77,7 +77,8 @@ fn versions_are_judged_in_other_formats() {
     expect(&jepsen("3", "3"), "✗");
     let plain = History::read(&jepsen("3", "3"), &ReadOptions::default().data_type(DataType::CasRegister))
         .expect("a history");
-    assert!(is_linearizable(&plain) && plain.remarks_on_answers()[0].starts_with("versions are not checked"));
+    assert!(is_linearizable(&plain));
+    assert_snapshot!(plain.remarks_on_answers()[0], @"versions are not checked, because the data type that was named has none");
 }
 
 /// A call, its length, whether it is answered, the kind of operation, and two small numbers.

@@ -167,14 +167,17 @@ fn malformed_events() {
         "[:r :x [nil]]",
         ":r",
     ];
-    for operation in operations {
-        let text = with(&format!("{{:process 1 :type :invoke :value [{operation}]}}"));
-        let error = TransactionHistory::read(&text).expect_err(&text).to_string();
-        assert!(
-            error.starts_with("line 2: ") && error.contains(" is neither [:append key value] nor "),
-            "{error}"
-        );
-    }
+    let errors = operations
+        .map(|operation| error_of(&with(&format!("{{:process 1 :type :invoke :value [{operation}]}}"))));
+    assert_snapshot!(errors.join("\n"), @"
+    line 2: [:append :x] is neither [:append key value] nor [:r key list], nor [:w key value]; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}
+    line 2: [:v :x 1] is neither [:append key value] nor [:r key list], nor [:w key value]; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}
+    line 2: [:append :x nil] is neither [:append key value] nor [:r key list], nor [:w key value]; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}
+    line 2: [:append [] 1] is neither [:append key value] nor [:r key list], nor [:w key value]; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}
+    line 2: [:r :x 1 2] is neither [:append key value] nor [:r key list], nor [:w key value]; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}
+    line 2: [:r :x [nil]] is neither [:append key value] nor [:r key list], nor [:w key value]; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}
+    line 2: :r is neither [:append key value] nor [:r key list], nor [:w key value]; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}
+    ");
     assert_snapshot!(error_of(&format!("[{call}] 7")), @"line 2: 7 follows the end of the history; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
 }
 

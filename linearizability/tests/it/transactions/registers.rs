@@ -75,8 +75,8 @@ fn permutations(writers: &[i64]) -> Vec<Vec<i64>> {
         return vec![Vec::new()];
     }
     let mut all = Vec::new();
-    for (place, &first) in writers.iter().enumerate() {
-        let rest = [&writers[..place], &writers[place + 1..]].concat();
+    for (index, &first) in writers.iter().enumerate() {
+        let rest = [&writers[..index], &writers[index + 1..]].concat();
         all.extend(permutations(&rest).into_iter().map(|rest| [vec![first], rest].concat()));
     }
     all

@@ -223,6 +223,6 @@ pub(super) fn is_unambiguous(history: &History) -> bool {
     let writes = history.operations().filter_map(|operation| Some((written(&operation)?, operation.key)));
     let writes = writes.collect::<Vec<_>>();
     let is_repeated =
-        |place: usize| writes[place].0 == Output::Null || writes[..place].contains(&writes[place]);
+        |index: usize| writes[index].0 == Output::Null || writes[..index].contains(&writes[index]);
     !(0..writes.len()).any(is_repeated)
 }

@@ -139,7 +139,7 @@ fn skewed_clocks_are_no_matter_to_a_sequential_order() {
 }
 
 #[test]
-fn a_bound_that_is_met_is_said() {
+fn a_bound_that_is_met_is_reported() {
     let load = Workload { clients: 6, operations: 300, ..Workload::default() };
     let queue = load.linearizable(DataType::Queue, unique_operations(DataType::Queue));
     let skewed = with_skewed_clocks(&queue, 700);
