@@ -1,12 +1,13 @@
 //! Classic bugs of Raft are found soon, and a test can choose its faults, sizes and invariants.
 //!
-//! `cluster(name)` is a small Raft with the planted bug of that name. `holds(cluster, n)` expects `n` seeds to pass, `fails(cluster,
-//! text)` expects a report with that text within 100 seeds, and `swept(cluster, n)` returns the result of `n` seeds.
+//! `cluster(name)` is a small Raft with the planted bug of that name. `holds(cluster, n)` expects `n` seeds to pass, `failure(cluster)`
+//! returns the report of a seed that fails within 100 seeds, and `swept(cluster, n)` returns the result of `n` seeds.
 use std::collections::BTreeMap;
 
+use insta::assert_snapshot;
 use synod_lab_library::Fault;
 
-use crate::{fails, holds, swept};
+use crate::{failure, headline, holds, swept, violates};
 
 #[path = "../../examples/planted_raft/raft.rs"]
 mod raft;
@@ -23,7 +24,7 @@ fn the_correct_raft_holds_with_any_size() {
 #[test]
 #[ignore = "slow"]
 fn a_lease_that_never_ends_is_found_in_100_seeds() {
-    fails(cluster("endless-lease"), "Linearizability violated");
+    violates(cluster("endless-lease"), "Linearizability");
 }
 
 #[test]
@@ -31,16 +32,19 @@ fn a_lease_that_never_ends_is_found_in_100_seeds() {
 fn a_forgotten_vote_is_found_and_shrunk_in_the_chosen_size() {
     let report =
         swept(cluster("vote-not-persisted").nodes([4, 5]).setting("batch_inputs", [0]), 100).unwrap_err();
-    assert!(report.contains("both lead term 1") && !report.contains("in a cluster of 3"), "{report}");
+    assert_snapshot!(headline(&report), @"✗ seed 2: Election Safety violated: n2 and n1 both lead term 1");
+    assert!(!report.contains("in a cluster of 3"), "{report}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn only_the_chosen_faults_strike() {
-    fails(cluster("acknowledged-before-sync"), "violated");
+    assert_snapshot!(headline(&failure(cluster("acknowledged-before-sync"))), @"✗ seed 5: Agreement violated: up to entry 2, n2 has executed different calls than n5 did");
     holds(cluster("acknowledged-before-sync").faults([Fault::Partition, Fault::Loss]), 20);
-    let report = fails(cluster("log-not-compared").without_faults([Fault::Pause]), "violated");
-    assert!(report.contains("fails in a timed run"), "{report}");
+    let report = failure(cluster("log-not-compared").without_faults([Fault::Pause]));
+    assert_snapshot!(headline(&report), @"✗ seed 3: Agreement violated: up to entry 4, n4 has executed different calls than n2 did");
+    let timed = report.lines().find(|line| line.contains("timed")).expect("it needs timing");
+    assert_snapshot!(timed.split(',').next().expect("it has a first part").trim(), @"fails in a timed run of 4 nodes");
 }
 
 #[test]
@@ -65,7 +69,7 @@ fn an_invariant_sees_all_nodes_and_remembers_one_run() {
         })
     };
     holds(checked("none"), 5);
-    fails(checked("log-not-compared"), "Leader Completeness violated: n");
+    assert_snapshot!(headline(&failure(checked("log-not-compared"))), @"✗ seed 1: Leader Completeness violated: n4 leads without entry 2 (lab/library/tests/it/classics.rs:[line])");
 }
 
 #[test]
@@ -73,8 +77,8 @@ fn an_invariant_sees_all_nodes_and_remembers_one_run() {
 fn the_named_voters_confirm_a_read() {
     // Synod is given a single voter, which the majority that Raft really asks need not include.
     let few = |raft: &Raft| vec![1 + raft.term % 3];
-    fails(cluster("none").voters(few), "Confirmed Reads violated");
-    fails(cluster("none").voters(|_: &Raft| Vec::new()), "its quorum, which has no members, had not");
+    violates(cluster("none").voters(few), "Confirmed Reads");
+    assert_snapshot!(headline(&failure(cluster("none").voters(|_: &Raft| Vec::new()))), @"✗ seed 0: Confirmed Reads violated: n5 answered read 3 of c2, and its quorum, which has no members, had not confirmed it");
     holds(cluster("none").nodes([3]).voters(|_: &Raft| vec![1, 2, 3]), 3);
 }
 

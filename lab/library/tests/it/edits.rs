@@ -1,14 +1,14 @@
 //! Replicas that agree, but have lost acknowledged edits, fail if they have a version.
 //!
 //! A version is a map of counters that shows which edits a replica includes. `holds(cluster, n)` expects `n` seeds to pass, and
-//! `fails(cluster, text)` expects a report with that text. A message is a list of key and count, 8 bytes each, which `number` decodes.
+//! `failure(cluster)` returns the report of a seed that fails. A message is a list of key and count, 8 bytes each, which `number` decodes.
 use std::collections::BTreeMap;
 
 use insta::assert_snapshot;
 use synod_lab_library::{Boot, Cluster, DataType, Io, Library};
 use synod_tests_child::{Program, labelled};
 
-use crate::{fails, holds, replicas::number};
+use crate::{failure, headline, holds, replicas::number};
 
 #[derive(Clone, Copy, PartialEq)]
 enum Bug {
@@ -75,8 +75,8 @@ fn synced_edits_survive() {
 #[test]
 #[ignore = "slow"]
 fn edits_that_are_never_synced_or_that_a_merge_wipes_are_lost() {
-    fails(counts(Bug::NeverSyncs), "lacks an edit that");
-    fails(counts(Bug::Wipes), "lacks an edit that");
+    assert_snapshot!(headline(&failure(counts(Bug::NeverSyncs))), @"✗ seed 0: Convergence after the heal violated: 20s after all were healed, n1 lacks an edit that n1 acknowledged: the edit raised counter 1 to 1, and n1 has 0");
+    assert_snapshot!(headline(&failure(counts(Bug::Wipes))), @"✗ seed 0: Convergence after the heal violated: 20s after all were healed, n1 lacks an edit that n1 acknowledged: the edit raised counter 1 to 1, and n1 has 0");
 }
 
 #[test]
@@ -93,9 +93,8 @@ fn a_sweep_notes_what_it_has_not_checked() {
         assert!(String::from_utf8_lossy(&output.stdout).contains("1 passed"), "{output:?}");
         String::from_utf8_lossy(&output.stderr).into_owned()
     };
-    let has_note = |test| printed(test).contains("counts was checked for convergence only");
-    assert!(has_note("edits::without_a_version_lost_edits_pass"));
-    assert!(!has_note("edits::synced_edits_survive"));
+    assert_snapshot!(labelled(&printed("edits::without_a_version_lost_edits_pass"), "note:"), @"note: counts was checked for convergence only, so lost edits pass. To find them, implement `DataType::version` with counters that edits raise");
+    assert_eq!(labelled(&printed("edits::synced_edits_survive"), "note:"), "");
     let notes = printed("services::a_service_is_checked_against_its_model");
     assert!(!notes.contains("warning"), "{notes}");
     assert_snapshot!(labelled(&notes, "note:"), @"note: services-a_service_is_checked_against_its_model: not checked: Election Safety (needs `leads`, `term`)");

@@ -7,6 +7,7 @@ use std::fs;
 use insta::assert_snapshot;
 use synod_lab_core::{record::Wanted, simulator::Config};
 use synod_telemetry::trace_file::Header;
+use synod_tests_child::labelled;
 
 use crate::{
     folder,
@@ -18,7 +19,7 @@ use crate::{
 fn a_failure_is_shrunk_kept_filmed_and_replayed() {
     let buggy = logs::cluster(Bug::DecidesAlone);
     let report = swept(buggy.clone(), 10).unwrap_err();
-    assert!(report.contains("  2 actions, shrunk from ") && report.contains("in a cluster of 3"), "{report}");
+    assert_snapshot!(labelled(&report, "2").lines().next().expect("it has two actions"), @"2 actions, shrunk from 11, in a cluster of 3; messages that are not shown never arrive");
     assert!(report.contains("settings: batch_inputs="), "{report}");
 
     let file = |ending| {
@@ -32,7 +33,8 @@ fn a_failure_is_shrunk_kept_filmed_and_replayed() {
     assert_snapshot!(lacking, @r#"line 1 is invalid: paxos has a setting "newer", which is missing here"#);
 
     let again = buggy.keeping_failures_in(folder()).try_sweep(500..501).unwrap_err();
-    assert!(again.contains("  2 actions, in a cluster of 3"), "the kept failure comes first: {again}");
+    // The kept failure comes first, and is not shrunk again.
+    assert_snapshot!(labelled(&again, "2").lines().next().expect("it has two actions"), @"2 actions, in a cluster of 3; messages that are not shown never arrive");
     assert!(again.contains("this is a replay") && !report.contains("this is a replay"), "{again}");
 }
 

@@ -1,14 +1,15 @@
 //! The checks of logs, on a small library that runs one instance of Paxos for each index.
 //!
-//! `holds(cluster, n)` expects `n` seeds to pass, and `fails(cluster, text)` expects a report with that text. A ticket identifies a read
-//! that bypasses the log; `may_read(ticket, index)` lets Synod answer it once that index is applied. `life` counts a node's earlier
+//! `holds(cluster, n)` expects `n` seeds to pass, and `failure(cluster)` returns the report of a seed that fails. A ticket identifies a
+//! read that bypasses the log; `may_read(ticket, index)` lets Synod answer it once that index is applied. `life` counts a node's earlier
 //! boots.
 use std::collections::{BTreeMap, BTreeSet};
 
+use insta::assert_snapshot;
 use serde::{Deserialize, Serialize};
 use synod_lab_library::{Boot, Cluster, Disk, Io, Library, Log};
 
-use crate::{fails, holds};
+use crate::{failure, headline, holds, violates};
 
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Bug {
@@ -256,29 +257,28 @@ fn the_correct_log_holds_with_each_kind_of_storage() {
 #[ignore = "slow"]
 fn a_crash_loses_records_and_clones_that_were_not_synced() {
     for storage in [RECORDS, CLONES] {
-        fails(cluster(Bug::NeverSyncs).setting("storage", [storage]), "Agreement violated");
+        violates(cluster(Bug::NeverSyncs).setting("storage", [storage]), "Agreement");
     }
 }
 
 #[test]
 #[ignore = "slow"]
 fn each_planted_bug_is_found_by_its_check() {
-    for (bug, expected) in [
-        (Bug::DecidesAlone, "has executed different calls than"),
-        (Bug::DecidedFalls, "The decided index never falls violated"),
-        (Bug::SkipsAnIndex, "applies entry 4 after entry 2"),
-        (Bug::InventsAnEntry, "an entry that no client proposed: \"noise\""),
-        (Bug::InventsASnapshot, "a snapshot that no node took"),
-        (Bug::FollowerReadsAlone, "Linearizability violated"),
-        (Bug::DropsProposals, "Liveness violated"),
-    ] {
-        fails(cluster(bug), expected);
-    }
+    let bugs = [Bug::DecidesAlone, Bug::SkipsAnIndex, Bug::InventsAnEntry, Bug::InventsASnapshot];
+    assert_snapshot!(bugs.map(|bug| headline(&failure(cluster(bug)))).join("\n"), @r#"
+    ✗ seed 0: Agreement violated: up to entry 1, n1 has executed different calls than n2 did
+    ✗ seed 0: Entries are applied in order violated: n2 applies entry 4 after entry 2
+    ✗ seed 0: Validity violated: n2 applies an entry that no client proposed: "noise"
+    ✗ seed 0: Validity violated: n3 restores a snapshot that no node took
+    "#);
+    violates(cluster(Bug::DecidedFalls), "The decided index never falls");
+    violates(cluster(Bug::FollowerReadsAlone), "Linearizability");
+    violates(cluster(Bug::DropsProposals), "Liveness");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_majority_confirms_the_reads_of_a_leader() {
-    fails(cluster(Bug::LeaderReadsAlone), "Confirmed Reads violated");
-    fails(cluster(Bug::LeaderReadsAlone).without_confirmed_reads(), "Linearizability violated");
+    violates(cluster(Bug::LeaderReadsAlone), "Confirmed Reads");
+    violates(cluster(Bug::LeaderReadsAlone).without_confirmed_reads(), "Linearizability");
 }

@@ -2,6 +2,7 @@
 use std::{fs, path::PathBuf, thread, time::Duration};
 
 use synod_lab_library::Cluster;
+use synod_tests_child::redacted;
 
 mod logs;
 mod classics;
@@ -23,7 +24,7 @@ mod template;
 #[ignore = "slow"]
 fn the_template_holds_and_fails_as_the_guide_says() {
     holds(template::cluster(), 2);
-    fails(template::cluster().setting("resend", [0]), "Convergence after the heal violated");
+    violates(template::cluster().setting("resend", [0]), "Convergence after the heal");
 }
 
 /// Returns the folder for the failures of this test.
@@ -43,10 +44,23 @@ fn holds(cluster: Cluster, seeds: u64) {
     swept(cluster, seeds).unwrap_or_else(|report| panic!("{report}"));
 }
 
-/// Expects a report that contains this text. Only the verdict matters, so nothing is shrunk.
+/// Expects a violation of this property, and returns the report.
 #[track_caller]
-fn fails(cluster: Cluster, words: &str) -> String {
-    let report = swept(cluster.shrinking_for(Duration::ZERO), 100).expect_err(words);
-    assert!(report.contains(words), "{words:?} is missing in: {report}");
+fn violates(cluster: Cluster, property: &str) -> String {
+    let report = failure(cluster);
+    assert!(report.contains(&format!("{property} violated")), "{property} is not violated in: {report}");
     report
+}
+
+/// Expects a failure, and returns the report. Only the verdict matters, so nothing is shrunk.
+#[track_caller]
+fn failure(cluster: Cluster) -> String {
+    swept(cluster.shrinking_for(Duration::ZERO), 100).expect_err("a seed fails")
+}
+
+/// Returns the line of a report that names the failure, for a snapshot.
+fn headline(report: &str) -> String {
+    redacted(
+        report.lines().find(|line| line.starts_with('✗')).or(report.lines().next()).expect("it has a line"),
+    )
 }

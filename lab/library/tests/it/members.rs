@@ -1,13 +1,14 @@
 //! The checks of membership, on a failure detector that sends heartbeats to all nodes.
 //!
 //! After the faults, the simulator heals a majority, which must list exactly itself, and then all nodes, which must list each other.
-//! `holds(cluster, n)` expects `n` seeds to pass, `fails(cluster, text)` expects a report with that text, and `swept(cluster, n)` returns
-//! the result. Failures are saved in `folder()`, and a later sweep would replay them first.
+//! `holds(cluster, n)` expects `n` seeds to pass, `failure(cluster)` returns the report of a seed that fails, and `swept(cluster, n)`
+//! returns the result. Failures are saved in `folder()`, and a later sweep would replay them first.
 use std::{collections::BTreeMap, fs, time::Duration};
 
+use insta::assert_snapshot;
 use synod_lab_library::{Boot, Cluster, Io, Library, Membership};
 
-use crate::{fails, folder, holds, swept};
+use crate::{failure, folder, headline, holds, swept};
 
 #[derive(Clone, Copy, PartialEq)]
 enum Bug {
@@ -73,7 +74,7 @@ fn the_correct_detector_holds() {
 
 #[test]
 fn a_detector_that_sees_nobody_does_not_pass() {
-    fails(cluster(Bug::Silent), "and the live nodes are");
+    assert_snapshot!(headline(&failure(cluster(Bug::Silent))), @"✗ seed 0: Members are the live nodes violated: 15s after the heal, n2 sees n2, and the live nodes are n2 n4 n5");
 }
 
 /// Every seed must fail, also one whose clients call only nodes that are cut off.

@@ -1,6 +1,6 @@
 //! The checks of replicated data types, and the inputs that every library gets, on a counter.
 //!
-//! `holds(cluster, n)` expects `n` seeds to pass, and `fails(cluster, text)` expects a report with that text. Each seed picks one value
+//! `holds(cluster, n)` expects `n` seeds to pass, and `failure(cluster)` returns the report of a seed that fails. Each seed picks one value
 //! of each `setting`. A chore is a named periodic action, which the setting of the same name turns on. A tick is 75 ms by default.
 use std::{
     sync::{
@@ -10,9 +10,10 @@ use std::{
     thread,
 };
 
+use insta::assert_snapshot;
 use synod_lab_library::{Boot, Cluster, DataType, Io, Library};
 
-use crate::{fails, holds};
+use crate::{failure, headline, holds, violates};
 
 /// A counter that keeps the greatest count. `hook` sees each input, and plants the bugs.
 pub(crate) struct Counter {
@@ -97,13 +98,13 @@ fn the_correct_counter_converges() {
 #[test]
 #[ignore = "slow"]
 fn replicas_that_tell_nobody_diverge() {
-    fails(counter(|it, _, _| it.peers.clear()), "Convergence after the heal violated");
+    violates(counter(|it, _, _| it.peers.clear()), "Convergence after the heal");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_value_that_never_changes_does_not_pass() {
-    fails(counter(|it, _, _| it.count = 0), "has the same value after 100 edits");
+    assert_snapshot!(headline(&failure(counter(|it, _, _| it.count = 0))), @"✗ seed 0: Edits change the value violated: n2 has the same value after 100 edits");
 }
 
 #[test]
@@ -114,8 +115,8 @@ fn inputs_are_batched_only_with_the_setting() {
         assert!(it.memo[0] < 2, "two inputs before one flush");
     });
     holds(cluster.clone().setting("batch_inputs", [0]), 3);
-    let report = fails(cluster, "two inputs before one flush");
-    assert!(report.contains("batch_inputs=1"), "{report}");
+    let report = failure(cluster);
+    assert!(report.contains("two inputs before one flush") && report.contains("batch_inputs=1"), "{report}");
 }
 
 #[test]
@@ -132,7 +133,7 @@ fn tcp_links_have_gaps_only_around_a_reconnection() {
         _ => {}
     });
     holds(cluster.clone().tcp(), 5);
-    fails(cluster, "a message is out of order");
+    assert!(failure(cluster).contains("a message is out of order"));
 }
 
 #[test]
@@ -140,7 +141,7 @@ fn a_chore_is_done_only_where_its_setting_is_on() {
     let cluster = counter(|_, input, _| assert!(input != Input::Chore("sweep"), "the chore was done"));
     let cluster = cluster.chore("dust").chore("sweep");
     holds(cluster.clone().setting("sweep", [0]), 2);
-    fails(cluster, "the chore was done");
+    assert!(failure(cluster).contains("the chore was done"));
 }
 
 #[test]
@@ -160,7 +161,9 @@ fn seeds_draw_every_value_of_a_setting() {
 fn clusters_in_parallel_each_run_their_own_library() {
     thread::scope(|scope| {
         for words in ["the first library", "the second library", "the third library"] {
-            let test = move || fails(counter(move |it, _, _| assert!(it.count < 9, "{words}")), words);
+            let test = move || {
+                assert!(failure(counter(move |it, _, _| assert!(it.count < 9, "{words}"))).contains(words))
+            };
             thread::Builder::new().name(words.replace(' ', "_")).spawn_scoped(scope, test).unwrap();
         }
     });

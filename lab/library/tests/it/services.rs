@@ -1,12 +1,13 @@
 //! A service with requests and a model of its own: node 1 adds numbers up, and the others redirect to it.
 //!
-//! `holds(cluster, n)` expects `n` seeds to pass, and `fails(cluster, text)` expects a report with that text. A redirect to `None`
+//! `holds(cluster, n)` expects `n` seeds to pass, and `failure(cluster)` returns the report of a seed that fails. A redirect to `None`
 //! refuses a call without naming another node.
 use std::collections::BTreeMap;
 
+use insta::assert_snapshot;
 use synod_lab_library::{Boot, Call, Cluster, Disk, Io, Library, Model, Service};
 
-use crate::{fails, holds};
+use crate::{failure, headline, holds, violates};
 
 struct Sum;
 
@@ -67,9 +68,9 @@ fn cluster(bug: &'static str) -> Cluster {
 #[ignore = "slow"]
 fn a_service_is_checked_against_its_model() {
     holds(cluster("none"), 5);
-    fails(cluster("repeats"), "which the model allows in no order");
-    fails(cluster("replies in words"), "the reply \"done\" is not an `Output` of the model");
-    fails(cluster("refuses"), "Liveness violated");
+    assert_snapshot!(headline(&failure(cluster("repeats"))), @"✗ seed 0: Linearizability violated: 625 of c1 returned 15966, which the model allows in no order of the calls");
+    assert_snapshot!(headline(&failure(cluster("replies in words"))), @r#"✗ seed 0: Linearizability violated: the reply "done" is not an `Output` of the model: invalid type: string "done", expected u64 at line 1 column 6"#);
+    violates(cluster("refuses"), "Liveness");
 }
 
 #[test]

@@ -81,9 +81,11 @@ fn valid(checked: &Checked) {
 }
 
 #[track_caller]
-fn expect(checked: &Checked, verdict: Verdict, words: &str) {
-    let is_expected = checked.problem.as_ref().is_some_and(|(it, why)| *it == verdict && why.contains(words));
-    assert!(is_expected, "{checked:#?}");
+fn reason(checked: &Checked, verdict: Verdict) -> String {
+    match &checked.problem {
+        Some((found, reason)) if *found == verdict => reason.clone(),
+        _ => panic!("{checked:#?}"),
+    }
 }
 
 fn list(value: &Value) -> Vec<Value> {
@@ -159,7 +161,7 @@ fn a_node_without_records_loses_a_value_in_four_steps() {
     };
     valid(&check(Name::Broadcast, 2, "requests=1,timers=2,drops=1", forgetful));
     let checked = check(Name::Broadcast, 1, "requests=1,crashes=1", forgetful);
-    expect(&checked, Verdict::Invalid, "lost value: the final read of n0 lacks");
+    assert_snapshot!(reason(&checked, Verdict::Invalid), @"lost value: the final read of n0 lacks 2");
     assert_snapshot!(checked.path[0], @r#"n0 receives broadcast {"message":2} from c1."#);
     let mut rest = checked.path[1..].to_vec();
     rest.sort();
@@ -180,8 +182,13 @@ fn a_node_that_sends_once_fails_only_if_a_message_is_lost() {
     };
     valid(&check(Name::Broadcast, 2, "requests=1,timers=1,duplicates=1", once));
     let checked = check(Name::Broadcast, 2, "requests=1,timers=1,drops=1", once);
-    expect(&checked, Verdict::Invalid, "lost value");
-    assert!(checked.path.iter().any(|sentence| sentence.starts_with("The network loses gossip")));
+    assert_snapshot!(reason(&checked, Verdict::Invalid), @"lost value: the final read of n1 lacks 1");
+    assert_snapshot!(checked.path.join("\n"), @r#"
+    n0 receives broadcast {"message":1} from c1.
+    The timer `gossip` of n0 expires.
+    The network loses gossip {"values":[1]} from n0 to n1.
+    c1 receives broadcast_ok from n0.
+    "#);
 }
 
 /// Serves every other workload from the records of one node, and tells no other node.
@@ -224,25 +231,41 @@ fn isolated_server(node: &mut NodeStep) {
 
 #[test]
 fn each_workload_accepts_one_server_and_rejects_two_that_do_not_talk() {
-    for (workload, finding) in [
-        (Name::UniqueIds, "duplicate id"),
-        (Name::GCounter, "wrong sum"),
-        (Name::PnCounter, "wrong sum"),
-        (Name::Kafka, "two messages at one offset"),
-        (Name::LinKv, "not linearizable"),
-        (Name::TxnRwRegister, "not strict-serializable"),
-        (Name::TxnListAppend, "not strict-serializable"),
+    let mut reasons = Vec::new();
+    for workload in [
+        Name::UniqueIds,
+        Name::GCounter,
+        Name::PnCounter,
+        Name::Kafka,
+        Name::LinKv,
+        Name::TxnRwRegister,
+        Name::TxnListAppend,
     ] {
         valid(&check(workload, 1, "requests=3,crashes=1", isolated_server));
-        expect(&check(workload, 2, "requests=2", isolated_server), Verdict::Invalid, finding);
+        reasons.push(reason(&check(workload, 2, "requests=2", isolated_server), Verdict::Invalid));
     }
+    assert_snapshot!(reasons.join("\n"), @"
+    duplicate id: the id 0 was generated twice
+    wrong sum: n0 ends with 0, and the deltas add up to 1
+    wrong sum: n1 ends with 0, and the deltas add up to -2
+    two messages at one offset: offset 0 of log k holds both 2 and 1
+    not linearizable: line 2: client 0 [2000000, 3000000]: get of 0 returned null, but every valid order of these 2 operations gives 1
+    not strict-serializable: G-single-process
+    T1 read 0 as null before T0 wrote 1
+    client 0 called T1 after T0
+    These are T1, T0
+    not strict-serializable: G-single-process
+    client 0 called T1 after T0
+    T1 read 1 as [] before T0 appended 1
+    These are T0, T1
+    ");
     valid(&check(Name::Echo, 2, "requests=2,crashes=1", isolated_server));
     let deaf = |node: &mut NodeStep| node.reply(json!({"echo": "a"}));
-    expect(&check(Name::Echo, 1, "requests=2", deaf), Verdict::Invalid, "wrong echo");
+    assert_snapshot!(reason(&check(Name::Echo, 1, "requests=2", deaf), Verdict::Invalid), @"wrong echo: the reply has another payload");
 }
 
 #[test]
-fn two_lives_that_send_requests_start_at_different_times() {
+fn two_incarnations_that_send_requests_start_at_different_times() {
     let ids_from_the_clock = |node: &mut NodeStep| match &*node.kind() {
         "init" => node.state = node.input["synod"]["now"].clone(),
         "generate" => {
@@ -262,41 +285,37 @@ fn a_step_that_fails_is_reported_with_its_path_even_during_the_recovery() {
         node.has_exited = node.kind() == "gossip_ok";
     };
     let checked = check(Name::Broadcast, 2, "requests=1", fragile);
-    expect(&checked, Verdict::Broken, "when it handled gossip_ok");
-    expect(&checked, Verdict::Broken, "exited with code 1");
+    assert_snapshot!(reason(&checked, Verdict::Broken), @r#"when it handled gossip_ok {"values":[1]} from n1, n0 exited with code 1"#);
     assert_eq!((checked.path.len(), checked.ending.len()), (2, 1));
     let noisy = |node: &mut NodeStep| node.step.lines.push("starting".into());
-    expect(&check(Name::Echo, 1, "requests=1", noisy), Verdict::Broken, "is not JSON");
+    assert_snapshot!(reason(&check(Name::Echo, 1, "requests=1", noisy), Verdict::Broken), @r#"when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 printed a line that is not JSON (stdout takes one message on each line, so log to stderr): starting"#);
     let lost = |node: &mut NodeStep| node.send(&"n7".into(), json!({"type": "ping"}));
-    expect(&check(Name::Echo, 1, "requests=1", lost), Verdict::Broken, "`n7`, which does not exist");
+    assert_snapshot!(reason(&check(Name::Echo, 1, "requests=1", lost), Verdict::Broken), @r#"when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 sent a message to `n7`, which does not exist"#);
 }
 
 #[test]
 fn what_the_checker_cannot_see_is_never_called_valid_or_invalid() {
-    let unknown = |program: fn(&mut NodeStep), why| {
-        expect(&check(Name::UniqueIds, 1, "requests=2", program), Verdict::Unknown, why);
+    let unknown = |program: fn(&mut NodeStep)| {
+        reason(&check(Name::UniqueIds, 1, "requests=2", program), Verdict::Unknown)
     };
-    unknown(|node| node.reply(json!({"id": node.steps_of_process})), "not deterministic");
-    unknown(
-        |node| node.step.done["uncheckable"] = "reads the clock".into(),
-        "reported that it reads the clock",
-    );
-    unknown(|node| node.send(&"lin-kv".into(), json!({"type": "read"})), "has no services");
-    unknown(|_| {}, "no `generate` request was served");
-    unknown(|node| node.reply(json!({"type": "error", "code": 11})), "no `generate` request was served");
+    assert_snapshot!(unknown(|node| node.reply(json!({"id": node.steps_of_process}))), @"the program is not deterministic: when it handled generate from c1, n0 had other messages, timers or records in a second process. Keep all state in the node's state, take time and random numbers from the library, and sort what comes out of a hash table");
+    assert_snapshot!(unknown(|node| node.step.done["uncheckable"] = "reads the clock".into()), @r#"the program cannot be model-checked: when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 reported that it reads the clock"#);
+    assert_snapshot!(unknown(|node| node.send(&"lin-kv".into(), json!({"type": "read"}))), @r#"the program cannot be model-checked: when it handled init {"node_id":"n0","node_ids":["n0"]} from c0, n0 sent a message to lin-kv, and the model checker has no services"#);
+    assert_snapshot!(unknown(|_| {}), @"no `generate` request was served; raise --timers or --requests");
+    assert_snapshot!(unknown(|node| node.reply(json!({"type": "error", "code": 11}))), @"no `generate` request was served; raise --timers or --requests");
     let mute = |node: &mut NodeStep| {
         if node.kind() != "read" {
             gossip(node);
         }
     };
-    expect(&check(Name::Broadcast, 1, "requests=1", mute), Verdict::Unknown, "does not serve its last read");
+    assert_snapshot!(reason(&check(Name::Broadcast, 1, "requests=1", mute), Verdict::Unknown), @"a node does not serve its last read, so the nodes may differ");
     let never_reads = |node: &mut NodeStep| {
         if node.kind() != "read" {
             isolated_server(node);
         }
     };
     let checked = check(Name::LinKv, 1, "requests=2", never_reads);
-    expect(&checked, Verdict::Unknown, "no `read` request was served");
+    assert_snapshot!(reason(&checked, Verdict::Unknown), @"no `read` request was served; raise --timers or --requests");
     let bounds = Bounds { budget: "requests=2,timers=2".parse().unwrap(), most_states: 50 };
-    expect(&check_within(Name::Broadcast, 2, bounds, gossip), Verdict::Unknown, "reached its limit");
+    assert_snapshot!(reason(&check_within(Name::Broadcast, 2, bounds, gossip), Verdict::Unknown), @"the search reached its limit without a violation; lower the budget, or raise --max-states");
 }

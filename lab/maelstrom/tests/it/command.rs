@@ -4,8 +4,9 @@
 //! returns an empty directory.
 use std::{fs, os::unix::fs::PermissionsExt, path::PathBuf, process::Stdio, sync::LazyLock};
 
+use insta::assert_snapshot;
 use serde_json::Value;
-use synod_tests_child::Program;
+use synod_tests_child::{Program, labelled, redacted};
 
 use crate::node::folder;
 
@@ -38,6 +39,13 @@ impl Ran {
     fn says(&self, code: i32, words: &[&str]) {
         let has_words = words.iter().all(|it| self.text.contains(it));
         assert!(self.code == code && has_words, "{}: {}", self.code, self.text);
+    }
+
+    /// Asserts the exit code, and returns the lines whose first word is `label`.
+    #[track_caller]
+    fn labelled(&self, code: i32, label: &str) -> String {
+        assert_eq!(self.code, code, "{}", self.text);
+        labelled(&self.text, label)
     }
 }
 
@@ -74,24 +82,40 @@ fn the_exit_codes_are_maelstroms() {
         node("codes", &format!("{mode} --shrink-seconds 0"), &constant)
             .says(1, &["✗ duplicate id", "--seed 1 -- node.sh"]);
         let refuses = format!(r#"{INIT} while receive; do reply '"error","code":11'; done"#);
-        node("codes", mode, &refuses).says(2, &["? unknown: no `generate` request succeeded"]);
+        insta::allow_duplicates! {
+            assert_snapshot!(node("codes", mode, &refuses).labelled(2, "?"), @"? unknown: no `generate` request succeeded");
+        }
     }
 }
 
 #[test]
 fn bad_options_name_the_remedy() {
-    for (options, words) in [
-        ("--node-count 0", "--node-count 0: give a number from 1 to 200"),
-        ("--concurrency 2x", "like `2n`"),
-        ("--rate -1", "--rate -1: give a number"),
-        ("--time-limit NaN", "--time-limit NaN: give a number"),
-        ("--rate 20000 --time-limit 1000", "lower --rate or --time-limit"),
-        ("--nemesis fire", "partition"),
-        ("--consistency-models acid", "read-committed"),
-        ("--replay missing.json", "--replay missing.json: "),
+    let mut errors = Vec::new();
+    for options in [
+        "--node-count 0",
+        "--concurrency 2x",
+        "--rate -1",
+        "--time-limit NaN",
+        "--rate 20000 --time-limit 1000",
+        "--nemesis fire",
+        "--consistency-models acid",
+        "--replay missing.json",
     ] {
-        node("options", options, "").says(254, &[words]);
+        let ran = node("options", options, "");
+        assert_eq!(ran.code, 254, "{}", ran.text);
+        errors.push(ran.text.replace("\nFor more information, try '--help'.\n", ""));
     }
+    assert_snapshot!(errors.join(""), @"
+    error: --node-count 0: give a number from 1 to 200
+    error: --concurrency 2x: give 1 to 5000 clients, as a number or like `2n`
+    error: --rate -1: give a number from 0.001 to 20000
+    error: --time-limit NaN: give a number from 0.001 to 86400
+    error: a test of this workload makes at most 1000000 requests; lower --rate or --time-limit
+    error: invalid value 'fire' for '--nemesis <LIST>'
+      [possible values: partition, kill, pause, one-way, loss, duplicate, delay, clock]
+    error: invalid value 'acid' for '--consistency-models <LIST>': choose from read-uncommitted, strong-session-read-uncommitted, strong-read-uncommitted, read-committed, strong-session-read-committed, strong-read-committed, snapshot-isolation, strong-session-snapshot-isolation, strong-snapshot-isolation, serializable, strong-session-serializable, strict-serializable, or another model of Elle
+    error: --replay missing.json: No such file or directory (os error 2)
+    ");
 }
 
 #[test]
@@ -132,16 +156,21 @@ fn a_program_that_cannot_start_gets_a_remedy() {
         fs::write(folder.join("plain"), "#!/bin/sh\n").unwrap();
         fs::set_permissions(folder.join("plain"), fs::Permissions::from_mode(0o644)).unwrap();
         let with = |program: &str| synod(folder.clone(), &format!("{TEST} {mode} --bin {program}"));
-        with("./missing").says(255, &["✗ n0 cannot be started", "there is no ./missing, so check --bin"]);
-        with("./plain").says(255, &["✗ n0 cannot be started", "chmod +x"]);
         fs::write(folder.join("main.go"), "package main\n").unwrap();
-        with("./main.go").says(255, &["main.go is source code, so build it"]);
+        let errors = ["./missing", "./plain", "./main.go"].map(|program| with(program).labelled(255, "✗"));
+        insta::allow_duplicates! {
+            assert_snapshot!(redacted(&errors.join("\n")), @"
+            ✗ n0 cannot be started: No such file or directory (os error 2); there is no ./missing, so check --bin
+            ✗ n0 cannot be started: Permission denied (os error 13); run `chmod +x [dir]/plain`
+            ✗ n0 cannot be started: Permission denied (os error 13); [dir]/main.go is source code, so build it, and give --bin the program
+            ");
+        }
     }
 }
 
-/// Requires one sentence with the node, its last input and the end of its stderr, and that the node's child has ended too.
+/// Returns the one sentence about the failed node. Requires its last input and the end of its stderr, and that its child has ended too.
 #[track_caller]
-fn assert_node_fails(name: &str, options: &str, script: &str, code: i32, sentence: &str) {
+fn node_failure(name: &str, options: &str, script: &str) -> String {
     let folder = folder(name);
     let pipe = "exec 3>alive; sleep 600 >/dev/null 2>&1 &";
     let prepare = "mkfifo alive; echo ready >&2; cat alive";
@@ -151,27 +180,31 @@ fn assert_node_fails(name: &str, options: &str, script: &str, code: i32, sentenc
         Program::shell(prepare).current_dir(&folder).limit(std::time::Duration::from_secs(120)).start();
     assert!(reader.says("ready"));
     let ran = synod(folder, &format!("{TEST} --bin sh --shrink-seconds 0 {options} -- node.sh"));
-    ran.says(
-        code,
-        &[sentence, "  its last input: {\"id\":", "  the end of its stderr:\n    a line of the log"],
-    );
+    ran.says(255, &["  its last input: {\"id\":", "  the end of its stderr:\n    a line of the log"]);
     assert_eq!(ran.text.matches(" n0 ").count(), 1, "{}", ran.text);
     assert!(reader.ends_in_time(), "a process outlived the test");
+    ran.labelled(255, "✗")
 }
 
 #[test]
 fn a_line_that_is_no_message_is_quoted() {
-    let not_json = "✗ n0 printed a line that is not JSON (stdout takes one message on each line, so log to stderr): hello";
     let input = r#"echo '{"src":"c1","dest":"n0","body":{"type":"init"}}'; wait"#;
     for mode in modes() {
-        for (script, sentence) in [
-            ("echo hello; wait", not_json),
-            (input, "✗ n0 printed a line that repeats its own input"),
-            (r#"echo '{"src":"n0"}'; wait"#, "✗ n0 printed a line that is not a message"),
-            (&format!("src=n9; {INIT} wait"), "has a `dest` that is not a node"),
-            (r#"reply '"ok"'; wait"#, "answers `init` with something other than `init_ok`"),
-        ] {
-            assert_node_fails("line", mode, script, 255, sentence);
+        let scripts = [
+            "echo hello; wait",
+            input,
+            r#"echo '{"src":"n0"}'; wait"#,
+            &format!("src=n9; {INIT} wait"),
+            r#"reply '"ok"'; wait"#,
+        ];
+        insta::allow_duplicates! {
+            assert_snapshot!(scripts.map(|script| node_failure("line", mode, script)).join("\n"), @r#"
+            ✗ n0 printed a line that is not JSON (stdout takes one message on each line, so log to stderr): hello
+            ✗ n0 printed a line that repeats its own input (stdout takes only messages, so log to stderr): {"src":"c1","dest":"n0","body":{"type":"init"}}
+            ✗ n0 printed a line that is not a message (which needs the strings `src` and `dest`, and the object `body`): {"src":"n0"}
+            ✗ n0 printed a line that has a `dest` that is not a node, client or service of this test: {"src":"n0","dest":"n9","body":{"in_reply_to":1,"type":"init_ok"}}
+            ✗ n0 printed a line that answers `init` with something other than `init_ok`: {"in_reply_to":1,"type":"ok"}
+            "#);
         }
     }
 }
@@ -179,7 +212,9 @@ fn a_line_that_is_no_message_is_quoted() {
 #[test]
 fn an_exit_is_reported_with_its_code() {
     for mode in modes() {
-        assert_node_fails("exit", mode, "exit 3", 255, "✗ n0 exited with code 3");
+        insta::allow_duplicates! {
+            assert_snapshot!(node_failure("exit", mode, "exit 3"), @"✗ n0 exited with code 3");
+        }
     }
 }
 
@@ -187,13 +222,9 @@ fn an_exit_is_reported_with_its_code() {
 #[ignore = "slow"]
 fn a_line_without_an_end_is_a_flood() {
     for mode in modes() {
-        assert_node_fails(
-            "flood",
-            mode,
-            "cat /dev/zero",
-            255,
-            "✗ n0 printed more than 100000 lines or 64 MiB at once",
-        );
+        insta::allow_duplicates! {
+            assert_snapshot!(node_failure("flood", mode, "cat /dev/zero"), @"✗ n0 printed more than 100000 lines or 64 MiB at once");
+        }
     }
 }
 
@@ -201,10 +232,11 @@ fn a_line_without_an_end_is_a_flood() {
 #[test]
 fn silence_loops_and_floods_end_the_test_in_virtual_time() {
     for mode in modes().into_iter().filter(|mode| *mode == "--mode virtual") {
-        assert_node_fails("silence", mode, "wait", 255, "✗ n0 did not answer `init` within 20s");
-        assert_node_fails("silence", mode, "yes '{}'", 255, "✗ n0 printed more than 100000 lines");
+        assert_snapshot!(node_failure("silence", mode, "wait"), @"✗ n0 did not answer `init` within 20s (reply with `init_ok` and `in_reply_to`, end the line, and flush stdout)");
+        assert_snapshot!(node_failure("silence", mode, "yes '{}'"), @"✗ n0 printed more than 100000 lines or 64 MiB at once");
         let ran = node("silence", "--step-timeout 0.5", "while :; do :; done");
-        ran.says(2, &["? n0 was still busy with one input after 500ms", "its last input"]);
+        assert_snapshot!(ran.labelled(2, "?"), @"? n0 was still busy with one input after 500ms of real time; look for an endless loop, raise --step-timeout, or use --mode real");
+        ran.says(2, &["its last input"]);
     }
 }
 

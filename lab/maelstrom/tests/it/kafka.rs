@@ -4,6 +4,7 @@
 //! polls follow 10 s later. `invalid`, `doubted` and `unknown` expect a violation, a warning or no verdict with that text.
 //! `node.count(name)` increments a counter. Error 11 says that a request did not take effect. Offsets are 5, 15, 25, …, and a log gets
 //! the messages 1 to 16.
+use insta::assert_snapshot;
 use serde_json::{Value, json};
 use synod_lab_maelstrom::{CheckedRun, Timing, workloads::Name};
 
@@ -137,7 +138,7 @@ fn logs_that_cannot_be_read_at_the_end_are_not_valid() {
             *reply = json!({"type": "error", "code": 11});
         }
     });
-    unknown(&result, "the final polls failed");
+    assert_snapshot!(unknown(&result), @"the final polls failed before the end of log 0");
 }
 
 /// The final polls begin at second 14.

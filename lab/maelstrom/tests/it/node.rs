@@ -198,8 +198,9 @@ pub(crate) fn doubted(result: &CheckedRun, kind: &str) {
     assert!(result.verdict == Verdict::Valid && is_found, "{:?}", result.findings);
 }
 
+/// Requires a run without a verdict, and returns the reasons.
 #[track_caller]
-pub(crate) fn unknown(result: &CheckedRun, words: &str) {
-    let is_found = result.findings.unknown.iter().any(|reason| reason.contains(words));
-    assert!(result.verdict == Verdict::Unknown && is_found, "{:?}", result.findings);
+pub(crate) fn unknown(result: &CheckedRun) -> String {
+    assert_eq!(result.verdict, Verdict::Unknown, "{:?}", result.findings);
+    result.findings.unknown.join("\n")
 }

@@ -124,10 +124,14 @@ fn a_plan_that_the_checker_cannot_judge_is_not_held_against_the_node() {
     let twice =
         |body: Value| Plan { items: vec![request(0, 0, body.clone()), request(5, 0, body)], end: 10 * MS };
     let plan = twice(json!({"type": "broadcast", "message": 1}));
-    unknown(&play(&test(Name::Broadcast, 1), &plan, forward), "the plan adds 1 twice");
+    assert_snapshot!(unknown(&play(&test(Name::Broadcast, 1), &plan, forward)), @"the plan adds 1 twice");
     let plan = twice(json!({"type": "send", "key": "a", "msg": 1}));
-    unknown(&play(&test(Name::Kafka, 1), &plan, |node| node.refuse(13)), "the plan sends 1 to log a twice");
+    assert_snapshot!(unknown(&play(&test(Name::Kafka, 1), &plan, |node| node.refuse(13))), @"
+    the plan sends 1 to log a twice
+    no `send` request succeeded
+    no `poll` request succeeded
+    ");
     let plan = twice(json!({"type": "txn", "txn": [["append", 1, 1]]}));
     let mirror = |node: &mut crate::node::Node| node.reply(json!({"txn": node.body["txn"]}));
-    unknown(&play(&test(Name::TxnRwRegister, 1), &plan, mirror), "a transaction of another kind");
+    assert_snapshot!(unknown(&play(&test(Name::TxnRwRegister, 1), &plan, mirror)), @r#"the plan has a transaction of another kind: {"txn":[["append",1,1]],"type":"txn"}"#);
 }

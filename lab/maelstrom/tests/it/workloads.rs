@@ -56,9 +56,9 @@ fn replies_need_their_type_and_fields() {
 #[test]
 fn a_node_that_refuses_everything_is_not_valid() {
     let mut test = test(Name::UniqueIds, 1);
-    unknown(&run(&test, |node| node.refuse(11)), "no `generate` request succeeded");
+    assert_snapshot!(unknown(&run(&test, |node| node.refuse(11))), @"no `generate` request succeeded");
     test.rate = 0.0;
-    unknown(&run(&test, echo), "no request was made");
+    assert_snapshot!(unknown(&run(&test, echo)), @"no request was made; raise --rate or --time-limit");
 }
 
 /// A node may pass on the error 22 of a service. That is no answer to anything but a `cas`.
@@ -235,7 +235,7 @@ fn a_node_without_a_final_read_is_not_valid() {
         true => node.refuse(11),
         false => forward(node),
     };
-    unknown(&run(&test(Name::Broadcast, 2), mute), "n1 answered no final read");
+    assert_snapshot!(unknown(&run(&test(Name::Broadcast, 2), mute)), @"n1 answered no final read, so it is unknown whether the nodes converged");
 }
 
 #[test]
@@ -381,7 +381,7 @@ fn a_missing_register_may_read_as_zero_and_as_nothing_else() {
 fn a_database_that_stores_nothing_is_not_valid() {
     let test = transactions(Name::TxnRwRegister, "read-committed", 1);
     let result = run(&test, |node| node.reply(json!({"txn": node.body["txn"]})));
-    unknown(&result, "no transaction read what another one wrote");
+    assert_snapshot!(unknown(&result), @"no transaction read what another one wrote");
     assert_eq!(result.findings.doubts[0].kind, "own write unseen");
 }
 

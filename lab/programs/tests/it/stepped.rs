@@ -90,7 +90,7 @@ fn the_seed_decides_delays_and_random_numbers() {
 }
 
 #[test]
-fn the_next_life_gets_the_records_since_the_last_snapshot() {
+fn the_next_incarnation_gets_the_records_since_the_last_snapshot() {
     let after_restart = |bodies: &[&str]| {
         let records = init(&mirror(bodies)).unwrap().1.records;
         inputs(&init(&Launch { records, ..mirror(&[]) }).unwrap().1)[0]["synod"]["records"].clone()
@@ -105,25 +105,36 @@ fn the_next_life_gets_the_records_since_the_last_snapshot() {
 
 #[test]
 fn a_line_that_breaks_the_protocol_is_quoted_with_the_reason() {
-    for (body, why) in [
-        (r#""type":"set_timer","min_ms":1"#, "has no string `name`"),
-        (r#""type":"set_timer","name":"a""#, "`min_ms`"),
-        (r#""type":"set_timer","name":"a","min_ms":2,"max_ms":1"#, "`min_ms`"),
-        (r#""type":"set_timer","name":"a","min_ms":1e300"#, "`min_ms`"),
-        (r#""type":"record""#, "has no `value`"),
-        (r#""type":"record","value":{"synod_snapshot":1}"#, "reserved"),
-        (r#""type":"sleep""#, "none of set_timer"),
+    let mut reasons = Vec::new();
+    for body in [
+        r#""type":"set_timer","min_ms":1"#,
+        r#""type":"set_timer","name":"a""#,
+        r#""type":"set_timer","name":"a","min_ms":2,"max_ms":1"#,
+        r#""type":"set_timer","name":"a","min_ms":1e300"#,
+        r#""type":"record""#,
+        r#""type":"record","value":{"synod_snapshot":1}"#,
+        r#""type":"sleep""#,
     ] {
         let stop_reason = stop_reason(&mirror(&[body]));
-        assert!(stop_reason.contains(why) && stop_reason.contains(body), "{stop_reason}");
+        assert!(stop_reason.contains(body), "{stop_reason}");
+        reasons.push(stop_reason);
     }
+    assert_snapshot!(reasons.join("\n"), @r#"
+    printed a line that has no string `name`: {"dest":"synod","body":{"type":"set_timer","min_ms":1}}
+    printed a line that does not have 0 <= `min_ms` <= `max_ms` <= 1e12: {"dest":"synod","body":{"type":"set_timer","name":"a"}}
+    printed a line that does not have 0 <= `min_ms` <= `max_ms` <= 1e12: {"dest":"synod","body":{"type":"set_timer","name":"a","min_ms":2,"max_ms":1}}
+    printed a line that does not have 0 <= `min_ms` <= `max_ms` <= 1e12: {"dest":"synod","body":{"type":"set_timer","name":"a","min_ms":1e300}}
+    printed a line that has no `value`: {"dest":"synod","body":{"type":"record"}}
+    printed a line that records the reserved key `synod_snapshot`: {"dest":"synod","body":{"type":"record","value":{"synod_snapshot":1}}}
+    printed a line that sends `synod` none of set_timer, cancel_timer, record, snapshot and done: {"dest":"synod","body":{"type":"sleep"}}
+    "#);
     assert_snapshot!(stop_reason(&launch("cat")), @r#"printed a line that is not the `hello` with which a stepped program begins: {"src":"c0","dest":"n1","body":{"type":"init"},"synod":{"now":5000000,"seed":5103132997656651,"records":[]}}"#);
 }
 
 #[test]
 fn a_program_that_exits_floods_or_never_says_done_is_stopped() {
     assert_eq!(stop_reason(&launch(&format!("{HELLO}; exit 3"))), "exited with code 3");
-    assert!(stop_reason(&launch(&format!("{HELLO}; yes"))).starts_with("printed more than"));
+    assert_snapshot!(stop_reason(&launch(&format!("{HELLO}; yes"))), @"printed more than 100000 lines or 64 MiB at once");
     let silent = Launch { step_timeout: ms(50), ..launch(&format!("{HELLO}; cat")) };
     assert_snapshot!(stop_reason(&silent), @"was still busy with one input after 50ms of real time");
 }

@@ -5,6 +5,7 @@
 //! then how the program ended. `FAMILY` is a script whose two processes print their real ids and then wait.
 use std::{env, fs, io::ErrorKind, thread, time::Duration};
 
+use insta::assert_snapshot;
 use nix::{sched::sched_getaffinity, unistd::Pid};
 use synod_lab_programs::{Launch, Stopped, traced};
 use synod_tests_child::Program;
@@ -162,7 +163,7 @@ fn a_missing_program_is_not_started() {
 }
 
 fn a_program_that_hangs_is_stopped() {
-    assert!(hang("spin").starts_with("was still busy"));
+    assert_snapshot!(hang("spin"), @"was still busy with one input after 200ms of real time");
     // On a loaded machine the thread may not have reached its call in time.
     assert!((0..5).any(|_| hang("accept").starts_with("uses a blocking `accept`")));
 }
@@ -177,8 +178,8 @@ fn a_script_that_never_idles_is_stopped() {
 }
 
 fn real_time_is_refused() {
-    assert!(to_the_end(&role("alarm"))[0].starts_with("uses a timer signal"));
-    assert!(to_the_end(&role("connect"))[0].starts_with("uses a network connection"));
+    assert_snapshot!(to_the_end(&role("alarm"))[0], @"uses a timer signal, which virtual time does not support");
+    assert_snapshot!(to_the_end(&role("connect"))[0], @"uses a network connection, which virtual time does not support");
 }
 
 fn a_flood_of_stdout_is_stopped() {
