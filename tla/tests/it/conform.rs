@@ -169,10 +169,10 @@ pub(crate) fn copies_are_rejected_under<A: Conforms>(
         let original = Original::follow(&specs, A::SPEC, &constants, &events).expect("a verdict");
         let original = original.unwrap_or_else(|| panic!("seed {seed} is rejected as it is"));
         // Start at a different index in each run, and cover all of it.
-        let places = 20 + 7 * seed as usize..events.len().saturating_sub(20);
-        let apart = (places.len() * runs.seeds as usize / COPIES).max(29);
-        for place in places.step_by(apart) {
-            for (name, copy) in corruptions.copies(&events, place) {
+        let indices = 20 + 7 * seed as usize..events.len().saturating_sub(20);
+        let apart = (indices.len() * runs.seeds as usize / COPIES).max(29);
+        for index in indices.step_by(apart) {
+            for (name, copy) in corruptions.copies(&events, index) {
                 let (rejected, of) = tally.entry(name).or_default();
                 *of += 1;
                 if original.accepts_copy(&copy).expect("a verdict") {
@@ -243,14 +243,14 @@ impl Corruptions {
     }
 
     /// A message is received before it is sent.
-    fn swapped(&self, events: Vec<Json>, place: usize) -> Option<Vec<Json>> {
+    fn swapped(&self, events: Vec<Json>, index: usize) -> Option<Vec<Json>> {
         // If a trace is grouped by call, a message belongs to one call.
-        let begins = |place: usize| (0..place).rfind(|before| is(&events[*before], &["Call"])).unwrap_or(0);
-        let is_first = |place: usize| {
-            let m = &events[place]["m"];
-            !m.is_null() && !events[begins(place)..place].iter().any(|before| before["m"] == *m)
+        let begins = |index: usize| (0..index).rfind(|before| is(&events[*before], &["Call"])).unwrap_or(0);
+        let is_first = |index: usize| {
+            let m = &events[index]["m"];
+            !m.is_null() && !events[begins(index)..index].iter().any(|before| before["m"] == *m)
         };
-        let late = (place..events.len()).find(|place| is_first(*place))?;
+        let late = (index..events.len()).find(|index| is_first(*index))?;
         // The sender's last action of that kind sent the message, or an earlier one did.
         let m = &events[late]["m"];
         let by = self.sent_by.iter().find(|(sent, _)| m["type"] == *sent)?.1;
@@ -259,7 +259,7 @@ impl Corruptions {
         let is_sender = |event: &Json| from.is_none_or(|from| event["node"] == *from);
         let sent = (begins(late)..late)
             .rev()
-            .find(|place| is_sender(&events[*place]) && is(&events[*place], &[by]))?;
+            .find(|index| is_sender(&events[*index]) && is(&events[*index], &[by]))?;
         Some(moved(events, late, sent))
     }
 }

@@ -5,6 +5,8 @@
 //! parallel and joins their errors.
 use std::collections::BTreeSet;
 
+use insta::assert_snapshot;
+use synod_tests_child::redacted;
 use synod_tla::{Edit, Engine, Model, SpecDir, When};
 
 use crate::models::{checkout_specs, complaints};
@@ -34,7 +36,7 @@ fn each_wrong_edit_of_a_spec_is_noticed() {
 }
 
 #[test]
-fn an_edit_that_does_no_harm_or_does_not_fit_is_told() {
+fn an_edit_that_does_no_harm_or_does_not_fit_is_reported() {
     let specs = checkout_specs();
     let harmless = Edit {
         what: "the same in other words".into(),
@@ -46,14 +48,21 @@ fn an_edit_that_does_no_harm_or_does_not_fit_is_told() {
         by: "/\\ ~~CanCommit".into(),
     };
     assert_eq!(harmless.unnoticed_by(&specs, Engine::TlaChecker).expect("a verdict"), ["Agreement"]);
-    for (edit, expected) in [
-        (Edit { replace: "CanCommit".into(), ..harmless.clone() }, "occurs 2 times"),
-        (Edit { breaks: "Peace".into(), ..harmless.clone() }, "does not check Peace"),
-        (Edit { model: "atomic-commit/MCTCommit.wit_commits".into(), ..harmless.clone() }, "breaks without"),
+    let mut errors = Vec::new();
+    for edit in [
+        Edit { replace: "CanCommit".into(), ..harmless.clone() },
+        Edit { breaks: "Peace".into(), ..harmless.clone() },
+        Edit { model: "atomic-commit/MCTCommit.wit_commits".into(), ..harmless.clone() },
     ] {
-        let error = edit.unnoticed_by(&specs, Engine::TlaChecker).expect_err(expected).to_string();
-        assert!(error.contains(expected), "{error}");
+        errors.push(redacted(
+            &edit.unnoticed_by(&specs, Engine::TlaChecker).expect_err("it does not fit").to_string(),
+        ));
     }
+    assert_snapshot!(errors.join("\n"), @"
+    [dir]/edits.toml: the same in other words: the text to replace occurs 2 times in atomic-commit/TCommit.tla; it must occur once
+    [dir]/edits.toml: the same in other words: atomic-commit/MCTCommit.small does not check Peace
+    [dir]/edits.toml: the same in other words: atomic-commit/MCTCommit.wit_commits breaks without the edit, too; name a model that holds
+    ");
 }
 
 /// A property that nothing breaks may be a tautology.

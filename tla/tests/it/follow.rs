@@ -37,14 +37,14 @@ fn followed(events: &[Value]) -> Followed {
     follow(&specs, "raft/Raft", &nodes, events).expect("a verdict")
 }
 
-/// Asserts that the trace is rejected after `matched` events, with this message, conjunct and state.
-fn rejected(events: &[Value], matched: usize, words: &str, conjunct: &str, state: (&str, &str)) {
-    let Followed::Rejected(rejected) = followed(events) else { panic!("accepted, and not: {words}") };
+/// Asserts that the trace is rejected after `matched` events, with this conjunct and state, and returns the reason.
+fn rejected(events: &[Value], matched: usize, conjunct: &str, state: (&str, &str)) -> String {
+    let Followed::Rejected(rejected) = followed(events) else { panic!("it is accepted") };
     assert_eq!(rejected.matched, matched, "{}", rejected.why);
-    assert!(rejected.why.contains(words), "{}", rejected.why);
     assert_eq!(rejected.conjunct.as_deref(), Some(conjunct), "{}", rejected.why);
     let value = rejected.state.iter().find(|(name, _)| name == state.0).map(|(_, value)| &**value);
     assert!(value.is_some_and(|value| value.contains(state.1)), "{}: {value:?}", state.0);
+    rejected.why.clone()
 }
 
 #[test]
@@ -62,26 +62,31 @@ fn an_action_too_early_is_not_enabled_for_want_of_votes() {
     let mut events = a_pre_vote();
     events.remove(2);
     let conjunct = "in CoreStartElection, MayStartElection, IsQuorum: 2 * Cardinality(Q \\cap Server) > Cardinality(Server), which is 2 > 3";
-    rejected(&events, 2, "StartElection is not enabled", conjunct, ("role", "pre-candidate"));
+    assert_snapshot!(rejected(&events, 2, conjunct, ("role", "pre-candidate")), @"StartElection is not enabled");
 }
 
 const RECEIVED: &str = "Trace[l].m \\in msgs";
 
 #[test]
 fn a_message_from_nowhere_or_with_other_contents_was_never_sent() {
-    for (at, field, value, place) in [(2, "from", json!("n3"), "3"), (1, "lastIndex", json!(7), "2")] {
+    let mut reasons = Vec::new();
+    for (at, field, value, line) in [(2, "from", json!("n3"), "3"), (1, "lastIndex", json!(7), "2")] {
         let mut events = a_pre_vote();
         events[at]["m"][field] = value;
-        rejected(&events, at, "a message that was never sent", RECEIVED, ("l", place));
+        reasons.push(rejected(&events, at, RECEIVED, ("l", line)));
     }
+    assert_snapshot!(reasons.join("\n"), @"
+    HandleVoteReply handles a message that was never sent
+    HandlePreVoteRequest handles a message that was never sent
+    ");
 }
 
 #[test]
-fn another_state_than_was_seen_is_told_as_such() {
+fn another_state_than_was_seen_is_reported_as_such() {
     let mut events = a_pre_vote();
     events[3]["post"]["votedFor"] = json!("n2");
     let conjunct = "votedFor'[s] = Trace[l].post.votedFor, which is \"n1\" = \"n2\"";
-    rejected(&events, 3, "does not lead to the node's recorded state", conjunct, ("votes", "n2"));
+    assert_snapshot!(rejected(&events, 3, conjunct, ("votes", "n2")), @r#"StartElection is enabled, but does not lead to the node's recorded state: {"commitIndex":0,"currentTerm":1,"lastIndex":0,"lastTerm":0,"leader":"nil","role":"candidate","votedFor":"n2"}"#);
 }
 
 /// For each rule that a leader or a voter could break, the rejection names its conjunct.
@@ -127,8 +132,8 @@ fn a_broken_rule_is_named() {
         let mut events = a_leader();
         let matched = events.len();
         events.push(event);
-        let words = events[matched]["action"].as_str().expect("it has one").to_owned();
-        rejected(&events, matched, &words, conjunct, ("role", "leader"));
+        let why = rejected(&events, matched, conjunct, ("role", "leader"));
+        assert!(why.contains(events[matched]["action"].as_str().expect("it has one")), "{why}");
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! The verdicts for `tests/specs` are TLC's. `scripts/compare-engines tla/tests/specs` confirms them.
 //!
-//! A refusal means that the engine leaves the spec to TLC. `is_a_typo` instead asserts an error that blames the spec. An expected verdict
+//! A refusal means that the engine leaves the spec to TLC. `typo_error` instead returns an error that blames the spec. An expected verdict
 //! is the name of the violated property, or the number of states if all hold.
 use std::path::{Path, PathBuf};
 
@@ -11,7 +11,7 @@ use serde_json::json;
 use synod_tests_child::redacted;
 use synod_tla::{Engine, Followed, Module, Report, SpecDir, TlaError, Verdict, Violation, follow};
 
-use crate::typos::is_a_typo;
+use crate::typos::typo_error;
 
 fn specs() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/specs")
@@ -81,29 +81,45 @@ fn verdicts_are_those_of_tlc() {
 
 #[test]
 fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
-    for (line, construct) in [
-        ("Inv == 2147483647 + x > 0", "overflow"),
-        (r#"Inv == x # "none""#, "kinds differ"),
-        ("Inv == x \\notin {1, {2}}", "kinds differ"),
-        ("Inv == [a |-> x] # [a |-> TRUE]", "kinds differ"),
-        (
-            "Inv == (CHOOSE s \\in {\"p\", \"q\"} : TRUE) = \"p\"\nU == LET I == INSTANCE Bags IN 1",
-            "CHOOSE among values",
-        ),
-        ("Inv == x^x = 1", "0^0"),
-        (r#"Inv == (CHOOSE s \in {"b" \o "c", "a"} : TRUE) = "a""#, "CHOOSE among values"),
-        ("Inv == \\A k \\in Nat : k < 200", "infinitely many"),
-        ("Inv == \\E f \\in [1..20 -> 1..3] : TRUE", "more than 200000"),
-        ("Inv == [<<1>> EXCEPT ![2] = 0] = <<1>>", "cannot evaluate"),
-        ("RECURSIVE R(_)  R(F(_)) == F(R(F))  Inv == R(LAMBDA k : k)", "takes an operator"),
-        ("Inv == RandomElement({1}) = 1", "RandomElement"),
-        (r#"Inv == \E s \in {"a", "b"} : s = "a" \/ Assert(FALSE, s)"#, "an Assert that fails where"),
-        (r#"Inv == ToString({x}) # "a""#, "ToString"),
-        ("Inv == LET f[k \\in Nat] == f[k + 1] IN f[0]", "recursion"),
-        ("Inv == TRUE  INSTANCE SequencesExt", "SequencesExt"),
+    let mut constructs = Vec::new();
+    for line in [
+        "Inv == 2147483647 + x > 0",
+        r#"Inv == x # "none""#,
+        "Inv == x \\notin {1, {2}}",
+        "Inv == [a |-> x] # [a |-> TRUE]",
+        "Inv == (CHOOSE s \\in {\"p\", \"q\"} : TRUE) = \"p\"\nU == LET I == INSTANCE Bags IN 1",
+        "Inv == x^x = 1",
+        r#"Inv == (CHOOSE s \in {"b" \o "c", "a"} : TRUE) = "a""#,
+        "Inv == \\A k \\in Nat : k < 200",
+        "Inv == \\E f \\in [1..20 -> 1..3] : TRUE",
+        "Inv == [<<1>> EXCEPT ![2] = 0] = <<1>>",
+        "RECURSIVE R(_)  R(F(_)) == F(R(F))  Inv == R(LAMBDA k : k)",
+        "Inv == RandomElement({1}) = 1",
+        r#"Inv == \E s \in {"a", "b"} : s = "a" \/ Assert(FALSE, s)"#,
+        r#"Inv == ToString({x}) # "a""#,
+        "Inv == LET f[k \\in Nat] == f[k + 1] IN f[0]",
+        "Inv == TRUE  INSTANCE SequencesExt",
     ] {
-        is_refused(line, "INIT Init NEXT Next INVARIANT Inv", ("M.tla", 6), construct);
+        constructs.push(refused_construct(line, "INIT Init NEXT Next INVARIANT Inv", ("M.tla", 6)));
     }
+    assert_snapshot!(constructs.join("\n"), @r#"
+    a formula that it cannot evaluate: in Inv, a 32-bit overflow: 2147483648
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with "none", because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 1 with {2}, because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare [a |-> true] with [a |-> 0], because their kinds differ; only a model value compares with every kind
+    a CHOOSE among values whose order in TLC is uncertain, such as computed strings
+    0^0
+    a CHOOSE among values whose order in TLC is uncertain, such as computed strings
+    enumerating a set of infinitely many elements
+    enumerating a set of more than 200000 elements
+    a formula that it cannot evaluate: in Inv, an EXCEPT of the key 2, which is not in the domain
+    a recursive operator that takes an operator
+    the operator RandomElement
+    an Assert that fails where TLC may not evaluate it
+    a formula that it cannot evaluate: in Inv, {0} is not a number or a model value, as ToString needs here
+    a recursion more than 200 deep
+    the module SequencesExt, which is not in this folder
+    "#);
     // The first two are not assignments, and TLC evaluates the second disjunct of the third.
     for step in ["Step == 1 = x'", "Step == x'[1] = 1", "Step == (x = 0 \\/ <<1>>[x] = 1) /\\ x' = x"] {
         let checked = check(&with_line(step), "INIT Init NEXT Step");
@@ -112,18 +128,14 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
             "{step}: {checked:?}"
         );
     }
-    is_refused("", "INIT Init NEXT Next\nPOSTCONDITION Init", ("M.cfg", 2), "POSTCONDITION");
-    is_refused(
-        r"P == \A k \in {x} : [](x = k)",
-        "INIT Init NEXT Next PROPERTY P",
-        ("M.tla", 6),
-        "not constant",
-    );
-    is_refused("P == <><<Next>>_x", "INIT Init NEXT Next\nPROPERTY P", ("M.cfg", 2), "shape");
+    assert_snapshot!(refused_construct("", "INIT Init NEXT Next\nPOSTCONDITION Init", ("M.cfg", 2)), @"a POSTCONDITION");
+    assert_snapshot!(refused_construct(r"P == \A k \in {x} : [](x = k)", "INIT Init NEXT Next PROPERTY P", ("M.tla", 6)), @"a temporal formula within a quantifier over a set that is not constant");
+    assert_snapshot!(refused_construct("P == <><<Next>>_x", "INIT Init NEXT Next\nPROPERTY P", ("M.cfg", 2)), @"the shape of the property P");
 }
 
 #[test]
 fn each_operator_refuses_the_kinds_that_tlc_cannot_compare() {
+    let mut constructs = Vec::new();
     for formula in [
         r#"x \notin {"a"}"#,
         r#""a" \notin Nat"#,
@@ -140,20 +152,31 @@ fn each_operator_refuses_the_kinds_that_tlc_cannot_compare() {
         r#"[to |-> 1, tag |-> "a"] # [to |-> TRUE, tag |-> "b"]"#,
         r#"[to |-> 1, tag |-> "a"] \notin [tag : {"b"}, to : BOOLEAN]"#,
     ] {
-        is_refused(
+        constructs.push(refused_construct(
             &format!("Inv == {formula}"),
             "INIT Init NEXT Next INVARIANT Inv",
             ("M.tla", 6),
-            "kinds differ",
-        );
+        ));
     }
-    is_refused(r#"Step == x' = "a" /\ UNCHANGED x"#, "INIT Init NEXT Step", ("M.tla", 6), "kinds differ");
+    constructs.dedup();
+    assert_snapshot!(constructs.join("\n"), @r#"
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare "a" with the elements of a set of numbers or strings, because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 1 with "a", because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with a function, because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with a tuple, because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare 1 with "a", because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare [tag |-> "b", to |-> true] with [tag |-> "a", to |-> 1], because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare true with 1, because their kinds differ; only a model value compares with every kind
+    "#);
+    assert_snapshot!(refused_construct(r#"Step == x' = "a" /\ UNCHANGED x"#, "INIT Init NEXT Step", ("M.tla", 6)), @r#"a formula that it cannot evaluate: in Step, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind"#);
 }
 
 #[test]
 fn liveness_compares_a_state_with_its_successors() {
     let line = r#"Spec == Init /\ [][x' = "a"]_x  P == <>(<<x>> # <<>>)"#;
-    is_refused(line, "SPECIFICATION Spec PROPERTY P", ("M.tla", 6), "kinds differ");
+    assert_snapshot!(refused_construct(line, "SPECIFICATION Spec PROPERTY P", ("M.tla", 6)), @r#"a formula that it cannot evaluate: TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind"#);
 }
 
 #[test]
@@ -167,12 +190,13 @@ fn the_initial_state_selects_the_branch_of_a_temporal_if() {
             verdict
         );
     }
-    is_refused("P == Soon:: <>(x = 1)", "INIT Init NEXT Next PROPERTY P", ("M.tla", 6), "a label");
+    assert_snapshot!(refused_construct("P == Soon:: <>(x = 1)", "INIT Init NEXT Next PROPERTY P", ("M.tla", 6)), @"a label on an action or a temporal formula");
 }
 
 /// TLC stops with an error at each of these, although the part with the error does not decide the value.
 #[test]
 fn an_error_that_a_short_cut_would_skip_gives_no_verdict() {
+    let mut errors = Vec::new();
     for line in [
         r"Inv == 1 \in {k \in {0, 1} : 1 \div k = 1}",
         r"Inv == 1 \in {1} \cup {Head(<<>>)}",
@@ -182,18 +206,38 @@ fn an_error_that_a_short_cut_would_skip_gives_no_verdict() {
         r#"U == [zz |-> 0]  Inv == \E s \in {"zz", "yy"} : [yy |-> 1][s] = 1"#,
         r#"U == [zz |-> 0]  Inv == ~ \A s \in {"zz", "yy"} : [yy |-> 1][s] = 2"#,
     ] {
-        is_a_typo(line, "INIT Init NEXT Next INVARIANT Inv", "M.tla:6: in Inv, ");
+        errors.push(redacted(&typo_error(line, "INIT Init NEXT Next INVARIANT Inv")));
     }
-    for (line, construct) in [
-        (r"Inv == \A <<a, b>> \in {<<1, 2, 3>>} : TRUE", "another length"),
-        (r"Inv == (0 :> 1) \notin Seq(Nat)", "another shape"),
-        (r"CONSTANT A  Inv == (A :> 1) \notin [a : Nat]", "another shape"),
-        (r"CONSTANT A  Inv == A \notin SUBSET {1}", "another shape"),
+    assert_snapshot!(errors.join("\n"), @r#"
+    [dir]/M.tla:6: in Inv, 1 \div 0 is undefined; guard it with `… # 0`
+    [dir]/M.tla:6: in Inv, Head is applied to <<>>; guard it with `… # <<>>`
+    [dir]/M.tla:6: in Inv, Head is applied to <<>>; guard it with `… # <<>>`
+    [dir]/M.tla:6: in Inv, Head is applied to <<>>; guard it with `… # <<>>`
+    [dir]/M.tla:6: in Inv, 1 \div 0 is undefined; guard it with `… # 0`
+    [dir]/M.tla:6: in Inv, "zz" is not in the domain of [yy |-> 1]; guard it with `… \in DOMAIN …`
+    [dir]/M.tla:6: in Inv, "zz" is not in the domain of [yy |-> 1]; guard it with `… \in DOMAIN …`
+    "#);
+    let mut constructs = Vec::new();
+    for line in [
+        r"Inv == \A <<a, b>> \in {<<1, 2, 3>>} : TRUE",
+        r"Inv == (0 :> 1) \notin Seq(Nat)",
+        r"CONSTANT A  Inv == (A :> 1) \notin [a : Nat]",
+        r"CONSTANT A  Inv == A \notin SUBSET {1}",
     ] {
-        is_refused(line, "INIT Init NEXT Next INVARIANT Inv CONSTANT A = A", ("M.tla", 6), construct);
+        constructs.push(refused_construct(
+            line,
+            "INIT Init NEXT Next INVARIANT Inv CONSTANT A = A",
+            ("M.tla", 6),
+        ));
     }
+    assert_snapshot!(constructs.join("\n"), @"
+    a tuple of names for a tuple of another length
+    a value of another shape in a test of membership in Seq
+    a value of another shape in a test of membership in a set of records
+    a value of another shape in a test of membership in SUBSET
+    ");
     let early = r"VARIABLE y  First == Init /\ y = 0  Step == Next /\ ~UNCHANGED <<x, y>> /\ y' = y";
-    is_a_typo(early, "INIT First NEXT Step", "y' is read before it has a value");
+    assert_snapshot!(redacted(&typo_error(early, "INIT First NEXT Step")), @"[dir]/M.tla:6: in Step, y' is read before it has a value; an earlier conjunct must have `y' = …`");
     let fine = r#"CONSTANT A  Inv == A \in SUBSET {1} \cup {A} /\ A \notin Seq(Nat) /\ \E s \in {"a", "b"} : s = "b""#;
     let report = check(&with_line(fine), "INIT Init NEXT Next INVARIANT Inv CONSTANT A = A").expect(fine);
     assert_eq!(verdict_text(&report), "2 states");
@@ -223,7 +267,7 @@ fn disjuncts_are_all_tried_only_while_a_variable_has_no_value() {
         assert_eq!((&*verdict_text(&report), report.printed.len()), (verdict, 0), "{step}");
     }
     let unordered = r#"Step == Next /\ \E s \in {"b", "a"} : x' >= 0 /\ Assert(s = "b", 1)"#;
-    is_refused(unordered, "INIT Init NEXT Step", ("M.tla", 6), "an Assert that fails where");
+    assert_snapshot!(refused_construct(unordered, "INIT Init NEXT Step", ("M.tla", 6)), @"a formula that it cannot evaluate: in Step, an Assert that fails where TLC may not evaluate it");
 }
 
 #[test]
@@ -253,21 +297,19 @@ fn a_level_error_is_reported_also_in_an_unused_definition() {
     }
     let fine = r"Can(a) == ENABLED a  Put(v, w) == v' = w  U == []<>Can(Put(x, x')) /\ <>[]([Next]_x)";
     assert_eq!(verdict_text(&check(&with_line(fine), "INIT Init NEXT Next").expect(fine)), "2 states");
-    is_refused("CONSTANT N  D == x", "INIT Init NEXT Next\nCONSTANT N <- D", ("M.cfg", 2), "not constant");
-    is_refused("D == {}", "INIT Init NEXT Next\nCONSTANT STRING <- D", ("M.cfg", 2), "STRING");
+    assert_snapshot!(refused_construct("CONSTANT N  D == x", "INIT Init NEXT Next\nCONSTANT N <- D", ("M.cfg", 2)), @"D, which is not constant, for the constant N");
+    assert_snapshot!(refused_construct("D == {}", "INIT Init NEXT Next\nCONSTANT STRING <- D", ("M.cfg", 2)), @"a replacement of STRING, which is part of the language");
 }
 
-pub(crate) fn is_refused(line: &str, cfg: &str, (file, number): (&str, usize), construct: &str) {
+pub(crate) fn refused_construct(line: &str, cfg: &str, (file, number): (&str, usize)) -> String {
     let checked = check(&with_line(line), cfg);
     let Err(error @ TlaError::Refused { refusal, .. }) = &checked else { panic!("{line}: {checked:?}") };
-    assert!(
-        refusal.file.ends_with(file) && refusal.line == number && refusal.construct.contains(construct),
-        "{line}: {refusal}"
-    );
+    assert!(refusal.file.ends_with(file) && refusal.line == number, "{line}: {refusal}");
     assert!(
         error.to_string().contains("--engine tlc") && error.to_string().contains("TLA2TOOLS_JAR"),
         "{error}"
     );
+    refusal.construct.to_string()
 }
 
 #[test]
@@ -287,7 +329,7 @@ fn files_from_windows_are_read() {
 }
 
 #[test]
-fn a_missing_cfg_is_told_with_those_that_are_there() {
+fn a_missing_cfg_is_reported_with_those_that_are_there() {
     let error_of =
         |module: &str, cfg| Module::find(&specs().join(module), cfg).expect_err(module).to_string();
     assert_snapshot!(redacted(&error_of("Clock.tla", None)), @"[dir]/Clock.tla: there is no Clock.cfg; name one with --cfg: Clock.bounded.cfg, Clock.constraint.cfg, Clock.ends.cfg, Clock.initial.cfg, Clock.no_ring.cfg, Clock.steps.cfg, Clock.strong.cfg, Clock.unfair.cfg, Clock.weak.cfg");

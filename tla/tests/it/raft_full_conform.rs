@@ -48,7 +48,7 @@ fn with_everything(nodes: u32) -> Settings {
 
 #[test]
 #[ignore = "slow"]
-fn usual_runs_under_all_faults_are_behaviours_of_the_spec() {
+fn default_runs_under_all_faults_are_behaviours_of_the_spec() {
     let runs =
         Runs { seeds: 3, nodes: &[3, 5, 1], operations: 60, faults: &Fault::WITH_WIPE, actions: 1_500 };
     are_behaviours::<FullRaft>(&runs, &["Sync", "HandleStored", "HandleHeartbeat", "AnswerReads"]);

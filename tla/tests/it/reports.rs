@@ -114,7 +114,9 @@ fn a_search_tells_its_progress() {
     specs
         .check(specs.model("atomic-commit/MCTwoPhase.small").expect("it is on the list"), &options)
         .expect("a verdict");
-    assert!(LINES.lock().expect("no panic")[0].starts_with("MCTwoPhase.small.cfg: 0 distinct states after"));
+    let first = LINES.lock().expect("no panic")[0].clone();
+    // A wall time follows.
+    assert_snapshot!(first.split_once(" after ").expect("it has a time").0, @"MCTwoPhase.small.cfg: 0 distinct states");
 }
 
 #[test]
