@@ -20,10 +20,16 @@ fn gives_up(script: &str, wait: fn(&mut Child)) -> String {
 #[test]
 fn a_child_that_does_not_end_is_killed_and_named() {
     // The second script closes its pipes, and the third never stops writing to them.
+    let mut headlines = Vec::new();
     for script in ["exec sleep 900", "exec sleep 900 >&- 2>&-", "while :; do echo more; done"] {
         let message = gives_up(script, |child| drop(child.output()));
-        assert!(message.starts_with(&format!("`sh -c {script}` did not end within 100ms")), "{message}");
+        headlines.extend(message.lines().next().map(str::to_owned));
     }
+    assert_snapshot!(headlines.join("\n"), @"
+    `sh -c exec sleep 900` did not end within 100ms, and was killed
+    `sh -c exec sleep 900 >&- 2>&-` did not end within 100ms, and was killed
+    `sh -c while :; do echo more; done` did not end within 100ms, and was killed
+    ");
     let message = gives_up("exec sleep 900", |child| assert!(child.says("ready")));
     assert_snapshot!(message, @r#"
     `sh -c exec sleep 900` did not say "ready" within 100ms, and was killed

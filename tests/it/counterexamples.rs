@@ -66,7 +66,7 @@ fn file<'a>(report: &'a Report, ending: &str) -> &'a str {
 
 #[test]
 #[ignore = "slow"]
-fn a_violation_is_told_in_a_few_steps_and_becomes_files() {
+fn a_violation_is_shown_in_a_few_steps_and_becomes_files() {
     let (tally, report) = &*DOOMED;
     let text = plain(&report.lines);
     let actions = report.counterexample().actions().len();
@@ -171,7 +171,7 @@ fn stays_as_it_is<A: Simulated>(report: &Report) {
 
 /// A failure that no list of actions can express is described by the run's deviations.
 #[test]
-fn what_needs_times_is_told_by_what_was_odd() {
+fn a_timed_failure_is_described_by_its_deviations() {
     let (_, report) = found::<Punctual>(2);
     let found = report.counterexample();
     let text = plain(&report.lines);
@@ -200,16 +200,23 @@ fn what_needs_times_is_told_by_what_was_odd() {
     let with = |line: &str| replay_file.replacen('\n', &format!("\n{line}\n"), 1);
     let read =
         |text: &str, edited| Counterexample::read(&Subject::of::<Punctual>(), &mut text.as_bytes(), edited);
-    for (text, edited, expected) in [
-        (fewer.clone(), false, "checksum (0 found, "),
-        (replay_file.replace("\"draw\"", "\"drew\""), true, "line 2 is neither an action"),
-        (format!("{}\n{}", lines[0], &lines[1][..20]), false, "ends after line 2"),
-        (with(r#"{"call":{"client":1,"number":1,"at":0,"via":77}}"#), true, "line 2 names n77"),
-        (with(r#"{"draw":{"site":"loss","a":1,"b":66,"k":0,"value":1}}"#), true, "line 2 names n66"),
+    let mut errors = Vec::new();
+    for (text, edited) in [
+        (fewer.clone(), false),
+        (replay_file.replace("\"draw\"", "\"drew\""), true),
+        (format!("{}\n{}", lines[0], &lines[1][..20]), false),
+        (with(r#"{"call":{"client":1,"number":1,"at":0,"via":77}}"#), true),
+        (with(r#"{"draw":{"site":"loss","a":1,"b":66,"k":0,"value":1}}"#), true),
     ] {
-        let error = read(&text, edited).expect_err(expected).to_string();
-        assert!(error.contains(expected), "{error}");
+        errors.push(read(&text, edited).expect_err("the file is damaged").to_string());
     }
+    assert_snapshot!(errors.join("\n"), @"
+    the lines do not match their checksum (0 found, 1 written), so the file was edited. To replay it anyway, pass --edited
+    line 2 is neither an action of this algorithm nor a deviation of a run (unknown variant `drew`, expected one of `draw`, `call`, `strike` at line 1 column 7); was it edited, or written by another version?
+    the file ends after line 2 without an end marker: it was cut short. Copy it again, or sweep its seed again
+    line 2 names n77, but the nodes are n1 to n1: name another, or remove the line
+    line 2 names n66, but the nodes are n1 to n1: name another, or remove the line
+    ");
     let edited = read(&fewer, true).expect("somebody insists");
     assert_eq!(replay::<Punctual>(&edited, None, 1).violation, None);
 }
@@ -238,10 +245,10 @@ fn a_counterexample_is_walked_through_to_and_fro() {
     let twice = output_for("n\n1\nn\nn\nn\n1\n");
     let (_, again) = twice.split_once("after step 4:").expect("it goes on");
     assert!(again.contains("\npersistent.current_term  1\n") && !again.contains("\nid "), "{twice}");
-    assert!(again.contains(" fields are unchanged since step 1; enter 1 again to show all"), "{twice}");
+    assert_snapshot!(again.lines().find(|line| line.contains("step 1")).expect("it refers to the earlier step").trim(), @"20 fields are unchanged since step 1; enter 1 again to show all");
     let end = output_for("g 1000\nn\nd\n");
     assert!(end.contains("it ends here") && end.contains("LEADS TERM 3"), "{end}");
-    assert!(output_for("fly\ng home\nn99\n").contains("home is not a step number"));
+    assert_snapshot!(output_for("fly\ng home\nn99\n").lines().find(|line| line.contains("home")).expect("the word is quoted"), @"home is not a step number");
 }
 
 #[test]

@@ -114,12 +114,18 @@ fn the_doctor_finds_a_leak() {
     assert_eq!(diagnosis["compared"], 6);
     let mismatches = diagnosis["mismatches"].as_array().expect("a list");
     let ways: Vec<_> = mismatches.iter().map(|it| (it["seed"].as_u64(), it["way"].as_str())).collect();
-    let due = ["a second time in this process", "over the other queue"].map(|way| (Some(3), Some(way)));
-    assert_eq!(ways, due);
+    let expected = ["a second time in this process", "over the other queue"].map(|way| (Some(3), Some(way)));
+    assert_eq!(ways, expected);
     // The leak affects only the first run, so the repetitions that look for the divergence are equal.
     assert!(mismatches.iter().all(|it| it["event"].is_null()), "{mismatches:?}");
     let (text, _) = synod(&dir, "doctor --determinism --algorithm leaky --seeds 3..5", 1);
-    assert!(text.contains("the difference is intermittent"), "{text}");
+    assert_snapshot!(text, @"
+    ✗ leaky, seed 3: the run differs when repeated a second time in this process
+      a further repetition matched, so the difference is intermittent
+    ✗ leaky, seed 3: the run differs when repeated over the other queue
+      a further repetition matched, so the difference is intermittent
+      look for code that depends on a real clock, a random number, an address or the order of a hash map
+    ");
 }
 
 #[test]
@@ -147,43 +153,48 @@ fn a_counterexample_that_was_harmed_is_refused() {
     let replay_text = fs::read_to_string(written.expect("it was written")).expect("text");
     let lines: Vec<&str> = replay_text.lines().collect();
     let without_end = lines[..lines.len() - 1].join("\n");
-    for (name, text, expected) in [
-        (
-            "version",
-            replay_text.replace("synod.replay/2", "synod.replay/3"),
-            "the file has the format synod.replay/3, but this program reads synod.replay/2 and synod.replay/1",
-        ),
-        (
-            "algorithm",
-            replay_text.replacen("\"doomed\"", "\"raff\"", 1),
-            "raff, which this program does not know",
-        ),
-        ("empty", String::new(), "line 1 is not the header"),
-        ("prose", "once upon a time\n".to_owned(), "line 1 is not the header"),
-        ("seed", replay_text.replacen("\"seed\":", "\"seed\":1", 1), "line 1 does not match its checksum"),
-        ("half-header", replay_text[..lines[0].len() / 2].to_owned(), "the file ends after line 1"),
-        (
-            "fewer-fields",
-            replay_text.replacen("\"node_config\"", "\"node\"", 1),
-            "another version of synod wrote it",
-        ),
-        ("no-end", without_end, "it was cut short"),
-        ("half-line", replay_text[..replay_text.len() * 2 / 3].to_owned(), "cut short"),
-        ("action", replay_text.replacen("{\"fire\"", "{\"explode\"", 1), "line 2 is neither an action"),
-        ("edited", replay_text.replacen("\"node\":1", "\"node\":2", 3), "pass --edited"),
-        ("fewer", [&lines[..2], &lines[3..]].concat().join("\n"), "pass --edited"),
-        ("after", format!("{replay_text}{}\n", lines[1]), "follows the end marker"),
+    let mut errors = Vec::new();
+    for (name, text) in [
+        ("version", replay_text.replace("synod.replay/2", "synod.replay/3")),
+        ("algorithm", replay_text.replacen("\"doomed\"", "\"raff\"", 1)),
+        ("empty", String::new()),
+        ("prose", "once upon a time\n".to_owned()),
+        ("seed", replay_text.replacen("\"seed\":", "\"seed\":1", 1)),
+        ("half-header", replay_text[..lines[0].len() / 2].to_owned()),
+        ("fewer-fields", replay_text.replacen("\"node_config\"", "\"node\"", 1)),
+        ("no-end", without_end),
+        ("half-line", replay_text[..replay_text.len() * 2 / 3].to_owned()),
+        ("action", replay_text.replacen("{\"fire\"", "{\"explode\"", 1)),
+        ("edited", replay_text.replacen("\"node\":1", "\"node\":2", 3)),
+        ("fewer", [&lines[..2], &lines[3..]].concat().join("\n")),
+        ("after", format!("{replay_text}{}\n", lines[1])),
     ] {
         fs::write(dir.join(name), text).expect("a file");
-        for verb in ["replay", "shrink"] {
-            let (stdout, stderr) = synod(&dir, &format!("{verb} {name}"), 2);
-            assert!(stderr.contains(expected) && stdout.is_empty(), "{verb} {name}: {stderr}");
-        }
+        let [replay, shrink] = ["replay", "shrink"].map(|verb| synod(&dir, &format!("{verb} {name}"), 2));
+        assert_eq!(replay, shrink, "{name}");
+        let (stdout, stderr) = replay;
+        assert_eq!(stdout, "", "{name}");
+        errors.push(stderr);
     }
+    assert_snapshot!(errors.concat(), @"
+    error: version: the file has the format synod.replay/3, but this program reads synod.replay/2 and synod.replay/1: sweep its seed again
+    error: algorithm: it is a run of raff, which this program does not know
+    error: empty: line 1 is not the header of a replay file (EOF while parsing a value at line 1 column 0); give a file that `synod sweep` or `synod shrink` wrote
+    error: prose: line 1 is not the header of a replay file (expected value at line 1 column 1); give a file that `synod sweep` or `synod shrink` wrote
+    error: seed: line 1 does not match its checksum. To use it anyway, pass --edited
+    error: half-header: the file ends after line 1 without an end marker: it was cut short. Copy it again, or sweep its seed again
+    error: fewer-fields: line 1 names the format synod.replay/2 or its predecessor, but does not match it (missing field `node_config` at line 1 column 357): another version of synod wrote it, or it was edited. Sweep its seed again
+    error: no-end: the file ends after line 12 without an end marker: it was cut short. Copy it again, or sweep its seed again
+    error: half-line: the file ends after line 10 without an end marker: it was cut short. Copy it again, or sweep its seed again
+    error: action: line 2 is neither an action of this algorithm nor a deviation of a run (unknown variant `explode`, expected one of `deliver`, `drop`, `fire`, `crash`, `boot`, `request`, `retry`, `wipe`, `choose`, `choose_at_start`); was it edited, or written by another version?
+    error: edited: the lines do not match their checksum (11 found, 11 written), so the file was edited. To replay it anyway, pass --edited
+    error: fewer: the lines do not match their checksum (10 found, 11 written), so the file was edited. To replay it anyway, pass --edited
+    error: after: line 14 follows the end marker; remove it
+    ");
     // An edited file is replayed with --edited.
     let (text, _) = synod(&dir, "replay edited --edited", 0);
-    assert!(text.contains("nothing is violated any more"), "{text}");
-    assert!(text.starts_with("  when this was written: "), "{text}");
+    assert_snapshot!(text.lines().next().expect("it has the recorded verdict"), @"  when this was written: Two terms violated: n1 leads a third one");
+    assert_snapshot!(labelled(&text, "nothing"), @"nothing is violated any more");
     // A size that no cluster has is refused.
     let nodes =
         replay_text.split_once("\"nodes\":").and_then(|(_, rest)| rest.split_once(',')).expect("a header").0;

@@ -326,22 +326,32 @@ fn boot_panic<P: Tested>(id: u32, config: Config, durable: P::Durable) -> String
 fn settings_that_cannot_work_are_refused<P: Tested>() {
     let defaults = || Config::new((1..=3).map(NodeId));
     drop(boots::<P>(1, &defaults(), P::Durable::default()));
-    for (id, config, reason) in [
-        (1, Config { members: vec![], ..defaults() }, "at least one member"),
-        (1, Config { members: [1, 2, 3, 2].map(n).into(), ..defaults() }, "listed twice"),
-        (1, Config { keys: 0, ..defaults() }, "keys must be at least 1"),
-        (4, defaults(), "n4 must be a member"),
-        (1, Config { resend: Duration::MAX, ..defaults() }, "at most a day"),
-        (1, Config { doubt: defaults().doubt.start..Duration::MAX, ..defaults() }, "at most a day"),
+    let mut errors = Vec::new();
+    for (id, config) in [
+        (1, Config { members: vec![], ..defaults() }),
+        (1, Config { members: [1, 2, 3, 2].map(n).into(), ..defaults() }),
+        (1, Config { keys: 0, ..defaults() }),
+        (4, defaults()),
+        (1, Config { resend: Duration::MAX, ..defaults() }),
+        (1, Config { doubt: defaults().doubt.start..Duration::MAX, ..defaults() }),
     ] {
-        let error = boot_panic::<P>(id, config, P::Durable::default());
-        assert!(error.contains(reason), "{error}");
+        errors.push(boot_panic::<P>(id, config, P::Durable::default()));
+    }
+    insta::allow_duplicates! {
+        assert_snapshot!(errors.join("\n"), @"
+        invalid configuration: a cluster needs at least one member
+        invalid configuration: a member is listed twice: each key has one holder
+        invalid configuration: keys must be at least 1, or every transaction names an unknown one
+        n4 must be a member of its own cluster
+        invalid configuration: patience, doubt and resend must be at most a day
+        invalid configuration: patience, doubt and resend must be at most a day
+        ");
     }
 }
 
 /// Run IDs contain incarnation numbers. When they are used up, the node must not come up again.
 #[test]
-fn the_last_life() {
+fn the_last_incarnation() {
     let config = Config::new([n(1)]);
     let persistent = |life| two_phase::Persistent { life, ..Default::default() };
     let node = boots::<two_phase::TwoPhase>(1, &config, persistent(Run::LAST_LIFE - 1));

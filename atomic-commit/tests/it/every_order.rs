@@ -39,7 +39,7 @@ struct Explored {
 }
 
 /// Ranks the timers. Any timer of the lowest rank may fire, so a constant rank allows every order.
-type Due<P> = fn(NodeId, &<P as synod_protocol::Node>::Timer) -> u32;
+type Rank<P> = fn(NodeId, &<P as synod_protocol::Node>::Timer) -> u32;
 
 /// A cluster size, one transaction, and the node that its client asks.
 struct World<P: Protocol> {
@@ -47,7 +47,7 @@ struct World<P: Protocol> {
     asked: u32,
     txn: TxnId,
     ops: Vec<MicroOp>,
-    due: Due<P>,
+    rank: Rank<P>,
 }
 
 impl<P: Protocol> World<P> {
@@ -60,12 +60,12 @@ impl<P: Protocol> World<P> {
         let mut predecessors: Vec<Vec<usize>> = vec![vec![]];
         let mut explored = Explored::default();
         let mut ended = Vec::new();
-        let mut here = 0;
-        while here < states.len() {
-            let state = states[here].clone();
+        let mut current = 0;
+        while current < states.len() {
+            let state = states[current].clone();
             self.check_invariants(&state);
             if self.has_ended(&state) {
-                ended.push(here);
+                ended.push(current);
             }
             explored.committed_without +=
                 usize::from(state.victim == Some(n(self.asked)) && self.has_committed(&state));
@@ -76,17 +76,17 @@ impl<P: Protocol> World<P> {
                     predecessors.push(vec![]);
                 }
                 if !crashes {
-                    predecessors[number].push(here);
+                    predecessors[number].push(current);
                 }
             }
             // Only its number is needed any more.
-            states[here].nodes.clear();
-            here += 1;
+            states[current].nodes.clear();
+            current += 1;
         }
         let mut comes_to_an_end = vec![false; states.len()];
-        while let Some(here) = ended.pop() {
-            if !std::mem::replace(&mut comes_to_an_end[here], true) {
-                ended.extend(&predecessors[here]);
+        while let Some(current) = ended.pop() {
+            if !std::mem::replace(&mut comes_to_an_end[current], true) {
+                ended.extend(&predecessors[current]);
             }
         }
         explored.states = states.len();
@@ -122,8 +122,8 @@ impl<P: Protocol> World<P> {
             let armed = (1..).map(NodeId).zip(&state.armed);
             let armed: Vec<_> =
                 armed.flat_map(|(id, timers)| timers.iter().map(move |it| (id, *it))).collect();
-            let first = armed.iter().map(|(id, timer)| (self.due)(*id, timer)).min();
-            for (id, timer) in armed.iter().filter(|(id, timer)| Some((self.due)(*id, timer)) == first) {
+            let first = armed.iter().map(|(id, timer)| (self.rank)(*id, timer)).min();
+            for (id, timer) in armed.iter().filter(|(id, timer)| Some((self.rank)(*id, timer)) == first) {
                 let mut fired = state.clone();
                 fired.armed[id.0 as usize - 1].remove(timer);
                 next.push((after_step(&fired, *id, &Input::Timer(*timer)), false));
@@ -145,9 +145,9 @@ impl<P: Protocol> World<P> {
     /// Checks AC1, and that the locks match the prepared branches.
     fn check_invariants(&self, state: &State<P>) {
         let up: Vec<&P> = state.nodes.iter().flatten().collect();
-        for (place, one) in up.iter().enumerate() {
+        for (position, one) in up.iter().enumerate() {
             invariants::locks_are_kept(*one).expect("locks are those of promises");
-            for other in &up[..place] {
+            for other in &up[..position] {
                 invariants::agreement(*one, *other).expect("nobody decides otherwise");
             }
         }
@@ -195,11 +195,11 @@ fn fingerprint<P: Protocol>(state: &State<P>) -> u128 {
 
 /// Explores one transaction with this many nodes and participants. The client calls n1. `incarnation` is the coordinator's, as it appears
 /// in the transaction's id, or `None` for Paxos Commit, whose ids contain a digest of the operations.
-fn explored<P: Protocol>(nodes: u32, participants: u64, incarnation: Option<u32>, due: Due<P>) -> Explored {
+fn explored<P: Protocol>(nodes: u32, participants: u64, incarnation: Option<u32>, rank: Rank<P>) -> Explored {
     // The client's id is `nodes`, which makes n1 its coordinator. Node k + 1 holds key k.
     let ops = (0..participants).map(|key| append(key, 7)).collect::<Vec<_>>();
     let txn = incarnation.map_or_else(|| asked(nodes, 1, &ops), |incarnation| txn(nodes, 1, incarnation));
-    World::<P> { nodes, asked: 1, txn, ops, due }.explore()
+    World::<P> { nodes, asked: 1, txn, ops, rank }.explore()
 }
 
 #[test]
@@ -213,8 +213,8 @@ fn no_single_crash_blocks_paxos_commit() {
 /// The coordinator times out first, and then the participants, one after the other.
 #[test]
 fn no_single_crash_blocks_three_phase_commit() {
-    let due: Due<ThreePhase> = |id, timer| if matches!(timer, Timer::Doubt(_)) { id.0 } else { 0 };
-    let explored = |nodes, participants| explored::<ThreePhase>(nodes, participants, Some(0), due);
+    let rank: Rank<ThreePhase> = |id, timer| if matches!(timer, Timer::Doubt(_)) { id.0 } else { 0 };
+    let explored = |nodes, participants| explored::<ThreePhase>(nodes, participants, Some(0), rank);
     assert_eq!(explored(3, 3), Explored { states: 315, blocked: 0, committed_without: 12 });
     assert_eq!(explored(4, 4), Explored { states: 1_474, blocked: 0, committed_without: 131 });
 }

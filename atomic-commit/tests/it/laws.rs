@@ -277,8 +277,8 @@ proptest! {
         if a.client == b.client && a.number != b.number {
             prop_assert_eq!((a < b, b.outdates(a), a.is_rival_of(b)), (a.number < b.number, a < b, false));
         } else if a.client == b.client {
-            let lives = a.run.life().zip(b.run.life());
-            prop_assert_eq!(b.outdates(a), lives.is_some_and(|(a, b)| a < b) || (b.run.life().is_some() && a < b));
+            let incarnations = a.run.life().zip(b.run.life());
+            prop_assert_eq!(b.outdates(a), incarnations.is_some_and(|(a, b)| a < b) || (b.run.life().is_some() && a < b));
             prop_assert_eq!(a.is_rival_of(b), a != b);
         } else {
             prop_assert!(!a.outdates(b) && !b.outdates(a) && !a.is_rival_of(b));

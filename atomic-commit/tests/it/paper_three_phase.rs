@@ -119,7 +119,7 @@ fn who_takes_over_may_crash_too() {
 
 /// A restarted node does not count when the others decide, and learns their decision.
 #[test]
-fn who_was_down_is_told() {
+fn a_node_that_was_down_learns_the_decision() {
     let mut cluster = Cluster::<ThreePhase>::prepared();
     cluster.deliver_kind("VoteYes");
     cluster.deliver_kind_to("PreCommit", 2);

@@ -9,6 +9,7 @@
 //! * `hand(from, to, message)` injects a message.
 use std::sync::Arc;
 
+use insta::assert_snapshot;
 use synod_atomic_commit::{
     Ballot, Branch, BranchRecord, CommitEvent, Decision, TxnId, Watch,
     paxos_commit::{Body, PaxosCommit, PaxosCommitMessage, Record, Tally, Vote},
@@ -54,7 +55,7 @@ fn finds_disagreement(synced: Option<u64>, survived: u64) -> bool {
 
 /// In Paxos Commit a decision has no record. Once the records before it are durable it may have been sent, and is final.
 #[test]
-fn a_decision_that_was_told_is_remembered() {
+fn a_reported_decision_is_remembered() {
     assert!(finds_disagreement(Some(1), 1), "it was durable for a while");
     assert!(finds_disagreement(None, 1), "it was durable just then");
 }
@@ -108,7 +109,8 @@ fn yes_and_then_no(keeps_the_yes: bool) -> (Vec<Violation>, Vec<Violation>) {
 fn an_instance_that_chooses_both_votes_violates_agreement_before_anybody_decides() {
     let (watched, checked) = yes_and_then_no(true);
     assert_eq!(watched, checked);
-    assert!(matches!(&watched[..], [it] if it.story.contains("two votes of n1 are chosen")), "{watched:?}");
+    let [violation] = &watched[..] else { panic!("{watched:?}") };
+    assert_snapshot!(violation, @"AC1 Agreement violated: for c3.1, two votes of n1 are chosen: a majority accepted yes in ballot 0, and another accepted no in ballot 1@n3");
     assert_eq!(yes_and_then_no(false), (Vec::new(), Vec::new()));
 }
 

@@ -122,7 +122,7 @@ proptest! {
     }
 
     #[test]
-    fn a_server_survives_whatever_it_is_told(inputs in prop::collection::vec(any_input(), 0..40)) {
+    fn a_server_survives_any_input(inputs in prop::collection::vec(any_input(), 0..40)) {
         for guarantee in ALL {
             let checked = survives::<Broadcast<String>>(&config(guarantee), NodeId(1), &inputs, |node, disk| {
                 let names = node.log().messages.iter().map(CausalMessage::dot);

@@ -192,24 +192,33 @@ fn what_no_member_can_have_sent_is_refused() {
             .expect("low numbers"),
         body: "nonsense".to_owned(),
     };
-    // Each case has the node that sends the packet, the message in it, and part of the expected reason.
+    // Each case has the node that sends the packet, and the message in it.
     let cases = [
-        (2, message(9, &[(9, 1)]), "is not a member"),
-        (9, message(2, &[(2, 1)]), "is not a member"),
-        (2, message(2, &[(3, 1)]), "does not count"),
-        (2, message(1, &[(1, 1)]), "p1.1"),
+        (2, message(9, &[(9, 1)])),
+        (9, message(2, &[(2, 1)])),
+        (2, message(2, &[(3, 1)])),
+        (2, message(1, &[(1, 1)])),
     ];
     for guarantee in ALL {
-        for (from, message, reason) in &cases {
+        let mut reasons = Vec::new();
+        for (from, message) in &cases {
             let mut group = group(guarantee);
             group.hand(*from, 1, BroadcastMessage::Messages(vec![message.clone()]));
-            assert!(delivered(&group, 1).is_empty(), "{reason}");
+            assert!(delivered(&group, 1).is_empty(), "{message:?}");
             let events = group.events();
             let refused = events.iter().find_map(|(_, event)| match event {
                 BroadcastEvent::Refused { why, .. } => Some(why),
                 _ => None,
             });
-            assert!(refused.is_some_and(|why| why.contains(reason)), "{reason}: {events:?}");
+            reasons.push(refused.expect("the message is refused").to_string());
+        }
+        insta::allow_duplicates! {
+            assert_snapshot!(reasons.join("\n"), @"
+            p9 is not a member
+            p9 is not a member
+            the clock of a message from p2 does not count that message
+            p1.1 names two different events: p1 is used twice, or lost its state
+            ");
         }
     }
 }
@@ -223,16 +232,22 @@ fn the_watch_holds_a_sender_to_its_request() {
     let nodes = [Some(group.node(1).clone())];
     let asked =
         group.steps.iter().find(|step| matches!(step.what, StepKind::Handled { .. })).expect("the call");
-    for (body, explanation) in [(Some("Dinner?"), "that no client requested"), (None, "but did not")] {
+    let mut violations = Vec::new();
+    for body in [Some("Dinner?"), None] {
         let mut step = asked.clone();
         let StepKind::Handled { effects, .. } = &mut step.what else { unreachable!() };
         effects.to_mut().retain_mut(|effect| match effect {
             Effect::Persist(message) => body.map(|body| message.body = body.into()).is_some(),
             _ => true,
         });
-        let found = Watch::default().observe(&step, Nodes::new(&nodes)).expect_err(explanation);
-        assert!(found.story.contains(explanation), "{found}");
+        let found =
+            Watch::default().observe(&step, Nodes::new(&nodes)).expect_err("the request is not followed");
+        violations.push(found.to_string());
     }
+    assert_snapshot!(violations.join("\n"), @"
+    Integrity violated: n1 sent a message as p1.1 that no client requested
+    Integrity violated: n1 told a client that it sent its message as p1.1, but did not
+    ");
 }
 
 #[test]

@@ -169,7 +169,7 @@ fn a_tail_that_restarts_answers_what_it_has() {
 
 /// Servers ignore nodes outside the chain, and messages that no correct neighbour sends.
 #[test]
-fn nonsense_is_ignored() {
+fn bad_input_is_ignored() {
     let mut cluster = Cluster::new(3);
     cluster.ask(1, 1, 1, put(7, 1));
     let before = cluster.acked_and_last();

@@ -84,7 +84,7 @@ fn who_lost_its_disk_leaves_the_chain_and_is_given_the_state_whatever_the_clock_
 
 /// A server with a new disk ignores messages that the master sent to it when it was in the chain with its old disk.
 #[test]
-fn what_was_said_to_another_disk_makes_nobody_a_member() {
+fn a_message_for_another_disk_makes_nobody_a_member() {
     let mut cluster = with_rejoins(2);
     assert_eq!(cluster.ask(1, 1, 1, put(7, 42)), [done()]);
     let first = cluster.node(2).configuration().clone();

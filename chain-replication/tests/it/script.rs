@@ -25,7 +25,7 @@ struct Call {
     command: Command,
     /// The times of the call and of its first response.
     called: u64,
-    told: Option<(u64, Output)>,
+    answered: Option<(u64, Output)>,
 }
 
 impl Call {
@@ -39,9 +39,9 @@ impl Stage {
     fn take_answers(&mut self) -> Vec<(Caller, Answer<Output>)> {
         let answers: Vec<_> = self.cluster.answers.drain(..).collect();
         for (caller, answer) in &answers {
-            let call = self.calls.iter_mut().find(|call| call.is(caller) && call.told.is_none());
+            let call = self.calls.iter_mut().find(|call| call.is(caller) && call.answered.is_none());
             if let (Some(call), Answer::Done(output)) = (call, answer) {
-                call.told = Some((self.moment, output.clone()));
+                call.answered = Some((self.moment, output.clone()));
             }
         }
         answers
@@ -49,9 +49,9 @@ impl Stage {
 
     /// Checks whether the clients' history is linearizable.
     fn check_history(&self) -> String {
-        let operations = self.calls.iter().map(|Call { caller, command, called, told }| {
+        let operations = self.calls.iter().map(|Call { caller, command, called, answered }| {
             // Times are scaled, so that a response falls after its own command and before the next.
-            let returned = told.as_ref().map(|(at, output)| (Time(10 * at + 5), output));
+            let returned = answered.as_ref().map(|(at, output)| (Time(10 * at + 5), output));
             operation(caller.client, command, Time(10 * called), returned)
         });
         let history = History::new(operations).expect("clients call one after the other");
@@ -87,7 +87,7 @@ impl dialogue::Stage for Stage {
                 let caller = self.cluster.call(node(via), client, number, command.clone());
                 // What is tried again is the same call.
                 if !self.calls.iter().any(|call| call.is(&caller)) {
-                    self.calls.push(Call { caller, command, called: self.moment, told: None });
+                    self.calls.push(Call { caller, command, called: self.moment, answered: None });
                 }
             }
             // The master receives these servers' heartbeats, and runs its failure detector.

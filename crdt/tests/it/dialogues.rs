@@ -129,12 +129,12 @@ impl<R: Letters> Words for Typing<R> {
         let name = |id: &Json| format!("{}@n{}", id["time"], id["process"]);
         let letter = |(id, element): &(Json, Json)| {
             let letter = element["value"].as_str().unwrap_or("(deleted)");
-            let place = match (&element["place"]["parent"], element["place"]["side"] == "Left") {
+            let position = match (&element["place"]["parent"], element["place"]["side"] == "Left") {
                 (Json::Null, _) => "at the beginning".to_owned(),
                 (parent, true) => format!("left of {}", name(parent)),
                 (parent, false) => format!("right of {}", name(parent)),
             };
-            format!("{letter} is {}, {place}", name(id))
+            format!("{letter} is {}, {position}", name(id))
         };
         let written = |update: &CausalMessage<Text<R>>| {
             let written = serde_json::to_value(&update.body).expect("it can be written");

@@ -279,28 +279,28 @@ impl Modelled for MovableTree<u8, ()> {
         self.put(replica, *child, *parent, ()).expect(CANNOT_OVERFLOW)
     }
     fn read(&self) -> BTreeMap<u8, u8> {
-        let places: BTreeMap<u8, u8> =
+        let parents: BTreeMap<u8, u8> =
             (0..8).filter_map(|child| Some((child, *self.parent(&child)?.0))).collect();
-        for child in places.keys() {
-            assert!(self.ancestors(child).take(9).count() <= 8, "a ring above {child}: {places:?}");
+        for child in parents.keys() {
+            assert!(self.ancestors(child).take(9).count() <= 8, "a ring above {child}: {parents:?}");
         }
-        places
+        parents
     }
     /// All moves that arrived, one after the other by their stamps, without those that would make a cycle.
     fn expected(run: &Run<(u8, u8)>, arrived: &BTreeSet<usize>) -> BTreeMap<u8, u8> {
         let stamp = |update: &Update<_>| LamportStamp { time: update.time, process: update.replica };
         let moves: BTreeMap<_, _> = run.arrived(arrived).map(|update| (stamp(update), update.op)).collect();
-        let mut places = BTreeMap::new();
+        let mut parents = BTreeMap::new();
         for (child, parent) in moves.into_values() {
             let mut above = Some(parent);
             while above.is_some_and(|node| node != child) {
-                above = above.and_then(|node| places.get(&node).copied());
+                above = above.and_then(|node| parents.get(&node).copied());
             }
             if above.is_none() {
-                places.insert(child, parent);
+                parents.insert(child, parent);
             }
         }
-        places
+        parents
     }
 }
 
@@ -317,7 +317,7 @@ impl<R: Rule> Modelled for Sequence<u8, R> {
     type Reading = ();
     const DELTAS_NEED_THEIR_CAUSES: bool = true;
     fn execute(&mut self, replica: ProcessId, op: &ListOp) -> Self {
-        let at = |share: u8, places: usize| usize::from(share) * places / 256;
+        let at = |share: u8, count: usize| usize::from(share) * count / 256;
         let mut expected: Vec<u8> = self.iter().copied().collect();
         let delta = match *op {
             ListOp::Insert(share, value) => {

@@ -4,6 +4,7 @@
 //! node on the inputs with a given seed, and panics if it sends to a node that the closure rejects.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use proptest::{collection::vec, prelude::*, sample::select, test_runner::RngSeed};
 use synod_dht::{Chord, ChordMessage, Config, Lookup, Parcel, Purpose, Request, Span, Timer, point_of};
 use synod_protocol::{Caller, ClientId, Input, NodeId, by_hand::fuzz::feed};
@@ -13,18 +14,27 @@ fn settings_that_cannot_work_are_refused_with_the_reason() {
     let defaults = || Config::new(5, 2);
     let ms = Duration::from_millis;
     assert_eq!(Config::new(1_000, 2).validate(), Ok(()));
-    for (config, reason) in [
-        (Config { ids: vec![1, 2, 3, 2, 5], ..defaults() }, "n2 and n4 both have the identifier 2"),
-        (Config { successors: 0, ..defaults() }, "successors is 0"),
-        (Config { base: 2, ..defaults() }, "base must be larger"),
-        (Config { base: 6, ..defaults() }, "only 5 nodes"),
-        (Config { timeout: ms(0), ..defaults() }, "timeout is 0"),
-        (Config { period: ms(900)..ms(800), ..defaults() }, "must not end before it begins"),
-        (Config { period: ms(10)..ms(200), ..defaults() }, "shorter than a round trip"),
+    let mut errors = Vec::new();
+    for config in [
+        Config { ids: vec![1, 2, 3, 2, 5], ..defaults() },
+        Config { successors: 0, ..defaults() },
+        Config { base: 2, ..defaults() },
+        Config { base: 6, ..defaults() },
+        Config { timeout: ms(0), ..defaults() },
+        Config { period: ms(900)..ms(800), ..defaults() },
+        Config { period: ms(10)..ms(200), ..defaults() },
     ] {
-        let refusal = config.validate().expect_err(reason);
-        assert!(refusal.contains(reason), "{refusal}");
+        errors.push(config.validate().expect_err("it cannot work"));
     }
+    assert_snapshot!(errors.join("\n"), @"
+    n2 and n4 both have the identifier 2: ids must differ
+    successors is 0: a node without a successor is in no ring; give 1 or more
+    base is 2 and successors is 2: base must be larger, or a list would name a node twice; set base to 3
+    base is 6, but only 5 nodes have ids: add nodes, or lower base
+    timeout is 0: every node would count as dead; give the longest round trip, such as 400ms
+    period is 900ms..800ms: it must not end before it begins, as in 400ms..600ms
+    period is 10ms..200ms, which is shorter than a round trip (timeout is 400ms): a round would begin before the last one is answered; raise period, or lower timeout
+    ");
 }
 
 fn node() -> impl Strategy<Value = NodeId> + Clone {

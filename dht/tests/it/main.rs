@@ -16,7 +16,7 @@ const X: u64 = 0;
 /// Returns five nodes with successor lists of length two, in the ring order n1, n4, n5, n2, n3. n4 and n5 have not joined yet.
 fn five() -> Cluster {
     // These are the positions of n1 to n5, on a scale that puts `X` at 25.
-    let ids = [10, 40, 50, 20, 30].map(|place| point_of(X) + place - 25).into();
+    let ids = [10, 40, 50, 20, 30].map(|offset| point_of(X) + offset - 25).into();
     Cluster::with(Config { ids, ..Config::new(5, 2) }, 5, |_| Ok(()))
 }
 

@@ -208,7 +208,7 @@ fn an_algorithm_names_its_roles_and_the_actions_of_its_spec() {
     assert_eq!(data[2][actions], json!(["Toy!Tick"]));
     assert_eq!(data[0]["why"], "the first node that is “in doubt”");
 
-    let notes = |place| (node(place), ticks("a", json!([{ "Event": { "Odd": 1 } }])));
+    let notes = |id| (node(id), ticks("a", json!([{ "Event": { "Odd": 1 } }])));
     let text = trace(&[notes(1), notes(2)]);
     let film = Film::interpreted(text.as_bytes(), |_| Some(Box::new(ToyInterpreter))).expect("it is a trace");
     let values = document(&page(&film))[2].to_string();
@@ -276,7 +276,8 @@ fn without_steps_a_picture_shows_the_first_election() {
     steps.push((node(1), ticks("leader", json!([{ "Event": { "Second": 1 } }]))));
     let picture = film(&trace(&steps)).svg(None).expect("it has steps");
     assert!(picture.contains("first") && !picture.contains("second"), "{picture}");
-    assert!(picture.contains("steps are left out: `synod trace TRACE --svg"), "{picture}");
+    let note = picture.split(['<', '>']).find(|text| text.contains("--svg"));
+    assert_snapshot!(note.expect("it names the command for other steps"), @"52 of 64 steps are left out: `synod trace TRACE --svg FILE --steps FIRST LAST` draws others");
 }
 
 #[test]
@@ -385,17 +386,15 @@ fn what_is_no_trace_is_named_with_its_line() {
     let foreign = good.replace("\"booted\"", "\"landed\"");
     let replay = "{\"schema\":\"synod.replay/2\",\"algorithm\":\"raft\"}\n";
     let crowded = good.replace("\"nodes\":2", "\"nodes\":4000000000");
-    let cases = [
-        (&*crowded, "it declares 4000000000 nodes, but the limit is 1000"),
-        ("", "line 1"),
-        ("<html>", "line 1"),
-        (replay, "synod.replay/2"),
-        (cut, "line 3, the last one of the trace, is cut off"),
-        (&gap, "line 2 of the trace has step 1 where step 0 was expected"),
-        (&foreign, "line 2"),
-    ];
-    for (text, wanted) in cases {
-        let error = Film::read(text.as_bytes()).expect_err("it is no trace").to_string();
-        assert!(error.contains(wanted), "{error}");
-    }
+    let cases = [&*crowded, "", "<html>", replay, cut, &gap, &foreign];
+    let errors = cases.map(|text| Film::read(text.as_bytes()).expect_err("it is no trace").to_string());
+    assert_snapshot!(errors.join("\n"), @r#"
+    line 1 of the trace is not a header (it declares 4000000000 nodes, but the limit is 1000); a trace begins with {"schema":"synod.trace/1",…}: give the file that a run wrote
+    line 1 of the trace is not a header (the file is empty); a trace begins with {"schema":"synod.trace/1",…}: give the file that a run wrote
+    line 1 of the trace is not a header (expected value at line 1 column 1); a trace begins with {"schema":"synod.trace/1",…}: give the file that a run wrote
+    line 1 says that the trace has the format synod.replay/2, but this program reads synod.trace/1: record the run again
+    line 3, the last one of the trace, is cut off: the run was ended while it was recorded. Record it again, or delete that line to keep the steps before it
+    line 2 of the trace has step 1 where step 0 was expected: lines are missing or were moved
+    line 2 of the trace is not a step of this algorithm (unknown variant `landed`, expected one of `booted`, `handled`, `sent`, `dropped`, `duplicated`, `synced`, `crashed`, `ended`, `wiped`, `called`, `returned`, `gave_up`, `fault`, `chose` at line 1 column 54); was it recorded by another version? Record the run again
+    "#);
 }

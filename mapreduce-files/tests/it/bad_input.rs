@@ -11,48 +11,62 @@ use std::{
     sync::{Arc, atomic::AtomicBool},
 };
 
+use insta::assert_snapshot;
 use synod_mapreduce::Phase;
 use synod_mapreduce_files::{
     Options, Program,
     jobs::{Sort, WordCount},
     run,
 };
+use synod_tests_child::redacted;
 
 use crate::support::{Folder, WORKER, parts, run_job, text};
 
-/// Returns the error, which must contain `expected`.
-fn fails(program: &dyn Program, options: &Options, expected: &str) -> String {
+/// Returns the error for a snapshot, and asserts that the job made no output folder.
+fn error_of(program: &dyn Program, options: &Options) -> String {
     let there = options.out.exists();
     let error = run_job(program, options).expect_err("it cannot be done").to_string();
-    assert!(error.contains(expected), "{error}");
     assert_eq!(options.out.exists(), there, "the folder for the output: {error}");
+    redacted(&error)
+}
+
+/// Removes the task from the start of an error. Its job is numbered in the order in which the tests run.
+fn without_task(error: &str) -> &str {
     error
+        .rsplit_once("job ")
+        .expect("it names a job")
+        .1
+        .trim_start_matches(|letter: char| letter.is_ascii_digit())
+        .trim()
 }
 
 #[test]
 fn the_error_names_the_file_and_the_place() {
     let folder = Folder::with_text("a\n");
     let good = || folder.options("text");
-    fails(&WordCount, &folder.options("nowhere"), "nowhere: No such file");
-    fails(&WordCount, &Options { workers: 0, ..good() }, "0 workers");
-    fails(&WordCount, &Options { memory: 5, ..good() }, "5 bytes of memory");
-    fails(&WordCount, &Options { reducers: Some(0), ..good() }, "0 parts");
-    fails(&WordCount, &Options { inputs: Vec::new(), ..good() }, "there is no input");
-    fails(&WordCount, &Options { program: Some("/nowhere".into()), ..good() }, "/nowhere: No such file");
+    assert_snapshot!(error_of(&WordCount, &folder.options("nowhere")), @"[dir]/nowhere: No such file or directory (os error 2)");
+    assert_snapshot!(error_of(&WordCount, &Options { workers: 0, ..good() }), @"0 workers: the number must be from 1 to 256");
+    assert_snapshot!(error_of(&WordCount, &Options { memory: 5, ..good() }), @"5 bytes of memory for each worker: the size must be from 1 MiB to 2 GiB");
+    assert_snapshot!(error_of(&WordCount, &Options { reducers: Some(0), ..good() }), @"0 parts of the output: the number must be from 1 to 10000");
+    assert_snapshot!(error_of(&WordCount, &Options { inputs: Vec::new(), ..good() }), @"there is no input");
+    assert_snapshot!(error_of(&WordCount, &Options { program: Some("/nowhere".into()), ..good() }), @"/nowhere: No such file or directory (os error 2)");
 
     // Files in unsupported compression formats would otherwise be read as text.
-    for (start, packing) in
-        [(&b"\xFD7zXZ\0"[..], "xz"), (b"BZh91AY&SY", "bzip2"), (b"PK\x03\x04\x14\0", "zip")]
-    {
+    let errors = [&b"\xFD7zXZ\0"[..], b"BZh91AY&SY", b"PK\x03\x04\x14\0"].map(|start| {
         folder.write("packed", start);
-        fails(&WordCount, &folder.options("packed"), &format!("packed: it is compressed with {packing}"));
-    }
+        error_of(&WordCount, &folder.options("packed"))
+    });
+    assert_snapshot!(errors.join("\n"), @"
+    [dir]/packed: it is compressed with xz, but only gzip and zstd are supported: unpack it, or give the text on standard input, `xz -dc FILE | … -`
+    [dir]/packed: it is compressed with bzip2, but only gzip and zstd are supported: unpack it, or give the text on standard input, `bzip2 -dc FILE | … -`
+    [dir]/packed: it is compressed with zip, but only gzip and zstd are supported: unpack it, or give the text on standard input, `unzip -p FILE | … -`
+    ");
     folder.write("wide", b"\xFF\xFEa\0");
-    fails(&WordCount, &folder.options("wide"), "wide: it is UTF-16");
+    assert_snapshot!(error_of(&WordCount, &folder.options("wide")), @"[dir]/wide: it is UTF-16, as some Windows programs write it, and jobs read UTF-8: `iconv -f UTF-16 -t UTF-8 FILE` converts it");
 
     folder.write("long", [&b"first\n"[..], &vec![b'x'; 3 << 20]].concat());
     let long = Options { memory: 1 << 20, ..folder.options("long") };
-    fails(&Sort, &long, "long: the line at byte 6 is longer than 524288");
+    assert_snapshot!(error_of(&Sort, &long), @"[dir]/long: the line at byte 6 is longer than 524288 bytes, half of what a worker may use (--memory)");
 }
 
 /// Existing files are neither mixed with the output nor deleted.
@@ -60,7 +74,7 @@ fn the_error_names_the_file_and_the_place() {
 fn a_folder_with_something_in_it_is_left_alone() {
     let folder = Folder::with_text("a\n");
     let mine = folder.write("out/part-00000", "mine");
-    fails(&WordCount, &folder.options("text"), "is not empty");
+    assert_snapshot!(error_of(&WordCount, &folder.options("text")), @"[dir]/out: the folder for the output is not empty");
     assert_eq!(fs::read(mine).expect("it is there"), b"mine");
 }
 
@@ -71,7 +85,7 @@ fn a_program_that_does_not_work_ends_the_job() {
     let program =
         Some(Path::new("/bin/true")).filter(|path| path.exists()).unwrap_or(Path::new("/usr/bin/true"));
     let options = Options { program: Some(program.into()), ..folder.options("text") };
-    fails(&WordCount, &options, "has crashed 4 workers");
+    assert_snapshot!(without_task(&error_of(&WordCount, &options)), @"has crashed 4 workers, the last one with exit status: 0");
 }
 
 /// The signal that ends each worker says what is wrong: here a file becomes larger than the limit.
@@ -83,15 +97,14 @@ fn a_signal_that_ends_workers_is_named() {
     let worker = folder.write("worker", format!("#!/bin/bash\nulimit -f 16; exec {WORKER}\n"));
     fs::set_permissions(&worker, fs::Permissions::from_mode(0o755)).expect("it is mine");
     let options = Options { program: Some(worker), ..folder.options("text") };
-    let error = fails(&Sort, &options, "has crashed 4 workers, the last one with signal: 25 (SIGXFSZ)");
-    assert!(error.contains("`ulimit -f`"), "{error}");
+    assert_snapshot!(without_task(&error_of(&Sort, &options)), @"has crashed 4 workers, the last one with signal: 25 (SIGXFSZ): a file exceeded the size limit (`ulimit -f`)");
 }
 
 /// A worker is a process of the program that runs the job. Without the call that makes it work, it would begin the job again, and its
 /// workers as well. This test is that program: it starts itself as a worker.
 #[test]
-fn a_program_that_forgets_to_work_is_told() {
-    const NAME: &str = "bad_input::a_program_that_forgets_to_work_is_told";
+fn a_program_that_forgets_to_work_is_reported() {
+    const NAME: &str = "bad_input::a_program_that_forgets_to_work_is_reported";
     const WORKER_VARIABLE: &str = "SYNOD_MAPREDUCE_WORKER";
     let folder = Folder::with_text("a\n");
     let options = folder.options("text");
@@ -115,7 +128,7 @@ fn a_program_that_forgets_to_work_is_told() {
 fn an_interrupted_job_leaves_nothing() {
     let folder = Folder::with_text(text(1 << 20));
     let stop = Arc::new(AtomicBool::new(true));
-    fails(&WordCount, &Options { stop, ..folder.options("text") }, "interrupted");
+    assert_snapshot!(error_of(&WordCount, &Options { stop, ..folder.options("text") }), @"interrupted; the partial output was deleted");
 }
 
 /// A run that gets shorter behind the job's back is noticed, and no part is left of what was reduced before.

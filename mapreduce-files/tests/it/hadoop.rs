@@ -6,7 +6,9 @@
 use std::{fs, io::Read};
 
 use flate2::read::MultiGzDecoder;
+use insta::assert_snapshot;
 use synod_mapreduce_files::{Error, KeyPart, Options, Report, Splits, Streaming, run_streaming};
+use synod_tests_child::redacted;
 
 use crate::support::{Folder, WORKER, parts, text};
 
@@ -185,16 +187,14 @@ fn advice_about_shipped_files_can_be_followed() {
         stream(&job, &folder.one_part("text")).expect_err("it fails").to_string()
     };
     // Tests run in the folder of the crate.
-    for (mapper, advice) in [
-        ("map", "`sed -i 's/\\r$//' map` fixes it"),
-        ("Cargo.toml", "with `--files Cargo.toml`, it is there as Cargo.toml"),
-        ("./Cargo.toml", "with `--files ./Cargo.toml`, it is there as Cargo.toml"),
-        ("cat src/lib.rs", "with `--files src/lib.rs`, it is there as lib.rs"),
-        ("false map", "exit status: 1"),
-    ] {
-        let error = error(mapper);
-        assert!(error.ends_with(advice), "{error}");
-    }
+    let mappers = ["map", "Cargo.toml", "./Cargo.toml", "cat src/lib.rs", "false map"];
+    assert_snapshot!(redacted(&mappers.map(error).join("\n")), @r"
+    [dir]/text, lines from byte 0 to 0: `map` ended with exit status: 127; map has Windows line endings, which break the name of its interpreter: `sed -i 's/\r$//' map` fixes it
+    Cargo.toml: No such file or directory (os error 2); programs run in a folder that has only the job's files, and no Cargo.toml: with `--files Cargo.toml`, it is there as Cargo.toml
+    ./Cargo.toml: No such file or directory (os error 2); programs run in a folder that has only the job's files, and no ./Cargo.toml: with `--files ./Cargo.toml`, it is there as Cargo.toml
+    [dir]/text, lines from byte 0 to 0: `cat src/lib.rs` ended with exit status: 1; programs run in a folder that has only the job's files, and no src/lib.rs:[line] with `--files src/lib.rs`, it is there as lib.rs
+    [dir]/text, lines from byte 0 to 0: `false map` ended with exit status: 1
+    ");
 }
 
 /// The second piece lies within the first line, so its mapper is given none.
@@ -205,7 +205,7 @@ fn the_place_of_a_failure_does_not_end_before_it_begins() {
     let mut job = job("grep x", "cat");
     job.splits = Splits::HADOOP;
     let error = stream(&job, &folder.one_part("text")).expect_err("it finds nothing").to_string();
-    assert!(error.contains("lines from byte 50 to 50:"), "{error}");
+    assert_snapshot!(redacted(&error), @"[dir]/text, lines from byte 50 to 50: `grep x` ended with exit status: 1");
 }
 
 #[test]
@@ -265,11 +265,11 @@ fn output_has_the_form_that_was_asked_for() {
 fn small_files_are_read_side_by_side() {
     let folder = Folder::new();
     (0..4).for_each(|file| drop(folder.write(&format!("in/{file}"), format!("{file}\n"))));
-    let here = folder.path("here");
-    fs::create_dir(&here).expect("it can be made");
+    let running = folder.path("here");
+    fs::create_dir(&running).expect("it can be made");
     let waits = format!(
         "sh -c 'touch {0}/$$; until [ $(ls {0} | wc -l) -ge 2 ]; do sleep 0.01; done; cat'",
-        here.display()
+        running.display()
     );
     let mut job = job(&waits, "cat");
     job.timeout = 60;

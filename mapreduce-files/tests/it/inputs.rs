@@ -15,7 +15,7 @@ use synod_mapreduce_files::{
     Options,
     jobs::{Sort, WordCount},
 };
-use synod_tests_child::Program;
+use synod_tests_child::{Program, redacted};
 
 use crate::support::{Folder, WORKER, options, parts, run_job, text};
 
@@ -61,6 +61,7 @@ fn packed_files_are_unpacked() {
 fn a_packed_file_that_is_damaged_is_an_error() {
     let folder = Folder::new();
     let text = text(1 << 18);
+    let mut errors = Vec::new();
     for (name, packed) in [("gzip", gzip(&text)), ("zstd", zstd(&text))] {
         let mut damaged: Vec<Vec<u8>> = [5, 12, packed.len() / 2, packed.len() - 5, packed.len() - 1]
             .map(|at| packed[..at].to_vec())
@@ -74,13 +75,16 @@ fn a_packed_file_that_is_damaged_is_an_error() {
             let out = folder.path("out");
             let error = run_job(&WordCount, &options(&folder.write(name, damaged), out.clone()));
             let error = error.expect_err("it is damaged").to_string();
-            assert!(
-                error.contains(&format!("{name}: its {name} data is truncated or damaged, after ")),
-                "{error}"
-            );
+            // The rest comes from the decoder.
+            errors.push(redacted(error.split_once(", after ").expect("it has an offset").0));
             assert!(!out.exists(), "{length} of {} bytes: {error}", packed.len());
         }
     }
+    errors.dedup();
+    assert_snapshot!(errors.join("\n"), @"
+    [dir]/gzip: its gzip data is truncated or damaged
+    [dir]/zstd: its zstd data is truncated or damaged
+    ");
 }
 
 /// The lines of standard input count, packed or not, together with those of files.

@@ -11,8 +11,9 @@ use std::{
     time::{Duration, Instant},
 };
 
+use insta::assert_snapshot;
 use synod_mapreduce_files::{Commands, Error, Options, Report, jobs::WordCount, run_commands};
-use synod_tests_child::Program;
+use synod_tests_child::{Program, redacted};
 
 use crate::support::{Folder, options, parts, run_job, text};
 
@@ -73,32 +74,27 @@ fn a_mapper_knows_its_file() {
 #[ignore = "slow"]
 fn a_program_that_fails_ends_the_job() {
     let folder = Folder::with_text(text(1 << 20));
-    let options = Options { memory: 1 << 20, ..folder.options("text") };
-    let fails = |mapper: &str, reducer: &str, expected: &str| {
+    let options = Options { memory: 1 << 20, ..folder.one_part("text") };
+    let error_of = |mapper: &str, reducer: &str| {
         let error = stream(mapper, reducer, &options).expect_err("it fails").to_string();
-        assert!(error.contains(expected) && !options.out.exists(), "{error}");
-        error
+        assert!(!options.out.exists(), "{error}");
+        // How far a task has come when its program ends varies.
+        let Some((task, rest)) = error.split_once(": `").filter(|(task, _)| task.contains(" to ")) else {
+            return redacted(&error);
+        };
+        redacted(&format!("{} to [end]: `{rest}", task.rsplit_once(" to ").expect("it has a range").0))
     };
-    let error = fails("sh -c 'head -n 100; exit 3'", "cat", "text, lines from byte 0 to ");
-    assert!(error.contains("`sh -c head -n 100; exit 3` ended with exit status: 3"), "{error}");
-    fails("sh -c 'kill -9 $$'", "cat", "ended with signal: 9");
-    fails("cat", "sh -c 'read line; exit 1'", "reduce task ");
-    fails("./nowhere", "cat", "./nowhere: No such file");
+    assert_snapshot!(error_of("sh -c 'head -n 100; exit 3'", "cat"), @"[dir]/text, lines from byte 0 to [end]: `sh -c head -n 100; exit 3` ended with exit status: 3");
+    assert_snapshot!(error_of("sh -c 'kill -9 $$'", "cat"), @"[dir]/text, lines from byte 0 to [end]: `sh -c kill -9 $$` ended with signal: 9 (SIGKILL)");
+    assert_snapshot!(error_of("cat", "sh -c 'read line; exit 1'"), @"reduce task 0, pairs from 0 to [end]: `sh -c read line; exit 1` ended with exit status: 1");
+    assert_snapshot!(error_of("./nowhere", "cat"), @"./nowhere: No such file or directory (os error 2)");
     // Tests run in the folder of the crate.
-    fails(
-        "Cargo.toml",
-        "cat",
-        "No such file or directory (os error 2); for the file in this folder, write ./Cargo.toml",
-    );
-    fails(
-        "./Cargo.toml",
-        "cat",
-        "Permission denied (os error 13); `chmod +x ./Cargo.toml` makes it executable",
-    );
-    fails("cat | sort", "cat", "no shell reads the command, so `|` was an argument");
-    fails("cat '", "cat", "an unclosed quote");
-    fails("cat", "", "the reducer is empty");
-    fails("tr -d '\\n'", "cat", "printed a line that is too long");
+    assert_snapshot!(error_of("Cargo.toml", "cat"), @"Cargo.toml: No such file or directory (os error 2); for the file in this folder, write ./Cargo.toml");
+    assert_snapshot!(error_of("./Cargo.toml", "cat"), @"./Cargo.toml: Permission denied (os error 13); `chmod +x ./Cargo.toml` makes it executable");
+    assert_snapshot!(error_of("cat | sort", "cat"), @"[dir]/text, lines from byte 0 to [end]: `cat | sort` ended with exit status: 1; no shell reads the command, so `|` was an argument: for a shell, write `bash -o pipefail -c '…'`");
+    assert_snapshot!(error_of("cat '", "cat"), @"the mapper `cat '` has an unclosed quote");
+    assert_snapshot!(error_of("cat", ""), @"the reducer is empty");
+    assert_snapshot!(error_of("tr -d '\\n'", "cat"), @r"[dir]/text, lines from byte 0: `tr -d \n` printed a line that is too long for 524288 bytes (--memory)");
 }
 
 /// Returns the command of a mapper that hangs, and the file to which it writes its pid.
@@ -108,7 +104,7 @@ fn hangs(folder: &Folder) -> (String, PathBuf) {
 }
 
 /// Returns whether the process whose pid is in this file still runs. A zombie does not count.
-fn lives(pid: &Path) -> bool {
+fn is_alive(pid: &Path) -> bool {
     let pid = fs::read_to_string(pid).expect("it has begun");
     let ps = Program::new("ps").args(["-o", "stat=", "-p", pid.trim()]).output();
     !ps.stdout.is_empty() && !ps.stdout.starts_with(b"Z")
@@ -122,8 +118,8 @@ fn a_program_that_hangs_ends_the_job() {
     let commands = Commands { timeout: 1, ..Commands::parse(&mapper, "cat").expect("they are two programs") };
     let error = run_commands(&commands, &folder.options("text"), &mut |_| ());
     let error = error.expect_err("it hangs").to_string();
-    assert!(error.contains("has neither read nor printed anything for 1 s"), "{error}");
-    assert!(!lives(&pid));
+    assert_snapshot!(redacted(&error), @"[dir]/text, lines from byte 0 to 0: `sh -c echo $$ > [dir]/pid.new; mv [dir]/pid.new [dir]/pid; exec sleep 1000` has neither read nor printed anything for 1 s");
+    assert!(!is_alive(&pid));
 }
 
 /// An interrupted job leaves no mapper running.
@@ -140,10 +136,10 @@ fn a_program_ends_with_its_job() {
         assert!(began.elapsed() < Duration::from_secs(60), "the mapper does not begin");
         thread::yield_now();
     }
-    assert!(lives(&pid));
+    assert!(is_alive(&pid));
     stop.store(true, Ordering::Relaxed);
     assert!(matches!(job.join().expect("it ends"), Err(Error::Interrupted)));
-    while lives(&pid) {
+    while is_alive(&pid) {
         assert!(began.elapsed() < Duration::from_secs(60), "the mapper lives on");
     }
 }

@@ -44,7 +44,7 @@ fn job(number: u64) -> TextJob {
     count(1 + number as u32 % 2, texts[number as usize % 3])
 }
 
-fn carry_out(cluster: &mut Cluster, step: Move, calls: &mut Vec<(Caller, TextJob)>) {
+fn apply(cluster: &mut Cluster, step: Move, calls: &mut Vec<(Caller, TextJob)>) {
     let one_of = |among: &[u32], which: u8| among.get(usize::from(which) % among.len().max(1)).copied();
     let up: Vec<u32> = cluster.ids().filter(|id| cluster.is_up(*id)).collect();
     match step {
@@ -94,9 +94,9 @@ proptest! {
     ) {
         let mut cluster = Cluster::with(Config { backup_after: Some(1), regions_survive, ..config(3) });
         let mut calls = Vec::new();
-        carry_out(&mut cluster, Move::Ask, &mut calls);
+        apply(&mut cluster, Move::Ask, &mut calls);
         for step in steps {
-            carry_out(&mut cluster, step, &mut calls);
+            apply(&mut cluster, step, &mut calls);
         }
         for id in cluster.ids() {
             match (cluster.is_up(id), id == 1 || id == survivor) {

@@ -75,7 +75,7 @@ fn surviving_regions_are_not_made_again() {
 
 /// A message from a worker's earlier incarnation does not renew the current one's lease, and commits nothing.
 #[test]
-fn words_of_an_earlier_life_count_for_nothing() {
+fn messages_of_an_earlier_incarnation_are_ignored() {
     let mut cluster = Cluster::new(1);
     cluster.submit(count(1, "a"));
     cluster.fire(2, Timer::Work);
@@ -146,7 +146,7 @@ fn a_worker_that_died_with_the_coordinator_is_missed() {
 
 /// The response waits until the result is durable. After a crash in between, the client has no response, and the job continues.
 #[test]
-fn done_is_said_when_it_is_durable() {
+fn done_is_sent_when_it_is_durable() {
     let mut cluster = Cluster::new(1);
     let (caller, job) = cluster.submit(count(1, "a"));
     cluster.work(2);
@@ -203,7 +203,7 @@ fn a_reduce_is_not_begun_again_without_every_region() {
 
 /// "Any reduce task that has not already read the data from worker A will read the data from worker B."
 #[test]
-fn a_reader_is_told_where_the_regions_lie_now() {
+fn a_reader_learns_where_the_regions_lie_now() {
     let mut cluster = Cluster::with(Config { backup_after: None, ..config(3) });
     let job = cluster.submit(count(1, "a | b"));
     cluster.work(3);

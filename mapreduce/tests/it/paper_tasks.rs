@@ -33,7 +33,7 @@ fn words_are_counted() {
 #[test]
 fn words_are_found() {
     let job = TextJob { program: Program::InvertedIndex, ..count(1, "a b a / b | a") };
-    let found = |word: &str, places: &str| (word.to_owned(), places.to_owned());
+    let found = |word: &str, positions: &str| (word.to_owned(), positions.to_owned());
     assert_eq!(Cluster::new(2).run(1, job).outputs, [[found("a", "0:0 1:0"), found("b", "0:0 0:1")]]);
 }
 

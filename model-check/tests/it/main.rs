@@ -335,7 +335,7 @@ fn a_crash_may_lose_what_earlier_steps_wrote() {
 }
 
 #[test]
-fn what_clients_were_told_is_judged_in_every_state() {
+fn responses_are_checked_in_every_state() {
     let promise = Promise {
         name: "Each call counts once",
         judge: |calls| {

@@ -45,7 +45,7 @@ fn what_is_wrong_is_found_among_them_and_its_path_is_a_real_one() {
 }
 
 #[test]
-fn who_tells_nodes_apart_is_refused_and_told_why() {
+fn a_model_that_distinguishes_nodes_is_refused_with_the_reason() {
     let refused = |cluster: Cluster<Voter<true>, Leaders>| {
         cluster.check(SYMMETRIC, 1, &Limits::default(), &|_| true).expect_err("it is refused")
     };

@@ -2,7 +2,7 @@
 //! test are not repeated here.
 //!
 //! * `synod(n)` is a scripted cluster of single-decree Paxos.
-//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `with_leader_of` start with n1 as their leader.
 //! * `call(node, client, number, request)` submits a client's call at a node.
 //! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
 //! * `holds(value)` is the response to a read.
@@ -136,7 +136,7 @@ fn strangers_are_ignored() {
 
 /// A promise with votes in impossible slots is ignored.
 #[test]
-fn votes_outside_of_the_log_are_nonsense() {
+fn votes_outside_of_the_log_are_invalid() {
     let mut replicas = with_leader(3);
     settle(&mut replicas, 1);
     campaign(&mut replicas, 2);
@@ -181,26 +181,42 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
     with_quorums(4, 1).validate().expect("write to one, ask all");
     with_quorums(1, 4).validate().expect("write to all, ask one");
     let timeout = &many.election_timeout;
-    for (config, why) in [
-        (with_quorums(2, 2), "need not share a member"),
-        (with_quorums(1, 3), "need not share a member"),
-        (with_quorums(5, 1), "empty, or larger"),
-        (with_quorums(4, 0), "empty, or larger"),
-        (with_quorums(4, usize::MAX), "empty, or larger"),
-        (multi::Config { election_timeout: timeout.end..timeout.end, ..many.clone() }, "non-empty range"),
-        (multi::Config { heartbeat_interval: timeout.start, ..many.clone() }, "shorter than"),
-        (multi::Config { members: vec![], ..many.clone() }, "at least one member"),
-        (multi::Config { members: vec![n(1), n(1)], ..many.clone() }, "listed twice"),
-        (multi::Config { spares: vec![n(5), n(5)], ..many.clone() }, "a spare is listed twice"),
-        (multi::Config { window: 0, ..many.clone() }, "must be at least 1"),
-        (multi::Config { max_slots_per_message: 0, ..many.clone() }, "must be at least 1"),
-        (multi::Config { snapshot_every: 0, ..many.clone() }, "snapshot_every"),
+    let mut panics = Vec::new();
+    for config in [
+        with_quorums(2, 2),
+        with_quorums(1, 3),
+        with_quorums(5, 1),
+        with_quorums(4, 0),
+        with_quorums(4, usize::MAX),
+        multi::Config { election_timeout: timeout.end..timeout.end, ..many.clone() },
+        multi::Config { heartbeat_interval: timeout.start, ..many.clone() },
+        multi::Config { members: vec![], ..many.clone() },
+        multi::Config { members: vec![n(1), n(1)], ..many.clone() },
+        multi::Config { spares: vec![n(5), n(5)], ..many.clone() },
+        multi::Config { window: 0, ..many.clone() },
+        multi::Config { max_slots_per_message: 0, ..many.clone() },
+        multi::Config { snapshot_every: 0, ..many.clone() },
     ] {
-        let error = config.validate().expect_err(why).to_string();
+        let error = config.validate().expect_err("it cannot work").to_string();
         let message = boot_panic::<MultiPaxos<Store>>(&config);
-        assert!(error.contains(why) && message.contains(why), "{error}; {message}");
-        assert!(message.starts_with("a phase-1 and a phase-2 quorum intersect"), "{message}");
+        assert!(message.contains(&error), "{error}; {message}");
+        panics.push(message.to_owned());
     }
+    assert_snapshot!(panics.join("\n"), @"
+    a phase-1 and a phase-2 quorum intersect: a phase-1 quorum of 2 and a phase-2 quorum of 2 among 4 need not share a member, and then two values could be chosen: their sizes must add up to more than 4
+    a phase-1 and a phase-2 quorum intersect: a phase-1 quorum of 1 and a phase-2 quorum of 3 among 4 need not share a member, and then two values could be chosen: their sizes must add up to more than 4
+    a phase-1 and a phase-2 quorum intersect: a quorum of 5 is empty, or larger than the cluster
+    a phase-1 and a phase-2 quorum intersect: a quorum of 0 is empty, or larger than the cluster
+    a phase-1 and a phase-2 quorum intersect: a quorum of 18446744073709551615 is empty, or larger than the cluster
+    a phase-1 and a phase-2 quorum intersect: election_timeout must be a non-empty range, or proposers may duel forever
+    a phase-1 and a phase-2 quorum intersect: heartbeat_interval must be shorter than the shortest election timeout
+    a phase-1 and a phase-2 quorum intersect: a cluster needs at least one member
+    a phase-1 and a phase-2 quorum intersect: a member is listed twice: each has one vote
+    a phase-1 and a phase-2 quorum intersect: a spare is listed twice, or is a member already
+    a phase-1 and a phase-2 quorum intersect: window, max_slots_per_message and max_runs_in_flight must be at least 1
+    a phase-1 and a phase-2 quorum intersect: window, max_slots_per_message and max_runs_in_flight must be at least 1
+    a phase-1 and a phase-2 quorum intersect: snapshot_every must be at least 1
+    ");
 }
 
 /// Boots server 1, and returns its panic message.
@@ -215,17 +231,17 @@ fn boot_panic<N: Node>(config: &N::Config) -> String {
 proptest! {
     /// The largest window, and the largest message, overflow nothing.
     #[test]
-    fn knobs_at_the_end_of_all_numbers(window in 1..3usize, most in 1..3usize, runs in 1..3usize) {
+    fn knobs_at_the_end_of_all_numbers(window in 1..3usize, max in 1..3usize, runs in 1..3usize) {
         let huge = |size: usize| if size == 2 { usize::MAX } else { size };
         let config = multi::Config {
             window: huge(window),
-            max_slots_per_message: huge(most),
+            max_slots_per_message: huge(max),
             max_runs_in_flight: huge(runs),
             snapshot_every: huge(window),
-            kept_behind_snapshot: huge(most),
+            kept_behind_snapshot: huge(max),
             ..multi::Config::new((1..=3).map(n))
         };
-        let mut replicas = crate::servers::led_with(config);
+        let mut replicas = crate::servers::with_leader_of(config);
         prop_assert_eq!(ask(&mut replicas, 1, 1, 1, put(7, 1)), [Answer::Done(DONE)]);
     }
 }

@@ -13,6 +13,7 @@
 //! Citations refer to Lamport, *Paxos Made Simple* (2001).
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use insta::assert_snapshot;
 use synod_kv::{Command, Store};
 use synod_paxos::{
     Tally,
@@ -66,10 +67,11 @@ fn promise<N: Node, W: Observer<N> + Default>(cluster: &mut Cluster<N, W>, propo
 }
 
 #[track_caller]
-fn check_violates_agreement(message: &str, step: impl FnOnce()) {
+fn agreement_violation(step: impl FnOnce()) -> String {
     let panic = catch_unwind(AssertUnwindSafe(step)).expect_err("this step violates Agreement");
     let found = panic.downcast_ref::<String>().expect("a violation is told");
-    assert!(found.starts_with("Agreement") && found.contains(message), "{found}");
+    assert!(found.starts_with("Agreement"), "{found}");
+    found.lines().next().unwrap_or_default().to_owned()
 }
 
 /// n1 proposes 10 with the promise of n2.
@@ -125,12 +127,10 @@ fn second_value_for_a_slot<W: Watches>(keeps_its_vote: bool) -> impl FnOnce() {
 
 #[test]
 fn the_vote_that_chooses_a_second_value_violates_agreement() {
-    let message = "two values are chosen: a quorum voted for 10 in ballot 1.1, and one for 30 in ballot 1.3";
-    check_violates_agreement(message, second_value::<single::Watch<u32>>(true));
-    check_violates_agreement(message, second_value::<Checker>(true));
-    let message = "for slot 1, two values are chosen";
-    check_violates_agreement(message, second_value_for_a_slot::<multi::Watch<Store>>(true));
-    check_violates_agreement(message, second_value_for_a_slot::<Checker>(true));
+    assert_snapshot!(agreement_violation(second_value::<single::Watch<u32>>(true)), @"Agreement violated: two values are chosen: a quorum voted for 10 in ballot 1.1, and one for 30 in ballot 1.3");
+    assert_snapshot!(agreement_violation(second_value::<Checker>(true)), @"Agreement violated: two values are chosen: a quorum voted for 10 in ballot 1.1, and one for 30 in ballot 1.3");
+    assert_snapshot!(agreement_violation(second_value_for_a_slot::<multi::Watch<Store>>(true)), @"Agreement violated: for slot 1, two values are chosen: a quorum voted for call 1 of c1 in ballot 1.1, and one for call 1 of c2 in ballot 1.3");
+    assert_snapshot!(agreement_violation(second_value_for_a_slot::<Checker>(true)), @"Agreement violated: for slot 1, two values are chosen: a quorum voted for call 1 of c1 in ballot 1.1, and one for call 1 of c2 in ballot 1.3");
 }
 
 #[test]
@@ -144,22 +144,22 @@ fn a_vote_that_a_crash_took_back_has_chosen_nothing() {
 /// "A process never learns that a value has been chosen unless it actually has been." Here n1 is told of a vote that n2 never cast.
 #[test]
 fn to_learn_what_no_quorum_voted_for_violates_agreement() {
-    fn one_value<W: Observer<Paxos<u32>> + Default>() {
+    fn one_value<W: Observer<Paxos<u32>> + Default>() -> String {
         let mut cluster = propose::<W>();
         let forged = SingleMessage::Accepted { ballot: b(1, 1), value: 10 };
-        check_violates_agreement("n1 learned 10, for which no quorum", || cluster.hand(2, 1, forged));
+        agreement_violation(|| cluster.hand(2, 1, forged))
     }
-    fn a_slot<W: Watches>() {
+    fn a_slot<W: Watches>() -> String {
         let mut cluster = propose_for_a_slot::<W>();
         let vote =
             multi::Accepted { ballot: b(1, 1), first: multi::Slot(1), count: 1, round: 1, missing: None };
         let forged = MultiMessage::Accepted(vote);
-        check_violates_agreement("for slot 1, n1 learned", || cluster.hand(2, 1, forged));
+        agreement_violation(|| cluster.hand(2, 1, forged))
     }
-    one_value::<single::Watch<u32>>();
-    one_value::<Checker>();
-    a_slot::<multi::Watch<Store>>();
-    a_slot::<Checker>();
+    assert_snapshot!(one_value::<single::Watch<u32>>(), @"Agreement violated: n1 learned 10, for which no quorum has voted in one ballot");
+    assert_snapshot!(one_value::<Checker>(), @"Agreement violated: n1 learned 10, for which no quorum has voted in one ballot");
+    assert_snapshot!(a_slot::<multi::Watch<Store>>(), @"Agreement violated: for slot 1, n1 learned call 1 of c1, for which no quorum has voted in one ballot");
+    assert_snapshot!(a_slot::<Checker>(), @"Agreement violated: for slot 1, n1 learned call 1 of c1, for which no quorum has voted in one ballot");
 }
 
 /// Of five, n1 and n2 vote for 10. Then n3, n4 and n5 choose 50, and no server learns it. The promises for the next ballot of n1 report two

@@ -3,7 +3,7 @@
 //!
 //! `WINDOW` is α: a leader proposes at most that many slots beyond the chosen prefix of the log.
 //!
-//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `with_leader_of` start with n1 as their leader.
 //! * `call(node, client, number, request)` submits a client's call at a node.
 //! * `b(round, proposer)` is a ballot.
 //! * `hand(from, to, message)` injects a message.
@@ -16,7 +16,7 @@ use synod_paxos::multi::{self, MultiPaxosEvent, Promise, Schedule, Slot, Snapsho
 use synod_protocol::Answer;
 
 use crate::servers::{
-    DONE, MultiMessage, Replicas, Watches, accept, b, campaign, elect, led_with, n, put, settle,
+    DONE, MultiMessage, Replicas, Watches, accept, b, campaign, elect, n, put, settle, with_leader_of,
 };
 
 const WINDOW: u64 = 4;
@@ -27,7 +27,7 @@ fn config() -> multi::Config {
 
 /// n1 leads ballot 1.1, and n2 asks for promises of ballot 2.2.
 fn candidate() -> Replicas {
-    let mut replicas = led_with(config());
+    let mut replicas = with_leader_of(config());
     settle(&mut replicas, 1);
     campaign(&mut replicas, 2);
     replicas
@@ -95,7 +95,7 @@ fn proposals_out_of_the_window_are_ignored() {
         (Slot::LAST.0, 1, 0, false),
         (Slot::LAST.0, 1, Slot::LAST.0 - WINDOW - 1, false),
     ] {
-        let mut replicas = led_with(config());
+        let mut replicas = with_leader_of(config());
         let before = replicas.node(2).clone();
         replicas.hand(1, 2, accept(b(1, 1), first, values, chosen));
         let last = replicas.events().pop().expect("it is noted");
@@ -107,7 +107,7 @@ fn proposals_out_of_the_window_are_ignored() {
 /// A proposal that also lies about the chosen slots gets a vote. But nothing is executed, and a later leader ignores that vote.
 #[test]
 fn a_vote_in_the_last_slot_hinders_nobody() {
-    let mut replicas = led_with(config());
+    let mut replicas = with_leader_of(config());
     replicas.hand(1, 2, accept(b(1, 1), Slot::LAST.0, 1, Slot::LAST.0));
     replicas.hand(1, 3, accept(b(1, 1), Slot::LAST.0 - 1, 2, Slot::LAST.0 - 1));
     assert_eq!((replicas.node(2).last_voted(), replicas.node(3).last_voted()), (Slot::LAST, Slot::LAST));
@@ -126,7 +126,7 @@ fn a_vote_in_the_last_slot_hinders_nobody() {
 #[test]
 fn a_schedule_does_not_reach_beyond_the_window() {
     for (from, is_accepted) in [(Slot::LAST.0, false), (9 + WINDOW + 1, false), (9 + WINDOW, true)] {
-        let mut replicas = led_with(config());
+        let mut replicas = with_leader_of(config());
         let schedule = replicas.node(1).schedule();
         let image = replicas.node(1).replicated().image();
         let mut schedule = serde_json::to_value(schedule).expect("it is plain data");

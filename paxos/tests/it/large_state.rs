@@ -3,7 +3,7 @@
 //! `Server::shortened` gives the record that is written, and `Server::expanded` rebuilds the original from the acceptor's earlier state.
 //! `cut` is the last slot whose vote is compacted away.
 //!
-//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `with_leader_of` start with n1 as their leader.
 //! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
 //! * `b(round, proposer)` is a ballot.
 //! * `settle` runs a few heartbeat rounds of a leader.
@@ -15,7 +15,7 @@ use synod_kv::{Command, Store, Value as Stored};
 use synod_paxos::multi::{Accept, Acceptor, Config, MultiPaxos, Record, Slot, Timer, Value};
 use synod_protocol::{ClientId, Durable, Effect, Effects, Input, Node, Shared, StateMachine, Time};
 
-use crate::servers::{MultiMessage, Replicas, Request, ask, b, executed, led_with, members, n, settle};
+use crate::servers::{MultiMessage, Replicas, Request, ask, b, executed, members, n, settle, with_leader_of};
 
 type Server = MultiPaxos<Store>;
 
@@ -209,7 +209,7 @@ fn write(replicas: &mut Replicas, numbers: impl IntoIterator<Item = u64>) {
 }
 
 fn compacting(nodes: u32) -> Replicas {
-    led_with(Config { snapshot_every: 1, kept_behind_snapshot: 0, ..Config::new((1..=nodes).map(n)) })
+    with_leader_of(Config { snapshot_every: 1, kept_behind_snapshot: 0, ..Config::new((1..=nodes).map(n)) })
 }
 
 #[test]

@@ -2,7 +2,7 @@
 //!
 //! To cut a log is to replace its prefix by a snapshot. A weight is an approximate size in bytes.
 //!
-//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `with_leader_of` start with n1 as their leader.
 //! * `call(node, client, number, request)` submits a client's call at a node.
 //! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
 //! * `settle` runs a few heartbeat rounds of a leader.
@@ -11,7 +11,7 @@ use synod_kv::{Command, Value};
 use synod_paxos::multi::{Config, MultiPaxosEvent, Record, RoleName, Slot, Timer};
 use synod_protocol::weight;
 
-use crate::servers::{Replicas, ask, elect, executed, led_with, n, put, settle};
+use crate::servers::{Replicas, ask, elect, executed, n, put, settle, with_leader_of};
 
 fn compacting(nodes: u32) -> Config {
     Config { snapshot_every: 4, kept_behind_snapshot: 0, ..Config::new((1..=nodes).map(n)) }
@@ -38,7 +38,7 @@ fn snapshot_weights(replicas: &Replicas) -> Vec<usize> {
 
 #[test]
 fn snapshots_cost_a_few_times_the_state_however_it_grows() {
-    let mut replicas = led_with(compacting(1));
+    let mut replicas = with_leader_of(compacting(1));
     write(&mut replicas, 1..=1_000);
     let weights = snapshot_weights(&replicas);
     let state = weight(&replicas.node(1).replicated().image());
@@ -48,7 +48,7 @@ fn snapshots_cost_a_few_times_the_state_however_it_grows() {
 #[test]
 fn large_commands_bring_the_next_snapshot_sooner_and_a_restart_does_not() {
     let large = |bytes| Command::Put { key: 0, value: Value::Text("x".repeat(bytes)) }.into();
-    let mut replicas = led_with(compacting(1));
+    let mut replicas = with_leader_of(compacting(1));
     replicas.call(1, 2, 1, large(10_000));
     write(&mut replicas, 1..=20);
     replicas.crash(1);
@@ -62,7 +62,7 @@ fn large_commands_bring_the_next_snapshot_sooner_and_a_restart_does_not() {
 #[test]
 fn a_server_executes_a_long_log_in_pieces_and_votes_meanwhile() {
     let mut replicas =
-        led_with(Config { window: 8, max_slots_per_message: 8, ..Config::new((1..=3).map(n)) });
+        with_leader_of(Config { window: 8, max_slots_per_message: 8, ..Config::new((1..=3).map(n)) });
     write(&mut replicas, 1..=30);
     replicas.crash(2);
     replicas.crash(3);
@@ -83,7 +83,7 @@ fn a_server_executes_a_long_log_in_pieces_and_votes_meanwhile() {
 /// haraldng/omnipaxos PR 58: the new leader lacks what all others have compacted.
 #[test]
 fn a_candidate_that_lacks_what_was_cut_leads_with_all_of_it() {
-    let mut replicas = led_with(compacting(3));
+    let mut replicas = with_leader_of(compacting(3));
     replicas.isolate(3);
     write(&mut replicas, 1..=21);
     settle(&mut replicas, 1);
@@ -99,7 +99,7 @@ fn a_candidate_that_lacks_what_was_cut_leads_with_all_of_it() {
 fn a_server_that_was_helped_can_help_another() {
     for kept_behind_snapshot in [0, 3, 100] {
         let mut replicas =
-            led_with(Config { kept_behind_snapshot, max_slots_per_message: 3, ..compacting(5) });
+            with_leader_of(Config { kept_behind_snapshot, max_slots_per_message: 3, ..compacting(5) });
         replicas.isolate(4);
         replicas.isolate(5);
         write(&mut replicas, 1..=14);

@@ -1,6 +1,6 @@
 //! *Paxos Made Simple*, §3: a test per claim about the log, its leader and its holes.
 //!
-//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `with_leader_of` start with n1 as their leader.
 //! * `call(node, client, number, request)` submits a client's call at a node.
 //! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
 //! * `b(round, proposer)` is a ballot.
@@ -18,8 +18,8 @@ use synod_paxos::{
 use synod_protocol::{Answer, Message, Shared};
 
 use crate::servers::{
-    DONE, MultiMessage, accept, ask, b, campaign, elect, executed, led_with, n, on, put, replicas,
-    replicas_with, settle, vote, with_leader,
+    DONE, MultiMessage, accept, ask, b, campaign, elect, executed, n, on, put, replicas, replicas_with,
+    settle, vote, with_leader, with_leader_of,
 };
 
 /// "The leader … executes phase 1 of infinitely many instances by sending a single message": after that, a
@@ -127,7 +127,7 @@ fn slots_are_chosen_in_any_order_and_executed_in_theirs() {
 #[test]
 fn no_more_than_the_window_is_under_way() {
     let config = Config { window: 2, max_runs_in_flight: 100, ..Config::new((1..=3).map(n)) };
-    let mut replicas = led_with(config);
+    let mut replicas = with_leader_of(config);
     for client in 1..=5 {
         replicas.call(1, client, 1, put(1, 1));
     }
@@ -143,7 +143,7 @@ fn no_more_than_the_window_is_under_way() {
 #[test]
 fn commands_that_wait_share_a_message() {
     let config = Config { max_runs_in_flight: 1, ..Config::new((1..=3).map(n)) };
-    let mut replicas = led_with(config);
+    let mut replicas = with_leader_of(config);
     for client in 1..=5 {
         replicas.call(1, client, 1, put(1, 1));
     }
@@ -275,7 +275,7 @@ fn nobody_is_helped_against_a_leader_who_is_heard() {
 #[test]
 fn flexible_quorums_choose_with_few() {
     let quorums = QuorumSizes { phase_1: 3, phase_2: 2 };
-    let mut replicas = led_with(Config { quorums, ..Config::new((1..=4).map(n)) });
+    let mut replicas = with_leader_of(Config { quorums, ..Config::new((1..=4).map(n)) });
     replicas.isolate(3);
     replicas.isolate(4);
     assert_eq!(ask(&mut replicas, 1, 1, 1, put(1, 1)), [Answer::Done(DONE)]);
@@ -293,7 +293,7 @@ fn flexible_quorums_choose_with_few() {
 
 /// A server ignores or survives unknown senders, ballots of other proposers, and maximal numbers.
 #[test]
-fn nonsense_is_ignored() {
+fn bad_input_is_ignored() {
     let mut replicas = with_leader(3);
     ask(&mut replicas, 1, 1, 1, put(1, 1));
     settle(&mut replicas, 1);

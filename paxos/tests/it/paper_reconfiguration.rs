@@ -3,7 +3,7 @@
 //!
 //! `members(ids)` requests new acceptors. That takes effect α slots after the slot in which it is chosen.
 //!
-//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `with_leader_of` start with n1 as their leader.
 //! * `call(node, client, number, request)` submits a client's call at a node.
 //! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
 //! * `holds(value)` is the response to a read.
@@ -20,8 +20,8 @@ use synod_paxos::{
 use synod_protocol::Answer;
 
 use crate::servers::{
-    DONE, MultiMessage, Replicas, Request, Response, ask, b, campaign, elect, executed, get, holds, led_with,
-    members, n, on, put, replicas_with, settle,
+    DONE, MultiMessage, Replicas, Request, Response, ask, b, campaign, elect, executed, get, holds, members,
+    n, on, put, replicas_with, settle, with_leader_of,
 };
 
 const ALPHA: u64 = 3;
@@ -48,7 +48,7 @@ fn acceptors(replicas: &Replicas, id: u32) -> Vec<u32> {
 /// slots before it are decided by the former ones.
 #[test]
 fn it_takes_effect_alpha_slots_later() {
-    let mut replicas = led_with(config());
+    let mut replicas = with_leader_of(config());
     // 2 votes for nothing here: the former ones are 1 and 3, the new ones 1 and 4.
     replicas.crash(2);
     replicas.call(1, 1, 1, put(1, 1));
@@ -69,7 +69,7 @@ fn it_takes_effect_alpha_slots_later() {
 /// No call wants the slots up to i + α: no-ops take them, and the configuration comes soon.
 #[test]
 fn no_ops_take_the_slots_up_to_it() {
-    let mut replicas = led_with(Config { window: 40, max_slots_per_message: 16, ..config() });
+    let mut replicas = with_leader_of(Config { window: 40, max_slots_per_message: 16, ..config() });
     assert_eq!(ask(&mut replicas, 1, 1, 1, members(&[1, 2, 4])), [reconfigured(2, 41)]);
     assert_eq!(executed(&replicas)[0], 40);
     assert_eq!(acceptors(&replicas, 1), [1, 2, 4]);
@@ -80,7 +80,7 @@ fn no_ops_take_the_slots_up_to_it() {
 /// without it.
 #[test]
 fn a_server_that_is_down_is_replaced() {
-    let mut replicas = led_with(config());
+    let mut replicas = with_leader_of(config());
     replicas.crash(2);
     let change = replicas.call(1, 1, 1, members(&[1, 3, 4]));
     replicas.deliver();
@@ -104,7 +104,7 @@ fn a_server_that_is_down_is_replaced() {
 /// in the slots of the other.
 #[test]
 fn a_candidate_asks_quorums_of_all_configurations_of_its_window() {
-    let mut replicas = led_with(config());
+    let mut replicas = with_leader_of(config());
     replicas.call(1, 1, 1, members(&[1, 2, 4]));
     // 3 hears that this is chosen, with what is proposed next; no follower hears what is chosen then.
     for _ in 0..2 {
@@ -129,7 +129,7 @@ fn a_candidate_asks_quorums_of_all_configurations_of_its_window() {
 /// Nor would a quorum of the latest one tell it what was chosen in the slots before that takes effect.
 #[test]
 fn a_quorum_of_the_next_acceptors_alone_is_not_enough() {
-    let mut replicas = led_with(config());
+    let mut replicas = with_leader_of(config());
     replicas.call(1, 1, 1, members(&[1, 2, 4]));
     // 4 hears that this is chosen, with what is proposed next.
     for _ in 0..2 {
@@ -153,7 +153,7 @@ fn a_quorum_of_the_next_acceptors_alone_is_not_enough() {
 /// ballot, and what it had proposed goes on in that.
 #[test]
 fn a_leader_wins_over_the_next_acceptors() {
-    let mut replicas = led_with(config());
+    let mut replicas = with_leader_of(config());
     let before = replicas.node(1).promised();
     let call = replicas.call(1, 1, 1, put(1, 1));
     ask(&mut replicas, 1, 2, 1, members(&[3, 4, 5]));
@@ -172,7 +172,7 @@ fn a_leader_wins_over_the_next_acceptors() {
 /// have chosen, and they would vote for what it proposes.
 #[test]
 fn a_leader_that_cannot_win_over_the_next_acceptors_steps_down() {
-    let mut replicas = led_with(config());
+    let mut replicas = with_leader_of(config());
     replicas.isolate(2);
     ask(&mut replicas, 1, 1, 1, members(&[3, 4, 5]));
     settle(&mut replicas, 1);
@@ -207,7 +207,7 @@ fn a_leader_that_cannot_win_over_the_next_acceptors_steps_down() {
 /// A compacted log no longer has the reconfiguration, so the snapshot carries its outcome.
 #[test]
 fn a_snapshot_brings_the_configuration() {
-    let mut replicas = led_with(Config { snapshot_every: 4, kept_behind_snapshot: 0, ..config() });
+    let mut replicas = with_leader_of(Config { snapshot_every: 4, kept_behind_snapshot: 0, ..config() });
     replicas.isolate(3);
     ask(&mut replicas, 1, 1, 1, members(&[1, 2, 4]));
     for number in 1..=8 {
@@ -231,7 +231,7 @@ fn a_snapshot_brings_the_configuration() {
 /// A reconfiguration is a call like others: tried again it takes effect once, whatever came in between.
 #[test]
 fn a_wish_takes_effect_once() {
-    let mut replicas = led_with(config());
+    let mut replicas = with_leader_of(config());
     let change = replicas.call(1, 1, 1, members(&[1, 2, 4]));
     replicas.deliver();
     assert_eq!(ask(&mut replicas, 1, 2, 1, members(&[1, 2, 5])), [reconfigured(3, 4 + ALPHA)]);
@@ -250,7 +250,7 @@ fn a_wish_takes_effect_once() {
 /// An invalid reconfiguration is refused with a reason, and changes nothing.
 #[test]
 fn what_makes_no_sense_is_refused() {
-    let mut replicas = led_with(config());
+    let mut replicas = with_leader_of(config());
     let of = |ids: &[u32], phase_1, phase_2, after| {
         let quorums = QuorumSizes { phase_1, phase_2 };
         let members = ids.iter().copied().map(n).collect();
@@ -285,7 +285,7 @@ fn what_makes_no_sense_is_refused() {
 /// Flexible quorums come with a configuration: of four, three promise and two vote.
 #[test]
 fn quorum_sizes_are_a_part_of_it() {
-    let mut replicas = led_with(config());
+    let mut replicas = with_leader_of(config());
     let quorums = QuorumSizes { phase_1: 3, phase_2: 2 };
     let change = Reconfiguration { after: Some(1), members: (1..=4).map(n).collect(), quorums };
     ask(&mut replicas, 1, 1, 1, Request::Reconfigure(change));

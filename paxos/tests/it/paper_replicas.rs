@@ -1,6 +1,6 @@
 //! What a replicated state machine promises beside the order of its log: exactly-once calls, reads, snapshots.
 //!
-//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `led_with` start with n1 as their leader.
+//! * The Multi-Paxos clusters are scripted. Those from `with_leader` or `with_leader_of` start with n1 as their leader.
 //! * `call(node, client, number, request)` submits a client's call at a node.
 //! * `ask(cluster, node, client, number, request)` makes a call, delivers all messages, and returns the responses.
 //! * `holds(value)` is the response to a read.
@@ -12,8 +12,8 @@ use synod_paxos::multi::{Config, MultiPaxosEvent, Slot, Timer};
 use synod_protocol::{Answer, Caller, Time, by_hand::Envelope};
 
 use crate::servers::{
-    DONE, MultiMessage, NOTHING, Replicas, ask, campaign, elect, executed, get, holds, led_with, members, n,
-    on, put, settle, with_leader,
+    DONE, MultiMessage, NOTHING, Replicas, ask, campaign, elect, executed, get, holds, members, n, on, put,
+    settle, with_leader, with_leader_of,
 };
 
 /// A follower redirects clients to the leader.
@@ -137,7 +137,7 @@ fn frequent_snapshots() -> Config {
 /// A snapshot removes its slots from the log, except for the last few.
 #[test]
 fn a_snapshot_takes_the_place_of_the_log() {
-    let mut replicas = led_with(frequent_snapshots());
+    let mut replicas = with_leader_of(frequent_snapshots());
     for number in 1..=6 {
         ask(&mut replicas, 1, 1, number, put(number, 1));
     }
@@ -159,7 +159,7 @@ fn a_snapshot_takes_the_place_of_the_log() {
 
 /// n3 was cut off while ten puts were chosen.
 fn with_n3_behind(config: Config) -> Replicas {
-    let mut replicas = led_with(config);
+    let mut replicas = with_leader_of(config);
     replicas.isolate(3);
     for number in 1..=10 {
         ask(&mut replicas, 1, 1, number, put(number, 1));

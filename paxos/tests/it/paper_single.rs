@@ -44,7 +44,7 @@ fn a_lone_proposal_is_chosen() {
 
 /// "Only a single value is chosen", and a client that proposed another one learns the chosen one (§2.1).
 #[test]
-fn the_second_proposer_is_told_the_first_ones_value() {
+fn the_second_proposer_learns_the_first_ones_value() {
     let mut synod = synod(3);
     synod.call(1, 1, 1, 7);
     synod.deliver();
@@ -240,7 +240,7 @@ fn a_small_phase_2_quorum_is_enough_if_phase_1_has_more() {
 
 /// Unknown senders, ballots of other proposers, and maximal ballots are ignored or refused.
 #[test]
-fn nonsense_is_ignored() {
+fn bad_input_is_ignored() {
     let mut synod = synod(3);
     let nonsense = [
         (9, SingleMessage::Prepare { ballot: b(1, 9) }),

@@ -86,10 +86,10 @@ pub(crate) fn replicas_with(config: multi::Config) -> Replicas {
 
 /// Replicas of which node 1 leads, as all know.
 pub(crate) fn with_leader(nodes: u32) -> Replicas {
-    led_with(multi::Config::new((1..=nodes).map(n)))
+    with_leader_of(multi::Config::new((1..=nodes).map(n)))
 }
 
-pub(crate) fn led_with(config: multi::Config) -> Replicas {
+pub(crate) fn with_leader_of(config: multi::Config) -> Replicas {
     let mut replicas = replicas_with(config);
     elect(&mut replicas, 1);
     settle(&mut replicas, 1);

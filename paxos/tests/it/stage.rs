@@ -14,7 +14,8 @@ use synod_protocol::{
 };
 
 use crate::servers::{
-    Replicas, Request, Response, Synod, campaign, elect, get, led_with, members, n, put, settle, synod_of,
+    Replicas, Request, Response, Synod, campaign, elect, get, members, n, put, settle, synod_of,
+    with_leader_of,
 };
 
 /// Servers that choose one number.
@@ -46,7 +47,7 @@ impl Stage for ManySlots {
             config.spares = (nodes + 1..=nodes + spares).map(n).collect();
             config.window = 3;
         }
-        Some(ManySlots(led_with(config)))
+        Some(ManySlots(with_leader_of(config)))
     }
 
     fn act(&mut self, words: &[&str]) -> String {

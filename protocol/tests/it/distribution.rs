@@ -25,7 +25,7 @@ fn at(quantile: u32, draw: impl Fn(&mut Effects<Toy>) -> Duration) -> f64 {
 fn times_follow_the_inverse_of_their_distribution() {
     for quantile in (0..LAST).step_by(1_000_003).chain([LAST]) {
         let above = (f64::from(LAST - quantile) + 0.5) / f64::from(Choice::QUANTILES);
-        let is_near = |got: f64, due: f64| (got - due).abs() < 2e-6 + due * 1e-8;
+        let is_near = |got: f64, expected: f64| (got - expected).abs() < 2e-6 + expected * 1e-8;
         assert!(is_near(at(quantile, |out| out.exponential(10 * MS)), -10.0 * above.ln()), "{quantile}");
         let pareto = at(quantile, |out| out.pareto(2 * MS..5_000 * MS, 15));
         assert!(is_near(pareto, (2.0 * above.powf(-1.0 / 1.5)).min(5_000.0)), "{quantile}");

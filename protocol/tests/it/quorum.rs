@@ -68,7 +68,7 @@ proptest! {
         values in prop::collection::vec(0..5u64, 8),
     ) {
         let value = |node: NodeId| values[node.0 as usize];
-        let naive = (0..5).rev().find(|&least| system.reached(|node| value(node) >= least));
+        let naive = (0..5).rev().find(|&min| system.reached(|node| value(node) >= min));
         prop_assert_eq!(system.greatest_reached(value), naive);
     }
 

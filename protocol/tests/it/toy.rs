@@ -38,10 +38,10 @@ pub(crate) enum Defect {
     TwoRecordsAtBoot,
 }
 
-/// The durable state. `lives` counts boots. `digest` depends on the order of the values, so that a missing record changes it.
+/// The durable state. `boots` counts boots. `digest` depends on the order of the values, so that a missing record changes it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct Tally {
-    pub(crate) lives: u32,
+    pub(crate) boots: u32,
     pub(crate) count: u64,
     pub(crate) digest: u64,
     beats: Beats,
@@ -58,7 +58,7 @@ impl Durable for Tally {
     type Record = Record;
     fn apply(&mut self, record: &Record) {
         match record {
-            Record::Life => self.lives += 1,
+            Record::Life => self.boots += 1,
             Record::Value(value) => {
                 self.count += 1;
                 self.digest = self.digest.wrapping_mul(31).wrapping_add(*value);

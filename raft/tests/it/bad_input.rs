@@ -39,7 +39,7 @@ fn reply(round: u64, outcome: Outcome) -> Body<Command> {
 
 /// Messages from non-members or from the server itself, and messages that no correct member sends, are reported and ignored.
 #[test]
-fn nonsense_is_ignored() {
+fn bad_input_is_ignored() {
     let mut cluster = Cluster::with_leader(3);
     cluster.fire(2, Timer::LeaderContact);
     let matched = |index| Outcome::Matched { index: Index(index) };
@@ -180,17 +180,26 @@ fn a_server_does_not_start_with_a_configuration_that_makes_no_sense() {
     boot(1, &good);
     assert_snapshot!(catch_panic(|| boot(9, &good)).unwrap(), @"n9 must be a member of its own cluster, or a spare");
     let timeout = &good.election_timeout;
-    for (config, why) in [
-        (Config { members: vec![], ..good.clone() }, "at least one member"),
-        (Config { members: vec![n(1), n(1), n(2)], ..good.clone() }, "listed twice"),
-        (Config { election_timeout: timeout.end..timeout.end, ..good.clone() }, "non-empty range"),
-        (Config { heartbeat_interval: timeout.start, ..good.clone() }, "shorter than"),
-        (Config { max_appends_in_flight: 0, ..good.clone() }, "at least 1"),
+    let mut errors = Vec::new();
+    for config in [
+        Config { members: vec![], ..good.clone() },
+        Config { members: vec![n(1), n(1), n(2)], ..good.clone() },
+        Config { election_timeout: timeout.end..timeout.end, ..good.clone() },
+        Config { heartbeat_interval: timeout.start, ..good.clone() },
+        Config { max_appends_in_flight: 0, ..good.clone() },
     ] {
-        let error = config.validate().expect_err(why).to_string();
+        let error = config.validate().expect_err("it cannot work").to_string();
         let message = catch_panic(|| boot(1, &config)).expect("it does not start");
-        assert!(error.contains(why) && message.contains(why), "{error}; {message}");
+        assert!(message.contains(&error), "{error}; {message}");
+        errors.push(error);
     }
+    assert_snapshot!(errors.join("\n"), @"
+    a cluster needs at least one member
+    a member is listed twice: each has one vote
+    election_timeout must be a non-empty range, or split votes may repeat forever (§5.2)
+    heartbeat_interval must be shorter than the shortest election timeout (§5.6)
+    max_entries_per_append and max_appends_in_flight must be at least 1
+    ");
 }
 
 /// Returns the panic message, if there is a panic.

@@ -148,7 +148,7 @@ fn only_what_is_new_is_written() {
 
 /// If leaderCommit > commitIndex, set commitIndex = min(leaderCommit, index of last new entry). Figure 2
 #[test]
-fn a_follower_commits_only_what_it_was_told_of() {
+fn a_follower_commits_only_what_the_leader_has_sent() {
     let mut cluster = Cluster::new(3);
     // A tail of term 1 that the leader of term 2 never had.
     cluster.hand(1, 2, 1, append(0, 0, &[1, 1, 1, 1], 0));

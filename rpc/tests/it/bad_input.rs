@@ -4,6 +4,7 @@
 //! them to one node, and runs the given check on the node and its disk after each.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use proptest::{prelude::*, test_runner::RngSeed};
 use synod_protocol::{
     Caller, ClientId, Node, NodeId,
@@ -18,18 +19,27 @@ use crate::pair;
 #[test]
 fn bad_settings_are_refused_with_a_remedy() {
     let backwards = Duration::from_secs(2)..Duration::from_secs(1);
-    for (config, expected) in [
-        (Config { layers: 2, ..pair() }, "layers is 2: with 2 nodes, give 1 to 1"),
-        (Config { attempts: 0, ..pair() }, "attempts is 0"),
-        (Config { timeout: Duration::ZERO, ..pair() }, "timeout is 0ns: give a time above zero"),
-        (Config { service_time: Duration::MAX, ..pair() }, "below a day"),
-        (Config { rate_limit: Some(0), ..pair() }, "rate is zero"),
-        (Config { queue: Some(0), ..pair() }, "bound is zero"),
-        (Config { backoff: Some(Jitter::Full), backoff_waits: backwards, ..pair() }, "below its base"),
+    let mut errors = Vec::new();
+    for config in [
+        Config { layers: 2, ..pair() },
+        Config { attempts: 0, ..pair() },
+        Config { timeout: Duration::ZERO, ..pair() },
+        Config { service_time: Duration::MAX, ..pair() },
+        Config { rate_limit: Some(0), ..pair() },
+        Config { queue: Some(0), ..pair() },
+        Config { backoff: Some(Jitter::Full), backoff_waits: backwards, ..pair() },
     ] {
-        let why = config.validate().expect_err(expected);
-        assert!(why.contains(expected), "{why}");
+        errors.push(config.validate().expect_err("it cannot work"));
     }
+    assert_snapshot!(errors.join("\n"), @"
+    layers is 2: with 2 nodes, give 1 to 1
+    attempts is 0: with 2 nodes, give 1 to 4294967295
+    timeout is 0ns: give a time above zero and below a day
+    service_time is 18446744073709551615.999999999s: give a time above zero and below a day
+    the bucket's rate is zero: give a value above zero
+    the queue's bound is zero: give a value above zero
+    the backoff's cap of 1s is below its base: give a cap of at least 2s
+    ");
     assert_eq!(Config { attempts: u32::MAX, ..pair() }.validate(), Ok(()));
 }
 

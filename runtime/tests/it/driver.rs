@@ -38,8 +38,8 @@ impl Wire for Outbox {
     }
 }
 
-pub(crate) fn boot(id: u32, life: u64, recorder: Option<Recorder>) -> Boot {
-    Boot { id: NodeId(id), life, disk: 0, records: 0, seed: life, recorder }
+pub(crate) fn boot(id: u32, incarnation: u64, recorder: Option<Recorder>) -> Boot {
+    Boot { id: NodeId(id), life: incarnation, disk: 0, records: 0, seed: incarnation, recorder }
 }
 
 fn node_after_request() -> (Box<dyn Machine>, Outbox) {
@@ -68,10 +68,10 @@ fn outputs_wait_for_the_records_before_them_and_early_sends_do_not() {
 #[test]
 fn a_timer_fires_once_within_its_range() {
     let (mut node, mut outbox) = node_after_request();
-    let due = node.tick(Time(4_999_999), &mut outbox).expect("a timer is armed");
-    assert!((5_000_000..10_000_000).contains(&due.0), "{due:?}");
+    let deadline = node.tick(Time(4_999_999), &mut outbox).expect("a timer is armed");
+    assert!((5_000_000..10_000_000).contains(&deadline.0), "{deadline:?}");
     assert_eq!(node.status().view[2], 0);
-    assert_eq!((node.tick(due, &mut outbox), node.tick(Time(u64::MAX), &mut outbox)), (None, None));
+    assert_eq!((node.tick(deadline, &mut outbox), node.tick(Time(u64::MAX), &mut outbox)), (None, None));
     assert_eq!(node.status().view[2], 1);
 }
 

@@ -93,7 +93,7 @@ fn garbage_and_old_envelopes_of_a_peer_do_not_reach_the_node() {
 
 #[test]
 #[ignore = "slow"]
-fn a_client_is_told_the_leader_or_what_is_wrong_with_its_call() {
+fn a_client_learns_the_leader_or_what_is_wrong_with_its_call() {
     let config = config("client", false);
     let mut client = started(&config);
     run(async {

@@ -17,9 +17,9 @@ use crate::{
     folder,
 };
 
-/// Boots incarnation `life` of a toy node, `booted` seconds after 1970, with a recorder. For each request, the node sends n2 one message
+/// Boots this incarnation of a toy node, `booted` seconds after 1970, with a recorder. For each request, the node sends n2 one message
 /// *early*, without waiting for its disk.
-fn recorded(folder: &Path, id: u32, life: u64, booted: u64) -> Box<dyn Machine> {
+fn recorded(folder: &Path, id: u32, incarnation: u64, booted: u64) -> Box<dyn Machine> {
     let cluster = "test".into();
     let algorithm = "adder".into();
     let booted = UNIX_EPOCH + Duration::from_secs(booted);
@@ -29,12 +29,12 @@ fn recorded(folder: &Path, id: u32, life: u64, booted: u64) -> Box<dyn Machine> 
         nodes: 2,
         node_config: Json::Null,
         node: NodeId(id),
-        life,
+        life: incarnation,
         disk: 0,
         booted,
     };
     let recorder = Recorder::create(folder, &head).expect("the folder takes it");
-    booting().boot(boot(id, life, Some(recorder)), &mut Outbox::default())
+    booting().boot(boot(id, incarnation, Some(recorder)), &mut Outbox::default())
 }
 
 /// n1 sends a message early and is killed before its sync. n2 gets it, and its clock is ten seconds behind.

@@ -220,7 +220,7 @@ fn notices_of(fault: &str) -> Vec<(u32, u32, u64)> {
     let liveness = LivenessGoal { operations: 0, within: Duration::ZERO };
     assert_eq!(run(Config { liveness, ..config }, SOUND, &mut recording).violation, None);
     let notices =
-        heard(recording.steps()).into_iter().filter(|(.., said)| *said == CounterMessage::Reconnected);
+        heard(recording.steps()).into_iter().filter(|(.., message)| *message == CounterMessage::Reconnected);
     let mut notices: Vec<_> = notices.map(|(at, from, to, _)| (to.0, from.0, at.0 / 1_000_000_000)).collect();
     notices.sort_unstable();
     notices

@@ -113,20 +113,19 @@ fn a_configuration_is_printed_whole_and_read_back() {
 
 #[test]
 fn knobs_that_make_no_sense_are_refused_by_name() {
-    let refused = |change: fn(&mut Config), expected: &str| {
+    let refused = |change: fn(&mut Config)| {
         let mut config = Config::new(1);
         change(&mut config);
-        let error = config.check().expect_err(expected).to_string();
-        assert!(error.contains(expected), "{error}");
+        config.check().expect_err("it cannot work").to_string()
     };
-    refused(|c| c.nodes = 0, "nodes is 0");
-    refused(|c| c.nodes = 5_000, "at most 1000");
-    refused(|c| c.clients = 0, "clients is 0");
-    refused(|c| c.network.loss = 1.5, "network.loss is 1.5");
-    refused(|c| c.network.duplication = f64::NAN, "network.duplication");
-    refused(|c| c.clock.drift_ppm = 1_000_000, "clock.drift_ppm");
-    refused(|c| c.network.to_self = Duration::ZERO, "network.to_self");
-    refused(|c| c.client.try_for = Duration::ZERO, "client.try_for");
+    assert_snapshot!(refused(|c| c.nodes = 0), @"nodes is 0; it must be at least 1");
+    assert_snapshot!(refused(|c| c.nodes = 5_000), @"nodes is 5000; it may be at most 1000");
+    assert_snapshot!(refused(|c| c.clients = 0), @"clients is 0; it must be at least 1");
+    assert_snapshot!(refused(|c| c.network.loss = 1.5), @"network.loss is 1.5; a probability lies between 0 and 1");
+    assert_snapshot!(refused(|c| c.network.duplication = f64::NAN), @"network.duplication is NaN; a probability lies between 0 and 1");
+    assert_snapshot!(refused(|c| c.clock.drift_ppm = 1_000_000), @"clock.drift_ppm is 1000000; it may be at most 500000");
+    assert_snapshot!(refused(|c| c.network.to_self = Duration::ZERO), @"network.to_self can be shorter than a microsecond, so that time might stand still; make it longer");
+    assert_snapshot!(refused(|c| c.client.try_for = Duration::ZERO), @"client.try_for can be shorter than a microsecond, so that time might stand still; make it longer");
 }
 
 /// A run with such a configuration would need too much memory, or its times would overflow.

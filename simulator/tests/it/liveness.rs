@@ -52,7 +52,7 @@ fn the_core_is_up_and_whole_and_the_others_are_cut_off() {
 
 /// Clients stop, so that the nodes can finish what they had begun, and the run goes on until they have.
 #[test]
-fn what_healed_nodes_owe_is_settled_or_told() {
+fn what_healed_nodes_owe_is_settled_or_reported() {
     let config = short(2).with_faults(&Fault::DEFAULT);
     let owing = |owes: fn(&Ledger) -> Option<String>| simulation(config.clone(), ()).unsettled(owes).run();
     let settled = owing(|ledger| ledger.is_pending().then(|| "waits for a majority".to_owned()));

@@ -36,8 +36,8 @@ fn within(at: Time, window: &Range<u64>) -> bool {
 fn active_times(steps: &[Step<'static, Ledger>], window: Range<u64>) -> Vec<Time> {
     let is_active =
         |what: &StepKind<'_, Ledger>| matches!(what, StepKind::Handled { .. } | StepKind::Booted { .. });
-    let here = |step: &&Step<'_, Ledger>| step.place == Place::Node(N1) && within(step.at, &window);
-    steps.iter().filter(here).filter(|step| is_active(&step.what)).map(|step| step.at).collect()
+    let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(N1) && within(step.at, &window);
+    steps.iter().filter(is_at_node).filter(|step| is_active(&step.what)).map(|step| step.at).collect()
 }
 
 /// The state of n1.
@@ -139,8 +139,8 @@ fn a_node_boots_when_its_last_crash_is_over() {
 
 /// Returns how many fsyncs of n1 ended.
 fn syncs(steps: &[Step<'static, Ledger>], window: Range<u64>) -> usize {
-    let here = |step: &&Step<'_, Ledger>| step.place == Place::Node(N1) && within(step.at, &window);
-    steps.iter().filter(here).filter(|step| matches!(step.what, StepKind::Synced { .. })).count()
+    let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(N1) && within(step.at, &window);
+    steps.iter().filter(is_at_node).filter(|step| matches!(step.what, StepKind::Synced { .. })).count()
 }
 
 #[test]
@@ -274,16 +274,16 @@ fn in_ordinary_runs_nodes_are_paused_and_slow_as_announced() {
         }
         let steps = steps(config);
         for id in (1..=5).map(NodeId) {
-            let here = |step: &&Step<'_, Ledger>| step.place == Place::Node(id);
+            let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(id);
             let handled = |during: Range<usize>| -> Vec<Time> {
-                let handled = steps[during].iter().filter(here);
+                let handled = steps[during].iter().filter(is_at_node);
                 handled
                     .filter(|step| matches!(step.what, StepKind::Handled { .. }))
                     .map(|step| step.at)
                     .collect()
             };
             for during in fault_intervals(&steps, &format!("paused {id}")) {
-                let last = steps[..during.start].iter().rfind(here);
+                let last = steps[..during.start].iter().rfind(is_at_node);
                 down += u32::from(last.is_some_and(|step| matches!(step.what, StepKind::Crashed { .. })));
                 pauses += 1;
                 assert_eq!(handled(during), [], "seed {seed}: {id} is paused");

@@ -141,7 +141,7 @@ impl Node for Patient {
 }
 
 #[test]
-fn timers_end_with_the_life_that_armed_them() {
+fn timers_end_with_the_incarnation_that_armed_them() {
     let mut crashes = 0;
     let mut fired = 0;
     for seed in 0..20 {

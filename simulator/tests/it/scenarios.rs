@@ -8,6 +8,7 @@ use std::time::Duration;
 use insta::assert_snapshot;
 use synod_protocol::{Message, NodeId, Nodes, Place, Recording, Step, StepKind, Time, contract::Checker};
 use synod_simulator::{Action, Config, Delay, Fault, Moment, Predicates, Scenario, Shape, Vocabulary, Who};
+use synod_tests_child::labelled;
 
 use crate::toys::{Ledger, MS, Rules, announced, announcements, erased, heard, run, short, simulation};
 
@@ -51,8 +52,8 @@ fn a_rule_strikes_again_and_again_with_one_of_its_actions() {
     for pair in announced.windows(2) {
         let apart = pair[1].0 - pair[0].0;
         let heals = pair[1].1.starts_with("healed");
-        let due = if heals { MS(200)..MS(301) } else { MS(500)..MS(1_001) };
-        assert!(due.contains(&apart), "{pair:?}");
+        let expected = if heals { MS(200)..MS(301) } else { MS(500)..MS(1_001) };
+        assert!(expected.contains(&apart), "{pair:?}");
     }
 }
 
@@ -162,8 +163,8 @@ fn after_the_heal_nothing_strikes_and_all_are_up() {
         }
         let ended = steps.iter().filter(|step| matches!(step.what, StepKind::Ended { .. })).count();
         let handles = |id| {
-            let here = |step: &&Step<'_, Ledger>| step.place == Place::Node(id) && step.at > settled;
-            after.iter().find(here).is_some()
+            let is_at_node = |step: &&Step<'_, Ledger>| step.place == Place::Node(id) && step.at > settled;
+            after.iter().find(is_at_node).is_some()
         };
         assert!((1..=5).map(NodeId).filter(|&id| handles(id)).count() >= 5 - ended, "seed {seed}");
     }
@@ -219,69 +220,76 @@ fn only_the_kind_that_is_named_is_lost() {
 fn errors_name_the_line_and_what_would_be_right() {
     let vocabulary = Vocabulary { predicates: &["holds_three", "is_sad"], kinds: &["Store"] };
     let rule = "name = \"x\"\n\n[[rule]]\nevery = \"1s\"\npick = [\n  { do = \"crash\", lasts = \"1s\" },\n";
-    let refused = |text: &str, line, expected: &str| {
+    let refused = |text: &str, line| {
         let error = Scenario::read(text, vocabulary).expect_err(text);
-        assert!(error.line == line && error.what.contains(expected), "{text}\n{error}");
+        assert_eq!(error.line, line, "{text}\n{error}");
+        error.what
     };
-    for (action, expected) in [
-        (
-            r#"do = "flood", lasts = "1s""#,
-            "no injectable fault \"flood\"; valid names: partition, one-way, crash",
-        ),
-        (r#"do = "loss", lasts = "1s""#, "no injectable fault \"loss\""),
-        (r#"do = "crash", last = "1s""#, "no field \"last\"; valid names: do, who, lasts"),
-        (r#"do = "crash""#, "\"lasts\" is missing"),
-        (r#"do = "crash", lasts = "soon""#, "\"soon\" is not a duration; write \"500ms\""),
-        (r#"do = "crash", lasts = "9s..1s""#, "is not a duration"),
-        (r#"do = "crash", lasts = 5"#, "expected a string, found integer"),
-        (r#"do = "crash", who = "me", lasts = "1s""#, "valid names: any, favourite, leader, it"),
-        (r#"do = "partition", shape = "star", lasts = "1s""#, "valid names: halves, one, ring, bridge"),
-        (r#"do = "crash", shape = "ring", lasts = "1s""#, "crash has no shape; partition, flapping has"),
-        (r#"do = "filter", kind = "Stor", lasts = "1s""#, "no kind of message \"Stor\"; valid names: Store"),
+    let mut errors = Vec::new();
+    for action in [
+        r#"do = "flood", lasts = "1s""#,
+        r#"do = "loss", lasts = "1s""#,
+        r#"do = "crash", last = "1s""#,
+        r#"do = "crash""#,
+        r#"do = "crash", lasts = "soon""#,
+        r#"do = "crash", lasts = "9s..1s""#,
+        r#"do = "crash", lasts = 5"#,
+        r#"do = "crash", who = "me", lasts = "1s""#,
+        r#"do = "partition", shape = "star", lasts = "1s""#,
+        r#"do = "crash", shape = "ring", lasts = "1s""#,
+        r#"do = "filter", kind = "Stor", lasts = "1s""#,
     ] {
-        refused(&format!("{rule}  {{ {action} }},\n]"), 7, expected);
+        errors.push(refused(&format!("{rule}  {{ {action} }},\n]"), 7));
     }
+    assert_snapshot!(errors.join("\n"), @r#"
+    there is no injectable fault "flood"; valid names: partition, one-way, crash, disk, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, clog, filter, flapping, wipe, disconnect
+    there is no injectable fault "loss"; valid names: partition, one-way, crash, disk, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, clog, filter, flapping, wipe, disconnect
+    there is no field "last"; valid names: do, who, lasts, shape, kind, link
+    "lasts" is missing
+    "soon" is not a duration; write "500ms", "2s" or "2s..10s"
+    "9s..1s" is not a duration; write "500ms", "2s" or "2s..10s"
+    expected a string, found integer
+    there is no "who" "me"; valid names: any, favourite, leader, it, minority, majority, all, follower, n1, n2, …, or a list
+    there is no shape "star"; valid names: halves, one, ring, bridge
+    crash has no shape; partition, flapping has
+    there is no kind of message "Stor"; valid names: Store
+    "#);
     let mad = format!("{rule}]\n\n[[rule]]\nwhen = \"is_mad\"\npause = \"1s\"\npick = []\n");
-    refused(&mad, 10, "no predicate \"is_mad\"; valid names: holds_three, is_sad");
-    refused(&format!("{rule}]\n\n[[rule]]\nwhen = \"is_sad\"\npick = []\n"), 9, "\"when\" needs \"pause\"");
-    refused(&format!("{rule}]\nat = \"1s\"\n"), 3, "one of \"every\", \"at\"");
-    refused(&(rule.replace("lasts", "who = \"it\", lasts") + "]\n"), 3, "this rule has no \"when\"");
-    for (text, line, expected) in [
-        ("heal_at = \"120%\"\n", 1, "is not a share; write \"80%\""),
-        ("\nfaults = [\"loss\", \"rain\"]\n", 2, "no fault class \"rain\"; valid names: loss"),
-        (
-            "name = \"x\"\nrules = []\n",
-            2,
-            "no field \"rules\"; valid names: name, faults, heal_at, config, rule",
-        ),
-        ("name = \"x\"\n\nheal_at 80\n", 3, ""),
-        (
-            "[config]\nnodes = 3\nnetwork.los = 0.1\n",
-            3,
-            "no setting \"network.los\"; did you mean network.loss?",
-        ),
-        (
-            "[config.disk]\n\ntorn = \"often\"\n",
-            3,
-            "disk.torn cannot be \"often\"; write a share: 0.1, or 10%",
-        ),
-        ("[config]\ntorn = 1\n", 2, "no setting \"torn\"; did you mean disk.torn?"),
-        ("[config]\nweather = 1\n", 2, "no setting \"weather\"; valid names: nodes, clients, "),
-        ("[config]\nnodes = [3]\n", 2, "expected a setting, found array"),
-        ("config = 3\n", 1, "expected a table"),
-        (
-            "[config.nemesis]\ncrash = \"2s\"\n",
-            2,
-            "nemesis.crash cannot be \"2s\"; write none, or \"every 2s..10s for 500ms..3s\"",
-        ),
-        (
-            "[[rule]]\nevery = \"0s\"\npick = [{ do = \"crash\", lasts = \"1s\" }]\n",
-            1,
-            "at least a microsecond",
-        ),
+    assert_snapshot!(refused(&mad, 10), @r#"there is no predicate "is_mad"; valid names: holds_three, is_sad"#);
+    assert_snapshot!(refused(&format!("{rule}]\n\n[[rule]]\nwhen = \"is_sad\"\npick = []\n"), 9), @r#""when" needs "pause" beside it: how long until it may fire again, "5s..10s""#);
+    assert_snapshot!(refused(&format!("{rule}]\nat = \"1s\"\n"), 3), @r#"a rule needs one of "every", "at", or "when" with "pause""#);
+    assert_snapshot!(refused(&(rule.replace("lasts", "who = \"it\", lasts") + "]\n"), 3), @r#""it" is the node for which a predicate holds; this rule has no "when""#);
+    let mut errors = Vec::new();
+    for (text, line) in [
+        ("heal_at = \"120%\"\n", 1),
+        ("\nfaults = [\"loss\", \"rain\"]\n", 2),
+        ("name = \"x\"\nrules = []\n", 2),
+        ("name = \"x\"\n\nheal_at 80\n", 3),
+        ("[config]\nnodes = 3\nnetwork.los = 0.1\n", 3),
+        ("[config.disk]\n\ntorn = \"often\"\n", 3),
+        ("[config]\ntorn = 1\n", 2),
+        ("[config]\nweather = 1\n", 2),
+        ("[config]\nnodes = [3]\n", 2),
+        ("config = 3\n", 1),
+        ("[config.nemesis]\ncrash = \"2s\"\n", 2),
+        ("[[rule]]\nevery = \"0s\"\npick = [{ do = \"crash\", lasts = \"1s\" }]\n", 1),
     ] {
-        refused(text, line, expected);
+        errors.push(refused(text, line));
     }
+    assert_snapshot!(errors.join("\n"), @r#"
+    "120%" is not a share; write "80%"
+    there is no fault class "rain"; valid names: loss, duplication, delay, partition, one-way, crash, disk, clock, torn, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe, disconnect
+    there is no field "rules"; valid names: name, faults, heal_at, config, rule, call, require
+    key with no value, expected `=`
+    there is no setting "network.los"; did you mean network.loss?
+    disk.torn cannot be "often"; write a share: 0.1, or 10%
+    there is no setting "torn"; did you mean disk.torn?
+    there is no setting "weather"; valid names: nodes, clients, operations, safety, max_steps, liveness.operations, liveness.within, liveness.overtime, liveness.promise, require.max_outage, require.stable_leader, client.rate, client.think, client.try_for, client.back_off, client.give_up_after, client.keeps_id, network.delay, network.to_self, network.loss, network.duplication, network.bandwidth, network.flap, network.priorities, disk.sync, disk.slow_sync, disk.torn, disk.checksums, disk.damaged_at_most, clock.drift_ppm, clock.offset, clock.jump, clock.strobe, process.slow_step, process.loop_up, process.loop_down, nemesis.at_favourite, nemesis.partition, nemesis.one-way, nemesis.crash, nemesis.disk, nemesis.failed-sync, nemesis.full-disk, nemesis.bit-rot, nemesis.latent-error, nemesis.misdirection, nemesis.crash-loop, nemesis.pause, nemesis.slow-node, nemesis.clock-jump, nemesis.clock-strobe, nemesis.clog, nemesis.filter, nemesis.flapping, nemesis.wipe, nemesis.disconnect, nemesis.power-failure
+    expected a setting, found array
+    expected a table, found integer
+    nemesis.crash cannot be "2s"; write none, or "every 2s..10s for 500ms..3s"
+    a rule needs a pause of at least a microsecond, and at least one action
+    "#);
 }
 
 #[test]
@@ -299,20 +307,17 @@ fn a_scenario_is_part_of_the_configuration() {
     let config = Config::new(1).with_scenario(scenario.faults(&[Fault::Loss]));
     let json = serde_json::to_string(&config).expect("JSON");
     assert_eq!(serde_json::from_str::<Config>(&json).expect("a configuration"), config);
-    assert!(
-        config.network.loss > 0.0 && config.to_string().contains(": crash of the matching node for 1ms..1ms")
-    );
+    assert!(config.network.loss > 0.0);
+    assert_snapshot!(labelled(&config.to_string(), "scenario.rule.1"), @r#"scenario.rule.1 = Holds { predicate: "x", pause: 1ms..2ms }: crash of the matching node for 1ms..1ms"#);
     let loss = Scenario::new("").every(MS(1)..MS(1), [Action::new(Fault::Loss, MS(1)..MS(1))]);
-    let refused = |scenario: Scenario, expected: &str| {
-        let error = Config::new(1).with_scenario(scenario).check().expect_err(expected).to_string();
-        assert!(error.contains(expected), "{error}");
-    };
-    refused(loss, "a continuous fault and cannot be scheduled");
+    let refused =
+        |scenario: Scenario| Config::new(1).with_scenario(scenario).check().expect_err("it cannot work");
+    assert_snapshot!(refused(loss), @"nemesis.strikes has loss, which is a continuous fault and cannot be scheduled");
     let crash = |who| [Action::new(Fault::Crash, MS(1)..MS(1)).who(who)];
-    refused(Scenario::new("").every(MS(1)..MS(1), crash(Who::It)), "has no predicate");
-    refused(Scenario::new("").every(MS(1)..MS(1), crash(Who::Node(NodeId(9)))), "n1 to n5");
-    refused(Scenario::new("").every(MS(0)..MS(1), crash(Who::Any)), "pause of a rule");
-    refused(Scenario::new("").every(MS(1)..MS(1), []), "number of actions");
+    assert_snapshot!(refused(Scenario::new("").every(MS(1)..MS(1), crash(Who::It))), @r#"rule 1 of the scenario targets "it", but has no predicate that selects a node; write when = "…", or name a node"#);
+    assert_snapshot!(refused(Scenario::new("").every(MS(1)..MS(1), crash(Who::Node(NodeId(9))))), @"rule 1 of the scenario targets n9, and the nodes are n1 to n5; name one of them, or have more nodes (nodes)");
+    assert_snapshot!(refused(Scenario::new("").every(MS(0)..MS(1), crash(Who::Any))), @"the pause of a rule can be shorter than a microsecond, so that time might stand still; make it longer");
+    assert_snapshot!(refused(Scenario::new("").every(MS(1)..MS(1), [])), @"the number of actions of a rule is 0; it must be at least 1");
 }
 
 #[test]
@@ -322,28 +327,23 @@ fn a_moment_that_never_comes_is_refused_with_what_would_help() {
     let check = |scenario: Scenario| config(1, scenario).check().map_err(|error| error.to_string());
     // The faults end after 20 s.
     let at = |moment| Scenario::new("").every(s(1)..s(2), crash()).at(moment, crash());
-    for (scenario, expected) in [
-        (
-            at(Moment::After(s(300))),
-            "rule 2 of the scenario fires at 300s, and no fault is injected after 20s; write a share",
-        ),
-        (at(Moment::Share(1.0)), "rule 2 of the scenario fires at 20s"),
-        (
-            at(Moment::Share(0.6)).heal_at(Moment::Share(0.5)),
-            "fires at 12s, and heal_at ends all faults at 10s; inject it earlier",
-        ),
-        (
-            at(Moment::Share(0.5)).heal_at(Moment::Share(0.5)),
-            "fires at 10s, and heal_at ends all faults at 10s; inject it earlier",
-        ),
-        (
-            at(Moment::After(s(9))).heal_at(Moment::After(s(45))),
-            "heal_at of the scenario is 45s, and the faults end by themselves after 20s",
-        ),
+    let mut errors = Vec::new();
+    for scenario in [
+        at(Moment::After(s(300))),
+        at(Moment::Share(1.0)),
+        at(Moment::Share(0.6)).heal_at(Moment::Share(0.5)),
+        at(Moment::Share(0.5)).heal_at(Moment::Share(0.5)),
+        at(Moment::After(s(9))).heal_at(Moment::After(s(45))),
     ] {
-        let error = check(scenario).expect_err(expected);
-        assert!(error.contains(expected), "{error}");
+        errors.push(check(scenario).expect_err("the moment never comes"));
     }
+    assert_snapshot!(errors.join("\n"), @r#"
+    rule 2 of the scenario fires at 300s, and no fault is injected after 20s; write a share of the time (at = "50%"), or make the run longer (safety)
+    rule 2 of the scenario fires at 20s, and no fault is injected after 20s; write a share of the time (at = "50%"), or make the run longer (safety)
+    rule 2 of the scenario fires at 12s, and heal_at ends all faults at 10s; inject it earlier, or heal later
+    rule 2 of the scenario fires at 10s, and heal_at ends all faults at 10s; inject it earlier, or heal later
+    heal_at of the scenario is 45s, and the faults end by themselves after 20s; write a share of the time (heal_at = "80%"), leave it out, or make the run longer (safety)
+    "#);
     for scenario in [
         at(Moment::After(s(19))),
         at(Moment::Share(f64::NAN)),

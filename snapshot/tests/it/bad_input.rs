@@ -54,23 +54,29 @@ fn a_message_that_no_member_can_have_sent_is_refused_and_changes_nothing() {
     let marker = |snapshot, white| Body::<Bank>::Marker { snapshot, white };
     let part = Part { state: Bank { balance: 1 }, channels: [].into() };
     // In the ring, n2 has a channel only from n1, and only n1 collects parts. A marker with a count belongs to the variant with colours.
-    for (from, body, reason) in [
-        (9, marker(1, None), "n9 is no member"),
-        (3, marker(1, None), "no channel from n3"),
-        (1, marker(1, Some(0)), "another setting of marks"),
-        (1, marker(u64::MAX, None), "cannot have begun"),
-        (1, Body::Part { snapshot: 1, part }, "collects no parts"),
+    let mut reasons = Vec::new();
+    for (from, body) in [
+        (9, marker(1, None)),
+        (3, marker(1, None)),
+        (1, marker(1, Some(0))),
+        (1, marker(u64::MAX, None)),
+        (1, Body::Part { snapshot: 1, part }),
     ] {
         let mut ring = group::<Bank>(Config { channels: Channels::Ring, ..config(3) });
         let before = ring.node(2).clone();
         ring.hand(from, 2, Packet::Data { number: 1, body });
         let events = ring.events();
-        assert!(
-            matches!(&events[..], [(2, SnapshotEvent::Refused { why, .. })] if why.contains(reason)),
-            "{events:?}"
-        );
+        let [(2, SnapshotEvent::Refused { why, .. })] = &events[..] else { panic!("{events:?}") };
+        reasons.push(why.to_string());
         assert_eq!(*ring.node(2), before);
     }
+    assert_snapshot!(reasons.join("\n"), @"
+    n9 is no member
+    there is no channel from n3
+    n1 has another setting of marks
+    snapshot 18446744073709551615 cannot have begun
+    this process collects no parts
+    ");
 }
 
 /// A kind of input, a sender, and three numbers that are small or huge.

@@ -7,6 +7,7 @@ use std::{fs, ops::Bound};
 use insta::assert_snapshot;
 use synod_storage::{Batch, Compaction, Error, Filters, Folder, Options, Tree};
 use synod_storage_crash::{Fault, Rng};
+use synod_tests_child::redacted;
 
 use crate::support::{format_scan, scratch, simulated, tiny};
 
@@ -205,7 +206,7 @@ fn a_real_folder_is_locked_and_keeps_files_of_others() -> Outcome {
     let path = scratch("locked");
     let mut tree = Tree::open(&path, Options::default())?;
     let error = Tree::open(&path, tiny()).expect_err("the folder is locked").to_string();
-    assert!(error.ends_with("because its tree is already open"), "{error}");
+    assert_snapshot!(redacted(&error), @"[dir]/locked: operation would block; the folder is locked, because its tree is already open");
     let others = ["notes.txt", "7.wal", "20240101.log", "000001.wal.copy"].map(|name| path.join(name));
     others.iter().for_each(|other| fs::write(other, "mine").expect("the folder is writable"));
     // This value is larger than the buffers of the log, of a table, and of a read.

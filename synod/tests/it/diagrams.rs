@@ -4,12 +4,14 @@
 //! none (`FENCED`, `NONE`): `ASSERTS` panics on a `Copied` message, and `MUTE` never answers. A `Subject` is a table of type-erased
 //! functions for one algorithm. A counterexample's `Course` is either a list of actions or a timed configuration, and `rows.telling(n)`
 //! renders a diagram shortened to about n rows, after a header line.
+use insta::assert_snapshot;
 use synod::{
     Counterexample, Simulated, Subject,
     counterexample::{Course, MOST_ROWS, nothing, replay::Until},
     draw::{Overrides, draw},
     testing::Sweep,
 };
+use synod_tests_child::labelled;
 
 use crate::{
     fenced::{FENCED, Fenced, NO_FENCE, NO_LEASE, READS_DO_NOT_FENCE},
@@ -102,7 +104,7 @@ fn a_cluster_that_never_served_is_shown_from_its_beginning() {
 fn a_node_that_loses_an_unsynced_record_is_named() {
     let found = read::<Fenced<FENCED>>(include_str!("fenced/falling_fence.replay.jsonl"));
     let text = render::<Fenced<FENCED>>(&found);
-    assert!(text.contains("note: the crash of n2 loses a record that was not yet fsynced"), "{text}");
+    assert_snapshot!(labelled(&text, "note:").split('.').next().expect("it has a sentence"), @"note: the crash of n2 loses a record that was not yet fsynced");
     let of_clients = read::<Fenced<NO_FENCE>>(include_str!("fenced/no_fence.replay.jsonl"));
     assert!(!render::<Fenced<NO_FENCE>>(&of_clients).contains("note: "));
 }

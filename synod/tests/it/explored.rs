@@ -27,10 +27,7 @@ fn read_and_write() -> Vec<Vec<abd::Ask>> {
 fn a_right_register_passes_and_says_what_was_not_tried() {
     let note = explored::<Abd>("requests=2", read_and_write(), &crate::test("right"), LITTLE);
     let note = note.expect("nothing is wrong").expect("there are half a million states");
-    crate::assert_says(
-        &note,
-        &["cargo test right", "exhaustive to depth ", "random walks (400", "states: \"requests=1\""],
-    );
+    assert_snapshot!(note, @r#"cargo test right: no violation found; the search is incomplete: exhaustive to depth 9 (5109 states), then random walks (400000 steps). A smaller budget can be searched exhaustively, in 589 states: "requests=1""#);
     let all = explored::<Abd>("requests=1", read_and_write(), &crate::test("right"), LITTLE);
     assert_eq!(all, Ok(None), "everything was tried");
 }

@@ -7,6 +7,7 @@ use std::{fs, path::PathBuf};
 
 use insta::assert_snapshot;
 use synod::testing::{Sweep, Test};
+use synod_tests_child::redacted;
 
 use crate::toy::{NONE, STALE, Toy};
 
@@ -59,17 +60,24 @@ fn an_unreadable_failure_whose_seed_holds_fails_and_says_what_to_do() {
 
     change(&file, "\"Get\"", "\"Fetch\"");
     let report = fixed.run(0..1).expect_err("nobody can try it");
-    crate::assert_says(
-        &report,
-        &["unknown variant `Fetch`", "line ", "#[serde(alias", "delete the file", "it-seed-"],
-    );
+    assert_snapshot!(redacted(&report), @r#"
+    [dir]/it-seed-0.replay.jsonl has a failure of this test, and cannot be read any more:
+      line 3 is neither an action of this algorithm nor a deviation of a run (unknown variant `Fetch`, expected `Get` or `Put`); was it edited, or written by another version?
+
+    Seed 0, with which it was found, passes now, but may no longer give the same run. It is therefore unknown whether that failure is gone. Was something renamed? Write the new name into the file, or put `#[serde(alias = "…")]` with the old name where it was renamed. Otherwise delete the file.
+    "#);
     change(&file, "\"Fetch\"", "\"Get\"");
     assert_eq!(fixed.run(0..1), Ok(()), "somebody wrote the new name into it");
 
     // A file that lost its end was damaged, and not edited.
     let text = fs::read_to_string(&file).expect("it can be read");
     fs::write(&file, &text[..text.len() / 2]).expect("it can be written");
-    assert!(fixed.run(0..1).is_err_and(|report| report.contains("cannot be read any more")));
+    assert_snapshot!(redacted(&fixed.run(0..1).expect_err("the file is cut off")), @r#"
+    [dir]/it-seed-0.replay.jsonl has a failure of this test, and cannot be read any more:
+      the file ends after line 4 without an end marker: it was cut short. Copy it again, or sweep its seed again
+
+    Seed 0, with which it was found, passes now, but may no longer give the same run. It is therefore unknown whether that failure is gone. Was something renamed? Write the new name into the file, or put `#[serde(alias = "…")]` with the old name where it was renamed. Otherwise delete the file.
+    "#);
 }
 
 #[test]

@@ -210,7 +210,8 @@ fn who_asks_again_in_vain_is_counted_and_not_drawn() {
     }
     let lines = diagram.rows.telling(10).join("\n");
     assert!(lines.contains("c1 asks: Acquire") && lines.contains("c2 asks: Acquire"), "{lines}");
-    assert!(lines.contains("… 3 steps of routine traffic") && !lines.contains("again"), "{lines}");
+    assert!(!lines.contains("again"), "{lines}");
+    assert_snapshot!(lines.split(['…', '\u{1b}']).find(|text| text.starts_with(" 3 ")).expect("three are counted").trim(), @"3 steps of routine traffic");
 }
 
 #[test]

@@ -58,20 +58,20 @@ fn budget(text: &str) -> Budget {
 }
 
 #[track_caller]
-fn fails<T: std::fmt::Debug>(result: Result<T, String>, expected: &str) {
-    let report = result.expect_err(expected);
-    assert!(report.contains(expected), "{report}");
+fn headline<T: std::fmt::Debug>(result: Result<T, String>) -> String {
+    let report = result.expect_err("it fails");
+    report.lines().find(|line| line.starts_with('✗')).unwrap_or(&report).to_owned()
 }
 
 #[test]
 fn a_sweep_follows_its_options() {
     let sweep = || Sweep::of::<Three>(test("options")).nodes(3).faults(&[Fault::Loss]);
     assert_eq!(sweep().clients(2).operations(10).duration(Duration::from_millis(1_500)).run(0..10), Ok(()));
-    fails(sweep().nodes(4).run(0..1), "Small violated: n4 is up");
-    fails(sweep().faults(&[Fault::Crash]).run(0..20), "Up violated: n1 is down");
-    fails(sweep().nodes(0).run(0..1), "nodes=0");
-    fails(sweep().set("nodez", 3).run(0..1), "nodez=3");
-    fails(sweep().set("node.batch", 3).run(0..1), "node.batch=3");
+    assert_snapshot!(headline(sweep().nodes(4).run(0..1)), @"✗ seed 0: Small violated: n4 is up");
+    assert_snapshot!(headline(sweep().faults(&[Fault::Crash]).run(0..20)), @"✗ seed 1: Up violated: n1 is down");
+    assert_snapshot!(headline(sweep().nodes(0).run(0..1)), @"nodes=0: three needs 1 nodes at least");
+    assert_snapshot!(headline(sweep().set("nodez", 3).run(0..1)), @r#"nodez=3: there is no setting "nodez"; did you mean nodes?"#);
+    assert_snapshot!(headline(sweep().set("node.batch", 3).run(0..1)), @r#"--set node.batch=3: a node has no setting "batch" there; there are"#);
 }
 
 #[test]
@@ -79,16 +79,13 @@ fn a_model_check_follows_its_options() {
     let check = |text| ModelCheck::<Three>::new(budget(text));
     assert_eq!(check("requests=1").client([Ask::Put(7)]).run(), Ok(None));
     let incomplete = check("requests=2,timers=1").client([Ask::Put(7), Ask::Put(8)]).max_states(5).run();
-    assert!(
-        matches!(&incomplete, Ok(Some(note)) if note.contains("the search is incomplete")),
-        "{incomplete:?}"
-    );
-    fails(check("crashes=1").run(), "Up violated");
-    assert!(check("").run().is_ok_and(|note| note.is_some_and(|it| it.contains("tests almost nothing"))));
+    assert_snapshot!(incomplete.expect("nothing is violated").expect("it has a note"), @"cargo test options::a_model_check_follows_its_options: no violation found; the search is incomplete: exhaustive to depth 1 (5 states), then random walks (5 steps). Use a smaller budget or fewer requests for an exhaustive search");
+    assert_snapshot!(headline(check("crashes=1").run()), @"✗ Up violated: n1 is down");
+    assert_snapshot!(check("").run().expect("nothing is violated").expect("it has a note"), @"cargo test options::a_model_check_follows_its_options: warning: this check tests almost nothing: no node sends a message when it starts, and the budget has neither `timers` nor `requests`");
     // The start state is the only state of this check.
-    fails(check("").nodes(4).run(), "Small violated");
-    fails(check("").nodes(0).run(), "takes 1 to 32 nodes, not 0");
-    fails(check("").client([Ask::Get]).run(), "add requests=1");
+    assert_snapshot!(headline(check("").nodes(4).run()), @"✗ Small violated: n4 is up");
+    assert_snapshot!(headline(check("").nodes(0).run()), @"a model check of three takes 1 to 32 nodes, not 0");
+    assert_snapshot!(headline(check("").client([Ask::Get]).run()), @"the clients have 1 call to make, and the budget has no `requests`, so none would be sent: add requests=1");
 }
 
 #[test]
@@ -103,11 +100,11 @@ fn an_impossible_opening_is_refused() {
     };
     assert_eq!(after_a_put(Opening::Deliver("Copy", n2)), Ok(None));
     assert_eq!(after_a_put(Opening::Fire(n1, Resend)), Ok(None));
-    fails(after_a_put(Opening::Fire(n2, Resend)), "step 2 of the opening, Fire(n2, Resend), cannot happen");
-    fails(after_a_put(Opening::Deliver("copy", n2)), "no such message is in flight");
-    fails(after_a_put(Opening::Lose(NodeId(4))), "the cluster has no such node");
-    fails(after_a_put(Opening::Call(1, n1)), "there is no such client");
-    fails(after_a_put(Opening::Call(0, n1)), "the client has no request left");
+    assert_snapshot!(headline(after_a_put(Opening::Fire(n2, Resend))), @"step 2 of the opening, Fire(n2, Resend), cannot happen: the timer is not armed");
+    assert_snapshot!(headline(after_a_put(Opening::Deliver("copy", n2))), @r#"step 2 of the opening, Deliver("copy", n2), cannot happen: no such message is in flight to that node"#);
+    assert_snapshot!(headline(after_a_put(Opening::Lose(NodeId(4)))), @"step 2 of the opening, Lose(n4), cannot happen: the cluster has no such node");
+    assert_snapshot!(headline(after_a_put(Opening::Call(1, n1))), @"step 2 of the opening, Call(1, n1), cannot happen: there is no such client; the index 0 names the first one");
+    assert_snapshot!(headline(after_a_put(Opening::Call(0, n1))), @"step 2 of the opening, Call(0, n1), cannot happen: the client has no request left, or still waits for a response");
 }
 
 #[test]

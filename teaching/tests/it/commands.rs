@@ -5,6 +5,7 @@
 use std::fs;
 
 use insta::assert_snapshot;
+use synod_tests_child::{labelled, redacted};
 
 use crate::{folder, lab};
 
@@ -61,22 +62,38 @@ fn hints_come_level_by_level_for_the_part_that_failed_last() {
 #[test]
 fn what_makes_no_sense_is_refused_with_a_remedy() {
     let dir = folder("refused");
-    for (line, why) in [
-        ("start pong", "there is no lab \"pong\"; the labs are "),
-        ("start ../ping", "there is no lab \"../ping\""),
-        ("list --path .", "--path .: there is no checkout of Synod"),
-        ("status", "this folder is not a lab project"),
-        ("hint --lab ping nothing", "its parts are a_ping_gets_a_pong, "),
-        ("hint --lab ping --level 4", "4 is not in 1..=3"),
-        ("grade nobody", "nobody is neither a folder"),
-        ("grade .", "say which: --lab NAME"),
-        ("grade . . --format gradescope", "is for one submission"),
-        ("grade . --lab ping --secret=", "the secret is empty"),
+    let mut errors = Vec::new();
+    for line in [
+        "start pong",
+        "start ../ping",
+        "list --path .",
+        "status",
+        "hint --lab ping nothing",
+        "hint --lab ping --level 4",
+        "grade nobody",
+        "grade .",
+        "grade . . --format gradescope",
+        "grade . --lab ping --secret=",
         // The command gets past the parser with either name of the build directory.
-        ("grade . --lab ping --secret= --build-dir b", "the secret is empty"),
-        ("grade . --lab ping --secret= --desk b", "the secret is empty"),
+        "grade . --lab ping --secret= --build-dir b",
+        "grade . --lab ping --secret= --desk b",
     ] {
         let (code, _, error) = lab(&dir, line);
-        assert!(code == Some(2) && error.contains(why), "{line}: {error}");
+        assert_eq!(code, Some(2), "{line}: {error}");
+        errors.push(redacted(&labelled(&error, "error:")));
     }
+    assert_snapshot!(errors.join("\n"), @r#"
+    error: there is no lab "pong"; the labs are bracha, chain-replication, clocks, commit-wait, crdt, exactly-once, linearizability, mapreduce, overload, paxos, ping, raft-election, raft-log, raft-snapshots, raft-spec, raft-tests, swim, two-phase-commit, open-broadcast, open-raft, open-shards
+    error: there is no lab "../ping"; the labs are bracha, chain-replication, clocks, commit-wait, crdt, exactly-once, linearizability, mapreduce, overload, paxos, ping, raft-election, raft-log, raft-snapshots, raft-spec, raft-tests, swim, two-phase-commit, open-broadcast, open-raft, open-shards
+    error: --path .: there is no checkout of Synod, which has the folder teaching/courses
+    error: this folder is not a lab project: go to the folder of one lab, which has its README.md
+    error: ping has no part "nothing"; its parts are a_ping_gets_a_pong, the_client_is_answered, lost_pings_are_sent_again, it_holds_in_every_order, it_survives_faults
+    error: invalid value '4' for '--level <N>': 4 is not in 1..=3
+    error: nobody is neither a folder nor a file; name the folder or the file of each submission
+    error: it is not clear which lab to grade; say which: --lab NAME. For a folder of submissions, write FOLDER/*
+    error: --format gradescope is for one submission; csv and json take many
+    error: the secret is empty: give --secret or SYNOD_SECRET a text, or leave both out
+    error: the secret is empty: give --secret or SYNOD_SECRET a text, or leave both out
+    error: the secret is empty: give --secret or SYNOD_SECRET a text, or leave both out
+    "#);
 }

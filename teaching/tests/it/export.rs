@@ -5,6 +5,7 @@ use std::{collections::BTreeMap, fs, path::Path};
 
 use insta::assert_snapshot;
 use synod_teaching::Checkout;
+use synod_tests_child::labelled;
 
 use crate::{folder, lab};
 
@@ -71,15 +72,18 @@ fn a_repository_has_no_solution_no_answer_no_path_and_hints_only_if_wanted() {
 #[test]
 fn a_refused_export_writes_nothing() {
     let dir = folder("export-refused");
-    for (line, why) in [
-        ("raft-election raft-log", "at most one of these into a repository: raft-election, raft-log"),
-        ("ping pong", "there is no lab \"pong\""),
-        ("ping --language go", "these labs are written in Rust"),
-        ("open-raft --wheel synod.whl", "give an https:// address"),
-    ] {
+    let mut errors = Vec::new();
+    for line in ["raft-election raft-log", "ping pong", "ping --language go", "open-raft --wheel synod.whl"] {
         let (code, _, error) = lab(&dir, &format!("export {line} -o out"));
-        assert!(code == Some(2) && error.contains(why) && !dir.join("out").exists(), "{line}: {error}");
+        assert!(code == Some(2) && !dir.join("out").exists(), "{line}: {error}");
+        errors.push(labelled(&error, "error:"));
     }
+    assert_snapshot!(errors.join("\n"), @r#"
+    error: nothing was written, because the given code of one lab solves another. Export at most one of these into a repository: raft-election, raft-log
+    error: there is no lab "pong"; the labs are bracha, chain-replication, clocks, commit-wait, crdt, exactly-once, linearizability, mapreduce, overload, paxos, ping, raft-election, raft-log, raft-snapshots, raft-spec, raft-tests, swim, two-phase-commit, open-broadcast, open-raft, open-shards
+    error: these labs are written in Rust; the labs named open-… take other languages
+    error: invalid value 'synod.whl' for '--wheel <URL>': give an https:// address that a student's machine can reach
+    "#);
 }
 
 #[test]

@@ -37,7 +37,7 @@ fn class() -> [Grade; 2] {
 }
 
 #[test]
-fn text_has_each_story_and_a_table_of_the_class() {
+fn text_has_all_feedback_and_a_table_of_the_class() {
     let text = Format::Text.write(&class());
     let squeezed: Vec<String> =
         text.lines().map(|line| line.split_whitespace().collect::<Vec<_>>().join(" ")).collect();
@@ -66,7 +66,7 @@ fn csv_quotes_its_cells_and_has_no_formula() {
 }
 
 #[test]
-fn junit_escapes_stories_and_fails_what_was_not_judged() {
+fn junit_escapes_feedback_and_fails_what_was_not_judged() {
     let xml = Format::Junit.write(&class());
     assert!(xml.contains("<testcase classname=\"ping\" name=\"first\"></testcase>"), "{xml}");
     assert!(xml.contains("<failure message=\"1 &lt; 2 &amp; &quot;so&quot;\">"), "{xml}");
@@ -77,7 +77,7 @@ fn junit_escapes_stories_and_fails_what_was_not_judged() {
 }
 
 #[test]
-fn json_and_gradescope_have_points_and_stories() {
+fn json_and_gradescope_have_points_and_feedback() {
     let read =
         |format: Format, grades: &[Grade]| serde_json::from_str::<Value>(&format.write(grades)).unwrap();
     let feedback = json!({ "text": "1 < 2 & \"so\"\nrow", "steps": 2 });

@@ -53,7 +53,7 @@ fn grade(dir: &Path, line: &str) -> String {
 
 #[test]
 #[ignore = "slow"]
-fn a_bad_submission_is_told_what_happened_and_the_others_are_graded() {
+fn a_bad_submission_gets_the_reason_and_the_others_are_graded() {
     let dir = folder("class");
     let grows = "let mut all = vec![]; while from.0 > 0 { all.push(vec![1_u8; 1 << 20]); core::hint::black_box(&all); }";
     let recurses =

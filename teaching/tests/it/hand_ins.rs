@@ -2,6 +2,7 @@
 use std::{fs, io::Write};
 
 use flate2::{Compression, Crc, write::DeflateEncoder};
+use insta::assert_snapshot;
 use synod_teaching::{Checkout, Project, Submission};
 
 use crate::folder;
@@ -52,7 +53,7 @@ fn read(test: &str, project: &Project, files: Files<'_>) -> Result<String, Strin
         fs::write(dir.join(path), content).unwrap();
     }
     let submission = Submission::read(&dir, project);
-    submission.problem().map_or(Ok(submission.notes().concat()), |why| Err(why.to_owned()))
+    submission.problem().map_or(Ok(submission.notes().join("\n")), |why| Err(why.to_owned()))
 }
 
 #[test]
@@ -95,10 +96,10 @@ fn the_manifests_of_a_repository_say_which_solution_is_meant() {
         ("two/tests/lab.rs", OTHER),
     ];
     let notes = read("several", &ping(), repository).unwrap();
-    assert!(
-        notes.starts_with("two/src/solution.rs was graded") && notes.contains("tests/lab.rs differs"),
-        "{notes}"
-    );
+    assert_snapshot!(notes, @"
+    two/src/solution.rs was graded as src/solution.rs
+    tests/lab.rs differs from the lab's, and the lab's was used
+    ");
     let notes = read("several", &ping(), &[("a.zip", &zip(repository))]);
     assert_eq!(notes.unwrap(), "a.zip/two/src/solution.rs was graded as src/solution.rs");
 }
@@ -116,15 +117,14 @@ fn a_file_in_latin_1_or_utf_16_is_read_like_one_in_utf_8() {
     );
     for bytes in files {
         let problem = read("encodings", &ping, &[("solution.rs", &bytes)]).unwrap_err();
-        assert!(
-            problem.starts_with("src/solution.rs:2: a solution may not have the word `mod`"),
-            "{problem}"
-        );
+        insta::allow_duplicates! {
+            assert_snapshot!(problem, @"src/solution.rs:2: a solution may not have the word `mod`: it computes with its arguments, `core` and `alloc` alone. Unit tests belong in `#[cfg(test)] mod tests { … }` at the top level of the file");
+        }
     }
 }
 
 #[test]
-fn a_hand_in_without_one_readable_solution_is_told_why() {
+fn a_hand_in_without_one_readable_solution_gets_the_reason() {
     let bomb = zip(&[("solution.rs", &vec![b' '; 1 << 20])]);
     let mut damaged = zip(&[("solution.rs", SOLUTION)]);
     damaged[45] ^= 1;
@@ -132,24 +132,27 @@ fn a_hand_in_without_one_readable_solution_is_told_why() {
     let mut zip64 = zip(&[("solution.rs", SOLUTION)]);
     let end = zip64.len();
     zip64[end - 6..end - 2].fill(0xff);
-    let cases: [(Files<'_>, &str); 8] = [
-        (&[], "there is no file src/solution.rs"),
-        (&[("paxos.rar", OTHER)], "there is no file src/solution.rs; found: paxos.rar"),
-        (&[("paxos.zip", OTHER)], "there is no file src/solution.rs; found: paxos.zip is not a zip file"),
-        (
-            &[("solution-1.rs", SOLUTION), ("solution-2.rs", OTHER)],
-            "they differ: solution-1.rs, solution-2.rs",
-        ),
-        (&[("a/Cargo.toml", SWIM), ("b/Cargo.toml", SWIM)], "it has no project of the lab ping, but of swim"),
-        (&[("a.zip", &bomb)], "a.zip/solution.rs is larger than 256 KiB"),
-        (&[("a.zip", &damaged)], "a.zip/solution.rs is damaged"),
-        (&[("a.zip", &zip64)], "a.zip is in the Zip64 format: unpack it first"),
+    let cases: [Files<'_>; 8] = [
+        &[],
+        &[("paxos.rar", OTHER)],
+        &[("paxos.zip", OTHER)],
+        &[("solution-1.rs", SOLUTION), ("solution-2.rs", OTHER)],
+        &[("a/Cargo.toml", SWIM), ("b/Cargo.toml", SWIM)],
+        &[("a.zip", &bomb)],
+        &[("a.zip", &damaged)],
+        &[("a.zip", &zip64)],
     ];
     let ping = ping();
-    for (files, why) in cases {
-        let problem = read("missing", &ping, files).unwrap_err();
-        assert!(problem.contains(why), "{problem}");
-    }
+    assert_snapshot!(cases.map(|files| read("missing", &ping, files).unwrap_err()).join("\n"), @"
+    there is no file src/solution.rs
+    there is no file src/solution.rs; found: paxos.rar
+    there is no file src/solution.rs; found: paxos.zip is not a zip file, or is damaged
+    several files could be the solution, and they differ: solution-1.rs, solution-2.rs. Keep one
+    it has no project of the lab ping, but of swim, swim
+    a.zip/solution.rs is larger than 256 KiB
+    a.zip/solution.rs is damaged
+    there is no file src/solution.rs; found: a.zip is in the Zip64 format: unpack it first
+    ");
 }
 
 #[test]

@@ -2,6 +2,7 @@
 //!
 //! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes. A *part*
 //! is one graded check. The part `…in_detail` covers differences from the reference that harm no client.
+use insta::assert_snapshot;
 use synod_teaching::{Bodies, Checkout, Lab, Project, Result};
 
 fn checkout() -> Checkout {
@@ -78,24 +79,30 @@ fn ping_with(old: &str, new: &str) -> Result<String> {
 
 #[test]
 fn a_description_that_does_not_fit_is_refused_with_the_name() {
-    for (old, new, why) in [
-        (
-            "\"on_pong\"",
-            "\"on_pang\"",
-            "teaching/courses/ping/reference/lib.rs: there is no function `on_pang`",
-        ),
-        ("\"on_pong\"", "\"on_ping\"", "two functions are called on_ping"),
-        ("reference/lib.rs", "reference/gone.rs", "reference/gone.rs is not a source file"),
-        ("name = \"it_survives_faults\"", "name = \"it_lives\"", "judge.rs needs one function `it_lives`"),
-        (
-            "needs = [\"the_client_is_answered\"]",
-            "needs = [\"it_survives_faults\"]",
-            "which is not an earlier part",
-        ),
-        ("replace = \"missing.remove(&from);\"", "replace = \"gone\"", "this text occurs 0 times"),
-        ("points = 10", "pints = 10", "unknown field `pints`"),
+    let mut errors = Vec::new();
+    for (old, new) in [
+        ("\"on_pong\"", "\"on_pang\""),
+        ("\"on_pong\"", "\"on_ping\""),
+        ("reference/lib.rs", "reference/gone.rs"),
+        ("name = \"it_survives_faults\"", "name = \"it_lives\""),
+        ("needs = [\"the_client_is_answered\"]", "needs = [\"it_survives_faults\"]"),
+        ("replace = \"missing.remove(&from);\"", "replace = \"gone\""),
+        ("points = 10", "pints = 10"),
     ] {
-        let error = ping_with(old, new).expect_err(new).to_string();
-        assert!(error.starts_with("teaching/courses/ping/lab.toml: ") && error.contains(why), "{error}");
+        errors.push(ping_with(old, new).expect_err(new).to_string());
     }
+    assert_snapshot!(errors.join("\n"), @r#"
+    teaching/courses/ping/lab.toml: teaching/courses/ping/reference/lib.rs: there is no function `on_pang` any more: was it renamed or moved?
+    teaching/courses/ping/lab.toml: two functions are called on_ping: give one of them another `name`
+    teaching/courses/ping/lab.toml: teaching/courses/ping/reference/gone.rs is not a source file of `crates` or of the lab's reference/
+    teaching/courses/ping/lab.toml: judge.rs needs one function `it_lives`, for the part of that name
+    teaching/courses/ping/lab.toml: the part it_holds_in_every_order needs it_survives_faults, which is not an earlier part
+    teaching/courses/ping/lab.toml: the mistake "counts pongs, and not who sent them" edits the cut bodies, and this text occurs 0 times, but must occur once:
+    gone
+    teaching/courses/ping/lab.toml: TOML parse error at line 31, column 1
+       |
+    31 | pints = 10
+       | ^^^^^
+    unknown field `pints`, expected one of `name`, `points`, `holds`, `needs`, `hints`
+    "#);
 }

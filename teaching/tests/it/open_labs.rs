@@ -39,7 +39,8 @@ fn each_language_gets_an_empty_node_with_its_library_and_no_solution() {
 fn only_open_labs_take_another_language() {
     let dir = folder("open-refused");
     let (code, _, error) = lab(&dir, "start ping --language go");
-    assert!(code == Some(2) && error.contains("ping is written in Rust"), "{error}");
+    assert_eq!(code, Some(2), "{error}");
+    assert_snapshot!(error, @"error: ping is written in Rust; the labs named open-… take other languages");
 }
 
 /// Wrong and unusual solutions of `open-raft`, from `tests/solutions/open-raft`. A whole grade takes half a minute, so most are judged

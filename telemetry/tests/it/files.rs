@@ -1,7 +1,7 @@
 //! The files contain exactly the run's spans, and are deterministic.
 //!
 //! `tell_run(seed, &record(seed))` gives the spans of a toy election algorithm under faults. The module `seen` converts spans to one
-//! comparable form: `received` from OTLP, `loaded` from Jaeger's JSON, and `told` from memory, with times in the given unit of
+//! comparable form: `received` from OTLP, `loaded` from Jaeger's JSON, and `expected` from memory, with times in the given unit of
 //! nanoseconds.
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
 use synod_telemetry::{Epoch, Spans, jaeger_json, otlp_json};
@@ -38,7 +38,7 @@ fn otlp_lines_read_back_equal() {
     let spans = tell_run(1, &record(1));
     let requests = read(&otlp_file(&spans));
     let back = seen::received(&requests);
-    let expected = seen::told(&spans, Epoch::FILE, 1);
+    let expected = seen::expected(&spans, Epoch::FILE, 1);
     assert_eq!(back.len(), spans.count());
     assert!(back == expected, "first difference: {:#?}", back.iter().zip(&expected).find(|(a, b)| a != b));
 }
@@ -67,7 +67,7 @@ fn jaegers_page_gets_the_same_spans_in_microseconds() {
     let spans = tell_run(1, &record(1));
     let back = seen::loaded(&jaeger_file(&spans));
     // The file shifts leader changes by two days and the summaries of calls by one, so that Jaeger lists them first.
-    let expected = seen::told_later(&spans, Epoch::FILE, 1000, |trace| match trace.leads_at() {
+    let expected = seen::expected_later(&spans, Epoch::FILE, 1000, |trace| match trace.leads_at() {
         Some(_) => 2,
         None if trace.is_story() => 1,
         None => 0,

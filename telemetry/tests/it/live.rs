@@ -10,6 +10,7 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
+use insta::assert_snapshot;
 use opentelemetry_proto::tonic::collector::trace::v1::ExportTraceServiceRequest;
 use prost::Message;
 use synod_telemetry::{
@@ -85,7 +86,7 @@ pub(crate) fn is_the_run(spans: &Spans, requests: &[ExportTraceServiceRequest]) 
         all
     };
     let got = sorted(seen::received(requests));
-    let expected = sorted(seen::told(spans, Epoch::ending_at(moment(), spans), 1));
+    let expected = sorted(seen::expected(spans, Epoch::ending_at(moment(), spans), 1));
     assert_eq!(got.len(), expected.len());
     let mut exported_ids = BTreeMap::new();
     for (got, expected) in got.iter().zip(&expected) {
@@ -178,25 +179,25 @@ fn a_collector_that_is_busy_is_asked_again_with_the_same_spans() {
 #[ignore = "slow"]
 fn a_collector_that_stays_busy_is_given_up() {
     let spans = run();
-    let refused = |script, attempts: usize, expected: &str| {
+    let refused = |script, attempts: usize| {
         let (got, address) = over_grpc(script);
         let error = deliver(&at(address), &spans).expect_err("it never accepts more than the first");
         let ExportError::Refused { accepted, .. } = &error else { panic!("{error:?}") };
         let requests = got.requests();
         assert_eq!(*accepted, spans_in(&requests[..1]), "{error}");
         assert_eq!(requests.len(), 1 + attempts, "{error}");
-        assert!(error.to_string().contains(expected), "{expected:?} is not in: {error}");
+        described(&error, address).replace(&format!(" {accepted} "), " [accepted] ")
     };
     fn later(nth: usize, reply: Reply) -> Reply {
         if nth == 0 { Reply::Accepts } else { reply }
     }
-    refused(|nth| later(nth, Reply::Refuses(Code::Unavailable, None)), 100, "no room (after 100 attempts)");
+    assert_snapshot!(refused(|nth| later(nth, Reply::Refuses(Code::Unavailable, None)), 100), @"http://[address]/ refused spans, after [accepted] accepted ones: Unavailable: no room (after 100 attempts)");
     // A requested delay of a minute exceeds the time for all retries, so the exporter gives up at once.
     let minute = |nth| later(nth, Reply::Refuses(Code::Unavailable, Some(Duration::from_secs(60))));
-    refused(minute, 1, "it asks for a retry after 60s");
+    assert_snapshot!(refused(minute, 1), @"http://[address]/ refused spans, after [accepted] accepted ones: Unavailable: no room (it asks for a retry after 60s)");
     // These are not retried. The specification requires an exhausted collector to give a retry delay.
-    refused(|nth| later(nth, Reply::Refuses(Code::ResourceExhausted, None)), 1, "no room");
-    refused(|nth| later(nth, Reply::Refuses(Code::InvalidArgument, None)), 1, "no room");
+    assert_snapshot!(refused(|nth| later(nth, Reply::Refuses(Code::ResourceExhausted, None)), 1), @"http://[address]/ refused spans, after [accepted] accepted ones: ResourceExhausted: no room");
+    assert_snapshot!(refused(|nth| later(nth, Reply::Refuses(Code::InvalidArgument, None)), 1), @"http://[address]/ refused spans, after [accepted] accepted ones: InvalidArgument: no room");
 }
 
 #[test]
@@ -289,16 +290,15 @@ fn a_collector_that_does_not_answer_is_not_waited_for() {
 #[test]
 fn where_nothing_listens_the_error_says_what_to_look_for() {
     let free = TcpListener::bind("127.0.0.1:0").expect("a port").local_addr().expect("it is bound");
-    for (endpoint, expected) in [
-        (free.to_string(), "nothing accepts OTLP over gRPC at http://127.0.0.1"),
-        (free.to_string(), "is Jaeger up, and is this its gRPC port (4317 by default)?"),
-        (format!("http://{free}/v1/traces"), "OTLP over HTTP at http://127.0.0.1"),
-        (format!("http://{free}/v1/traces"), "is this its HTTP port (4318 by default)?"),
-    ] {
+    let errors = [free.to_string(), format!("http://{free}/v1/traces")].map(|endpoint| {
         let error = Exporter::to(&at(endpoint)).expect_err("nothing listens there any more");
         assert!(matches!(error, ExportError::Unreachable { .. }), "{error:?}");
-        assert!(error.to_string().contains(expected), "{expected:?} is not in: {error}");
-    }
+        described(&error, free)
+    });
+    assert_snapshot!(errors.join("\n"), @"
+    nothing accepts OTLP over gRPC at http://[address]/: Connection refused; is Jaeger up, and is this its gRPC port (4317 by default)?
+    nothing accepts OTLP over HTTP at http://[address]/v1/traces: Connection refused; is Jaeger up, and is this its HTTP port (4318 by default)?
+    ");
 }
 
 #[test]
@@ -311,26 +311,44 @@ fn something_that_does_not_speak_grpc_is_named_as_such() {
         .and_then(|mut exporter| exporter.export(&spans, moment()));
     let error = exported.expect_err("it takes connections and says nothing");
     assert!(matches!(error, ExportError::NoAnswer { accepted: 0, .. }), "{error:?}");
-    assert!(error.to_string().contains("is this its gRPC port"), "{error}");
+    assert_snapshot!(described(&error, address), @"http://[address]/ gave no answer within 1ms, after 0 spans; is this its gRPC port (4317 by default)?");
 }
 
 #[test]
 fn endpoints_that_cannot_be_are_the_operators_fault() {
-    for (endpoint, why) in [
-        ("", "not an OTLP endpoint"),
-        ("http://", "not an OTLP endpoint"),
-        #[cfg(not(feature = "tls"))]
-        ("https://127.0.0.1:4317", "TLS is only in builds with the feature `tls`"),
-        ("ftp://127.0.0.1:4317", "http://"),
-        ("http://127.0.0.1", "no port"),
-        ("http://127.0.0.1:/v1/traces", "no port after the colon"),
-        ("http://127.0.0.1:4317?key=1", "a gRPC endpoint cannot have a path"),
-        ("http://name:word@127.0.0.1:4317", "OTEL_EXPORTER_OTLP_HEADERS"),
-        ("http://a b:4317", "not an OTLP endpoint"),
-    ] {
+    let refusal = |endpoint| {
         let error = Exporter::connect(endpoint).expect_err(endpoint);
         assert!(matches!(error, ExportError::BadEndpoint { .. }), "{endpoint}: {error:?}");
-        let text = error.to_string();
-        assert!(text.contains(why) && text.contains("http://127.0.0.1:4317"), "{endpoint}: {text}");
-    }
+        error.to_string()
+    };
+    let endpoints = [
+        "",
+        "http://",
+        "ftp://127.0.0.1:4317",
+        "http://127.0.0.1",
+        "http://127.0.0.1:/v1/traces",
+        "http://127.0.0.1:4317?key=1",
+        "http://name:word@127.0.0.1:4317",
+        "http://a b:4317",
+    ];
+    assert_snapshot!(endpoints.map(refusal).join("\n"), @r#"
+    "" is not an OTLP endpoint: empty string; expected one like http://127.0.0.1:4317
+    "http://" is not an OTLP endpoint: empty string; expected one like http://127.0.0.1:4317
+    "ftp://127.0.0.1:4317" is not an OTLP endpoint: it does not begin with http://; expected one like http://127.0.0.1:4317
+    "http://127.0.0.1" is not an OTLP endpoint: it names no port; expected one like http://127.0.0.1:4317
+    "http://127.0.0.1:/v1/traces" is not an OTLP endpoint: it names no port after the colon; expected one like http://127.0.0.1:4317
+    "http://127.0.0.1:4317?key=1" is not an OTLP endpoint: a gRPC endpoint cannot have a path; expected one like http://127.0.0.1:4317
+    "http://name:word@127.0.0.1:4317" is not an OTLP endpoint: a name and a password go into OTEL_EXPORTER_OTLP_HEADERS; expected one like http://127.0.0.1:4317
+    "http://a b:4317" is not an OTLP endpoint: invalid uri character; expected one like http://127.0.0.1:4317
+    "#);
+    #[cfg(not(feature = "tls"))]
+    assert!(refusal("https://127.0.0.1:4317").contains("TLS is only in builds with the feature `tls`"));
+}
+
+/// Returns the message of an error with `[address]` in place of the collector's address, for a snapshot.
+pub(crate) fn described(error: &ExportError, address: impl std::fmt::Display) -> String {
+    let text = error.to_string().replace(&address.to_string(), "[address]");
+    // The number of an error depends on the system.
+    let Some((start, rest)) = text.split_once(" (os error ") else { return text };
+    start.to_owned() + rest.split_once(')').expect("the bracket is closed").1
 }

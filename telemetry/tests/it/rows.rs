@@ -92,7 +92,7 @@ fn each_change_of_leader_is_a_story_that_ends_with_the_new_leader() {
 
 #[test]
 #[ignore = "slow"]
-fn an_election_tells_its_verdict_and_what_each_server_said() {
+fn an_election_shows_its_result_and_each_vote() {
     let mut seen = BTreeSet::new();
     for seed in 1..=5 {
         let spans = tell_run(seed, &record(seed));

@@ -29,14 +29,14 @@ pub(crate) struct Seen {
 }
 
 /// Converts the original spans, with wall-clock times in multiples of `unit` nanoseconds.
-pub(crate) fn told(spans: &Spans, epoch: Epoch, unit: u64) -> Vec<Seen> {
-    told_later(spans, epoch, unit, |_| 0)
+pub(crate) fn expected(spans: &Spans, epoch: Epoch, unit: u64) -> Vec<Seen> {
+    expected_later(spans, epoch, unit, |_| 0)
 }
 
 pub(crate) const DAY: u64 = 86_400_000_000_000;
 
-/// Works like `told`, but shifts each trace by `days`.
-pub(crate) fn told_later(spans: &Spans, epoch: Epoch, unit: u64, days: fn(&Trace) -> u64) -> Vec<Seen> {
+/// Works like `expected`, but shifts each trace by `days`.
+pub(crate) fn expected_later(spans: &Spans, epoch: Epoch, unit: u64, days: fn(&Trace) -> u64) -> Vec<Seen> {
     let time = |trace: &Trace, at| (epoch.nanos(at) + days(trace) * DAY) / unit;
     let seen = |trace: &Trace, span: &Span| Seen {
         trace: trace.id.to_string(),

@@ -137,7 +137,7 @@ fn each_story_is_one_tree_and_all_ids_and_keys_are_unique() {
 
 /// Skipped steps create no spans, and what began in them does not disturb the ranges that are kept.
 #[test]
-fn a_run_can_be_told_in_stretches() {
+fn a_run_can_be_exported_in_stretches() {
     let steps = record(2);
     let is_kept = |step: &Step<'static, Ballot>| step.number % 200 < 50;
     let mut teller = Teller::new(&header(2), toy::Teller::default());
@@ -163,12 +163,12 @@ fn a_run_can_be_told_in_stretches() {
     assert!(numbers.len() > 100);
     assert_eq!(step_spans.len(), numbers.len(), "each step that is told has its span, and no other");
     assert!(numbers.iter().all(|number| step_spans.iter().any(|span| has(span, key::STEP, number))));
-    let lives = |spans: &Spans| {
+    let incarnations = |spans: &Spans| {
         let messages = spans.traces.iter().filter(|trace| !trace.is_story());
         messages.map(title).filter(|title| title.starts_with("life ")).collect::<Vec<_>>()
     };
-    let some = lives(&spans);
-    let every = lives(&tell_run(2, &steps));
+    let some = incarnations(&spans);
+    let every = incarnations(&tell_run(2, &steps));
     assert!(some.iter().all(|incarnation| every.contains(incarnation)), "lives keep their numbers: {some:?}");
 }
 

@@ -10,42 +10,56 @@ use std::{
     time::Duration,
 };
 
+use insta::assert_snapshot;
 use synod_telemetry::live::{ExportError, Target};
 use tonic::Code;
 
 use crate::{
     collectors::{Reply, Script, breaking_after, over_grpc, over_http},
-    live::{at, deliver, is_the_run, run},
+    live::{at, deliver, described, is_the_run, run},
 };
 
 fn traces(address: SocketAddr) -> String {
     format!("http://{address}/v1/traces")
 }
 
-/// Asserts that the error suggests the default port, because the server is not a collector.
-fn is_not_a_collector(error: &ExportError, expected: &str) {
+/// Removes the cause that the HTTP library gives, which depends on when the connection closes.
+fn without_cause(error: &str) -> String {
+    let (problem, advice) = error.rsplit_once("; ").expect("it has advice");
+    format!("{}; {advice}", problem.split(": ").take(3).collect::<Vec<_>>().join(": "))
+}
+
+/// Asserts that the error is the one for a server that is not a collector.
+fn is_not_a_collector(error: &ExportError) {
     assert!(
         matches!(error, ExportError::Refused { code: Code::Unimplemented, accepted: 0, .. }),
         "{error:?}"
     );
-    let text = error.to_string();
-    assert!(text.contains(expected) && text.contains(" by default)?"), "{expected:?} is not in: {text}");
 }
 
 #[test]
 fn a_page_is_no_collector_although_it_says_ok() {
     let spans = run();
-    let pages: [(Script, &str); 4] = [
-        (|_| Reply::Shows("text/html; charset=utf-8", "<!doctype html>"), "HTTP 200 OK with a web page"),
-        (|_| Reply::Shows("text/html", ""), "HTTP 200 OK with a web page"),
-        (|_| Reply::Shows("text/plain", "hello"), "HTTP 200 OK with text/plain"),
-        (|_| Reply::Shows("application/json", "[]"), "HTTP 200 OK with application/json"),
+    let pages: [Script; 4] = [
+        |_| Reply::Shows("text/html; charset=utf-8", "<!doctype html>"),
+        |_| Reply::Shows("text/html", ""),
+        |_| Reply::Shows("text/plain", "hello"),
+        |_| Reply::Shows("application/json", "[]"),
     ];
-    for (page, expected) in pages {
+    let mut errors = Vec::new();
+    for page in pages {
         let (got, address) = over_http(page);
-        is_not_a_collector(&deliver(&at(traces(address)), &spans).expect_err(expected), expected);
+        let error = deliver(&at(traces(address)), &spans).expect_err("it is a page");
+        is_not_a_collector(&error);
+        errors.push(described(&error, address));
         assert_eq!(got.requests().len(), 1, "it is final");
     }
+    assert_snapshot!(errors.join("\n"), @"
+    http://[address]/v1/traces refused spans, after 0 accepted ones: Unimplemented: HTTP 200 OK with a web page, which is not an OTLP response; is this its HTTP port (4318 by default)?
+    http://[address]/v1/traces refused spans, after 0 accepted ones: Unimplemented: HTTP 200 OK with a web page, which is not an OTLP response; is this its HTTP port (4318 by default)?
+    http://[address]/v1/traces refused spans, after 0 accepted ones: Unimplemented: HTTP 200 OK with text/plain, which is not an OTLP response; is this its HTTP port (4318 by default)?
+    http://[address]/v1/traces refused spans, after 0 accepted ones: Unimplemented: HTTP 200 OK with application/json, which is not an OTLP response; is this its HTTP port (4318 by default)?
+    ");
     // Collectors send these responses, although not all of them follow the specification.
     let answers: [(Script, u64); 5] = [
         (|_| Reply::Shows("application/x-protobuf", ""), 0),
@@ -84,13 +98,15 @@ fn web_server() -> SocketAddr {
 #[ignore = "slow"]
 fn a_port_that_speaks_otherwise_is_named_as_such_at_once() {
     let spans = run();
-    let error = deliver(&at(web_server()), &spans).expect_err("it speaks HTTP/1.1");
-    is_not_a_collector(&error, "it does not speak HTTP/2, which gRPC needs");
-    assert!(error.to_string().contains("gRPC port (4317"), "{error}");
+    let address = web_server();
+    let error = deliver(&at(address), &spans).expect_err("it speaks HTTP/1.1");
+    is_not_a_collector(&error);
+    assert_snapshot!(without_cause(&described(&error, address)), @"http://[address]/ refused spans, after 0 accepted ones: Unimplemented: it does not speak HTTP/2, which gRPC needs; is this its gRPC port (4317 by default)?");
 
     let (_, address) = over_grpc(|_| Reply::Accepts);
     let error = deliver(&at(traces(address)), &spans).expect_err("it speaks HTTP/2");
-    is_not_a_collector(&error, "it does not speak HTTP/1.1");
+    is_not_a_collector(&error);
+    assert_snapshot!(without_cause(&described(&error, address)), @"http://[address]/v1/traces refused spans, after 0 accepted ones: Unimplemented: it does not speak HTTP/1.1; is this its HTTP port (4318 by default)?");
 
     // A server that closes the connection at once reveals nothing about itself.
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
@@ -131,21 +147,27 @@ fn a_time_that_a_collector_asks_for_is_one_at_least() {
     let mut target = at(traces(address));
     target.backoff.first = Duration::from_millis(1);
     target.backoff.in_all = Duration::from_millis(1 + 2 + 4);
-    let error = deliver(&target, &spans).expect_err("it never accepts").to_string();
-    assert!(error.contains("after 4 attempts"), "{error}");
+    let error = deliver(&target, &spans).expect_err("it never accepts");
+    assert_snapshot!(described(&error, address), @"http://[address]/v1/traces refused spans, after 0 accepted ones: Unavailable: HTTP 503 Service Unavailable: no room (after 4 attempts)");
     assert_eq!(got.requests().len(), 4);
 
-    let asks: [(Script, &str); 3] = [
-        (|_| Reply::Answers("429 Too Many Requests", "Retry-After: 60\r\n"), "a retry after 60s"),
-        (|_| Reply::Answers("503 Service Unavailable", DATES), "a retry after 90s"),
-        (|_| Reply::Answers("413 Content Too Large", "Retry-After: 1\r\n"), "HTTP 413"),
+    let asks: [Script; 3] = [
+        |_| Reply::Answers("429 Too Many Requests", "Retry-After: 60\r\n"),
+        |_| Reply::Answers("503 Service Unavailable", DATES),
+        |_| Reply::Answers("413 Content Too Large", "Retry-After: 1\r\n"),
     ];
-    for (script, expected) in asks {
+    let mut errors = Vec::new();
+    for script in asks {
         let (got, address) = over_http(script);
-        let error = deliver(&at(traces(address)), &spans).expect_err("it never accepts").to_string();
-        assert!(error.contains(expected), "{expected:?} is not in: {error}");
+        errors
+            .push(described(&deliver(&at(traces(address)), &spans).expect_err("it never accepts"), address));
         assert_eq!(got.requests().len(), 1);
     }
+    assert_snapshot!(errors.join("\n"), @"
+    http://[address]/v1/traces refused spans, after 0 accepted ones: Unavailable: HTTP 429 Too Many Requests: no room (it asks for a retry after 60s)
+    http://[address]/v1/traces refused spans, after 0 accepted ones: Unavailable: HTTP 503 Service Unavailable: no room (it asks for a retry after 90s)
+    http://[address]/v1/traces refused spans, after 0 accepted ones: Unknown: HTTP 413 Payload Too Large: no room
+    ");
 }
 
 /// The date in `Retry-After` is by the collector's clock.

@@ -93,9 +93,9 @@ fn a_call_has_its_tries_its_replication_and_its_answers() {
         let names: BTreeSet<&str> = call.spans.iter().map(|span| &*span.name).collect();
         if has(root, key::OUTCOME, "done") {
             assert!(names.contains("request handle") && names.contains("answer handle"), "{names:?}");
-            let here = names.contains("Store handle");
+            let is_in_trace = names.contains("Store handle");
             assert!(
-                here || call.spans.iter().any(|span| events(span).contains(&"sent_elsewhere")),
+                is_in_trace || call.spans.iter().any(|span| events(span).contains(&"sent_elsewhere")),
                 "{names:?}"
             );
             assert!(events(root).contains(&"returned"));
@@ -127,7 +127,7 @@ fn what_another_story_caused_is_linked_to_its_cause() {
 }
 
 #[test]
-fn a_message_for_two_calls_is_in_one_trace_and_told_in_the_other() {
+fn a_message_for_two_calls_is_in_one_trace_and_noted_in_the_other() {
     let spans = tell_run(1, &record(1));
     let calls = || titled(&spans, "add ");
     let mut shared = 0;
@@ -211,7 +211,7 @@ fn a_call_that_was_given_up_is_an_error_of_unknown_outcome() {
 }
 
 #[test]
-fn faults_are_told_in_order() {
+fn faults_are_listed_in_order() {
     let steps = record(1);
     let spans = tell_run(1, &steps);
     let faults: Vec<String> = steps

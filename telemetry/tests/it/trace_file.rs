@@ -4,6 +4,7 @@
 //! and the header comes first, so step n is on line n + 2.
 use std::io::BufReader;
 
+use insta::assert_snapshot;
 use synod_protocol::Step;
 use synod_telemetry::trace_file::{Reader, TraceFileError, Writer};
 
@@ -47,36 +48,36 @@ fn the_same_run_gives_the_same_bytes_one_line_a_step() {
 fn a_damaged_file_is_refused_with_the_line_and_what_to_do() {
     type Harm = fn(&mut Vec<String>);
     const BAD: &str = "BadStep { line: 5,";
-    let cases: [(Harm, &str, &[&str]); 8] = [
-        (|lines| drop(lines.remove(0)), "NoHeader", &["line 1", "give the file that a run wrote"]),
-        (Vec::clear, "NoHeader", &["the file is empty"]),
-        (
-            |lines| lines[0] = lines[0].replace("trace/1", "trace/2"),
-            "OtherSchema",
-            &["synod.trace/2", "record the run again"],
-        ),
-        (|lines| lines[4] = lines[4].replace("\"at\"", "\"when\""), BAD, &["line 5", "at"]),
-        (|lines| lines[4].truncate(20), BAD, &[]),
-        (|lines| lines[4] = "\n".to_owned(), BAD, &[]),
+    let cases: [(Harm, &str); 8] = [
+        (|lines| drop(lines.remove(0)), "NoHeader"),
+        (Vec::clear, "NoHeader"),
+        (|lines| lines[0] = lines[0].replace("trace/1", "trace/2"), "OtherSchema"),
+        (|lines| lines[4] = lines[4].replace("\"at\"", "\"when\""), BAD),
+        (|lines| lines[4].truncate(20), BAD),
+        (|lines| lines[4] = "\n".to_owned(), BAD),
         // A last line that was cut off is told apart from a bad one.
-        (|lines| lines[10].truncate(30), "CutOff { line: 11 }", &["line 11", "delete that line"]),
-        (
-            |lines| drop(lines.remove(4)),
-            "Gap { line: 5, found: 4, expected: 3 }",
-            &["step 4 where step 3 was expected"],
-        ),
+        (|lines| lines[10].truncate(30), "CutOff { line: 11 }"),
+        (|lines| drop(lines.remove(4)), "Gap { line: 5, found: 4, expected: 3 }"),
     ];
     let file = String::from_utf8(written(&record(1)[..10])).expect("it is text");
-    for (harm, kind, expected) in cases {
+    let mut errors = Vec::new();
+    for (harm, kind) in cases {
         let mut lines: Vec<String> = file.lines().map(|line| format!("{line}\n")).collect();
         harm(&mut lines);
         let error = read(lines.concat().as_bytes()).expect_err(kind);
         assert!(format!("{error:?}").starts_with(kind), "{error:?} is not {kind}");
-        assert!(
-            expected.iter().all(|part| error.to_string().contains(part)),
-            "{error} lacks one of {expected:?}"
-        );
+        errors.push(error.to_string());
     }
+    assert_snapshot!(errors.join("\n"), @r#"
+    line 1 of the trace is not a header (missing field `schema` at line 1 column 228); a trace begins with {"schema":"synod.trace/1",…}: give the file that a run wrote
+    line 1 of the trace is not a header (the file is empty); a trace begins with {"schema":"synod.trace/1",…}: give the file that a run wrote
+    line 1 says that the trace has the format synod.trace/2, but this program reads synod.trace/1: record the run again
+    line 5 of the trace is not a step of this algorithm (missing field `at`); was it recorded by another version? Record the run again
+    line 5 of the trace is not a step of this algorithm (expected `,` or `}` at line 1 column 21); was it recorded by another version? Record the run again
+    line 5 of the trace is not a step of this algorithm (EOF while parsing a value at line 2 column 0); was it recorded by another version? Record the run again
+    line 11, the last one of the trace, is cut off: the run was ended while it was recorded. Record it again, or delete that line to keep the steps before it
+    line 5 of the trace has step 4 where step 3 was expected: lines are missing or were moved
+    "#);
 }
 
 #[test]
@@ -122,5 +123,5 @@ fn a_writer_that_fails_is_an_error() {
 fn a_header_with_more_nodes_than_any_run_is_refused() {
     let header = r#"{"schema":"synod.trace/1","algorithm":"3pc","seed":1,"nodes":4294967295,"config":null}"#;
     let error = Reader::new(header.as_bytes()).expect_err("no run has so many");
-    assert!(error.to_string().contains("the limit is 1000"), "{error}");
+    assert_snapshot!(error, @r#"line 1 of the trace is not a header (it declares 4294967295 nodes, but the limit is 1000); a trace begins with {"schema":"synod.trace/1",…}: give the file that a run wrote"#);
 }

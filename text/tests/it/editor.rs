@@ -1,6 +1,6 @@
 //! What an editor needs that shows a text while others change it: what changed, where its cursors are, and how to undo.
 //!
-//! `steps(n)` generates fewer than `n` random edits and syncs among three replicas: `at` is the replica's index, and `place` is a
+//! `steps(n)` generates fewer than `n` random edits and syncs among three replicas: `at` is the replica's index, and `position` is a
 //! fraction of its text. `text_with(replica, content)` creates a text, and `copy_of(text, replica)` saves a text and loads it as that
 //! replica. A character's *name* is its stable id; `index_of` finds it while it is visible, and `place_of` also after its deletion.
 use proptest::prelude::*;
@@ -54,8 +54,11 @@ impl Editor {
         assert_eq!(self.shown.iter().collect::<String>(), self.text.to_string());
         for (index, name) in &self.cursors {
             // Only its id gives the exact position of a deleted character.
-            let place = name.map_or(Some(self.text.len()), |name| self.text.index_of(name));
-            assert!(place.is_none_or(|place| place == *index), "{name:?} is at {place:?} and not at {index}");
+            let position = name.map_or(Some(self.text.len()), |name| self.text.index_of(name));
+            assert!(
+                position.is_none_or(|position| position == *index),
+                "{name:?} is at {position:?} and not at {index}"
+            );
         }
         for index in 0..self.text.len() {
             let name = self.text.name_at(index).expect("there is a character");
@@ -67,9 +70,11 @@ impl Editor {
 
 fn edit(step: &Step, len: usize) -> Edit {
     match step {
-        Step::Insert { place, text, .. } => Edit::Insert { index: index_at(*place, len), text: text.clone() },
-        Step::Delete { place, count, .. } | Step::Backspace { place, count, .. } => {
-            let start = index_at(*place, len);
+        Step::Insert { position, text, .. } => {
+            Edit::Insert { index: index_at(*position, len), text: text.clone() }
+        }
+        Step::Delete { position, count, .. } | Step::Backspace { position, count, .. } => {
+            let start = index_at(*position, len);
             Edit::Delete { range: start..(start + count).min(len) }
         }
         Step::Send { .. } => unreachable!("it is no edit"),
@@ -124,9 +129,9 @@ proptest! {
                     }
                 }
                 // The others delete nothing: she may have deleted the same, and would bring it back.
-                Step::Insert { at, place, text } => {
+                Step::Insert { at, position, text } => {
                     let other = &mut others[at - 1];
-                    other.insert(index_at(*place, other.len()), text).expect("the index is within the text");
+                    other.insert(index_at(*position, other.len()), text).expect("the index is within the text");
                 }
                 Step::Delete { .. } | Step::Backspace { .. } => {}
                 Step::Send { from, .. } => sync_from(&mut anna, &others[from % (REPLICAS - 1)]),
@@ -182,7 +187,7 @@ fn a_cursor_stays_before_its_letter() {
 }
 
 #[test]
-fn one_deletion_is_told_as_one() {
+fn one_deletion_is_reported_as_one() {
     let mut mine = text_with(1, "ac");
     mine.insert(1, "b").expect("the index is within the text");
     let mut other = copy_of(&mine, 2);

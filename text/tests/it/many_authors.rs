@@ -20,8 +20,8 @@ fn written() -> (Text, Vec<Text>) {
     let write = |author: u64| {
         let mut copy = Text::load(number(author), &file).expect("it was just saved");
         for word in 0..10 {
-            let place = (author as usize * 7 + word * 23) % copy.len();
-            copy.insert(place, "word ").expect("the index is within the text");
+            let index = (author as usize * 7 + word * 23) % copy.len();
+            copy.insert(index, "word ").expect("the index is within the text");
         }
         copy
     };

@@ -16,18 +16,18 @@ pub(crate) enum Step {
     /// The position is a fraction of the text, so that steps still make sense when others are left out.
     Insert {
         at: usize,
-        place: f64,
+        position: f64,
         text: String,
     },
     /// Letter by letter with the backspace key.
     Backspace {
         at: usize,
-        place: f64,
+        position: f64,
         count: usize,
     },
     Delete {
         at: usize,
-        place: f64,
+        position: f64,
         count: usize,
     },
     Send {
@@ -39,11 +39,11 @@ pub(crate) enum Step {
 fn step() -> impl Strategy<Value = Step> {
     let replica = 0..REPLICAS;
     // Much happens at the ends, and at the same places.
-    let place = prop_oneof![Just(0.0), Just(1.0), Just(0.5), 0.0..1.0];
+    let position = prop_oneof![Just(0.0), Just(1.0), Just(0.5), 0.0..1.0];
     prop_oneof![
-        4 => (replica.clone(), place.clone(), "[a-zäß€🦀]{1,4}").prop_map(|(at, place, text)| Step::Insert { at, place, text }),
-        1 => (replica.clone(), place.clone(), 1..4usize).prop_map(|(at, place, count)| Step::Backspace { at, place, count }),
-        1 => (replica.clone(), place, 1..6usize).prop_map(|(at, place, count)| Step::Delete { at, place, count }),
+        4 => (replica.clone(), position.clone(), "[a-zäß€🦀]{1,4}").prop_map(|(at, position, text)| Step::Insert { at, position, text }),
+        1 => (replica.clone(), position.clone(), 1..4usize).prop_map(|(at, position, count)| Step::Backspace { at, position, count }),
+        1 => (replica.clone(), position, 1..6usize).prop_map(|(at, position, count)| Step::Delete { at, position, count }),
         2 => (replica.clone(), replica).prop_map(|(from, to)| Step::Send { from, to }),
     ]
 }
@@ -67,23 +67,23 @@ impl Trial {
 
     fn execute(&mut self, step: &Step) {
         match step {
-            Step::Insert { at, place, text } => {
+            Step::Insert { at, position, text } => {
                 let (ours, model) = &mut self.0[*at];
-                let index = index_at(*place, ours.len());
+                let index = index_at(*position, ours.len());
                 ours.insert(index, text).expect("the index is within the text");
                 model.insert_all(ours.replica(), index, text.chars()).expect("the index is within the text");
             }
-            Step::Backspace { at, place, count } => {
+            Step::Backspace { at, position, count } => {
                 let (ours, model) = &mut self.0[*at];
-                let end = index_at(*place, ours.len());
+                let end = index_at(*position, ours.len());
                 for index in (end.saturating_sub(*count)..end).rev() {
                     ours.delete(index..index + 1).expect("the range is within the text");
                     model.delete(index).expect("the index is within the text");
                 }
             }
-            Step::Delete { at, place, count } => {
+            Step::Delete { at, position, count } => {
                 let (ours, model) = &mut self.0[*at];
-                let start = index_at(*place, ours.len());
+                let start = index_at(*position, ours.len());
                 let end = (start + count).min(ours.len());
                 ours.delete(start..end).expect("the range is within the text");
                 (start..end).for_each(|_| drop(model.delete(start).expect("the index is within the text")));
@@ -113,8 +113,8 @@ impl Trial {
     }
 }
 
-pub(crate) fn index_at(place: f64, len: usize) -> usize {
-    (place * len as f64) as usize
+pub(crate) fn index_at(position: f64, len: usize) -> usize {
+    (position * len as f64) as usize
 }
 
 proptest! {

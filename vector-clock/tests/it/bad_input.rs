@@ -140,18 +140,24 @@ fn bytes_that_nobody_wrote_are_no_clock() {
     let version = VersionVector::<Sparse>::of([(ONE, 3)]).expect("sparse").to_bytes();
     assert_eq!(Clock::from_bytes(&version), Err(DecodeError::OtherKind { expected: b'V', found: b'U' }));
     let max = [0xff; 9];
-    let malformed: [(&str, Vec<u8>); 6] = [
-        ("trailing bytes", b"V\x01\x01\x03\x00".to_vec()),
-        ("counter of 0", b"V\x01\x01\x00".to_vec()),
-        ("leading zeros", b"V\x01\x81\x00\x03".to_vec()),
-        ("number has more than 64 bits", [b"V\x01", &max[..], b"\x02\x03"].concat()),
-        ("process has more than 64 bits", [b"V\x02\x05\x01", &max[..], b"\x01\x01"].concat()),
-        ("process has more than 64 bits", [b"V\x02", &max[..], b"\x01\x01\x00\x01"].concat()),
+    let malformed = [
+        b"V\x01\x01\x03\x00".to_vec(),
+        b"V\x01\x01\x00".to_vec(),
+        b"V\x01\x81\x00\x03".to_vec(),
+        [b"V\x01", &max[..], b"\x02\x03"].concat(),
+        [b"V\x02\x05\x01", &max[..], b"\x01\x01"].concat(),
+        [b"V\x02", &max[..], b"\x01\x01\x00\x01"].concat(),
     ];
-    for (reason, content) in malformed {
-        let error = Clock::from_bytes(&sealed(&content)).expect_err(reason);
-        assert!(error.to_string().contains(reason), "{error}");
-    }
+    let errors = malformed
+        .map(|content| Clock::from_bytes(&sealed(&content)).expect_err("it is malformed").to_string());
+    assert_snapshot!(errors.join("\n"), @"
+    malformed clock: it has trailing bytes
+    malformed clock: a counter of 0 must be omitted
+    malformed clock: a number has leading zeros
+    malformed clock: a number has more than 64 bits
+    malformed clock: a process has more than 64 bits
+    malformed clock: a process has more than 64 bits
+    ");
     // A count that promises more than there is takes no memory.
     assert_eq!(Clock::from_bytes(&sealed(&[b"V", &max[..], b"\x01"].concat())), Err(DecodeError::CutShort));
     let far = VectorClock::<Sparse>::of([(ProcessId(1 << 40), 1)]).expect("sparse").to_bytes();

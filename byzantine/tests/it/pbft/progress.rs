@@ -20,7 +20,7 @@ use super::*;
 fn a_client_that_gives_up_and_calls_again_gets_a_dead_primary_replaced() {
     for deadline_ms in [100, 400, 1000] {
         let mut cluster = cluster();
-        let mut due = BTreeMap::new();
+        let mut deadlines = BTreeMap::new();
         cluster.crash(1);
         for ms in (0..4_000).step_by(10) {
             let now = Duration::from_millis(ms);
@@ -32,14 +32,14 @@ fn a_client_that_gives_up_and_calls_again_gets_a_dead_primary_replaced() {
                 for effect in done.effects {
                     match effect {
                         Effect::SetTimer(timer, after) => {
-                            _ = due.insert((done.node.0, timer), now + after.start)
+                            _ = deadlines.insert((done.node.0, timer), now + after.start)
                         }
-                        Effect::CancelTimer(timer) => _ = due.remove(&(done.node.0, timer)),
+                        Effect::CancelTimer(timer) => _ = deadlines.remove(&(done.node.0, timer)),
                         _ => {}
                     }
                 }
             }
-            let expired = due.extract_if(.., |(id, _), at| *id != 1 && *at <= now);
+            let expired = deadlines.extract_if(.., |(id, _), at| *id != 1 && *at <= now);
             expired.for_each(|((id, timer), _)| cluster.fire(id, timer));
         }
         let answered = cluster.answers.len() as u64;

@@ -4,7 +4,7 @@ use synod_lab_checks::has_rows;
 
 #[test]
 #[ignore = "slow"]
-fn a_server_that_joins_a_chain_is_a_story() {
+fn a_server_that_joins_a_chain_has_its_own_trace() {
     has_rows::<Chain>(
         200,
         &[("", "n joins: it has everything"), ("n joins: it has everything", "taken (state)")],

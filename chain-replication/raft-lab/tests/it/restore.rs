@@ -4,6 +4,7 @@
 //! piece has arrived, both in a plain chain and in one with Raft masters.
 use std::sync::Arc;
 
+use insta::assert_snapshot;
 use synod_chain_replication::{Index, Persistent, Record, StatePiece};
 use synod_chain_replication_lab::restore::read_chain;
 use synod_chain_replication_raft_lab::{
@@ -32,10 +33,10 @@ fn a_state_that_has_arrived_in_part_is_refused() {
         entries: None,
     };
     let last = StatePiece { number: 1, commands: Vec::new(), entries: Some(Arc::from([])), ..first.clone() };
-    assert!(
-        keys_after(first)
-            .iter()
-            .all(|read| read.as_ref().is_err_and(|why| why.contains("only some of the keys")))
-    );
+    let errors = keys_after(first).map(|read| read.expect_err("a piece is missing"));
+    assert_snapshot!(errors.join("\n"), @"
+    its server was joining the chain, and has only some of the keys; take another folder
+    its server was joining the chain, and has only some of the keys; take another folder
+    ");
     assert_eq!(keys_after(last), [Ok(1), Ok(1)]);
 }

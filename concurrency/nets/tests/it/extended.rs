@@ -170,25 +170,36 @@ fn pipes_labels_are_read_or_refused_with_their_line() {
         assert_eq!(Net::from_pnml(&untyped).unwrap().initial_marking(), [tokens]);
     }
     let refused = [
-        (marked("Default,1,Red,1"), "token classes `Default` and `Red`"),
-        (marked("Default,1") + &marked("Red,1").replace("'p'", "'q'"), "token classes `Default` and `Red`"),
-        (marked("Off,1"), "not enabled"),
-        (marked("Default,#(q)"), "whole number"),
-        (
-            marked("2").replace("</place>", "<capacity><value>1</value></capacity></place>"),
-            "raise the capacity",
-        ),
-        (rated("0"), "the rate `0`"),
-        (rated("#(p)"), "the rate `#(p)`"),
-        ("<transition id='t' priority='2'/>".into(), "the attribute `priority`"),
-        ("<transition id='t'><timed><value>1</value></timed></transition>".into(), "`true` or `false`"),
-        ("<place id='p'><tagged><value>TRUE</value></tagged></place>".into(), "tagged"),
-        ("<place id='p' invariant='&lt; inf'/>".into(), "TAPAAL"),
+        marked("Default,1,Red,1"),
+        marked("Default,1") + &marked("Red,1").replace("'p'", "'q'"),
+        marked("Off,1"),
+        marked("Default,#(q)"),
+        marked("2").replace("</place>", "<capacity><value>1</value></capacity></place>"),
+        rated("0"),
+        rated("#(p)"),
+        "<transition id='t' priority='2'/>".into(),
+        "<transition id='t'><timed><value>1</value></timed></transition>".into(),
+        "<place id='p'><tagged><value>TRUE</value></tagged></place>".into(),
+        "<place id='p' invariant='&lt; inf'/>".into(),
     ];
-    for (content, words) in refused {
+    let errors = refused.map(|content| {
         let error = ExtendedNet::from_pnml(&pipe(&content)).expect_err(&content);
-        assert!(error.line == 2 && error.message.contains(words), "{content}: {error}");
-    }
+        assert_eq!(error.line, 2, "{content}: {error}");
+        error.message
+    });
+    assert_snapshot!(errors.join("\n"), @"
+    coloured nets are not supported, and this one uses the token classes `Default` and `Red`; give each class places of its own
+    coloured nets are not supported, and this one uses the token classes `Default` and `Red`; give each class places of its own
+    the token class `Off` is used but not enabled; enable it
+    <initialMarking> needs a <value> with a whole number from 0 to 4294967295, not `Default,#(q)`
+    `p` has 2 tokens and the capacity 1; raise the capacity
+    the rate `0` is not a positive number, so it may keep the transition from firing; write a positive number
+    the rate `#(p)` is not a positive number, so it may keep the transition from firing; write a positive number
+    the attribute `priority` is not supported; export a plain place/transition net (the PNML type `ptnet`)
+    <timed> needs `true` or `false`, not `1`
+    tagged tokens are not supported; remove the tags
+    timed nets are not supported, and this is a timed-arc net of TAPAAL; export it as PNML
+    ");
 }
 
 #[test]

@@ -1,4 +1,5 @@
 //! Reading, writing and drawing.
+use insta::assert_snapshot;
 use synod_concurrency_nets::{Arc, Net, models};
 
 /// Returns a document whose page has this content, from line 3 on.
@@ -34,41 +35,61 @@ fn names_that_repeat_give_way_to_ids() {
 
 #[test]
 fn mistakes_and_other_kinds_of_net_are_named_with_their_line() {
-    let refused = |text: &str, line: usize, words: &str| {
+    let refused = |text: &str, line: usize| {
         let error = Net::from_pnml(text).expect_err(text);
-        assert!(error.line == line && error.message.contains(words), "{text}: {error}");
+        assert_eq!(error.line, line, "{text}: {error}");
+        error.message
     };
-    refused(&document("symmetricnet", ""), 1, "coloured nets are not supported");
-    refused(&document("tpn", ""), 1, "timed nets are not supported");
-    refused("<html/>", 1, "not PNML");
-    refused("<pnml>\n<net>\n", 2, "not well-formed");
-    refused(&"<a b='/>'>".repeat(100_000), 1, "nested");
-    refused(&format!("<a><!--> <b ' -->{}", "<a>".repeat(200)), 1, "nested");
+    assert_snapshot!(refused(&document("symmetricnet", ""), 1), @"coloured nets are not supported, and this one has the net type `symmetricnet`; export a plain place/transition net (the PNML type `ptnet`)");
+    assert_snapshot!(refused(&document("tpn", ""), 1), @"timed nets are not supported, and this one has the net type `tpn`; export a plain place/transition net (the PNML type `ptnet`)");
+    assert_snapshot!(refused("<html/>", 1), @"this is not PNML: it has no <net> within <pnml>");
+    assert_snapshot!(refused("<pnml>\n<net>\n", 2), @"this is not well-formed XML: the root node was opened but never closed");
+    assert_snapshot!(refused(&"<a b='/>'>".repeat(100_000), 1), @"elements are nested more than 100 deep");
+    assert_snapshot!(refused(&format!("<a><!--> <b ' -->{}", "<a>".repeat(200)), 1), @"elements are nested more than 100 deep");
     let pages = [
-        ("<place id='q'><hlinitialMarking/></place>", "coloured nets"),
-        ("<transition id='u'><delay/></transition>", "timed nets"),
-        ("<arc id='a' source='p' target='t' type='timed'/>", "timed nets"),
-        ("<arc id='a' source='t' target='p' type='inhibitor'/>", "must lead from a place"),
-        ("<arc id='a' source='p' target='t' type='normal'><type value='inhibitor'/></arc>", "marked both"),
-        ("<arc id='a' source='p' target='t'><toolspecific><inhibitor/></toolspecific></arc>", "marked both"),
-        ("<arc id='a' source='p' target='t'><arctype><text>reset</text></arctype></arc>", "`reset`"),
-        ("<arc id='a' source='p' target='t' arctype='inhibitor'/>", "the attribute `arctype`"),
-        ("<place id='q'><capacity><text>1</text></capacity></place>", "<capacity> is not supported"),
-        ("<place id='q' initialMarking='1'/>", "the attribute `initialMarking`"),
-        ("<place id='q'><initialMarking><text>-1</text></initialMarking></place>", "not `-1`"),
-        ("<place id='q'><initialMarking><text>1<!-- -->0</text></initialMarking></place>", "whole number"),
-        ("<place id='q'><initialMarking>1</initialMarking></place>", "needs a <text>"),
-        ("<arc id='a' source='p' target='t'><inscription><text>0</text></inscription></arc>", "from 1"),
-        ("<arc id='a' source='p' target='p'/>", "a place and a transition"),
-        ("<arc id='a' source='p' target='x'/>", "`x` is not a place"),
-        ("<referencePlace id='r' ref='r'/><arc id='a' source='r' target='t'/>", "cycle"),
-        ("<place id='t'/>", "used twice"),
-        ("<place/>", "needs the attribute `id`"),
-        ("<place id='q'>", "not well-formed"),
+        "<place id='q'><hlinitialMarking/></place>",
+        "<transition id='u'><delay/></transition>",
+        "<arc id='a' source='p' target='t' type='timed'/>",
+        "<arc id='a' source='t' target='p' type='inhibitor'/>",
+        "<arc id='a' source='p' target='t' type='normal'><type value='inhibitor'/></arc>",
+        "<arc id='a' source='p' target='t'><toolspecific><inhibitor/></toolspecific></arc>",
+        "<arc id='a' source='p' target='t'><arctype><text>reset</text></arctype></arc>",
+        "<arc id='a' source='p' target='t' arctype='inhibitor'/>",
+        "<place id='q'><capacity><text>1</text></capacity></place>",
+        "<place id='q' initialMarking='1'/>",
+        "<place id='q'><initialMarking><text>-1</text></initialMarking></place>",
+        "<place id='q'><initialMarking><text>1<!-- -->0</text></initialMarking></place>",
+        "<place id='q'><initialMarking>1</initialMarking></place>",
+        "<arc id='a' source='p' target='t'><inscription><text>0</text></inscription></arc>",
+        "<arc id='a' source='p' target='p'/>",
+        "<arc id='a' source='p' target='x'/>",
+        "<referencePlace id='r' ref='r'/><arc id='a' source='r' target='t'/>",
+        "<place id='t'/>",
+        "<place/>",
+        "<place id='q'>",
     ];
-    for (page, words) in pages {
-        refused(&document("ptnet", page), 3, words);
-    }
+    assert_snapshot!(pages.map(|page| refused(&document("ptnet", page), 3)).join("\n"), @r#"
+    coloured nets are not supported, and this one has <hlinitialMarking>; export a plain place/transition net (the PNML type `ptnet`)
+    timed nets are not supported, and this one has <delay>; export a plain place/transition net (the PNML type `ptnet`)
+    timed nets are not supported, and this one has an arc of the type `timed`; export a plain place/transition net (the PNML type `ptnet`)
+    an inhibitor arc must lead from a place to a transition
+    this arc is marked both as normal and as an inhibitor; give it one <type value="…"/>
+    this arc is marked both as normal and as an inhibitor; give it one <type value="…"/>
+    an arc of the type `reset` is not supported; export a plain place/transition net (the PNML type `ptnet`)
+    the attribute `arctype` is not supported; export a plain place/transition net (the PNML type `ptnet`)
+    <capacity> is not supported; export a plain place/transition net (the PNML type `ptnet`)
+    the attribute `initialMarking` is not supported; export a plain place/transition net (the PNML type `ptnet`)
+    <initialMarking> needs a <text> with a whole number from 0 to 4294967295, not `-1`
+    <initialMarking> needs a <text> with a whole number from 0 to 4294967295, not ``
+    <initialMarking> needs a <text> with a whole number from 0 to 4294967295, not ``
+    <inscription> needs a <text> with a whole number from 1 to 4294967295, not `0`
+    an arc must join a place and a transition
+    the arc's target `x` is not a place or transition
+    the references from the arc's source form a cycle
+    the id `t` is used twice
+    <place> needs the attribute `id`
+    this is not well-formed XML: expected 'place' tag, not 'page' at 3:15
+    "#);
 }
 
 #[test]

@@ -3,6 +3,7 @@
 //! In the syntax, `a(x)` is an input, `'a<x>` an output, `t` a silent move, `(^x)` a restriction and `[x=y]` a match. In printed labels,
 //! `_1` is a new name, and `^_1` a private name that leaves its scope. `bisimilar` returns `[strongly, weakly]`. `step` takes the index
 //! of each move to make, and the closure `|states, bytes|` stops a search by returning `false`.
+use insta::assert_snapshot;
 use synod_concurrency_pi::{Equivalence, Exploration, Program, Stop, compare, explore, step};
 
 use crate::bisimilar;
@@ -96,39 +97,52 @@ fn the_default_process_is_the_last_without_parameters() {
 fn mistakes_have_their_place() {
     let deep = format!("agent A =\n{}0", "(".repeat(100_000));
     let mistakes = [
-        ("", 1, 1, "expected `agent`"),
-        ("# A comment.\nagent a = 0", 2, 7, "capital letter"),
-        ("agent A = a.\n", 1, 13, "expected a process, but found the end"),
-        ("agent A = a\n  b", 2, 3, "found `b`"),
-        ("agent A = a<x>", 1, 11, "apostrophe"),
-        ("agent A = a(x,x)", 1, 15, "bound twice"),
-        ("agent A = a(t)", 1, 13, "neither `t`"),
-        ("agent A = !a", 1, 11, "replication"),
-        ("agent A = 0\nagent A = 0", 2, 7, "defined twice"),
-        ("agent A = a.B", 1, 13, "no agent B"),
-        ("agent A(x) = a.A", 1, 16, "takes 1"),
-        ("agent A(x) = a.A(x)", 1, 17, "between `<` and `>`"),
-        ("agent A = a + (^x)[x=x](b | A)", 1, 29, "unguarded recursion"),
-        (&deep, 2, 201, "nested"),
+        ("", 1, 1),
+        ("# A comment.\nagent a = 0", 2, 7),
+        ("agent A = a.\n", 1, 13),
+        ("agent A = a\n  b", 2, 3),
+        ("agent A = a<x>", 1, 11),
+        ("agent A = a(x,x)", 1, 15),
+        ("agent A = a(t)", 1, 13),
+        ("agent A = !a", 1, 11),
+        ("agent A = 0\nagent A = 0", 2, 7),
+        ("agent A = a.B", 1, 13),
+        ("agent A(x) = a.A", 1, 16),
+        ("agent A(x) = a.A(x)", 1, 17),
+        ("agent A = a + (^x)[x=x](b | A)", 1, 29),
+        (&deep, 2, 201),
     ];
-    for (text, line, column, words) in mistakes {
+    let errors = mistakes.map(|(text, line, column)| {
         let error = Program::parse(text).expect_err(text);
-        assert!(
-            (error.line, error.column) == (line, column) && error.message.contains(words),
-            "{text}: {error}"
-        );
-    }
+        assert_eq!((error.line, error.column), (line, column), "{text}: {error}");
+        error.message
+    });
+    assert_snapshot!(errors.join("\n"), @"
+    expected `agent`, but found the end
+    expected the name of an agent, which begins with a capital letter, but found `a`
+    expected a process, but found the end
+    expected `+`, `|` or `agent`, but found `b`
+    an output begins with an apostrophe, as in `'a<x>`
+    the name x is bound twice in one list
+    expected a name, which begins with a small letter and is neither `t` nor `agent`, but found `t`
+    replication is not supported; define a recursive agent
+    the agent A is defined twice
+    there is no agent B
+    A takes 1 names, but gets 0
+    the arguments of an agent go between `<` and `>`
+    this call leads to unguarded recursion, or unfolds more than 200 deep; put a prefix before the recursive call
+    the process is nested more than 200 deep; move a part of it into an agent
+    ");
 }
 
 #[test]
 fn a_restriction_that_misses_a_constant_and_a_channel_named_tau_get_a_warning() {
     let mut program = synod_concurrency_pi::Program::parse("agent P = 'a.P  agent Q(a) = 'a.Q<a>").unwrap();
-    for (text, warning) in [("(^a)P", "(^a) does not bind"), ("tau.P", "`tau` is"), ("P | (^a)Q<a>", "")] {
+    let mut warnings = |text: &str| {
         let process = program.process(text).unwrap();
-        let warnings = program.warnings(&[process]).concat();
-        assert!(
-            warnings.starts_with(warning) && warnings.is_empty() == warning.is_empty(),
-            "{text}: {warnings}"
-        );
-    }
+        program.warnings(&[process]).concat()
+    };
+    assert_snapshot!(warnings("(^a)P"), @"(^a) does not bind the constant `a` in the agents that it calls; pass the name to them as a parameter");
+    assert_snapshot!(warnings("tau.P"), @"`tau` is an ordinary channel here; a silent move is written `t`");
+    assert_eq!(warnings("P | (^a)Q<a>"), "");
 }

@@ -43,7 +43,7 @@ impl Library for Node {
         let _ = self.foca.handle_data(message, &mut self.runtime);
     }
     fn tick(&mut self, io: &mut Io) {
-        for (_, timer) in self.timers.extract_if(.., |(due, _)| *due <= io.elapsed()) {
+        for (_, timer) in self.timers.extract_if(.., |(deadline, _)| *deadline <= io.elapsed()) {
             let _ = self.foca.handle_timer(timer, &mut self.runtime);
         }
         // Foca leaves it to its user to find unknown nodes. This tries a random address in every fourth tick.

@@ -153,10 +153,10 @@ impl Storage for Wal {
     fn initial_state(&self) -> Result<RaftState> {
         Ok(RaftState::new(self.hard.clone(), self.snap.get_metadata().get_conf_state().clone()))
     }
-    fn entries(&self, low: u64, high: u64, most: impl Into<Option<u64>>, _: Context) -> Result<Vec<Entry>> {
+    fn entries(&self, low: u64, high: u64, max_size: impl Into<Option<u64>>, _: Context) -> Result<Vec<Entry>> {
         let from = low.checked_sub(self.base() + 1).ok_or(Compacted)?;
         let mut entries = self.log[from as usize..(from + high - low) as usize].to_vec();
-        raft::util::limit_size(&mut entries, most.into());
+        raft::util::limit_size(&mut entries, max_size.into());
         Ok(entries)
     }
     fn term(&self, index: u64) -> Result<u64> {
@@ -171,7 +171,7 @@ impl Storage for Wal {
     fn last_index(&self) -> Result<u64> {
         Ok(self.base() + self.log.len() as u64)
     }
-    fn snapshot(&self, least: u64, _: u64) -> Result<Snapshot> {
-        Ok((self.base() >= least.max(1)).then(|| self.snap.clone()).ok_or(SnapshotTemporarilyUnavailable)?)
+    fn snapshot(&self, min_index: u64, _: u64) -> Result<Snapshot> {
+        Ok((self.base() >= min_index.max(1)).then(|| self.snap.clone()).ok_or(SnapshotTemporarilyUnavailable)?)
     }
 }

@@ -43,7 +43,7 @@ fn label(message: &[u8]) -> String {
 }
 
 #[test]
-fn holds_with_its_usual_settings() {
+fn holds_with_its_default_settings() {
     raft().sweep(0..1000);
 }
 

@@ -24,9 +24,9 @@ impl<O: Observer<Toy>> Harness<O> {
         }
         let early = self.has_bug(Wrong::FiresEarly);
         let timers = &self.servers[i].timers;
-        let due =
+        let expired =
             timers.iter().find(|(_, (start, fires))| if early { clock < *start } else { clock >= *fires });
-        let Some((&timer, _)) = due else { return Ok(()) };
+        let Some((&timer, _)) = expired else { return Ok(()) };
         let setting = self.servers[i].timers.remove(&timer);
         self.keep_stale_timer(Wrong::FiresTwice, i, timer, setting);
         self.step(i, None, Input::Timer(timer))

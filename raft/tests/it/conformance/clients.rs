@@ -9,7 +9,7 @@ use synod_linearizability::{History, Options, Verdict, check};
 use synod_protocol::{Answer, Caller, ClientId, Time};
 use synod_raft::Response;
 
-use super::world::{Due, EventKey, World};
+use super::world::{EventKey, Scheduled, World};
 use crate::{
     cluster::{get, n},
     extensions::servers::{ClientAnswer, put_text},
@@ -141,7 +141,7 @@ impl World {
     /// Schedules the client's next attempt, in place of the one that was planned.
     pub(super) fn wake(&mut self, client: usize, after_ms: u64) {
         self.event_queue.remove(&self.clients[client].alarm);
-        self.clients[client].alarm = self.plan(after_ms, Due::Client(client));
+        self.clients[client].alarm = self.plan(after_ms, Scheduled::Client(client));
     }
 
     /// Sends the open call, or else the next one. Without an answer, the client asks all servers.
@@ -159,7 +159,7 @@ impl World {
         for via in client.server.take().map_or(self.all(), |server| vec![server]) {
             let caller = Caller { client: ClientId(id as u32), number, via: n(via) };
             // `false` marks this as a request, which the network delays differently from a reply.
-            self.transmit(false, Due::Request(caller, command.clone()));
+            self.transmit(false, Scheduled::Request(caller, command.clone()));
         }
         self.wake(id, RETRY_MS);
     }

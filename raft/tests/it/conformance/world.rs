@@ -27,7 +27,7 @@ pub(super) enum Network {
 }
 
 /// A future event of the simulation. `Sync` ends a server's fsync, and `Client` lets a client send or retry a call.
-pub(super) enum Due {
+pub(super) enum Scheduled {
     Message(Envelope),
     Timer(u32, Timer),
     Sync(u32),
@@ -85,7 +85,7 @@ pub(super) struct World {
     /// How many puts the test has submitted directly, without a client.
     pub(super) proposals: u64,
     /// The queue of future events.
-    pub(super) event_queue: BTreeMap<EventKey, Due>,
+    pub(super) event_queue: BTreeMap<EventKey, Scheduled>,
     planned: u64,
     timers: BTreeMap<(u32, Timer), EventKey>,
     syncs: BTreeMap<u32, EventKey>,
@@ -133,10 +133,10 @@ impl World {
                 self.now = end;
                 return false;
             };
-            let ((now, _), due) = next.remove_entry();
+            let ((now, _), event) = next.remove_entry();
             self.now = now;
             self.servers.now = Time(now * 1_000_000);
-            self.dispatch(due);
+            self.dispatch(event);
             self.take_effects();
         }
         true
@@ -146,7 +146,9 @@ impl World {
         for &id in ids {
             self.servers.crash(id);
             self.syncs.remove(&id);
-            self.event_queue.retain(|_, due| !matches!(due, Due::Timer(of, _) | Due::Sync(of) if *of == id));
+            self.event_queue.retain(
+                |_, event| !matches!(event, Scheduled::Timer(of, _) | Scheduled::Sync(of) if *of == id),
+            );
         }
     }
 
@@ -154,22 +156,22 @@ impl World {
     pub(super) fn restart(&mut self, ids: &[u32]) {
         self.crash(ids);
         for &id in ids {
-            // From now on, this server's records become durable only at a `Due::Sync`.
+            // From now on, this server's records become durable only at a `Scheduled::Sync`.
             self.servers.slow_disk(id);
             self.servers.restart(id);
         }
         self.take_effects();
     }
 
-    pub(super) fn plan(&mut self, after_ms: u64, due: Due) -> EventKey {
+    pub(super) fn plan(&mut self, after_ms: u64, event: Scheduled) -> EventKey {
         self.planned += 1;
         let ticket = (self.now + after_ms, self.planned);
-        self.event_queue.insert(ticket, due);
+        self.event_queue.insert(ticket, event);
         ticket
     }
 
     /// Schedules a delivery after a random delay, unless the network loses it.
-    pub(super) fn transmit(&mut self, is_reply: bool, due: Due) {
+    pub(super) fn transmit(&mut self, is_reply: bool, event: Scheduled) {
         // `loss` is a percentage, and `delay` the range of extra milliseconds.
         let (loss, delay) = match self.network {
             Network::Reliable => (0, 0..0),
@@ -180,25 +182,25 @@ impl World {
         };
         if !self.rng.percent(loss) {
             let delay = 1 + self.rng.within(delay);
-            self.plan(delay, due);
+            self.plan(delay, event);
         }
     }
 
-    fn dispatch(&mut self, due: Due) {
-        match due {
-            Due::Message(Envelope { from, to, message }) => {
+    fn dispatch(&mut self, event: Scheduled) {
+        match event {
+            Scheduled::Message(Envelope { from, to, message }) => {
                 if self.servers.is_up(to.0) && self.sides[&from.0] == self.sides[&to.0] {
                     self.servers.0.hand(from.0, to.0, message);
                 }
             }
-            Due::Timer(id, timer) => self.servers.fire(id, timer),
-            Due::Sync(id) => {
+            Scheduled::Timer(id, timer) => self.servers.fire(id, timer),
+            Scheduled::Sync(id) => {
                 self.syncs.remove(&id);
                 self.servers.sync(id);
             }
-            Due::Request(caller, command) => self.on_request(caller, command),
-            Due::Answer(caller, response) => self.on_answer(caller, response),
-            Due::Client(client) => self.try_call(client),
+            Scheduled::Request(caller, command) => self.on_request(caller, command),
+            Scheduled::Answer(caller, response) => self.on_answer(caller, response),
+            Scheduled::Client(client) => self.try_call(client),
         }
     }
 
@@ -216,12 +218,12 @@ impl World {
                     Effect::SetTimer(timer, after) => {
                         let after =
                             self.rng.within(after.start.as_millis() as u64..after.end.as_millis() as u64);
-                        let ticket = self.plan(after, Due::Timer(id, timer));
+                        let ticket = self.plan(after, Scheduled::Timer(id, timer));
                         self.timers.insert((id, timer), ticket);
                     }
                     Effect::Persist(_) if !self.syncs.contains_key(&id) => {
                         let after = self.rng.within(self.sync_ms.clone());
-                        let ticket = self.plan(after, Due::Sync(id));
+                        let ticket = self.plan(after, Scheduled::Sync(id));
                         self.syncs.insert(id, ticket);
                     }
                     Effect::Event(event) => *self.event_counts.entry(event.name()).or_default() += 1,
@@ -237,13 +239,13 @@ impl World {
             self.send(envelope);
         }
         for (caller, answer) in mem::take(&mut self.servers.answers) {
-            self.transmit(true, Due::Answer(caller, answer));
+            self.transmit(true, Scheduled::Answer(caller, answer));
         }
     }
 
     fn send(&mut self, envelope: Envelope) {
         if envelope.from == envelope.to {
-            self.plan(0, Due::Message(envelope));
+            self.plan(0, Scheduled::Message(envelope));
             return;
         }
         let is_reply = envelope.message.kind().ends_with("Reply");
@@ -252,6 +254,6 @@ impl World {
         if let Some(bytes) = &mut self.traffic.bytes {
             *bytes += serde_json::to_string(&envelope.message).expect("it is plain data").len();
         }
-        self.transmit(is_reply, Due::Message(envelope));
+        self.transmit(is_reply, Scheduled::Message(envelope));
     }
 }

@@ -113,7 +113,7 @@ fn action() -> BoxedStrategy<Action> {
         5 => (select(&[0, 1, 2, u32::MAX]), number(), request.boxed())
             .prop_map(|(client, number, request)| Action::Call { client, number, request }),
         4 => Just(Action::FireAll(&[Timer::Heartbeat, Timer::Apply, Timer::Snapshot, Timer::Election])),
-        3 => (0..TIMERS.len()).prop_map(|place| Action::FireAll(&TIMERS[place..=place])),
+        3 => (0..TIMERS.len()).prop_map(|index| Action::FireAll(&TIMERS[index..=index])),
         5 => (0..40usize, prop::option::weighted(0.3, prop_oneof![number(), 0..200u64]))
             .prop_map(|(messages, offset)| Action::Deliver(messages, offset)),
         1 => prop::bool::weighted(0.3).prop_map(|wipes| Action::Restart { wipes }),

@@ -45,7 +45,7 @@ fn event_on(cluster: &mut Servers, from: u32, to: u32, term: u64, body: Body<Com
 }
 
 #[track_caller]
-fn check_nonsense(cluster: &mut Servers, from: u32, to: u32, term: u64, body: Body<Command>) {
+fn check_ignored(cluster: &mut Servers, from: u32, to: u32, term: u64, body: Body<Command>) {
     cluster.network.clear();
     assert_eq!(event_on(cluster, from, to, term, body), RaftEvent::IgnoredNonsense { from: n(from) });
     assert_eq!(cluster.kinds_on_the_way(), []);
@@ -69,8 +69,8 @@ fn not_even_the_term_of_a_stranger_counts() {
         Body::Admit { disk: 0, floor: Index(1) },
     ];
     for body in bodies {
-        check_nonsense(&mut cluster, 99, 1, u64::MAX, body.clone());
-        check_nonsense(&mut cluster, 99, 3, u64::MAX, body);
+        check_ignored(&mut cluster, 99, 1, u64::MAX, body.clone());
+        check_ignored(&mut cluster, 99, 3, u64::MAX, body);
     }
 }
 
@@ -78,8 +78,8 @@ fn not_even_the_term_of_a_stranger_counts() {
 fn only_a_server_itself_reports_its_syncs_and_it_tells_itself_nothing_else() {
     let mut cluster = with_leader(3, defaults);
     cluster.ask(1, put(0, 1));
-    check_nonsense(&mut cluster, 2, 1, 1, Body::Stored { index: Index(2) });
-    check_nonsense(&mut cluster, 2, 2, 1, Body::TimeoutNow);
+    check_ignored(&mut cluster, 2, 1, 1, Body::Stored { index: Index(2) });
+    check_ignored(&mut cluster, 2, 2, 1, Body::TimeoutNow);
 }
 
 #[test]
@@ -128,7 +128,7 @@ fn a_snapshot_that_no_leader_can_have_taken_is_ignored() {
     ];
     for flaw in flaws {
         let body = altered_snapshot(&cluster, flaw);
-        check_nonsense(&mut cluster, 1, 3, 1, body);
+        check_ignored(&mut cluster, 1, 3, 1, body);
     }
 }
 
@@ -151,7 +151,7 @@ fn a_follower_cannot_have_half_a_character_or_more_than_the_snapshot() {
     };
     let state = cluster.snapshot_of(1).data;
     for received in [state.rfind('🦀').expect("it was put") + 1, state.len(), usize::MAX] {
-        check_nonsense(&mut cluster, 3, 1, 1, Body::InstallSnapshotReply { index, end, received });
+        check_ignored(&mut cluster, 3, 1, 1, Body::InstallSnapshotReply { index, end, received });
     }
 }
 
@@ -161,7 +161,7 @@ fn entries_with_impossible_members_are_ignored() {
     for voters in [&[][..], &[2, 2, 3]] {
         let payload = Payload::Members(Arc::new(Members::new(&nodes(voters), &[])));
         let entries = [Entry { term: Term(1), payload }].into();
-        check_nonsense(&mut cluster, 1, 2, 1, append_entries(1, 1, entries, 1));
+        check_ignored(&mut cluster, 1, 2, 1, append_entries(1, 1, entries, 1));
     }
 }
 
@@ -171,20 +171,14 @@ fn a_follower_read_is_neither_a_write_nor_the_call_of_another_server() {
     for (via, command) in [(2, put(0, 1)), (3, get(0))] {
         let caller = Caller { client: ClientId(1), number: 1, via: n(via) };
         let command = Shared::new(command);
-        check_nonsense(&mut cluster, 2, 1, 1, Body::ReadIndex { caller, command: command.clone() });
-        check_nonsense(
-            &mut cluster,
-            1,
-            2,
-            1,
-            Body::ReadIndexReply { caller, command, committed: last(1, 1) },
-        );
+        check_ignored(&mut cluster, 2, 1, 1, Body::ReadIndex { caller, command: command.clone() });
+        check_ignored(&mut cluster, 1, 2, 1, Body::ReadIndexReply { caller, command, committed: last(1, 1) });
     }
 }
 
 #[test]
 fn a_heartbeat_reply_cannot_confirm_a_round_to_come() {
-    check_nonsense(&mut with_leader(3, defaults), 2, 1, 1, Body::HeartbeatReply { round: 1 });
+    check_ignored(&mut with_leader(3, defaults), 2, 1, 1, Body::HeartbeatReply { round: 1 });
 }
 
 /// redpanda 17675.

@@ -35,7 +35,7 @@ fn commands_and_outputs_read_back_as_json_and_as_bytes() {
 }
 
 #[test]
-fn what_operators_ask_and_are_told_reads_back_too() {
+fn requests_and_responses_of_operators_read_back_too() {
     check(Request::<Own>::ChangeMembers { voters: vec![n(1)], learners: vec![n(2)] });
     check(Request::<Own>::TransferLeadership(n(2)));
     check(Response::<String>::MembersChanged);

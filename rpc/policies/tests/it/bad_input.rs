@@ -4,6 +4,7 @@
 //! `Budget` takes a share in thousandths and a ceiling. `SETTINGS` is a valid breaker with a window of three outcomes.
 use std::time::Duration;
 
+use insta::assert_snapshot;
 use synod_rpc_policies::{
     Backoff, Breaker, BreakerSettings, Bucket, Budget, Bulkhead, Hedge, Jitter, Next, Order, Queue, Time,
     WindowBudget, draw,
@@ -19,33 +20,49 @@ fn a_bad_setting_is_refused_by_its_name() {
     let breaker = |settings| Breaker::new(settings).err();
     let window = |window, per_second, share| WindowBudget::new(window, per_second, share, Time::ZERO).err();
     let refusals = [
-        (Bucket::new(0, SECOND, 1).err(), "the bucket's rate is zero: give a value above zero"),
-        (Bucket::new(1, ZERO, 1).err(), "period is zero"),
-        (Bucket::new(1, SECOND, 0).err(), "burst is zero"),
-        (Bucket::new(1, Duration::MAX, 2).err(), "burst is too large: give at most 1"),
-        (
-            Backoff::new(Jitter::Full, SECOND, MS).err(),
-            "cap of 1ms is below its base: give a cap of at least 1s",
-        ),
-        (Backoff::new(Jitter::Full, ZERO, MS).err(), "base is zero"),
-        (Budget::per_success(0, 1).err(), "share is zero"),
-        (Budget::throttle(1, 0).err(), "ceiling is zero"),
-        (window(MS, 1, 1), "window is 1ms: give 1 to 60 seconds"),
-        (window(SECOND, 0, 0), "share is zero"),
-        (window(SECOND, 0, u32::MAX), "share is too large"),
-        (breaker(BreakerSettings { window: 65, ..SETTINGS }), "window is too large: give at most 64"),
-        (breaker(BreakerSettings { failures: 4, ..SETTINGS }), "failures is too large: give at most 3"),
-        (breaker(BreakerSettings { failures: 0, ..SETTINGS }), "failures is zero"),
-        (breaker(BreakerSettings { probes: 0, ..SETTINGS }), "number of probes is zero"),
-        (breaker(BreakerSettings { open_for: ZERO, ..SETTINGS }), "stays open is zero"),
-        (breaker(BreakerSettings { probe_timeout: ZERO, ..SETTINGS }), "breaker's probes is zero"),
-        (Bulkhead::<()>::new(0).err(), "permits is zero"),
-        (Hedge::new(MS, 0).err(), "attempts is zero"),
-        (Queue::<()>::new(Order::OldestFirst, 0).err(), "bound is zero"),
+        Bucket::new(0, SECOND, 1).err(),
+        Bucket::new(1, ZERO, 1).err(),
+        Bucket::new(1, SECOND, 0).err(),
+        Bucket::new(1, Duration::MAX, 2).err(),
+        Backoff::new(Jitter::Full, SECOND, MS).err(),
+        Backoff::new(Jitter::Full, ZERO, MS).err(),
+        Budget::per_success(0, 1).err(),
+        Budget::throttle(1, 0).err(),
+        window(MS, 1, 1),
+        window(SECOND, 0, 0),
+        window(SECOND, 0, u32::MAX),
+        breaker(BreakerSettings { window: 65, ..SETTINGS }),
+        breaker(BreakerSettings { failures: 4, ..SETTINGS }),
+        breaker(BreakerSettings { failures: 0, ..SETTINGS }),
+        breaker(BreakerSettings { probes: 0, ..SETTINGS }),
+        breaker(BreakerSettings { open_for: ZERO, ..SETTINGS }),
+        breaker(BreakerSettings { probe_timeout: ZERO, ..SETTINGS }),
+        Bulkhead::<()>::new(0).err(),
+        Hedge::new(MS, 0).err(),
+        Queue::<()>::new(Order::OldestFirst, 0).err(),
     ];
-    for (error, expected) in refusals {
-        assert!(error.is_some_and(|error| error.to_string().contains(expected)), "{error:?}: {expected}");
-    }
+    assert_snapshot!(refusals.map(|error| error.expect("the setting is refused").to_string()).join("\n"), @"
+    the bucket's rate is zero: give a value above zero
+    the bucket's period is zero: give a value above zero
+    the bucket's burst is zero: give a value above zero
+    the bucket's burst is too large: give at most 1
+    the backoff's cap of 1ms is below its base: give a cap of at least 1s
+    the backoff's base is zero: give a value above zero
+    the budget's share is zero: give a value above zero
+    the budget's ceiling is zero: give a value above zero
+    the budget's window is 1ms: give 1 to 60 seconds
+    the budget's share is zero: give a value above zero
+    the budget's share is too large: give at most 1000000
+    the breaker's window is too large: give at most 64
+    the breaker's number of failures is too large: give at most 3
+    the breaker's number of failures is zero: give a value above zero
+    the breaker's number of probes is zero: give a value above zero
+    the time for which the breaker stays open is zero: give a value above zero
+    the timeout of the breaker's probes is zero: give a value above zero
+    the bulkhead's number of permits is zero: give a value above zero
+    the number of attempts is zero: give a value above zero
+    the queue's bound is zero: give a value above zero
+    ");
 }
 
 #[test]

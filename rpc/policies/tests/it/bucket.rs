@@ -53,8 +53,8 @@ proptest! {
         prop_assert_eq!(bucket.wait(Time(now)), Duration::ZERO);
         drain(&mut bucket, now);
         let (wait, mut by_timer) = (bucket.wait(Time(now)), bucket);
-        let due = Time(now).after(wait);
-        prop_assert!(!bucket.try_take(Time(due.0 - 1)) && bucket.try_take(due));
+        let ready_at = Time(now).after(wait);
+        prop_assert!(!bucket.try_take(Time(ready_at.0 - 1)) && bucket.try_take(ready_at));
         by_timer.refill(wait);
         prop_assert_eq!(drain(&mut by_timer, 0), 1);
     }

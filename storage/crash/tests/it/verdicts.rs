@@ -92,23 +92,71 @@ fn a_correct_store_meets_every_fault_at_every_operation() {
 #[test]
 #[ignore = "slow"]
 fn each_bug_is_found_and_shrunk() {
-    for (bug, fault, ops, expected) in [
-        ("no-sync", Fault::PowerFailure, 1, "the disk loses unsynced bytes of list"),
-        ("no-sync-on-open", Fault::Kill, 1, "in operation 1, the process is killed before: sync list"),
-        ("retries-sync", Fault::IoError, 1, "in operation 1, an I/O error hits: sync list"),
-        ("retries-once", Fault::IoError, 1, "the disk is too full for: write list at 0..1"),
-        ("rewrites-on-open", Fault::PowerFailure, 1, "in recovery, the power fails before"),
-        ("______________##", Fault::PowerFailure, 0, "these sectors"),
-        ("##############__########", Fault::PowerFailure, 0, "these sectors"),
-        ("panics-at-three", Fault::Kill, 3, "a panic: the list is full"),
-        ("never-ends", Fault::Kill, 1, "a call has not ended after 100000 file operations"),
+    let mut failures = Vec::new();
+    for (bug, fault, ops) in [
+        ("no-sync", Fault::PowerFailure, 1),
+        ("no-sync-on-open", Fault::Kill, 1),
+        ("retries-sync", Fault::IoError, 1),
+        ("retries-once", Fault::IoError, 1),
+        ("rewrites-on-open", Fault::PowerFailure, 1),
+        ("______________##", Fault::PowerFailure, 0),
+        ("##############__########", Fault::PowerFailure, 0),
+        ("panics-at-three", Fault::Kill, 3),
+        ("never-ends", Fault::Kill, 1),
     ] {
-        let failure = with(fault).check(&list(bug), 0..20).expect_err(expected);
-        assert!(failure.ops.len() <= ops + 1 && failure.to_string().contains(expected), "{bug}: {failure}");
+        let failure = with(fault).check(&list(bug), 0..20).expect_err(bug);
+        assert!(failure.ops.len() <= ops + 1, "{bug}: {failure}");
+        failures.push(format!("{bug}: {failure}"));
         assert_eq!(failure.problem.contains("SYNCS_ON_OPEN"), bug == "no-sync-on-open", "{failure}");
         assert_eq!(with(fault).check(&list(bug), failure.seed..failure.seed + 1), Err(failure.clone()));
         assert!(with(fault).check_ops(&list(bug), &failure.ops, 0..50).is_err(), "{bug}");
     }
+    assert_snapshot!(failures.join("\n"), @"
+    no-sync: seed 0 fails with 1 operation(s)
+      1. 3
+    the power fails while the store is idle
+    the disk loses unsynced bytes of list (length 0 instead of 1)
+    recovery finds [], but must find one of [[3]]
+    no-sync-on-open: seed 0 fails with 1 operation(s)
+      1. 3
+    in operation 1, the process is killed before: sync list
+    the power fails while the store is idle
+    the disk loses unsynced bytes of list (0..1)
+    recovery finds [], but must find one of [[3]]
+    an earlier recovery showed more: sync that in `open`, or set `SYNCS_ON_OPEN` to false
+    retries-sync: seed 0 fails with 1 operation(s)
+      1. 3
+    in operation 1, an I/O error hits: sync list
+    the power fails while the store is idle
+    the disk loses unsynced bytes of list (0..1)
+    recovery finds [], but must find one of [[3]]
+    retries-once: seed 0 fails with 1 operation(s)
+      1. 3
+    in operation 1, the disk is too full for: write list at 0..1
+    a panic: errors do not last: Kind(StorageFull)
+    rewrites-on-open: seed 0 fails with 2 operation(s)
+      1. 1
+      2. 3
+    in operation 2, the power fails before: write list at 1..2
+    in recovery, the power fails before: write list at 0..1
+    recovery finds [], but must find one of [[1], [1, 3]]
+    ______________##: seed 0 fails with 0 operation(s)
+    the power fails while the store is idle
+    the disk loses unsynced bytes of pages (0..7168, length 8192 instead of 12288)
+    a panic: these sectors
+    ##############__########: seed 0 fails with 0 operation(s)
+    the power fails while the store is idle
+    the disk loses unsynced bytes of pages (7168..8192)
+    a panic: these sectors
+    panics-at-three: seed 0 fails with 3 operation(s)
+      1. 9
+      2. 1
+      3. 3
+    a panic: the list is full
+    never-ends: seed 0 fails with 1 operation(s)
+      1. 3
+    a panic: a call has not ended after 100000 file operations
+    ");
 }
 
 #[test]

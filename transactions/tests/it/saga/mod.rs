@@ -3,6 +3,7 @@
 //! Sections refer to Garcia-Molina and Salem (1987). The home of a client is the node that logs its sagas and answers it. A mark is a
 //! semantic lock that a step holds on its key until its saga ends. Each key has a list, and a stock that starts at 10, so `SOLD_OUT` is
 //! refused. The cluster's method `call` takes the receiving node, the client, the number of its call, and the request.
+use insta::assert_snapshot;
 use synod_protocol::{Answer, Caller, ClientId, Message as _, by_hand};
 use synod_transactions::saga::{
     Config, Marks, Plan, Response, SagaEvent, Server, Step, Style, Timer, invariants::Watch,
@@ -165,18 +166,22 @@ fn a_client_has_one_saga_at_a_time_and_a_repeated_call_starts_none() {
 
 #[test]
 fn a_plan_that_might_never_end_is_refused() {
-    for (steps, pivot, why) in [
-        (vec![], 0, "has 0"),
-        (vec![append(0, 1); 33], 0, "has 33"),
-        (vec![append(0, 1)], 1, "numbered 0 to 0"),
-        (vec![append(0, 1), SOLD_OUT], 0, "step 1 can be refused"),
-    ] {
+    let mut reasons = Vec::new();
+    for (steps, pivot) in
+        [(vec![], 0), (vec![append(0, 1); 33], 0), (vec![append(0, 1)], 1), (vec![append(0, 1), SOLD_OUT], 0)]
+    {
         let mut cluster = cluster(Style::Orchestrated, Marks::None);
         let caller = cluster.call(2, 1, 1, Plan { steps, pivot });
-        assert!(
-            matches!(answer(&cluster, caller), Some(Response::Invalid(said)) if said.contains(why)),
-            "{why}"
-        );
+        let Some(Response::Invalid(reason)) = answer(&cluster, caller) else {
+            panic!("the plan is accepted")
+        };
+        reasons.push(reason.to_string());
         assert!(cluster.network.is_empty());
     }
+    assert_snapshot!(reasons.join("\n"), @"
+    a saga has 1 to 32 steps, and this one has 0
+    a saga has 1 to 32 steps, and this one has 33
+    the pivot is step 1, but the steps are numbered 0 to 0
+    step 1 can be refused, so it must not come after the pivot
+    ");
 }

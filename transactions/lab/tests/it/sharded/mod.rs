@@ -8,6 +8,7 @@
 //! with a report. `call` takes the receiving node, the client, the number of its call, and the request.
 use std::sync::Arc;
 
+use insta::assert_snapshot;
 use synod_kv::{Command, Output, Refusal, Value};
 use synod_lab_checks as checks;
 use synod_lab_core::Simulated;
@@ -129,18 +130,27 @@ fn a_listing_is_denied_and_a_full_shard_takes_only_deletes() {
 fn settings_that_leave_a_key_or_a_node_without_a_group_are_refused() {
     (3..30).for_each(|nodes| assert_eq!(Sharded::validate(&Config::new(nodes), nodes), Ok(())));
     let defaults = Config::new(9);
-    for (config, expected) in [
-        (Config { joined: Some(0), ..defaults.clone() }, "every key needs a group"),
-        (Config { joined: Some(3), ..defaults.clone() }, "from 1 to 2"),
-        (Config { shards: 0, ..defaults.clone() }, "from 1 to 64"),
-        (Config { shards: 65, ..defaults.clone() }, "from 1 to 64"),
-        (Config { group_sizes: vec![9], ..defaults.clone() }, "two or more groups"),
-        (Config { group_sizes: vec![3, 0, 6], ..defaults.clone() }, "none of them empty"),
-        (Config { group_sizes: vec![u32::MAX, 10], ..defaults.clone() }, "9 servers in all"),
+    let mut errors = Vec::new();
+    for config in [
+        Config { joined: Some(0), ..defaults.clone() },
+        Config { joined: Some(3), ..defaults.clone() },
+        Config { shards: 0, ..defaults.clone() },
+        Config { shards: 65, ..defaults.clone() },
+        Config { group_sizes: vec![9], ..defaults.clone() },
+        Config { group_sizes: vec![3, 0, 6], ..defaults.clone() },
+        Config { group_sizes: vec![u32::MAX, 10], ..defaults.clone() },
     ] {
-        let error = Sharded::validate(&config, 9).expect_err(expected);
-        assert!(error.contains(expected), "{error}");
+        errors.push(Sharded::validate(&config, 9).expect_err("it cannot work"));
     }
+    assert_snapshot!(errors.join("\n"), @"
+    joined is 0; every key needs a group, so write a number from 1 to 2
+    joined is 3; every key needs a group, so write a number from 1 to 2
+    shards is 0; write a number from 1 to 64
+    shards is 65; write a number from 1 to 64
+    group_sizes is [9]; list two or more groups, none of them empty, with 9 servers in all
+    group_sizes is [3, 0, 6]; list two or more groups, none of them empty, with 9 servers in all
+    group_sizes is [4294967295, 10]; list two or more groups, none of them empty, with 9 servers in all
+    ");
 }
 
 /// Forged orders may break the invariants, so these are not checked. The cluster still checks that actions write before they send.
