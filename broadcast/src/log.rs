@@ -3,7 +3,7 @@ use alloc::vec::Vec;
 
 use serde::{Deserialize, Serialize};
 use synod_protocol::{Data, Durable};
-use synod_vector_clock::{CausalContext, CausalMessage};
+use synod_vector_clock::{CausalContext, CausalMessage, Dot};
 
 /// The messages that a server has delivered, in order. This is its durable state: a message counts as delivered once it is here.
 ///
@@ -21,6 +21,20 @@ pub struct Log<M> {
 impl<M> Default for Log<M> {
     fn default() -> Self {
         Log { messages: Vec::new(), names: CausalContext::default() }
+    }
+}
+
+impl<M> Log<M> {
+    /// Returns the messages whose names are not among `theirs`, in log order. Those are usually the latest ones, so the search starts at
+    /// the end and stops when it has them all. A search from the start would make a run quadratic in its length.
+    pub(crate) fn lacking_in(&self, theirs: &CausalContext) -> impl Iterator<Item = &CausalMessage<M>> {
+        let candidates = self.names.runs().flat_map(|(process, counters)| {
+            let first = theirs.up_to().get(process).saturating_add(1).max(*counters.start());
+            (first..=*counters.end()).map(move |counter| Dot { process, counter })
+        });
+        let count = candidates.filter(|name| !theirs.contains(*name)).count();
+        let newest_first = self.messages.iter().rev().filter(|message| !theirs.contains(message.dot()));
+        Vec::from_iter(newest_first.take(count)).into_iter().rev()
     }
 }
 

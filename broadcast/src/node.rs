@@ -152,8 +152,7 @@ impl<M: Data> Broadcast<M> {
         if self.config.guarantee == Guarantee::BestEffort || theirs.first_missing(&self.log.names).is_none() {
             return;
         }
-        let lacking = self.log.messages.iter().filter(|message| !theirs.contains(message.dot()));
-        let lacking: Vec<_> = lacking.take(MAX_AT_ONCE).cloned().collect();
+        let lacking: Vec<_> = self.log.lacking_in(theirs).take(MAX_AT_ONCE).cloned().collect();
         out.note(BroadcastEvent::PassedOn { to: from, messages: lacking.len() as u64 });
         out.send(from, BroadcastMessage::Messages(lacking));
     }

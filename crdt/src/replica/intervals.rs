@@ -60,14 +60,19 @@ impl<T: Document> Replica<T> {
         let others = self.others();
         let version = self.disk.version;
         let Exchange::Intervals(intervals) = &mut self.exchange else { return };
+        // Many members have acknowledged the same version, and get the same interval.
+        let mut joined: BTreeMap<u64, Known<T>> = BTreeMap::new();
         for member in others {
             let since = intervals.acknowledged(member);
             let (up_to, part) = if since >= version {
                 continue;
             } else if intervals.deltas.contains_key(&since) {
-                let mut interval = Known::default();
-                intervals.deltas.range(since..).for_each(|(_, delta)| interval.join(delta));
-                (version, interval)
+                let interval = joined.entry(since).or_insert_with(|| {
+                    let mut interval = Known::default();
+                    intervals.deltas.range(since..).for_each(|(_, delta)| interval.join(delta));
+                    interval
+                });
+                (version, interval.clone())
             } else if self.config.replication == Replication::State || intervals.silent.insert(member) {
                 (version, self.disk.known.clone())
             } else {
@@ -104,7 +109,10 @@ impl<T: Document> Replica<T> {
         let known = intervals.acknowledged(from).max(up_to);
         intervals.acknowledged.insert(from, known);
         // The deltas that every member has acknowledged are no longer needed.
-        let all = others.iter().map(|member| intervals.acknowledged(*member)).min().unwrap_or(0);
-        intervals.deltas.retain(|version, _| *version >= all);
+        while let Some((oldest, _)) = intervals.deltas.first_key_value()
+            && others.iter().all(|member| intervals.acknowledged(*member) > *oldest)
+        {
+            intervals.deltas.pop_first();
+        }
     }
 }

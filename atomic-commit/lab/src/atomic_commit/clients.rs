@@ -36,6 +36,10 @@ pub(super) fn load<P: CommitProtocol>(params: &WorkloadParams) -> Result<Load<P>
     }))
 }
 
+/// Each read returns a whole list, and a cluster has a fixed set of keys. So after this many calls a client reads ever more rarely, or the
+/// history would grow with the square of the run. A later read still shows the order of all appends before it.
+const CALLS_WITH_ALL_READS: u64 = 400;
+
 /// Draws one to four operations, half of them appends of unique values. A few hot keys are in most transactions, so locks are contended.
 /// One operation in 64 uses a key that no node holds.
 pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Transaction {
@@ -45,10 +49,9 @@ pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Transact
         // The key is drawn from all twelve keys, the first six, or the first three.
         let among = draws.pick(&[12, 6, 3]).copied().unwrap_or(12);
         let key = Key(if draws.below(64) == 0 { 12 } else { draws.below(among) });
-        match draws.below(2) {
-            0 => MicroOp::Append { key, value: first + position },
-            _ => MicroOp::Read { key },
-        }
+        let is_read =
+            draws.below(2) == 1 && (nth <= CALLS_WITH_ALL_READS || draws.below(nth) < CALLS_WITH_ALL_READS);
+        if is_read { MicroOp::Read { key } } else { MicroOp::Append { key, value: first + position } }
     };
     Transaction((0..1 + draws.below(4) as i64).map(|position| op(position, draws)).collect())
 }

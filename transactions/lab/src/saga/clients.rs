@@ -33,11 +33,15 @@ const EXPECTED: &[&str] = &[
 /// A client moves on to twelve fresh keys after this many calls. Each read returns a whole list, so lists must not grow with the run.
 const CALLS_PER_KEYS: u64 = 150;
 
+/// A client that replaces one that gave up counts its calls from the start. So later clients also begin with fresh keys, in groups of this size.
+const CLIENTS_PER_KEYS: u32 = 64;
+
 /// Draws one to four appends and reads, mostly on a few hot keys. One saga of four also moves stock, which may be refused.
 pub(super) fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Plan {
+    let generation = nth / CALLS_PER_KEYS + u64::from(client.0 / CLIENTS_PER_KEYS);
     let key = |draws: &mut Draws| {
         let among = [12, 6, 3][draws.below(3) as usize];
-        nth / CALLS_PER_KEYS * 12 + draws.below(among)
+        generation * 12 + draws.below(among)
     };
     let mut steps = Vec::new();
     for index in 0..1 + draws.below(4) as usize {

@@ -23,6 +23,9 @@ pub(super) struct Mix {
 /// A client moves on to fresh keys after this many calls, so that lists stay short.
 const CALLS_PER_KEYS: u64 = 25;
 
+/// A client that replaces one that gave up counts its calls from the start. So later clients also begin with fresh keys, in groups of this size.
+const CLIENTS_PER_KEYS: u32 = 64;
+
 impl Mix {
     pub(super) const USUAL: Mix = Mix { keys: 12, reads: 50, size: 2, writers: 0 };
 
@@ -52,7 +55,8 @@ impl Mix {
     }
 
     pub(super) fn request(self, client: ClientId, nth: u64, draws: &mut Draws) -> Request {
-        let first = nth / CALLS_PER_KEYS * self.keys;
+        let generation = nth / CALLS_PER_KEYS + u64::from(client.0 / CLIENTS_PER_KEYS);
+        let first = generation * self.keys;
         // Each call appends its own value, so that a history shows which write a read saw.
         let value = Value::from(client.0) * 1_000 + (nth % 1_000) as Value;
         let mut some_keys = |min: u64| {
