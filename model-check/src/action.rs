@@ -22,7 +22,7 @@ pub enum Action<N: Node> {
     /// A client retries its open call.
     Retry { script: u8, via: NodeId },
     /// A node crashes. It loses its last `lose` records, and the last `unsent` of its pending outputs are never sent. If any of these
-    /// belong to its last step, it crashed inside that step.
+    /// belong to its last step, it crashed inside that step. If `lose` is [`WHOLE_DISK`](crate::WHOLE_DISK), it gets an empty disk.
     Crash { node: NodeId, lose: u32, unsent: u32 },
     /// A node restarts from its disk.
     Boot { node: NodeId },
@@ -79,7 +79,9 @@ fn address(f: &mut fmt::Formatter<'_>, kind: &str, from: Place, to: Place) -> fm
 
 fn crashes(f: &mut fmt::Formatter<'_>, node: NodeId, lose: u32, unsent: u32) -> fmt::Result {
     write!(f, "{node} crashes")?;
-    if lose > 0 {
+    if lose == crate::WHOLE_DISK {
+        f.write_str(", loses its disk")?;
+    } else if lose > 0 {
         write!(f, ", loses {lose} records")?;
     }
     if unsent > 0 {

@@ -15,7 +15,7 @@ use std::{
 use synod_protocol::{Answer, Caller, ClientId, Digest, Input, Node, NodeId, Place, Shared, Violation};
 
 use crate::{
-    Action, Opening, Promise, Scope, State, Symmetry, Watch,
+    Action, FaultModel, Opening, Promise, Scope, State, Symmetry, Watch,
     assertion::install_hook,
     bag::{Bag, Content, Flight, Packet},
     choices::Choosing,
@@ -58,6 +58,7 @@ pub(crate) mod happened {
 pub struct Cluster<N: Node, W> {
     pub(crate) scope: Scope<N>,
     pub(crate) promise: Option<Promise<N>>,
+    pub(crate) faults: FaultModel<N>,
     /// The actions of the opening.
     pub(crate) opening: Vec<Action<N>>,
     pub(crate) start: State<N, W>,
@@ -91,7 +92,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         scope.nodes = scope.liars.places(scope.nodes);
         install_hook();
         let no_disk = Shared::new(N::Durable::default());
-        let server = || Shared::new(Server::down(no_disk.clone()));
+        let server = || Shared::new(Server::down(no_disk.clone(), 0));
         let clients = vec![Client { id: None, made: 0, is_open: false }; scope.scripts.len()];
         let start = State {
             servers: (0..scope.nodes).map(|_| server()).collect(),
@@ -117,6 +118,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let mut cluster = Cluster {
             scope,
             promise,
+            faults: FaultModel::default(),
             opening: Vec::new(),
             start,
             starts: Vec::new(),
@@ -322,7 +324,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         for (node, server) in (1..).map(NodeId).zip(&state.servers) {
             if !server.is_up() {
                 actions.push(Action::Boot { node });
-            } else if left.crashes > 0 {
+            } else if left.crashes > 0 && self.may_crash(state, node) {
                 self.crashes(state, node, server, actions);
             }
         }

@@ -5,7 +5,9 @@
 //! unsynced records are lost. With `Both`, it also chooses how many outputs stay unsent, and with `One`, it cuts both at the same point.
 use synod_protocol::{Node, NodeId, Place, Shared};
 
-use crate::{Action, Cluster, Cursors, State, Watch, bag::Flight, cluster::happened, server::Server};
+use crate::{
+    Action, Cluster, Cursors, State, WHOLE_DISK, Watch, bag::Flight, cluster::happened, server::Server,
+};
 
 impl<N: Node, W: Watch<N>> Cluster<N, W> {
     /// Lists every possible crash of this node.
@@ -16,6 +18,9 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         server: &Server<N>,
         actions: &mut Vec<Action<N>>,
     ) {
+        if self.may_wipe(state, node) {
+            actions.push(Action::Crash { node, lose: WHOLE_DISK, unsent: 0 });
+        }
         let written = server.unsynced.len() as u32;
         if self.scope.cursors == Cursors::Records {
             for lose in 0..=written {
@@ -30,15 +35,21 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
 
     /// Crashes a node, which loses its last `lose` records and `unsent` outputs. Returns false if that is impossible in this state.
     pub(crate) fn crash(&self, state: &mut State<N, W>, node: NodeId, lose: u32, unsent: u32) -> bool {
-        let here = node.0 as usize - 1;
-        let server = &state.servers[here];
+        if lose == WHOLE_DISK {
+            // All outputs leave before the disk is lost. Those that never arrive stand for the unsent ones.
+            let has_crashed = self.crash(state, node, 0, 0);
+            self.wipe(state, node);
+            return has_crashed;
+        }
+        let index = node.0 as usize - 1;
+        let server = &state.servers[index];
         let written = server.unsynced.len() as u32;
         let Some(kept) = written.checked_sub(lose).filter(|_| server.is_up()) else { return false };
         let Some(crashes) = state.left.crashes.checked_sub(1) else { return false };
-        let mut disk = Server::down(server.disk.clone());
+        let mut disk = Server::down(server.disk.clone(), server.wipes);
         disk.unsynced = server.unsynced[..kept as usize].to_vec();
         disk.sync(kept as usize);
-        state.servers[here] = Shared::new(disk);
+        state.servers[index] = Shared::new(disk);
         let is_mine = |flight: &Flight<N>| flight.packet.from == Place::Node(node);
         if self.scope.cursors == Cursors::Records {
             state.bag.retain(|flight| !is_mine(flight) || flight.relies <= kept);

@@ -58,6 +58,8 @@
 //! Rule 2 also lets a crash suppress outputs although later records survive. That differs from a message that never arrives only if a
 //! property asks whether messages are still in flight: see [`Cursors`].
 //!
+//! A [`FaultModel`] restricts which nodes may crash and when, and lets a crash lose the whole disk.
+//!
 //! An early send leaves in its step. Its arrival makes no record durable, and no crash undoes it. If a harness sends it late or never, the
 //! model covers that as a delayed or lost message.
 //!
@@ -85,6 +87,9 @@ pub use cluster::{ASSERTION, Cluster, DOES_NOT_REPEAT, READS_THE_CLOCK};
 mod step;
 mod clock;
 mod crash;
+mod fault_model;
+pub use fault_model::{FaultModel, LOST_A_DISK, WHOLE_DISK};
+
 mod choices;
 
 mod action;

@@ -12,6 +12,8 @@ pub(crate) struct Server<N: Node> {
     /// Records written after those of the disk. They become durable when an output arrives that waited for them. A
     /// crash may lose the last of them.
     pub(crate) unsynced: Vec<N::Record>,
+    /// How often the disk was replaced.
+    pub(crate) wipes: u8,
     /// The armed timers, sorted.
     pub(crate) timers: Vec<N::Timer>,
 }
@@ -29,12 +31,15 @@ impl<N: Node> Hash for Server<N> {
         self.disk.hash(state);
         self.unsynced.hash(state);
         self.timers.hash(state);
+        if self.wipes > 0 {
+            state.write_u8(self.wipes);
+        }
     }
 }
 
 impl<N: Node> Server<N> {
-    pub(crate) fn down(disk: Shared<N::Durable>) -> Self {
-        Server { node: None, disk, unsynced: Vec::new(), timers: Vec::new() }
+    pub(crate) fn down(disk: Shared<N::Durable>, wipes: u8) -> Self {
+        Server { node: None, disk, wipes, unsynced: Vec::new(), timers: Vec::new() }
     }
 
     pub(crate) fn node(&self) -> Option<&N> {

@@ -70,8 +70,8 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         let choosing = state.choosing.take();
         let values =
             if let Some(Choosing::Dictated(values)) = choosing.as_deref() { &values[..] } else { &[] };
-        let here = id.0 as usize - 1;
-        let before = state.servers[here].clone();
+        let index = id.0 as usize - 1;
+        let before = state.servers[index].clone();
         // Only a running node handles an input, and only one that is down boots.
         if before.is_up() != input.is_some() {
             return false;
@@ -115,7 +115,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             state.broken = watched.broken;
         }
         let has_output = self.execute_effects(state, id, &stepped.outputs);
-        state.servers[here] = after.clone();
+        state.servers[index] = after.clone();
         let has_ticked = now.is_some() && matches!(input, Some(Input::Timer(_)));
         has_output || stepped.wrote || stepped.is_changed || has_ticked || state.broken.is_some()
     }
@@ -140,6 +140,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
             (Some(_), None) => return Stepped::broke(None),
             (None, _) => {
                 let durable = N::Durable::clone(&before.disk);
+                effects.set_disk(before.wipes.into());
                 inside_node(|| effects.boot(clock, id, &self.scope.config, durable))
             }
         };
@@ -157,11 +158,12 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
         }
         // Once no crash is left, no node will boot from this disk again. The placeholder `no_disk` then lets more states merge.
         let Some(input) = input else {
-            let mut after = Server::down(if may_crash { before.disk.clone() } else { self.no_disk.clone() });
+            let disk = if may_crash { &before.disk } else { &self.no_disk };
+            let mut after = Server::down(disk.clone(), before.wipes);
             after.set_node(node);
             return Stepped::of(after, id, effects, may_crash);
         };
-        let mut after = Server::down(before.disk.clone());
+        let mut after = Server::down(before.disk.clone(), before.wipes);
         after.timers = before.timers.clone();
         after.unsynced = before.unsynced.clone();
         if let Input::Timer(timer) = input {

@@ -56,7 +56,7 @@ impl<N: Node, W: Watch<N>> Cluster<N, W> {
     pub fn with_symmetry(mut self, symmetry: Option<Symmetry<N, W>>) -> Self {
         // A Byzantine node cannot swap ids with a correct node, nor a node whose clock is ahead with one whose clock is behind.
         let are_alike = self.scope.liars.is_empty() && N::clock_bound(&self.scope.config).is_none();
-        self.symmetry = symmetry.filter(|_| are_alike);
+        self.symmetry = symmetry.filter(|_| are_alike && self.faults.is_symmetric());
         self
     }
 }
@@ -99,7 +99,7 @@ fn renamed_server<N>(server: &Server<N>, names: &Names) -> Server<N>
 where
     N: Node<Timer: Renamed, Record: Renamed, Durable: Renamed> + Renamed,
 {
-    let mut other = Server::down(Shared::new(server.disk.renamed(names)));
+    let mut other = Server::down(Shared::new(server.disk.renamed(names)), server.wipes);
     other.unsynced = server.unsynced.renamed(names);
     server.timers.iter().for_each(|timer| other.arm(timer.renamed(names)));
     if let Some(node) = server.node() {

@@ -22,6 +22,9 @@ pub trait Watch<N: Node>: Value + Default {
     /// Returns the invariant that this step violated.
     fn watch(&mut self, moment: &Moment<'_, N>, seen: &mut Seen) -> Result<(), Violation>;
 
+    /// Notes that this node has crashed and lost its whole disk. A watch that counts the copies of a write needs to know.
+    fn disk_lost(&mut self, _node: NodeId) {}
+
     /// Checks what must hold when all nodes are up, nothing is in flight, and the network has lost nothing, so that every message was
     /// received. A crash may still have kept outputs from leaving. To explore that, use [`Cursors::Both`](crate::Cursors::Both).
     ///
@@ -113,7 +116,7 @@ impl<'a, N: Node> Moment<'a, N> {
     }
 }
 
-/// The coverage goals that a step reached. There are at most 57.
+/// The coverage goals that a step reached. There are at most 57, or 56 if disks are lost.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Seen {
     pub(crate) names: &'static [&'static str],

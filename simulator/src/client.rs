@@ -3,7 +3,7 @@
 //!
 //! A call without a response may still take effect at any later time, so it stays open in the history for ever. By default its client goes
 //! on under a new id, with a session of its own, as Jepsen's clients do. With `client.keeps_id` it goes on with its next number, as a real
-//! client with a deadline does.
+//! client with a deadline does. After the faults, clients give up no call if the algorithm promises to answer each one.
 //!
 //! Faults are injected in the safety phase, and the liveness phase then checks that calls succeed again. A slot is a position in the list
 //! of clients, which such a successor takes over. In an open loop, calls arrive at a given rate instead of after a think time. `script`
@@ -12,7 +12,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Place, Time};
+use synod_protocol::{Answer, Caller, ClientId, Loss, NodeId, Time};
 
 use crate::alarm::Alarm;
 use crate::cluster::{Packet, Response};
@@ -23,7 +23,8 @@ use crate::keyed::Call;
 use crate::network::{End, Lane};
 use crate::phase::Phase;
 use crate::rate::Arrivals;
-use crate::stream::Plain;
+
+mod timeout;
 
 #[derive(Clone)]
 pub(crate) struct Clients {
@@ -66,6 +67,9 @@ struct OpenCall {
     call: usize,
     called: Time,
     give_up_at: Time,
+    /// How often the client has started over instead of giving up.
+    restarts: usize,
+    is_write: bool,
     first_via: NodeId,
     /// Whether the client awaits a response from the last node that it asked. Otherwise it is backing off after a redirect.
     awaits_answer: bool,
@@ -107,6 +111,11 @@ impl Clients {
     fn find(&mut self, id: ClientId) -> Option<&mut Client> {
         let slot = *self.slot_of.get((id.0 as usize).checked_sub(1)?)?;
         Some(&mut self.slots[slot as usize]).filter(|client| client.id == id)
+    }
+
+    /// Returns whether a client in one of the first `slots` has an open call. Later slots belong to a scenario's calls or to an open loop.
+    pub(crate) fn any_waits(&self, slots: u32) -> bool {
+        self.slots[..slots as usize].iter().any(|client| client.open.is_some())
     }
 
     pub(crate) fn alarm(&mut self, slot: u32) -> &mut Alarm {
@@ -231,7 +240,7 @@ impl Engine<'_> {
                 self.clients.scripted_left -= usize::from(is_scripted);
                 self.call(slot);
             }
-            Some(open) if self.now >= open.give_up_at => self.give_up(slot),
+            Some(open) if self.now >= open.give_up_at => self.time_out(slot),
             Some(_) => {
                 let next =
                     if is_scripted { client.via } else { NodeId(client.via.0 % self.config.nodes + 1) };
@@ -240,7 +249,7 @@ impl Engine<'_> {
         }
     }
 
-    /// Makes a new call, unless the safety phase has reached its limit or the liveness goal is met.
+    /// Makes a new call, unless the safety phase has reached its limit or the liveness check has stopped the load.
     fn call(&mut self, slot: u32) {
         if self.phase == Phase::Safety && self.clients.arrivals.is_none() {
             if self.clients.begun >= self.config.operations && !self.clients.scripted.contains(&slot) {
@@ -248,42 +257,51 @@ impl Engine<'_> {
             }
             self.clients.begun += 1;
         }
-        // These phases follow the liveness goal. Clients stop, so that the nodes can finish their work.
-        if matches!(self.phase, Phase::Settling { .. } | Phase::Converging { .. }) {
-            return;
+        if !self.has_load_stopped() {
+            self.begin_call(slot);
         }
+    }
+
+    pub(crate) fn begin_call(&mut self, slot: u32) {
+        let give_up_at = self.call_deadline();
         let client = &mut self.clients.slots[slot as usize];
         client.number += 1;
         let id = client.id;
         let number = client.number;
         let via = client.via;
-        let give_up_at = self.now.after(self.config.client.give_up_after);
         let call = self.clients.calls;
         let called = self.now;
         self.clients.calls += 1;
+        let mut draws = Draws::new(self.config.seed, Site::Workload, id.0.into(), number);
+        self.cluster.begin_call(id, number, called, &mut draws);
+        let is_write = self.cluster.is_write(call);
+        self.availability.call_began(called, is_write);
         client.open = Some(OpenCall {
             call,
             called,
             give_up_at,
+            restarts: 0,
+            is_write,
             first_via: via,
             awaits_answer: true,
             in_flight: 0,
             reached: false,
         });
-        let mut draws = Draws::new(self.config.seed, Site::Workload, id.0.into(), number);
-        self.cluster.begin_call(id, number, called, &mut draws);
         self.send_attempt(slot, via);
     }
 
     /// Sends the request of the open call to a node.
     fn send_attempt(&mut self, slot: u32, via: NodeId) {
         let packet = self.new_packet();
+        // A client that may give up keeps its usual pace in overtime, because it has to find a working node before that.
+        let patient = self.patient_timeout().filter(|_| self.persists_at(slot).is_some());
+        let try_for = patient.unwrap_or(self.config.client.try_for);
         let client = &mut self.clients.slots[slot as usize];
         let Some(open) = &mut client.open else { return };
         client.via = via;
         open.awaits_answer = true;
         let caller = Caller { client: client.id, number: client.number, via };
-        let alarm = self.now.after(self.config.client.try_for).min(open.give_up_at);
+        let alarm = self.now.after(try_for).min(open.give_up_at);
         let call = open.call;
         let mut delivery = self.links.model.delivery(&mut client.to_nodes);
         if let Some(script) = &mut self.script {
@@ -350,11 +368,12 @@ impl Engine<'_> {
             self.replace_client(slot);
         }
         self.counts.ok += 1;
-        self.ended();
+        self.availability.call_ended(self.now, open.is_write, response.took_effect);
         if response.took_effect {
-            // The call may count towards the liveness goal.
-            self.succeeded(open.called);
+            self.apply_requirements();
         }
+        self.ended();
+        self.count_answer(open.called, response.took_effect);
         self.think(slot);
     }
 
@@ -378,23 +397,6 @@ impl Engine<'_> {
                 self.set_alarm(slot, alarm);
             }
         }
-    }
-
-    /// Gives up a call. A new client takes the slot, unless clients keep their ids.
-    fn give_up(&mut self, slot: u32) {
-        let client = &mut self.clients.slots[slot as usize];
-        let Some(open) = client.open.take() else { return };
-        let caller = Caller { client: client.id, number: client.number, via: client.via };
-        if !self.config.clients_keep_ids() {
-            self.replace_client(slot);
-        } else if client.via == open.first_via {
-            // A deadline may be shorter than one attempt's timeout, and the client must not stay with a dead node.
-            client.via = NodeId(client.via.0 % self.config.nodes + 1);
-        }
-        self.emit(Place::Client(caller.client), Plain::GaveUp { caller });
-        self.settle(&open);
-        self.ended();
-        self.think(slot);
     }
 
     fn replace_client(&mut self, slot: u32) {

@@ -116,6 +116,9 @@ pub(crate) trait Cluster {
 
     /// Draws a new call from the workload. Calls are numbered from 0.
     fn begin_call(&mut self, client: ClientId, number: u64, now: Time, draws: &mut Draws);
+    /// Returns whether the call is known to be a write.
+    fn is_write(&self, call: usize) -> bool;
+
     /// Creates the packet for one attempt of a call.
     fn try_call(
         &mut self,

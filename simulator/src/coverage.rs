@@ -63,7 +63,7 @@ impl<N: Node, S: Sometimes<N> + ?Sized> Sometimes<N> for Box<S> {
 #[serde(transparent)]
 pub struct Tally {
     counts: BTreeMap<String, u64>,
-    /// The lab's verdicts on the run. They travel here because the other results of a seed are released types that cannot grow.
+    /// The verdicts on the run. They travel here because the other results of a seed are released types that cannot grow.
     #[serde(skip)]
     verdicts: Verdicts,
 }
@@ -100,6 +100,11 @@ impl Tally {
     /// Returns whether the tally has no goals at all.
     pub fn is_empty(&self) -> bool {
         self.counts.is_empty()
+    }
+
+    #[doc(hidden)]
+    pub fn verdicts(&self) -> &Verdicts {
+        &self.verdicts
     }
 
     #[doc(hidden)]

@@ -6,17 +6,20 @@ use std::time::Duration;
 
 use synod_protocol::{Caller, NodeId, Place, Time, Violation, fault::FaultEvent};
 
+use crate::availability::Availability;
 use crate::client::Clients;
 use crate::cluster::{Cluster, Packet, TimerId};
 use crate::config::Config;
 use crate::connections::Connections;
 use crate::draw::{Span, nanos};
 use crate::keyed::Script;
+use crate::liveness::LivenessPromise;
 use crate::nemesis::{FaultSource, Nemesis};
 use crate::network::Links;
 use crate::outcome::{Counts, Liveness};
 use crate::phase::Phase;
 use crate::queue::{Queue, QueueKind};
+use crate::requirements::Requirements;
 use crate::server::Server;
 use crate::stall::Stalls;
 use crate::step_limit::StepLimit;
@@ -39,6 +42,10 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) stream: Stream,
     pub(crate) phase: Phase,
     pub(crate) liveness: Liveness,
+    pub(crate) promise: LivenessPromise,
+    pub(crate) availability: Availability,
+    /// Present if the scenario limits outages or changes of leader.
+    pub(crate) requirements: Option<Requirements>,
     pub(crate) counts: Counts,
 
     pub(crate) servers: Vec<Server>,
@@ -60,6 +67,8 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) nemesis: Nemesis,
     /// Says which nodes may fail, but never permanently.
     pub(crate) comes_back: fn(NodeId) -> bool,
+    /// How many nodes may be down or recovering at once, if the algorithm limits that.
+    pub(crate) max_down: Option<u32>,
     /// Counts the paused and slow nodes, and the events that have waited for them.
     pub(crate) stalls: Stalls,
     /// Records the draws of the run, or replaces them.
@@ -99,7 +108,7 @@ pub(crate) enum Event {
     /// The scenario ends all faults.
     Heal,
     SafetyEnds,
-    LivenessEnds,
+    LivenessDeadline,
     CheckSettled,
     /// A node tries to connect to this peer again.
     Connect(NodeId, NodeId),
@@ -136,6 +145,9 @@ impl<C> State<C> {
             stream: Stream::new(config.seed),
             phase: Phase::Safety,
             liveness: Liveness::NotJudged,
+            promise: LivenessPromise::default(),
+            availability: Availability::default(),
+            requirements: Requirements::of(&config),
             counts: Counts::default(),
             servers: Server::all(&config),
             sync: Span::new(&config.disk.sync),
@@ -148,6 +160,7 @@ impl<C> State<C> {
             clients: Clients::new(&config),
             nemesis: Nemesis::default(),
             comes_back: |_| false,
+            max_down: None,
             stalls: Stalls::default(),
             script,
             config,
@@ -202,6 +215,10 @@ impl Engine<'_> {
             self.report_standstill(event);
             return false;
         }
+        // The event may end an outage that has become too long, so the requirements are checked before it as well as after it.
+        if self.requirements.is_some() {
+            self.check_requirements();
+        }
         // Most events are messages. The functions for all others are not inlined, so that a message needs no large stack frame.
         match event {
             Event::Message(packet, from, to) => self.message_arrives(packet, from, to),
@@ -219,10 +236,13 @@ impl Engine<'_> {
             Event::Deliver => self.deliver(),
             Event::Heal => self.heal(),
             Event::SafetyEnds => self.end_safety(),
-            Event::LivenessEnds => self.end_liveness(),
+            Event::LivenessDeadline => self.liveness_deadline(),
             Event::CheckSettled => self.check_settled(),
             Event::Connect(id, peer) => self.connect(id, peer),
             Event::OpenLoopCall => self.make_open_loop_call(),
+        }
+        if self.requirements.is_some() {
+            self.check_requirements();
         }
         // A scenario's rule may wait for a state of the nodes, which any event can bring about.
         if self.nemesis.waiting_rules > 0 {

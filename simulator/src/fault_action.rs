@@ -104,6 +104,11 @@ impl FaultAction {
         matches!(self, FaultAction::Cut(_) | FaultAction::Flap { .. })
     }
 
+    /// Returns whether the fault may stop its victims, now or later.
+    pub(crate) fn takes_down(&self) -> bool {
+        self.is_damage() || matches!(self, FaultAction::CrashLoop | FaultAction::FullDisk)
+    }
+
     fn is_damage(&self) -> bool {
         self.kind().timing() == Timing::Permanent
     }

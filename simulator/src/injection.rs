@@ -57,13 +57,24 @@ impl Engine<'_> {
     /// Injects a rule's fault. If the rule waited for a predicate, `matching_node` is the node that satisfies it.
     fn strike_by_rule(&mut self, rule: u16, matching_node: Option<NodeId>) {
         let preferred_targets = self.cluster.preferred_targets();
-        let strike =
-            self.nemesis.strike_by_rule(rule, matching_node, &preferred_targets, &self.config, self.now);
+        let running: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(|id| self.is_up(*id)).collect();
+        let strike = self.nemesis.strike_by_rule(
+            rule,
+            matching_node,
+            &preferred_targets,
+            &running,
+            &self.config,
+            self.now,
+        );
         self.inject(FaultSource::Rule(rule), strike);
     }
 
     /// Injects a fault. The source's next one is planned when this one ends, or when all nodes that it took down have restarted.
     fn inject(&mut self, source: FaultSource, strike: Option<Strike>) {
+        let strike = strike.map(|strike| self.within_down_limit(strike));
+        if !matches!(strike, None | Some(Strike::Nobody)) {
+            self.apply_requirements();
+        }
         match strike {
             None => {}
             Some(Strike::Nobody) => self.plan(source),

@@ -54,8 +54,9 @@
 //!    over. Every [`Step`](synod_protocol::Step) goes to the trace hash and to the observer. The first violation ends the run, and so does
 //!    an assertion that fails in a node.
 //! 2. **Liveness.** Fault injection stops. A random majority is healed, and the other nodes are partitioned away. Some new calls must [take
-//!    effect](Simulation::takes_effect) before a deadline, or the cluster is [stuck](Liveness::Stuck). Then clients stop, and each healed
-//!    node must complete its [unfinished work](Simulation::unsettled) within the same time.
+//!    effect](Simulation::takes_effect), and [every call](LivenessPromise) must be answered. At a deadline the load stops, and a cluster
+//!    that makes no progress even then is [stuck](Liveness::Stuck). Otherwise, each healed node must complete its [unfinished
+//!    work](Simulation::unsettled) within the time of that deadline.
 //! 3. **Convergence**, if the caller supplies a [check of all nodes](Simulation::disagreement), such as that replicas are equal. The other
 //!    nodes are healed too, and the check must pass within the same time again.
 //!
@@ -134,6 +135,7 @@ mod injection;
 mod fault_action;
 mod active_faults;
 mod crashes;
+mod down_limit;
 mod stall;
 mod scenario;
 pub use scenario::{Action, Moment, Predicates, Rule, Scenario, ScenarioError, Vocabulary, When, Who};
@@ -141,6 +143,15 @@ mod partition;
 pub use partition::Shape;
 mod phase;
 pub use phase::CONVERGENCE;
+
+mod liveness;
+pub use liveness::LivenessPromise;
+
+mod availability;
+pub use availability::ClientOutage;
+
+mod requirements;
+pub use requirements::{AVAILABILITY, STABLE_LEADER};
 
 mod swarm;
 

@@ -18,7 +18,7 @@ use crate::draw::{Draws, Site, nanos};
 use crate::fault_action::{FaultAction, OngoingFault};
 use crate::group::Group;
 use crate::partition::{self, Shape};
-use crate::scenario::{Action, When, Who};
+use crate::scenario::{Action, Target, When, Who};
 
 /// The origin of an injected fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -301,15 +301,29 @@ impl Nemesis {
         rule: u16,
         matching_node: Option<NodeId>,
         preferred_targets: &[NodeId],
+        running: &[NodeId],
         config: &Config,
         now: Time,
     ) -> Option<Strike> {
         let mut draws = self.take_draws(FaultSource::Rule(rule))?;
-        let rule = config.scenario.as_ref()?.rules.get(usize::from(rule))?;
-        let action = draws.pick(&rule.pick)?;
+        let actions = &config.scenario.as_ref()?.rules.get(usize::from(rule))?.pick;
+        let &(action, nth) = draws.pick(&Vec::from_iter(actions.iter().zip(1..)))?;
         let until = now.after(draws.within(&action.lasts));
-        let victims = victims(config, action, matching_node, preferred_targets, &mut draws);
-        Some(by_action(config.nodes, action, victims, until, draws).unwrap_or(Strike::Nobody))
+        let strike = match config.target(usize::from(rule) + 1, nth) {
+            Some(target) => {
+                let may_fail =
+                    |id: &NodeId| action.does.is_of_links() || !config.tolerance.spared.contains(id);
+                let candidates: Vec<NodeId> = running.iter().copied().filter(may_fail).collect();
+                let victims = target.resolve(preferred_targets, &candidates, &mut draws);
+                let victims = victims.into_iter().flatten().filter(may_fail).collect();
+                by_action(config.nodes, action, Some(&target), victims, until, draws)
+            }
+            None => {
+                let victims = victims(config, action, matching_node, preferred_targets, &mut draws);
+                by_action(config.nodes, action, None, victims, until, draws)
+            }
+        };
+        Some(strike.unwrap_or(Strike::Nobody))
     }
 }
 
@@ -317,12 +331,13 @@ impl Nemesis {
 fn by_action(
     nodes: u32,
     action: &Action,
+    target: Option<&Target>,
     victims: Vec<NodeId>,
     until: Time,
     mut draws: Draws,
 ) -> Option<Strike> {
     let first = *victims.first()?;
-    let aimed = (action.who != Who::Any).then_some(first);
+    let aimed = (action.who != Who::Any || target.is_some()).then_some(first);
     // Several victims, but not all nodes, can form one side of a partition.
     let is_a_side = (2..nodes as usize).contains(&victims.len());
     let cut = match (action.does.kind(), action.shape) {
@@ -333,6 +348,11 @@ fn by_action(
         }
         (FaultKind::Wipe, _) => {
             return Some(Strike::Wipe { victim: Some(first), down_for: nanos(draws.within(&action.lasts)) });
+        }
+        (FaultKind::OneWay | FaultKind::Partition | FaultKind::Flapping, None)
+            if let Some(target) = target =>
+        {
+            target.cut(action.does, &victims, nodes)
         }
         (FaultKind::OneWay, _) => partition::one_way(nodes, aimed, &mut draws),
         (FaultKind::Partition | FaultKind::Flapping, None | Some(Shape::Halves)) if is_a_side => {

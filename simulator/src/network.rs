@@ -161,6 +161,12 @@ impl Sampler {
 }
 
 impl Delay {
+    /// Returns the range of a round trip after the faults have ended.
+    pub fn round_trip(&self) -> Range<Duration> {
+        let Range { start, end } = self.near();
+        start.saturating_mul(2)..end.saturating_mul(2)
+    }
+
     /// Returns the usual delays, without the few long ones.
     pub(crate) fn near(&self) -> Range<Duration> {
         match self {

@@ -33,9 +33,9 @@ pub enum Liveness {
     NotJudged,
     /// Too many nodes have failed permanently for the cluster to serve, as the configuration allowed.
     TooFewLeft { ended: u32 },
-    /// All wanted calls took effect. The durations say how long after the heal the first and the last did.
+    /// All wanted calls took effect. The durations say how long after the heal the first did, and the last required answer came.
     Live { core: Vec<NodeId>, first_commit_after: Duration, all_after: Duration },
-    /// Fewer calls than wanted succeeded in this time.
+    /// In this time since the heal, overtime included, fewer calls than wanted succeeded, or a retried call got no answer.
     Stuck { core: Vec<NodeId>, succeeded: u64, wanted: u64, within: Duration },
     /// All calls succeeded, but after this time one of the healed nodes still had unfinished work
     /// ([`Simulation::unsettled`](crate::Simulation::unsettled)).
@@ -43,6 +43,11 @@ pub enum Liveness {
 }
 
 impl Liveness {
+    /// Returns whether the cluster missed the goal's deadline, and served only after the load had stopped. That is no violation.
+    pub fn is_overloaded(&self, goal: &crate::LivenessGoal) -> bool {
+        matches!(self, Liveness::Live { all_after, .. } if *all_after > goal.within)
+    }
+
     /// Returns whether the cluster failed to serve calls or to finish its work.
     pub fn is_stuck(&self) -> bool {
         matches!(self, Liveness::Stuck { .. } | Liveness::Unsettled { .. })

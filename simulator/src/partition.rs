@@ -138,7 +138,7 @@ fn shuffled(nodes: u32, target: Option<NodeId>, draws: &mut Draws) -> Vec<NodeId
     ids
 }
 
-fn halves(some: &[NodeId], others: &[NodeId]) -> Cut {
+pub(crate) fn halves(some: &[NodeId], others: &[NodeId]) -> Cut {
     let partition = Partition::TwoWay { sides: [sorted(others), sorted(some)], bridge: None };
     Cut { links: both_ways(some, others), partition }
 }
@@ -166,7 +166,7 @@ fn ring(ids: &[NodeId]) -> Cut {
     Cut { links, partition: Partition::Ring(ids.to_vec()) }
 }
 
-fn directed(from: &[NodeId], to: &[NodeId]) -> Cut {
+pub(crate) fn directed(from: &[NodeId], to: &[NodeId]) -> Cut {
     let links = pairs(from, to).collect();
     Cut { links, partition: Partition::OneWay { from: sorted(from), to: sorted(to) } }
 }

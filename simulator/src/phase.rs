@@ -11,6 +11,7 @@ use synod_protocol::{NodeId, Place, Time, Violation, compat};
 
 use crate::engine::{Engine, Event, node_index};
 use crate::group::choose_healed_nodes;
+use crate::liveness::Progress;
 use crate::network::{Cuts, LinkModel};
 use crate::outcome::Liveness;
 use crate::stream::Plain;
@@ -18,13 +19,8 @@ use crate::stream::Plain;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Phase {
     Safety,
-    /// The healed nodes must serve. Only calls made since the heal count.
-    Liveness {
-        core: Vec<NodeId>,
-        since: Time,
-        succeeded: u64,
-        first: Option<Time>,
-    },
+    /// The healed nodes must serve.
+    Liveness(Progress),
     /// The healed nodes have served, and clients have stopped. The nodes must finish their work by this deadline.
     Settling {
         core: Vec<NodeId>,
@@ -50,15 +46,17 @@ impl Engine<'_> {
         if self.phase != Phase::Safety {
             return;
         }
+        self.end_requirements();
+        self.availability.faults_ended = Some(self.now);
         if self.config.liveness.operations == 0 {
             self.phase = Phase::Over;
             return;
         }
-        // A node is lost if its disk has failed, is damaged and may fail at the next boot, or is new and the node has not joined yet.
+        // A node is lost if its disk has failed or may fail at the next boot, or if it has yet to get its state back from the others.
         let is_lost = |id: &NodeId| {
             let has_lost_disk =
                 self.servers[node_index(*id)].has_failed_for_good || self.nemesis.damaged.contains(id);
-            has_lost_disk || !self.is_whole(*id)
+            has_lost_disk || !self.is_whole(*id) || self.is_recovering(*id)
         };
         let lost: Vec<NodeId> = (1..=self.config.nodes).map(NodeId).filter(is_lost).collect();
         // `comes_back` selects the nodes that the algorithm assumes will always restart, so they must be among the healed ones.
@@ -71,8 +69,7 @@ impl Engine<'_> {
             return;
         }
         self.nemesis.waiting_rules = 0;
-        self.phase = Phase::Liveness { core: healed.clone(), since: self.now, succeeded: 0, first: None };
-        self.queue.push(self.now.after(self.config.liveness.within), Event::LivenessEnds);
+        self.begin_liveness(healed.clone());
         self.links.model = LinkModel::calm(&self.config);
         self.end_traffic_shaping();
         self.links.cuts = Cuts::around(&others, self.config.nodes);
@@ -106,24 +103,10 @@ impl Engine<'_> {
         is_short
     }
 
-    /// Counts a successful call that was made at this time.
-    pub(crate) fn succeeded(&mut self, called: Time) {
-        let Phase::Liveness { core: healed, since, succeeded, first } = &mut self.phase else { return };
-        if called < *since {
-            return;
-        }
-        *succeeded += 1;
-        let first = *first.get_or_insert(self.now);
-        if *succeeded >= self.config.liveness.operations {
-            let healed = std::mem::take(healed);
-            self.liveness = Liveness::Live {
-                core: healed.clone(),
-                first_commit_after: first - *since,
-                all_after: self.now - *since,
-            };
-            self.phase = Phase::Settling { core: healed, until: self.now.after(self.settles_within()) };
-            self.check_settled();
-        }
+    /// Gives the healed nodes time to finish their work, now that they have served.
+    pub(crate) fn begin_settling(&mut self, healed: Vec<NodeId>) {
+        self.phase = Phase::Settling { core: healed, until: self.now.after(self.settles_within()) };
+        self.check_settled();
     }
 
     /// Returns the time of the liveness goal, once for every 3,000 calls. The backlog that faults leave behind can grow with the run.
@@ -185,18 +168,6 @@ impl Engine<'_> {
             self.stream
                 .fail(Violation::new(CONVERGENCE, format!("{within:?} after all were healed, {wrong}")));
         }
-        self.phase = Phase::Over;
-    }
-
-    /// Handles the deadline by which the healed nodes had to serve.
-    pub(crate) fn end_liveness(&mut self) {
-        let Phase::Liveness { core: healed, succeeded, .. } = &mut self.phase else { return };
-        self.liveness = Liveness::Stuck {
-            core: std::mem::take(healed),
-            succeeded: *succeeded,
-            wanted: self.config.liveness.operations,
-            within: self.config.liveness.within,
-        };
         self.phase = Phase::Over;
     }
 

@@ -50,6 +50,9 @@ use synod_protocol::{NodeId, Nodes};
 use crate::config::{Override, duration};
 use crate::{Config, ConfigError, Fault, Shape};
 
+mod target;
+pub(crate) use target::Target;
+
 mod read;
 pub use read::{ScenarioError, Vocabulary};
 
@@ -109,6 +112,9 @@ pub struct Action {
 
 /// The target of an action. For a partition, this is the small side. Several nodes are a side of their own, unless the action has a shape
 /// other than halves.
+///
+/// For a follower, a set of nodes or one link, give the scenario the setting `target.RULE.ACTION`, with both counted from 1:
+/// `.knob("target.1.1", "follower")`, `"n1 n3"` or `"leader -> n2"`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Who {
@@ -195,8 +201,19 @@ impl Scenario {
         }
         self.check_moments(config.safety)?;
         for (rule, number) in self.rules.iter().zip(1..) {
-            for action in &rule.pick {
-                match action.who {
+            let mut named = Vec::new();
+            for (action, nth) in rule.pick.iter().zip(1..) {
+                named.push((action, action.who));
+                let Some(target) = config.target(number, nth) else { continue };
+                if let Some(why) = target.conflict(action) {
+                    return Err(ConfigError::Liars(format!(
+                        "rule {number} of the scenario targets {target}: {why}"
+                    )));
+                }
+                named.extend(target.named().map(|id| (action, Who::Node(id))));
+            }
+            for (action, who) in named {
+                match who {
                     Who::Node(NodeId(node)) if !(1..=nodes).contains(&node) => {
                         return Err(ConfigError::NoNode { rule: number, node, nodes });
                     }
@@ -290,6 +307,13 @@ impl Action {
 /// Formats the action, such as `partition ring of the leader for 1s..5s`.
 impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.describe(None))
+    }
+}
+
+impl Action {
+    /// Describes the action, with `target` in place of its `who` if a setting replaces that.
+    pub(crate) fn describe(&self, target: Option<&str>) -> String {
         let Action { does, who, lasts, shape, kind } = self;
         let detail = shape.map(Shape::name).or(kind.as_deref());
         let who = match who {
@@ -301,8 +325,8 @@ impl fmt::Display for Action {
             Who::All => "all nodes",
             Who::Node(id) => &id.to_string(),
         };
-        write!(
-            f,
+        let who = target.unwrap_or(who);
+        format!(
             "{does}{}{} of {who} for {lasts:?}",
             if detail.is_some() { " " } else { "" },
             detail.unwrap_or_default()

@@ -5,11 +5,13 @@
 use synod_protocol::{ClientCall, Message, Node, NodeId, Nodes, Observer, Time};
 
 use crate::assertion::install_hook;
+use crate::availability::ClientOutage;
 use crate::config::{Config, ConfigError};
 use crate::coverage::Tally;
 use crate::draw::Draws;
 use crate::engine::{Engine, State};
 use crate::keyed::Script;
+use crate::liveness::LivenessPromise;
 use crate::outcome::Outcome;
 use crate::queue::QueueKind;
 use crate::scenario::Predicates;
@@ -111,6 +113,38 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self
     }
 
+    /// Limits how many nodes may be down or [not yet joined](Simulation::whole) at once. A fault that would exceed the limit hits fewer
+    /// nodes, or none.
+    #[must_use]
+    pub fn max_down(mut self, max_down: fn(&N::Config) -> Option<u32>) -> Self {
+        self.state.max_down = max_down(&self.state.cluster.config);
+        self
+    }
+
+    /// Says whether the [preferred targets](Simulation::favourite) of faults are leaders, as they are by default. If not, the setting
+    /// `require.stable_leader` is not checked.
+    #[must_use]
+    pub fn has_leader(mut self, has_leader: bool) -> Self {
+        if let Some(requirements) = &mut self.state.requirements {
+            requirements.has_leader = has_leader;
+        }
+        self
+    }
+
+    /// Sets the progress that is required after the heal.
+    #[must_use]
+    pub fn liveness(mut self, promise: LivenessPromise) -> Self {
+        self.state.promise = promise;
+        self
+    }
+
+    /// Selects the calls that write, so that successful reads do not hide an [outage](Simulation::longest_outage) of writes.
+    #[must_use]
+    pub fn writes(mut self, is_write: fn(&ClientCall<N>) -> bool) -> Self {
+        self.state.cluster.hooks.is_write = is_write;
+        self
+    }
+
     /// Sets the function that describes a node's unfinished work, such as a transaction in doubt. Once the healed nodes have served,
     /// clients stop, and all such work must finish before a deadline.
     #[must_use]
@@ -185,6 +219,11 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self.state.stream.hash_so_far()
     }
 
+    /// Returns the longest outage so far in the time before the heal, or `None` if no client called in that time.
+    pub fn longest_outage(&self) -> Option<ClientOutage> {
+        self.state.availability.longest(self.state.now)
+    }
+
     pub fn observer(&self) -> &O {
         &self.state.cluster.observed.observer
     }
@@ -198,6 +237,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
     pub fn outcome(mut self) -> Outcome<N> {
         let payloads = self.state.cluster.payloads.count();
         let idle_rules = self.engine().finish(payloads);
+        let mut sometimes = Tally::default();
+        *sometimes.verdicts_mut() = self.engine().requirement_verdicts();
         let State { mut stream, liveness, counts, now, cluster, .. } = self.state;
         stream.hash().add(&cluster.observed.nodes.as_slice());
         Outcome {
@@ -206,7 +247,7 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
             counts,
             idle_rules,
             calls: cluster.calls,
-            sometimes: Tally::default(),
+            sometimes,
             trace_hash: stream.hash_so_far(),
             end: now,
         }

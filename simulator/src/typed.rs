@@ -63,6 +63,7 @@ pub(crate) struct Hooks<N: Node> {
     pub(crate) disagreement: Option<Disagreement<N>>,
     pub(crate) takes_effect: fn(&N::Response) -> bool,
     pub(crate) ends_session: fn(&N::Response) -> bool,
+    pub(crate) is_write: fn(&ClientCall<N>) -> bool,
     pub(crate) predicates: Predicates<N>,
 }
 
@@ -134,6 +135,7 @@ impl<N: Node, W, O> Typed<N, W, O> {
                 disagreement: None,
                 takes_effect: |_| true,
                 ends_session: |_| false,
+                is_write: |_| false,
                 predicates: Predicates::default(),
             },
             observed: Observed { nodes, liars: run.liars.plan.bits(), observer },
@@ -364,6 +366,10 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
     fn begin_call(&mut self, client: ClientId, number: u64, now: Time, draws: &mut Draws) {
         let request = self.workload.next_after(client, number, draws, &self.calls);
         self.calls.push(ClientCall { client, number, request, called: now, returned: None, reached: true });
+    }
+
+    fn is_write(&self, call: usize) -> bool {
+        (self.hooks.is_write)(&self.calls[call])
     }
 
     fn try_call(

@@ -149,7 +149,7 @@ fn what_needs_timing_says_so_and_is_made_again_from_its_seed() {
     );
     let replay_file = file(&report, ".replay.jsonl");
     let violated = holds::<Lazy>(replay_file).expect_err("it is violated").to_string();
-    assert_snapshot!(violated, @"Liveness violated: n1 n3 were up and connected, but only 0 of 1 operations succeeded in 20s: c1 got no response to get 0; 4 other calls are also unanswered");
+    assert_snapshot!(violated, @"Liveness violated: n1 n3 were up and connected, but only 0 of 1 operations succeeded in 220s: c1 got no response to get 0");
     let whole = replay::<Lazy>(found, None, 1);
     assert!(has_same_violation(found, &whole));
     let last = replay::<Lazy>(found, Some(whole.rows.len()), 1);

@@ -8,6 +8,10 @@ mod new;
 mod bad_input;
 mod sweep;
 mod verdicts;
+#[cfg(feature = "algorithms")]
+mod liveness;
+#[cfg(feature = "algorithms")]
+mod outages;
 mod settings;
 mod recordings;
 mod measure;

@@ -59,7 +59,9 @@ fn a_chart_puts_numbers_on_a_true_axis() {
 #[test]
 fn a_violation_is_counted_left_out_and_repeatable() {
     let dir = folder("measured-violation");
-    let line = format!("{QUICK} --over liveness.within=20s,1ms --columns calls --format csv");
+    let line = format!(
+        "{QUICK} --set liveness.promise=under-load --over liveness.within=20s,1ms --columns calls --format csv"
+    );
     let output = exits(&dir, &line, 1);
     // The last column counts violations. All three seeds miss the 1 ms deadline, so that row has no number of calls.
     assert!(stdout(&output).ends_with(",0\n1ms,,3\n"), "{}", stdout(&output));

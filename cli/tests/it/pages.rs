@@ -30,7 +30,7 @@ fn the_first_pages_show_what_their_commands_print() {
         &format!("console\n$ {run}\nraft, seed 7"),
         &format!("console\n$ {run}\n✓ invariants …\n…\nraft, seed 7: …"),
         &format!("console\n$ {run}\nraft, seed 7: …\n✓ invariants …"),
-        &format!("console\n$ {run} --set liveness.within=1ms"),
+        &format!("console\n$ {run} --set liveness.within=1ms --set liveness.promise=under-load"),
         "console\n$ synod replay nowhere",
         "console\n$ true",
         "console\nsynod run raft",

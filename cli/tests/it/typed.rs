@@ -45,7 +45,7 @@ fn what_is_printed_can_be_typed() {
 #[test]
 fn a_run_that_needs_its_times_is_shrunk_from_its_trace() {
     let dir = folder("from-a-trace");
-    let failing = "run raft --seed 4 --ops 20 --sim-time 1s --faults none --set liveness.within=1ms --out o";
+    let failing = "run raft --seed 4 --ops 20 --sim-time 1s --faults none --set liveness.within=1ms --set liveness.promise=under-load --out o";
     assert_snapshot!(labelled(&prints(&dir, failing, 1), "shorter"), @"shorter      synod shrink o/trace.jsonl");
     has(&prints(&dir, "shrink o/trace.jsonl", 1), "fails in a timed run");
 }

@@ -6,6 +6,7 @@ use clap::{
     Args, Parser, Subcommand, ValueEnum,
     builder::{PossibleValuesParser, TypedValueParser},
 };
+use synod_lab_core::explore::split_wipes;
 use synod_lab_core::{
     Entry, node_knobs,
     sweep::plan::{Seeds, Shard},
@@ -237,7 +238,7 @@ pub(crate) struct CheckArgs {
     pub nodes: Option<u32>,
 
     /// Override the scope's limits: crashes=1,drops=1,duplicates=1,timers=4,requests=2,retries=1. `timers` counts the
-    /// timers that fire. Even with drops=0, a message may stay undelivered
+    /// timers that fire. Even with drops=0, a message may stay undelivered. With wipes=1, one crash may lose the whole disk
     #[arg(long, value_name = "LIST", value_parser = budget)]
     pub budget: Option<String>,
 
@@ -332,14 +333,15 @@ fn seeds(text: &str) -> Result<Seeds, String> {
 
 /// Checks the parts of a budget that replace those of the scope. It stays text, because only the algorithm knows the scope.
 fn budget(text: &str) -> Result<String, String> {
-    let why = match Budget::default().with(text) {
+    let why = match split_wipes(text).and_then(|(others, _)| Budget::default().with(&others)) {
         Ok(_) => return Ok(text.to_owned()),
         Err(why) => why,
     };
-    let names = Budget::default().parts().map(|(name, _)| name);
+    let names = [&Budget::default().parts().map(|(name, _)| name)[..], &["wipes"]].concat();
     let parts = text.split(',').map(|part| part.split('=').next().unwrap_or(part).trim());
-    let unknown =
-        parts.filter(|part| !names.contains(part)).find_map(|part| Some((part, nearest(part, names)?)));
+    let unknown = parts
+        .filter(|part| !names.contains(part))
+        .find_map(|part| Some((part, nearest(part, names.iter().copied())?)));
     Err(match unknown {
         Some((part, meant)) => format!("there is no part `{part}`; did you mean `{meant}`?"),
         None => why.to_string(),

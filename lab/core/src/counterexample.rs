@@ -133,7 +133,7 @@ impl Counterexample {
         let rest = (left_out > 0).then(|| format!("    · … and {left_out} more"));
         let lies = self.liars().sentences().into_iter().map(|sentence| format!("    · {sentence}"));
         let causes = self.open_loop().into_iter().chain(lies).chain(listed).chain(rest);
-        let notes = [self.lost_record_note(), self.cut_off_note()].concat();
+        let notes = [self.lost_record_note(), self.cut_off_note(), self.promise_note()].concat();
         Headline { violation, run, causes: causes.collect(), notes }
     }
 
@@ -142,7 +142,10 @@ impl Counterexample {
         let before = before.map(|before| format!(" (shrunk from {before})")).unwrap_or_default();
         let mut parts = Vec::new();
         match config.deviations.as_ref().map(Vec::len) {
-            None => parts.extend(config.fault_kinds().iter().map(|fault| fault.name().to_owned())),
+            None => {
+                parts.extend(config.fault_kinds().iter().map(|fault| fault.name().to_owned()));
+                parts.extend(config.scenario.as_ref().map(|_| "the faults of its scenario".to_owned()));
+            }
             Some(0) => {}
             Some(1) => parts.push(format!("1 fault or timing change{before}")),
             Some(many) => parts.push(format!("{many} faults or timing changes{before}")),
@@ -159,7 +162,9 @@ impl Counterexample {
             });
         }
         if config.deviations.is_none() && !config.is_open_loop() {
-            parts.insert(0, format!("{} clients, {} calls", config.clients, config.operations));
+            // A scenario ends by time, and does not limit the calls.
+            let calls = (config.operations < u64::MAX).then(|| format!(", {} calls", config.operations));
+            parts.insert(0, format!("{} clients{}", config.clients, calls.unwrap_or_default()));
         }
         parts.join(", ")
     }
@@ -181,6 +186,23 @@ impl Counterexample {
             format!("  note: the liveness phase cuts off {nodes} to check that the other nodes make progress alone."),
             "        If the algorithm needs more nodes, or specific ones, declare that in `Simulated::tolerance`.".to_owned(),
         ]
+    }
+
+    /// Says how to declare that an algorithm need not answer every call.
+    fn promise_note(&self) -> Vec<String> {
+        if self.violation.property != Violation::LIVENESS {
+            return Vec::new();
+        }
+        let mut notes = vec![
+            "  note: if a call may rightly wait for ever, declare that in `Simulated::liveness` or `Cluster::liveness`.".to_owned(),
+        ];
+        if matches!(self.course, Course::Timed(_)) {
+            notes.push(
+                "        If a backlog may take longer to drain, raise the setting liveness.overtime."
+                    .to_owned(),
+            );
+        }
+        notes
     }
 
     /// Names the load of an open loop. Its calls are not deviations, and the violation may need nothing else.
@@ -247,7 +269,8 @@ mod tests {
             let course = Course::Timed(Box::new(config));
             Counterexample { seed: None, nodes: 3, node: ().into(), violation, course }.headline(None)
         };
-        assert_eq!(headline(3)[1..], ["  fails in a timed run of 3 nodes, with no injected faults"]);
+        assert_eq!(headline(3)[1], "  fails in a timed run of 3 nodes, with no injected faults");
+        assert!(!headline(3).concat().contains("`Simulated::tolerance`"));
         assert_eq!(headline(2)[1], "  fails in a timed run of 3 nodes, with n3 cut off");
         assert!(headline(2)[3].contains("`Simulated::tolerance`"));
     }

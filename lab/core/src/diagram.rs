@@ -10,22 +10,18 @@
 //! regardless of when the message was sent. A fault that begins or ends has a row without a mark.
 use std::marker::PhantomData;
 
-use anstyle::Style;
+use synod_film::text::truncated;
 use synod_protocol::{
     Answer, Caller, ClientId, Effect, Input, Message, NodeId, NodePanic, Nodes, Observer, Place, Step,
     StepKind, Violation, fault::FaultEvent, verdicts::Verdicts,
 };
 
-use crate::{
-    simulated::Simulated,
-    styles::{BAD, BOLD, DIM, count},
-    summary::without_down_nodes,
-};
+use crate::{simulated::Simulated, styles::count, summary::without_down_nodes};
 
-/// The assumed width of the terminal.
-const WIDTH: usize = 100;
-/// Room for the number of the row.
-const MARGIN: usize = 4;
+mod layout;
+
+/// A message may carry a whole log, so its text is cut after this many characters. The events that follow it are never cut.
+const MAX_INPUT: usize = 400;
 
 /// Watches a run and draws it.
 pub struct Diagram<A> {
@@ -71,6 +67,8 @@ struct Row {
     /// Whether the step is routine, like a heartbeat: it has no record or event, and the node has handled this kind of input before.
     is_quiet: bool,
     is_timer: bool,
+    /// Whether the step has an event of the algorithm.
+    has_event: bool,
 }
 
 /// A row that corresponds to no step.
@@ -167,9 +165,6 @@ impl<A: Simulated> Observer<A::Node> for Diagram<A> {
     }
 }
 
-/// The minimum number of consecutive quiet timers that are folded into one line.
-const FOLDED_FROM: usize = 6;
-
 const STEP: &str = "●";
 const CRASH: &str = "✗";
 const BOOT: &str = "▲";
@@ -247,6 +242,7 @@ impl Rows {
             is_bad,
             is_quiet: false,
             is_timer: false,
+            has_event: false,
         });
     }
 
@@ -256,8 +252,8 @@ impl Rows {
             return;
         };
         let with_captions = |text: String| match captions.is_empty() {
-            true => text,
-            false => format!("{text}; {captions}"),
+            true => truncated(&text, MAX_INPUT).to_string(),
+            false => format!("{}; {captions}", truncated(&text, MAX_INPUT)),
         };
         match step {
             NodeStep::Boot { records: kept } => {
@@ -279,6 +275,7 @@ impl Rows {
                 if let Some(row) = self.rows.last_mut() {
                     row.is_quiet = records == 0 && captions.is_empty() && !is_new;
                     row.is_timer = is_timer;
+                    row.has_event = !captions.is_empty();
                 }
             }
             NodeStep::Crash { records: kept } => {
@@ -299,130 +296,5 @@ impl Rows {
             }
         }
         self.written[slot] += records;
-    }
-
-    /// Returns the header and the rows starting at `from`. Long rows are cut to the width of a terminal, and `anstream` strips the styles
-    /// from other outputs.
-    pub fn lines(&self, from: usize) -> Vec<String> {
-        [self.header()].into_iter().chain((from..self.rows.len()).map(|index| self.line(index))).collect()
-    }
-
-    /// Returns the last `max` lines. A long sequence of timers without records or events is folded to its first and last.
-    pub fn end(&self, max: usize) -> Vec<String> {
-        let is_tick = |row: &Row| row.is_quiet && row.is_timer;
-        // Each line stands for a range of rows.
-        let mut ranges = Vec::new();
-        let mut start = 0;
-        for run in self.rows.chunk_by(|one, next| is_tick(one) && is_tick(next)) {
-            let end = start + run.len();
-            match run.len() >= FOLDED_FROM {
-                true => ranges.extend([start..start + 1, start + 1..end - 1, end - 1..end]),
-                false => ranges.extend((start..end).map(|index| index..index + 1)),
-            }
-            start = end;
-        }
-        let shown = &ranges[ranges.len().saturating_sub(max)..];
-        let left_out = shown.first().map_or(self.rows.len(), |first| first.start);
-        let mut lines = vec![self.header()];
-        lines.extend((left_out > 0).then(|| gap(left_out, "before")));
-        lines.extend(shown.iter().map(|rows| match rows.len() {
-            1 => self.line(rows.start),
-            ticks => gap(ticks, "in which only timers fire"),
-        }));
-        lines
-    }
-
-    /// Returns the last `max` rows that have a record, an event or a request, or that end the run. The many heartbeats of a timed run are
-    /// only counted. If no client ever got a response, the cause is at the beginning, so this returns the first rows and a few of the last.
-    pub fn telling(&self, max: usize) -> Vec<String> {
-        let last = self.rows.len().saturating_sub(1);
-        let mut kept: Vec<usize> =
-            (0..self.rows.len()).filter(|&index| index == last || !self.rows[index].is_quiet).collect();
-        let surplus = kept.len().saturating_sub(max);
-        let at_the_end = if self.is_answered { max } else { (max / 4).max(1) };
-        let end = kept.len().saturating_sub(at_the_end);
-        kept.drain(end - surplus..end);
-        let mut lines = vec![self.header()];
-        let mut next = 0;
-        for index in kept {
-            if index > next {
-                let is_quiet = self.rows[next..index].iter().all(|row| row.is_quiet);
-                let which = match (next, is_quiet) {
-                    (0, _) => "before",
-                    (_, true) => "of routine traffic",
-                    (_, false) => "that are left out",
-                };
-                lines.push(gap(index - next, which));
-            }
-            lines.push(self.line(index));
-            next = index + 1;
-        }
-        lines
-    }
-
-    /// Returns the width of a lane. If the cluster is small enough, 44 columns remain for the text.
-    fn lane(&self) -> usize {
-        ((WIDTH - MARGIN - 44) / self.is_up.len().max(1)).clamp(4, 12)
-    }
-
-    fn header(&self) -> String {
-        let lane = self.lane();
-        let names: String = (1..=self.is_up.len()).map(|id| format!("{:^lane$}", format!("n{id}"))).collect();
-        format!("{}{BOLD}{}{BOLD:#}", " ".repeat(MARGIN), names.trim_end())
-    }
-
-    fn line(&self, index: usize) -> String {
-        let row = &self.rows[index];
-        let number = index + 1;
-        let lane = self.lane();
-        let lanes = row.draw_lanes(lane);
-        let room = WIDTH.saturating_sub(MARGIN + lane * self.is_up.len() + 1);
-        let text = clipped(&row.text, room);
-        let style = if row.is_bad { BAD } else { Style::new() };
-        format!("{DIM}{number:>3}{DIM:#} {lanes} {style}{text}{style:#}")
-    }
-}
-
-fn gap(steps: usize, which: &str) -> String {
-    format!("{DIM}    … {} {which}{DIM:#}", count(steps as u64, "step"))
-}
-
-fn clipped(text: &str, room: usize) -> String {
-    if text.chars().count() <= room {
-        return text.to_owned();
-    }
-    text.chars().take(room.saturating_sub(1)).chain(['…']).collect()
-}
-
-impl Row {
-    /// Draws this row across all lanes.
-    fn draw_lanes(&self, lane: usize) -> String {
-        let middle = |id: NodeId| (id.0 as usize - 1) * lane + (lane - 1) / 2;
-        let mut cells: Vec<char> = vec![' '; lane * self.lanes.len()];
-        for (id, is_up) in (1..).map(NodeId).zip(&self.lanes) {
-            cells[middle(id)] = if *is_up { '│' } else { '·' };
-        }
-        let Some(here) = self.at.map(middle) else { return cells.into_iter().collect() };
-        if let Some(from) = self.from.filter(|from| (1..=self.lanes.len()).contains(&(from.0 as usize))) {
-            let there = middle(from);
-            let left = here.min(there);
-            let right = here.max(there);
-            for cell in &mut cells[left..right] {
-                *cell = if *cell == '│' || *cell == '·' { '┼' } else { '─' };
-            }
-            match here.cmp(&there) {
-                std::cmp::Ordering::Greater => {
-                    cells[there] = '├';
-                    cells[here - 1] = '▶';
-                }
-                std::cmp::Ordering::Less => {
-                    cells[there] = '┤';
-                    cells[here + 1] = '◀';
-                }
-                std::cmp::Ordering::Equal => {}
-            }
-        }
-        cells[here] = self.mark.chars().next().unwrap_or('●');
-        cells.into_iter().collect()
     }
 }

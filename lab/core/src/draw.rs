@@ -17,10 +17,13 @@ use synod_simulator::{
 };
 
 use crate::{
-    load::{WorkloadParams, take_size},
+    liars,
+    load::{LIVENESS_PROMISE, WorkloadParams, take_size},
     node_knobs,
     subject::Subject,
 };
+
+mod slow_network;
 
 /// The scenario and the settings that the user gave. They replace what a seed draws.
 #[derive(Clone, Debug, Default)]
@@ -38,11 +41,16 @@ impl Overrides {
     /// Fails if the resulting settings are invalid.
     pub fn node(&self, subject: &Subject, config: &Config) -> Result<Option<Json>, ConfigError> {
         let set = self.node_overrides();
-        if set.is_empty() {
+        if set.is_empty() && self.slowdown() == 1 {
             return Ok(None);
         }
-        let drawn = (subject.drawn_node)(config);
+        let drawn = self.drawn_node(subject, config);
         node_knobs::turned_from(subject, drawn, config.nodes, &set).map(Some).map_err(ConfigError::Nodes)
+    }
+
+    /// Returns the settings of the scenario and then those of the command line.
+    fn settings(&self) -> impl Iterator<Item = &Override> {
+        self.scenario.iter().flat_map(|(_, scenario)| &scenario.knobs).chain(&self.set)
     }
 
     fn node_overrides(&self) -> Vec<Override> {
@@ -106,7 +114,7 @@ pub fn try_draw(
     (subject.check_load)(&config.workload()).map_err(|error| error.to_string())?;
     let node = node_knobs::turned_from(
         subject,
-        (subject.drawn_node)(&config),
+        overrides.drawn_node(subject, &config),
         config.nodes,
         &overrides.node_overrides(),
     )?;
@@ -199,12 +207,21 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
     config.load = (subject.drawn_load)(config.nodes, &mut Draws::new(seed, Site::Swarm, LOAD, 0));
     // A drawn workload may dictate the size of the cluster.
     config.nodes = take_size(&mut config.load).unwrap_or(config.nodes);
+    // A drawn workload may itself remove the leader, or move its office.
+    if overrides.settings().any(|(name, value)| name == "require.stable_leader" && value == "true") {
+        config.load.clear();
+    }
     if config.clients_keep_ids() {
         // These clients call again under the same id after giving up. That matters most when they give up sooner than a cluster replaces
         // its leader.
         config.client.give_up_after =
             MS(one_of(&mut Draws::new(seed, Site::Swarm, DEADLINE, 0), &[120, 400, 1_500]));
     }
+    // An algorithm may require of itself that it keeps up with a drawn load. That says nothing about a load that the user has changed.
+    if overrides.settings().any(|(name, _)| !name.starts_with(liars::PREFIX)) {
+        config.load.remove(LIVENESS_PROMISE);
+    }
+    slow_network::slow_down(&mut config, overrides.slowdown());
     if let Some((_, scenario)) = &overrides.scenario {
         // The times in a scenario are fractions of the safety phase. So this phase ends by time and not after a number of calls, unless the
         // scenario says otherwise, and the calls that were drawn are spread over it.
@@ -217,8 +234,7 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
         // The names and values were validated when they were parsed.
         let _ = config.set_knob(name, value);
     }
-    let of_scenario = overrides.scenario.iter().flat_map(|(_, scenario)| &scenario.knobs);
-    let given: Vec<&str> = of_scenario.chain(&overrides.set).map(|(name, _)| name.as_str()).collect();
+    let given: Vec<&str> = overrides.settings().map(|(name, _)| name.as_str()).collect();
     let changes_pace =
         ["clients", "client.think", "liveness.operations"].iter().any(|name| given.contains(name));
     if changes_pace && !given.contains(&"liveness.within") {

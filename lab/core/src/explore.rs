@@ -8,7 +8,9 @@ use std::net::SocketAddr;
 use std::sync::atomic::Ordering;
 
 pub use synod_model_check::{Budget, Engine, Limits, Moment, Opening, Scope, Seen, Symmetry, Watch};
-use synod_model_check::{BudgetError, Call, CheckError, Checked, Cluster, Counts, Progress, Promise, Way};
+use synod_model_check::{
+    BudgetError, Call, CheckError, Checked, Cluster, Counts, FaultModel, Progress, Promise, Way,
+};
 use synod_protocol::{
     Algorithm, ConfigOf, Node, Time, Violation,
     verdicts::{Verdict, Verdicts},
@@ -26,6 +28,10 @@ use crate::{
 pub(crate) mod check;
 pub(crate) mod invariants;
 pub(crate) mod to_actions;
+pub(crate) mod faults;
+#[doc(hidden)]
+pub use faults::split_wipes;
+
 mod lies;
 mod small;
 pub(crate) use small::small;
@@ -39,6 +45,9 @@ pub trait Explored: Simulated {
 
     /// Enables symmetry reduction, for an algorithm that treats all nodes alike.
     const SYMMETRY: Option<Symmetry<Self::Node, Self::Memory>> = None;
+
+    /// Whether the scopes also crash the nodes that [`tolerance`](Simulated::tolerance) spares, because only progress depends on them.
+    const CRASHES_SPARED_NODES: bool = false;
 
     /// Lists the scopes. The first is the default.
     fn scopes() -> Vec<Scope<Self::Node>>;
@@ -59,7 +68,8 @@ pub struct Options {
     pub scope: Option<String>,
     /// The size of the cluster; `None` keeps that of the scope.
     pub nodes: Option<u32>,
-    /// Changes of the scope's budget, such as `crashes=1,timers=3`. Parts such as `liars.twins=1` replace the scope's liars.
+    /// Changes of the scope's budget, such as `crashes=1,timers=3`. Parts such as `liars.twins=1` replace the scope's liars, and
+    /// `wipes=1` lets one crash lose its disk.
     pub budget: Option<String>,
     /// The search strategy.
     pub engine: Engine,
@@ -119,7 +129,7 @@ pub enum OptionError {
         /// The highest node that the opening names.
         named: u32,
     },
-    /// The cluster cannot have the requested liars.
+    /// The cluster cannot have the requested liars, or lose the requested disks.
     #[error("{0}")]
     Liars(String),
     /// The model checker returned an error.
@@ -140,12 +150,24 @@ pub struct Found {
 
 type ResizedOpening<A> = fn(&mut OpeningOf<A>, &ConfigOf<A>);
 
+/// A scope with the fault model under which it is searched.
+type Model<A> = (Scope<<A as Algorithm>::Node>, FaultModel<<A as Algorithm>::Node>);
+
+/// Selects one of the algorithm's own scopes, as [`scope`] does.
+fn own_scope<A: Explored>(options: &Options) -> Result<Model<A>, OptionError> {
+    let (scope, mut faults) = scope::<A>(A::scopes(), A::resized_opening, options)?;
+    if A::CRASHES_SPARED_NODES {
+        faults.spared.clear();
+    }
+    Ok((scope, faults))
+}
+
 /// Finds the scope that the options name, and gives it the number of nodes and the budget that they ask for.
 fn scope<A: Simulated>(
     mut scopes: Vec<Scope<A::Node>>,
     resized_opening: ResizedOpening<A>,
     options: &Options,
-) -> Result<Scope<A::Node>, OptionError> {
+) -> Result<Model<A>, OptionError> {
     let index = match &options.scope {
         None => 0,
         Some(asked) => scopes.iter().position(|scope| scope.name == asked).ok_or_else(|| {
@@ -174,12 +196,14 @@ fn scope<A: Simulated>(
     }
     // `--budget` mixes limits on faults with `liars.` settings, which are parsed separately.
     let (budget, asked) = lies::split(options.budget.as_deref().unwrap_or_default());
+    let (budget, wipes) = split_wipes(&budget)?;
     scope.budget = scope.budget.with(&budget)?;
     let traits = liars::Traits::of::<A>();
     let tolerance = A::tolerance(scope.nodes);
     scope.liars =
         lies::plan(&traits, scope.liars, &asked, scope.nodes, &tolerance).map_err(OptionError::Liars)?;
-    Ok(scope)
+    let faults = faults::with_wipes::<A>(&mut scope, wipes).map_err(OptionError::Liars)?;
+    Ok((scope, faults))
 }
 
 /// A scope, as a list shows it.
@@ -239,23 +263,24 @@ pub fn model_check<A: Explored>(
     options: &Options,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
-    let scope = scope::<A>(A::scopes(), A::resized_opening, options)?;
+    let (scope, faults) = own_scope::<A>(options)?;
     let search: Search<A::Node, A::Memory> = |cluster, event, engine, threads, limits, progress, _| {
         cluster.check_showing(event, engine, threads, limits, progress)
     };
     // The constant keeps the replay of paths from being compiled for algorithms with invariants of their own.
     if const { !A::Memory::ALWAYS.is_empty() } {
-        return explore_scope::<A, A::Memory>(scope, A::SYMMETRY, search, options, should_continue);
+        return explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, should_continue);
     }
     // The `Watch` has no invariants, so the simulator's are checked by replaying each path. Where no replay is possible, they are
     // reported as unchecked.
     let reason = match (options.engine, A::Node::clock_bound(&scope.config)) {
         (Engine::Dfs { symmetry: true }, _) => "a search with symmetry does not replay its paths",
         (_, Some(_)) => "the paths of nodes that read a clock cannot be replayed",
-        _ => return explore_replaying::<A, A::Memory>(scope, options, should_continue),
+        _ => return explore_replaying::<A, A::Memory>(scope, faults, options, should_continue),
     };
     let skipped = invariant_names::<A>(&scope.config);
-    let mut explored = explore_scope::<A, A::Memory>(scope, A::SYMMETRY, search, options, should_continue)?;
+    let mut explored =
+        explore_scope::<A, A::Memory>(scope, faults, A::SYMMETRY, search, options, should_continue)?;
     skipped.iter().for_each(|name| explored.exempt(name, reason));
     Ok(explored)
 }
@@ -274,12 +299,13 @@ pub fn explore<A: Explored>(
 /// Explores a scope under the simulator's invariants, and lists them among the checked properties.
 fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
     scope: Scope<A::Node>,
+    faults: FaultModel<A::Node>,
     options: &Options,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
     let invariants = invariant_names::<A>(&scope.config);
     let mut explored =
-        explore_scope::<A, M>(scope, None, invariants::check::<A, M>, options, should_continue)?;
+        explore_scope::<A, M>(scope, faults, None, invariants::check::<A, M>, options, should_continue)?;
     let exempt = explored.verdicts();
     let is_checked = |name: &&str| !matches!(exempt.get(name), Some(Verdict::NotChecked(_)));
     explored.always.splice(0..0, invariants.into_iter().filter(is_checked));
@@ -292,8 +318,8 @@ fn explore_replaying<A: Simulated, M: Watch<A::Node>>(
 /// # Errors
 /// It fails as [`explore`] does.
 pub fn checked<A: Explored>(options: &Options) -> Result<Checked<A::Node>, OptionError> {
-    let scope = scope::<A>(A::scopes(), A::resized_opening, options)?;
-    let cluster = cluster::<A, A::Memory>(scope).with_symmetry(A::SYMMETRY);
+    let (scope, faults) = own_scope::<A>(options)?;
+    let cluster = cluster::<A, A::Memory>(scope).with_faults(faults).with_symmetry(A::SYMMETRY);
     // The empty name asks for no path to a coverage goal, so only the first half of the result is of use.
     Ok(cluster.check_showing("", options.engine, options.threads, &options.limits, &|_| true)?.0)
 }
@@ -318,7 +344,8 @@ pub fn explore_with_invariants<A: Simulated>(
     };
     let scope = Scope { liars: liars::armed::<A>(scope.liars.clone()), ..scope };
     scope.liars.check(scope.nodes).map_err(OptionError::Liars)?;
-    explore_scope::<A, ()>(scope, None, invariants::check::<A, ()>, &options, &|_| true)
+    let faults = faults::declared::<A>(&scope);
+    explore_scope::<A, ()>(scope, faults, None, invariants::check::<A, ()>, &options, &|_| true)
         .map(Exploration::from)
 }
 
@@ -351,12 +378,16 @@ type Search<N, M> =
 
 fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     scope: Scope<A::Node>,
+    faults: FaultModel<A::Node>,
     symmetry: Option<Symmetry<A::Node, M>>,
     search: Search<A::Node, M>,
     options: &Options,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
-    let cluster = cluster::<A, M>(scope.clone()).with_symmetry(symmetry);
+    let mut budget = scope.budget.parts().to_vec();
+    budget.extend((faults.wipes > 0).then_some(("wipes", faults.wipes)));
+    let restrictions = if scope.budget.crashes > 0 { faults::restrictions(&faults) } else { String::new() };
+    let cluster = cluster::<A, M>(scope.clone()).with_faults(faults).with_symmetry(symmetry);
     let first_steps = cluster.opening().len() as u64;
     let event = match &options.show {
         Some(asked) => event::<A, M>(&cluster, scope.name, asked)?,
@@ -383,7 +414,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
     };
     let lies = scope.liars.sentences().into_iter().fold(String::new(), |all, one| all + "; " + &one);
     let bounds = format!(
-        "{} {nodes}, {opening}; {}; {} with {} in all{lies}",
+        "{} {nodes}, {opening}; {}{restrictions}; {} with {} in all{lies}",
         scope.nodes,
         scope.budget,
         count(scope.scripts.len() as u64, "client"),
@@ -394,7 +425,7 @@ fn explore_scope<A: Simulated, M: Watch<A::Node>>(
         about: scope.about,
         nodes: scope.nodes,
         bounds,
-        budget: scope.budget.parts().to_vec(),
+        budget,
         counts: checked.counts,
         is_exhausted: checked.is_exhausted,
         always: checked.always,
@@ -436,8 +467,8 @@ pub fn serve<A: Explored>(
     address: SocketAddr,
     ready: &dyn Fn(String),
 ) -> Result<(), OptionError> {
-    let scope = scope::<A>(A::scopes(), A::resized_opening, options)?;
+    let (scope, faults) = own_scope::<A>(options)?;
     ready(format!("scope {}, {}", scope.name, scope.budget));
-    cluster::<A, A::Memory>(scope).with_symmetry(A::SYMMETRY).explore(address);
+    cluster::<A, A::Memory>(scope).with_faults(faults).with_symmetry(A::SYMMETRY).explore(address);
     Ok(())
 }

@@ -14,7 +14,7 @@ use synod_protocol::{
 };
 use synod_simulator::{Config, Draws, Fault, Lying, Site, Tolerance, from_json};
 
-use crate::simulated::{Byzantine, Simulated};
+use crate::simulated::{Byzantine, Simulated, why_only_timed};
 
 mod mutate;
 
@@ -38,6 +38,9 @@ pub struct Traits {
     pub(crate) extension: fn() -> &'static dyn Any,
     /// Returns the model checker of an `Entry`, which cannot gain a field either.
     pub(crate) model_checker: fn() -> &'static dyn Any,
+    /// The reason why sweeps make no untimed runs of this algorithm, if they make none. It is here for the same reason.
+    #[doc(hidden)]
+    pub only_timed: Option<&'static str>,
 }
 
 impl Traits {
@@ -49,6 +52,7 @@ impl Traits {
             mutator: Mutator(Some(mutate::mutated::<A>)),
             extension: || &(),
             model_checker: || &(),
+            only_timed: why_only_timed::<A>(),
         }
     }
 

@@ -20,6 +20,8 @@ pub mod commands;
 pub use commands as again;
 mod excerpt;
 mod step_log;
+mod durations;
+mod round_trip;
 
 // An algorithm describes itself with these modules.
 pub mod load;
@@ -103,7 +105,8 @@ pub use subject::Subject;
 pub use synod_linearizability::{self as linearizability, DataType, Op, Operation, Output, transactions};
 pub use synod_protocol::{self as protocol, *};
 pub use synod_simulator::{
-    self as simulator, ClientCall, Disagreement, Draws, Fault, Group, Repeat, Sometimes, Tally, Tolerance,
+    self as simulator, ClientCall, Disagreement, Draws, Fault, Group, LivenessPromise, Repeat, Sometimes,
+    Tally, Tolerance,
 };
 #[cfg(feature = "stateright")]
 #[doc(inline)]

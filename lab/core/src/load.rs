@@ -12,9 +12,21 @@ pub type WorkloadParams = BTreeMap<String, String>;
 #[deprecated(note = "renamed to `WorkloadParams`")]
 pub use WorkloadParams as Words;
 
+/// The parameter that dictates the size of the cluster.
+pub(crate) const SIZE: &str = "cluster.nodes";
+
+/// The setting that overrides an algorithm's liveness promise in a timed run.
+pub(crate) const LIVENESS_PROMISE: &str = "liveness.promise";
+
+/// Makes an overload violate liveness in a run with these parameters.
+#[doc(hidden)]
+pub fn require_progress_under_load(params: &mut WorkloadParams) {
+    params.insert(LIVENESS_PROMISE.to_owned(), "under-load".to_owned());
+}
+
 /// Takes the size of the cluster out of a drawn load, if the algorithm chose one.
 pub(crate) fn take_size(params: &mut WorkloadParams) -> Option<u32> {
-    params.remove("cluster.nodes")?.parse().ok()
+    params.remove(SIZE)?.parse().ok()
 }
 
 /// Says whether the algorithm chooses the sizes of its clusters, so that shrinking must not try others.

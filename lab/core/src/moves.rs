@@ -19,10 +19,10 @@ use synod_simulator::{
 
 use crate::{
     counterexample::search::{Found, PATIENCE, shrink},
-    load::{Load, take_size},
-    simulated::Simulated,
+    load::{Load, SIZE, take_size},
+    simulated::{Simulated, why_only_timed},
     subject::drawn,
-    verdict::{CLIENTS, Judge, can_spare_disk, is_of_time},
+    verdict::{CLIENTS, Judge, can_spare_disk, is_liveness_failure, is_of_time},
 };
 
 /// Returns the violation of this seed's untimed runs, if any.
@@ -41,8 +41,7 @@ pub(crate) fn found<A: Simulated>(config: &Config) -> Option<Found> {
 type Failing<A> = (untimed::Counterexample<<A as synod_protocol::Algorithm>::Node>, ConfigOf<A>);
 
 fn first_failure<A: Simulated>(config: &Config) -> Option<Failing<A>> {
-    // These runs have unbounded delays and cut nodes off, which an algorithm for a synchronous network need not survive.
-    if A::TRUSTS_TIMERS || !A::FAULTS.contains(&Fault::Partition) {
+    if why_only_timed::<A>().is_some() {
         return None;
     }
     large_moves_failure::<A>(config).or_else(|| late_replies_failure::<A>(config))
@@ -52,23 +51,26 @@ fn large_moves_failure<A: Simulated>(config: &Config) -> Option<Failing<A>> {
     let liars = config.liars.plan.untimed();
     let judge = Judge::<A> { nodes: config.nodes, config: drawn::<A>(config), goes_on: false, liars };
     let moves = moves::<A>(&config.tolerance.spared, &A::request);
-    run_and_check(&judge, config.seed, &|world| in_repeating_moves(world, config.seed, &moves, A::repeats()))
+    run_and_check(&judge, config, config.seed, &|world| {
+        in_repeating_moves(world, config.seed, &moves, A::repeats())
+    })
 }
 
 /// The key of the draws for the cluster of a run with late replies. `draw.rs` has the other keys.
 const LATE: u64 = 1_006;
 
 /// This run draws a cluster of its own, because it takes five servers for two lost disks to leave a majority that knows nothing of them.
-/// Liars are planned for one cluster, so a seed that has them keeps its size.
+/// Liars are planned for one cluster, so a seed that has them keeps its size. So does one whose size the user has set.
 fn late_replies_failure<A: Simulated>(run: &Config) -> Option<Failing<A>> {
     let seed = run.seed;
     let liars = run.liars.plan.untimed();
     let draws = &mut Draws::new(seed, Site::Swarm, LATE, 0);
     let loses_disks = A::FAULTS.contains(&Fault::Wipe) && draws.chance(0.5) && liars.is_empty();
     let nodes = if draws.chance(if loses_disks { 0.8 } else { 0.3 }) { 5 } else { 3 }.max(A::LEAST_NODES);
-    let nodes = if liars.is_empty() { nodes } else { run.nodes };
+    let has_fixed_size = run.load.contains_key(SIZE);
+    let nodes = if liars.is_empty() && !has_fixed_size { nodes } else { run.nodes };
     let mut params = Config { load: A::drawn_load(nodes, draws), ..Config::new(seed) }.workload();
-    let nodes = take_size(&mut params).unwrap_or(nodes);
+    let nodes = take_size(&mut params).filter(|_| !has_fixed_size).unwrap_or(nodes);
     let tolerance = A::tolerance_under(&params, nodes);
     let load = A::load(&params).unwrap_or_else(|_| Load::new(A::request));
     let config = A::drawn_config(nodes, draws);
@@ -80,7 +82,7 @@ fn late_replies_failure<A: Simulated>(run: &Config) -> Option<Failing<A>> {
     let lost_disks = loses_disks.then_some(LostDisks { may_wipe: &may_wipe, has_joined: A::has_rejoined });
     let moves = moves::<A>(&tolerance.spared, load.asks());
     // Inverting the seed gives the nodes other random choices than in the run in large moves.
-    run_and_check(&judge, !seed, &|world| {
+    run_and_check(&judge, run, !seed, &|world| {
         with_late_replies(world, seed, &moves, A::repeats(), lost_disks.as_ref())
     })
 }
@@ -97,6 +99,7 @@ type Schedule<'a, N> = dyn Fn(&mut World<N, DynObserver<'_, N>>) -> Vec<Action<N
 /// Makes a run, lets the cluster go on without faults, and checks both parts.
 fn run_and_check<A: Simulated>(
     judge: &Judge<A>,
+    config: &Config,
     seed: u64,
     schedule: &Schedule<'_, A::Node>,
 ) -> Option<Failing<A>> {
@@ -112,6 +115,8 @@ fn run_and_check<A: Simulated>(
             return None;
         }
         let (later_violation, later_actions) = Judge::<A>::go_on(&mut world);
+        let checks_liveness = config.liveness.operations > 0;
+        let later_violation = later_violation.filter(|it| checks_liveness || !is_liveness_failure(it));
         // The responses of this phase may reveal an earlier loss of data.
         let violation = later_violation.or_else(|| judge.verdict(world.calls()))?;
         // A replay repeats the fault-free phase by itself for a liveness violation. Any other violation needs that phase's actions in its

@@ -151,6 +151,12 @@ impl<N: Node> Promise<N> {
         Promise(self.0, anomalies)
     }
 
+    /// Returns whether the call may change an object. Other promises do not tell reads from writes.
+    pub(crate) fn is_write(&self, call: &ClientCall<N>) -> bool {
+        let Kind::Objects { operation, .. } = self.0 else { return false };
+        operation.interpret(call).is_some_and(|operation| !operation.op.function().is_read())
+    }
+
     pub(crate) fn is_nothing(&self) -> bool {
         matches!(self.0, Kind::Nothing)
     }

@@ -17,11 +17,12 @@ use crate::{
     monitor::Clients,
     node_knobs,
     promise::{CHECKER_STEPS, History, Judged, anomalies},
+    round_trip::ShortTimers,
     series::Counter,
     simulated::{Simulated, simulation, watch},
     subject::{Subject, typed},
-    summary::{Story, Storyteller, WithFirsts},
-    verdict::{End, Properties, with_waiting},
+    summary::{FaultPeriods, LongestOutage, Story, Storyteller, WithFirsts},
+    verdict::{End, Properties, liveness},
 };
 
 /// The results of a run.
@@ -63,6 +64,11 @@ impl Run {
     /// Returns the verdict on each property: the invariants, the promise to clients, liveness, and convergence.
     pub fn verdicts(&self) -> &Verdicts {
         &self.story.verdicts
+    }
+
+    /// Returns the longest outage while faults were injected, or `None` if no client called in that time.
+    pub fn longest_outage(&self) -> Option<&LongestOutage> {
+        self.story.longest_outage.as_ref()
     }
 }
 
@@ -149,15 +155,15 @@ pub fn run<A: Simulated>(
     everything: bool,
     progress: &mut dyn FnMut(Time),
 ) -> Result<Run, RunError> {
-    // In order, the observers collect the notable events, the coverage goals and the counts per second, and check the invariants and
-    // linearizability. A pair of observers is an observer, hence the nesting.
-    let observers = RefCell::new((
-        (WithFirsts(Storyteller::new(A::summary(), everything), A::describe), Counting::new(A::sometimes())),
-        (Counter::new(config, A::count, A::takes_effect), (watch::<A>(), Clients::of(A::promise(), config))),
-    ));
-    let node = typed::<A>(node);
-    let properties = Properties::of::<A>(&node);
-    let mut simulation = simulation::<A>(config, node, &observers)?;
+    let main_events = WithFirsts(Storyteller::new(A::summary(), everything), A::describe);
+    let counters = (Counting::new(A::sometimes()), Counter::new(config, A::count, A::takes_effect));
+    let causes = (FaultPeriods::default(), ShortTimers::new(config));
+    let checks = (watch::<A>(), Clients::of(A::promise(), config));
+    // A pair of observers is an observer, hence the nesting.
+    let observers = RefCell::new(((main_events, counters), (causes, checks)));
+    let typed_node = typed::<A>(node);
+    let properties = Properties::of::<A>(&typed_node);
+    let mut simulation = simulation::<A>(config, typed_node, &observers)?;
     let mut events = 0u64;
     while simulation.step() {
         events += 1;
@@ -165,8 +171,11 @@ pub fn run<A: Simulated>(
             progress(simulation.now());
         }
     }
+    let outage = simulation.longest_outage();
     let outcome = simulation.outcome();
-    let ((WithFirsts(storyteller, _), mut counting), (counter, (watch, _))) = observers.into_inner();
+    let ((WithFirsts(storyteller, _), (mut counting, counter)), (causes, (watch, _))) =
+        observers.into_inner();
+    let (fault_periods, short_timers) = causes;
     let (mut events_summary, algorithm) =
         storyteller.finish(outcome.end, counter.counted.finish(outcome.end));
     // These are the latencies in nanoseconds: the time of each answer minus the time of its call.
@@ -180,12 +189,17 @@ pub fn run<A: Simulated>(
     events_summary.is_stopped = config.has_stopped(&outcome.counts, outcome.end);
     events_summary.verdicts =
         properties.verdicts(&End::of(config, &outcome), Some(&result), &|name| watch.not_checked(name));
+    events_summary.longest_outage = outage.map(|period| fault_periods.explain(period, config));
+    let mut after_the_heal = liveness::describe::<A>(config, &outcome);
+    if outcome.liveness.is_stuck() || outcome.liveness.is_overloaded(&config.liveness) {
+        after_the_heal.extend(short_timers.hint(config, node).map(|hint| format!("; {hint}")));
+    }
     Ok(Run {
         story: events_summary,
         summary: algorithm.summary(),
         summary_line: algorithm.in_a_line(),
         violation: outcome.violation,
-        after_the_heal: with_waiting::<A>(&outcome.liveness, &outcome.calls, outcome.end),
+        after_the_heal,
         liveness: outcome.liveness,
         promise: (promise.name(), result),
         property: promise.property(),

@@ -141,7 +141,7 @@ pub fn warnings(config: &Config, set: &[Override]) -> Vec<String> {
         let think = span(config.client.think.end);
         warnings.push(format!(
             "clients think for up to {think}, so they may not make {} calls in liveness.within={within}, and a correct cluster may \
-             violate Liveness; raise liveness.within, or leave it out",
+             be reported as overloaded; raise liveness.within, or leave it out",
             config.liveness.operations
         ));
     }

@@ -11,7 +11,8 @@ use synod_protocol::{
     deployment::Deployment,
 };
 use synod_simulator::{
-    Disagreement, Draws, Fault, KnobError, Predicates, Repeat, Site, Sometimes, Tolerance, from_json,
+    Disagreement, Draws, Fault, KnobError, LivenessPromise, Predicates, Repeat, Site, Sometimes, Tolerance,
+    from_json,
 };
 use synod_telemetry::Narrator;
 
@@ -37,6 +38,8 @@ pub use byzantine::{Byzantine, Compose, Parts};
 mod setup;
 pub(crate) use setup::{described, facing, load};
 pub use setup::{scenario, simulate, simulation, simulation_of};
+mod label;
+
 mod defaults;
 pub use defaults::RunDefaults;
 
@@ -60,11 +63,11 @@ type EventOf<A> = <<A as Algorithm>::Node as Node>::Event;
 /// |---|---|
 /// | Workload | [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), [`repeats`](Self::repeats), [`load`](Self::load), [`drawn_load`](Self::drawn_load), [`ends_session`](Self::ends_session) |
 /// | Safety | [`properties`](Self::properties), [`confirmed_reads`](Self::confirmed_reads) |
-/// | Liveness and convergence | [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`unsettled`](Self::unsettled), [`disagreement`](Self::disagreement) |
-/// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`groups`](Self::groups), [`comes_back`](Self::comes_back), [`is_favourite`](Self::is_favourite), [`has_rejoined`](Self::has_rejoined) |
+/// | Liveness and convergence | [`liveness`](Self::liveness), [`SERVES_WITHIN`](Self::SERVES_WITHIN), [`takes_effect`](Self::takes_effect), [`unsettled`](Self::unsettled), [`disagreement`](Self::disagreement) |
+/// | Fault model | [`FAULTS`](Self::FAULTS), [`TRUSTS_TIMERS`](Self::TRUSTS_TIMERS), [`tolerance_under`](Self::tolerance_under), [`needed`](Self::needed), [`groups`](Self::groups), [`max_down`](Self::max_down), [`comes_back`](Self::comes_back), [`is_favourite`](Self::is_favourite), [`has_rejoined`](Self::has_rejoined) |
 /// | Byzantine faults | [`byzantine`](Self::byzantine), [`signed_again`](Self::signed_again), [`COMPOSE`](Self::COMPOSE) |
 /// | Node configuration | [`drawn_config`](Self::drawn_config), [`real_config`](Self::real_config), [`deployment`](Self::deployment), [`losing_disks`](Self::losing_disks), [`on_clocks`](Self::on_clocks) |
-/// | Coverage goals and scenarios | [`sometimes`](Self::sometimes), [`predicates`](Self::predicates), [`KINDS`](Self::KINDS), [`usual`](Self::usual), [`LECTURE`](Self::LECTURE), [`meter`](Self::meter), [`count`](Self::count) |
+/// | Coverage goals and scenarios | [`sometimes`](Self::sometimes), [`predicates`](Self::predicates), [`KINDS`](Self::KINDS), [`usual`](Self::usual), [`HAS_LEADER`](Self::HAS_LEADER), [`LECTURE`](Self::LECTURE), [`meter`](Self::meter), [`count`](Self::count) |
 /// | Text in diagrams and reports | [`describe`](Self::describe), [`label`](Self::label), [`caption`](Self::caption), [`format_request`](Self::format_request), [`format_response`](Self::format_response), [`summary`](Self::summary) |
 /// | HTML timelines, the debugger and spans | [`captions`](Self::captions), [`roles`](Self::roles), [`holds`](Self::holds), [`renamed`](Self::renamed), [`typed`](Self::typed), [`narrator`](Self::narrator) |
 pub trait Simulated: Algorithm {
@@ -153,8 +156,16 @@ pub trait Simulated: Algorithm {
         false
     }
 
-    /// The time within which calls must succeed after the faults end, 20 s by default. For [unfinished work](Self::unsettled), nodes get this time once for
-    /// every 3,000 calls of the run. For convergence, they get it once for every eight nodes.
+    /// Returns the progress that the algorithm promises once enough nodes are healthy. By default, a client that keeps retrying a call must
+    /// get an answer to it. With [`ASKS_IN_ORDER`](Self::ASKS_IN_ORDER), a call may wait for the next one of another client, so only some
+    /// calls must succeed.
+    fn liveness() -> LivenessPromise {
+        if Self::ASKS_IN_ORDER { LivenessPromise::SomeCalls } else { LivenessPromise::EveryCall }
+    }
+
+    /// The time within which calls should succeed after the faults end, 20 s by default. A timed run then stops its load, to tell an
+    /// overloaded cluster from a stuck one. For [unfinished work](Self::unsettled), nodes get this time once for every 3,000 calls of the
+    /// run. For convergence, they get it once for every eight nodes.
     const SERVES_WITHIN: Duration = Duration::from_secs(20);
 
     /// Whether safety depends on the length of a timer, as with a lease. Sweeps then skip all runs in which a timer may fire at any moment:
@@ -195,6 +206,13 @@ pub trait Simulated: Algorithm {
         Vec::new()
     }
 
+    /// Limits how many nodes are down or have not [rejoined](Self::has_rejoined) at any one time, in sweeps and in model checks. An
+    /// algorithm that keeps its state only in memory needs such a limit. By default, all nodes may crash together.
+    fn max_down(config: &ConfigOf<Self>) -> Option<u32> {
+        let _ = config;
+        None
+    }
+
     /// Says whether this node must always recover, because no other node can replace it. No fault damages its disk, and it is healed before
     /// the liveness check.
     fn comes_back(node: NodeId) -> bool {
@@ -218,6 +236,9 @@ pub trait Simulated: Algorithm {
     /// but one, such as a proof that lacks its quorum. Sweeps let half of the mutating liars do this instead.
     const COMPOSE: Option<Compose<MessageOf<Self>>> = None;
 
+    /// Whether [`is_favourite`](Self::is_favourite) selects the cluster's one leader. Only then is a scenario's `stable_leader` checked.
+    const HAS_LEADER: bool = false;
+
     /// Says whether fault injection should prefer this node, usually because it leads.
     fn is_favourite(node: &Self::Node) -> bool {
         let _ = node;
@@ -225,7 +246,8 @@ pub trait Simulated: Algorithm {
     }
 
     /// Says whether a node with a new disk has recovered all its data. No disk is wiped while another node is down or has not rejoined. A
-    /// crash must not undo this, so return `true` only when the recovery is durable.
+    /// crash must not undo this, so return `true` only when the recovery is durable. With [`max_down`](Self::max_down), this is also
+    /// asked after an ordinary restart, and may then be `false` again.
     fn has_rejoined(node: &Self::Node) -> bool {
         #[allow(deprecated, reason = "an algorithm may override the old name")]
         Self::is_whole(node)
@@ -279,6 +301,7 @@ pub trait Simulated: Algorithm {
 
     /// Draws the workload parameters for one seed. They may include `client.keeps_id = true`, if clients may give a call up and go on under
     /// the same id, and `cluster.nodes = 5`, which replaces the drawn size of the cluster. Shrinking then keeps that size.
+    /// With `liveness.promise = under-load`, the cluster must keep up with the load of this seed, unless the user changes its settings.
     fn drawn_load(nodes: u32, draws: &mut Draws) -> WorkloadParams {
         let _ = (nodes, draws);
         WorkloadParams::new()
@@ -309,9 +332,9 @@ pub trait Simulated: Algorithm {
     /// The kinds of message, for scenarios that drop only some. The derive of `Message` supplies them.
     const KINDS: &'static [&'static str] = kinds::<Self>();
 
-    /// Formats a message for diagrams. The default shows its name and fields.
+    /// Formats a message for diagrams. The default shows its kind, and then its fields.
     fn label(message: &MessageOf<Self>) -> String {
-        readable(message)
+        label::kind_first(readable(message), message.kind())
     }
 
     /// Describes an event: its text, its reason, its importance, and what it means for who leads. Diagrams, the captions and roles of the
@@ -431,6 +454,21 @@ pub trait Simulated: Algorithm {
     fn usual() -> RunDefaults {
         RunDefaults::default()
     }
+}
+
+/// Says why the algorithm need not survive untimed runs, which fire timers at any moment and cut nodes off.
+pub(crate) const fn why_only_timed<A: Simulated>() -> Option<&'static str> {
+    if A::TRUSTS_TIMERS {
+        return Some("the algorithm's safety depends on its timers");
+    }
+    let mut faults = A::FAULTS;
+    while let [first, rest @ ..] = faults {
+        if matches!(first, Fault::Partition) {
+            return None;
+        }
+        faults = rest;
+    }
+    Some("the algorithm tolerates no partition")
 }
 
 const fn kinds<A: Algorithm>() -> &'static [&'static str] {

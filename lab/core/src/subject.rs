@@ -13,8 +13,8 @@ use serde_json::Value as Json;
 use synod_film::FindInterpreter;
 use synod_protocol::{ConfigOf, Observer, Violation, verdicts::Verdicts};
 use synod_simulator::{
-    Config, ConfigError, Counting, Draws, DynObserver, Fault, KnobError, Site, Tally, Tolerance, from_json,
-    keyed,
+    Config, ConfigError, Counting, Draws, DynObserver, Fault, KnobError, Liveness, Site, Tally, Tolerance,
+    from_json, keyed,
 };
 
 use crate::{
@@ -22,7 +22,7 @@ use crate::{
     liars,
     load::WorkloadParams,
     simulated::{self, Simulated, described, facing, simulation, to_json, watch},
-    verdict::{Ended, Properties},
+    verdict::{Ended, OVERLOADED, Properties},
 };
 
 mod sample;
@@ -127,12 +127,22 @@ pub(crate) fn run<A: Simulated, O: Observer<A::Node>>(
     node: ConfigOf<A>,
     observer: O,
 ) -> Result<(Ended, Verdicts, O), ConfigError> {
+    run_with_liveness::<A, O>(config, node, observer)
+        .map(|(ended, verdicts, observer, _)| (ended, verdicts, observer))
+}
+
+/// Does the same as [`run`], and also returns the result of the liveness phase.
+fn run_with_liveness<A: Simulated, O: Observer<A::Node>>(
+    config: &Config,
+    node: ConfigOf<A>,
+    observer: O,
+) -> Result<(Ended, Verdicts, O, Liveness), ConfigError> {
     let properties = Properties::of::<A>(&node);
     let observers = RefCell::new((observer, watch::<A>()));
     let outcome = simulation::<A>(config, node, &observers)?.run();
     let (observer, watch) = observers.into_inner();
     let (ended, verdicts) = Ended::of::<A>(config, &properties, &outcome, &|name| watch.not_checked(name));
-    Ok((ended, verdicts, observer))
+    Ok((ended, verdicts, observer, outcome.liveness))
 }
 
 /// Runs a seed of a sweep. The history is checked at the end, because checking it online would cost a third of the throughput.
@@ -142,7 +152,11 @@ pub(crate) fn seed<A: Simulated>(
     node: Option<&Json>,
 ) -> Result<(Ended, Tally), ConfigError> {
     let node = node.map_or_else(|| drawn::<A>(config), typed::<A>);
-    let (ended, verdicts, mut counting) = run::<A, _>(config, node, Counting::new(A::sometimes()))?;
+    let (ended, verdicts, mut counting, liveness) =
+        run_with_liveness::<A, _>(config, node, Counting::new(A::sometimes()))?;
+    if liveness.is_overloaded(&config.liveness) {
+        counting.tally.reach(OVERLOADED);
+    }
     *counting.tally.verdicts_mut() = verdicts;
     Ok((ended, counting.tally))
 }

@@ -4,6 +4,7 @@
 //! algorithm's description of an event, with its importance. A moment is a step around which the trace of a long run keeps an excerpt.
 mod firsts;
 mod leaders;
+mod outage;
 mod waits;
 
 use std::{borrow::Cow, collections::VecDeque};
@@ -48,6 +49,8 @@ pub trait Summary<N: Node> {
 pub use Summary as Chronicle;
 pub(crate) use firsts::WithFirsts;
 pub use leaders::{Elected, Leaders};
+pub(crate) use outage::FaultPeriods;
+pub use outage::LongestOutage;
 pub use waits::{Waits, waiting_call};
 
 /// Rust cannot deprecate a re-export. A `use` of the trait's old name also imports this constant, which gives the warning.
@@ -217,6 +220,7 @@ pub struct Story {
     firsts: firsts::Firsts,
     /// The verdicts on the run. They are kept here because [`Run`](crate::run::Run) cannot gain a field.
     pub(crate) verdicts: Verdicts,
+    pub(crate) longest_outage: Option<LongestOutage>,
     /// Whether the run was stopped at its limit of steps.
     pub(crate) is_stopped: bool,
 }

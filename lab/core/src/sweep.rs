@@ -29,6 +29,7 @@ pub mod hunt;
 pub mod plan;
 mod repeated;
 pub mod tally;
+mod untimed;
 
 use coverage::Coverage;
 use hunt::hunt;
@@ -170,7 +171,9 @@ fn run_seed(subject: &Subject, seed: u64, options: &Options) -> Result<Run, Conf
     {
         violation = Some(repeated::violation(subject));
     }
-    if violation.is_none() && options.has_untimed_runs(subject) {
+    if violation.is_none()
+        && let Some(config) = options.untimed_config(subject, &config)
+    {
         violation = logged(Some(seed), "untimed", || (subject.moves)(&config));
     }
     violation.iter().for_each(|violation| sometimes.verdicts_mut().violate(violation));
@@ -261,9 +264,8 @@ impl Report {
         let timed =
             repeated::found(subject, &config, &node).or_else(|| search::investigate(subject, &config, &node));
         let is_timed = timed.is_some();
-        let found = timed.or_else(|| {
-            options.has_untimed_runs(subject).then(|| search::investigate_moves(subject, &config)).flatten()
-        })?;
+        let found = timed
+            .or_else(|| search::investigate_moves(subject, &options.untimed_config(subject, &config)?))?;
         let search::Found { counterexample, before, effort } = &found;
         let name = format!("{}-seed-{seed}", subject.name);
         let path = |ending: &str| {
@@ -315,16 +317,6 @@ impl Report {
 }
 
 impl Options {
-    /// Returns whether each seed also makes its untimed runs. It does not if the user chose faults, a scenario or settings, which these
-    /// runs would ignore. They do honour liars, and the size of a cluster with liars.
-    fn has_untimed_runs(&self, subject: &Subject) -> bool {
-        let names = || self.overrides.set.iter().map(|(name, _)| name);
-        let has_liars = names().any(|name| name.starts_with(liars::PREFIX));
-        let honours_all_overrides =
-            names().all(|name| name.starts_with(liars::PREFIX) || (has_liars && name == "nodes"));
-        self.faults == subject.faults && self.overrides.scenario.is_none() && honours_all_overrides
-    }
-
     /// Returns the command that runs this seed alone.
     pub fn again(&self, subject: &Subject, seed: u64) -> String {
         let mut again =

@@ -4,13 +4,12 @@
 //! An untimed run is a list of actions on a `World`, without a clock. Liars are Byzantine nodes, and `spared` nodes never fail.
 use std::time::Duration;
 
-use synod_film::text::truncated;
 use synod_protocol::{
     ConfigOf, Node, NodeId, Nodes, Time, Violation, compat, liars::Liars, majority, verdicts::Verdicts,
 };
 use synod_simulator::{
-    CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, Liveness, Outcome, Repeat, STANDSTILL,
-    Tolerance,
+    AVAILABILITY, CONVERGENCE, ClientCall, Config, Counts, DynObserver, Fault, Liveness, Outcome, Repeat,
+    STABLE_LEADER, STANDSTILL, Tolerance,
     untimed::{self, Action, Expected, World, run_fault_free},
 };
 
@@ -23,6 +22,9 @@ use crate::{
 };
 
 pub use crate::confirmed_reads::CONFIRMED_READS;
+pub(crate) mod liveness;
+pub use liveness::after_the_heal;
+
 mod properties;
 pub use properties::Exemption;
 pub(crate) use properties::{Ask, End, Properties};
@@ -36,9 +38,18 @@ pub const TERMINATION: &str = Violation::TERMINATION;
 /// The property that an algorithm violates if one seed makes different runs.
 pub const DETERMINISM: &str = "Determinism";
 
+/// A sweep counts under this name, among its coverage goals, the seeds that served only after their load had stopped.
+pub const OVERLOADED: &str = "overloaded_after_the_heal";
+
 /// Returns whether the violated property is itself about time. Then no list of actions without times can show the violation.
 pub(crate) fn is_of_time(violation: &Violation) -> bool {
-    [LIVENESS, TERMINATION, CONVERGENCE, STANDSTILL, ENDLESS].contains(&&*violation.property)
+    [LIVENESS, TERMINATION, CONVERGENCE, STANDSTILL, ENDLESS, AVAILABILITY, STABLE_LEADER]
+        .contains(&&*violation.property)
+}
+
+/// Returns whether the violation is a failure to make progress, finish or converge after the faults end.
+pub(crate) fn is_liveness_failure(violation: &Violation) -> bool {
+    [LIVENESS, TERMINATION, CONVERGENCE].contains(&&*violation.property)
 }
 
 /// The checker of histories needs far fewer steps for some hundred calls; a history that needs more is left undecided.
@@ -82,7 +93,7 @@ impl Ended {
             None => (outcome.violation.clone(), false),
             Some(Clients::Unexplained(violation)) => (Some(violation), false),
             Some(history) => (
-                liveness_violation::<A>(&outcome.liveness, &outcome.calls, outcome.end),
+                liveness::violation::<A>(&outcome.liveness, &liveness::unanswered(config, outcome)),
                 matches!(history, Clients::Undecided)
                     || matches!(outcome.liveness, Liveness::TooFewLeft { .. })
                     || end.stopped.is_some(),
@@ -100,41 +111,6 @@ impl Ended {
         };
         (ended, verdicts)
     }
-}
-
-/// Returns the violation of liveness or termination, if any.
-fn liveness_violation<A: Simulated>(
-    liveness: &Liveness,
-    calls: &[ClientCall<A::Node>],
-    end: Time,
-) -> Option<Violation> {
-    let property = match liveness {
-        Liveness::NotJudged | Liveness::Live { .. } | Liveness::TooFewLeft { .. } => return None,
-        Liveness::Stuck { .. } => LIVENESS,
-        Liveness::Unsettled { .. } => TERMINATION,
-    };
-    Some(Violation::new(property, with_waiting::<A>(liveness, calls, end)))
-}
-
-/// Describes the result of the liveness phase, with the unanswered calls if the cluster made no progress.
-pub(crate) fn with_waiting<A: Simulated>(
-    liveness: &Liveness,
-    calls: &[ClientCall<A::Node>],
-    end: Time,
-) -> String {
-    let summary = after_the_heal(liveness);
-    let Liveness::Stuck { within, .. } = liveness else { return summary };
-    let is_open = |call: &&ClientCall<A::Node>| call.returned.is_none() && end - call.called <= *within;
-    let mut open = calls.iter().filter(is_open);
-    let Some(ClientCall { client, request, reached, .. }) = open.next() else { return summary };
-    let request = truncated(&A::format_request(request), 80);
-    let unheard = if *reached { "" } else { ", which reached no node" };
-    let others = match open.count() {
-        0 => String::new(),
-        1 => "; 1 other call is also unanswered".to_owned(),
-        more => format!("; {more} other calls are also unanswered"),
-    };
-    format!("{summary}: {client} got no response to {request}{unheard}{others}")
 }
 
 /// The verdict on what clients saw.
@@ -181,34 +157,6 @@ fn check_history<A: Simulated>(calls: &[ClientCall<A::Node>], anomalies: &mut An
     }
 }
 
-/// Describes the result of the liveness phase in one sentence.
-pub fn after_the_heal(liveness: &Liveness) -> String {
-    match liveness {
-        Liveness::NotJudged => "not checked: the run ended before the liveness phase".to_owned(),
-        Liveness::TooFewLeft { ended } => format!("not checked: {}", too_few_left(*ended)),
-        Liveness::Live { first_commit_after, all_after, .. } => format!(
-            "the first new operation took effect {:.3} s after the heal, all after {:.3} s",
-            first_commit_after.as_secs_f64(),
-            all_after.as_secs_f64()
-        ),
-        Liveness::Stuck { core: healed, succeeded, wanted, within } => {
-            let explanation = format!(
-                "up and connected, but only {succeeded} of {wanted} operations succeeded in {within:?}"
-            );
-            compat::stalled_text(healed, &explanation)
-        }
-        Liveness::Unsettled { core: healed, who, owes, within } => compat::stalled_text(
-            healed,
-            &format!("up and serving requests, but {within:?} later {who} {owes}"),
-        ),
-    }
-}
-
-/// Explains why liveness is not checked after this many permanent failures.
-fn too_few_left(failed: u32) -> String {
-    format!("{failed} nodes failed permanently, which is more than the cluster tolerates")
-}
-
 /// Returns the settings for a cluster of another size, or the defaults if the algorithm cannot adapt them. Settings that tolerate lost
 /// disks keep doing so, or the smaller cluster could fail for that reason alone.
 pub(crate) fn resized<A: Simulated>(config: &ConfigOf<A>, from: u32, to: u32) -> ConfigOf<A> {
@@ -223,6 +171,14 @@ pub(crate) fn resized<A: Simulated>(config: &ConfigOf<A>, from: u32, to: u32) ->
 pub(crate) fn can_spare_disk(tolerance: &Tolerance, nodes: u32, node: NodeId) -> bool {
     let needed = tolerance.needed.unwrap_or(majority(nodes as usize) as u32);
     needed < nodes && !tolerance.spared.contains(&node) && !tolerance.keep_disks.contains(&node)
+}
+
+/// Returns whether the algorithm survives the loss of this node's disk while all other nodes are healthy.
+pub(crate) fn tolerates_wipe<A: Simulated>(config: &ConfigOf<A>, nodes: u32, node: NodeId) -> bool {
+    let already_lost = [];
+    A::FAULTS.contains(&Fault::Wipe)
+        && can_spare_disk(&A::tolerance_under(&WorkloadParams::new(), nodes), nodes, node)
+        && A::groups(config).iter().all(|group| group.can_spare(node, &already_lost))
 }
 
 /// Checks untimed lists of actions for the shrinker.
@@ -264,7 +220,7 @@ impl<A: Simulated> Judge<A> {
             within: within.unwrap_or(A::SERVES_WITHIN),
         };
         let (liveness, done) = run_fault_free(world, &expected);
-        let late = || liveness_violation::<A>(&liveness, world.calls(), world.now());
+        let late = || liveness::violation::<A>(&liveness, &world.open_calls());
         (world.violation().cloned().or_else(late), done)
     }
 }
@@ -287,7 +243,13 @@ impl<A: Simulated> untimed::Judge<A::Node> for Judge<A> {
         observer: DynObserver<'a, A::Node>,
         chance: synod_simulator::untimed::Chance,
     ) -> World<A::Node, DynObserver<'a, A::Node>> {
-        World::with_liars(nodes, self.config(nodes), &self.liars, observer, chance)
+        let config = self.config(nodes);
+        let max_down = A::max_down(&config);
+        let mut world = World::with_liars(nodes, config, &self.liars, observer, chance);
+        world.promise = A::liveness();
+        world.max_down = max_down;
+        world.has_rejoined = A::has_rejoined;
+        world
     }
 
     fn asks_in_order(&self) -> bool {
@@ -298,15 +260,12 @@ impl<A: Simulated> untimed::Judge<A::Node> for Judge<A> {
         A::TICK_AND_FLUSH
     }
 
-    /// Returns whether `node` may lose its disk now. As in the timed simulator, all other nodes must be up and have rejoined. So each
-    /// group, such as a shard, is asked whether it can spare this node with no other one missing (`&[]`).
+    /// Returns whether `node` may lose its disk now. As in the timed simulator, all other nodes must be up and have rejoined.
     fn may_wipe(&self, nodes: Nodes<'_, A::Node>, size: u32, node: NodeId) -> bool {
         let rejoined = nodes.iter().filter(|(id, other)| *id != node && A::has_rejoined(other));
-        A::FAULTS.contains(&Fault::Wipe)
-            && self.liars.is_empty()
+        self.liars.is_empty()
             && rejoined.count() + 1 == size as usize
-            && can_spare_disk(&A::tolerance_under(&WorkloadParams::new(), size), size, node)
-            && A::groups(&self.config(size)).iter().all(|group| group.can_spare(node, &[]))
+            && tolerates_wipe::<A>(&self.config(size), size, node)
     }
 
     fn config(&self, nodes: u32) -> ConfigOf<A> {

@@ -78,8 +78,8 @@ pub fn walk(
             }
         }
         writeln!(out, "after step {step}:")?;
-        // Line 0 is the diagram's header, and line 1 is the row of the current step.
-        if let Some(row) = play(step, None)?.rows.lines(step.saturating_sub(1)).get(1) {
+        // Line 0 is the diagram's header, and the others are the row of the current step.
+        for row in &play(step, None)?.rows.lines(step.saturating_sub(1))[1..] {
             writeln!(out, "{row}")?;
         }
     }

@@ -16,7 +16,7 @@ use std::{
 };
 
 use synod_lab_core::{
-    Entry, Fault, Simulated, Subject, context,
+    Entry, Fault, LivenessPromise, Simulated, Subject, context,
     counterexample::search::Shrunk,
     holds,
     testing::{Sweep, Test},
@@ -59,6 +59,7 @@ pub struct Cluster {
     pub(crate) chores_every: Duration,
     pub(crate) tick: Duration,
     pub(crate) confirms_reads: bool,
+    pub(crate) liveness: LivenessPromise,
     /// Whether an edit has raised a counter of [`DataType::version`]. Each sweep has a flag of its own.
     pub(crate) has_tracked_an_edit: Arc<AtomicBool>,
     keeps_going: bool,
@@ -125,6 +126,7 @@ impl Cluster {
             chores_every: Duration::from_secs(1),
             tick: Duration::from_millis(75),
             confirms_reads: true,
+            liveness: LivenessPromise::default(),
             has_tracked_an_edit: Arc::default(),
             keeps_going: false,
             shrinks_for: Duration::from_secs(30),
@@ -227,6 +229,12 @@ impl Cluster {
     /// Describes a message in a few words, which diagrams print behind its kind. By default they print its length and a hash.
     pub fn label(self, label: impl Fn(&[u8]) -> String + Send + Sync + 'static) -> Cluster {
         Cluster { label: Some(Arc::new(label)), ..self }
+    }
+
+    /// Declares the progress that the library promises after the faults. By default, a client that keeps retrying a call must get an
+    /// answer to it, without help from further calls.
+    pub fn liveness(self, liveness: LivenessPromise) -> Cluster {
+        Cluster { liveness, ..self }
     }
 
     /// Lets a leader answer [reads](Log::read) that no majority has confirmed, as one with a lease does.
@@ -339,10 +347,12 @@ impl Cluster {
         let least_nodes = self.sizes.iter().copied().min().unwrap_or(DEFAULT.least_nodes);
         let faults = self.faults;
         let serves_within = self.serves_within();
-        let subject = Subject { faults, least_nodes, serves_within, ..DEFAULT };
+        let mut subject = Subject { faults, least_nodes, serves_within, ..DEFAULT };
         if UNTIMED.iter().all(|fault| self.faults.contains(fault)) {
             return subject;
         }
+        subject.liars.only_timed =
+            Some("they need loss, duplication, delay, partition, crash and pause among the faults");
         let shrink_run = |config: &_, node: &_| {
             let violation = (DEFAULT.run)(config, node).ok().and_then(|ended| ended.violation);
             violation.map_or(Shrunk::Holds, Shrunk::NeedsTimes)

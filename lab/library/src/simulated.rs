@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 
 use synod_kv::{Skew, Values, Workload, operation};
 use synod_lab_core::{
-    ConfirmedReads, DataType, Disagreement, Draws, Fault, Invariants, Promise, Simulated,
+    ConfirmedReads, DataType, Disagreement, Draws, Fault, Invariants, LivenessPromise, Promise, Simulated,
     film::{Captions, Described, Look},
     key_value,
     load::{Load, WorkloadParams},
@@ -109,6 +109,10 @@ impl Simulated for AnyLibrary {
         }
     }
 
+    fn liveness() -> LivenessPromise {
+        current().liveness
+    }
+
     fn takes_effect(response: &Response) -> bool {
         *response != Response::Unchanged
     }
@@ -176,6 +180,8 @@ impl Simulated for AnyLibrary {
     fn unsettled(node: &Hosted) -> Option<String> {
         LiveMembers::waits(node)
     }
+
+    const HAS_LEADER: bool = true;
 
     /// Faults prefer the leader.
     fn is_favourite(node: &Hosted) -> bool {

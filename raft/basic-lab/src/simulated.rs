@@ -87,6 +87,8 @@ impl Simulated for BasicRaft {
         Box::new(Goals)
     }
 
+    const HAS_LEADER: bool = true;
+
     fn is_favourite(server: &KvServer) -> bool {
         server.is_leader()
     }

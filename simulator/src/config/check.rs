@@ -144,7 +144,7 @@ impl Config {
 
 /// Times are 64-bit nanoseconds. A limit of one year prevents overflow even if several settings add up and a clock runs eight times too
 /// fast.
-const A_YEAR: Duration = Duration::from_secs(366 * 24 * 60 * 60);
+pub(super) const A_YEAR: Duration = Duration::from_secs(366 * 24 * 60 * 60);
 
 impl Delay {
     fn max(&self) -> Duration {
@@ -225,7 +225,7 @@ pub enum ConfigError {
         "rule {rule} of the scenario targets \"it\", but has no predicate that selects a node; write when = \"…\", or name a node"
     )]
     Nobody { rule: usize },
-    /// An error of the liars or of a scenario's calls. The text says which.
+    /// An error of the liars or of a scenario's calls or targets. The text says which.
     #[error("{0}")]
     Liars(String),
 }

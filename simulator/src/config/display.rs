@@ -4,7 +4,7 @@ use std::fmt;
 use crate::scenario::{Moment, Rule, Scenario};
 use crate::step_limit::MAX_STEPS;
 
-use super::stored::{self, KEEPS_ID};
+use super::stored::{self, KEEPS_ID, MAX_OUTAGE, OVERTIME, PROMISE, STABLE_LEADER};
 use super::{Config, Delay, Priorities, Strikes};
 
 /// Prints one setting per line.
@@ -37,10 +37,15 @@ impl fmt::Display for Config {
         writeln!(f, "{MAX_STEPS} = {}", load.get(MAX_STEPS).map_or("default", String::as_str))?;
         writeln!(f, "liveness.operations = {}", liveness.operations)?;
         writeln!(f, "liveness.within = {:?}", liveness.within)?;
-        // `load` also stores some settings of the simulator, which `stored::find` recognises. Two have their own lines, and the
-        // workload's parameters follow at the end.
+        // `load` also stores some settings of the simulator, which `stored::find` recognises. These four are shown even if they are not set.
+        let always_shown = [OVERTIME, PROMISE, MAX_OUTAGE, STABLE_LEADER];
+        for stored in always_shown.into_iter().filter_map(stored::find) {
+            writeln!(f, "{} = {}", stored.name, load.get(stored.name).map_or(stored.unset, String::as_str))?;
+        }
+        // Two others have their own lines, and the workload's parameters follow at the end.
         for (name, value) in load {
-            if stored::find(name).is_some() && name != MAX_STEPS && name != KEEPS_ID {
+            let has_own_line = name == MAX_STEPS || name == KEEPS_ID || always_shown.contains(&name.as_str());
+            if stored::find(name).is_some() && !has_own_line {
                 writeln!(f, "{name} = {value}")?;
             }
         }
@@ -109,7 +114,11 @@ impl fmt::Display for Config {
         if let Some(Scenario { name, rules, heal_at, .. }) = scenario {
             writeln!(f, "scenario = {name:?}, {} rules", rules.len())?;
             for (Rule { when, pick }, number) in rules.iter().zip(1..) {
-                let actions: Vec<String> = pick.iter().map(ToString::to_string).collect();
+                let actions: Vec<String> = pick
+                    .iter()
+                    .zip(1..)
+                    .map(|(action, nth)| action.describe(self.target_text(number, nth)))
+                    .collect();
                 writeln!(f, "scenario.rule.{number} = {when:?}: {}", actions.join(" | "))?;
             }
             if let Some(moment) = heal_at {

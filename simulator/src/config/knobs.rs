@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use synod_protocol::fault::FaultKind;
 
-use super::stored::{self, KEEPS_ID, Stored};
+use super::stored::{self, KEEPS_ID, MAX_OUTAGE, OVERTIME, PROMISE, STABLE_LEADER, Stored};
 use super::{Config, Delay, Priorities, Strikes};
 use crate::fault::{Fault, setting_name};
 use crate::rate::RATE;
@@ -53,7 +53,7 @@ enum Slot<'a> {
 type Field = fn(&mut Config) -> Slot<'_>;
 
 /// The settings except those of [`Fault::striking`].
-const KNOBS: [(&str, Field); 33] = [
+const KNOBS: [(&str, Field); 37] = [
     ("nodes", |it| Slot::Number(&mut it.nodes)),
     ("clients", |it| Slot::Number(&mut it.clients)),
     ("operations", |it| Slot::Count(&mut it.operations)),
@@ -61,6 +61,10 @@ const KNOBS: [(&str, Field); 33] = [
     (MAX_STEPS, |it| it.stored_slot(MAX_STEPS).expect("it is stored")),
     ("liveness.operations", |it| Slot::Count(&mut it.liveness.operations)),
     ("liveness.within", |it| Slot::Time(&mut it.liveness.within)),
+    (OVERTIME, |it| it.stored_slot(OVERTIME).expect("it is stored")),
+    (PROMISE, |it| it.stored_slot(PROMISE).expect("it is stored")),
+    (MAX_OUTAGE, |it| it.stored_slot(MAX_OUTAGE).expect("it is stored")),
+    (STABLE_LEADER, |it| it.stored_slot(STABLE_LEADER).expect("it is stored")),
     (RATE, |it| it.stored_slot(RATE).expect("it is stored")),
     ("client.think", |it| Slot::Span(&mut it.client.think)),
     ("client.try_for", |it| Slot::Time(&mut it.client.try_for)),
@@ -102,11 +106,11 @@ impl Config {
     /// Fails if the setting is unknown or the value is malformed. [`Config::check`] validates the settings together.
     pub fn set_knob(&mut self, name: &str, value: &str) -> Result<(), KnobError> {
         let slot = self.slot(name).ok_or_else(|| KnobError::Unknown { name: name.to_owned() })?;
-        let due = slot.due();
+        let expected = slot.syntax();
         slot.set(value.trim()).ok_or_else(|| KnobError::Value {
             name: name.to_owned(),
             value: value.to_owned(),
-            due,
+            due: expected,
         })
     }
 
@@ -156,7 +160,7 @@ impl Strikes {
 
 impl Slot<'_> {
     /// Describes the syntax of a value of this type.
-    fn due(&self) -> &'static str {
+    fn syntax(&self) -> &'static str {
         match self {
             Slot::Number(_) | Slot::Count(_) => "a whole number",
             Slot::Share(_) => "a share: 0.1, or 10%",
@@ -171,7 +175,7 @@ impl Slot<'_> {
             Slot::Priorities(_) => "none, or \"3 changes in 1000 every 50us..500us\"",
             Slot::Names(_) => "names of nodes: \"n3 n4\"",
             Slot::Load(_) => "a word",
-            Slot::Stored(stored, ..) => stored.due,
+            Slot::Stored(stored, ..) => stored.syntax,
             Slot::Strikes(..) => Strikes::SYNTAX,
         }
     }

@@ -2,57 +2,89 @@
 //!
 //! `load` is a map from names to texts, which otherwise holds the workload's parameters.
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use synod_protocol::{ClientId, NodeId, Time};
 
-use super::{Config, ConfigError, KnobError, Strikes};
+use super::{Config, ConfigError, KnobError, Strikes, duration};
 use crate::fault::newer_kinds;
+use crate::liveness::{LivenessPromise, default_overtime};
 use crate::rate::{self, RATE, Rate};
-use crate::scenario::Moment;
+use crate::scenario::{Moment, Target};
 use crate::step_limit::MAX_STEPS;
 
 pub(crate) const KEEPS_ID: &str = "client.keeps_id";
 pub(crate) const CALL: &str = "client.call.";
+pub(crate) const TARGET: &str = "target.";
+pub(crate) const MAX_OUTAGE: &str = "require.max_outage";
+pub(crate) const STABLE_LEADER: &str = "require.stable_leader";
+pub(crate) const PROMISE: &str = "liveness.promise";
+pub(crate) const OVERTIME: &str = "liveness.overtime";
 const NEMESIS: &str = "nemesis.";
 const THRESHOLD: &str = "threshold.";
 
 /// The name and syntax of one such setting.
 pub(super) struct Stored {
     /// A name that ends with a dot stands for all names that begin with it.
-    name: &'static str,
+    pub(super) name: &'static str,
     /// This value removes the setting.
     pub(super) unset: &'static str,
     /// The expected syntax, for error messages.
-    pub(super) due: &'static str,
+    pub(super) syntax: &'static str,
     /// Returns the text to store, if the value is valid.
     pub(super) read: fn(&str) -> Option<String>,
 }
 
-const STORED: [Stored; 6] = [
+const STORED: [Stored; 11] = [
+    Stored {
+        name: PROMISE,
+        unset: "default",
+        syntax: LivenessPromise::SYNTAX,
+        read: |it| LivenessPromise::parse(it).map(|_| it.to_owned()),
+    },
+    Stored {
+        name: OVERTIME,
+        unset: "default",
+        syntax: "a time of at most a year, such as 200s, or default",
+        read: time,
+    },
+    Stored {
+        name: MAX_OUTAGE,
+        unset: "none",
+        syntax: "a time of at most a year, such as 1500ms, or none",
+        read: time,
+    },
+    Stored { name: STABLE_LEADER, unset: "false", syntax: "true or false", read: flag },
+    Stored {
+        name: TARGET,
+        unset: "none",
+        syntax: Target::SYNTAX,
+        read: |it| Some(Target::parse(it)?.to_string()),
+    },
     Stored {
         name: NEMESIS,
         unset: "none",
-        due: Strikes::SYNTAX,
+        syntax: Strikes::SYNTAX,
         read: |it| Strikes::parse(it).map(|_| it.to_owned()),
     },
-    Stored { name: RATE, unset: "none", due: rate::DUE, read: |it| Rate::parse(it).map(|_| it.to_owned()) },
-    Stored { name: MAX_STEPS, unset: "default", due: "a whole number", read: number },
     Stored {
-        name: KEEPS_ID,
-        unset: "false",
-        due: "true or false",
-        read: |it| (it == "true").then(|| it.to_owned()),
+        name: RATE,
+        unset: "none",
+        syntax: rate::SYNTAX,
+        read: |it| Rate::parse(it).map(|_| it.to_owned()),
     },
+    Stored { name: MAX_STEPS, unset: "default", syntax: "a whole number", read: number },
+    Stored { name: KEEPS_ID, unset: "false", syntax: "true or false", read: flag },
     Stored {
         name: CALL,
         unset: "none",
-        due: "a time, a node and a request: \"2s n5 leave\"",
+        syntax: "a time, a node and a request: \"2s n5 leave\"",
         read: |it| call(it).map(|_| it.to_owned()),
     },
     Stored {
         name: THRESHOLD,
         unset: "default",
-        due: "a whole number above 0, or default",
+        syntax: "a whole number above 0, or default",
         read: |it| number(it).filter(|it| it != "0"),
     },
 ];
@@ -63,6 +95,14 @@ pub(super) fn find(name: &str) -> Option<&'static Stored> {
         return None;
     }
     STORED.iter().find(|it| if it.name.ends_with('.') { name.starts_with(it.name) } else { name == it.name })
+}
+
+fn flag(text: &str) -> Option<String> {
+    (text == "true").then(|| text.to_owned())
+}
+
+fn time(text: &str) -> Option<String> {
+    (duration(text)? <= super::check::A_YEAR).then(|| text.to_owned())
 }
 
 fn number(text: &str) -> Option<String> {
@@ -101,6 +141,17 @@ impl Config {
         self.load.get(KEEPS_ID).is_some_and(|value| value == "true")
     }
 
+    /// Returns the value of `liveness.promise`, if it is set.
+    pub(crate) fn liveness_promise(&self) -> Option<LivenessPromise> {
+        LivenessPromise::parse(self.load.get(PROMISE)?)
+    }
+
+    /// Returns for how long a cluster that has missed the liveness deadline may make no progress before it counts as stuck.
+    pub(crate) fn overtime(&self) -> Duration {
+        let default = default_overtime(self.liveness.within);
+        self.load.get(OVERTIME).and_then(|text| duration(text)).unwrap_or(default)
+    }
+
     /// Returns the calls of the settings `client.call.N`.
     pub fn scripted_calls(&self) -> Vec<ScriptedCall> {
         let calls = self.settings_with_prefix(CALL).filter_map(|(_, text)| call(text));
@@ -127,8 +178,8 @@ impl Config {
     /// Validates the stored settings, because a replay file or a program may have stored any text.
     pub(super) fn check_stored(&self) -> Result<(), ConfigError> {
         for (name, value) in &self.load {
-            if let Some(Stored { due, .. }) = find(name).filter(|it| (it.read)(value).is_none()) {
-                return Err(KnobError::Value { name: name.clone(), value: value.clone(), due }.into());
+            if let Some(Stored { syntax, .. }) = find(name).filter(|it| (it.read)(value).is_none()) {
+                return Err(KnobError::Value { name: name.clone(), value: value.clone(), due: syntax }.into());
             }
         }
         for ScriptedCall { at, via, request, .. } in self.scripted_calls() {

@@ -6,7 +6,7 @@ use synod_protocol::NodeId;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-use super::{Action, Moment, Rule, Scenario, When, Who};
+use super::{Action, Moment, Rule, Scenario, Target, When, Who, target};
 use crate::config::{KnobError, Override, span, stored::CALL};
 use crate::fault::newer_kinds;
 use crate::{Config, Fault, Shape};
@@ -56,17 +56,26 @@ type Value<'a> = &'a Spanned<DeValue<'a>>;
 
 impl Reader<'_> {
     fn scenario(&self, table: &Table<'_>) -> Read<Scenario> {
-        self.reject_unknown_fields(table, &["name", "faults", "heal_at", "config", "rule", "call"])?;
+        self.reject_unknown_fields(
+            table,
+            &["name", "faults", "heal_at", "config", "rule", "call", "require"],
+        )?;
         let name = self.optional(table, "name", Reader::string)?.unwrap_or_default();
         let faults = self.optional(table, "faults", |r, value| r.each(value, Reader::fault))?;
         let heal_at = self.optional(table, "heal_at", Reader::moment)?;
         let rules = self.optional(table, "rule", |r, value| r.each(value, Reader::rule))?;
         let mut knobs = Vec::new();
         self.optional(table, "config", |r, value| r.knobs(&r.table_of(value)?, "", &mut knobs))?;
+        self.optional(table, "require", |r, value| r.knobs(&r.table_of(value)?, "require.", &mut knobs))?;
         let calls = self.optional(table, "call", |r, value| r.each(value, Reader::call))?;
         knobs.extend(calls.into_iter().flatten().zip(1..).map(|(call, nth)| (format!("{CALL}{nth}"), call)));
         let faults = faults.unwrap_or_default();
-        let rules = rules.unwrap_or_default();
+        let (rules, targets): (Vec<_>, Vec<_>) = rules.into_iter().flatten().unzip();
+        for (targets, rule) in targets.iter().zip(1..) {
+            for (target, action) in targets.iter().zip(1..) {
+                knobs.extend(target.as_ref().map(|it| (target::setting(rule, action), it.to_string())));
+            }
+        }
         Ok(Scenario { name, faults, knobs, rules, heal_at })
     }
 
@@ -99,7 +108,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    fn rule(&self, value: Value<'_>) -> Read<Rule> {
+    /// Returns the rule, and for each of its actions the target that replaces its `who`, if any.
+    fn rule(&self, value: Value<'_>) -> Read<(Rule, Vec<Option<Target>>)> {
         let table = self.table_of(value)?;
         self.reject_unknown_fields(&table, &["every", "at", "when", "pause", "pick"])?;
         let every = self.optional(&table, "every", Reader::span)?;
@@ -120,7 +130,8 @@ impl Reader<'_> {
                 return Err(self.error(table.at, what.into()));
             }
         };
-        let pick = self.required(&table, "pick", |r, value| r.each(value, Reader::action))?;
+        let actions = self.required(&table, "pick", |r, value| r.each(value, Reader::action))?;
+        let (pick, targets): (Vec<_>, Vec<_>) = actions.into_iter().unzip();
         if !matches!(when, When::Holds { .. }) && pick.iter().any(|action| action.who == Who::It) {
             let what = "\"it\" is the node for which a predicate holds; this rule has no \"when\"";
             return Err(self.error(table.at, what.into()));
@@ -131,7 +142,7 @@ impl Reader<'_> {
             let what = "a rule needs a pause of at least a microsecond, and at least one action";
             return Err(self.error(table.at, what.into()));
         }
-        Ok(Rule { when, pick })
+        Ok((Rule { when, pick }, targets))
     }
 
     /// Returns the value of the setting that makes this call.
@@ -147,11 +158,16 @@ impl Reader<'_> {
         if is_valid { Ok(call) } else { Err(self.error(table.at, what.into())) }
     }
 
-    fn action(&self, value: Value<'_>) -> Read<Action> {
+    fn action(&self, value: Value<'_>) -> Read<(Action, Option<Target>)> {
         let table = self.table_of(value)?;
-        self.reject_unknown_fields(&table, &["do", "who", "lasts", "shape", "kind"])?;
+        self.reject_unknown_fields(&table, &["do", "who", "lasts", "shape", "kind", "link"])?;
         let does = self.required(&table, "do", Reader::injectable_fault)?;
-        let who = self.optional(&table, "who", Reader::who)?.unwrap_or(Who::Any);
+        let who = self.optional(&table, "who", Reader::who_or_target)?;
+        let (who, target) = match (who, self.optional(&table, "link", Reader::link)?) {
+            (None, link) => (Who::Any, link),
+            (Some(who), None) => who,
+            _ => return Err(self.error(table.at, "an action takes \"who\" or \"link\"; remove one".into())),
+        };
         let lasts = self.required(&table, "lasts", Reader::span)?;
         let shape = self.optional(&table, "shape", Reader::shape)?;
         let kind = self.optional(&table, "kind", Reader::kind)?;
@@ -164,7 +180,11 @@ impl Reader<'_> {
                 return Err(self.error(table.at, format!("{does} has no {field}; {} has", listed(of))));
             }
         }
-        Ok(Action { does, who, lasts, shape, kind })
+        let action = Action { does, who, lasts, shape, kind };
+        match target.as_ref().and_then(|target| target.conflict(&action)) {
+            Some(why) => Err(self.error(table.at, why.into())),
+            None => Ok((action, target)),
+        }
     }
 }
 
@@ -217,6 +237,24 @@ impl Reader<'_> {
         self.one_of(value, "kind of message", known)
     }
 
+    fn link(&self, value: Value<'_>) -> Read<Target> {
+        let ends = self.each(value, Reader::string).unwrap_or_default();
+        let link = if let [from, to] = &ends[..] { Target::link(from, to) } else { None };
+        let what = r#"a link is two different nodes: ["n1", "n2"] or ["leader", "follower"]"#;
+        link.ok_or_else(|| self.error(value.span(), what.into()))
+    }
+
+    fn who_or_target(&self, value: Value<'_>) -> Read<(Who, Option<Target>)> {
+        let names = match value.get_ref() {
+            DeValue::Array(_) => self.each(value, Reader::string)?,
+            DeValue::String(name) if name == "follower" => vec![name.to_string()],
+            _ => return Ok((self.who(value)?, None)),
+        };
+        let what = r#"a list names different nodes, such as ["n1", "n3"] or ["leader", "follower"]"#;
+        let target = Target::nodes(names.iter().map(String::as_str));
+        Ok((Who::Any, Some(target.ok_or_else(|| self.error(value.span(), what.into()))?)))
+    }
+
     fn who(&self, value: Value<'_>) -> Read<Who> {
         let number = self.text_of(value)?.strip_prefix('n').and_then(|number| number.parse().ok());
         if let Some(number @ 1..) = number {
@@ -230,8 +268,8 @@ impl Reader<'_> {
             ("minority", Who::Minority),
             ("majority", Who::Majority),
             ("all", Who::All),
-            // Node names were parsed above. This entry only adds them to the valid names in the error.
-            ("n1, n2, …", Who::Any),
+            // These were parsed before. The entry only adds them to the valid names in the error.
+            ("follower, n1, n2, …, or a list", Who::Any),
         ];
         self.one_of(value, "\"who\"", words)
     }

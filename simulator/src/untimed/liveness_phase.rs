@@ -10,7 +10,7 @@ use std::time::Duration;
 use synod_protocol::{Answer, ClientId, Node, NodeId, Observer, Place, Violation};
 
 use super::{Action, Address, Chance, World, flights::Content};
-use crate::{CONVERGENCE, Disagreement, Draws, Liveness, Site};
+use crate::{CONVERGENCE, Disagreement, Draws, Liveness, LivenessPromise, Site, liveness::default_overtime};
 
 /// The requirements of the fault-free phase.
 pub struct Expected<'a, N: Node> {
@@ -22,16 +22,20 @@ pub struct Expected<'a, N: Node> {
     pub unsettled: fn(&N) -> Option<String>,
     /// The convergence check, which must eventually pass.
     pub disagreement: Option<Disagreement<N>>,
-    /// The deadline for all these requirements.
+    /// The deadline for all these requirements. Clients that still wait then go on for the overtime of a timed run.
     pub within: Duration,
 }
 
-/// A client that gets no answer asks the next node after this time. After a limited number of attempts it gives up, and makes another call.
+/// A client that gets no answer asks the next node after this time. Unless every call must be answered, it gives up after a limited
+/// number of attempts, and makes another call.
 const TRIES_FOR: Duration = Duration::from_millis(400);
 const MAX_TRIES: u32 = 10;
 
 /// In a cluster with more nodes than this, a client tries sooner and more often, or it would never get past the nodes that ignore it.
 const SMALL_CLUSTER: u32 = 9;
+
+/// After the deadline, clients wait this many times as long for an answer.
+const PATIENCE: u32 = 12;
 
 /// Deliveries take almost no time, so that timers fire in the order of their deadlines.
 const PACE: Duration = Duration::from_nanos(100);
@@ -52,6 +56,8 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
     // The lists are indexed by client id, which starts at 1.
     let clients = expected.clients as usize + 1;
     let mut phase = LivenessPhase {
+        // This phase heals all nodes.
+        awaits_every_call: world.promise.covers_every_call(true),
         world,
         expected,
         called: vec![false; clients],
@@ -66,6 +72,8 @@ pub fn run_fault_free<N: Node, O: Observer<N>>(
 struct LivenessPhase<'a, N: Node, O> {
     world: &'a mut World<N, O>,
     expected: &'a Expected<'a, N>,
+    /// Whether clients retry their calls for ever instead of giving up.
+    awaits_every_call: bool,
     /// Whether each client has made a new call, by its id.
     called: Vec<bool>,
     /// How often each client has tried its open call again.
@@ -84,7 +92,12 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         }
         let began = self.world.now();
         let mut next_try = began;
-        let end = began.after(within);
+        let mut end = began.after(within);
+        let overtime = match self.world.promise {
+            LivenessPromise::UnderLoad => Duration::ZERO,
+            _ => default_overtime(within),
+        };
+        let mut settles_by = None;
         loop {
             self.deliver_all();
             if self.world.violation().is_some() {
@@ -93,8 +106,7 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             let waiting = self.waiting();
             // `correct` leaves out Byzantine nodes.
             let nodes = self.world.nodes().correct();
-            let unfinished =
-                nodes.iter().find_map(|(who, node)| Some((who, (self.expected.unsettled)(node)?)));
+            let unfinished = nodes.iter().find_map(|(who, node)| Some((who, self.unfinished_work(node)?)));
             let wrong = self.expected.disagreement.and_then(|disagreement| disagreement(nodes));
             if waiting.is_empty() && unfinished.is_none() && wrong.is_none() {
                 let after = self.world.now() - began;
@@ -102,11 +114,20 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
             }
             // Find the next timer of any node. `true` adds jitter, which an algorithm may need to break ties.
             let due = self.world.due_first(&|_| true, true);
-            if self.world.now() > end || (due.is_none() && waiting.is_empty()) {
+            let is_late = self.world.now() > end;
+            if is_late && !waiting.is_empty() {
+                // The cluster may only be slow. After the last answer, its nodes get a new deadline for their remaining work.
+                settles_by = Some(self.world.now().after(within));
+            }
+            let is_over = match waiting.is_empty() {
+                true => due.is_none() || self.world.now() > settles_by.unwrap_or(end),
+                false => self.world.now() > end.after(overtime),
+            };
+            if is_over {
                 if !waiting.is_empty() {
                     let wanted = u64::from(self.expected.clients);
                     let succeeded = wanted - waiting.len() as u64;
-                    return Liveness::Stuck { core: healed, succeeded, wanted, within };
+                    return Liveness::Stuck { core: healed, succeeded, wanted, within: within + overtime };
                 }
                 if let Some((who, owes)) = unfinished {
                     return Liveness::Unsettled { core: healed, who, owes, within };
@@ -122,12 +143,29 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
                 }
                 None => {
                     self.world.wait_until(next_try);
-                    next_try =
-                        next_try.after(TRIES_FOR * SMALL_CLUSTER / SMALL_CLUSTER.max(healed.len() as u32));
-                    waiting.into_iter().for_each(|client| self.ask(client));
+                    let pause = TRIES_FOR * SMALL_CLUSTER / SMALL_CLUSTER.max(healed.len() as u32);
+                    next_try = next_try.after(if is_late { pause * PATIENCE } else { pause });
+                    let mut asking = waiting;
+                    if self.awaits_every_call && !self.called.contains(&true) {
+                        // A new call could hide a lost message that no node sends again. So the calls from before the phase must be
+                        // answered first, and the new ones then get a deadline of their own.
+                        let is_open = |client: &ClientId| self.world.asked_last(*client).is_some();
+                        if asking.iter().any(is_open) {
+                            asking.retain(is_open);
+                        } else {
+                            end = self.world.now().after(within);
+                        }
+                    }
+                    asking.into_iter().for_each(|client| self.ask(client));
                 }
             }
         }
+    }
+
+    /// A node that never rejoins would keep its share of the limit on nodes that are down, so that no other could fail again.
+    fn unfinished_work(&self, node: &N) -> Option<String> {
+        let is_recovering = self.world.max_down.is_some() && !(self.world.has_rejoined)(node);
+        (self.expected.unsettled)(node).or_else(|| is_recovering.then(|| "has not rejoined".to_owned()))
     }
 
     fn act(&mut self, action: Action<N>) -> bool {
@@ -180,8 +218,9 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         // Continue after the node at which the last try began, and not where its redirects ended. Otherwise every try might be redirected
         // to the same silent node.
         let first = self.redirected_by[client.0 as usize].drain(..).next();
+        let max_tries = if nodes > SMALL_CLUSTER { nodes + 3 } else { MAX_TRIES };
         if let Some(via) = self.world.asked_last(client).map(|last| first.unwrap_or(last))
-            && *tries <= if nodes > SMALL_CLUSTER { nodes + 3 } else { MAX_TRIES }
+            && (self.awaits_every_call || *tries <= max_tries)
         {
             self.act(Action::Retry { client, via: NodeId(via.0 % nodes + 1), arrives: true });
             return;

@@ -12,6 +12,7 @@ use synod_protocol::{
 
 use super::flights::{Content, Flight, Flights, Link, List};
 use super::{Action, Address, Chance};
+use crate::LivenessPromise;
 use crate::assertion::{describe_input, install_hook};
 use crate::sorted_map::SortedMap;
 
@@ -55,6 +56,14 @@ pub struct World<N: Node, O> {
     /// Makes clients follow redirects in the final, fault-free phase. It is off by default, so that stored failures replay unchanged.
     #[doc(hidden)]
     pub follows_redirects: bool,
+    /// The progress that the final, fault-free phase requires.
+    #[doc(hidden)]
+    pub promise: LivenessPromise,
+    /// A crash is not enabled if it would leave more nodes than this down or not rejoined.
+    #[doc(hidden)]
+    pub max_down: Option<u32>,
+    #[doc(hidden)]
+    pub has_rejoined: fn(&N) -> bool,
 }
 
 /// The world's state for one node, which the node cannot see.
@@ -165,6 +174,9 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             liars: liars.bits(),
             tick_and_flush: None,
             follows_redirects: false,
+            promise: LivenessPromise::default(),
+            max_down: None,
+            has_rejoined: |_| true,
         };
         world.effects.set_liars(liars);
         for event in liars.faults().into_iter().map(FaultEvent::Byzantine) {
@@ -241,7 +253,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             },
             Action::Drop(address) => self.flights.list.find(address).is_some(),
             Action::Fire { node, timer } => is_up(*node) && self.armed(*node, timer).is_some(),
-            Action::Crash { node, .. } => is_up(*node),
+            Action::Crash { node, .. } => is_up(*node) && self.may_go_down(*node),
             Action::Boot { node } | Action::Wipe { node } => is_here(*node) && !is_up(*node),
             Action::Choose { node, .. } | Action::ChooseAtStart { node, .. } => is_here(*node),
             Action::Request { via, .. } => is_here(*via),
@@ -249,6 +261,13 @@ impl<N: Node, O: Observer<N>> World<N, O> {
                 is_here(*via) && self.clients.get(client).is_some_and(|client| client.open.is_some())
             }
         }
+    }
+
+    fn may_go_down(&self, victim: NodeId) -> bool {
+        self.max_down.is_none_or(|max| {
+            let healthy = self.nodes().iter().filter(|(id, node)| *id != victim && (self.has_rejoined)(node));
+            self.nodes.len() - healthy.count() <= max as usize
+        })
     }
 
     /// Returns this timer, if it is armed, or else the latest one with the same name. A timer may contain the number of a call, which

@@ -33,7 +33,13 @@ fn without_faults() {
 #[test]
 #[ignore = "slow"]
 fn with_all_faults() {
-    let runs: Vec<_> = (0..150).map(|seed| check(short(seed).with_faults(&Fault::DEFAULT))).collect();
+    // Clients give up only while faults are injected, so they need a deadline that a fault outlasts.
+    let impatient = |seed| {
+        let mut config = short(seed).with_faults(&Fault::DEFAULT);
+        config.client.give_up_after = std::time::Duration::from_millis(500);
+        config
+    };
+    let runs: Vec<_> = (0..150).map(|seed| check(impatient(seed))).collect();
     let sum = |count: fn(&Counts) -> u64| runs.iter().map(count).sum::<u64>();
     let injected =
         [sum(|c| c.crashes), sum(|c| c.partitions), sum(|c| c.one_way_cuts), sum(|c| c.slow_disks)];

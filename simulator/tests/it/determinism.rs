@@ -82,6 +82,6 @@ fn a_seed_replays_after_any_upgrade() {
     let outcome = run(short(1).with_faults(&Fault::DEFAULT[..8]), ());
     assert_eq!(
         (outcome.trace_hash, outcome.counts.steps, outcome.end.0),
-        (10741502117068381592, 6795, 18038462835)
+        (2023501390345616378, 6814, 18054045745)
     );
 }

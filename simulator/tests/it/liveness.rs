@@ -1,7 +1,7 @@
 //! After the heal a quorum must serve.
 //!
 //! Faults are injected in the safety phase. The liveness phase then heals a majority, the `core`, cuts off the rest, and requires ten
-//! successful calls. After that, no healed node may have unfinished work (`unsettled`, reported as `owes`), and an optional convergence
+//! successful calls and an answer to each open one. After that, no healed node may have unfinished work (`unsettled`, reported as `owes`), and an optional convergence
 //! check (`disagreement`) must pass on all nodes.
 //!
 //! The nodes run `Ledger`, a toy set that stores each value on a majority. `short(seed)` configures five nodes for 100 calls or 20 s,
@@ -20,7 +20,52 @@ fn a_cluster_that_never_answers_is_stuck() {
     let Liveness::Stuck { core: healed, succeeded, wanted, within: had } = outcome.liveness else {
         panic!("{:?}", outcome.liveness)
     };
-    assert_eq!((healed.len(), succeeded, wanted, had), (3, 0, 10, within));
+    assert_eq!(
+        (healed.len(), succeeded, wanted, had),
+        (3, 0, 10, within * 11),
+        "the overtime is ten deadlines"
+    );
+}
+
+/// Runs a ledger that ignores some calls and serves the others, under this value of `liveness.promise`.
+fn picky(promise: &str, needed: u32) -> Liveness {
+    let mut config = short(1);
+    config.tolerance.needed = Some(needed);
+    config.set_knob("liveness.promise", promise).expect("a promise");
+    let rules = Rules::with(&config, Bug::Picky);
+    run_with(config, rules, ()).liveness
+}
+
+#[test]
+fn a_retried_call_must_be_answered_unless_less_is_promised() {
+    assert!(picky("default", 3).is_stuck());
+    assert!(picky("sticky", 5).is_stuck());
+    for (promise, needed) in [("sticky", 3), ("some-calls", 5), ("under-load", 5)] {
+        assert!(matches!(picky(promise, needed), Liveness::Live { .. }), "{promise}");
+    }
+}
+
+#[test]
+fn a_cluster_that_serves_after_the_deadline_is_overloaded_and_not_stuck() {
+    let mut config = short(1);
+    assert!(!run(config.clone(), ()).liveness.is_overloaded(&config.liveness));
+    config.set_knob("liveness.within", "1ms").expect("a time");
+    let liveness = run(config.clone(), ()).liveness;
+    assert!(liveness.is_overloaded(&config.liveness) && !liveness.is_stuck(), "{liveness:?}");
+    config.set_knob("liveness.promise", "under-load").expect("a promise");
+    assert!(run(config, ()).liveness.is_stuck());
+}
+
+/// The clients of this run give up before any answer can arrive.
+#[test]
+fn clients_become_patient_after_the_deadline() {
+    let mut config = short(1);
+    for (name, value) in [("network.delay", "100ms..200ms"), ("client.give_up_after", "50ms")] {
+        config.set_knob(name, value).expect("a setting");
+    }
+    config.set_knob("liveness.promise", "some-calls").expect("a promise");
+    let liveness = run(config.clone(), ()).liveness;
+    assert!(liveness.is_overloaded(&config.liveness), "{liveness:?}");
 }
 
 #[test]
@@ -46,7 +91,8 @@ fn the_core_is_up_and_whole_and_the_others_are_cut_off() {
         }
         let returned =
             outcome.calls.iter().filter(|call| call.called >= after[0].at && call.returned.is_some());
-        assert_eq!(returned.count(), 10, "seed {seed}");
+        // The calls that are open at the tenth success are answered too.
+        assert!((10..15).contains(&returned.count()), "seed {seed}");
     }
 }
 

@@ -11,6 +11,7 @@ mod groups;
 mod journal;
 mod keyed;
 mod liveness;
+mod max_down;
 mod network;
 mod old_names;
 mod open_loop;

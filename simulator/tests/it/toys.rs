@@ -39,6 +39,8 @@ pub(crate) enum Bug {
     Hurries,
     /// It never answers a client.
     Silent,
+    /// It ignores the third call of each client, and serves all others.
+    Picky,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -165,6 +167,9 @@ impl Node for Ledger {
         }
         if self.rules.redirects && self.id.0 == self.rules.nodes - 1 {
             return out.redirect(from, None);
+        }
+        if self.rules.bug == Some(Bug::Picky) && from.number == 3 {
+            return;
         }
         self.store(*value, out);
         self.pending.insert(*value, Pending { caller: from, stored_by: BTreeSet::from([self.id]) });

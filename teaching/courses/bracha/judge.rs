@@ -246,4 +246,9 @@ impl Simulated for Bracha {
             vec![row("echoed", &log.echoed), row("ready", &log.ready), row("delivered", &log.delivered)]
         }))
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }

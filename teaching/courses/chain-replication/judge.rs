@@ -331,4 +331,9 @@ impl Simulated for Chain {
             ..film::Described::by(Self::describe)
         }))
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }

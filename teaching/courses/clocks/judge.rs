@@ -369,4 +369,9 @@ impl Simulated for Broadcast {
     fn say(name: &Dot) -> String {
         format!("sent as {name}")
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }

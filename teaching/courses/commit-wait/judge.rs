@@ -274,4 +274,9 @@ impl<const HAS_INVARIANTS: bool> Simulated for Wait<HAS_INVARIANTS> {
     fn holds() -> Option<Box<dyn Holds<Spanner>>> {
         Some(Box::new(state_view::rows))
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }

@@ -196,6 +196,11 @@ impl Simulated for Tickets {
             Msg::Reply(call, outcome) => format!("Reply {}: {outcome:?}", name(call)),
         }
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }
 
 /// `c1.2` is the second call of c1.

@@ -389,4 +389,9 @@ impl Simulated for MapReduce {
         let job = TextJob { program: Program::WordCount, splits, partitions: 2 };
         if text.is_empty() { Err("to be or, not to be".into()) } else { Ok(job) }
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }

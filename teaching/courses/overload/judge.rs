@@ -243,4 +243,9 @@ impl Simulated for Service {
             }]
         }))
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }

@@ -333,4 +333,9 @@ impl Simulated for Paxos {
     fn format_response(value: &u64) -> String {
         format!("chosen: {value}")
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }

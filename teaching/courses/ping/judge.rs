@@ -100,6 +100,11 @@ impl Simulated for RollCall {
         let (Msg::Ping(call) | Msg::Pong(call)) = message;
         format!("{} for call {} of {}", message.kind(), call.number, call.client)
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }
 
 const EVERYBODY: &str = "Everybody was there";

@@ -180,6 +180,11 @@ impl<L: Lab> Simulated for Raft<L> {
     fn format_response(response: &Response<Output>) -> String {
         response.to_string()
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }
 
 pub fn put(value: i64) -> Request<Command> {

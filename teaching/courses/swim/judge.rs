@@ -248,4 +248,9 @@ impl Simulated for Group {
         let mut requests = [Request::Members, Request::Leave, Request::Join].into_iter();
         requests.find(|it| Self::format_request(it) == text.trim()).ok_or("members, leave, join".into())
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }

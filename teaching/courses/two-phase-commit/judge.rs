@@ -371,4 +371,9 @@ impl<P: CommitProtocol> Simulated for Commit<P> {
     fn captions() -> Option<Box<dyn film::Captions<P>>> {
         Some(Box::new(captions::CommitCaptions::default()))
     }
+
+    /// The lab asks for progress within a deadline, and not for an answer to each call.
+    fn liveness() -> synod_lab::LivenessPromise {
+        synod_lab::LivenessPromise::UnderLoad
+    }
 }

@@ -68,7 +68,6 @@ impl Simulated for Pbft {
     crate::forward! {
         request: key_value::command,
         load: key_value::read_load,
-        drawn_load: key_value::drawn_with_deadlines,
         typed: key_value::short::typed,
         promise: key_value::promise(),
         invariants: Watch::<Store>::default(),
@@ -125,9 +124,20 @@ impl Simulated for Pbft {
 
     const COMPOSE: Option<Compose<Message<Store>>> = Some(liar::composed);
 
+    const HAS_LEADER: bool = true;
+
     /// Fault injection prefers the primary.
     fn is_favourite(node: &PbftNode) -> bool {
         node.replica().is_some_and(pbft::Replica::is_primary)
+    }
+
+    /// Clients that give up soon and call again must not keep a faulty primary in office, so their load goes on after the faults.
+    fn drawn_load(_: u32, draws: &mut Draws) -> crate::load::WorkloadParams {
+        let mut params = key_value::drawn_with_deadlines(draws);
+        if params.contains_key("client.keeps_id") {
+            crate::load::require_progress_under_load(&mut params);
+        }
+        params
     }
 
     /// Small windows and frequent checkpoints make replicas fall behind, and small pieces make state transfer long.

@@ -21,6 +21,8 @@ const TWIN: NodeId = NodeId(6);
 impl Explored for Pbft {
     type Memory = Written;
 
+    const CRASHES_SPARED_NODES: bool = true;
+
     fn scopes() -> Vec<Scope<PbftNode>> {
         vec![equivocation(), view_change()]
     }

@@ -19,6 +19,8 @@ use crate::explore::Explored;
 impl<R: Answered> Explored for ChainReplication<R> {
     type Memory = Memory;
 
+    const CRASHES_SPARED_NODES: bool = true;
+
     fn scopes() -> Vec<Scope<ChainNode>> {
         let put = |value| Command::Put { key: 1, value: Value::Number(value) };
         let get = || Command::Get { key: 1 };

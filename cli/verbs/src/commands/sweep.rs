@@ -25,6 +25,7 @@ use synod_lab_core::{
         tally::{SCHEMA, Tally, Violated},
         usual_folder,
     },
+    verdict::OVERLOADED,
 };
 use synod_simulator::{Config, Fault, Scenario};
 
@@ -129,6 +130,7 @@ fn execute(
     let subject = &entry.subject;
     let folder = out.map(Folder::open).transpose().map_err(Failure::environment)?;
     check(entry, options)?;
+    options.notes(subject).iter().for_each(|note| eprintln!("note: {note}"));
     let mut bar = Bar(progress("sweeping", options.seeds.count(options.shard)));
     let began = Instant::now();
     let (sweep::Swept { tally, refused }, coverage) =
@@ -327,6 +329,7 @@ fn summary(tally: &Tally, coverage: &Coverage) {
         count("partitions"),
     );
     checked(tally, coverage);
+    tally.overloads().iter().for_each(|seeds| println!("overloaded   {seeds}"));
     sometimes(tally);
     let describe = |seeds: &mut dyn ExactSizeIterator<Item = u64>| {
         let more = if seeds.len() > 12 { " …" } else { "" };
@@ -365,7 +368,7 @@ fn checked(tally: &Tally, coverage: &Coverage) {
 
 /// Prints which coverage goals the seeds reached, and which are untested.
 fn sometimes(tally: &Tally) {
-    for (name, count) in tally.sometimes.reached() {
+    for (name, count) in tally.sometimes.reached().filter(|(name, _)| *name != OVERLOADED) {
         let first = tally.first_seeds.get(name).map(|seed| format!(", first in seed {seed}"));
         let count = grouped(count);
         let name = name.replace('_', " ");

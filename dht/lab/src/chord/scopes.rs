@@ -30,6 +30,8 @@ fn scope(name: &'static str, about: &'static str, nodes: u32, budget: Budget) ->
 impl Explored for Chord {
     type Memory = Memory;
 
+    const CRASHES_SPARED_NODES: bool = true;
+
     fn scopes() -> Vec<Scope<ChordNode>> {
         let no_budget = Budget::default();
         let about =

@@ -240,7 +240,7 @@ impl<A: Conforms> Actions<A> {
         let last = incarnation.actions.last().map(|(index, _)| *index);
         match last.and_then(|index| self.list[index].as_mut()) {
             Some((of, action)) if *of == number => action["post"] = post,
-            _ if before.as_ref() == Some(view) => {}
+            _ if before.is_some_and(|before| before == *view || A::post(&before) == post) => {}
             _ => self.push(number, id, json!({ "action": "Look", "post": post })),
         }
     }

@@ -33,7 +33,7 @@ use synod_simulator::{
 use thiserror::Error;
 
 use super::{Counterexample, Course};
-use crate::{liars, subject::Subject};
+use crate::{liars, load::require_progress_under_load, subject::Subject};
 
 /// The version of the format. The reader also accepts the version before it, to which this one only adds.
 pub const SCHEMA: &str = "synod.replay/2";
@@ -50,6 +50,10 @@ struct Header {
     violation: Violation,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     timed: Option<Box<Config>>,
+    /// Whether the timed run has the liveness phase that its algorithm and its settings ask for. Files without this key were recorded
+    /// with clients that give up and with a final deadline, and are replayed so.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    declared_liveness: bool,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -245,6 +249,7 @@ impl Counterexample {
             nodes: self.nodes,
             node_config: self.node.clone(),
             violation: self.violation.clone(),
+            declared_liveness: timed.is_some(),
             timed,
         };
         let first = serde_json::to_string(&header)?;
@@ -303,6 +308,9 @@ impl Counterexample {
         let course = match &mut header.timed {
             Some(config) => {
                 config.liars.plan.mutator = subject.liars.mutator;
+                if !header.declared_liveness {
+                    require_progress_under_load(&mut config.load);
+                }
                 if let Some(deviations) = &mut config.deviations {
                     for (line, index) in actions.iter().zip(0..) {
                         deviations.push(read(line).map_err(|why| bad((index, why)))?);

@@ -2,13 +2,11 @@
 //!
 //! A list of untimed actions is replayed in a `World`, for which a `Judge` supplies the settings and the final checks. A timed run is
 //! simulated again. Both have a pair of observers: the sequence diagram, and the invariants (`watch`).
-use std::{cell::RefCell, io::BufRead, time::Duration};
+use std::{cell::RefCell, io::BufRead};
 
-use synod_protocol::{
-    ClientCall, Input, Node, NodeId, Nodes, Observer, Place, Time, Violation, ViolationKind,
-};
+use synod_protocol::{ClientCall, Input, Node, NodeId, Nodes, Observer, Place, ViolationKind};
 use synod_simulator::{
-    CONVERGENCE, Config, ConfigError,
+    Config, ConfigError,
     untimed::{self, Action, Chance, World},
 };
 
@@ -16,10 +14,11 @@ use super::{Counterexample, Course, actions};
 pub use crate::data::{Replayed, Until};
 use crate::{
     diagram::{Diagram, ExtraRow},
+    round_trip::ShortTimers,
     simulated::{Simulated, simulation, watch},
     step_log,
     subject::{Subject, run, typed},
-    verdict::{self, DETERMINISM, End, Ended, Judge, LIVENESS, Properties, TERMINATION, is_of_time},
+    verdict::{self, DETERMINISM, End, Ended, Judge, Properties, is_liveness_failure, is_of_time},
 };
 
 pub(crate) fn replay<A: Simulated>(found: &Counterexample, until: Until) -> Result<Replayed, ConfigError> {
@@ -66,13 +65,12 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
     let violation =
         if stopped { world.violation().cloned() } else { untimed::Judge::end(&judge, &mut world) };
     if violation.as_ref().is_some_and(is_liveness_failure) && rows.len() < max {
-        let within = verdict::serves_within::<A>().unwrap_or(A::SERVES_WITHIN);
-        let waiting = waiting::<A>(world.calls(), world.now(), within);
+        let waiting = waiting::<A>(&world.open_calls());
         unfinished::<A>(world.nodes()).into_iter().chain(waiting).for_each(|row| rows.add_extra(row, false));
     }
     let has_answers = world.calls().iter().any(|call| call.returned.is_some());
-    let end = End { violation: None, stopped: None, liveness: None, has_answers };
-    let history = verdict::clients::<A>(world.calls()).judged();
+    let end = End { violation: None, stopped: None, liveness: None, requirements: None, has_answers };
+    let history = verdict::clients::<A>(world.calls()).result();
     rows.verdicts = properties.verdicts(&end, Some(&history), &|name| observers.borrow().1.not_checked(name));
     violation.iter().for_each(|violation| rows.verdicts.violate(violation));
     Replayed { rows, violation, stopped, skipped, state }
@@ -134,7 +132,8 @@ fn timed<A: Simulated>(
     config: &Config,
     until: Until,
 ) -> Result<Replayed, ConfigError> {
-    let observers = RefCell::new((Diagram::<A>::new(found.places()), watch::<A>()));
+    let observers =
+        RefCell::new((Diagram::<A>::new(found.places()), (watch::<A>(), ShortTimers::new(config))));
     let mut simulation = simulation::<A>(config, typed::<A>(&found.node), &observers)?;
     let max = until.row.unwrap_or(usize::MAX);
     let mut should_continue = true;
@@ -158,7 +157,7 @@ fn timed<A: Simulated>(
     } else {
         let outcome = simulation.outcome();
         let properties = Properties::of::<A>(&typed::<A>(&found.node));
-        let why_not_checked = |name: &str| observers.borrow().1.not_checked(name);
+        let why_not_checked = |name: &str| observers.borrow().1.0.not_checked(name);
         let (Ended { violation, .. }, verdicts) =
             Ended::of::<A>(config, &properties, &outcome, &why_not_checked);
         rows.verdicts = verdicts;
@@ -166,8 +165,18 @@ fn timed<A: Simulated>(
             match &violation {
                 Some(violation) if let ViolationKind::Panic(panic) = violation.kind() => rows.panic(panic),
                 Some(violation) if is_liveness_failure(violation) => {
-                    let waiting = waiting::<A>(&outcome.calls, outcome.end, config.liveness.within);
-                    unfinished.into_iter().chain(waiting).for_each(|row| rows.add_extra(row, false));
+                    let waiting = waiting::<A>(&verdict::liveness::unanswered(config, &outcome));
+                    let hint = observers
+                        .borrow()
+                        .1
+                        .1
+                        .hint(config, &found.node)
+                        .map(|text| ExtraRow { text, ..ExtraRow::default() });
+                    unfinished
+                        .into_iter()
+                        .chain(waiting)
+                        .chain(hint)
+                        .for_each(|row| rows.add_extra(row, false));
                 }
                 _ => {}
             }
@@ -185,20 +194,14 @@ fn unfinished<A: Simulated>(nodes: Nodes<'_, A::Node>) -> Vec<ExtraRow> {
         .collect()
 }
 
-/// Returns rows for the first calls that were made in the last `within` of the run and are still unanswered.
-fn waiting<A: Simulated>(calls: &[ClientCall<A::Node>], end: Time, within: Duration) -> Vec<ExtraRow> {
+/// Returns rows for the first few of these unanswered calls.
+fn waiting<A: Simulated>(calls: &[&ClientCall<A::Node>]) -> Vec<ExtraRow> {
     const MAX_CALLS: usize = 3;
-    let waits = |call: &&ClientCall<A::Node>| call.returned.is_none() && end - call.called <= within;
-    let text = |call: &ClientCall<A::Node>| {
-        format!("{} still waits: {}", call.client, A::format_request(&call.request))
+    let row = |call: &&ClientCall<A::Node>| ExtraRow {
+        text: format!("{} still waits: {}", call.client, A::format_request(&call.request)),
+        ..ExtraRow::default()
     };
-    let waiting = calls.iter().filter(waits).take(MAX_CALLS);
-    waiting.map(|call| ExtraRow { text: text(call), ..ExtraRow::default() }).collect()
-}
-
-/// Returns whether the violation is a failure to make progress, finish or converge after the faults end.
-fn is_liveness_failure(violation: &Violation) -> bool {
-    [LIVENESS, TERMINATION, CONVERGENCE].contains(&&*violation.property)
+    calls.iter().take(MAX_CALLS).map(row).collect()
 }
 
 /// Replays the contents of a replay file, and fails if the run still ends in a violation. Generated regression tests call this. With

@@ -8,7 +8,7 @@ use std::io::BufRead;
 use serde_json::Value as Json;
 use synod_protocol::{ConfigOf, Violation, liars::Liars};
 use synod_simulator::{
-    Config, from_json, keyed,
+    AVAILABILITY, Config, STABLE_LEADER, from_json, keyed,
     shrinking::{Progress, goes_on},
     untimed::{self, Action, Extract, Minimised, minimise, play},
 };
@@ -35,6 +35,11 @@ pub fn investigate(subject: &Subject, config: &Config, node: &Json) -> Option<Fo
     match (subject.shrink_run)(config, node) {
         Shrunk::Holds => None,
         Shrunk::Found(found) => Some(with_fewer_lies(subject, *found)),
+        // A requirement is about one cluster under one scenario. With fewer nodes or other delays, even a correct algorithm could miss it.
+        Shrunk::NeedsTimes(violation) if [AVAILABILITY, STABLE_LEADER].contains(&&*violation.property) => {
+            let counterexample = Counterexample::timed(config.clone(), node.clone(), violation);
+            Some(Found { counterexample, before: None, effort: Effort { tries: 0, is_cut_short: false } })
+        }
         Shrunk::NeedsTimes(violation) => {
             Some(with_fewer_lies(subject, timed(subject, config, node, &violation)))
         }
@@ -132,7 +137,8 @@ pub(crate) fn shrink<A: Simulated>(
 /// Shrinks a run whose violation depends on when things happen: describes it by its deviations, and removes as many of them as possible. If
 /// the deviations alone do not lead to the violation, simpler configurations are tried instead.
 fn timed(subject: &Subject, config: &Config, node: &Json, violation: &Violation) -> Found {
-    let Some(found) = shrink_deviations(subject, config, node, violation) else {
+    let quickly = shrink_without_overtime(subject, config, node, violation);
+    let Some(found) = quickly.or_else(|| shrink_deviations(subject, config, node, violation)) else {
         return shrink_config(subject, config, node, violation);
     };
     // With few deviations left, a list of actions may show the violation, although that of the whole run did not.
@@ -143,6 +149,25 @@ fn timed(subject: &Subject, config: &Config, node: &Json, violation: &Violation)
         },
         Course::Actions(_) => found,
     }
+}
+
+/// Shrinks a violation of liveness in runs that end at the deadline, which are ten times shorter. Returns `None` if the result is merely
+/// overloaded once it has its overtime back.
+fn shrink_without_overtime(
+    subject: &Subject,
+    config: &Config,
+    node: &Json,
+    violation: &Violation,
+) -> Option<Found> {
+    const OVERTIME: &str = "liveness.overtime";
+    let mut short = (violation.property == verdict::LIVENESS).then(|| config.clone())?;
+    short.set_knob(OVERTIME, "0s").ok()?;
+    let mut found = shrink_deviations(subject, &short, node, violation)?;
+    let Course::Timed(shrunk) = &mut found.counterexample.course else { return None };
+    shrunk.set_knob(OVERTIME, config.load.get(OVERTIME).map_or("default", String::as_str)).ok()?;
+    let ended = (subject.run)(shrunk, &found.counterexample.node).ok()?;
+    found.counterexample.violation = ended.violation.filter(|again| untimed::is_same(again, violation))?;
+    Some(found)
 }
 
 fn shrink_deviations(

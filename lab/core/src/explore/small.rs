@@ -24,9 +24,9 @@ pub(crate) const fn small<A: Simulated>() -> ModelChecker {
         explore: |options, should_continue| check_small::<A>(options, should_continue).map(Exploration::from),
         #[cfg(feature = "stateright")]
         serve: |options, address, ready| {
-            let scope = scope::<A>(vec![small_scope::<A>()], |_, _| (), options)?;
+            let (scope, faults) = scope::<A>(vec![small_scope::<A>()], |_, _| (), options)?;
             ready(format!("scope {}, {}", scope.name, scope.budget));
-            super::cluster::<A, ()>(scope).explore(address);
+            super::cluster::<A, ()>(scope).with_faults(faults).explore(address);
             Ok(())
         },
     };
@@ -37,8 +37,8 @@ fn check_small<A: Simulated>(
     options: &Options,
     should_continue: &(dyn Fn(Counts) -> bool + Sync),
 ) -> Result<CheckReport, OptionError> {
-    let scope = scope::<A>(vec![small_scope::<A>()], |_, _| (), options)?;
-    explore_replaying::<A, ()>(scope, options, should_continue)
+    let (scope, faults) = scope::<A>(vec![small_scope::<A>()], |_, _| (), options)?;
+    explore_replaying::<A, ()>(scope, faults, options, should_continue)
 }
 
 fn small_scope<A: Simulated>() -> Scope<A::Node> {

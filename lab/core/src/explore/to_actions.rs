@@ -5,7 +5,7 @@
 //! messages of its kind on the link.
 use std::cell::RefCell;
 
-use synod_model_check::{Action, Content, Packet, Scope};
+use synod_model_check::{Action, Content, Packet, Scope, WHOLE_DISK};
 use synod_protocol::{ClientId, Node, Violation};
 use synod_simulator::untimed::{self, Address, Judge as _, play};
 
@@ -111,6 +111,10 @@ impl Translator {
             }
             Action::Drop { packet } => untimed::Action::Drop(address(packet)),
             Action::Fire { node, timer } => untimed::Action::Fire { node: *node, timer: *timer },
+            Action::Crash { node, lose: WHOLE_DISK, .. } => {
+                list.push(untimed::Action::Crash { node: *node, lose: 0 });
+                untimed::Action::Wipe { node: *node }
+            }
             Action::Crash { node, lose, .. } => {
                 untimed::Action::Crash { node: *node, lose: u64::from(*lose) }
             }

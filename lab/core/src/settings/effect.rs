@@ -12,12 +12,16 @@ use crate::{
 };
 
 /// These settings are limits and timeouts, which a run need not reach.
-const BOUNDS: [&str; 8] = [
+const BOUNDS: [&str; 12] = [
     "operations",
     "safety",
     "max_steps",
     "liveness.operations",
     "liveness.within",
+    "liveness.overtime",
+    "liveness.promise",
+    "require.max_outage",
+    "require.stable_leader",
     "client.try_for",
     "client.give_up_after",
     "client.keeps_id",
@@ -43,7 +47,8 @@ pub fn without_effect(
     let mut given: Vec<&Override> = Vec::new();
     // A scenario may fix the load at its default, so that the seeds of a sweep draw no other.
     let of_scenario = scenario.into_iter().flat_map(|it| &it.knobs).filter(|it| !it.0.starts_with("load."));
-    // A scripted call always has an effect, and a scenario may have thousands.
+    // A scripted call always has an effect, and a scenario may have thousands. The target of a rule may equal a random one by chance.
+    let of_scenario = of_scenario.filter(|it| !it.0.starts_with("target."));
     for setting in of_scenario.chain(set).rev().filter(|it| !it.0.starts_with("client.call.")) {
         if !BOUNDS.contains(&&*setting.0) && given.iter().all(|later| later.0 != setting.0) {
             given.insert(0, setting);

@@ -249,7 +249,13 @@ impl<A: Simulated> Cluster for Live<A> {
     }
 
     fn verdicts(&self) -> Verdicts {
-        let end = End { violation: None, stopped: None, liveness: None, has_answers: self.answered > 0 };
+        let end = End {
+            violation: None,
+            stopped: None,
+            liveness: None,
+            requirements: None,
+            has_answers: self.answered > 0,
+        };
         let not_checked = |name: &str| self.recorder.borrow().watch.as_ref()?.not_checked(name);
         let mut verdicts = self.properties.verdicts(&end, Some(&self.history.result()), &not_checked);
         self.violation().iter().for_each(|violation| verdicts.violate(violation));

@@ -10,6 +10,7 @@ use synod_protocol::Violation;
 use synod_simulator::{Tally as Sometimes, panic_place};
 
 use super::plan::{Seeds, Shard};
+use crate::{styles::count, verdict::OVERLOADED};
 
 /// The version of the report's format. The reader rejects any other.
 pub const SCHEMA: &str = "synod.sweep/1";
@@ -161,6 +162,17 @@ impl Tally {
             }
         }
         failures
+    }
+
+    /// Describes the seeds whose cluster was overloaded after the heal, if there are any.
+    pub fn overloads(&self) -> Option<String> {
+        let (_, seeds) = self.sometimes.reached().find(|(name, _)| *name == OVERLOADED)?;
+        let first = self.first_seeds.get(OVERLOADED).map(|seed| format!(", first in seed {seed}"));
+        let seeds = count(seeds, "seed");
+        Some(format!(
+            "{seeds} missed the liveness deadline, but served once the load had stopped{}",
+            first.unwrap_or_default()
+        ))
     }
 
     /// Adds the result of one seed.

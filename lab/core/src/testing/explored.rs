@@ -2,12 +2,12 @@
 //!
 //! A `Budget` limits the faults, timers and requests on one path. A script is one client's list of requests, and a `Scope` combines both
 //! with a cluster and an optional opening of fixed first steps. The promise is the algorithm's consistency guarantee.
-use synod_model_check::{Budget, Counts, Engine, Limits, Scope};
+use synod_model_check::{Budget, Counts, Engine, LOST_A_DISK, Limits, Scope};
 use synod_protocol::Node;
 
 use super::{kept::Test, report::report, say, subject};
 use crate::{
-    explore::{cluster, invariants, to_actions::counterexample_of},
+    explore::{cluster, faults::with_wipes, invariants, split_wipes, to_actions::counterexample_of},
     simulated::Simulated,
     styles::count,
 };
@@ -51,15 +51,18 @@ pub fn explored<A: Simulated>(
     test: &Test,
     effort: Effort,
 ) -> Result<Option<String>, String> {
-    let budget = checked_budget(budget, scripts.iter().map(Vec::len).sum())?;
-    explored_scope::<A>(&scope::<A>(budget, scripts), test, effort)
+    let (budget, wipes) = checked_budget(budget, scripts.iter().map(Vec::len).sum())?;
+    explored_scope::<A>(scope::<A>(budget, scripts), wipes, test, effort)
 }
 
 pub(super) fn explored_scope<A: Simulated>(
-    scope: &Scope<A::Node>,
+    mut scope: Scope<A::Node>,
+    wipes: u8,
     test: &Test,
     effort: Effort,
 ) -> Result<Option<String>, String> {
+    let faults = with_wipes::<A>(&mut scope, wipes)?;
+    let has_lost_a_disk = std::cell::Cell::new(false);
     let budget = scope.budget;
     // Give any Byzantine nodes the function that mutates this algorithm's messages.
     let liars = crate::liars::armed::<A>(scope.liars.clone());
@@ -68,7 +71,7 @@ pub(super) fn explored_scope<A: Simulated>(
     let search = |budget: Budget, engine: Engine, states: u64| {
         let scope = Scope { budget, liars: liars.clone(), ..scope.clone() };
         let limits = Limits { states: Some(states), ..Limits::default() };
-        let cluster = cluster::<A, ()>(scope.clone());
+        let cluster = cluster::<A, ()>(scope.clone()).with_faults(faults.clone());
         let skipped = &mut Default::default();
         // One thread searches, without a path to a coverage goal (`""`) and without being interrupted.
         let (checked, _) = invariants::check::<A, ()>(cluster, "", engine, 1, &limits, &|_| true, skipped)
@@ -84,7 +87,9 @@ pub(super) fn explored_scope<A: Simulated>(
             let note = |(names, reason)| format!("{}: not checked: {names}: {reason}", test.command());
             unchecked.replace(skipped.not_checked().into_iter().map(note).collect());
         }
-        let is_answered = checked.sometimes.iter().any(|goal| goal.name == "a call returned" && goal.did);
+        let has_reached = |name| checked.sometimes.iter().any(|goal| goal.name == name && goal.did);
+        has_lost_a_disk.update(|earlier| earlier || has_reached(LOST_A_DISK));
+        let is_answered = has_reached("a call returned");
         Ok(Searched { counts: checked.counts, is_exhausted: checked.is_exhausted, is_answered })
     };
     let (is_answered, note) = search_in_stages(budget, &search, test, effort)?;
@@ -101,6 +106,10 @@ pub(super) fn explored_scope<A: Simulated>(
             test.command(),
             A::promise().property()
         ));
+    }
+    if wipes > 0 && !has_lost_a_disk.get() {
+        let why = "that needs all other nodes to be up and to have rejoined; allow more timers, or check `has_rejoined` and `max_down`";
+        return Err(format!("no disk was ever lost, because {why}"));
     }
     let has_inputs = budget.timers > 0 || budget.requests > 0 || !scope.opening.is_empty();
     // If a search without faults finds no second state, the cluster does nothing by itself.
@@ -121,10 +130,12 @@ pub(super) fn scope<A: Simulated>(
     Scope { scripts, ..Scope::new(A::NAME, "a test", nodes, A::config(nodes), budget) }
 }
 
-/// Reads the budget of a test whose scripts have this number of calls.
-pub(super) fn checked_budget(budget: &str, calls: usize) -> Result<Budget, String> {
-    let budget: Budget = budget.parse().map_err(|error| format!("the budget {budget:?}: {error}"))?;
-    check_calls(budget, calls).map(|()| budget)
+/// Reads the budget of a test whose scripts have this number of calls. The second result is its number of lost disks.
+pub(super) fn checked_budget(text: &str, calls: usize) -> Result<(Budget, u8), String> {
+    let invalid = |error| format!("the budget {text:?}: {error}");
+    let (others, wipes) = split_wipes(text).map_err(invalid)?;
+    let budget: Budget = others.parse().map_err(invalid)?;
+    check_calls(budget, calls).map(|()| (budget, wipes))
 }
 
 /// # Errors
@@ -214,8 +225,8 @@ mod tests {
     fn a_budget_and_scripts_that_ask_for_nothing_are_refused() {
         let asks = |budget: &str, calls| check_calls(budget.parse().expect("a budget"), calls);
         assert!(asks("crashes=1", 0).is_ok() && asks("requests=2", 3).is_ok());
-        assert!(asks("crashes=1", 3).is_err_and(|error| error.ends_with("add requests=3")));
-        assert!(asks("requests=1", 0).is_err_and(|error| error.contains("no client has a call to make")));
+        insta::assert_snapshot!(asks("crashes=1", 3).unwrap_err(), @"the clients have 3 calls to make, and the budget has no `requests`, so none would be sent: add requests=3");
+        assert!(asks("requests=1", 0).is_err());
     }
 
     /// In this model, each call multiplies the states by a thousand, and each fault by ten.

@@ -7,7 +7,7 @@ use synod_protocol::Node;
 
 use super::explored::{checked_budget, scope};
 use crate::{
-    explore::cluster,
+    explore::{cluster, faults::with_wipes},
     simulated::{self, Simulated},
 };
 
@@ -26,8 +26,13 @@ pub fn model<A: Simulated>(
     budget: &str,
     scripts: Vec<Vec<<A::Node as Node>::Request>>,
 ) -> Cluster<A::Node, ()> {
-    let budget = match checked_budget(budget, scripts.iter().map(Vec::len).sum()) {
-        Ok(budget) => budget,
+    let model = checked_budget(budget, scripts.iter().map(Vec::len).sum()).and_then(|(budget, wipes)| {
+        let mut scope = scope::<A>(budget, scripts);
+        let faults = with_wipes::<A>(&mut scope, wipes)?;
+        Ok(cluster::<A, ()>(scope).with_faults(faults))
+    });
+    let model = match model {
+        Ok(model) => model,
         Err(error) => panic!("{error}"),
     };
     if simulated::invariants::<A>().is_some() {
@@ -36,5 +41,5 @@ pub fn model<A: Simulated>(
             "warning: stateright does not check the invariants of {name}; `synod::explore` does"
         ));
     }
-    cluster::<A, ()>(scope::<A>(budget, scripts))
+    model
 }

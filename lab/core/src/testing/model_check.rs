@@ -15,6 +15,7 @@ use crate::{explore::cluster, readable, simulated::Simulated};
 ///
 /// Any message may be delayed for ever. The checker tests the algorithm's [invariants](Simulated::invariants), its
 /// [promise](Simulated::promise) and the assertions in its nodes. It does not test liveness; a [`Sweep`](super::Sweep) does.
+/// Crashes respect [`max_down`](Simulated::max_down), and the nodes that [`tolerance`](Simulated::tolerance) spares.
 /// An invariant that remembers the past sees only one shortest path to each state, so a violation that needs a longer path to the same
 /// state is left to sweeps too.
 ///
@@ -35,6 +36,7 @@ use crate::{explore::cluster, readable, simulated::Simulated};
 #[must_use = "call `check` to run it"]
 pub struct ModelCheck<A: Simulated> {
     scope: Scope<A::Node>,
+    wipes: u8,
     effort: Effort,
 }
 
@@ -58,7 +60,7 @@ impl<A: Simulated> ModelCheck<A> {
     /// # }
     /// ```
     pub fn of_scope(scope: Scope<A::Node>) -> Self {
-        ModelCheck { scope, effort: Effort::default() }
+        ModelCheck { scope, wipes: 0, effort: Effort::default() }
     }
 
     /// Sets the size of the cluster, and [resizes](synod_protocol::Algorithm::resized) the configuration. Call it before
@@ -82,6 +84,12 @@ impl<A: Simulated> ModelCheck<A> {
     pub fn client(mut self, requests: impl IntoIterator<Item = <A::Node as Node>::Request>) -> Self {
         self.scope.scripts.push(requests.into_iter().collect());
         self
+    }
+
+    /// Lets this many of the budget's crashes lose the whole disk, and raises the crashes if they are fewer. As in a sweep, the algorithm
+    /// must list `Fault::Wipe` in [`FAULTS`](Simulated::FAULTS), and a disk is lost only while all other nodes are up and have rejoined.
+    pub fn wipes(self, wipes: u8) -> Self {
+        ModelCheck { wipes, ..self }
     }
 
     /// Limits the exhaustive search. The default of three million states needs less than a gigabyte for small nodes.
@@ -108,7 +116,7 @@ impl<A: Simulated> ModelCheck<A> {
     /// A property is violated, and the error has the shrunk counterexample. Or the check would test nothing, and the error says why.
     pub fn run(&self) -> Result<Option<String>, String> {
         validate::<A>(&self.scope)?;
-        explored_scope::<A>(&self.scope, &Test::this(), self.effort)
+        explored_scope::<A>(self.scope.clone(), self.wipes, &Test::this(), self.effort)
     }
 }
 

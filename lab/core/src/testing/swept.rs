@@ -51,8 +51,9 @@ const REPLAYED: &str = "  this is a replay of a kept failure, with its own nodes
 /// # }
 /// ```
 ///
-/// Keep one sweep without options. Only there does each seed add two untimed runs, which delay messages and fire timers at will, and
-/// so find bugs that need rare timing.
+/// Each seed adds two untimed runs, which delay messages and fire timers at will, and so find bugs that need rare timing. They honour
+/// [`nodes`](Sweep::nodes), and `set("liveness.operations", 0)`, which turns the liveness check off. With other settings or fewer faults
+/// they are skipped, and the sweep says so.
 #[derive(Clone, Debug)]
 pub struct Sweep {
     subject: &'static Subject,
@@ -227,6 +228,9 @@ impl Sweep {
         if undecided > 0 {
             println!("{undecided} of {} seeds could not be checked", tally.runs);
         }
+        let mut notes = options.notes(subject);
+        notes.extend(tally.overloads().map(|seeds| format!("overloaded: {seeds}")));
+        notes.iter().for_each(|note| say(&format!("note: {}: {note}", self.test.name)));
         let is_unchecked = |name| coverage.iter().any(|it| it.property == name && it.seeds() == 0);
         let unchecked = Vec::from_iter(self.optional.iter().filter(|it| is_unchecked(it.0)));
         if !unchecked.is_empty() {
@@ -305,7 +309,7 @@ impl Sweep {
         let node = options.overrides.node(subject, &config).ok().flatten();
         let found =
             search::investigate(subject, &config, &node.unwrap_or_else(|| (subject.drawn_node)(&config)))
-                .or_else(|| search::investigate_moves(subject, &config));
+                .or_else(|| search::investigate_moves(subject, &options.untimed_config(subject, &config)?));
         let Some(search::Found { counterexample, before, effort }) = found else {
             // The seed failed in the sweep and passes now, so it is reported as nondeterministic, with no differing step to show.
             return repeated::report(seed, None);

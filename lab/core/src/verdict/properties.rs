@@ -8,7 +8,7 @@ use synod_protocol::{
 };
 use synod_simulator::{CONVERGENCE, Config, Liveness, Outcome};
 
-use super::{LIVENESS, TERMINATION, after_the_heal, too_few_left};
+use super::{LIVENESS, TERMINATION, after_the_heal, liveness::too_few_left};
 use crate::{
     promise::Judged,
     simulated::{Simulated, invariant_names},
@@ -33,6 +33,8 @@ pub(crate) struct End<'a> {
     /// `None`: the run has no clock, and so no liveness phase.
     pub(crate) liveness: Option<&'a Liveness>,
     pub(crate) has_answers: bool,
+    /// The simulator's verdicts on what a scenario requires.
+    pub(crate) requirements: Option<&'a Verdicts>,
 }
 
 impl<'a> End<'a> {
@@ -46,6 +48,7 @@ impl<'a> End<'a> {
                 .then(|| format!("the run reached its limit of steps at {end}")),
             liveness: Some(&outcome.liveness),
             has_answers: counts.ok > 0,
+            requirements: Some(outcome.sometimes.verdicts()),
         }
     }
 
@@ -97,6 +100,9 @@ impl Properties {
                 }
             };
             verdicts.set(name, verdict);
+        }
+        for (name, verdict) in end.requirements.into_iter().flat_map(Verdicts::iter) {
+            verdicts.set(name, early.clone().map_or_else(|| verdict.clone(), Verdict::NotChecked));
         }
         if let Some(liveness) = end.liveness {
             self.add_liveness(&mut verdicts, liveness, early, why_not_checked);

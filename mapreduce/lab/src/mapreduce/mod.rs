@@ -148,6 +148,14 @@ impl Simulated for MapReduce {
         }
     }
 
+    /// Jobs whose clients have given up must not starve the others. That shows only if the load goes on after the faults.
+    /// Few seeds starve, so all of them draw this. The untimed runs still require an answer to every call.
+    fn drawn_load(_: u32, _: &mut Draws) -> crate::load::WorkloadParams {
+        let mut params = crate::load::WorkloadParams::new();
+        crate::load::require_progress_under_load(&mut params);
+        params
+    }
+
     /// Some tasks take longer than a lease lasts, so that it has to be renewed. Some leases are so short that live workers are declared
     /// dead. No task takes so long that the only worker left cannot keep up with the clients.
     fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {

@@ -137,6 +137,8 @@ impl Simulated for MultiPaxos {
         larger_than_majority(config.quorums, config.members.len())
     }
 
+    const HAS_LEADER: bool = true;
+
     fn is_favourite(node: &MultiPaxosNode) -> bool {
         node.is_leader()
     }

@@ -18,7 +18,7 @@ use synod_protocol::{
     has_place, majority,
 };
 use synod_quorum::abd::{self, AbdEvent, Config, Request, Watch};
-use synod_simulator::{Draws, KnobError};
+use synod_simulator::{Draws, KnobError, LivenessPromise};
 
 use crate::{
     ConfirmedReads, RunDefaults, Simulated,
@@ -97,6 +97,11 @@ impl Simulated for Abd {
     /// Describes work that a node must finish once faults and requests have ended.
     fn unsettled(node: &AbdNode) -> Option<String> {
         node.running().next().map(|running| format!("still runs a call of {}", running.caller.client))
+    }
+
+    /// A write waits for the one server that its client writes through.
+    fn liveness() -> LivenessPromise {
+        LivenessPromise::Sticky
     }
 
     /// The time limit of the liveness check. Each client writes through one fixed server, so several clients in a row may time out before

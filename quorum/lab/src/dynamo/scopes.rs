@@ -130,6 +130,10 @@ impl Watch<DynamoNode> for Memory {
         Dynamo::properties(config).to_vec()
     }
 
+    fn disk_lost(&mut self, _: NodeId) {
+        self.ledger.lose_disk();
+    }
+
     fn watch(&mut self, moment: &Moment<'_, DynamoNode>, seen: &mut Seen) -> Result<(), Violation> {
         let config = moment.after.config();
         if let Some(Input::Request(caller, Request::Get { .. })) = moment.input {

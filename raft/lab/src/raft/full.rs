@@ -117,6 +117,8 @@ impl Simulated for FullRaft {
             .then(|| (majority(settings.members.len()) + settings.spares.len()) as u32)
     }
 
+    const HAS_LEADER: bool = true;
+
     fn is_favourite(node: &FullNode) -> bool {
         node.is_leader()
     }

@@ -123,6 +123,8 @@ impl Simulated for Raft {
         Some(ConfirmedReads::new(Store::is_read_only, |node| Some(node.quorum().clone())))
     }
 
+    const HAS_LEADER: bool = true;
+
     fn is_favourite(node: &RaftNode) -> bool {
         node.is_leader()
     }

@@ -65,6 +65,11 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         self.clients.get(&name)?.open.map(|(_, via)| via)
     }
 
+    /// Returns the calls that are neither answered nor given up.
+    pub fn open_calls(&self) -> Vec<&ClientCall<N>> {
+        self.clients.iter().filter_map(|(_, client)| Some(&self.calls[client.open?.0])).collect()
+    }
+
     fn new_client(&mut self, name: ClientId) -> Client {
         let id = self.free_id(name);
         self.names.insert(id, name);

@@ -128,6 +128,9 @@ impl Report {
         for line in self.run.summary_line.lines() {
             self.write_line(out, line)?;
         }
+        if let Some(outage) = self.run.longest_outage() {
+            writeln!(out, "longest outage: {outage}")?;
+        }
         for Line { name, holds, why } in verdicts::lines(&self.run) {
             let (mark, style) = match holds {
                 _ if name == self.run.promise.0 && verdicts::promises_nothing(&self.run) => ("-", DIM),
@@ -184,7 +187,7 @@ impl Report {
     }
 
     fn write_settings(&self, out: &mut String) -> std::fmt::Result {
-        let mut rules = self.config.scenario.iter().flat_map(rules::describe);
+        let mut rules = rules::describe(&self.config);
         for setting in self.config.to_string().lines() {
             let (name, value) = setting.split_once(" = ").unwrap_or((setting, ""));
             // The simulator formats rules as Rust values, so they are replaced with descriptions.
@@ -289,6 +292,8 @@ impl Report {
             },
             "operations": { "ok": counts.ok, "failed": counts.failed, "unknown": counts.unknown },
             "waits": self.run.waits,
+            "longest_outage": self.run.longest_outage(),
+            "overloaded": self.run.liveness.is_overloaded(&self.config.liveness),
             "counts": counts,
             "sometimes": self.run.sometimes,
             "end_ns": self.run.end,

@@ -5,14 +5,15 @@
 //! the trigger's predicate matched.
 use std::{ops::Range, time::Duration};
 
-use synod_simulator::{Action, Moment, Rule, Scenario, When, Who};
+use synod_simulator::{Action, Config, Moment, Rule, When, Who};
 
 /// Returns a line for each rule: `at 0ns: partition (one) for n5, 700ms to 900ms long`.
-pub(super) fn describe(scenario: &Scenario) -> impl Iterator<Item = String> {
-    scenario.rules.iter().map(rule)
+pub(super) fn describe(config: &Config) -> impl Iterator<Item = String> {
+    let rules = config.scenario.iter().flat_map(|scenario| &scenario.rules);
+    rules.zip(1..).map(|(it, number)| rule(it, number, config))
 }
 
-fn rule(Rule { when, pick }: &Rule) -> String {
+fn rule(Rule { when, pick }: &Rule, number: usize, config: &Config) -> String {
     let when = match when {
         When::Every(pause) => format!("every {}", span(pause)),
         When::At(moment) => format!("at {}", at(*moment)),
@@ -20,7 +21,8 @@ fn rule(Rule { when, pick }: &Rule) -> String {
             format!("when {predicate}, and again after {}", span(pause))
         }
     };
-    let pick: Vec<String> = pick.iter().map(action).collect();
+    let pick: Vec<String> =
+        pick.iter().zip(1..).map(|(it, nth)| action(it, config.target_text(number, nth))).collect();
     format!("{when}: {}", pick.join(", or "))
 }
 
@@ -31,7 +33,8 @@ fn at(moment: Moment) -> String {
     }
 }
 
-fn action(Action { does, who, lasts, shape, kind }: &Action) -> String {
+/// `target` replaces `who` if the action names a follower, a set of nodes or a link.
+fn action(Action { does, who, lasts, shape, kind }: &Action, target: Option<&str>) -> String {
     let who = match who {
         Who::Any => "anybody".to_owned(),
         Who::Favourite => "the leader".to_owned(),
@@ -41,6 +44,7 @@ fn action(Action { does, who, lasts, shape, kind }: &Action) -> String {
         Who::All => "all".to_owned(),
         Who::Node(node) => node.to_string(),
     };
+    let who = target.unwrap_or(&who);
     let shape = shape.map(|shape| format!(" ({})", shape.name())).unwrap_or_default();
     let kind = kind.as_ref().map(|kind| format!(" of {kind}")).unwrap_or_default();
     format!("{does}{shape}{kind} for {who}, {} long", span(lasts))
@@ -53,7 +57,7 @@ fn span(Range { start, end }: &Range<Duration>) -> String {
 #[cfg(test)]
 mod tests {
     use synod_protocol::NodeId;
-    use synod_simulator::Fault;
+    use synod_simulator::{Fault, Scenario};
 
     use super::*;
 
@@ -71,7 +75,7 @@ mod tests {
                 ],
             );
         assert_eq!(
-            describe(&scenario).collect::<Vec<_>>(),
+            describe(&Config::new(0).with_scenario(scenario)).collect::<Vec<_>>(),
             [
                 "at 50%: partition for n5, 1s to 2s long",
                 "when somebody_leads, and again after 3s: crash for that node, 1s long, or pause for the leader, 1s to 2s long",

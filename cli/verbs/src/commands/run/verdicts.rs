@@ -9,7 +9,7 @@ use synod_lab_core::{
     run::Run,
     verdict::{CONFIRMED_READS, LIVENESS, TERMINATION},
 };
-use synod_simulator::CONVERGENCE;
+use synod_simulator::{AVAILABILITY, CONVERGENCE, STABLE_LEADER};
 
 /// The verdict on a group of properties.
 pub(super) struct Line {
@@ -48,16 +48,25 @@ pub(super) fn lines(run: &Run) -> Vec<Line> {
         (name, Judged::Kept(how)) => line(name, run.property, how),
     };
     let convergence = line("convergence", CONVERGENCE, "all nodes converged after the faults ended");
+    let availability = line(
+        "availability",
+        AVAILABILITY,
+        "no outage exceeded require.max_outage between the first success or fault and the heal",
+    );
+    let leader = line("stable leader", STABLE_LEADER, "the leader stayed until the heal");
     // Confirmed Reads counts as an invariant.
     // If it was not checked, it gets its own line, so that the other invariants still show as holding.
     let reads = line("confirmed reads", CONFIRMED_READS, "")
         .filter(|it| it.holds.is_none() && run.violation.is_none());
     let has_own_line = |name: &str| {
-        [LIVENESS, TERMINATION, CONVERGENCE, run.property].contains(&name)
+        [LIVENESS, TERMINATION, CONVERGENCE, AVAILABILITY, STABLE_LEADER, run.property].contains(&name)
             || name == CONFIRMED_READS && reads.is_some()
     };
     let invariants = of_invariants(&verdicts.only(&|name| !has_own_line(name)));
-    [Some(invariants), liveness, convergence, promise, reads].into_iter().flatten().collect()
+    [Some(invariants), liveness, convergence, availability, leader, promise, reads]
+        .into_iter()
+        .flatten()
+        .collect()
 }
 
 /// Returns whether the algorithm makes no promise that a history could break.

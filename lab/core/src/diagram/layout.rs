@@ -1,0 +1,199 @@
+//! Selects the rows of a diagram that a report shows, and lays them out for a terminal.
+//!
+//! A quiet row is routine, like a heartbeat: it has no record or event, and its node has handled this kind of input before.
+use std::ops::Range;
+
+use anstyle::Style;
+use synod_protocol::NodeId;
+
+use super::{Row, Rows, STEP};
+use crate::styles::{BAD, BOLD, DIM, count};
+
+/// The assumed width of the terminal.
+const WIDTH: usize = 100;
+/// Room for the number of the row.
+const MARGIN: usize = 4;
+/// The lanes leave this many columns for the text. In a large cluster, the lines get longer than the terminal instead.
+const TEXT: usize = 43;
+
+/// The minimum number of consecutive quiet timers that are folded into one line.
+const FOLDED_FROM: usize = 6;
+
+/// A run that was not shrunk may have thousands of events. A report shows this many of those before its last rows.
+const MAX_EARLIER_EVENTS: usize = 200;
+
+impl Rows {
+    /// Returns the header and the rows starting at `from`. Long rows are wrapped at the width of a terminal, and `anstream` strips the styles
+    /// from other outputs.
+    pub fn lines(&self, from: usize) -> Vec<String> {
+        [self.header()]
+            .into_iter()
+            .chain((from..self.rows.len()).flat_map(|index| self.row_lines(index)))
+            .collect()
+    }
+
+    /// Returns the last `max` rows, and the events, faults and answers before them, among which the cause may be. A long sequence of timers
+    /// without records or events is folded to its first and last.
+    pub fn end(&self, max: usize) -> Vec<String> {
+        let is_tick = |row: &Row| row.is_quiet && row.is_timer;
+        // Each line stands for a range of rows.
+        let mut ranges = Vec::new();
+        let mut start = 0;
+        for run in self.rows.chunk_by(|one, next| is_tick(one) && is_tick(next)) {
+            let end = start + run.len();
+            match run.len() >= FOLDED_FROM {
+                true => ranges.extend([start..start + 1, start + 1..end - 1, end - 1..end]),
+                false => ranges.extend((start..end).map(|index| index..index + 1)),
+            }
+            start = end;
+        }
+        let last = ranges.split_off(ranges.len().saturating_sub(max));
+        ranges.retain(|rows| self.rows[rows.start].has_event || self.rows[rows.start].mark != STEP);
+        let earlier = &ranges[ranges.len().saturating_sub(MAX_EARLIER_EVENTS)..];
+        let mut lines = vec![self.header()];
+        let mut next = 0;
+        for &Range { start, end } in earlier.iter().chain(&last) {
+            if start > next {
+                lines.push(gap(start - next, if next == 0 { "before" } else { "without an event" }));
+            }
+            match end - start {
+                1 => lines.extend(self.row_lines(start)),
+                ticks => lines.push(gap(ticks, "in which only timers fire")),
+            }
+            next = end;
+        }
+        lines
+    }
+
+    /// Returns the last `max` rows that have a record, an event or a request, or that end the run. The many heartbeats of a timed run are
+    /// only counted. If no client ever got a response, the cause is at the beginning, so this returns the first rows and a few of the last.
+    pub fn telling(&self, max: usize) -> Vec<String> {
+        let last = self.rows.len().saturating_sub(1);
+        let mut kept: Vec<usize> =
+            (0..self.rows.len()).filter(|&index| index == last || !self.rows[index].is_quiet).collect();
+        let surplus = kept.len().saturating_sub(max);
+        let at_the_end = if self.is_answered { max } else { (max / 4).max(1) };
+        let end = kept.len().saturating_sub(at_the_end);
+        kept.drain(end - surplus..end);
+        let mut lines = vec![self.header()];
+        let mut next = 0;
+        for index in kept {
+            if index > next {
+                let is_quiet = self.rows[next..index].iter().all(|row| row.is_quiet);
+                let which = match (next, is_quiet) {
+                    (0, _) => "before",
+                    (_, true) => "of routine traffic",
+                    (_, false) => "that are left out",
+                };
+                lines.push(gap(index - next, which));
+            }
+            lines.extend(self.row_lines(index));
+            next = index + 1;
+        }
+        lines
+    }
+
+    /// Returns the width of a lane.
+    fn lane(&self) -> usize {
+        ((WIDTH - MARGIN - 1 - TEXT) / self.is_up.len().max(1)).clamp(4, 12)
+    }
+
+    fn header(&self) -> String {
+        let lane = self.lane();
+        let names: String = (1..=self.is_up.len()).map(|id| format!("{:^lane$}", format!("n{id}"))).collect();
+        format!("{}{BOLD}{}{BOLD:#}", " ".repeat(MARGIN), names.trim_end())
+    }
+
+    /// Draws one row. If its text needs more lines, the lanes go on beside them.
+    fn row_lines(&self, index: usize) -> Vec<String> {
+        let row = &self.rows[index];
+        let lane = self.lane();
+        let room = WIDTH.saturating_sub(MARGIN + lane * self.is_up.len() + 1).max(TEXT);
+        let style = if row.is_bad { BAD } else { Style::new() };
+        let number = format!("{:>3}", index + 1);
+        let first = format!("{DIM}{number}{DIM:#} {}", row.draw_lanes(lane));
+        let is_up_after = self.rows.get(index + 1).map_or(&self.is_up, |next| &next.lanes);
+        let further =
+            format!("{} {}", " ".repeat(number.len()), String::from_iter(empty_lanes(is_up_after, lane)));
+        let lanes = std::iter::once(&first).chain(std::iter::repeat(&further));
+        lanes
+            .zip(wrapped(&row.text, room))
+            .map(|(lanes, text)| format!("{lanes} {style}{text}{style:#}"))
+            .collect()
+    }
+}
+
+fn gap(steps: usize, which: &str) -> String {
+    format!("{DIM}    … {} {which}{DIM:#}", count(steps as u64, "step"))
+}
+
+/// Breaks a text into lines of at most `room` characters. It prefers to break between two events, so that each can be searched for, and
+/// then between two words.
+fn wrapped(mut text: &str, room: usize) -> Vec<&str> {
+    let mut lines = Vec::new();
+    while let Some((limit, overflow)) = text.char_indices().nth(room) {
+        // A space just beyond the room can end the line too.
+        let line = &text[..limit + overflow.len_utf8()];
+        let end =
+            line.rfind("; ").map(|semicolon| semicolon + 1).or_else(|| line.rfind(' ')).unwrap_or(limit);
+        lines.push(&text[..end]);
+        text = text[end..].trim_start();
+    }
+    lines.push(text);
+    lines
+}
+
+/// Returns the column of a node's line, given the width of a lane.
+fn middle(id: NodeId, lane: usize) -> usize {
+    (id.0 as usize - 1) * lane + (lane - 1) / 2
+}
+
+fn empty_lanes(is_up: &[bool], lane: usize) -> Vec<char> {
+    let mut cells = vec![' '; lane * is_up.len()];
+    for (id, is_up) in (1..).map(NodeId).zip(is_up) {
+        cells[middle(id, lane)] = if *is_up { '│' } else { '·' };
+    }
+    cells
+}
+
+impl Row {
+    /// Draws this row across all lanes.
+    fn draw_lanes(&self, lane: usize) -> String {
+        let mut cells = empty_lanes(&self.lanes, lane);
+        let Some(column) = self.at.map(|id| middle(id, lane)) else { return cells.into_iter().collect() };
+        if let Some(from) = self.from.filter(|from| (1..=self.lanes.len()).contains(&(from.0 as usize))) {
+            let other_column = middle(from, lane);
+            let left = column.min(other_column);
+            let right = column.max(other_column);
+            for cell in &mut cells[left..right] {
+                *cell = if *cell == '│' || *cell == '·' { '┼' } else { '─' };
+            }
+            match column.cmp(&other_column) {
+                std::cmp::Ordering::Greater => {
+                    cells[other_column] = '├';
+                    cells[column - 1] = '▶';
+                }
+                std::cmp::Ordering::Less => {
+                    cells[other_column] = '┤';
+                    cells[column + 1] = '◀';
+                }
+                std::cmp::Ordering::Equal => {}
+            }
+        }
+        cells[column] = self.mark.chars().next().unwrap_or('●');
+        cells.into_iter().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::wrapped;
+
+    #[test]
+    fn lines_break_between_events_then_words_then_characters() {
+        assert_eq!(wrapped("Vote; LEADS VIEW", 12), ["Vote;", "LEADS VIEW"]);
+        assert_eq!(wrapped("one two three", 7), ["one two", "three"]);
+        assert_eq!(wrapped("→→→→→", 2), ["→→", "→→", "→"]);
+        assert_eq!(wrapped("", 2), [""]);
+    }
+}

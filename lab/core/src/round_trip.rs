@@ -1,0 +1,75 @@
+//! Explains a lack of progress by the timeouts that expire before an answer can arrive.
+use std::{collections::BTreeMap, ops::Range, time::Duration};
+
+use serde_json::Value as Json;
+use synod_protocol::{Effect, Node, Nodes, Observer, Step, Violation, fault::FaultEvent};
+use synod_simulator::Config;
+
+use crate::{commands::span, durations, readable};
+
+/// Collects the timers that nodes set after the heal for less than a mean round trip.
+pub(crate) struct ShortTimers {
+    round_trip: Range<Duration>,
+    is_healed: bool,
+    /// The latest length of each kind of timer.
+    timers: BTreeMap<String, Range<Duration>>,
+}
+
+impl ShortTimers {
+    pub(crate) fn new(config: &Config) -> ShortTimers {
+        ShortTimers {
+            round_trip: config.network.delay.round_trip(),
+            is_healed: false,
+            timers: BTreeMap::new(),
+        }
+    }
+
+    fn is_short(&self, timeout: &Range<Duration>) -> bool {
+        let middle = |range: &Range<Duration>| range.start / 2 + range.end / 2;
+        !timeout.end.is_zero() && middle(timeout) < middle(&self.round_trip)
+    }
+
+    /// Puts the round trip beside the timeouts that are shorter, if there are any. It names the settings in `node` if it can, because the
+    /// user can change those, and otherwise the timers.
+    pub(crate) fn hint(&self, config: &Config, node: &Json) -> Option<String> {
+        let mut short = durations::in_settings(node);
+        short.retain(|(_, timeout)| self.is_short(timeout));
+        if short.is_empty() {
+            short
+                .extend(self.timers.iter().map(|(kind, after)| (format!("the timer {kind}"), after.clone())));
+        }
+        let client = [
+            ("client.try_for", config.client.try_for),
+            ("client.give_up_after", config.client.give_up_after),
+        ];
+        let client = client.map(|(name, time)| (name.to_owned(), time..time));
+        short.extend(client.into_iter().filter(|(_, timeout)| self.is_short(timeout)));
+        let short: Vec<String> =
+            short.iter().map(|(name, timeout)| format!("{name} ({})", text(timeout))).collect();
+        let round_trip = text(&self.round_trip);
+        (!short.is_empty())
+            .then(|| format!("a round trip takes {round_trip}, which can outlast {}", short.join(", ")))
+    }
+}
+
+fn text(&Range { start, end }: &Range<Duration>) -> String {
+    if start == end { span(start) } else { format!("{}..{}", span(start), span(end)) }
+}
+
+impl<N: Node> Observer<N> for ShortTimers {
+    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+        if !self.is_healed {
+            self.is_healed = matches!(step.fault_event(nodes).as_deref(), Some(FaultEvent::Phase(_)));
+            return Ok(());
+        }
+        for effect in step.what.effects() {
+            if let Effect::SetTimer(timer, after) = effect
+                && self.is_short(after)
+            {
+                let kind = readable(timer).chars().take_while(|c| c.is_alphabetic()).collect();
+                self.timers.insert(kind, after.clone());
+            }
+        }
+        Ok(())
+    }
+}

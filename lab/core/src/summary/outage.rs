@@ -1,0 +1,117 @@
+//! Reports the longest outage of a run, with the faults that were active in it.
+use std::{fmt, time::Duration};
+
+use serde::Serialize;
+use synod_protocol::{
+    Node, NodeId, Nodes, Observer, Place, Step, StepKind, Time, Violation,
+    fault::{FaultEvent, FaultKind, InjectedFault, Timing},
+};
+use synod_simulator::{ClientOutage, Config, Outages};
+
+/// The longest period of a run in which clients called and no call, or no write, succeeded.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct LongestOutage {
+    /// When the outage began and ended.
+    #[serde(flatten)]
+    pub period: ClientOutage,
+    /// The faults that were active in it, ordered by how much of it they covered. A crash is active while its node is down. The faults
+    /// that are on all the time, such as loss, come last.
+    pub faults: Vec<InjectedFault>,
+}
+
+/// The text names this many faults.
+const MAX_NAMED: usize = 3;
+
+impl fmt::Display for LongestOutage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let mut named: Vec<String> = self.faults.iter().take(MAX_NAMED).map(ToString::to_string).collect();
+        if self.faults.len() > MAX_NAMED {
+            named.push(format!("{} more", self.faults.len() - MAX_NAMED));
+        }
+        match named.is_empty() {
+            true => write!(f, "{}, with no fault active", self.period),
+            false => write!(f, "{}, during: {}", self.period, named.join("; ")),
+        }
+    }
+}
+
+/// Records when each fault of a run was active.
+#[derive(Default)]
+pub(crate) struct FaultPeriods {
+    /// Tracks which faults overlap and share their end.
+    lasting: Outages,
+    open: Vec<(InjectedFault, Time)>,
+    closed: Vec<(InjectedFault, Time, Time)>,
+    /// The end of fault injection.
+    healed_at: Option<Time>,
+}
+
+impl FaultPeriods {
+    fn record(&mut self, event: &FaultEvent, now: Time) {
+        self.lasting.record(event);
+        match event {
+            // The steps of each node say when it is down.
+            _ if event.is_crash() => {}
+            FaultEvent::Began(fault) if fault.kind.timing() == Timing::Interval => {
+                self.open.push((fault.clone(), now))
+            }
+            FaultEvent::Began(fault) => self.closed.push((fault.clone(), now, now)),
+            FaultEvent::Ended(fault) if !self.lasting.active_faults().contains(fault) => {
+                self.close(fault, now)
+            }
+            FaultEvent::AllEnded | FaultEvent::Phase(_) => self.healed_at = self.healed_at.or(Some(now)),
+            _ => {}
+        }
+    }
+
+    fn close(&mut self, fault: &InjectedFault, now: Time) {
+        let ended = self.open.extract_if(.., |(open, _)| open == fault);
+        self.closed.extend(ended.map(|(fault, from)| (fault, from, now)));
+    }
+
+    /// Adds the faults that were active in this outage.
+    pub(crate) fn explain(self, period: ClientOutage, config: &Config) -> LongestOutage {
+        let still_open = self.open.into_iter().map(|(fault, from)| (fault, from, period.to));
+        let mut overlaps: Vec<(InjectedFault, Duration)> = Vec::new();
+        for (fault, from, to) in self.closed.into_iter().chain(still_open) {
+            let from = from.max(period.from);
+            let to = to.min(period.to);
+            if from > to {
+                continue;
+            }
+            match overlaps.iter_mut().find(|(known, _)| *known == fault) {
+                Some((_, overlap)) => *overlap += to - from,
+                None => overlaps.push((fault, to - from)),
+            }
+        }
+        overlaps.sort_by_key(|(_, overlap)| std::cmp::Reverse(*overlap));
+        let mut faults: Vec<InjectedFault> = overlaps.into_iter().map(|(fault, _)| fault).collect();
+        if self.healed_at.is_none_or(|healed_at| period.from < healed_at) {
+            let continuous =
+                config.fault_kinds().into_iter().filter(|kind| kind.timing() == Timing::Continuous);
+            faults.extend(continuous.map(|kind| InjectedFault::new(kind, &[])));
+        }
+        LongestOutage { period, faults }
+    }
+}
+
+fn crash(node: NodeId) -> InjectedFault {
+    InjectedFault::new(FaultKind::Crash, &[node])
+}
+
+impl<N: Node> Observer<N> for FaultPeriods {
+    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+        match (&step.what, step.place) {
+            (StepKind::Crashed { .. } | StepKind::Ended { .. }, Place::Node(node)) => {
+                // A node that is down may fail permanently, and must not count twice.
+                self.close(&crash(node), step.at);
+                self.open.push((crash(node), step.at));
+            }
+            (StepKind::Booted { .. }, Place::Node(node)) => self.close(&crash(node), step.at),
+            _ if let Some(event) = step.fault_event(nodes) => self.record(&event, step.at),
+            _ => {}
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,91 @@
+//! Describes the result of the liveness phase, which begins when the faults end and enough nodes are healed.
+use synod_film::text::truncated;
+use synod_protocol::{Node, Violation, compat};
+use synod_simulator::{ClientCall, Config, Liveness, Outcome};
+
+use super::{LIVENESS, TERMINATION};
+use crate::simulated::Simulated;
+
+/// Returns the violation of liveness or termination, if any. `unanswered` has the calls for which clients waited in vain after the heal.
+pub(super) fn violation<A: Simulated>(
+    liveness: &Liveness,
+    unanswered: &[&ClientCall<A::Node>],
+) -> Option<Violation> {
+    let property = match liveness {
+        Liveness::NotJudged | Liveness::Live { .. } | Liveness::TooFewLeft { .. } => return None,
+        Liveness::Stuck { .. } => LIVENESS,
+        Liveness::Unsettled { .. } => TERMINATION,
+    };
+    Some(Violation::new(property, with_unanswered::<A>(liveness, unanswered)))
+}
+
+/// Returns the calls for which the clients of a stuck cluster waited in vain after the heal.
+pub(crate) fn unanswered<'a, N: Node>(config: &Config, outcome: &'a Outcome<N>) -> Vec<&'a ClientCall<N>> {
+    let Liveness::Stuck { within: since_heal, .. } = outcome.liveness else { return Vec::new() };
+    // An older call was given up before the heal.
+    let max_age = since_heal + config.client.give_up_after;
+    outcome
+        .calls
+        .iter()
+        .filter(|call| call.returned.is_none() && outcome.end - call.called <= max_age)
+        .collect()
+}
+
+/// Describes the liveness phase of a timed run, whatever its result.
+pub(crate) fn describe<A: Simulated>(config: &Config, outcome: &Outcome<A::Node>) -> String {
+    match &outcome.liveness {
+        Liveness::Live { all_after, .. } if outcome.liveness.is_overloaded(&config.liveness) => format!(
+            "overloaded, but not stuck: the load was stopped at the deadline of {:?}, and the calls were answered {:.3} s after the heal",
+            config.liveness.within,
+            all_after.as_secs_f64()
+        ),
+        liveness => with_unanswered::<A>(liveness, &unanswered(config, outcome)),
+    }
+}
+
+fn with_unanswered<A: Simulated>(liveness: &Liveness, unanswered: &[&ClientCall<A::Node>]) -> String {
+    let summary = after_the_heal(liveness);
+    let Some(ClientCall { client, request, reached, .. }) = unanswered.first() else { return summary };
+    let request = truncated(&A::format_request(request), 80);
+    let unheard = if *reached { "" } else { ", which reached no node" };
+    let others = match unanswered.len() - 1 {
+        0 => String::new(),
+        1 => "; 1 other call is also unanswered".to_owned(),
+        more => format!("; {more} other calls are also unanswered"),
+    };
+    format!("{summary}: {client} got no response to {request}{unheard}{others}")
+}
+
+/// Describes the result of the liveness phase in one sentence.
+pub fn after_the_heal(liveness: &Liveness) -> String {
+    match liveness {
+        Liveness::NotJudged => "not checked: the run ended before the liveness phase".to_owned(),
+        Liveness::TooFewLeft { ended } => format!("not checked: {}", too_few_left(*ended)),
+        Liveness::Live { first_commit_after, all_after, .. } => format!(
+            "the first new operation took effect {:.3} s after the heal, all after {:.3} s",
+            first_commit_after.as_secs_f64(),
+            all_after.as_secs_f64()
+        ),
+        Liveness::Stuck { core: healed, succeeded, wanted, within } if succeeded >= wanted => {
+            let explanation = format!(
+                "up and serving other calls, but a retried call stayed unanswered for {within:?} after the heal"
+            );
+            compat::stalled_text(healed, &explanation)
+        }
+        Liveness::Stuck { core: healed, succeeded, wanted, within } => {
+            let explanation = format!(
+                "up and connected, but only {succeeded} of {wanted} operations succeeded in {within:?}"
+            );
+            compat::stalled_text(healed, &explanation)
+        }
+        Liveness::Unsettled { core: healed, who, owes, within } => compat::stalled_text(
+            healed,
+            &format!("up and serving requests, but {within:?} later {who} {owes}"),
+        ),
+    }
+}
+
+/// Explains why liveness is not checked after this many permanent failures.
+pub(super) fn too_few_left(failed: u32) -> String {
+    format!("{failed} nodes failed permanently, which is more than the cluster tolerates")
+}

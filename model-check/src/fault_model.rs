@@ -1,0 +1,98 @@
+//! Restricts the crashes of a model check to those that an algorithm tolerates, and lets some of them lose the whole disk.
+use std::collections::BTreeSet;
+
+use synod_protocol::{Node, NodeId, Shared};
+
+use crate::{Cluster, State, Watch, server::Server};
+
+/// The value of `lose` in an [`Action::Crash`](crate::Action::Crash) after which the node restarts with an empty disk.
+pub const WHOLE_DISK: u32 = u32::MAX;
+
+/// The coverage goal that a search with lost disks should reach.
+pub const LOST_A_DISK: &str = "a disk was lost";
+
+/// The bit of that goal among a state's coverage goals. The others count up from the lowest bit.
+const LOST_A_DISK_BIT: u64 = 1 << 63;
+
+/// Says which of the crashes in a [`Budget`](crate::Budget) may happen. By default, any node may crash, and keeps its disk.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct FaultModel<N> {
+    /// These nodes never crash.
+    pub spared: BTreeSet<NodeId>,
+    /// The maximum number of nodes that are down or have not rejoined, at any one time.
+    pub max_down: Option<u32>,
+    /// Says whether a running node has recovered its state.
+    pub has_rejoined: fn(&N) -> bool,
+    /// How many of the crashes may lose the whole disk. A disk is lost only while all other nodes are up and have rejoined.
+    pub wipes: u8,
+    /// These nodes never lose their disks.
+    pub keep_disks: BTreeSet<NodeId>,
+}
+
+impl<N> Default for FaultModel<N> {
+    fn default() -> Self {
+        FaultModel {
+            spared: BTreeSet::new(),
+            max_down: None,
+            has_rejoined: |_| true,
+            wipes: 0,
+            keep_disks: BTreeSet::new(),
+        }
+    }
+}
+
+impl<N> FaultModel<N> {
+    /// Returns whether the same faults apply to every node, as symmetry reduction requires.
+    pub(crate) fn is_symmetric(&self) -> bool {
+        self.spared.is_empty() && (self.wipes == 0 || self.keep_disks.is_empty())
+    }
+}
+
+impl<N: Node, W: Watch<N>> Cluster<N, W> {
+    /// Sets the fault model.
+    #[must_use]
+    pub fn with_faults(mut self, faults: FaultModel<N>) -> Self {
+        self.properties.sometimes.extend((faults.wipes > 0).then_some((LOST_A_DISK, LOST_A_DISK_BIT)));
+        self.symmetry = self.symmetry.filter(|_| faults.is_symmetric());
+        self.faults = faults;
+        self
+    }
+
+    pub(crate) fn may_crash(&self, state: &State<N, W>, node: NodeId) -> bool {
+        !self.faults.spared.contains(&node)
+            && self.faults.max_down.is_none_or(|max| self.others_down(state, node) < max as usize)
+    }
+
+    pub(crate) fn may_wipe(&self, state: &State<N, W>, node: NodeId) -> bool {
+        let wiped: u8 = state.servers.iter().map(|server| server.wipes).sum();
+        wiped < self.faults.wipes
+            && !self.faults.keep_disks.contains(&node)
+            && self.others_down(state, node) == 0
+    }
+
+    /// Counts the nodes besides this one that are down or have not rejoined.
+    fn others_down(&self, state: &State<N, W>, node: NodeId) -> usize {
+        let others = (1..=self.scope.nodes).map(NodeId).filter(|id| *id != node);
+        others.filter(|id| !state.node(*id).is_some_and(self.faults.has_rejoined)).count()
+    }
+
+    /// Gives a node that has just crashed an empty disk.
+    pub(crate) fn wipe(&self, state: &mut State<N, W>, node: NodeId) {
+        for (id, server) in (1..).map(NodeId).zip(&mut state.servers) {
+            if id == node {
+                *server = Shared::new(Server::down(self.no_disk.clone(), server.wipes + 1));
+            } else if server.wipes > 0 {
+                // As in the simulator, an operator waits until earlier replacements have rejoined durably.
+                let mut synced = Server::clone(server);
+                synced.sync(server.unsynced.len());
+                *server = Shared::new(synced);
+                state.bag.left(id, u32::MAX, u32::MAX);
+            }
+        }
+        let mut watch = W::clone(&state.watch);
+        watch.disk_lost(node);
+        state.watch = Shared::new(watch);
+        state.seen |= LOST_A_DISK_BIT;
+    }
+}

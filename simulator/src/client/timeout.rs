@@ -1,0 +1,57 @@
+//! What a client does when its call times out: it gives up, or starts over if the liveness phase requires an answer to that call.
+//!
+//! A slot is a position in the list of clients.
+use synod_protocol::{Caller, NodeId, Place, Time};
+
+use crate::engine::Engine;
+use crate::phase::Phase;
+use crate::stream::Plain;
+
+impl Engine<'_> {
+    /// Returns when a call times out that begins or starts over now.
+    pub(super) fn call_deadline(&self) -> Time {
+        self.now.after(self.patient_timeout().unwrap_or(self.config.client.give_up_after))
+    }
+
+    /// Returns the healed nodes if this client retries for ever. The extra clients of a scenario or an open loop never do.
+    pub(super) fn persists_at(&self, slot: u32) -> Option<&[NodeId]> {
+        let Phase::Liveness(progress) = &self.phase else { return None };
+        (progress.awaits_every_call && slot < self.config.clients).then_some(&progress.healed)
+    }
+
+    /// Ends the current attempts at the start of overtime, so that its timeouts apply.
+    pub(crate) fn time_out_open_calls(&mut self) {
+        (0..self.clients.slots.len() as u32).for_each(|slot| self.time_out(slot));
+    }
+
+    pub(super) fn time_out(&mut self, slot: u32) {
+        let Some(open) = &self.clients.slots[slot as usize].open else { return };
+        let Some(healed) = self.persists_at(slot) else { return self.give_up(slot) };
+        // Stale redirects may lead a client in circles among the nodes that are cut off, so it starts at each healed node in turn.
+        let via = healed[(slot as usize + open.restarts) % healed.len()];
+        let deadline = self.call_deadline();
+        if let Some(open) = &mut self.clients.slots[slot as usize].open {
+            open.restarts += 1;
+            open.give_up_at = deadline;
+        }
+        self.send_attempt(slot, via);
+    }
+
+    /// Gives up a call. A new client takes the slot, unless clients keep their ids.
+    fn give_up(&mut self, slot: u32) {
+        let client = &mut self.clients.slots[slot as usize];
+        let Some(open) = client.open.take() else { return };
+        let caller = Caller { client: client.id, number: client.number, via: client.via };
+        if !self.config.clients_keep_ids() {
+            self.replace_client(slot);
+        } else if client.via == open.first_via {
+            // A deadline may be shorter than one attempt's timeout, and the client must not stay with a dead node.
+            client.via = NodeId(client.via.0 % self.config.nodes + 1);
+        }
+        self.emit(Place::Client(caller.client), Plain::GaveUp { caller });
+        self.settle(&open);
+        self.availability.call_ended(self.now, open.is_write, false);
+        self.ended();
+        self.think(slot);
+    }
+}

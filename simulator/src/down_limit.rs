@@ -1,0 +1,57 @@
+//! Keeps fault injection within a limit on the nodes that are down or recovering at once.
+//!
+//! An algorithm without a disk needs this, because a node that restarts gets its state back only from the others.
+use std::collections::BTreeSet;
+
+use synod_protocol::NodeId;
+use synod_protocol::fault::{FaultKind, InjectedFault};
+
+use crate::engine::{Engine, node_index};
+use crate::nemesis::Strike;
+
+impl Engine<'_> {
+    /// Removes the victims of a fault that the limit does not let go down.
+    pub(crate) fn within_down_limit(&self, mut strike: Strike) -> Strike {
+        let Some(max) = self.max_down else { return strike };
+        let ids = (1..=self.config.nodes).map(NodeId);
+        let mut down: BTreeSet<NodeId> =
+            ids.filter(|id| self.is_recovering(*id) || self.is_about_to_fail(*id)).collect();
+        let mut hit = Vec::new();
+        let mut admit = |victim: &NodeId| {
+            let fits = down.iter().filter(|id| *id != victim).count() < max as usize;
+            if fits {
+                down.insert(*victim);
+                hit.push(*victim);
+            }
+            fits
+        };
+        match &mut strike {
+            Strike::Crash { victims, announcement } => {
+                let planned = victims.len();
+                victims.retain(|(victim, _)| admit(victim));
+                if victims.len() < planned {
+                    *announcement = Some(InjectedFault::new(FaultKind::Crash, &hit));
+                }
+            }
+            Strike::CrashSoon { victims, .. } => victims.retain(admit),
+            Strike::Wipe { victim, .. } => *victim = victim.filter(admit),
+            Strike::Fault { action, victims, .. } if action.takes_down() => victims.retain(admit),
+            Strike::Fault { .. } | Strike::Nobody => return strike,
+        }
+        if hit.is_empty() { Strike::Nobody } else { strike }
+    }
+
+    /// Returns whether the run has a limit, and this node is down or has not rejoined.
+    pub(crate) fn is_recovering(&self, id: NodeId) -> bool {
+        self.max_down.is_some() && !self.cluster.is_whole(id)
+    }
+
+    /// Returns whether a fault that has begun may still take the node down. Its share of the limit stays reserved.
+    fn is_about_to_fail(&self, id: NodeId) -> bool {
+        let server = &self.servers[node_index(id)];
+        server.pending_crash.is_some()
+            || server.crash_loop.is_some()
+            || server.disk.full_until.is_some()
+            || self.nemesis.damaged.contains(&id)
+    }
+}

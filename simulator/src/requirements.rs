@@ -1,0 +1,116 @@
+//! Checks what a scenario requires while its faults are injected: a bound on outages, and that the leader stays.
+//!
+//! A cluster needs time to start, so both apply only from the first successful call or the first injected fault, whichever is earlier.
+//! If neither happens, the bound applies to the whole phase.
+use std::time::Duration;
+
+use synod_protocol::verdicts::{Verdict, Verdicts};
+use synod_protocol::{NodeId, Time, Violation};
+
+use crate::Config;
+use crate::config::duration;
+use crate::config::stored::{MAX_OUTAGE, STABLE_LEADER as STABLE_LEADER_SETTING};
+use crate::engine::Engine;
+use crate::phase::Phase;
+
+/// The property that is violated by an outage longer than the setting `require.max_outage`.
+pub const AVAILABILITY: &str = "Availability";
+
+/// The property that is violated if the leader changes in spite of the setting `require.stable_leader`.
+pub const STABLE_LEADER: &str = "Stable Leader";
+
+#[derive(Clone)]
+pub(crate) struct Requirements {
+    max_outage: Option<Duration>,
+    stable_leader: bool,
+    /// Whether the nodes that the algorithm offers as the preferred targets of faults are its leaders.
+    pub(crate) has_leader: bool,
+    apply_from: Option<Time>,
+    /// The node that must stay the only leader.
+    leader: Option<NodeId>,
+}
+
+impl Requirements {
+    /// Returns `None` if the run requires nothing.
+    pub(crate) fn of(config: &Config) -> Option<Requirements> {
+        let max_outage = config.load.get(MAX_OUTAGE).and_then(|text| duration(text));
+        let stable_leader = config.load.contains_key(STABLE_LEADER_SETTING);
+        let requirements =
+            Requirements { max_outage, stable_leader, has_leader: true, apply_from: None, leader: None };
+        (max_outage.is_some() || stable_leader).then_some(requirements)
+    }
+}
+
+impl Engine<'_> {
+    /// Ends the cluster's time to start, unless it has ended already.
+    pub(crate) fn apply_requirements(&mut self) {
+        if let (Some(requirements), Phase::Safety) = (&mut self.requirements, &self.phase) {
+            requirements.apply_from.get_or_insert(self.now);
+            self.check_requirements();
+        }
+    }
+
+    /// Checks the bound once more at the end of the faults. A cluster that has never served gets no time to start.
+    pub(crate) fn end_requirements(&mut self) {
+        let Some(requirements) = &mut self.requirements else { return };
+        requirements.apply_from.get_or_insert(Time::default());
+        if let Some(violation) = self.long_outage().filter(|_| !self.stream.has_failed()) {
+            self.stream.fail(violation);
+        }
+    }
+
+    #[cold]
+    pub(crate) fn check_requirements(&mut self) {
+        if self.phase == Phase::Safety
+            && !self.stream.has_failed()
+            && let Some(violation) = self.long_outage().or_else(|| self.change_of_leader())
+        {
+            self.stream.fail(violation);
+        }
+    }
+
+    fn long_outage(&self) -> Option<Violation> {
+        let requirements = self.requirements.as_ref()?;
+        let max = requirements.max_outage?;
+        let apply_from = requirements.apply_from?;
+        let outage = self
+            .availability
+            .current(self.now)
+            .find(|outage| outage.to > outage.from.max(apply_from).after(max))?;
+        Some(Violation::new(AVAILABILITY, format!("{outage}, and {MAX_OUTAGE} is {max:?}")))
+    }
+
+    fn change_of_leader(&mut self) -> Option<Violation> {
+        let requirements = self
+            .requirements
+            .as_mut()
+            .filter(|it| it.stable_leader && it.has_leader && it.apply_from.is_some())?;
+        let leaders = self.cluster.preferred_targets();
+        if let [only] = leaders[..] {
+            requirements.leader.get_or_insert(only);
+        }
+        let leader = requirements.leader?;
+        let change = match leaders.iter().find(|other| **other != leader) {
+            Some(other) => format!("{other} took over from {leader}"),
+            None if leaders.is_empty() => format!("{leader} stopped leading"),
+            None => return None,
+        };
+        Some(Violation::new(STABLE_LEADER, format!("{change} at {}", self.now)))
+    }
+
+    /// Returns the verdicts on the requirements of a run that has violated none of them.
+    pub(crate) fn requirement_verdicts(&self) -> Verdicts {
+        let mut verdicts = Verdicts::default();
+        let Some(requirements) = &self.requirements else { return verdicts };
+        if requirements.max_outage.is_some() {
+            let no_calls = self.availability.longest(self.now).is_none().then_some("no client made a call");
+            verdicts.set(AVAILABILITY, Verdict::unless(no_calls));
+        }
+        if requirements.stable_leader {
+            let no_leader = requirements.leader.is_none().then_some("no node was ever the only leader");
+            let undeclared = (!requirements.has_leader).then_some("the algorithm declares no leader");
+            verdicts.set(STABLE_LEADER, Verdict::unless(undeclared.or(no_leader)));
+        }
+        verdicts
+    }
+}

@@ -1,0 +1,61 @@
+//! Sweeps of an algorithm that Synod has no schedules for: the liveness verdict, and what its reports show.
+use crate::vr;
+
+/// A lost Prepare blocks its call until the next call's Prepare repairs the gap.
+#[test]
+#[ignore = "slow"]
+fn a_call_that_is_never_answered_is_reported() {
+    let report = vr::sweep(false, "no-resend", 0..300).expect_err("a call is never answered");
+    assert!(report.contains(synod::properties::Violation::LIVENESS), "{report}");
+}
+
+/// The other replicas can serve without one whose only request for their state was lost.
+#[test]
+#[ignore = "slow"]
+fn a_replica_that_never_recovers_is_reported() {
+    let report = vr::sweep(true, "recovers-once", 0..100).expect_err("a replica never recovers");
+    assert!(report.contains(synod::properties::Violation::TERMINATION), "{report}");
+}
+
+/// This bug needs a new primary, whose event follows a long message.
+#[test]
+#[ignore = "slow"]
+fn a_diagram_keeps_its_events() {
+    let report = vr::sweep(false, "early-cut", 100..1000).expect_err("a committed operation is lost");
+    assert!(report.contains("LEADS VIEW"), "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_right_algorithm_passes_with_and_without_a_disk() {
+    for (diskless, seeds) in [(true, 0..200), (false, 0..50)] {
+        vr::sweep(diskless, "", seeds).unwrap_or_else(|report| panic!("{report}"));
+    }
+}
+
+#[cfg(feature = "spec")]
+mod validation {
+    use serde_json::{Value, json};
+    use synod::conform::{Conforms, Done, drawn::actions_of_seed};
+
+    use crate::vr::{Replica, View, Vr, with_variant};
+
+    impl Conforms for Vr {
+        const SPEC: &'static str = "unused";
+
+        fn actions(_: &Done<'_, Replica>) -> Vec<(usize, Value)> {
+            Vec::new()
+        }
+
+        fn post(_: &View) -> Value {
+            json!({ "constant": 0 })
+        }
+    }
+
+    #[test]
+    fn only_a_step_that_changes_post_is_a_look() {
+        let run = with_variant(false, "", || actions_of_seed::<Vr>(0)).expect("the run can be validated");
+        assert!(!run.actions.is_empty());
+        assert!(run.actions.iter().all(|(_, event)| event["action"] != "Look"));
+    }
+}
