@@ -1,4 +1,4 @@
-//! What a client does when its call times out: it gives up, or starts over if the liveness phase requires an answer to that call.
+//! A client whose call times out gives it up, or starts over if the liveness phase requires an answer to that call.
 //!
 //! A slot is a position in the list of clients.
 use synod_protocol::{Caller, NodeId, Place, Time};

@@ -39,7 +39,7 @@ pub(crate) enum Bug {
     Hurries,
     /// It never answers a client.
     Silent,
-    /// It ignores the third call of each client, and serves all others.
+    /// The ledger ignores the third call of each client, and serves all others.
     Picky,
 }
 

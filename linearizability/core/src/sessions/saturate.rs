@@ -26,8 +26,8 @@ pub(super) struct Constraints<'a> {
     pub(super) saturated: &'a Saturated,
 }
 
-/// What must come before (`clocks`) and after (`first`) each event. `ranks` is each event's number of predecessors minus its number of
-/// successors, so sorting by it gives a topological order.
+/// This order says which events must come before (`clocks`) and after (`first`) each event. `ranks` is each event's number of predecessors
+/// minus its number of successors, so sorting by it gives a topological order.
 pub(super) struct Saturated {
     pub(super) clocks: Clocks,
     pub(super) first: FirstAfter,

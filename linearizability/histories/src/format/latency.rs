@@ -27,7 +27,7 @@ enum Start {
 struct Call {
     client: Option<String>,
     start: Start,
-    /// Its index among all rows.
+    /// The row has this index among all rows of the file.
     number: usize,
     /// `None` if there was no response.
     latency: Option<Decimal>,

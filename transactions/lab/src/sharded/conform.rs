@@ -59,7 +59,7 @@ impl Conforms for Sharded {
         let mut applied = BTreeMap::new();
         actions.retain_mut(|(_, action)| {
             let Some(position) = action["group"].as_u64().zip(action["index"].as_u64()) else {
-                // Of the actions without a position in a log, only the controller's orders stay.
+                // An action without a position in a log is kept only if it is an order of the controller.
                 return action["action"].as_str().is_some_and(|name| name.starts_with("Order"));
             };
             let outcome = ["action", "shard", "number", "call", "owners"].map(|field| action[field].clone());
