@@ -65,6 +65,9 @@ enum LabCommand {
         /// The project's directory
         #[arg(value_name = "DIR", default_value = ".")]
         folder: PathBuf,
+        /// Test only the parts that have this word in their names; may be repeated
+        #[arg(long = "part", value_name = "WORD")]
+        parts: Vec<String>,
     },
     /// Give a hint for a part
     Hint {
@@ -144,6 +147,9 @@ struct GradeArgs {
     /// The lab [default: the one that most submissions name]
     #[arg(long, value_name = "NAME")]
     lab: Option<String>,
+    /// Grade only the parts that have this word in their names, such as a milestone, and those that they need; may be repeated
+    #[arg(long = "part", value_name = "WORD")]
+    parts: Vec<String>,
     /// The output format
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
@@ -228,7 +234,9 @@ impl LabArgs {
                     print(&record(checkout, &checkout.lab(name)?, &desk.options(checkout)?)?)?;
                 }
             }
-            LabCommand::Status { folder } => return status(checkout, folder, has_judge, &mut print),
+            LabCommand::Status { folder, parts } => {
+                return status(checkout, folder, parts, has_judge, &mut print);
+            }
             LabCommand::Hint { part, level, lab } => {
                 print(&hint(checkout, lab.as_deref(), part.clone(), *level)?)?
             }
@@ -243,7 +251,9 @@ impl LabArgs {
             LabCommand::Mutate { names, verbose, no_seeds, desk } => {
                 let options = desk.options(checkout)?;
                 let how = Mutation { shows_all: *verbose, uses_seeds: !no_seeds };
-                return each(checkout, names, checkout.all_labs()?, |lab| match lab.is_open {
+                let mut all = checkout.all_labs()?;
+                all.retain(|lab| !lab.whole_node);
+                return each(checkout, names, all, |lab| match lab.is_open {
                     true => Grader::open(checkout, lab, &options, has_judge)?.mutate(how, &mut print),
                     false => mutate(&Project::cut(checkout, lab)?, &options, how, &mut print),
                 });
@@ -332,7 +342,7 @@ fn grade(
     has_judge: bool,
     print: &mut dyn FnMut(&str) -> Result,
 ) -> Result<bool> {
-    let GradeArgs { folders, lab, format, desk } = args;
+    let GradeArgs { folders, lab, parts, format, desk } = args;
     if *format == Format::Gradescope && folders.len() > 1 {
         return Err(Error::Usage("--format gradescope is for one submission; csv and json take many".into()));
     }
@@ -353,6 +363,7 @@ fn grade(
         Error::Usage("it is not clear which lab to grade; say which: --lab NAME. For a folder of submissions, write FOLDER/*".into())
     })?;
     let lab = checkout.lab(name)?;
+    let graded = lab.only(parts, true)?;
     let options = desk.options(checkout)?;
     // Progress goes to stderr, and grading continues if stderr is closed.
     let wait = if lab.is_open && checkout.is_installed { "" } else { "; the first time takes minutes" };
@@ -371,7 +382,7 @@ fn grade(
             <[_; 1]>::try_from(own.collect::<Vec<_>>()).map_or(folder.to_owned(), |[(project, _)]| project)
         };
         open_labs::check_tools(&folders.iter().map(|folder| project(folder)).collect::<Vec<_>>())?;
-        let grader = Grader::open(checkout, &lab, &options, has_judge)?;
+        let grader = Grader::open(checkout, &graded, &options, has_judge)?;
         grade_all(&|folder| {
             Ok(Grade {
                 submission: folder.display().to_string(),
@@ -381,7 +392,7 @@ fn grade(
     } else {
         let project = Project::cut(checkout, &lab)?;
         let desk = Desk::open(&project, &options)?;
-        grade_all(&|folder| desk.grade(&Submission::read(folder, &project)))?
+        grade_all(&|folder| desk.grade_parts(&Submission::read(folder, &project), &graded))?
     };
     print(&format.write(&grades))?;
     Ok(grades.iter().all(|grade| grade.points == grade.of))

@@ -13,7 +13,7 @@ use std::{
 use serde_json::Value as Json;
 
 use crate::{
-    Bodies, Error, Grade, Limits, Part, Project, Result, Scored, Story, Submission,
+    Bodies, Error, Grade, Lab, Limits, Part, Project, Result, Scored, Story, Submission,
     limits::{self, Ended},
     manifests::{LIBRARY, digest},
     project::SOLUTION,
@@ -95,7 +95,7 @@ impl<'a> Desk<'a> {
             File::create(&path).and_then(|file| file.lock().map(|()| file)).map_err(Error::at(&path))?;
         let options = DeskOptions { folder, ..options.clone() };
         let mut desk = Desk { project, options, warnings: Vec::new(), _lock: lock };
-        project.write(&desk.folder())?;
+        project.write_for_grading(&desk.folder())?;
         let built = desk.build(&project.solution(Bodies::Todo)?, Command::new(cargo()))?;
         if built.program.is_none() {
             return Err(Error::Build {
@@ -112,7 +112,11 @@ impl<'a> Desk<'a> {
     /// # Errors
     /// A file in the build directory cannot be written, or a program cannot be started. Nothing that a submission does is an error.
     pub fn grade(&self, submission: &Submission) -> Result<Grade> {
-        let lab = &self.project.lab;
+        self.grade_parts(submission, &self.project.lab)
+    }
+
+    /// Grades only the parts of `lab`, which are some of the project's.
+    pub(crate) fn grade_parts(&self, submission: &Submission, lab: &Lab) -> Result<Grade> {
         let program = match &submission.solution {
             Ok(solution) => self.program(solution)?,
             Err(why) => Err(why.clone()),

@@ -23,6 +23,9 @@ pub struct Lab {
     pub order: u32,
     /// An estimate of a student's time.
     pub takes: String,
+    /// Whether the student writes a whole node in Rust, and not single functions.
+    #[serde(default)]
+    pub(crate) whole_node: bool,
     /// The folders of the crates that the project gets a copy of.
     #[serde(default)]
     pub(crate) crates: Vec<String>,
@@ -155,6 +158,29 @@ impl Lab {
     /// Returns the points of all parts together.
     pub fn points(&self) -> u32 {
         self.parts.iter().map(|part| part.points).sum()
+    }
+
+    /// Returns the lab with only the parts that have one of these words in their names, or the whole lab if there are no words.
+    /// `with_needed` adds the parts that those need.
+    pub(crate) fn only(&self, words: &[String], with_needed: bool) -> Result<Lab> {
+        let matches_nothing = |word: &&String| !self.parts.iter().any(|part| part.name.contains(*word));
+        if let Some(word) = words.iter().find(matches_nothing) {
+            let names: Vec<&str> = self.parts.iter().map(|part| part.name.as_str()).collect();
+            return Err(Error::Usage(format!(
+                "--part: no part of {} has {word:?} in its name; the parts are {}",
+                self.name,
+                names.join(", ")
+            )));
+        }
+        let mut parts: Vec<Part> = Vec::new();
+        // A part needs only earlier ones, so one pass from the end finds all that are needed.
+        for part in self.parts.iter().rev() {
+            let is_named = words.is_empty() || words.iter().any(|word| part.name.contains(word));
+            if is_named || (with_needed && parts.iter().any(|later| later.needs.contains(&part.name))) {
+                parts.insert(0, part.clone());
+            }
+        }
+        Ok(Lab { parts, ..self.clone() })
     }
 
     pub(crate) fn wrong(&self, why: impl Into<String>) -> Error {

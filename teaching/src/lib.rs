@@ -16,6 +16,7 @@ pub use checkout::Checkout;
 mod source;
 mod cut;
 pub use cut::Bodies;
+mod whole_node;
 mod open;
 mod plant;
 mod manifests;

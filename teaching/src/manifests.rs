@@ -8,7 +8,7 @@ use fnv::FnvHasher;
 use synod_teaching_sources::{Library, Origin, Workspace};
 use toml::{Table, Value};
 
-use crate::{Checkout, Lab, Result, checkout::Files, hints, source};
+use crate::{Checkout, Lab, Result, checkout::Files, hints, source, whole_node};
 
 /// The folder of a project that has its copy of Synod's library.
 pub(crate) const LIBRARY: &str = "given/synod";
@@ -99,6 +99,7 @@ pub(crate) fn manifests(
     given: &[Given],
     identity: u64,
     git: Option<&str>,
+    has_program: bool,
 ) -> Result<(Files, Option<Library>)> {
     let workspace = Workspace::read(checkout.root())?;
     let mut needed = Vec::new();
@@ -155,15 +156,31 @@ pub(crate) fn manifests(
     );
     let hot =
         HOT.map(String::from).into_iter().chain(given.iter().map(Given::package)).chain(["judge".into()]);
+    // A whole node is written against the given crate alone, which leaves out the library's table of calls.
+    let of_student = match lab.whole_node {
+        true => workspace_dependencies(given.iter().map(|it| it.name.as_str())),
+        false => workspace_dependencies(common(lab, given)),
+    };
+    let mut config = include_str!("../template/config.toml").to_owned();
+    let mut members = vec![hints::PROGRAM];
+    if has_program {
+        let facade: Table = toml::toml! { synod = { workspace = true, features = ["nodes"] } };
+        let own = format!("judge = {{ path = \"../judge\" }}\nmy-{} = {{ path = \"../..\" }}\n", lab.name);
+        let manifest = format!("{}\n[dependencies]\n{own}{}", package("program"), lines(&facade, "../../")?);
+        files.insert(format!("{}/Cargo.toml", whole_node::PROGRAM), manifest);
+        config = config.replace("[alias]\n", "[alias]\nsynod = \"run --package program --\"\n");
+        members.push(whole_node::PROGRAM);
+    }
     let manifest = include_str!("../template/manifest.toml")
+        .replace("MEMBERS", &format!("{members:?}"))
         .replace("[package]\n", &package(&format!("my-{}", lab.name)))
         .replace("LAB", &lab.name)
         .replace("HOT\n", &hot.map(|name| format!("{name}.opt-level = 1\n")).collect::<String>())
-        .replace("DEPENDENCIES\n", &lines(&workspace_dependencies(common(lab, given)), "")?)
+        .replace("DEPENDENCIES\n", &lines(&of_student, "")?)
         .replace("HARNESS\n", &lines(&workspace_dependencies(["synod-teaching-judge", "proc-macro2"]), "")?);
     files.insert("Cargo.toml".into(), manifest);
     files.insert(format!("{}/Cargo.toml", hints::PROGRAM), package("cargo-lab"));
-    files.insert(".cargo/config.toml".into(), include_str!("../template/config.toml").into());
+    files.insert(".cargo/config.toml".into(), config);
     let blanked = blanked(checkout)?;
     Ok((files, git.is_none().then(|| Library::edited(&workspace, &needed, &blanked)).transpose()?))
 }

@@ -47,6 +47,11 @@ pub fn mutate(
     print: &mut dyn FnMut(&str) -> Result,
 ) -> Result<bool> {
     let lab = &project.lab.name;
+    if project.lab.whole_node {
+        return Err(Error::Usage(format!(
+            "{lab} has no functions to mutate, because its student writes a whole node; `lab check` grades its typical mistakes"
+        )));
+    }
     let mutants = mutants_of(project)?;
     let mut listed = listed(project)?;
     let desk = Desk::open(project, options)?;

@@ -17,6 +17,7 @@ use crate::{
     open::opened,
     plant::plant,
     source::{self, as_body, edited, spliced},
+    whole_node::{self, WholeNode},
 };
 
 /// The one file that a student writes and hands in.
@@ -32,6 +33,8 @@ pub struct Project {
     pub(crate) checkout: Checkout,
     given: Vec<Given>,
     cuts: Vec<Cut>,
+    /// A lab with this has no cuts.
+    whole_node: Option<WholeNode>,
     /// The `use` lines of the student's file.
     imports: String,
     /// All Rust files but the student's.
@@ -69,17 +72,30 @@ impl Project {
                 sources.insert(format!("{}/src/{path}", it.folder), text);
             }
         }
+        let whole_node = lab.whole_node.then(|| WholeNode::read(checkout, lab)).transpose()?;
+        let exports = if lab.whole_node {
+            whole_node::exports(&first.library())
+        } else {
+            let pointers: String = cuts.iter().map(|cut| format!("    {},\n", cut.pointer())).collect();
+            include_str!("../template/pointers.rs.in")
+                .replace("IMPORTS", &imports)
+                .replace("POINTERS", &pointers)
+        };
         let library = include_str!("../template/lib.rs.in")
             .replace("LIBRARY", &first.library())
-            .replace("IMPORTS", &imports)
-            .replace(
-                "POINTERS",
-                &cuts.iter().map(|cut| format!("    {},\n", cut.pointer())).collect::<String>(),
-            );
+            .replace("EXPORTS\n", &exports);
         sources.insert("src/lib.rs".into(), library);
         sources.insert("tests/lab.rs".into(), test(lab));
         sources.insert("given/rules.rs".into(), include_str!("rules.rs").into());
-        Ok(Project { lab: lab.clone(), checkout: checkout.clone(), given, cuts, imports, sources })
+        Ok(Project {
+            lab: lab.clone(),
+            checkout: checkout.clone(),
+            given,
+            cuts,
+            whole_node,
+            imports,
+            sources,
+        })
     }
 
     /// Returns the text of the student's file.
@@ -87,6 +103,9 @@ impl Project {
     /// # Errors
     /// The text that a mistake replaces does not occur exactly once in the reference's bodies.
     pub fn solution(&self, bodies: Bodies<'_>) -> Result<String> {
+        if let Some(node) = &self.whole_node {
+            return node.written(bodies).map_err(|why| self.lab.wrong(why));
+        }
         if let Bodies::Mistaken(mistake) = bodies {
             let all: String = self.cuts.iter().map(|cut| cut.body.as_str()).collect();
             let wrong = |why| {
@@ -107,6 +126,9 @@ impl Project {
     /// # Errors
     /// The file cannot be read, or has a stale entry.
     pub fn check_equivalents(&self) -> Result {
+        if self.lab.whole_node {
+            return Ok(());
+        }
         let mutants = mutants_of(self)?;
         let listed = listed(self)?;
         match listed.iter().find(|name| mutants.iter().all(|mutant| mutant.name != **name)) {
@@ -123,6 +145,9 @@ impl Project {
     /// # Errors
     /// A body cannot be parsed.
     pub fn lines(&self) -> Result<usize> {
+        if let Some(node) = &self.whole_node {
+            return Ok(node.lines());
+        }
         self.cuts.iter().map(|cut| cut.lines().map_err(|why| self.lab.wrong(why))).sum()
     }
 
@@ -137,6 +162,14 @@ impl Project {
     /// A file cannot be read or written.
     pub fn write(&self, folder: &Path) -> Result {
         self.write_with(folder, None)
+    }
+
+    /// Writes the project for a grader. It lacks the program of a whole node, so that it shares the build of the library with all labs.
+    pub(crate) fn write_for_grading(&self, folder: &Path) -> Result {
+        match &self.whole_node {
+            Some(node) => Project { whole_node: Some(node.without_program()), ..self.clone() }.write(folder),
+            None => self.write(folder),
+        }
     }
 
     /// With the URL of a repository, the project depends on that, and gets no copy of the library.
@@ -156,7 +189,10 @@ impl Project {
         has_hints: bool,
     ) -> Result<(Files, Option<Library>)> {
         let identity = digest(&format!("{origin} {has_hints} {:?} {:?}", self.lab.parts, self.sources));
-        let (mut files, library) = manifests(&self.checkout, &self.lab, &self.given, identity, git)?;
+        let program = self.whole_node.as_ref().and_then(|node| node.program.clone());
+        let (mut files, library) =
+            manifests(&self.checkout, &self.lab, &self.given, identity, git, program.is_some())?;
+        files.extend(program.map(|text| (format!("{}/src/main.rs", whole_node::PROGRAM), text)));
         files.extend(hints::program(&self.lab, &self.sources, has_hints));
         files.extend(self.sources.clone());
         let handout = self.checkout.read(&format!("teaching/courses/{}/handout.md", self.lab.name))?;
@@ -230,7 +266,9 @@ fn cut(lab: &Lab, given: &[Given], reference: &mut Files) -> Result<(Vec<Cut>, S
 fn judge(checkout: &Checkout, lab: &Lab) -> Result<Files> {
     let folder = format!("teaching/courses/{}", lab.name);
     let mut own = checkout.sources(&folder)?;
-    own.retain(|path, _| !path.starts_with(&format!("{folder}/reference/")));
+    for other in ["reference", whole_node::FOLDER] {
+        own.retain(|path, _| !path.starts_with(&format!("{folder}/{other}/")));
+    }
     let root = own
         .remove(&format!("{folder}/judge.rs"))
         .ok_or_else(|| lab.wrong("there is no judge.rs beside it"))?;
@@ -275,10 +313,11 @@ fn main() -> std::process::ExitCode {{
         println!(\"{{why}}\\n\\n0 of {points} points\");
         return std::process::ExitCode::FAILURE;
     }}
-    synod_teaching_judge::main(yours::FUNCTIONS, PARTS)
+    synod_teaching_judge::main({functions}, PARTS)
 }}
 ",
         parts.collect::<String>(),
         points = lab.points(),
+        functions = if lab.whole_node { whole_node::FUNCTIONS } else { "yours::FUNCTIONS" },
     )
 }

@@ -43,7 +43,7 @@ const FAILURES: &str = "synod-failures";
 /// |---|---|
 /// | none | checks the parts in order, and prints the feedback for the first that fails |
 /// | `WORD` | the same for the parts that have this word in their names |
-/// | `--status` | checks all parts, without feedback |
+/// | `--status WORD…` | checks all parts, or those with one of these words in their names, without feedback |
 /// | `--play …` | opens the debugger, for `cargo lab play` |
 /// | `--record` | prints the text of `recorded.json`, for `cargo lab record` |
 /// | `--grade PART` | reads `FIRST_SEED JOBS` from stdin, and prints the verdict as JSON |
@@ -56,7 +56,7 @@ pub fn main(functions: Functions, parts: &[Part]) -> ExitCode {
     let holds = match words[..] {
         ["--grade", name] => grade(parts.iter().find(|part| part.name == name)).is_some(),
         ["--first-loss", ref first_seeds @ ..] => first_loss(parts, first_seeds),
-        ["--status"] => status(parts),
+        ["--status", ref words @ ..] => status(parts, words),
         ["--play", ref words @ ..] => play(parts, words).map_err(|why| eprintln!("error: {why}")).is_ok(),
         ["--record"] => record(parts).map_err(|feedback| eprintln!("{}", feedback.text)).is_ok(),
         // Editors pass flags that are meant for Rust's own test harness.
@@ -126,20 +126,23 @@ const OPEN: &str = match (cfg!(target_os = "macos"), cfg!(windows)) {
     _ => "xdg-open",
 };
 
-fn status(parts: &[Part]) -> bool {
-    let mut passed = Vec::new();
+fn status(parts: &[Part], words: &[&str]) -> bool {
+    let is_chosen = |part: &&Part| words.is_empty() || words.iter().any(|word| part.name.contains(word));
+    let parts: Vec<&Part> = parts.iter().filter(is_chosen).collect();
+    let mut lost = Vec::new();
     let mut points = 0;
-    for part in parts {
-        let holds =
-            part.needs.iter().all(|name| passed.contains(name)).then(|| check_with_timeout(part).is_ok());
+    for part in &parts {
+        let is_checked = !part.needs.iter().any(|name| lost.contains(name));
+        let holds = is_checked.then(|| check_with_timeout(part).is_ok());
         println!("{}", row(part, holds));
         if holds == Some(true) {
-            passed.push(part.name);
             points += part.points;
+        } else {
+            lost.push(part.name);
         }
     }
     println!("\n{points} of {} points", parts.iter().map(|part| part.points).sum::<u32>());
-    passed.len() == parts.len()
+    lost.is_empty()
 }
 
 /// `holds` is `None` for a part that was not checked.

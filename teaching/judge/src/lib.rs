@@ -31,7 +31,7 @@ mod play;
 mod harness;
 pub use harness::{Part, main};
 
-pub use synod_teaching_pointer::{install, plant};
+pub use synod_teaching_pointer::{install, plant, yours};
 
 /// `synod-lab` as its own files name it. A judge that borrows a file of `lab/src` begins with `use synod_teaching_judge::library::*`, and
 /// the file's `crate::…` paths resolve.

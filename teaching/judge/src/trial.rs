@@ -142,6 +142,12 @@ impl Sweep {
         self
     }
 
+    /// Gives every seed a guided search of this many steps. With 0, no seed has one.
+    pub fn searching(mut self, steps: u64) -> Sweep {
+        self.options.overrides.set.push(("search.steps".to_owned(), steps.to_string()));
+        self
+    }
+
     /// Ignores failures of liveness and convergence. Another part should check those.
     pub fn safety_only(self) -> Sweep {
         Sweep { ignored: &[LIVENESS, TERMINATION, CONVERGENCE], ..self }

@@ -31,14 +31,16 @@ fn project_around(checkout: &Checkout, folder: &Path) -> Result<(Lab, PathBuf)> 
 pub(super) fn status(
     checkout: &Checkout,
     folder: &Path,
+    parts: &[String],
     has_judge: bool,
     print: &mut dyn FnMut(&str) -> Result,
 ) -> Result<bool> {
     let (lab, folder) = project_around(checkout, folder)?;
+    let chosen = lab.only(parts, false)?;
     print(&format!("{}\n\n", lab.title))?;
     if lab.is_open {
         let failures = folder.join("synod-failures");
-        let grader = Grader::open(checkout, &lab, &DeskOptions::new(checkout.build_dir()), has_judge)?;
+        let grader = Grader::open(checkout, &chosen, &DeskOptions::new(checkout.build_dir()), has_judge)?;
         let grade =
             grader.grade(&folder, Some(&failures), &|part| drop(writeln!(io::stderr(), "testing {part}")))?;
         if let Some((part, _)) = grade.failed().next() {
@@ -49,9 +51,10 @@ pub(super) fn status(
     }
     // The grader refuses a solution with a forbidden word, such as `extern`, so the student gets the same verdict here.
     if let Err(why) = hand_in::text(&folder, SOLUTION).and_then(|solution| admitted(&solution)) {
-        return print(&format!("{why}\n\n0 of {} points\n", lab.points())).map(|()| false);
+        return print(&format!("{why}\n\n0 of {} points\n", chosen.points())).map(|()| false);
     }
-    let ended = lab_test_command(&folder).arg("--status").output().map_err(Error::starting(cargo()))?;
+    let ended =
+        lab_test_command(&folder).arg("--status").args(parts).output().map_err(Error::starting(cargo()))?;
     // If there is no verdict, the build failed, so the compiler's output is shown.
     print(&String::from_utf8_lossy(if ended.stdout.is_empty() { &ended.stderr } else { &ended.stdout }))?;
     for note in Submission::read(&folder, &Project::cut(checkout, &lab)?).notes {
