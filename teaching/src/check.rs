@@ -2,7 +2,7 @@
 //!
 //! A *part* is one graded check, and a solution *loses* it by failing. A `Desk` is the lab's build directory, in which solutions are
 //! built and graded. `Bodies` selects the version of the student's functions that is graded.
-use crate::{Bodies, Desk, DeskOptions, Format, Grade, Project, Result, Submission, cut::TODO_PREFIX};
+use crate::{Bodies, Desk, DeskOptions, Format, Grade, Lab, Project, Result, Submission, cut::TODO_PREFIX};
 
 /// The maximum number of steps in the feedback on a typical mistake.
 const MAX_STEPS: usize = 30;
@@ -27,26 +27,33 @@ pub fn check(
         lab.name,
         desk.warnings.concat()
     ))?;
-    let mut expect = |claim: &str, bodies, is_right: &dyn Fn(&Grade) -> bool| {
-        let grade = desk.grade(&Submission::of(claim, &project.solution(bodies)?))?;
+    let mut expect = |claim: &str, bodies, judged: &Lab, is_right: &dyn Fn(&Grade) -> bool| {
+        let is_mistake = matches!(bodies, Bodies::Mistaken(_));
+        let grade = desk.grade_parts(&Submission::of(claim, &project.solution(bodies)?), judged)?;
         let is_right = is_right(&grade);
         holds &= is_right;
-        let steps = grade.failed().map(|(_, feedback)| feedback.steps).max().filter(|_| grade.points > 0);
-        let steps = steps.map(|steps| format!(", explained in at most {steps} steps")).unwrap_or_default();
-        let row =
-            format!("{} {}: {claim} ({} of {}{steps})\n", mark(is_right), lab.name, grade.points, grade.of);
+        let result = match grade.failed().map(|(_, feedback)| feedback.steps).max() {
+            Some(steps) if is_mistake => format!("explained in at most {steps} steps"),
+            _ => format!("{} of {}", grade.points, grade.of),
+        };
+        let row = format!("{} {}: {claim} ({result})\n", mark(is_right), lab.name);
         print(&if shows_all || !is_right { row + &Format::Text.write(&[grade]) } else { row })
     };
-    expect("the reference gets all points", Bodies::Reference, &|grade| grade.points == grade.of)?;
+    expect("the reference gets all points", Bodies::Reference, lab, &|grade| grade.points == grade.of)?;
     let todo_panic = format!("not yet implemented: {TODO_PREFIX}");
-    expect("`todo!` gets none, and the first part says what to write", Bodies::Todo, &|grade| {
+    expect("`todo!` gets none, and the first part says what to write", Bodies::Todo, lab, &|grade| {
         grade.points == 0 && grade.failed().any(|(_, feedback)| feedback.text.contains(&todo_panic))
     })?;
-    expect("empty bodies get none", Bodies::Empty, &|grade| grade.points == 0 && grade.problem.is_none())?;
+    expect("empty bodies get none", Bodies::Empty, lab, &|grade| {
+        grade.points == 0 && grade.problem.is_none()
+    })?;
     for mistake in &lab.mistakes {
         let claim = format!("\"{}\" loses {}", mistake.name, mistake.loses.join(", "));
-        expect(&claim, Bodies::Mistaken(mistake), &|grade| {
-            grade.failed().map(|(name, _)| name).eq(&mistake.loses)
+        // The other parts are not judged, because each one that fails would shrink a counterexample.
+        let mut listed = lab.clone();
+        listed.parts.retain(|part| mistake.loses.contains(&part.name));
+        expect(&claim, Bodies::Mistaken(mistake), &listed, &|grade| {
+            grade.failed().count() == listed.parts.len()
                 && grade.failed().all(|(_, feedback)| feedback.steps <= MAX_STEPS)
         })?;
     }

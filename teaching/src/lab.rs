@@ -26,6 +26,9 @@ pub struct Lab {
     /// Whether the student writes a whole node in Rust, and not single functions.
     #[serde(default)]
     pub(crate) whole_node: bool,
+    /// Whether each part asks for progress itself, so that none has to need the first.
+    #[serde(default)]
+    pub(crate) independent_parts: bool,
     /// The folders of the crates that the project gets a copy of.
     #[serde(default)]
     pub(crate) crates: Vec<String>,
@@ -120,7 +123,8 @@ pub struct Part {
     pub points: u32,
     /// What must hold, with its limits, for the handout.
     pub holds: String,
-    /// The earlier parts that must hold for this one to be checked. The first part is always among them.
+    /// The earlier parts that must hold for this one to be checked. The first part is among them, unless the lab has
+    /// `independent_parts`.
     #[serde(default)]
     pub needs: Vec<String>,
     /// A question, a pointer, and nearly the answer.
@@ -134,7 +138,7 @@ pub struct Mistake {
     pub name: String,
     pub(crate) replace: String,
     pub(crate) by: String,
-    /// All parts that are checked and fail. Those that need them are lost too.
+    /// Parts that must fail. The mistake may lose others too.
     pub loses: Vec<String>,
 }
 
@@ -146,13 +150,21 @@ impl Lab {
     pub fn parse(name: &str, text: &str) -> Result<Lab> {
         let unreadable = |error: toml::de::Error| Error::Lab { lab: name.to_owned(), why: error.to_string() };
         let mut lab = Lab { name: name.to_owned(), ..toml::from_str(text).map_err(unreadable)? };
+        let all_need_the_first = lab.all_parts_need_the_first();
         let [first, others @ ..] = &mut lab.parts[..] else { return Err(lab.wrong("there is no [[part]]")) };
-        // Code that does nothing breaks no invariant. It must not get the points for keeping them.
-        for part in others.iter_mut().filter(|part| !part.needs.contains(&first.name)) {
-            part.needs.insert(0, first.name.clone());
+        if all_need_the_first {
+            for part in others.iter_mut().filter(|part| !part.needs.contains(&first.name)) {
+                part.needs.insert(0, first.name.clone());
+            }
         }
         lab.flaw().map_or(Ok(()), |why| Err(lab.wrong(why)))?;
         Ok(lab)
+    }
+
+    /// Code that does nothing breaks no invariant, and must not get the points for keeping them. Unless a lab says that each of its parts
+    /// asks for progress, the later parts therefore count only if the first one holds.
+    pub(crate) fn all_parts_need_the_first(&self) -> bool {
+        !self.independent_parts && !self.whole_node
     }
 
     /// Returns the points of all parts together.

@@ -69,6 +69,23 @@ fn a_project_has_neither_the_cut_bodies_nor_their_comments() {
     }
 }
 
+#[test]
+fn later_parts_need_the_first_unless_the_lab_says_that_they_are_independent() {
+    let needs = |key: &str| {
+        let part = |name: &str, needs: &str| {
+            format!(
+                "[[part]]\nname = '{name}'\npoints = 1\nholds = ''\nhints = ['', '', '']\nneeds = [{needs}]\n"
+            )
+        };
+        let parts = [part("a", ""), part("b", ""), part("c", "'b'")].concat();
+        let lab = Lab::parse("own", &format!("title = ''\norder = 1\ntakes = ''\n{key}\n{parts}")).unwrap();
+        lab.parts.iter().map(|part| part.needs.join(" ")).collect::<Vec<_>>()
+    };
+    assert_eq!(needs(""), ["", "a", "a b"]);
+    assert_eq!(needs("independent_parts = true"), ["", "", "b"]);
+    assert_eq!(needs("whole_node = true"), ["", "", "b"]);
+}
+
 /// Cuts `ping` with a change in its description.
 fn ping_with(old: &str, new: &str) -> Result<String> {
     let text = std::fs::read_to_string(checkout().root().join("teaching/courses/ping/lab.toml")).unwrap();
