@@ -1,36 +1,58 @@
 //! The README of a student's project: the lab's handout, followed by what `lab.toml` and the reference say.
 use crate::{Lab, rules::REFUSED};
 
+/// A paragraph for the labs whose functions were cut out of an algorithm.
+const CUT_FUNCTIONS: &str = "
+Your file has the same names in scope as the files that its functions were cut from, and everything in those is public. A unit test must call
+`crate::install()` before it runs given code that calls your functions.
+";
+
 /// Returns the README. `lines` is the length of the reference solution. `lab.writes` are the functions that the student writes, and
 /// `lab.parts` the graded checks.
 pub(crate) fn readme(lab: &Lab, handout: &str, lines: usize) -> String {
     let functions: Vec<String> = lab.writes.iter().map(|write| format!("`{}`", write.name())).collect();
+    let (task, cut_functions) = if lab.whole_node {
+        (format!("All of `src/solution.rs`. Our solution has {lines} lines."), "")
+    } else {
+        let functions = functions.join(", ");
+        let task = format!(
+            "In `src/solution.rs`: {functions}. The comment above each says what it has to do. Our solution has {lines} lines in them."
+        );
+        (task, CUT_FUNCTIONS)
+    };
+    let has_gate = lab.all_parts_need_the_first();
+    let gate = if has_gate {
+        "The later ones count only if the first holds."
+    } else {
+        "A part that passes keeps its points."
+    };
     let mut parts = String::new();
     for part in &lab.parts {
-        // Every later part needs the first one, which the text says once for all.
-        let needs: Vec<String> = part.needs.iter().skip(1).map(|name| format!("`{name}`")).collect();
+        // If every later part needs the first one, the text says that once for all.
+        let needs: Vec<String> =
+            part.needs.iter().skip(has_gate.into()).map(|name| format!("`{name}`")).collect();
         let needs = if needs.is_empty() { String::new() } else { format!(" (needs {})", needs.join(", ")) };
         parts += &format!("| `{}` | {} | {}{needs} |\n", part.name, part.points, part.holds);
     }
     let working = include_str!("../template/working.md")
+        .replace("CUT_FUNCTIONS\n", cut_functions)
         .replace("REFUSED", &REFUSED.map(|word| format!("`{word}`")).join(", "));
     format!(
         "{}
 
 ## What you write
 
-In `src/solution.rs`: {}. The comment above each says what it has to do. Our solution has {lines} lines in them. Plan on {}.
+{task} Plan on {}.
 
 ## Parts
 
-Each part gives all of its points or none, {} in all. The later ones count only if the first holds.
+Each part gives all of its points or none, {} in all. {gate}
 
 | part | points | holds if |
 |---|---|---|
 {parts}
 {working}",
         handout.trim_end(),
-        functions.join(", "),
         lab.takes,
         lab.points(),
     )

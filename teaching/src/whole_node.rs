@@ -61,4 +61,4 @@ pub(crate) fn exports(library: &str) -> String {
 }
 
 /// The table through which the judge reaches the student's node.
-pub(crate) const FUNCTIONS: &str = "const { &[&judge::Constructors::of::<yours::Server>()] }";
+pub(crate) const FUNCTIONS: &str = "const { &[&judge::Table::of::<yours::Server>()] }";

@@ -1,0 +1,153 @@
+//! The rules for committed entries and for the store (§5.3 and §5.4 of the Raft paper).
+use std::{
+    collections::BTreeMap,
+    hash::{Hash, Hasher},
+};
+
+use raft_project::{Index, Term, View};
+use synod_lab::{Digest, NodeId, Nodes, Violation, majority};
+
+use crate::{hosted::Hosted, invariants::Checked};
+
+pub(crate) const VIEW: &str = "A Consistent View";
+pub(crate) const COMMITMENT: &str = "Committed Entries Stay";
+pub(crate) const MACHINE_SAFETY: &str = "State Machine Safety";
+
+#[derive(Clone, Default)]
+pub(crate) struct Committed {
+    /// The term of each committed entry, unless a server discarded the entry in the step that committed it.
+    terms: BTreeMap<Index, Term>,
+    last: Option<Last>,
+    /// A digest of the store after each index, with the first server that showed it.
+    stores: BTreeMap<Index, (u64, NodeId)>,
+}
+
+/// The last committed entry. A log that has it has all earlier ones too, or `check_server` fails when that server commits them.
+#[derive(Clone, Copy)]
+struct Last {
+    index: Index,
+    term: Term,
+    /// The first server that called it committed, and the term that this server was in.
+    by: NodeId,
+    since: Term,
+}
+
+/// Returns the index up to which a server takes its log for committed. A design may leave `commit_index` at 0 after a restart.
+fn claimed(view: &View) -> Index {
+    view.commit_index.max(view.last_applied).max(view.snapshot_index)
+}
+
+impl Committed {
+    pub(crate) fn len(&self) -> Index {
+        self.last.map_or(0, |last| last.index)
+    }
+
+    /// Compares what a server has newly committed and applied with what others did. It has no view `before` a boot.
+    pub(crate) fn check_server(&mut self, id: NodeId, before: Option<&View>, server: &Hosted) -> Checked {
+        let view = &server.view;
+        check_view(before, server).map_err(|what| Violation::new(VIEW, format!("{id} {what}")))?;
+        // The entry that was committed last is compared again, in case the step has replaced it.
+        for index in before.map_or(0, claimed).max(view.snapshot_index)..=claimed(view) {
+            let Some(term) = server.term_at(index) else { continue };
+            let known = *self.terms.entry(index).or_insert(term);
+            if known != term {
+                let message = format!(
+                    "{id} takes its entry {index} of term {term} for committed, but the committed one has term {known}"
+                );
+                return Err(Violation::new(MACHINE_SAFETY, message));
+            }
+            if index > self.len() {
+                self.last = Some(Last { index, term, by: id, since: view.current_term });
+            }
+        }
+        if before.is_some_and(|before| before.last_applied == view.last_applied) {
+            return Ok(());
+        }
+        let mut digest = Digest::new(0);
+        server.store().hash(&mut digest);
+        let (known, other) = *self.stores.entry(view.last_applied).or_insert((digest.finish(), id));
+        if known == digest.finish() {
+            return Ok(());
+        }
+        let other = if other == id { "it had before".to_owned() } else { format!("{other} had") };
+        let message = format!("{id} has another store after entry {} than {other}", view.last_applied);
+        Err(Violation::new(MACHINE_SAFETY, message))
+    }
+
+    /// Checks that no server without the last committed entry leads, or could be elected. A server that is down counts as having it.
+    pub(crate) fn check_cluster(&self, nodes: Nodes<'_, Hosted>, members: usize) -> Checked {
+        let Some(last) = self.last else { return Ok(()) };
+        self.check_majority(nodes.iter(), members, "lack it")?;
+        let end = |server: &Hosted| (server.view.last_log_term, server.view.last_log_index);
+        for (id, server) in nodes.iter().filter(|(_, server)| !last.is_in(server)) {
+            let term = server.view.current_term;
+            if server.is_leader() && term >= last.since {
+                return Err(last.violation(&format!("{id} leads term {term} without it")));
+            }
+            let voters =
+                || nodes.iter().filter(|(_, voter)| end(voter) <= end(server)).map(|(voter, _)| voter);
+            if voters().count() >= majority(members) {
+                let voters = listed(voters());
+                return Err(last.violation(&format!(
+                    "{id} lacks it, and could still get the votes of {voters} and overwrite it (Figure 8)"
+                )));
+            }
+        }
+        Ok(())
+    }
+
+    /// Fails if so many of these servers lack the last committed entry that the others are no majority.
+    pub(crate) fn check_majority<'a>(
+        &self,
+        servers: impl Iterator<Item = (NodeId, &'a Hosted)>,
+        members: usize,
+        lack_it: &str,
+    ) -> Checked {
+        let Some(last) = self.last else { return Ok(()) };
+        let lacking: Vec<NodeId> =
+            servers.filter(|(_, server)| !last.is_in(server)).map(|(id, _)| id).collect();
+        if members - lacking.len() >= majority(members) {
+            return Ok(());
+        }
+        Err(last.violation(&format!("{} {lack_it}, which leaves no majority of {members}", listed(lacking))))
+    }
+}
+
+impl Last {
+    fn is_in(&self, server: &Hosted) -> bool {
+        self.index < server.view.snapshot_index || server.term_at(self.index) == Some(self.term)
+    }
+
+    fn violation(&self, but: &str) -> Violation {
+        let Last { index, term, by, .. } = self;
+        Violation::new(COMMITMENT, format!("{by} has committed entry {index} of term {term}, but {but}"))
+    }
+}
+
+fn check_view(before: Option<&View>, server: &Hosted) -> Result<(), String> {
+    let View { last_log_index, last_log_term, last_applied, .. } = server.view;
+    let committed = claimed(&server.view);
+    if committed > last_log_index {
+        return Err(format!(
+            "takes entry {committed} for committed, but its `last_log_index` is {last_log_index}"
+        ));
+    }
+    if let Some(before) = before.filter(|before| before.last_applied > last_applied) {
+        return Err(format!("lowers `last_applied` from {} to {last_applied}", before.last_applied));
+    }
+    match server.term_at(last_log_index).unwrap_or(0) {
+        term if term == last_log_term => Ok(()),
+        term => Err(format!(
+            "shows `last_log_term` {last_log_term}, but its entry {last_log_index} has term {term}"
+        )),
+    }
+}
+
+/// Lists servers as `n1, n2 and n3`.
+fn listed(servers: impl IntoIterator<Item = NodeId>) -> String {
+    let names: Vec<String> = servers.into_iter().map(|id| id.to_string()).collect();
+    match names.split_last() {
+        Some((last, others)) if !others.is_empty() => format!("{} and {last}", others.join(", ")),
+        _ => names.concat(),
+    }
+}

@@ -1,0 +1,129 @@
+//! Runs with scripted faults, whose outcome is judged at the end. No script names a message or a timer, so each suits any design.
+use std::{collections::BTreeMap, ops::Range, time::Duration};
+
+use raft_project::{Index, RoleName, Term, View};
+use synod_lab::{
+    Algorithm, Answer, Durable, Effect, NodeId, Nodes, Observer, Place, Step, StepKind, Violation, scenario,
+    weight,
+};
+use synod_simulator::{Config, LivenessGoal};
+use synod_teaching_judge::{CLAIM, Trial, Verdict, timed};
+
+use crate::{erased::Disk, hosted::Hosted, simulated::MyRaft};
+
+/// A run. Its times are seconds.
+pub(crate) struct Script<'a> {
+    /// The seeds take these sizes in turn.
+    pub(crate) sizes: &'a [u32],
+    /// The rules and calls of a scenario. `MINORITY` stands for the leader and as many followers as leave a majority.
+    pub(crate) scenario: &'a str,
+    /// The pause between a client's calls, in milliseconds. With `None`, only the scenario makes calls.
+    pub(crate) think: Option<Range<u64>>,
+    /// The run's [`Record`] compares the time up to here with the time after it.
+    pub(crate) mark: u64,
+    pub(crate) end: u64,
+}
+
+/// What happened before the mark, or after it.
+#[derive(Clone, Default)]
+pub(crate) struct Period {
+    /// The views at its end.
+    pub(crate) views: BTreeMap<NodeId, View>,
+    pub(crate) messages: usize,
+    pub(crate) answers: usize,
+    /// The largest state that a disk has held, in bytes.
+    pub(crate) disk_bytes: usize,
+}
+
+impl Period {
+    /// Returns the terms of the servers that take themselves for leaders at its end.
+    pub(crate) fn led_terms(&self) -> Vec<Term> {
+        self.views
+            .values()
+            .filter(|view| view.role == RoleName::Leader)
+            .map(|view| view.current_term)
+            .collect()
+    }
+
+    pub(crate) fn most_applied(&self) -> Index {
+        self.views.values().map(|view| view.last_applied).max().unwrap_or(0)
+    }
+}
+
+#[derive(Default)]
+pub(crate) struct Record {
+    pub(crate) before: Period,
+    pub(crate) after: Period,
+    mark: Duration,
+    /// Disks are weighed only if there are snapshots, because that takes a step for each entry.
+    disks: BTreeMap<NodeId, Disk>,
+}
+
+impl Script<'_> {
+    /// Plays the script with this many seeds. `claim` says what is wrong with a run.
+    pub(crate) fn play(
+        &self,
+        trial: &Trial,
+        seeds: u64,
+        claim: impl Fn(&Record) -> Result<(), String>,
+    ) -> Verdict {
+        trial.seeds(seeds).zip(self.sizes.iter().cycle()).try_for_each(|(seed, &nodes)| {
+            let record = Record { mark: Duration::from_secs(self.mark), ..Record::default() };
+            timed::<MyRaft, _>(self.run(seed, nodes)?, MyRaft::config(nodes), record, |record, outcome| {
+                let played = match outcome.idle_rules[..] {
+                    [] => Ok(()),
+                    _ => Err("the script could not inject a fault, because no server was the leader then"
+                        .to_owned()),
+                };
+                played.and_then(|()| claim(&record)).map_err(|why| Violation::new(CLAIM, why))
+            })
+        })
+    }
+
+    fn run(&self, seed: u64, nodes: u32) -> Result<Config, String> {
+        let followers = ", \"follower\"".repeat((nodes as usize - 1) / 2 - 1);
+        let rules = self.scenario.replace("MINORITY", &format!("[\"leader\"{followers}]"));
+        let text = format!("name = \"script\"\nheal_at = \"99%\"\n{rules}");
+        let scenario = scenario::<MyRaft>(&text).map_err(|error| error.to_string())?;
+        let safety = Duration::from_secs(self.end);
+        let liveness = LivenessGoal { operations: 0, within: safety };
+        let mut run =
+            Config { nodes, clients: 4, operations: u64::MAX, safety, liveness, ..Config::new(seed) };
+        run.client.think = match &self.think {
+            Some(think) => Duration::from_millis(think.start)..Duration::from_millis(think.end),
+            None => 2 * safety..3 * safety,
+        };
+        Ok(run.with_scenario(scenario))
+    }
+}
+
+impl Observer<Hosted> for Record {
+    fn observe(&mut self, step: &Step<'_, Hosted>, nodes: Nodes<'_, Hosted>) -> Result<(), Violation> {
+        let is_before = Duration::from_nanos(step.at.0) < self.mark;
+        let period = if is_before { &mut self.before } else { &mut self.after };
+        if let StepKind::Returned { answer, .. } = &step.what {
+            period.answers += usize::from(matches!(**answer, Answer::Done(_)));
+        }
+        let Place::Node(id) = step.place else { return Ok(()) };
+        let Some(server) = nodes.get(id) else { return Ok(()) };
+        if let StepKind::Booted { durable, .. } = step.what
+            && server.config.snapshot_after.is_some()
+        {
+            self.disks.insert(id, durable.cloned().unwrap_or_default());
+        }
+        for effect in step.what.effects() {
+            match (effect, self.disks.get_mut(&id)) {
+                (Effect::Send(to, _), _) => period.messages += usize::from(*to != id),
+                (Effect::Persist(record), Some(disk)) => {
+                    disk.apply(record);
+                    period.disk_bytes = period.disk_bytes.max(weight(disk));
+                }
+                _ => {}
+            }
+        }
+        period.views.insert(id, server.view);
+        // A server that takes no step after the mark keeps its view.
+        self.after.views.insert(id, server.view);
+        Ok(())
+    }
+}
