@@ -32,7 +32,7 @@ pub(crate) const STEPS: &[Step] = &[
     Step { name: "one-build", asks: "do `cargo run` and `cargo test` share one build?", run: one_build::run },
     Step {
         name: "labs",
-        asks: "do the labs of Raft, Paxos and 2PC give their solutions all points, and their mistakes not?",
+        asks: "do three labs of Raft and Paxos give their solutions all points, and their mistakes not?",
         run: labs::fixed_set,
     },
     Step { name: "slow", asks: "do the slow tests pass?", run: slow },

@@ -5,9 +5,9 @@ use anyhow::Result;
 
 use crate::command::{built_for_tests, cargo, root, run_checked, target};
 
-/// Every run of CI checks these labs. The slow tests grade `ping`.
-const FIXED_SET: &[&str] =
-    &["raft-election", "raft-log", "raft-snapshots", "raft-tests", "raft-spec", "paxos", "two-phase-commit"];
+/// Every run of CI checks these labs: the course's project, one that is cut from Raft, and one that is cut from Paxos. Each takes minutes.
+/// The slow tests grade `ping`, and cut all labs.
+const FIXED_SET: &[&str] = &["raft-project", "raft-log", "paxos"];
 
 pub(crate) fn fixed_set() -> Result<()> {
     run_checked(lab_check()?.args(FIXED_SET))
