@@ -15,7 +15,7 @@ pub(crate) struct Elections {
     candidacies: BTreeMap<(Term, NodeId), Candidacy>,
 }
 
-#[derive(Clone)]
+#[derive(Clone, Default)]
 struct Candidacy {
     /// The term and the index of the candidate's last entry.
     log_end: (Term, Index),
@@ -25,6 +25,17 @@ struct Candidacy {
 impl Elections {
     pub(crate) fn has_won(&self, candidate: Option<NodeId>, term: Term) -> bool {
         candidate.is_some() && candidate == self.leaders.get(&term).copied()
+    }
+
+    /// Returns whether this server has voted for the candidate before it won.
+    pub(crate) fn has_counted(&self, voter: NodeId, candidate: Option<NodeId>, term: Term) -> bool {
+        let candidacy = candidate.and_then(|candidate| self.candidacies.get(&(term, candidate)));
+        candidacy.is_some_and(|candidacy| candidacy.voters.contains(&voter))
+    }
+
+    /// Returns the latest term that this server has led.
+    pub(crate) fn last_led(&self, id: NodeId) -> Option<Term> {
+        self.leaders.iter().rev().find(|(_, leader)| **leader == id).map(|(term, _)| *term)
     }
 
     /// Checks a step of a server. It has no view `before` a boot.
@@ -38,13 +49,14 @@ impl Elections {
 
     fn check_vote(&mut self, id: NodeId, before: &View, view: &View) -> Result<(), String> {
         let term = view.current_term;
-        let log_end = (view.last_log_term, view.last_log_index);
+        let log_end = (before.last_log_term, before.last_log_index);
         if term < before.current_term {
             return Err(format!("goes back from term {} to term {term}", before.current_term));
         }
         if term > before.current_term && view.role == RoleName::Candidate {
-            // An earlier candidacy of this term was lost in a crash, before any request left.
-            self.candidacies.insert((term, id), Candidacy { log_end, voters: BTreeSet::new() });
+            // A server may stand twice in a term, if a crash has taken its first attempt back.
+            let candidacy = self.candidacies.entry((term, id)).or_default();
+            candidacy.log_end = candidacy.log_end.max(log_end);
         }
         let earlier_vote = before.voted_for.filter(|_| term == before.current_term);
         // A vote for the winner changes nothing, and some designs note their leader that way.
@@ -60,7 +72,7 @@ impl Elections {
                 "has a vote for {chosen} in term {term}, but {chosen} has not stood in that term"
             ));
         };
-        if candidacy.log_end < log_end {
+        if chosen != id && candidacy.log_end < log_end {
             let (own, other) = (described(log_end), described(candidacy.log_end));
             return Err(format!(
                 "votes for {chosen} in term {term}, although its own log {own} and that of {chosen} {other}"

@@ -157,6 +157,11 @@ impl Hosted {
         held.contains(&index).then(|| self.server.entry_term(index))
     }
 
+    /// Returns whether the log has this entry. A snapshot has only committed entries, so it counts for all that it covers.
+    pub(crate) fn has(&self, index: Index, term: Term) -> bool {
+        index == 0 || index < self.view.snapshot_index || self.term_at(index) == Some(term)
+    }
+
     pub(crate) fn store(&self) -> &Store {
         self.server.applied_store()
     }

@@ -2,6 +2,8 @@
 //!
 //! The judge knows none of the student's types. `erased` and `hosted` hide them, `invariants` checks the handout's rules after each step of
 //! every run, and `timed` plays scripted faults. Each part asks for progress, so code that does nothing passes none.
+use std::time::Duration;
+
 use synod_simulator::Fault;
 use synod_teaching_judge::{Trial, Verdict};
 
@@ -12,21 +14,60 @@ mod simulated;
 mod invariants;
 mod elections;
 mod log;
+mod late_copies;
+mod restarts;
 mod timed;
 
 pub use erased::Table;
 use milestone::Milestone;
 pub use simulated::MyRaft;
 pub use synod_teaching_judge::install;
-use timed::{Record, Script};
+use timed::{IDLE, Record, Script};
 
 /// Sweeps many seeds with faults, and then gives a few a guided search. Both check safety, and progress after the faults.
 fn survives_faults(trial: &Trial, milestone: Milestone) -> Verdict {
-    const STEPS_OF_A_SEARCH: u64 = 40_000;
+    const STEPS_OF_A_SEARCH: &str = "40000";
     let (seeds, searches) = if milestone == Milestone::Elections { (60, 2) } else { (100, 4) };
     milestone.begin();
-    trial.sweep::<MyRaft>(seeds).searching(0).run()?;
-    trial.sweep::<MyRaft>(searches).searching(STEPS_OF_A_SEARCH).run()
+    trial.sweep::<MyRaft>(seeds).set("search.steps", "0").run()?;
+    trial.sweep::<MyRaft>(searches).set("search.steps", STEPS_OF_A_SEARCH).run()?;
+    if milestone == Milestone::Elections { Ok(()) } else { a_leader_returns(trial) }
+}
+
+/// A leader and a follower are cut off, and take many entries that the next leader overwrites. Then the leaders are cut off one after the
+/// other, so that the first one often leads again. Random faults seldom get this far.
+fn a_leader_returns(trial: &Trial) -> Verdict {
+    let cut = |at, who| {
+        format!("[[rule]]\nat = '{at}s'\npick = [{{ do = 'partition', who = {who}, lasts = '900ms' }}]\n")
+    };
+    let call = |at, node| format!("[[call]]\nat = '{at}ms'\nwho = 'n{node}'\nrequest = 'x=1'\n");
+    let mut scenario = cut(3, "MINORITY");
+    scenario.extend((1..=5).flat_map(|node| [3_010, 3_020, 3_700].map(|at| call(at, node))));
+    for second in 5..9 {
+        scenario += &cut(second, "'leader'");
+        scenario += &call(1_000 * second + 700, second - 4);
+    }
+    let script = Script {
+        sizes: &[5],
+        scenario: &scenario,
+        end: 10,
+        adjust: |run, settings| {
+            // Each retry adds an entry. Disks of unequal speed let a follower store an entry before its leader does.
+            run.client.try_for = Duration::from_millis(50);
+            run.disk.sync = Duration::from_millis(1)..Duration::from_millis(20);
+            settings.snapshot_after = settings.snapshot_after.map(|_| 1);
+        },
+        ..IDLE
+    };
+    script.play(trial, 12, |_| Ok(()))
+}
+
+/// Many short runs with severe faults end in a bare majority, which must not be deadlocked.
+fn a_bare_majority_serves(trial: &Trial) -> Verdict {
+    let sweep = trial.sweep::<MyRaft>(300).faults(&[Fault::Loss, Fault::Partition]);
+    let sweep =
+        sweep.set("network.loss", "0.3").set("nemesis.partition", "every 1ms..100ms for 100ms..600ms");
+    sweep.set("nodes", "3").set("clients", "1").set("safety", "1500ms").set("liveness.operations", "1").run()
 }
 
 fn require(holds: bool, otherwise: String) -> Result<(), String> {
@@ -35,8 +76,7 @@ fn require(holds: bool, otherwise: String) -> Result<(), String> {
 
 pub fn elections_a_leader_is_elected_and_stays(trial: &Trial) -> Verdict {
     Milestone::Elections.begin();
-    let script = Script { sizes: &[3, 4, 5, 7], scenario: "", think: None, mark: 3, end: 8 };
-    script.play(trial, 12, |Record { before, after, .. }| {
+    IDLE.play(trial, 12, |Record { before, after, .. }| {
         let [term] = before.led_terms()[..] else {
             return Err("there were no faults, but after 3 s there was not exactly one leader".to_owned());
         };
@@ -68,7 +108,7 @@ pick = [{ do = "partition", who = MINORITY, lasts = "3s" }]
 pub fn elections_a_new_leader_takes_over(trial: &Trial) -> Verdict {
     Milestone::Elections.begin();
     [(ONE_CUT.to_owned(), 3), ([ONE_CUT, SECOND_CUT].concat(), 9)].iter().try_for_each(|(scenario, cut)| {
-        let script = Script { sizes: &[3, 4, 5, 7], scenario, think: None, mark: *cut, end: cut + 3 };
+        let script = Script { scenario, mark: *cut, end: cut + 3, ..IDLE };
         script.play(trial, 20, |Record { before, after, .. }| {
             let [old] = before.led_terms()[..] else {
                 return Err(format!("at {cut} s, all links had worked for 3 s, but there was not exactly one leader"));
@@ -92,7 +132,7 @@ request = "x=1"
 
 pub fn replication_all_servers_apply_a_call(trial: &Trial) -> Verdict {
     Milestone::Replication.begin();
-    let script = Script { sizes: &[3, 4, 5], scenario: ONE_CALL, think: None, mark: 3, end: 5 };
+    let script = Script { sizes: &[3, 4, 5], scenario: ONE_CALL, end: 5, ..IDLE };
     script.play(trial, 6, |Record { before, after, .. }| {
         require(after.answers > 0, "there were no faults, but a call had no answer after 2 s".to_owned())?;
         let is_applied = after.most_applied() > before.most_applied();
@@ -112,7 +152,7 @@ fn all_have_applied(index: usize, period: &timed::Period, when: &str) -> Result<
 
 /// Plays faults that end at 10 s, under a steady load. Calls must succeed again, and every server must catch up.
 fn recovers(trial: &Trial, sizes: &[u32], scenario: &str) -> Verdict {
-    let script = Script { sizes, scenario, think: Some(100..300), mark: 10, end: 30 };
+    let script = Script { sizes, scenario, think: Some(100..300), mark: 10, end: 30, ..IDLE };
     script.play(trial, 6, |Record { before, after, .. }| {
         require(before.most_applied() > 0, "no server has applied an entry in the first 10 s".to_owned())?;
         let answers = after.answers;
@@ -160,7 +200,8 @@ pub fn persistence_all_servers_restart(trial: &Trial) -> Verdict {
 }
 
 pub fn persistence_survives_faults(trial: &Trial) -> Verdict {
-    survives_faults(trial, Milestone::Persistence)
+    survives_faults(trial, Milestone::Persistence)?;
+    a_bare_majority_serves(trial)
 }
 
 /// The leader must not keep its log for a follower that is away.
@@ -172,7 +213,8 @@ pick = [{ do = "partition", who = "follower", lasts = "21s" }]
 
 pub fn snapshots_bound_the_disk(trial: &Trial) -> Verdict {
     Milestone::Snapshots.begin();
-    let script = Script { sizes: &[3], scenario: FOLLOWER_IS_AWAY, think: Some(0..40), mark: 5, end: 24 };
+    let script =
+        Script { sizes: &[3], scenario: FOLLOWER_IS_AWAY, think: Some(0..40), mark: 5, end: 24, ..IDLE };
     script.play(trial, 2, |Record { before, after, .. }| {
         let answers = after.answers;
         require(answers >= 400, format!("a follower was away, and {answers} calls were answered in 19 s; 400 should be"))?;
@@ -196,7 +238,7 @@ fn has_snapshots(period: &timed::Period) -> Result<(), String> {
 /// Without snapshots, a server would pass this milestone's other parts with the code of the one before.
 fn takes_snapshots(trial: &Trial) -> Verdict {
     Milestone::Snapshots.begin();
-    let script = Script { sizes: &[3], scenario: "", think: Some(0..40), mark: 1, end: 8 };
+    let script = Script { sizes: &[3], think: Some(0..40), mark: 1, end: 8, ..IDLE };
     script.play(trial, 1, |record| has_snapshots(&record.after))
 }
 

@@ -115,7 +115,7 @@ impl Committed {
 
 impl Last {
     fn is_in(&self, server: &Hosted) -> bool {
-        self.index < server.view.snapshot_index || server.term_at(self.index) == Some(self.term)
+        server.has(self.index, self.term)
     }
 
     fn violation(&self, but: &str) -> Violation {
@@ -134,6 +134,12 @@ fn check_view(before: Option<&View>, server: &Hosted) -> Result<(), String> {
     }
     if let Some(before) = before.filter(|before| before.last_applied > last_applied) {
         return Err(format!("lowers `last_applied` from {} to {last_applied}", before.last_applied));
+    }
+    let first = server.view.snapshot_index;
+    if let (Some(covered), Some(next)) = (server.term_at(first), server.term_at(first + 1))
+        && next < covered
+    {
+        return Err(format!("has an entry of term {next} after its snapshot, which ends in term {covered}"));
     }
     match server.term_at(last_log_index).unwrap_or(0) {
         term if term == last_log_term => Ok(()),

@@ -1,11 +1,11 @@
 //! Tells the simulator how to configure the servers in each milestone, what clients request, and how to show a run.
 use std::time::Duration;
 
-use raft_project::Config;
+use raft_project::{Config, View};
 use synod_kv::{Command, Value};
 use synod_lab::{
-    Algorithm, ClientId, ConfirmedReads, Draws, Invariants, NodeId, Note, Promise, Quorum, Simulated,
-    Tolerance,
+    Algorithm, ClientId, ConfirmedReads, Disagreement, Draws, Invariants, NodeId, Note, Promise, Quorum,
+    Simulated, Tolerance,
     deployment::Deployment,
     film::{Captions, Cell, Described, Holds, Row, Status},
     key_value::{self, short},
@@ -135,6 +135,30 @@ impl Simulated for MyRaft {
         let by = |server: &Hosted| server.is_leader().then(|| Quorum::majority_of(&server.config.members));
         let is_read = |command: &Command| matches!(command, Command::Get { .. });
         Milestone::Replication.is_reached().then(|| ConfirmedReads::new(is_read, by))
+    }
+
+    /// Logs are compared and not stores, because a leader without an entry of its own term may not know what is committed.
+    fn disagreement() -> Option<Disagreement<Hosted>> {
+        Some(|nodes| {
+            let Some((id, leader)) =
+                nodes.iter().filter(|(_, it)| it.is_leader()).max_by_key(|(_, it)| it.view.current_term)
+            else {
+                return Some("no server leads".to_owned());
+            };
+            let View { current_term, last_log_index, last_log_term, .. } = leader.view;
+            nodes.iter().find_map(|(other, server)| {
+                if server.view.current_term != current_term {
+                    Some(format!(
+                        "{id} leads term {current_term}, and {other} stays in term {}",
+                        server.view.current_term
+                    ))
+                } else if Milestone::Replication.is_reached() && !server.has(last_log_index, last_log_term) {
+                    Some(format!("{id} leads, and {other} does not get its entry {last_log_index}"))
+                } else {
+                    None
+                }
+            })
+        })
     }
 
     fn invariants() -> Box<dyn Invariants<Hosted>> {

@@ -22,7 +22,13 @@ pub(crate) struct Script<'a> {
     /// The run's [`Record`] compares the time up to here with the time after it.
     pub(crate) mark: u64,
     pub(crate) end: u64,
+    /// Changes the settings of the simulator and of the servers.
+    pub(crate) adjust: fn(&mut Config, &mut raft_project::Config),
 }
+
+/// A run without faults and without calls.
+pub(crate) const IDLE: Script<'static> =
+    Script { sizes: &[3, 4, 5, 7], scenario: "", think: None, mark: 3, end: 8, adjust: |_, _| {} };
 
 /// What happened before the mark, or after it.
 #[derive(Clone, Default)]
@@ -69,11 +75,15 @@ impl Script<'_> {
     ) -> Verdict {
         trial.seeds(seeds).zip(self.sizes.iter().cycle()).try_for_each(|(seed, &nodes)| {
             let record = Record { mark: Duration::from_secs(self.mark), ..Record::default() };
-            timed::<MyRaft, _>(self.run(seed, nodes)?, MyRaft::config(nodes), record, |record, outcome| {
+            let (mut run, mut settings) = (self.run(seed, nodes)?, MyRaft::config(nodes));
+            (self.adjust)(&mut run, &mut settings);
+            timed::<MyRaft, _>(run, settings, record, |record, outcome| {
                 let played = match outcome.idle_rules[..] {
-                    [] => Ok(()),
-                    _ => Err("the script could not inject a fault, because no server was the leader then"
-                        .to_owned()),
+                    [1, ..] => Err(
+                        "the script could not inject its first fault, because no server was the leader then"
+                            .to_owned(),
+                    ),
+                    _ => Ok(()),
                 };
                 played.and_then(|()| claim(&record)).map_err(|why| Violation::new(CLAIM, why))
             })

@@ -142,9 +142,9 @@ impl Sweep {
         self
     }
 
-    /// Gives every seed a guided search of this many steps. With 0, no seed has one.
-    pub fn searching(mut self, steps: u64) -> Sweep {
-        self.options.overrides.set.push(("search.steps".to_owned(), steps.to_string()));
+    /// Fixes a setting that the seed would choose, as `synod sweep --set` does. `search.steps` gives every seed a guided search.
+    pub fn set(mut self, name: &str, value: &str) -> Sweep {
+        self.options.overrides.set.push((name.to_owned(), value.to_owned()));
         self
     }
 

@@ -1,0 +1,83 @@
+//! Gives a copy of a leader the messages of its earlier term again, after each of its steps.
+//!
+//! An acknowledgement of an earlier term does harm only if the server has lost entries in between, leads again, and gets it at the right
+//! moment. Random runs reach the first two conditions, and hardly ever all three. The network may delay a duplicate for any time, so the
+//! judge tries every moment.
+use std::collections::{BTreeMap, VecDeque};
+
+use raft_project::{Index, Term};
+use synod_lab::{Effects, Input, Node, NodeId, Violation, readable};
+
+use crate::{erased::Packet, hosted::Hosted, invariants::Checked, log::COMMITMENT};
+
+/// The judge keeps this many of the last messages of a term.
+const KEPT: usize = 200;
+
+#[derive(Clone, Default)]
+pub(crate) struct LateCopies {
+    latest: BTreeMap<NodeId, Leadership>,
+    /// The latest term of each server whose last entry was overwritten afterwards.
+    overwritten: BTreeMap<NodeId, Leadership>,
+}
+
+/// One term in which a server has led.
+#[derive(Clone, Default)]
+struct Leadership {
+    term: Term,
+    last_index: Index,
+    last_term: Term,
+    received: VecDeque<(NodeId, Packet)>,
+}
+
+impl LateCopies {
+    /// Checks a server after it has handled this input.
+    pub(crate) fn check(&mut self, id: NodeId, input: &Input<Hosted>, server: &Hosted) -> Checked {
+        if !server.is_leader() {
+            return Ok(());
+        }
+        let view = server.view;
+        let latest = self.latest.entry(id).or_default();
+        if latest.term != view.current_term {
+            let earlier =
+                std::mem::replace(latest, Leadership { term: view.current_term, ..Leadership::default() });
+            if !server.has(earlier.last_index, earlier.last_term) {
+                self.overwritten.insert(id, earlier);
+            }
+        }
+        (latest.last_index, latest.last_term) = (view.last_log_index, view.last_log_term);
+        if let Input::Message(from, packet) = input {
+            if latest.received.len() == KEPT {
+                latest.received.pop_front();
+            }
+            latest.received.push_back((*from, packet.clone()));
+        }
+        // No old message speaks of a later index than the old log had.
+        let has_open_entries =
+            |earlier: &&Leadership| view.commit_index < earlier.last_index.min(view.last_log_index);
+        self.overwritten
+            .get(&id)
+            .filter(has_open_entries)
+            .map_or(Ok(()), |earlier| earlier.deliver_again(id, server))
+    }
+}
+
+impl Leadership {
+    fn deliver_again(&self, id: NodeId, server: &Hosted) -> Checked {
+        let mut copy = server.clone();
+        for (from, packet) in &self.received {
+            copy.on_message(*from, packet, &mut Effects::default());
+            if copy.view.commit_index > server.view.commit_index {
+                let message = format!(
+                    "{id} got {} from {from} in term {}, and has lost entries since. If a duplicate of that message arrived now, in term {}, \
+                     {id} would commit entry {}",
+                    readable(packet),
+                    self.term,
+                    copy.view.current_term,
+                    copy.view.commit_index
+                );
+                return Err(Violation::new(COMMITMENT, message));
+            }
+        }
+        Ok(())
+    }
+}
