@@ -1,9 +1,7 @@
 //! The parts of the lab `raft-project`. Each public function checks one, and its name begins with its milestone.
 //!
 //! The judge knows none of the student's types. `erased` and `hosted` hide them, `invariants` checks the handout's rules after each step of
-//! every run, and `timed` plays scripted faults. Each part asks for progress, so code that does nothing passes none.
-use std::time::Duration;
-
+//! every run, and `timed` and `rare` play scripted faults. Each part asks for progress, so code that does nothing passes none.
 use synod_simulator::Fault;
 use synod_teaching_judge::{Trial, Verdict};
 
@@ -17,6 +15,7 @@ mod log;
 mod late_copies;
 mod restarts;
 mod timed;
+mod rare;
 
 pub use erased::Table;
 use milestone::Milestone;
@@ -31,43 +30,13 @@ fn survives_faults(trial: &Trial, milestone: Milestone) -> Verdict {
     milestone.begin();
     trial.sweep::<MyRaft>(seeds).set("search.steps", "0").run()?;
     trial.sweep::<MyRaft>(searches).set("search.steps", STEPS_OF_A_SEARCH).run()?;
-    if milestone == Milestone::Elections { Ok(()) } else { a_leader_returns(trial) }
-}
-
-/// A leader and a follower are cut off, and take many entries that the next leader overwrites. Then the leaders are cut off one after the
-/// other, so that the first one often leads again. Random faults seldom get this far.
-fn a_leader_returns(trial: &Trial) -> Verdict {
-    let cut = |at, who| {
-        format!("[[rule]]\nat = '{at}s'\npick = [{{ do = 'partition', who = {who}, lasts = '900ms' }}]\n")
-    };
-    let call = |at, node| format!("[[call]]\nat = '{at}ms'\nwho = 'n{node}'\nrequest = 'x=1'\n");
-    let mut scenario = cut(3, "MINORITY");
-    scenario.extend((1..=5).flat_map(|node| [3_010, 3_020, 3_700].map(|at| call(at, node))));
-    for second in 5..9 {
-        scenario += &cut(second, "'leader'");
-        scenario += &call(1_000 * second + 700, second - 4);
+    if milestone == Milestone::Elections {
+        return Ok(());
     }
-    let script = Script {
-        sizes: &[5],
-        scenario: &scenario,
-        end: 10,
-        adjust: |run, settings| {
-            // Each retry adds an entry. Disks of unequal speed let a follower store an entry before its leader does.
-            run.client.try_for = Duration::from_millis(50);
-            run.disk.sync = Duration::from_millis(1)..Duration::from_millis(20);
-            settings.snapshot_after = settings.snapshot_after.map(|_| 1);
-        },
-        ..IDLE
-    };
-    script.play(trial, 12, |_| Ok(()))
-}
-
-/// Many short runs with severe faults end in a bare majority, which must not be deadlocked.
-fn a_bare_majority_serves(trial: &Trial) -> Verdict {
-    let sweep = trial.sweep::<MyRaft>(300).faults(&[Fault::Loss, Fault::Partition]);
-    let sweep =
-        sweep.set("network.loss", "0.3").set("nemesis.partition", "every 1ms..100ms for 100ms..600ms");
-    sweep.set("nodes", "3").set("clients", "1").set("safety", "1500ms").set("liveness.operations", "1").run()
+    if milestone == Milestone::Replication {
+        rare::a_leader_needs_a_lagging_follower(trial)?;
+    }
+    rare::a_leader_returns(trial)
 }
 
 fn require(holds: bool, otherwise: String) -> Result<(), String> {
@@ -201,7 +170,7 @@ pub fn persistence_all_servers_restart(trial: &Trial) -> Verdict {
 
 pub fn persistence_survives_faults(trial: &Trial) -> Verdict {
     survives_faults(trial, Milestone::Persistence)?;
-    a_bare_majority_serves(trial)
+    rare::a_bare_majority_serves(trial)
 }
 
 /// The leader must not keep its log for a follower that is away.
@@ -215,31 +184,35 @@ pub fn snapshots_bound_the_disk(trial: &Trial) -> Verdict {
     Milestone::Snapshots.begin();
     let script =
         Script { sizes: &[3], scenario: FOLLOWER_IS_AWAY, think: Some(0..40), mark: 5, end: 24, ..IDLE };
-    script.play(trial, 2, |Record { before, after, .. }| {
-        let answers = after.answers;
-        require(answers >= 400, format!("a follower was away, and {answers} calls were answered in 19 s; 400 should be"))?;
-        has_snapshots(after)?;
-        let (early, late) = (before.disk_bytes, after.disk_bytes);
+    script.play(trial, 2, |record| {
+        let answers = record.after.answers;
         require(
-            late <= 2 * early,
-            format!("the state on a disk grows with the number of calls: to {early} bytes in 5 s, and to {late} in 24 s"),
-        )
+            answers >= 400,
+            format!("a follower was away, and {answers} calls were answered in 19 s; 400 should be"),
+        )?;
+        is_bounded(record)
     })
 }
 
-fn has_snapshots(period: &timed::Period) -> Result<(), String> {
-    let has_one = period.views.values().any(|view| view.snapshot_index > 0);
+fn is_bounded(Record { before, after, .. }: &Record) -> Result<(), String> {
+    let has_snapshot = after.views.values().any(|view| view.snapshot_index > 0);
     require(
-        has_one,
-        format!("{} entries were applied, but every `snapshot_index` is 0", period.most_applied()),
+        has_snapshot,
+        format!("{} entries were applied, but every `snapshot_index` is 0", after.most_applied()),
+    )?;
+    let (early, late) = (before.disk_bytes, after.disk_bytes);
+    require(
+        late <= 2 * early,
+        format!(
+            "the state on a disk grows with the number of calls: to {early} bytes in 5 s, and later to {late}"
+        ),
     )
 }
 
 /// Without snapshots, a server would pass this milestone's other parts with the code of the one before.
 fn takes_snapshots(trial: &Trial) -> Verdict {
     Milestone::Snapshots.begin();
-    let script = Script { sizes: &[3], think: Some(0..40), mark: 1, end: 8, ..IDLE };
-    script.play(trial, 1, |record| has_snapshots(&record.after))
+    Script { sizes: &[3], think: Some(0..40), mark: 5, end: 15, ..IDLE }.play(trial, 1, is_bounded)
 }
 
 pub fn snapshots_bring_a_follower_up_to_date(trial: &Trial) -> Verdict {
@@ -259,5 +232,6 @@ pub fn store_a_retried_call_takes_effect_once(trial: &Trial) -> Verdict {
 }
 
 pub fn store_survives_faults(trial: &Trial) -> Verdict {
-    survives_faults(trial, Milestone::Store)
+    survives_faults(trial, Milestone::Store)?;
+    rare::a_deposed_leader_is_asked(trial)
 }

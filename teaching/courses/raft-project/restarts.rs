@@ -53,9 +53,12 @@ impl Restarts {
         let Some(running) = self.0.get_mut(&id) else { return Ok(()) };
         let effects = step.effects();
         let is_short = view.last_log_index - view.snapshot_index <= SHORT_LOG;
-        // An earlier message of the step may have left before the server changed its term.
-        let last_send = effects.iter().rposition(|effect| matches!(effect, Effect::Send(to, _) if *to != id));
         let promise = |view: &View| (view.current_term, view.voted_for);
+        let last_send = effects.iter().rposition(|effect| matches!(effect, Effect::Send(to, _) if *to != id));
+        // A vote must be written before the message that casts it. A server may send before it enters a term, so a term alone is only
+        // due at the end of the step.
+        let due =
+            last_send.map(|last_send| if view.voted_for.is_some() { last_send } else { effects.len() - 1 });
         for (nth, effect) in effects.iter().enumerate() {
             if let Effect::Persist(record) = effect {
                 explained(id, "after one of the records of its last step", || {
@@ -65,9 +68,10 @@ impl Restarts {
                     remembers(id, &running.promised, &copy.view, elections)?;
                     committed.check_server(id, None, copy).map_err(|violation| violation.message().to_owned())
                 })?;
-            } else if Some(nth) == last_send && promise(&view) != promise(&running.promised) {
+            }
+            if Some(nth) == due && promise(&view) != promise(&running.promised) {
                 running.promised = view;
-                explained(id, "right after its last message", || {
+                explained(id, "after the last message of its last step", || {
                     remembers(id, &view, &server.restarted(id, &running.disk).view, elections)
                 })?;
             }

@@ -36,12 +36,12 @@ pub type Index = usize;
 pub struct Config {
     /// All servers, including this one. There are 3 to 7.
     pub members: Vec<NodeId>,
-    /// Draw each timeout between this time and twice this time.
+    /// Draw each timeout between this time and twice this time. The tests have 150 ms, and a heartbeat interval of 50 ms.
     pub election_timeout: Duration,
     pub heartbeat_interval: Duration,
-    /// One message should carry at most this many entries. Some bugs show only with short messages.
+    /// One message should carry at most this many entries. It may be 1, because some bugs show only with short messages.
     pub max_entries: usize,
-    /// Take a snapshot when the log holds this many applied entries. It is `None` before the milestone `snapshots`.
+    /// Take a snapshot when the log holds this many applied entries, which may be 1. It is `None` before the milestone `snapshots`.
     pub snapshot_after: Option<usize>,
 }
 
@@ -57,7 +57,8 @@ pub struct View {
     pub commit_index: Index,
     /// The store has the effects of exactly the entries up to here.
     pub last_applied: Index,
-    /// The entries up to here were discarded, because a snapshot covers them.
+    /// The entries up to here were discarded, because a snapshot covers them. If a server keeps some of the covered entries, this
+    /// may be the index before the first of those, or the snapshot's own.
     pub snapshot_index: Index,
     /// The candidate that got this server's vote in `current_term`.
     pub voted_for: Option<NodeId>,

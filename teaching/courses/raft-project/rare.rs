@@ -1,0 +1,93 @@
+//! Runs that reach situations which random faults seldom do. The rules judge them, so they make no claim of their own.
+use std::time::Duration;
+
+use synod_simulator::{Delay, Fault};
+use synod_teaching_judge::{Trial, Verdict};
+
+use crate::{
+    MyRaft, ONE_CUT,
+    timed::{IDLE, Script},
+};
+
+const FOLLOWER_THEN_LEADER: &str = r#"
+[[rule]]
+at = "3s"
+pick = [{ do = "partition", who = "follower", lasts = "1s" }]
+
+[[rule]]
+at = "4s"
+pick = [{ do = "one-way", who = ["leader"], lasts = "2s" }]
+"#;
+
+/// The old leader commits its last entries, and cannot tell the others. The new one can commit nothing until it has repaired a log entry by
+/// entry, and meanwhile it gets reads, and replies from a majority.
+pub(crate) fn a_leader_needs_a_lagging_follower(trial: &Trial) -> Verdict {
+    let script = Script {
+        sizes: &[3],
+        scenario: FOLLOWER_THEN_LEADER,
+        think: Some(0..60),
+        end: 6,
+        adjust: |run, settings| {
+            run.clients = 8;
+            run.client.try_for = Duration::from_millis(100);
+            run.network.delay = Delay::Uniform(Duration::from_millis(5)..Duration::from_millis(10));
+            settings.max_entries = 1;
+        },
+        ..IDLE
+    };
+    script.play(trial, 6, |_| Ok(()))
+}
+
+/// A leader and a follower are cut off, and take many entries that the next leader overwrites. Then the leaders are cut off one after the
+/// other, so that the first one often leads again.
+pub(crate) fn a_leader_returns(trial: &Trial) -> Verdict {
+    let cut = |at, who| {
+        format!("[[rule]]\nat = '{at}s'\npick = [{{ do = 'partition', who = {who}, lasts = '900ms' }}]\n")
+    };
+    let call = |at, node| format!("[[call]]\nat = '{at}ms'\nwho = 'n{node}'\nrequest = 'x=1'\n");
+    let mut scenario = cut(3, "MINORITY");
+    scenario.extend((1..=5).flat_map(|node| [3_010, 3_020, 3_700].map(|at| call(at, node))));
+    for second in 5..9 {
+        scenario += &cut(second, "'leader'");
+        scenario += &call(1_000 * second + 700, second - 4);
+    }
+    let script = Script {
+        sizes: &[5],
+        scenario: &scenario,
+        end: 10,
+        adjust: |run, settings| {
+            // Each retry adds an entry. Disks of unequal speed let a follower store an entry before its leader does.
+            run.client.try_for = Duration::from_millis(50);
+            run.disk.sync = Duration::from_millis(1)..Duration::from_millis(20);
+            settings.snapshot_after = settings.snapshot_after.map(|_| 1);
+        },
+        ..IDLE
+    };
+    script.play(trial, 12, |_| Ok(()))
+}
+
+/// Many short runs with severe faults end in a bare majority, which must not be deadlocked.
+pub(crate) fn a_bare_majority_serves(trial: &Trial) -> Verdict {
+    let sweep = trial.sweep::<MyRaft>(300).faults(&[Fault::Loss, Fault::Partition]);
+    let sweep =
+        sweep.set("network.loss", "0.3").set("nemesis.partition", "every 1ms..100ms for 100ms..600ms");
+    sweep.set("nodes", "3").set("clients", "1").set("safety", "1500ms").set("liveness.operations", "1").run()
+}
+
+/// Clients read one key on both sides of a partition, while the majority elects a leader and overwrites it.
+pub(crate) fn a_deposed_leader_is_asked(trial: &Trial) -> Verdict {
+    let script = Script {
+        sizes: &[5],
+        scenario: ONE_CUT,
+        think: Some(0..100),
+        end: 4,
+        adjust: |run, _| {
+            run.clients = 12;
+            run.client.try_for = Duration::from_millis(50);
+            run.load =
+                [("keys", "1"), ("reads", "80")].map(|(name, value)| (name.into(), value.into())).into();
+        },
+        ..IDLE
+    };
+    script.play(trial, 6, |_| Ok(()))
+}
