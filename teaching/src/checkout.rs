@@ -15,7 +15,7 @@ use crate::{Error, Lab, Result, error::read, open_labs::FOLDER as OPEN};
 /// Texts by their paths, which have forward slashes.
 pub(crate) type Files = BTreeMap<String, String>;
 
-const COURSES: &str = "teaching/courses";
+pub(crate) const COURSES: &str = "teaching/courses";
 
 /// A folder with Synod's crates and `teaching/courses/`.
 #[derive(Clone, Debug)]
@@ -40,6 +40,11 @@ impl Checkout {
             ))),
             (None, None) => Err(Error::Usage(format!("{}; name a checkout with --path DIR", Tree::MISSING))),
         }
+    }
+
+    /// Opens the part of a checkout that an exported repository or an autograder has.
+    pub(crate) fn exported(root: PathBuf) -> Checkout {
+        Checkout { root, is_installed: true }
     }
 
     pub fn root(&self) -> &Path {
@@ -103,17 +108,30 @@ impl Checkout {
 
     /// Returns the Rust files in a folder and below it. A folder that does not exist has none.
     pub(crate) fn sources(&self, folder: &str) -> Result<Files> {
+        self.files(folder, &|path| path.ends_with(".rs"))
+    }
+
+    /// Does the same for any text files, but leaves out hidden ones and Python's caches.
+    pub(crate) fn files(&self, folder: &str, is_wanted: &dyn Fn(&str) -> bool) -> Result<Files> {
         let mut files = Files::new();
         if self.root.join(folder).is_dir() {
-            for path in self.entries(folder)?.iter().map(|name| format!("{folder}/{name}")) {
-                if path.ends_with(".rs") {
+            for name in
+                self.entries(folder)?.iter().filter(|name| !name.starts_with('.') && *name != "__pycache__")
+            {
+                let path = format!("{folder}/{name}");
+                if self.root.join(&path).is_dir() {
+                    files.extend(self.files(&path, is_wanted)?);
+                } else if is_wanted(&path) {
                     files.insert(path.clone(), self.read(&path)?);
-                } else {
-                    files.extend(self.sources(&path)?);
                 }
             }
         }
         Ok(files)
+    }
+
+    /// Returns the version of Rust that builds the labs.
+    pub(crate) fn rust_version(&self) -> Result<String> {
+        Ok(self.read("rust-toolchain.toml")?.split('"').nth(1).unwrap_or("stable").to_owned())
     }
 
     pub(crate) fn entries(&self, folder: &str) -> Result<Vec<String>> {

@@ -17,7 +17,7 @@ use self::student::{hint, play, status};
 use crate::{
     Checkout, Desk, DeskOptions, Error, Format, Grade, Lab, Limits, Mutation, Project, Result, Submission,
     check,
-    export::{ExportArgs, export},
+    export::{EXAMPLES, ExportArgs, export},
     grader::SECRET,
     mutate,
     open_labs::{self, Grader, Language},
@@ -26,6 +26,7 @@ use crate::{
     submission::projects_in,
 };
 
+pub(crate) mod standalone;
 mod student;
 
 /// The arguments of `synod lab`.
@@ -58,7 +59,8 @@ enum LabCommand {
         #[arg(long, value_name = "URL", value_parser = git_url)]
         git: Option<String>,
     },
-    /// Create a template repository for a class: some labs, their chapters, a dev container and a workflow for GitHub Classroom
+    /// Create a template repository for a class, with a course plan or some labs, and autograders for Gradescope
+    #[command(after_help = EXAMPLES)]
     Export(ExportArgs),
     /// Test all parts of your project, and add up the points
     Status {
@@ -181,20 +183,36 @@ struct DeskArgs {
 
 impl DeskArgs {
     fn options(&self, checkout: &Checkout) -> Result<DeskOptions> {
-        let secret = self.secret.clone().or_else(|| env::var(SECRET).ok());
-        if secret.as_deref() == Some("") {
-            return Err(Error::Usage(format!(
-                "the secret is empty: give --secret or {SECRET} a text, or leave both out"
-            )));
-        }
         Ok(DeskOptions {
             folder: self.desk.clone().unwrap_or_else(|| checkout.build_dir()),
-            secret,
+            secret: secret(self.secret.as_deref())?,
             jobs: self.jobs,
             release: self.release,
             limits: Limits { seconds: self.time_limit, memory_mib: self.memory_limit },
         })
     }
+}
+
+/// Returns the secret of the flag, or else that of the environment.
+pub(crate) fn secret(flag: Option<&str>) -> Result<Option<String>> {
+    let secret = flag.map(String::from).or_else(|| env::var(SECRET).ok());
+    if secret.as_deref() == Some("") {
+        return Err(Error::Usage(format!(
+            "the secret is empty: give --secret or {SECRET} a text, or leave both out"
+        )));
+    }
+    Ok(secret)
+}
+
+/// Fails unless the folder is new or empty.
+pub(crate) fn check_vacant(folder: &Path) -> Result {
+    if folder.exists() && !is_vacant(folder) {
+        return Err(Error::Usage(format!(
+            "{} exists already, and nothing in it was changed; give a new or empty folder",
+            word(folder)
+        )));
+    }
+    Ok(())
 }
 
 impl LabArgs {
@@ -209,7 +227,10 @@ impl LabArgs {
     /// Does the same in a program that has these arguments under `lab`. With a judge, an installed program grades open labs without Cargo.
     #[doc(hidden)]
     pub fn run_with_judge(&self, out: &mut dyn Write, judge: Option<Judge>) -> Result<bool> {
-        let checkout = &Checkout::open(self.path.as_deref())?;
+        self.run_in(&Checkout::open(self.path.as_deref())?, out, judge)
+    }
+
+    fn run_in(&self, checkout: &Checkout, out: &mut dyn Write, judge: Option<Judge>) -> Result<bool> {
         let has_judge = judge.is_some();
         let mut print = |text: &str| match out.write_all(text.as_bytes()) {
             Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {
@@ -302,11 +323,7 @@ fn start(
 ) -> Result<String> {
     let lab = checkout.lab(name)?;
     let shown = word(folder);
-    if folder.exists() && !is_vacant(folder) {
-        return Err(Error::Usage(format!(
-            "{shown} exists already, and nothing in it was changed; give a new or empty folder"
-        )));
-    }
+    check_vacant(folder)?;
     if lab.is_open {
         return open_labs::start(checkout, &lab, language.unwrap_or(Language::Python), folder);
     } else if language.is_some_and(|language| language != Language::Rust) {

@@ -1,48 +1,71 @@
-//! `synod lab export`: a template repository with the projects of some labs, for a class to clone.
+//! `synod lab export`: a template repository for a class to clone, and autograders for its staff.
 //!
 //! To *cut* a lab is to copy an algorithm's code (the *reference*) without the bodies of the functions that the student writes. The rest
 //! is the *given* code, which may contain another lab's solution. In an *open* lab the student writes a whole node, in Python, Go or
 //! Rust.
 use std::{
     fs,
-    path::{Path, PathBuf},
+    path::{self, Component, Path, PathBuf},
 };
 
 use clap::Args;
-use synod_teaching_sources::is_vacant;
 
+pub(crate) use self::program::LABS;
+use self::{gradescope::Assignment, plans::Plans, repository::Repository};
 use crate::{
-    Checkout, Error, Lab, Project, Result,
-    checkout::Files,
-    commands::word,
-    hints::NO_HINTS,
-    open_labs::{self, Language},
-    project::write_all,
+    Checkout, Error, Lab, Result,
+    commands::{check_vacant, secret, word},
+    giveaways::Giveaways,
+    open_labs::Language,
 };
 
-mod classroom;
+mod plans;
+mod repository;
 mod weeks;
+mod github;
+mod program;
+mod leaks;
+mod gradescope;
+mod archive;
+
+pub(crate) const EXAMPLES: &str = "\
+Examples:
+  synod lab export --plan thirteen-weeks --out class
+  synod lab export ping swim --out class --gradescope staff
+  synod lab export raft-project --part elections --gradescope staff";
 
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
     /// The labs, as `list` names them
-    #[arg(value_name = "LAB", required = true)]
+    #[arg(value_name = "LAB", required_unless_present = "plan")]
     labs: Vec<String>,
-    /// A new or empty directory
-    #[arg(long, short, value_name = "DIR")]
-    out: PathBuf,
+    /// The labs of a course plan, besides those that are named: thirteen-weeks, four-weeks or weekend
+    #[arg(long, value_name = "NAME")]
+    plan: Option<String>,
+    /// A new or empty directory for the students' repository
+    #[arg(long, short, value_name = "DIR", required_unless_present = "gradescope")]
+    out: Option<PathBuf>,
     /// Leave out the hints
     #[arg(long)]
     no_hints: bool,
     /// The language of the open labs [default: python]
     #[arg(long, value_name = "NAME")]
     language: Option<Language>,
-    /// Where the workflow and the dev container get Synod's wheel for Linux; only open labs need it
+    /// Test the open labs with this wheel for Linux, so that they need no Rust. Synod's own wheel has all solutions
     #[arg(long, value_name = "URL", value_parser = url)]
     wheel: Option<String>,
     /// Where Synod's book is published, for the chapters' links to the playground and to other pages
     #[arg(long, value_name = "URL", value_parser = url)]
     book: Option<String>,
+    /// Write a Gradescope autograder for each lab into this directory, which is for the staff alone
+    #[arg(long, value_name = "DIR")]
+    gradescope: Option<PathBuf>,
+    /// Let the autograder of one lab grade only the parts that have this word in their names, and those that they need; may be repeated
+    #[arg(long = "part", value_name = "WORD", requires = "gradescope")]
+    parts: Vec<String>,
+    /// Let the autograders also test with secret seeds, derived from this text [default: the environment variable SYNOD_SECRET]
+    #[arg(long, value_name = "TEXT", requires = "gradescope")]
+    secret: Option<String>,
 }
 
 fn url(url: &str) -> std::result::Result<String, &'static str> {
@@ -54,123 +77,154 @@ fn url(url: &str) -> std::result::Result<String, &'static str> {
     }
 }
 
-/// Writes the repository, and returns what to do next. After a refusal, nothing is written.
-pub(crate) fn export(checkout: &Checkout, args: &ExportArgs) -> Result<String> {
-    let out = &args.out;
-    let shown = word(&args.out);
-    if out.exists() && !is_vacant(out) {
-        return Err(Error::Usage(format!(
-            "{shown} exists already, and nothing in it was changed; give a new or empty folder"
-        )));
+/// The choices that shape a repository.
+struct Options<'a> {
+    has_hints: bool,
+    language: Language,
+    /// This is `None` if there is no open lab.
+    wheel: Option<&'a str>,
+    book: Option<&'a str>,
+}
+
+impl Options<'_> {
+    /// Returns the command to which a student adds `status` or `hint`.
+    fn command(&self, lab: &Lab) -> &'static str {
+        if lab.is_open && self.wheel.is_some() { "synod lab" } else { "cargo lab" }
     }
-    let mut labs = args.labs.iter().map(|name| checkout.lab(name)).collect::<Result<Vec<Lab>>>()?;
-    labs.sort_by_key(|lab| (lab.order, lab.name.clone()));
-    labs.dedup_by_key(|lab| lab.name.clone());
-    let language = args.language.unwrap_or(Language::Python);
+
+    fn needs_rust(&self, labs: &[Lab]) -> bool {
+        self.wheel.is_none() || self.language == Language::Rust || labs.iter().any(|lab| !lab.is_open)
+    }
+}
+
+/// Writes the repository and the autograders, and returns what to do next. After a refusal, nothing is written.
+pub(crate) fn export(checkout: &Checkout, args: &ExportArgs) -> Result<String> {
+    args.out.as_deref().map_or(Ok(()), check_vacant)?;
+    let plans = Plans::read(checkout)?;
+    let labs = chosen_labs(checkout, args, &plans)?;
     let has_open = labs.iter().any(|lab| lab.is_open);
-    if !has_open && language != Language::Rust && args.language.is_some() {
+    if !has_open && args.language.is_some_and(|language| language != Language::Rust) {
         return Err(Error::Usage(
             "these labs are written in Rust; the labs named open-… take other languages".into(),
         ));
     }
-    // Each lab that is cut from a crate gives away the others of that crate. This is checked first, because cutting takes time.
-    let reveals = |lab: &Lab, other: &Lab| {
-        let is_given =
-            |file: &str| lab.crates.iter().any(|folder| file.starts_with(&format!("{folder}/src/")));
-        other.name != lab.name && other.writes.iter().any(|write| is_given(&write.file))
+    let options = Options {
+        has_hints: !args.no_hints,
+        language: args.language.unwrap_or(Language::Python),
+        wheel: args.wheel.as_deref().filter(|_| has_open),
+        book: args.book.as_deref(),
     };
-    let clashing =
-        labs.iter().filter(|lab| labs.iter().any(|other| reveals(lab, other) || reveals(other, lab)));
-    refuse(&clashing.map(|lab| lab.name.as_str()).collect::<Vec<_>>())?;
-    let mut projects = Vec::new();
-    for lab in labs.iter().filter(|lab| !lab.is_open) {
-        let (files, library) = Project::cut(checkout, lab)?.files("exported", None, !args.no_hints)?;
-        // The project's copy of Synod's library may also have a lab's solution, unless that lab has its bodies blanked there.
-        let is_copied = |file: &str| library.as_ref().is_some_and(|library| library.has(file));
-        for other in
-            labs.iter().filter(|it| !it.blank_in_library && it.writes.iter().any(|it| is_copied(&it.file)))
-        {
-            refuse(&[&lab.name, &other.name])?;
-        }
-        projects.push((out.join(&lab.name), files, library));
+    let secret = if args.gradescope.is_some() { secret(args.secret.as_deref())? } else { None };
+    let assignment =
+        |lab| Assignment { lab, parts: &args.parts, secret: secret.as_deref(), language: options.language };
+    let assignments: Vec<Assignment<'_>> = labs.iter().map(assignment).collect();
+    if let Some(folder) = &args.gradescope {
+        check_assignments(&assignments, folder, args.out.as_deref())?;
     }
-    let mut files = weeks::chapters(checkout, &labs, args.book.as_deref())?;
-    files.insert("README.md".into(), readme(&labs, &files));
-    files.extend(classroom::files(checkout, &labs, language, args.wheel.as_deref())?);
-    write_all(out, files, None)?;
-    for (folder, files, library) in projects {
-        write_all(&folder, files, library)?;
+    let mut notes = Vec::new();
+    if let Some(out) = &args.out {
+        let giveaways = Giveaways::read(checkout)?;
+        leaks::check_crates(&labs, &giveaways, &plans)?;
+        let repository = Repository::new(checkout, &labs, &options)?;
+        leaks::check_files(checkout, &repository, &giveaways)?;
+        repository.write(checkout, out, &options)?;
+        notes.push(about_repository(out, &labs, &options));
     }
-    for lab in &labs {
-        if lab.is_open {
-            open_labs::start(checkout, lab, language, &out.join(&lab.name))?;
-        }
-        if args.no_hints {
-            without_hints(&out.join(&lab.name))?;
+    if let Some(folder) = &args.gradescope {
+        notes.push(write_autograders(checkout, &assignments, folder)?);
+    }
+    Ok(notes.join("\n"))
+}
+
+/// Returns the labs of the plan in its order, and then the other named ones in the order of `list`.
+fn chosen_labs(checkout: &Checkout, args: &ExportArgs, plans: &Plans) -> Result<Vec<Lab>> {
+    let read = |names: &[String]| names.iter().map(|name| checkout.lab(name)).collect::<Result<Vec<Lab>>>();
+    let planned = read(args.plan.as_deref().map_or(Ok(&[][..]), |plan| plans.labs(plan))?)?;
+    let mut named = read(&args.labs)?;
+    named.sort_by_key(|lab| (lab.order, lab.name.clone()));
+    let mut labs: Vec<Lab> = Vec::new();
+    for lab in planned.into_iter().chain(named) {
+        if labs.iter().all(|earlier| earlier.name != lab.name) {
+            labs.push(lab);
         }
     }
-    let wheel = match has_open && args.wheel.is_none() {
-        true => "The open labs need the program: put the address of Synod's wheel into requirements.txt.\n",
-        false => "",
-    };
-    let book = if args.book.is_none() {
-        "Without --book URL, the chapters only name the pages and runs that they link to.\n"
-    } else {
-        ""
-    };
+    Ok(labs)
+}
+
+fn about_repository(out: &Path, labs: &[Lab], options: &Options<'_>) -> String {
     let names: Vec<&str> = labs.iter().map(|lab| lab.name.as_str()).collect();
-    Ok(format!(
-        "{shown}: a template repository with {}.\n\nNext: commit the folder, push it, and make it the starter code of an assignment.\n\
-         {wheel}{book}It has no solution, but Synod's own repository and its releases do. See docs/teaching.md.\n",
+    let mut text = format!(
+        "{}: a template repository with {}.\n\nNext: commit the folder, push it, and give each student a copy.\n",
+        word(out),
         names.join(", ")
-    ))
+    );
+    if options.wheel.is_some() {
+        text += &format!(
+            "Synod's own wheel has all sources and solutions. For a wheel without them, run this in the repository:\n  \
+             maturin build --release --manifest-path {}/Cargo.toml\n",
+            program::FOLDER
+        );
+    }
+    if options.book.is_none() {
+        text += "Without --book URL, the chapters only name the pages and runs that they link to.\n";
+    }
+    text + "It has no solution, but Synod's own repository and its releases do. See docs/teaching.md.\n"
 }
 
-/// Fails unless the list of labs that give away each other's solutions is empty.
-fn refuse(labs: &[&str]) -> Result {
-    if labs.is_empty() {
-        return Ok(());
+fn check_assignments(assignments: &[Assignment<'_>], folder: &Path, out: Option<&Path>) -> Result {
+    if out.is_some_and(|out| resolved(folder).starts_with(resolved(out))) {
+        return Err(Error::Usage(
+            "an autograder has the solution and the secret, so --gradescope must name a folder outside of --out".into(),
+        ));
     }
-    Err(Error::Usage(format!(
-        "nothing was written, because the given code of one lab solves another. Export at most one of these into a repository: {}",
-        labs.join(", ")
-    )))
+    for assignment in assignments {
+        if assignments.len() > 1 && !assignment.parts.is_empty() {
+            return Err(Error::Usage(
+                "--part is for the autograder of one lab; export that lab alone".into(),
+            ));
+        }
+        assignment.lab.only(assignment.parts, true)?;
+        let path = folder.join(assignment.file_name());
+        if path.exists() {
+            return Err(Error::Usage(format!(
+                "{} exists already, and nothing was written; remove it, or give another folder",
+                word(&path)
+            )));
+        }
+    }
+    Ok(())
 }
 
-fn without_hints(project: &Path) -> Result {
-    let path = project.join("README.md");
-    let readme = fs::read_to_string(&path).map_err(Error::at(&path))?;
-    let readme = readme.replace(" and `cargo lab hint DIR`", "");
-    let lines =
-        readme.split_inclusive('\n').filter(|line| !(line.starts_with("$ ") && line.contains("lab hint")));
-    let files =
-        [("README.md".into(), lines.collect()), (NO_HINTS.into(), "This course gives no hints.\n".into())];
-    write_all(project, files.into(), None)
+/// Returns the absolute path without links and `..`, although its last folders may not exist yet.
+fn resolved(path: &Path) -> PathBuf {
+    let mut done = PathBuf::new();
+    for component in path::absolute(path).unwrap_or_else(|_| path.to_owned()).components() {
+        if component == Component::ParentDir {
+            done.pop();
+        } else {
+            done.push(component);
+            done = done.canonicalize().unwrap_or(done);
+        }
+    }
+    done
 }
 
-fn readme(labs: &[Lab], chapters: &Files) -> String {
-    let row = |lab: &Lab| {
-        let test = if lab.is_open { "synod lab status" } else { "cargo test" };
-        format!("| [{0}]({0}/README.md) | {1} | {2} | `{test}` |\n", lab.name, lab.title, lab.takes)
-    };
-    let link = |(path, text): (&String, &String)| {
-        format!("* [{}]({path})\n", text.lines().next().unwrap_or_default().trim_start_matches("# "))
-    };
-    let reading = if chapters.is_empty() {
-        ""
-    } else {
-        "\n## Reading\n\nSome experiments in these chapters need the program `synod`. Its book says how to install it.\n\n"
-    };
-    let mut needs = String::new();
-    if labs.iter().any(|lab| !lab.is_open) {
-        needs += "A lab that `cargo test` tests needs only Rust: install it with `rustup`.\n";
+fn write_autograders(checkout: &Checkout, assignments: &[Assignment<'_>], folder: &Path) -> Result<String> {
+    fs::create_dir_all(folder).map_err(Error::at(folder))?;
+    let mut text = String::new();
+    for assignment in assignments {
+        let path = folder.join(assignment.file_name());
+        fs::write(&path, assignment.autograder(checkout)?).map_err(Error::at(&path))?;
+        let points = assignment.lab.only(assignment.parts, true)?.points();
+        text += &format!("{}: a Gradescope autograder for {points} points.\n", word(&path));
     }
-    if labs.iter().any(|lab| lab.is_open) {
-        needs += "An open lab needs its language, and the program `synod`: run `pip install -r requirements.txt`.\n";
+    text += "\nNext: upload each file to a programming assignment, with Ubuntu 22.04, 2 CPUs with 3 GB, and a timeout of 40 minutes.\n\
+             Keep these files from students: they can have the solution and the secret.\n";
+    if assignments.iter().any(|it| it.secret.is_none()) {
+        text += "Without --secret, an autograder uses only the seeds that students have too.\n";
     }
-    include_str!("../template/export.md")
-        .replace("ROWS\n", &labs.iter().map(row).collect::<String>())
-        .replace("NEEDS\n", &needs)
-        + reading
-        + &chapters.iter().filter(|(path, _)| path.ends_with(".md")).map(link).collect::<String>()
+    if assignments.iter().any(|it| it.lab.is_open) {
+        text += "A submission to an open lab can read the secret and forge its result, so read the code that you give points to.\n";
+    }
+    Ok(text)
 }

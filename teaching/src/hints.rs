@@ -24,8 +24,9 @@ pub(crate) fn program(lab: &Lab, given: &Files, has_hints: bool) -> Files {
     let hints: String = lab.parts.iter().filter(|_| has_hints).map(of_part).collect();
     let given: String =
         given.iter().map(|(path, text)| format!("    ({path:?}, {:#x}),\n", digest(text))).collect();
+    let parts: Vec<&str> = lab.parts.iter().map(|part| part.name.as_str()).collect();
     let data = format!(
-        "const TITLE: &str = {:?};\nconst GIVEN: &[(&str, u64)] = &[\n{given}];\nconst HINTS: &[(&str, [&str; 3])] = &[\n{hints}];\n",
+        "const TITLE: &str = {:?};\nconst PARTS: &[&str] = &{parts:?};\nconst GIVEN: &[(&str, u64)] = &[\n{given}];\nconst HINTS: &[(&str, [&str; 3])] = &[\n{hints}];\n",
         lab.title
     );
     Files::from([

@@ -19,6 +19,7 @@ pub use cut::Bodies;
 mod whole_node;
 mod open;
 mod plant;
+mod giveaways;
 mod manifests;
 mod handout;
 mod hints;
@@ -54,3 +55,5 @@ pub use mutate::{Mutation, mutate};
 
 mod commands;
 pub use commands::LabArgs;
+#[doc(hidden)]
+pub use commands::standalone::{exit_code, standalone};

@@ -2,7 +2,7 @@
 use std::{io, process::ExitCode};
 
 use clap::Parser;
-use synod_teaching::LabArgs;
+use synod_teaching::{LabArgs, exit_code};
 
 /// Start, test and grade the course labs.
 #[derive(Parser)]
@@ -12,13 +12,6 @@ struct Cli {
     args: LabArgs,
 }
 
-/// The exit codes are those of `synod`.
 fn main() -> ExitCode {
-    match Cli::parse().args.run(&mut io::stdout()) {
-        Ok(holds) => ExitCode::from(u8::from(!holds)),
-        Err(error) => {
-            eprintln!("error: {error}");
-            ExitCode::from(if error.is_of_the_machine() { 10 } else { 2 })
-        }
-    }
+    exit_code(Cli::parse().args.run(&mut io::stdout()))
 }

@@ -5,10 +5,10 @@
 use std::hash::Hasher;
 
 use fnv::FnvHasher;
-use synod_teaching_sources::{Library, Origin, Workspace};
+use synod_teaching_sources::{Dependency, Library, Origin, Workspace};
 use toml::{Table, Value};
 
-use crate::{Checkout, Lab, Result, checkout::Files, hints, source, whole_node};
+use crate::{Checkout, Lab, Result, checkout::Files, giveaways::Giveaways, hints, source, whole_node};
 
 /// The folder of a project that has its copy of Synod's library.
 pub(crate) const LIBRARY: &str = "given/synod";
@@ -92,26 +92,92 @@ const HOT: [&str; 6] = [
     "synod-teaching-pointer",
 ];
 
-/// Returns the manifests of a project, and the library that they name unless it comes from `git`. No other project has the same `identity`.
+/// Where a project lies.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Layout<'a> {
+    /// The project is a workspace of its own. With the URL of a repository, it depends on that, and has no copy of the library.
+    Alone { git: Option<&'a str> },
+    /// The project is a folder of an exported repository, which has the workspace and the library.
+    Member,
+}
+
+impl Layout<'_> {
+    /// Returns the name of a lab's package, which must be unique in its workspace.
+    pub(crate) fn package(self, lab: &Lab, name: &str) -> String {
+        match self {
+            Layout::Alone { .. } => name.to_owned(),
+            Layout::Member => format!("{}-{name}", lab.name),
+        }
+    }
+}
+
+/// The needs of some packages, which the workspace around them has to meet.
+#[derive(Debug, Default)]
+pub(crate) struct Needs {
+    /// The folders of the members that no other member depends on.
+    pub(crate) members: Vec<String>,
+    /// The folders that are workspaces of their own, besides the library.
+    pub(crate) excluded: Vec<String>,
+    /// Lines for `[profile.dev.package]`.
+    pub(crate) profiles: String,
+    pub(crate) dependencies: Vec<Dependency>,
+}
+
+impl Needs {
+    pub(crate) fn add(&mut self, other: Needs) {
+        self.members.extend(other.members);
+        self.excluded.extend(other.excluded);
+        self.profiles += &other.profiles;
+        self.dependencies.extend(other.dependencies);
+    }
+
+    /// Returns the crates of Synod that the packages depend on.
+    pub(crate) fn library(&self, checkout: &Checkout) -> Result<Library> {
+        Ok(Library::edited(&Workspace::read(checkout.root())?, &self.dependencies, &blanked(checkout)?)?)
+    }
+
+    /// Returns the tables of the workspace's root manifest.
+    pub(crate) fn workspace(&self, library: Option<&Library>) -> String {
+        // Cargo warns of a profile for a package that the workspace does not have.
+        let hot = HOT.iter().filter(|name| library.is_none_or(|library| library.has_package(name)));
+        let hot: String = hot.map(|name| format!("{name}.opt-level = 1\n")).collect();
+        let excluded: Vec<&str> =
+            [LIBRARY].into_iter().chain(self.excluded.iter().map(String::as_str)).collect();
+        include_str!("../template/workspace.toml")
+            .replace("MEMBERS", &format!("{:?}", self.members))
+            .replace("EXCLUDED", &format!("{excluded:?}"))
+            .replace("HOT\n", &(hot + &self.profiles))
+    }
+}
+
+/// The settings of Cargo at the root of a workspace.
+pub(crate) const CONFIG: &str = include_str!("../template/config.toml");
+
+/// Returns the manifests and the aliases of a project, without its workspace. No other project has the same `identity`.
 pub(crate) fn manifests(
     checkout: &Checkout,
     lab: &Lab,
     given: &[Given],
     identity: u64,
-    git: Option<&str>,
+    layout: Layout<'_>,
     has_program: bool,
-) -> Result<(Files, Option<Library>)> {
+) -> Result<(Files, Needs)> {
+    let named = |name: &str| layout.package(lab, name);
+    let (git, folder, to_workspace) = match layout {
+        Layout::Alone { git } => (git, String::new(), ""),
+        Layout::Member => (None, format!("{}/", lab.name), "../"),
+    };
     let workspace = Workspace::read(checkout.root())?;
     let mut needed = Vec::new();
     // Formats the dependencies of a manifest, and collects those that the library must have. `up` leads from it to the project's root.
     let mut lines = |dependencies: &Table, up: &str| -> Result<String> {
-        let library = format!("{up}{LIBRARY}/");
+        let library = format!("{up}{to_workspace}{LIBRARY}/");
         let line = |(name, own): (&String, &Value)| {
             if let Some(it) = given.iter().find(|it| it.name == *name) {
                 return Ok(format!(
                     "{name} = {{ path = \"{up}{}\", package = \"{}\" }}\n",
                     it.folder,
-                    it.package()
+                    named(&it.package())
                 ));
             }
             let dependency =
@@ -130,6 +196,14 @@ pub(crate) fn manifests(
             "[package]\nname = \"{name}\"\nversion = \"{version}\"\nedition = \"2024\"\npublish = false\n"
         )
     };
+    // A crate keeps its name in every layout, because feedback can name its types.
+    let library = |name: &str| match layout {
+        Layout::Alone { .. } => package(name),
+        Layout::Member => {
+            format!("{}\n[lib]\nname = \"{}\"\n", package(&named(name)), name.replace('-', "_"))
+        }
+    };
+    let judge = |path: &str| format!("judge = {{ path = \"{path}\", package = \"{}\" }}\n", named("judge"));
     let mut files = Files::new();
     for it in given {
         let mut dependencies = it.dependencies.clone();
@@ -140,7 +214,7 @@ pub(crate) fn manifests(
         for feature in features.into_iter().flatten().filter(|it| it.as_str() == Some("alloc")) {
             *feature = "std".into();
         }
-        let package = package(&it.package());
+        let package = library(&it.package());
         let dependencies = lines(&dependencies, "../../")?;
         let lints = "# What only the student's functions use looks unused here.\n[lints.rust]\nwarnings = \"allow\"\n";
         files.insert(
@@ -152,37 +226,51 @@ pub(crate) fn manifests(
         lines(&workspace_dependencies(common(lab, given).chain(JUDGE_DEPENDENCIES)), "../../")?;
     files.insert(
         "given/judge/Cargo.toml".into(),
-        format!("{}\n[dependencies]\n{judge_dependencies}", package("judge")),
+        format!("{}\n[dependencies]\n{judge_dependencies}", library("judge")),
     );
-    let hot =
-        HOT.map(String::from).into_iter().chain(given.iter().map(Given::package)).chain(["judge".into()]);
     // A whole node is written against the given crate alone, which leaves out the library's table of calls.
     let of_student = match lab.whole_node {
         true => workspace_dependencies(given.iter().map(|it| it.name.as_str())),
         false => workspace_dependencies(common(lab, given)),
     };
-    let mut config = include_str!("../template/config.toml").to_owned();
-    let mut members = vec![hints::PROGRAM];
+    let mut aliases = format!(
+        "# `cargo lab hint` and `cargo lab status` are a small program of this project, so they need no Synod on the machine.\n\
+         [alias]\nlab = \"run --quiet --package {} --\"\n",
+        named("cargo-lab")
+    );
+    let mut members = vec![format!("{folder}{}", hints::PROGRAM)];
     if has_program {
         let facade: Table = toml::toml! { synod = { workspace = true, features = ["nodes"] } };
-        let own = format!("judge = {{ path = \"../judge\" }}\nmy-{} = {{ path = \"../..\" }}\n", lab.name);
-        let manifest = format!("{}\n[dependencies]\n{own}{}", package("program"), lines(&facade, "../../")?);
+        let own = format!("{}my-{} = {{ path = \"../..\" }}\n", judge("../judge"), lab.name);
+        let name = named("program");
+        let manifest = format!("{}\n[dependencies]\n{own}{}", package(&name), lines(&facade, "../../")?);
         files.insert(format!("{}/Cargo.toml", whole_node::PROGRAM), manifest);
-        config = config.replace("[alias]\n", "[alias]\nsynod = \"run --package program --\"\n");
-        members.push(whole_node::PROGRAM);
+        aliases += &format!("synod = \"run --package {name} --\"\n");
+        members.push(format!("{folder}{}", whole_node::PROGRAM));
     }
     let manifest = include_str!("../template/manifest.toml")
-        .replace("MEMBERS", &format!("{members:?}"))
         .replace("[package]\n", &package(&format!("my-{}", lab.name)))
         .replace("LAB", &lab.name)
-        .replace("HOT\n", &hot.map(|name| format!("{name}.opt-level = 1\n")).collect::<String>())
         .replace("DEPENDENCIES\n", &lines(&of_student, "")?)
+        .replace("JUDGE\n", &judge("given/judge"))
         .replace("HARNESS\n", &lines(&workspace_dependencies(["synod-teaching-judge", "proc-macro2"]), "")?);
     files.insert("Cargo.toml".into(), manifest);
-    files.insert(format!("{}/Cargo.toml", hints::PROGRAM), package("cargo-lab"));
-    files.insert(".cargo/config.toml".into(), config);
-    let blanked = blanked(checkout)?;
-    Ok((files, git.is_none().then(|| Library::edited(&workspace, &needed, &blanked)).transpose()?))
+    files.insert(format!("{}/Cargo.toml", hints::PROGRAM), package(&named("cargo-lab")));
+    files.insert(".cargo/config.toml".into(), aliases);
+    let mut profiles =
+        format!("my-{} = {{ opt-level = 1, debug = \"line-tables-only\", incremental = true }}\n", lab.name);
+    for name in given.iter().map(Given::package).chain(["judge".into()]) {
+        profiles += &format!("{}.opt-level = 1\n", named(&name));
+    }
+    Ok((files, Needs { members, excluded: Vec::new(), profiles, dependencies: needed }))
+}
+
+/// Returns the files with which a workspace builds as the grader's does: they name the checkout's compiler and versions of crates.
+pub(crate) fn pinned_versions(checkout: &Checkout) -> Result<Files> {
+    ["Cargo.lock", "rust-toolchain.toml"]
+        .into_iter()
+        .map(|name| Ok((name.into(), checkout.read(name)?)))
+        .collect()
 }
 
 /// Returns the files of the library that would give away a lab's solution, without those bodies.
@@ -200,6 +288,7 @@ fn blanked(checkout: &Checkout) -> Result<Files> {
             files.insert(write.file.clone(), source::spliced(&text, vec![(function.body, body)]));
         }
     }
+    Giveaways::read(checkout)?.blank(&mut files)?;
     Ok(files)
 }
 

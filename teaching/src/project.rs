@@ -11,8 +11,9 @@ use crate::{
     Bodies, Checkout, Error, Lab, Result,
     checkout::Files,
     cut::Cut,
+    giveaways::Giveaways,
     handout, hints,
-    manifests::{Given, LIBRARY, digest, manifests},
+    manifests::{CONFIG, Given, LIBRARY, Layout, Needs, digest, manifests, pinned_versions},
     mutate::{listed, mutants_of},
     open::opened,
     plant::plant,
@@ -60,6 +61,7 @@ impl Project {
             plant(&mut reference, bugs, &checkout.read(&bugs.file)?).map_err(|why| lab.wrong(why))?;
         }
         let (cuts, imports) = cut(lab, &given, &mut reference)?;
+        Giveaways::read(checkout)?.blank(&mut reference)?;
         let mut sources = judge(checkout, lab)?;
         for it in &given {
             for (file, text) in &reference {
@@ -151,6 +153,11 @@ impl Project {
         self.cuts.iter().map(|cut| cut.lines().map_err(|why| self.lab.wrong(why))).sum()
     }
 
+    /// Returns the name and the reference's body of each function that was cut out.
+    pub(crate) fn bodies(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.cuts.iter().map(|cut| (cut.write.name(), cut.body.as_str()))
+    }
+
     /// Returns all Rust files but the student's, by their paths in the project.
     pub fn sources(&self) -> &Files {
         &self.sources
@@ -164,12 +171,14 @@ impl Project {
         self.write_with(folder, None)
     }
 
-    /// Writes the project for a grader. It lacks the program of a whole node, so that it shares the build of the library with all labs.
+    /// Writes the project for a grader.
     pub(crate) fn write_for_grading(&self, folder: &Path) -> Result {
-        match &self.whole_node {
-            Some(node) => Project { whole_node: Some(node.without_program()), ..self.clone() }.write(folder),
-            None => self.write(folder),
-        }
+        self.for_grading().write(folder)
+    }
+
+    /// Leaves out the program of a whole node, so that a grader shares the build of the library among all labs.
+    pub(crate) fn for_grading(&self) -> Project {
+        Project { whole_node: self.whole_node.as_ref().map(WholeNode::without_program), ..self.clone() }
     }
 
     /// With the URL of a repository, the project depends on that, and gets no copy of the library.
@@ -177,21 +186,22 @@ impl Project {
         fs::create_dir_all(folder).map_err(Error::at(folder))?;
         let folder = folder.canonicalize().map_err(Error::at(folder))?;
         // A project may be moved away, and another one be started in the same folder.
-        let (files, library) = self.files(&format!("{folder:?}"), git, true)?;
+        let (mut files, needs) = self.files(&format!("{folder:?}"), Layout::Alone { git }, true)?;
+        let library = git.is_none().then(|| needs.library(&self.checkout)).transpose()?;
+        let why = "# Profiles count only at the root of a workspace, so this package is one, wherever its folder lies.";
+        *files.entry("Cargo.toml".into()).or_default() +=
+            &format!("\n{why}\n{}", needs.workspace(library.as_ref()));
+        *files.entry(".cargo/config.toml".into()).or_default() += &format!("\n{CONFIG}");
+        files.extend(pinned_versions(&self.checkout)?);
         write_all(&folder, files, library)
     }
 
-    /// Returns the files of the project, and its library. Projects share builds only if their `origin` is the same.
-    pub(crate) fn files(
-        &self,
-        origin: &str,
-        git: Option<&str>,
-        has_hints: bool,
-    ) -> Result<(Files, Option<Library>)> {
+    /// Returns the files of the project, without its workspace. Projects share builds only if their `origin` is the same.
+    pub(crate) fn files(&self, origin: &str, layout: Layout<'_>, has_hints: bool) -> Result<(Files, Needs)> {
         let identity = digest(&format!("{origin} {has_hints} {:?} {:?}", self.lab.parts, self.sources));
         let program = self.whole_node.as_ref().and_then(|node| node.program.clone());
-        let (mut files, library) =
-            manifests(&self.checkout, &self.lab, &self.given, identity, git, program.is_some())?;
+        let (mut files, needs) =
+            manifests(&self.checkout, &self.lab, &self.given, identity, layout, program.is_some())?;
         files.extend(program.map(|text| (format!("{}/src/main.rs", whole_node::PROGRAM), text)));
         files.extend(hints::program(&self.lab, &self.sources, has_hints));
         files.extend(self.sources.clone());
@@ -199,11 +209,7 @@ impl Project {
         files.insert("README.md".into(), handout::readme(&self.lab, &handout, self.lines()?));
         files.insert(SOLUTION.into(), self.solution(Bodies::Todo)?);
         files.insert(".gitignore".into(), "/target\n/synod-failures\n".into());
-        // With the checkout's compiler and versions of crates, a project builds as the grader's does.
-        for same in ["Cargo.lock", "rust-toolchain.toml"] {
-            files.insert(same.into(), self.checkout.read(same)?);
-        }
-        Ok((files, library))
+        Ok((files, needs))
     }
 }
 

@@ -16,7 +16,7 @@ pub use tree::Tree;
 mod revision;
 pub use revision::Revision;
 mod workspace;
-pub use workspace::{Dependency, Origin, Workspace};
+pub use workspace::{Dependency, Origin, Workspace, line as toml_line};
 mod needed;
 mod compiled;
 mod library;

@@ -94,9 +94,16 @@ impl Library {
         Ok(Library(files))
     }
 
-    /// Says whether the copy has the file with this path in the checkout.
-    pub fn has(&self, path: &str) -> bool {
-        self.0.contains_key(path)
+    /// Says whether the copy has the package of this name.
+    pub fn has_package(&self, name: &str) -> bool {
+        let named = line("name", &name.into());
+        let mut manifests = self.files().filter(|(path, _)| path.ends_with("/Cargo.toml"));
+        manifests.any(|(_, bytes)| String::from_utf8_lossy(bytes).contains(&named))
+    }
+
+    /// Returns the contents of the files, with their paths in the checkout.
+    pub fn files(&self) -> impl Iterator<Item = (&str, &[u8])> {
+        self.0.iter().map(|(path, bytes)| (path.as_str(), bytes.as_slice()))
     }
 
     /// Writes the files that are missing or differ.

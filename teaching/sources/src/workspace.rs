@@ -152,7 +152,7 @@ pub(crate) fn strings(within: &Table, key: &str) -> Vec<String> {
 }
 
 /// Writes `key = value`. The writer of `toml` would be one more crate in every build.
-pub(crate) fn line(key: &str, value: &Value) -> String {
+pub fn line(key: &str, value: &Value) -> String {
     let text = match value {
         Value::Table(table) => {
             let pairs: Vec<String> =

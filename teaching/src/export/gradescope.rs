@@ -1,0 +1,101 @@
+//! An autograder for Gradescope: a zip file with its two scripts, the sources of a grader, and the files that its lab is cut from.
+use std::{collections::BTreeMap, fs};
+
+use super::{archive, program, repository::root_manifest};
+use crate::{
+    Bodies, Checkout, Error, Lab, Project, Result,
+    checkout::{COURSES, Files},
+    giveaways,
+    manifests::{LIBRARY, Layout, pinned_versions},
+    open_labs::{FOLDER as OPEN, Language},
+    project::SOLUTION,
+};
+
+/// Gradescope's images have an older Go than the starter code needs.
+const INSTALL_GO: &str = "\
+if ! command -v go; then
+    curl --silent --show-error --fail --location https://go.dev/dl/go1.23.12.linux-amd64.tar.gz | tar -xz -C /usr/local
+fi
+";
+
+/// The settings of one assignment.
+pub(super) struct Assignment<'a> {
+    pub(super) lab: &'a Lab,
+    /// The words of `--part`.
+    pub(super) parts: &'a [String],
+    pub(super) secret: Option<&'a str>,
+    /// The language of an open lab.
+    pub(super) language: Language,
+}
+
+impl Assignment<'_> {
+    pub(super) fn file_name(&self) -> String {
+        format!("{}.zip", [std::slice::from_ref(&self.lab.name), self.parts].concat().join("-"))
+    }
+
+    /// Returns the bytes of the zip file.
+    pub(super) fn autograder(&self, checkout: &Checkout) -> Result<Vec<u8>> {
+        let (mut texts, needs) = program::package(checkout, self.lab.is_open)?;
+        let library = needs.library(checkout)?;
+        texts.insert("Cargo.toml".into(), root_manifest(&needs, &library, &[]));
+        texts.extend(pinned_versions(checkout)?);
+        texts.extend(self.scripts(checkout)?);
+        texts.extend(self.secret.map(|secret| ("secret".into(), secret.into())));
+        let mut files: BTreeMap<String, Vec<u8>> =
+            library.files().map(|(path, bytes)| (format!("{LIBRARY}/{path}"), bytes.into())).collect();
+        if self.lab.is_open {
+            // A submission to an open lab can read the autograder, so that has no solution.
+            texts.extend(program::open_lab(checkout, self.lab, false)?);
+        } else {
+            let project = Project::cut(checkout, self.lab)?.for_grading();
+            texts.insert(format!("example/{SOLUTION}"), project.solution(Bodies::Reference)?);
+            for path in inputs(checkout, &project)? {
+                let original = checkout.root().join(&path);
+                files.insert(
+                    format!("{}/{path}", program::LABS),
+                    fs::read(&original).map_err(Error::at(&original))?,
+                );
+            }
+        }
+        files.extend(texts.into_iter().map(|(path, text)| (path, text.into())));
+        archive::zipped(&files).map_err(Error::at(self.file_name()))
+    }
+
+    fn scripts(&self, checkout: &Checkout) -> Result<Files> {
+        // `Lab::only` has found each word in the name of a part, so the shell can read no word as code.
+        let parts: String = self.parts.iter().map(|word| format!(" --part '{word}'")).collect();
+        let common = include_str!("../../template/gradescope/common.sh")
+            .replace("RUST_VERSION", &checkout.rust_version()?)
+            .replace("ARGUMENTS", &format!("--lab {}{parts}", self.lab.name));
+        // The starter code of an open lab loses points, and the solution of another lab must not.
+        let (example, exit_code) = match self.lab.is_open {
+            true => (format!("{}/{OPEN}/empty/{:?}", program::LABS, self.language).to_lowercase(), "1"),
+            false => ("example".into(), "0"),
+        };
+        let needs_go = self.lab.is_open && self.language == Language::Go;
+        let setup = include_str!("../../template/gradescope/setup.sh")
+            .replace("INSTALL_GO\n", if needs_go { INSTALL_GO } else { "" })
+            .replace("EXAMPLE", &example)
+            .replace("EXPECTED", exit_code);
+        let run = include_str!("../../template/gradescope/run_autograder").to_owned();
+        let scripts = [("common.sh", common), ("setup.sh", setup), ("run_autograder", run)];
+        // Git may have checked the templates out with the line ends of Windows.
+        Ok(scripts.map(|(name, text)| (name.into(), text.replace("\r\n", "\n"))).into())
+    }
+}
+
+/// Returns the paths of the checkout's files that a project is made from.
+fn inputs(checkout: &Checkout, project: &Project) -> Result<Vec<String>> {
+    let lab = &project.lab;
+    let (_, needs) = project.files("", Layout::Alone { git: None }, false)?;
+    let mut paths: Vec<String> = needs.library(checkout)?.files().map(|(path, _)| path.to_owned()).collect();
+    paths.extend(["Cargo.toml".into(), giveaways::FILE.into()]);
+    paths.extend(pinned_versions(checkout)?.into_keys());
+    paths.extend(checkout.files(&format!("{COURSES}/{}", lab.name), &|_| true)?.into_keys());
+    for folder in &lab.crates {
+        paths.push(format!("{folder}/Cargo.toml"));
+        paths.extend(checkout.sources(&format!("{folder}/src"))?.into_keys());
+    }
+    paths.extend(lab.borrows.iter().chain(lab.plant.iter().map(|plant| &plant.file)).cloned());
+    Ok(paths)
+}
