@@ -99,3 +99,68 @@ fn inputs(checkout: &Checkout, project: &Project) -> Result<Vec<String>> {
     paths.extend(lab.borrows.iter().chain(lab.plant.iter().map(|plant| &plant.file)).cloned());
     Ok(paths)
 }
+
+#[cfg(all(test, unix))]
+mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
+    use synod_tests_child::Program;
+
+    use super::*;
+    use crate::project::write_all;
+
+    #[test]
+    fn only_a_finished_grading_leaves_results() {
+        let checkout = Checkout::open(None).unwrap();
+        let lab = &checkout.lab("ping").unwrap();
+        let assignment =
+            Assignment { lab, parts: &["pong".into()], secret: None, language: Language::Python };
+        let temporary = tempfile::tempdir().unwrap();
+        let root = temporary.path();
+        write_all(&root.join("source"), assignment.scripts(&checkout).unwrap(), None).unwrap();
+        for (grader, expected) in [
+            ("echo \"$SYNOD_SECRET: $4 $5 $6 $7\"; exit 1", Some("a b: --lab ping --part pong\n")),
+            ("echo half; exit 10", None),
+            ("exit 1", None),
+            ("echo 'without a verdict (signal: 9 (SIGKILL))'; exit 1", None),
+        ] {
+            let program = "build/grader/debug/synod";
+            let files = [
+                (program, &*format!("#!/bin/sh\n{grader}\n")),
+                ("source/secret", "a b"),
+                ("results/stdout", ""),
+            ]
+            .map(|(path, text)| (path.to_owned(), text.to_owned()));
+            write_all(root, files.into(), None).unwrap();
+            fs::set_permissions(root.join(program), fs::Permissions::from_mode(0o700)).unwrap();
+            let ended =
+                Program::new("bash").arg(root.join("source/run_autograder")).env("AUTOGRADER", root).output();
+            let results = fs::read_to_string(root.join("results/results.json")).ok();
+            assert_eq!(
+                (ended.status.success(), results.as_deref()),
+                (expected.is_some(), expected),
+                "{grader}"
+            );
+        }
+    }
+
+    #[test]
+    #[ignore = "slow"]
+    fn an_autograder_has_all_that_its_lab_is_cut_from() {
+        let checkout = Checkout::open(None).unwrap();
+        // The first lab has planted bugs and borrowed files, and the second one a crate with blanked functions.
+        for name in ["raft-spec", "overload"] {
+            let cut = |checkout: &Checkout| Project::cut(checkout, &checkout.lab(name).unwrap()).unwrap();
+            let project = cut(&checkout);
+            let temporary = tempfile::tempdir().unwrap();
+            for path in inputs(&checkout, &project).unwrap() {
+                let copy = temporary.path().join(&path);
+                fs::create_dir_all(copy.parent().unwrap()).unwrap();
+                fs::copy(checkout.root().join(path), copy).unwrap();
+            }
+            let again = cut(&Checkout::exported(temporary.path().into()));
+            assert!(again.sources() == project.sources(), "{name}");
+            again.write(&temporary.path().join("project")).unwrap();
+        }
+    }
+}

@@ -115,3 +115,28 @@ fn piece(lab: &Lab, name: &str, text: &str, given: &BTreeSet<&str>) -> Piece {
     let lines = long_lines(text).filter(|line| !given.contains(line)).map(String::from).collect();
     Piece { lab: lab.name.clone(), name: name.to_owned(), lines }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{export::Options, open_labs::Language};
+
+    #[test]
+    fn a_solution_is_found_in_any_file_and_in_any_spelling() {
+        let checkout = Checkout::open(None).unwrap();
+        let labs = ["ping", "open-broadcast"].map(|name| checkout.lab(name).unwrap());
+        let options = Options { has_hints: true, language: Language::Python, wheel: None, book: None };
+        let mut repository = Repository::new(&checkout, &labs, &options).unwrap();
+        let giveaways = Giveaways::read(&checkout).unwrap();
+        check_files(&checkout, &repository, &giveaways).unwrap();
+        for (copy, lab) in [
+            (checkout.read("teaching/courses/ping/reference/lib.rs").unwrap(), "ping"),
+            (repository.projects[0].solution(Bodies::Reference).unwrap(), "ping"),
+            (checkout.read("teaching/open/open-broadcast/go/main.go").unwrap(), "open-broadcast"),
+        ] {
+            repository.files.insert("a.md".into(), copy.replace('\n', "\n  "));
+            let why = check_files(&checkout, &repository, &giveaways).unwrap_err().to_string();
+            assert!(why.contains("a.md would give away") && why.contains(&format!("of {lab}.")), "{why}");
+        }
+    }
+}

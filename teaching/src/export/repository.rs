@@ -5,7 +5,10 @@ use std::path::Path;
 
 use synod_teaching_sources::Library;
 
-use super::{Options, github, program, weeks};
+use super::{
+    Options, github, program,
+    weeks::{self, GUIDE},
+};
 use crate::{
     Checkout, Lab, Project, Result,
     checkout::Files,
@@ -22,7 +25,7 @@ pub(super) struct Repository {
     pub(super) projects: Vec<Project>,
     pub(super) library: Library,
     /// All files but the library, and the starter code of the open labs.
-    files: Files,
+    pub(super) files: Files,
 }
 
 impl Repository {
@@ -52,6 +55,7 @@ impl Repository {
             needs.excluded.push(lab.name.clone());
         }
         if labs.iter().any(|lab| lab.is_open) {
+            files.insert(GUIDE.into(), weeks::guide(checkout, options.book)?);
             let (own, own_needs) = program::package(checkout, true)?;
             files.extend(own);
             needs.add(own_needs);
@@ -122,6 +126,7 @@ fn alias(language: Language) -> String {
 fn without_checkout(readme: &str, command: &str) -> String {
     let own = readme.split("\nIf `synod` is not installed").next().unwrap_or(readme);
     own.replace("synod lab ", &format!("{command} "))
+        .replace(" in Synod's sources (`share/synod` of a release)", " in this repository")
 }
 
 fn readme(labs: &[Lab], chapters: &Files, options: &Options<'_>) -> String {

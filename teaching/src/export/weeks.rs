@@ -1,7 +1,10 @@
-//! The chapters of the course that an exported repository gets.
+//! The chapters of the course, and the other pages, that an exported repository gets.
 use crate::{Checkout, Lab, Result, checkout::Files};
 
 const FOLDER: &str = "docs/course";
+
+/// This page describes the library of the open labs.
+pub(super) const GUIDE: &str = "docs/stepped-mode.md";
 
 /// Returns the chapters that lead to these labs. Only a chapter's name begins with a digit, so neither the page of answers nor a
 /// lesson file is among them.
@@ -27,6 +30,13 @@ pub(super) fn chapters(checkout: &Checkout, labs: &[Lab], book: Option<&str>) ->
         }
     }
     Ok(files)
+}
+
+/// Returns the page [`GUIDE`]. Its links begin in the folder above that of the chapters.
+pub(super) fn guide(checkout: &Checkout, book: Option<&str>) -> Result<String> {
+    let text =
+        checkout.read(GUIDE)?.replace("](", "](../").replace("](../#", "](#").replace("](../http", "](http");
+    Ok(relinked(&text, &[], book))
 }
 
 /// Leaves out the listings of source code, because a chapter's handlers are what its lab asks the student to write.

@@ -1,10 +1,14 @@
 //! These tests check the files of an exported repository. `grading` builds one.
 //!
 //! `lab(dir, arguments)` runs `cargo lab`, and returns its exit code, stdout and stderr.
-use std::{collections::BTreeMap, fs, path::Path};
+use std::{
+    collections::{BTreeMap, HashSet},
+    fs,
+    path::Path,
+};
 
 use insta::assert_snapshot;
-use synod_teaching::Checkout;
+use synod_teaching::{Bodies, Checkout, Lab, Project};
 use synod_tests_child::labelled;
 
 use crate::{folder, lab};
@@ -25,12 +29,133 @@ fn files(root: &Path) -> BTreeMap<String, String> {
     files
 }
 
+fn read(path: &str) -> String {
+    fs::read_to_string(Checkout::open(None).unwrap().root().join(path)).unwrap().replace("\r\n", "\n")
+}
+
+fn plans() -> BTreeMap<String, Vec<String>> {
+    read("teaching/plans.toml").parse::<toml::Table>().unwrap()["plans"].clone().try_into().unwrap()
+}
+
+/// Returns the words in backticks in the rows of a page's table that begins with this heading.
+fn table(page: &str, heading: &str) -> Vec<Vec<String>> {
+    let page = read(page);
+    let rows = page.lines().skip_while(|line| !line.starts_with(heading)).skip(2);
+    let words = |row: &str| row.split('`').skip(1).step_by(2).map(String::from).collect();
+    rows.take_while(|line| line.starts_with('|')).map(words).collect()
+}
+
+#[test]
+fn the_manual_and_the_help_list_the_plans_as_they_are() {
+    let rows = table("docs/teaching.md", "| plan |");
+    assert_eq!(
+        rows.iter().map(|row| (row[0].clone(), row[1..].to_vec())).collect::<BTreeMap<_, _>>(),
+        plans()
+    );
+    let help = lab(&folder("export-help"), "export --help").1;
+    assert!(plans().keys().all(|plan| help.contains(plan)) && !help.contains("Classroom"), "{help}");
+}
+
+#[test]
+fn the_plan_of_thirteen_weeks_has_the_labs_of_the_course() {
+    let mut weekly = table("docs/course/README.md", "| week |").concat();
+    weekly.dedup();
+    assert_eq!(weekly, plans()["thirteen-weeks"]);
+}
+
+/// Returns the body of each function of this name in a text that rustfmt has laid out.
+fn bodies<'a>(text: &'a str, name: &str) -> Vec<&'a str> {
+    let starts = text
+        .match_indices(&format!("fn {name}"))
+        .map(|(at, found)| (at, at + found.len()))
+        .collect::<Vec<_>>();
+    let body = |(at, end): (usize, usize)| {
+        let line = text[..at].rsplit('\n').next()?;
+        let closing = format!("\n{}}}", &line[..line.len() - line.trim_start().len()]);
+        let (signature, rest) = text[end..].split_once("{\n")?;
+        (signature.starts_with(['(', '<']) && !signature.contains(';'))
+            .then_some(rest.split(&closing).next()?)
+    };
+    starts.into_iter().filter_map(body).collect()
+}
+
+/// Exports a plan, and checks that it is one workspace, in which each function of the solutions lacks a line.
+fn check_plan(plan: &str) {
+    let dir = folder(&format!("export-{plan}"));
+    let (code, _, error) = lab(&dir, &format!("export --plan {plan} -o ."));
+    assert_eq!(code, Some(0), "{error}");
+    let exported = files(&dir);
+    for once in ["Cargo.lock", "rust-toolchain.toml", "simulator/src/lib.rs"] {
+        assert_eq!(exported.keys().filter(|path| path.ends_with(once)).count(), 1, "{once}");
+    }
+    let manifests = exported.iter().filter(|(path, _)| path.ends_with("/Cargo.toml"));
+    let names: Vec<_> =
+        manifests.map(|(_, text)| text.lines().find(|line| line.starts_with("name = ")).unwrap()).collect();
+    assert_eq!(names.iter().collect::<HashSet<_>>().len(), names.len(), "two packages have one name");
+    let mut workflows = exported.iter().filter(|(path, _)| path.starts_with(".github/"));
+    assert!(workflows.all(|(_, text)| !text.to_lowercase().contains("classroom")));
+
+    let given: HashSet<&str> = exported.values().flat_map(|text| text.lines().map(str::trim)).collect();
+    let checkout = Checkout::open(None).unwrap();
+    for name in &plans()[plan] {
+        assert!(exported[".github/workflows/points.yml"].contains(&format!("points {name} cargo\n")));
+        let description: toml::Table = read(&format!("teaching/courses/{name}/lab.toml")).parse().unwrap();
+        let Some(writes) = description.get("write") else {
+            let project = Project::cut(&checkout, &checkout.lab(name).unwrap()).unwrap();
+            let solution = project.solution(Bodies::Reference).unwrap();
+            let long: Vec<&str> = solution.lines().map(str::trim).filter(|line| line.len() > 40).collect();
+            let found = long.iter().filter(|line| given.contains(**line)).count();
+            assert!(4 * found < long.len(), "{name}: {found} of {} lines are given", long.len());
+            continue;
+        };
+        for write in writes.as_array().unwrap() {
+            let [file, function] = ["file", "function"].map(|key| write[key].as_str().unwrap());
+            // An edit of the lab may be what makes the function.
+            let edits = description.get("edit").and_then(toml::Value::as_array).into_iter().flatten();
+            let text =
+                edits.filter(|edit| edit["file"].as_str() == Some(file)).fold(read(file), |text, edit| {
+                    text.replace(edit["replace"].as_str().unwrap(), edit["by"].as_str().unwrap())
+                });
+            let is_missing = |line: &str| !line.starts_with("//") && !given.contains(line);
+            let is_withheld =
+                bodies(&text, function).iter().any(|body| body.lines().map(str::trim).any(is_missing));
+            assert!(is_withheld, "{name}: the repository has every line of `{function}`");
+        }
+    }
+}
+
+#[test]
+fn the_short_plans_export_without_their_solutions() {
+    plans().keys().filter(|plan| *plan != "thirteen-weeks").for_each(|plan| check_plan(plan));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_plan_of_thirteen_weeks_exports_without_its_solutions() {
+    check_plan("thirteen-weeks");
+}
+
+#[test]
+#[ignore = "slow"]
+fn more_labs_add_few_files() {
+    let dir = folder("export-one-library");
+    let [one, three] = ["ping -o one", "ping clocks swim -o three"].map(|line| {
+        assert_eq!(lab(&dir, &format!("export {line}")).0, Some(0));
+        files(&dir.join(line.rsplit(' ').next().unwrap())).len()
+    });
+    assert!(2 * three < 3 * one, "one lab has {one} files, and three have {three}");
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_repository_has_no_solution_no_answer_no_path_and_hints_only_if_wanted() {
     let dir = folder("export");
     let checkout = Checkout::open(None).unwrap();
-    for line in ["-o a --no-hints", "-o b --no-hints", "-o hints --book https://example.org/"] {
+    for line in [
+        "-o a --no-hints",
+        "-o b --no-hints",
+        "-o hints --book https://example.org/ --wheel https://example.org/a.whl",
+    ] {
         let (code, _, error) = lab(&dir, &format!("export paxos open-raft clocks paxos {line}"));
         assert_eq!(code, Some(0), "{error}");
     }
@@ -63,20 +188,55 @@ fn a_repository_has_no_solution_no_answer_no_path_and_hints_only_if_wanted() {
     let container: serde_json::Value =
         serde_json::from_str(&plain[".devcontainer/devcontainer.json"]).unwrap();
     assert_eq!(container["features"].as_object().unwrap().len(), 2, "Rust and Python");
-    let scores = plain[".github/workflows/classroom.yml"]
-        .lines()
-        .filter_map(|it| it.trim().strip_prefix("max-score: "));
-    assert_eq!(scores.map(|score| score.parse::<u32>().unwrap()).sum::<u32>(), 300);
+    for (files, program) in [(&plain, "cargo"), (&with_hints, "synod")] {
+        assert!(files[".github/workflows/points.yml"].contains(&format!("points open-raft {program}\n")));
+        let readme = &files["open-raft/README.md"];
+        assert!(
+            readme.contains(&format!("$ {program} lab status")) && !readme.contains("checkout"),
+            "{readme}"
+        );
+        assert_eq!(files.contains_key("requirements.txt"), program == "synod");
+    }
+    // The program of the open labs reads this description as it reads the original.
+    let described = |files: &BTreeMap<String, String>| {
+        Lab::parse("open-raft", &files["given/labs/teaching/open/open-raft/lab.toml"]).unwrap()
+    };
+    let original = checkout.lab("open-raft").unwrap();
+    assert_eq!(format!("{:?}", described(&with_hints).parts), format!("{:?}", original.parts));
+    assert!(described(&with_hints).mistakes.is_empty() && !original.mistakes.is_empty());
+    assert_ne!(described(&plain).parts[0].hints, original.parts[0].hints);
 }
 
 #[test]
 fn a_refused_export_writes_nothing() {
     let dir = folder("export-refused");
     let mut errors = Vec::new();
-    for line in ["raft-election raft-log", "ping pong", "ping --language go", "open-raft --wheel synod.whl"] {
+    for line in [
+        "raft-election raft-log",
+        "raft-tests raft-spec",
+        "--plan four-weeks raft-log",
+        "open-raft raft-election",
+        "--plan week",
+        "pong",
+        "ping --language go",
+        "open-raft --wheel synod.whl",
+        "ping --gradescope a/../out/staff",
+        "ping swim --gradescope staff --part pong",
+        "ping --gradescope staff --part pang",
+    ] {
         let (code, _, error) = lab(&dir, &format!("export {line} -o out"));
-        assert!(code == Some(2) && !dir.join("out").exists(), "{line}: {error}");
-        errors.push(labelled(&error, "error:"));
+        assert!(code == Some(2) && fs::read_dir(&dir).unwrap().count() == 0, "{line}: {error}");
+        // The lists of all labs and parts change with each new one.
+        errors.push(
+            labelled(&error, "error:")
+                .split("; the labs are")
+                .next()
+                .unwrap()
+                .split("; the parts are")
+                .next()
+                .unwrap()
+                .to_owned(),
+        );
     }
     assert_snapshot!(errors.join("\n"), @r#"
     error: nothing was written, because the given code of one lab solves another. Export at most one of these into a repository: raft-election, raft-log

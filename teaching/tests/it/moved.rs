@@ -60,9 +60,11 @@ fn a_moved_project_gives_the_same_hints_by_itself() {
     for line in ["hint", "hint --level=3", "hint it_survives_faults --level 2"] {
         assert_eq!(own(line), lab(&project, line), "{line}");
     }
-    for (line, why) in
-        [("hint --level 4", "the levels are 1, 2 and 3"), ("hint nothing", "its parts are a_ping")]
-    {
+    for (line, why) in [
+        ("hint --level 4", "the levels are 1, 2 and 3"),
+        ("hint nothing", "its parts are a_ping"),
+        ("status --part nothing", "the parts are a_ping"),
+    ] {
         let (code, _, error) = own(line);
         assert!(code == Some(2) && error.contains(why), "{line}: {error}");
     }

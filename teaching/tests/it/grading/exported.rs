@@ -18,24 +18,41 @@ use crate::{folder, lab, run_to_end};
 #[test]
 #[ignore = "slow"]
 fn a_moved_repository_reports_its_points_and_is_graded_in_any_encoding() {
-    let dir = folder("classroom");
+    let dir = folder("exported");
     assert_eq!(lab(&dir, "export ping overload --no-hints -o template").0, Some(0));
     fs::rename(dir.join("template"), dir.join("ada")).unwrap();
     // Only the sweep has four calls at one server, so this costs the last part.
     let text = format!("// Größe\n{}", solution("assert!(server.waiting.len() < 4);"));
     let utf16: Vec<u8> = format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect();
     fs::write(dir.join("ada/ping/src/solution.rs"), utf16).unwrap();
-    assert!(grade(&dir, "ada --lab ping").contains("\"points\": 75,"));
+    let graded = grade(&dir, "ada --lab ping");
+    assert!(graded.contains("\"points\": 75,") && !graded.contains("differs"), "{graded}");
     assert!(grade(&dir, "ada --lab overload").contains("not yet implemented"));
 
-    let workflow = fs::read_to_string(dir.join("ada/.github/workflows/classroom.yml")).unwrap();
-    let values = |key: &'static str| workflow.lines().filter_map(move |line| line.trim().strip_prefix(key));
-    let test = values("run: ").find(|line| line.contains("ping")).unwrap();
-    let (_, printed, error) = run_to_end(in_project(&mut Program::shell(test), &dir.join("ada/ping")));
-    let passes =
-        |command: &str| Program::shell(command).current_dir(dir.join("ada")).output().status.success();
-    let passed = values("command: ").zip(values("max-score: ")).filter(|(command, _)| passes(command));
-    assert_eq!(passed.map(|(_, points)| points.parse::<u32>().unwrap()).sum::<u32>(), 75, "{printed}{error}");
+    let workflow = fs::read_to_string(dir.join("ada/.github/workflows/points.yml")).unwrap();
+    let script = workflow.rsplit("run: |\n").next().unwrap().replace("points overload cargo", "");
+    let mut step = Program::new("bash");
+    step.args(["-e", "-c", &script]).env("RUNNER_TEMP", &dir).env("GITHUB_STEP_SUMMARY", dir.join("summary"));
+    let (code, printed, error) = run_to_end(in_project(&mut step, &dir.join("ada")));
+    let summary = fs::read_to_string(dir.join("summary")).unwrap();
+    assert!(code == Some(0) && summary.contains("\n75 of 100 points\n"), "{printed}{error}");
+    assert!(summary.starts_with("## ping\n") && summary.contains("✗ it_survives_faults"), "{summary}");
+}
+
+/// This needs `unzip`, and builds a grader and a lab from nothing.
+#[test]
+#[cfg(feature = "grading-tests")]
+fn an_autograder_grades_a_repository() {
+    let dir = folder("gradescope");
+    assert_eq!(lab(&dir, "export ping -o submission --gradescope staff --secret word").0, Some(0));
+    fs::write(dir.join("submission/ping/src/solution.rs"), solution("assert!(server.waiting.len() < 4);"))
+        .unwrap();
+    let script =
+        "mkdir results && unzip -q staff/ping.zip -d source && bash source/setup.sh && source/run_autograder";
+    let (code, _, error) = run_to_end(Program::shell(script).current_dir(&dir).env("AUTOGRADER", &dir));
+    assert_eq!(code, Some(0), "{error}");
+    let results = fs::read_to_string(dir.join("results/results.json")).unwrap();
+    assert_eq!(serde_json::from_str::<serde_json::Value>(&results).unwrap()["score"], 75, "{results}");
 }
 
 #[test]
