@@ -95,7 +95,9 @@ fn check_plan(plan: &str) {
     let mut workflows = exported.iter().filter(|(path, _)| path.starts_with(".github/"));
     assert!(workflows.all(|(_, text)| !text.to_lowercase().contains("classroom")));
 
-    let given: HashSet<&str> = exported.values().flat_map(|text| text.lines().map(str::trim)).collect();
+    let all_lines = exported.values().flat_map(|text| text.lines().map(str::trim));
+    let all_lines: Vec<&str> = all_lines.filter(|line| !line.starts_with("//")).collect();
+    let given: HashSet<&str> = all_lines.iter().copied().collect();
     let checkout = Checkout::open(None).unwrap();
     for name in &plans()[plan] {
         assert!(exported[".github/workflows/points.yml"].contains(&format!("points {name} cargo\n")));
@@ -116,9 +118,14 @@ fn check_plan(plan: &str) {
                 edits.filter(|edit| edit["file"].as_str() == Some(file)).fold(read(file), |text, edit| {
                     text.replace(edit["replace"].as_str().unwrap(), edit["by"].as_str().unwrap())
                 });
-            let is_missing = |line: &str| !line.starts_with("//") && !given.contains(line);
-            let is_withheld =
-                bodies(&text, function).iter().any(|body| body.lines().map(str::trim).any(is_missing));
+            let is_withheld = bodies(&text, function).iter().any(|body| {
+                let lines: Vec<&str> =
+                    body.lines().map(str::trim).filter(|line| !line.starts_with("//")).collect();
+                // Short lines also occur in other code, so a body that has no others counts only as a whole.
+                let is_plain = lines.iter().all(|line| line.len() < 30);
+                lines.iter().any(|line| !given.contains(line))
+                    || (is_plain && !all_lines.windows(lines.len()).any(|window| window == lines))
+            });
             assert!(is_withheld, "{name}: the repository has every line of `{function}`");
         }
     }
@@ -239,10 +246,17 @@ fn a_refused_export_writes_nothing() {
         );
     }
     assert_snapshot!(errors.join("\n"), @r#"
-    error: nothing was written, because the given code of one lab solves another. Export at most one of these into a repository: raft-election, raft-log
-    error: there is no lab "pong"; the labs are bracha, chain-replication, clocks, commit-wait, crdt, exactly-once, linearizability, mapreduce, overload, paxos, ping, raft-election, raft-log, raft-snapshots, raft-spec, raft-tests, swim, two-phase-commit, open-broadcast, open-raft, open-shards
+    error: nothing was written, because the given code of raft-election solves raft-log. Leave one of them out, or take the lab raft-project, in which students write all of Raft, or a --plan: four-weeks, thirteen-weeks, weekend
+    error: nothing was written, because the given code of raft-tests solves raft-spec. Leave one of them out, or take the lab raft-project, in which students write all of Raft, or a --plan: four-weeks, thirteen-weeks, weekend
+    error: nothing was written, because the given code of raft-log solves raft-project. Leave one of them out, or take a --plan: four-weeks, thirteen-weeks, weekend
+    error: nothing was written, because the given code of raft-election solves open-raft. Leave one of them out, or take a --plan: four-weeks, thirteen-weeks, weekend
+    error: there is no plan "week"; the plans are four-weeks, thirteen-weeks, weekend
+    error: there is no lab "pong"
     error: these labs are written in Rust; the labs named open-… take other languages
     error: invalid value 'synod.whl' for '--wheel <URL>': give an https:// address that a student's machine can reach
+    error: an autograder has the solution and the secret, so --gradescope must name a folder outside of --out
+    error: --part is for the autograder of one lab; export that lab alone
+    error: --part: no part of ping has "pang" in its name
     "#);
 }
 
