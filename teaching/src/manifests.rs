@@ -92,7 +92,7 @@ const HOT: [&str; 6] = [
     "synod-teaching-pointer",
 ];
 
-/// Where a project lies.
+/// The place of a project: alone, or among others.
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Layout<'a> {
     /// The project is a workspace of its own. With the URL of a repository, it depends on that, and has no copy of the library.
