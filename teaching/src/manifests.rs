@@ -103,7 +103,7 @@ pub(crate) enum Layout<'a> {
 
 impl Layout<'_> {
     /// Returns the name of a lab's package, which must be unique in its workspace.
-    pub(crate) fn package(self, lab: &Lab, name: &str) -> String {
+    fn package(self, lab: &Lab, name: &str) -> String {
         match self {
             Layout::Alone { .. } => name.to_owned(),
             Layout::Member => format!("{}-{name}", lab.name),

@@ -3,8 +3,8 @@
 //! In an *open* lab the student writes a whole node, in Python, Go or Rust.
 use serde_json::json;
 
-use super::{Options, program};
-use crate::{Checkout, Lab, Result, checkout::Files, manifests::Layout, open_labs::Language};
+use super::Options;
+use crate::{Checkout, Lab, Result, checkout::Files, open_labs::Language};
 
 pub(super) fn files(checkout: &Checkout, labs: &[Lab], options: &Options<'_>) -> Result<Files> {
     let mut files = Files::from([
@@ -64,12 +64,7 @@ fn workflow(labs: &[Lab], options: &Options<'_>) -> String {
         setup += "      - run: pip install -r requirements.txt\n        continue-on-error: true\n";
     }
     if options.needs_rust(labs) {
-        let judges = labs.iter().filter(|lab| !lab.is_open).map(|lab| Layout::Member.package(lab, "judge"));
-        let packages = judges.chain((has_open && options.wheel.is_none()).then(|| program::PACKAGE.into()));
-        // One command for all packages would join their features, and build what no test uses.
-        let builds: String =
-            packages.map(|name| format!("          cargo build --package {name}\n")).collect();
-        setup += &include_str!("../../template/points_rust.yml").replace("PACKAGES\n", &builds);
+        setup += include_str!("../../template/points_rust.yml");
     }
     let test = |lab: &Lab| {
         format!("          points {} {}\n", lab.name, options.command(lab).trim_end_matches(" lab"))
