@@ -2,15 +2,26 @@
 //!
 //! The judge reads a line with the first seed from stdin, so that no submission sees a secret seed. For a student, a second line names a
 //! folder: then a failure is shrunk, and its files are kept there. The judge prints the feedback as a JSON string, or null if the part holds.
+//! A remark that costs no points is a line on stderr: `note: ` and a JSON string.
 #![doc(hidden)]
+
+// These modules have the parts of each lab.
 mod broadcast;
-mod cluster;
-mod late_timers;
 mod raft;
-mod schedules;
 mod shards;
+
+// These modules run a plan of requests and faults.
 mod store;
 mod trial;
+mod endless;
+mod diagram;
+
+// These modules play fault schedules.
+mod schedules;
+mod player;
+mod cluster;
+mod late_timers;
+mod lives;
 
 use std::{ffi::OsString, io, process, thread, time::Duration};
 
@@ -28,7 +39,14 @@ pub fn judge(words: Vec<OsString>) -> Result<(), String> {
     let [lab, part] = [(); 2].map(|()| words.next().unwrap_or_default().to_string_lossy().into_owned());
     let mut lines = io::stdin().lines().map_while(Result::ok);
     let first_seed = lines.next().and_then(|line| line.parse().ok()).unwrap_or(0);
-    let trial = Trial { command: words.collect(), first_seed, folder: lines.next().map(Into::into) };
+    let folder = lines.next().map(Into::into);
+    let trial = Trial {
+        part: part.clone(),
+        command: words.collect(),
+        first_seed,
+        folder,
+        has_shown_exchange: false.into(),
+    };
     let parts = match &*lab {
         "open-broadcast" => broadcast::PARTS,
         "open-raft" => raft::PARTS,

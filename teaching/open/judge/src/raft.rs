@@ -7,18 +7,19 @@
 //! and the free function `play` runs scripted schedules for classic Raft bugs.
 use std::time::Duration;
 
-use synod_lab_maelstrom::{Nemesis, Plan};
+use synod_lab_maelstrom::{Fault, Nemesis, Plan};
 
 use crate::{
-    schedules::{COMMITS, ELECTIONS, REQUESTS, play},
+    player::play,
+    schedules::{COMMITS, ELECTIONS, REQUESTS},
     store::Store,
-    trial::{Parts, Result, Trial, at_most, kill, served, traffic, with_faults, with_late_copies},
+    trial::{Parts, Result, Trial, at_most, during, kill, served, traffic, with_faults, with_late_copies},
 };
 
 pub(crate) const PARTS: Parts = &[
     ("serves", |trial| run_with_faults(trial, &[], 1)),
     ("a_majority_is_enough", a_majority_is_enough),
-    ("partitions", |trial| run_with_faults(trial, &[Nemesis::Partition, Nemesis::OneWay], 3)),
+    ("partitions", partitions),
     ("crashes", crashes),
     ("bad_links", bad_links),
     ("safe_elections", |trial| play(trial, ELECTIONS, None)),
@@ -51,13 +52,33 @@ fn a_majority_is_enough(trial: &Trial) -> Result {
     })
 }
 
+/// Takes each of three nodes out in turn. A single server is linearizable under any fault, and must not get the points for tolerating it.
+fn serves_without_each_node(trial: &Trial, fault: fn(Vec<usize>) -> Fault, state: &str) -> Result {
+    let rounds = [(0, 2..8), (1, 9..15), (2, 16..22)];
+    let test = trial.test(Store::with(3, 0), 3, 22, 10.0, 0);
+    let mut plan = Plan::draw(&test);
+    plan.items.extend(rounds.clone().map(|(node, seconds)| during(fault(vec![node]), seconds)));
+    trial.play(&test, &plan, &|result| {
+        rounds.iter().try_for_each(|(node, seconds)| {
+            let which = format!("to the other nodes, while n{node} is {state},");
+            served(result, seconds.start + 4..seconds.end, &which, &|call| call.node != *node)
+        })
+    })
+}
+
+fn partitions(trial: &Trial) -> Result {
+    run_with_faults(trial, &[Nemesis::Partition, Nemesis::OneWay], 3)?;
+    serves_without_each_node(trial, Fault::Cut, "cut off")
+}
+
 fn crashes(trial: &Trial) -> Result {
     // A quiet key shows what the restart of the whole cluster has lost.
     let test = trial.test(Store::with(12, 0), 3, 10, 30.0, 0);
     let mut plan = Plan::draw(&test);
     plan.items.push(kill(vec![0, 1, 2], 4..5));
     trial.play(&test, &plan, &|result| served(result, 8..10, "without faults", &|_| true))?;
-    run_with_faults(trial, &[Nemesis::Kill, Nemesis::Partition], 3)
+    run_with_faults(trial, &[Nemesis::Kill, Nemesis::Partition], 3)?;
+    serves_without_each_node(trial, Fault::Kill, "down")
 }
 
 fn efficient(trial: &Trial) -> Result {
@@ -73,5 +94,6 @@ fn efficient(trial: &Trial) -> Result {
 fn bad_links(trial: &Trial) -> Result {
     let test = trial.test(Store::with(1, 0), 3, 12, 50.0, 0);
     trial.play(&test, &with_late_copies(&test), &|_| Ok(()))?;
-    run_with_faults(trial, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay, Nemesis::Pause], 3)
+    run_with_faults(trial, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay, Nemesis::Pause], 3)?;
+    serves_without_each_node(trial, Fault::Pause, "paused")
 }

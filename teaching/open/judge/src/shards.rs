@@ -9,7 +9,8 @@ use serde_json::json;
 use synod_lab_maelstrom::{Action, Call, Nemesis, Plan, Planned, Test};
 
 use crate::{
-    schedules::{COMMITS, ELECTIONS, REQUESTS, play},
+    player::play,
+    schedules::{COMMITS, ELECTIONS, REQUESTS},
     store::Store,
     trial::{Parts, Result, SECOND, Trial, kill, served, with_faults, with_late_copies},
 };
@@ -18,18 +19,22 @@ pub(crate) const PARTS: Parts = &[
     ("serves", |trial| run_with_faults(trial, 0, &[], 1)),
     ("groups_are_independent", groups_are_independent),
     ("a_group_is_safe", |trial| play(trial, &[ELECTIONS, COMMITS, REQUESTS].concat(), Some(9))),
-    ("the_new_owner_is_enough", the_new_owner_is_enough),
-    ("shards_move", |trial| run_with_faults(trial, 5, &[], 1)),
+    ("the_new_owner_is_enough", |trial| the_new_owner_serves(trial, 12, RATE)),
+    ("shards_move", shards_move),
     ("a_majority_of_each_group", a_majority_of_each_group),
-    ("moves_with_crashes", |trial| run_with_faults(trial, 5, &[Nemesis::Kill, Nemesis::Partition], 3)),
+    ("moves_with_crashes", crashes),
     ("moves_with_bad_links", bad_links),
 ];
 
 /// The first part gives the nodes this many seconds to start, so no part may need them to be ready earlier.
 const WARM_UP_SECONDS: u64 = 6;
 
+/// The requests per second in the main runs of a part, and in a run that only asks for some progress.
+const RATE: f64 = 40.0;
+const LOW_RATE: f64 = 8.0;
+
 fn test(trial: &Trial, keys: usize, moves: usize, seconds: u64, nth: u64) -> Test {
-    trial.test(Store::with(keys, moves), 9, seconds, 40.0, nth)
+    trial.test(Store::with(keys, moves), 9, seconds, RATE, nth)
 }
 
 fn run_with_faults(trial: &Trial, moves: usize, nemeses: &[Nemesis], seeds: u64) -> Result {
@@ -69,13 +74,14 @@ fn groups_are_independent(trial: &Trial) -> Result {
     })
 }
 
-/// All shards move to one group, and the other groups go down once the last move has had its second.
-fn the_new_owner_is_enough(trial: &Trial) -> Result {
+/// The first shards move to one group, and the other groups go down once the last move has had its second.
+fn the_new_owner_serves(trial: &Trial, shards: usize, rate: f64) -> Result {
     let group = (trial.first_seed % 3) as usize;
-    let test = test(trial, 12, 0, 14, 0);
+    let mut test = test(trial, shards, 0, 14, 0);
+    test.rate = rate;
     let mut plan = Plan::draw(&test);
     ask_only(&mut plan, 9, group, &|_| true);
-    let moves = (0..12).map(|shard| Planned {
+    let moves = (0..shards).map(|shard| Planned {
         at: WARM_UP_SECONDS * SECOND + shard as u64 * SECOND / 6,
         action: Action::Request(shard, json!({"type": "move", "shard": shard, "to": group})),
     });
@@ -85,13 +91,29 @@ fn the_new_owner_is_enough(trial: &Trial) -> Result {
         {
             return Err(format!("a move failed without any fault:\n  {call}"));
         }
-        served(result, 11..14, "to the group that was given all shards", &|call| call.node / 3 == group)
+        served(result, 11..14, "to the group that was given their shards", &|call| call.node / 3 == group)
     })
 }
 
+/// A store that acknowledges moves and makes none is linearizable, so each part about moves also checks that they happen.
+fn moves_happen(trial: &Trial) -> Result {
+    the_new_owner_serves(trial, 3, LOW_RATE)
+}
+
+fn shards_move(trial: &Trial) -> Result {
+    run_with_faults(trial, 5, &[], 1)?;
+    moves_happen(trial)
+}
+
 fn a_majority_of_each_group(trial: &Trial) -> Result {
+    majorities_serve(trial, RATE)?;
+    moves_happen(trial)
+}
+
+fn majorities_serve(trial: &Trial, rate: f64) -> Result {
     let rounds = [(0, 2..7), (1, 8..13), (2, 14..19)];
-    let test = test(trial, 4, 5, 19, 0);
+    let mut test = test(trial, 4, 5, 19, 0);
+    test.rate = rate;
     let mut plan = Plan::draw(&test);
     plan.items
         .extend(rounds.clone().map(|(member, seconds)| kill(vec![member, member + 3, member + 6], seconds)));
@@ -104,8 +126,16 @@ fn a_majority_of_each_group(trial: &Trial) -> Result {
     })
 }
 
+fn crashes(trial: &Trial) -> Result {
+    run_with_faults(trial, 5, &[Nemesis::Kill, Nemesis::Partition], 3)?;
+    // Groups without replication would pass those runs too.
+    majorities_serve(trial, LOW_RATE)?;
+    moves_happen(trial)
+}
+
 fn bad_links(trial: &Trial) -> Result {
     let test = test(trial, 1, 8, 20, 0);
     trial.play(&test, &with_late_copies(&test), &|_| Ok(()))?;
-    run_with_faults(trial, 5, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay], 3)
+    run_with_faults(trial, 5, &[Nemesis::Loss, Nemesis::Duplicate, Nemesis::Delay], 3)?;
+    moves_happen(trial)
 }

@@ -2,6 +2,7 @@
 //!
 //! A *part* is one graded check of a student's program, and a `Plan` lists the requests and faults of one run.
 use std::{
+    cell::Cell,
     ffi::OsString,
     ops::Range,
     path::{Path, PathBuf},
@@ -10,8 +11,11 @@ use std::{
 };
 
 use synod_lab_maelstrom::{
-    Action, Call, CheckedRun, Fault, Mode, Nemesis, Plan, Planned, Test, Verdict, Workload,
+    Action, Call, CheckedRun, Fault, Mode, Nemesis, Plan, Planned, Report, Test, Verdict, Workload,
+    programs::stepped,
 };
+
+use crate::endless::{Watch, watched};
 
 /// The error is the feedback.
 pub(crate) type Result<T = ()> = std::result::Result<T, String>;
@@ -21,10 +25,13 @@ pub(crate) type Parts = &'static [(&'static str, fn(&Trial) -> Result)];
 pub(crate) const SECOND: u64 = 1_000_000;
 
 pub(crate) struct Trial {
+    pub(crate) part: String,
     pub(crate) command: Vec<OsString>,
     pub(crate) first_seed: u64,
     /// The folder for the files of a failure. Only a student's own runs have one, and only they are shrunk.
     pub(crate) folder: Option<PathBuf>,
+    /// Whether a note has shown an endless exchange of messages.
+    pub(crate) has_shown_exchange: Cell<bool>,
 }
 
 impl Trial {
@@ -53,6 +60,21 @@ impl Trial {
         test
     }
 
+    /// Tells the student something that costs no points.
+    pub(crate) fn note(&self, text: String) {
+        eprintln!("note: {}", serde_json::Value::from(text));
+    }
+
+    /// Notes an exchange that was still going on at the end of a run. It does not multiply, so it breaks no rule of a handout.
+    pub(crate) fn note_endless_exchange(&self, watch: &Watch) {
+        if !self.has_shown_exchange.get()
+            && let Some(exchange) = watch.endless_exchange()
+        {
+            self.has_shown_exchange.set(true);
+            self.note(format!("the nodes answer each other for ever, which costs points only where messages are counted\n{exchange}"));
+        }
+    }
+
     /// Plays the plan, and fails unless the run is valid and `extra_check` has no objection either.
     pub(crate) fn play(
         &self,
@@ -60,11 +82,13 @@ impl Trial {
         plan: &Plan,
         extra_check: &dyn Fn(&CheckedRun) -> Result,
     ) -> Result {
-        let (result, shrunk) = match &self.folder {
-            Some(folder) => test.investigate(plan, Some(folder), &|_| {}).map(|it| (it.first, it.shrunk)),
-            None => test.play(plan, Mode::Stepped.driver(), None, &|_| {}).map(|it| (it, None)),
-        }
-        .map_err(|error| error.to_string())?;
+        let folder = self.folder.as_deref();
+        let (first, watch) =
+            watched(&stepped::start, &mut |start| test.play(plan, Some(start), folder, &|_| {}))
+                .map_err(|why| why + &folder.map(files_in).unwrap_or_default())?;
+        self.note_endless_exchange(&watch);
+        drop(watch);
+        let Report { first: result, shrunk, .. } = self.shrink(test, first)?;
         let why = match result.verdict {
             // Maelstrom's built-in services, such as `lin-kv`, would do the lab's work for the student.
             _ if result.run.traffic.services > 0 => {
@@ -80,13 +104,31 @@ impl Trial {
         };
         let folder =
             self.folder.as_ref().map(|it| if shrunk.is_some() { it.join("shrunk") } else { it.clone() });
-        let files = folder.map(|folder| format!("\n{}", files_in(&folder)));
-        Err(format!("{}{}", why.trim_end(), files.unwrap_or_default()))
+        Err(format!("{}{}", why.trim_end(), folder.as_deref().map(files_in).unwrap_or_default()))
+    }
+
+    /// Shrinks a student's own run, if it has failed.
+    fn shrink(&self, test: &Test, first: CheckedRun) -> Result<Report> {
+        let mut report = Report {
+            mode: Mode::Stepped,
+            why: String::new(),
+            first,
+            took: Duration::ZERO,
+            repeated: None,
+            shrunk: None,
+            folder: self.folder.clone(),
+        };
+        if self.folder.is_some() {
+            test.follow_up(&mut report, Mode::Stepped.driver(), &|_| {})
+                .map_err(|error| error.to_string())?;
+        }
+        Ok(report)
     }
 }
 
+/// Returns a further line for the feedback.
 pub(crate) fn files_in(folder: &Path) -> String {
-    format!("The timeline, the history and the nodes' logs are in {}", folder.display())
+    format!("\nThe timeline, the history and the nodes' logs are in {}", folder.display())
 }
 
 /// Lists a shrunk run, unless it is too long to read.
@@ -124,7 +166,11 @@ pub(crate) fn with_late_copies(test: &Test) -> Plan {
 
 /// Keeps these nodes down during these seconds.
 pub(crate) fn kill(nodes: Vec<usize>, seconds: Range<u64>) -> Planned {
-    Planned { at: seconds.start * SECOND, action: Action::Fault(Fault::Kill(nodes), seconds.end * SECOND) }
+    during(Fault::Kill(nodes), seconds)
+}
+
+pub(crate) fn during(fault: Fault, seconds: Range<u64>) -> Planned {
+    Planned { at: seconds.start * SECOND, action: Action::Fault(fault, seconds.end * SECOND) }
 }
 
 /// Fails unless nine in ten of the chosen calls that began in these seconds were served. `which` describes them.
