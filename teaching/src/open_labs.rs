@@ -21,6 +21,7 @@ pub(crate) use self::language::Language;
 use self::sources::Sources;
 use crate::{
     Checkout, DeskOptions, Error, Grade, Lab, Part, Result, Scored, Story,
+    commands::word,
     grader::{SECRET, cargo, shown},
     limits,
 };
@@ -33,13 +34,14 @@ pub(crate) const MARK: &str = "lab.txt";
 pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: &Path) -> Result<String> {
     let handout = checkout.read(&format!("{FOLDER}/{}/handout.md", lab.name))?;
     let row = |part: &Part| {
-        format!("| `{}` | {} | {} | {} |\n", part.name, part.points, part.holds, part.needs.join(", "))
+        let needs: String = part.needs.iter().map(|needed| format!(", and `{needed}` holds")).collect();
+        format!("| `{}` | {} | {}{needs} |\n", part.name, part.points, part.holds)
     };
     let parts: String = lab.parts.iter().map(row).collect();
     let how = checkout.read(&format!("{FOLDER}/empty/README.md.in"))?.replace("COMMAND", "synod lab");
     let readme = format!(
-        "# {}\n\n{handout}\n## Parts\n\nAll times are virtual. A part gives all of its points or none, and counts only if those that it needs hold.\n\n\
-         | part | points | holds if | needs |\n|---|--:|---|---|\n{parts}\n{how}\nIf `synod` is not installed, go to a checkout of Synod, and use `cargo lab status DIR` and `cargo lab hint DIR`\nwith the path of this folder.\n",
+        "# {}\n\n{handout}\n## Parts\n\nAll times are virtual. A part gives all of its points or none.\n\n\
+         | part | points | holds if |\n|---|--:|---|\n{parts}\n{how}\nIf `synod` is not installed, go to a checkout of Synod, and use `cargo lab status DIR` and `cargo lab hint DIR`\nwith the path of this folder.\n",
         lab.title
     );
     let mut sources = language.empty(checkout)?;
@@ -47,17 +49,20 @@ pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: 
     sources.0.insert(MARK.into(), format!("{}\n", lab.name).into());
     sources.0.insert(".gitignore".into(), b"/synod-failures\n/target\n__pycache__\n".into());
     sources.write(folder)?;
-    let shown = crate::commands::word(folder);
+    let shown = word(folder);
     let file = language.main_file();
-    let (command, first_run) = match checkout.is_installed {
-        true => ("synod lab", ""),
-        false => ("cargo lab", "The first run builds the judge, which takes a minute. "),
-    };
+    let command = command(checkout);
+    let first_run = if checkout.is_installed { "" } else { "The first run builds the judge, which takes a minute. " };
     Ok(format!(
         "{shown}: {}. The handout is README.md, and you write {file}.\n\nNext:  {command} status {shown}\n\n\
          {first_run}The first part fails.\n",
         lab.title
     ))
+}
+
+/// Returns the words with which the user starts a subcommand.
+fn command(checkout: &Checkout) -> &'static str {
+    if checkout.is_installed { "synod lab" } else { "cargo lab" }
 }
 
 /// Fails if a submission needs a program that is not installed, so that a class is not graded halfway.
@@ -138,9 +143,17 @@ impl<'a> Grader<'a> {
         failures: Option<&Path>,
         progress: &dyn Fn(&str),
     ) -> Result<Grade> {
+        let mut notes = Vec::new();
+        let seeds = self.options.first_seeds();
+        // A grade has no path of the grader, whereas a student's own run names the project.
+        let again = match failures {
+            Some(_) => format!("{} status {}", command(self.checkout), word(Path::new(name))),
+            None => "synod lab status".into(),
+        };
         let parts = Scored::all(self.lab, program.is_ok(), &mut |part| {
             progress(&part.name);
-            self.judge(program.as_deref().unwrap_or_default(), part, failures)
+            let feedback = self.judge(&seeds, program.as_deref().unwrap_or_default(), part, failures, &mut notes)?;
+            Ok(feedback.map(|it| format!("{}\nTo test only this part:  {again} --part {}", it.text, part.name).into()))
         })?;
         let submission = name.to_owned();
         let lab = self.lab.name.clone();
@@ -151,7 +164,7 @@ impl<'a> Grader<'a> {
             points,
             of: self.lab.points(),
             problem: program.err(),
-            notes: Vec::new(),
+            notes,
             parts,
         })
     }
@@ -182,17 +195,15 @@ impl<'a> Grader<'a> {
         Ok(build(&sources, false)?.map_err(|output| self.shown(&format!("it does not build:\n{output}"))))
     }
 
-    fn judge(&self, program: &[OsString], part: &Part, failures: Option<&Path>) -> Result<Option<Story>> {
-        self.judge_with(&self.options.first_seeds(), program, part, failures)
-    }
-
     /// Runs the judge on one part, once for each of these first seeds. Returns the feedback on the first failure, or `None` if all pass.
-    fn judge_with(
+    /// The judge's remarks go into `notes`, unless one there has the same first line.
+    fn judge(
         &self,
         first_seeds: &[u64],
         program: &[OsString],
         part: &Part,
         failures: Option<&Path>,
+        notes: &mut Vec<String>,
     ) -> Result<Option<Story>> {
         let limits = self.options.limits;
         for &first_seed in first_seeds {
@@ -205,6 +216,13 @@ impl<'a> Grader<'a> {
                 .env_remove(SECRET);
             let folder = failures.map(|folder| format!("{}\n", folder.join(&part.name).display()));
             let ended = limits::run(&mut command, &format!("{first_seed}\n{}", folder.unwrap_or_default()))?;
+            let remarks = ended.stderr.lines().filter_map(|line| line.strip_prefix("note: "));
+            for note in remarks.filter_map(|json| serde_json::from_str::<String>(json).ok()) {
+                let note = self.shown(&note);
+                if notes.iter().all(|known| known.lines().next() != note.lines().next()) {
+                    notes.push(note);
+                }
+            }
             // The judge prints `null` for a pass, or else the feedback. With `failures`, the feedback keeps its paths, which lead to the
             // saved files.
             match serde_json::from_str::<Option<String>>(&ended.stdout)
@@ -240,7 +258,8 @@ impl<'a> Grader<'a> {
             {
                 let name = format!("the {name} in {language:?}");
                 let grade = self.score(&name, self.build(language, sources)?, None, &|_| {})?;
-                let is_right = grade.points == points && grade.problem.is_none();
+                // A note would say that a schedule could not be played with the lab's own solution.
+                let is_right = grade.points == points && grade.problem.is_none() && grade.notes.is_empty();
                 let line = format!("{name} gets {} points", grade.points);
                 report(is_right, line, crate::Format::Text.write(&[grade]))?;
             }
@@ -248,7 +267,8 @@ impl<'a> Grader<'a> {
         for mistake in &lab.mistakes {
             let program = self.edited(&mistake.name, &[(mistake.replace.clone(), mistake.by.clone())])?;
             for part in lab.parts.iter().filter(|part| mistake.loses.contains(&part.name)) {
-                let feedback = self.judge(&program, part, None)?.map(|feedback| feedback.text + "\n");
+                let seeds = self.options.first_seeds();
+                let feedback = self.judge(&seeds, &program, part, None, &mut Vec::new())?.map(|feedback| feedback.text + "\n");
                 let is_lost = feedback.as_ref().is_some_and(|feedback| !is_a_crash(feedback));
                 report(
                     is_lost,

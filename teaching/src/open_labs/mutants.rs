@@ -55,7 +55,7 @@ impl Grader<'_> {
         let first_loss = |name: &str, edits, seeds: &[u64]| -> Result<Option<(&str, String)>> {
             let program = self.edited(name, edits)?;
             for part in &parts {
-                if let Some(feedback) = self.judge_with(seeds, &program, part, None)? {
+                if let Some(feedback) = self.judge(seeds, &program, part, None, &mut Vec::new())? {
                     return Ok(Some((&part.name, feedback.text)));
                 }
             }
