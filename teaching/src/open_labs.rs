@@ -52,7 +52,8 @@ pub(crate) fn start(checkout: &Checkout, lab: &Lab, language: Language, folder: 
     let shown = word(folder);
     let file = language.main_file();
     let command = command(checkout);
-    let first_run = if checkout.is_installed { "" } else { "The first run builds the judge, which takes a minute. " };
+    let first_run =
+        if checkout.is_installed { "" } else { "The first run builds the judge, which takes a minute. " };
     Ok(format!(
         "{shown}: {}. The handout is README.md, and you write {file}.\n\nNext:  {command} status {shown}\n\n\
          {first_run}The first part fails.\n",
@@ -152,21 +153,16 @@ impl<'a> Grader<'a> {
         };
         let parts = Scored::all(self.lab, program.is_ok(), &mut |part| {
             progress(&part.name);
-            let feedback = self.judge(&seeds, program.as_deref().unwrap_or_default(), part, failures, &mut notes)?;
-            Ok(feedback.map(|it| format!("{}\nTo test only this part:  {again} --part {}", it.text, part.name).into()))
+            let feedback =
+                self.judge(&seeds, program.as_deref().unwrap_or_default(), part, failures, &mut notes)?;
+            Ok(feedback.map(|it| {
+                format!("{}\nTo test only this part:  {again} --part {}", it.text, part.name).into()
+            }))
         })?;
         let submission = name.to_owned();
         let lab = self.lab.name.clone();
         let points = parts.iter().map(|part| part.points).sum();
-        Ok(Grade {
-            submission,
-            lab,
-            points,
-            of: self.lab.points(),
-            problem: program.err(),
-            notes,
-            parts,
-        })
+        Ok(Grade { submission, lab, points, of: self.lab.points(), problem: program.err(), notes, parts })
     }
 
     fn folder(&self) -> PathBuf {
@@ -268,7 +264,9 @@ impl<'a> Grader<'a> {
             let program = self.edited(&mistake.name, &[(mistake.replace.clone(), mistake.by.clone())])?;
             for part in lab.parts.iter().filter(|part| mistake.loses.contains(&part.name)) {
                 let seeds = self.options.first_seeds();
-                let feedback = self.judge(&seeds, &program, part, None, &mut Vec::new())?.map(|feedback| feedback.text + "\n");
+                let feedback = self
+                    .judge(&seeds, &program, part, None, &mut Vec::new())?
+                    .map(|feedback| feedback.text + "\n");
                 let is_lost = feedback.as_ref().is_some_and(|feedback| !is_a_crash(feedback));
                 report(
                     is_lost,

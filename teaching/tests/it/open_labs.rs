@@ -23,6 +23,7 @@ fn each_language_gets_an_empty_node_with_its_library_and_no_solution() {
         assert!(!project.join("raft.py").exists());
         let readme = fs::read_to_string(project.join("README.md")).unwrap();
         assert!(readme.contains("| `partitions` | 15 | the store is linearizable"), "{readme}");
+        assert!(readme.contains("$ synod lab status --part NAME"), "{readme}");
         insta::allow_duplicates! {
             assert_snapshot!(lab(&dir, &format!("hint {language}")).1, @"
             serves holds if 3 nodes without faults are linearizable, and after 4 s serve 90 % of the requests, whichever node is asked.
@@ -43,7 +44,18 @@ fn only_open_labs_take_another_language() {
     assert_snapshot!(error, @"error: ping is written in Rust; the labs named open-… take other languages");
 }
 
-/// Wrong and unusual solutions of `open-raft`, from `tests/solutions/open-raft`. A whole grade takes half a minute, so most are judged
+#[test]
+fn an_unknown_part_is_refused_before_anything_is_built() {
+    let dir = folder("open-no-part");
+    assert_eq!(lab(&dir, "start open-broadcast student").0, Some(0));
+    for verb in ["status", "grade"] {
+        let (code, _, error) = lab(&dir, &format!("{verb} student --part votes"));
+        assert_eq!(code, Some(2), "{error}");
+        assert!(error.contains("no part of open-broadcast has \"votes\" in its name"), "{error}");
+    }
+}
+
+/// Wrong and unusual solutions of `open-raft`, from `tests/solutions/open-raft`. A whole grade takes over a minute, so most are judged
 /// only in the parts that matter to them.
 #[cfg(all(feature = "grading-tests", target_os = "linux"))]
 mod grading {
@@ -53,7 +65,7 @@ mod grading {
     };
 
     use serde::Deserialize;
-    use serde_json::Value;
+    use serde_json::{Value, json};
     use synod_tests_child::Program;
 
     use crate::{command, folder, lab, run_to_end};
@@ -70,6 +82,13 @@ mod grading {
         name: String,
         /// A right solution loses no part.
         loses: Option<String>,
+        /// The parts that a right solution is judged in, if not the usual ones.
+        keeps: Option<Vec<String>>,
+        /// A piece of the feedback or of a note. A right solution without one must get no note.
+        says: Option<String>,
+        /// The file that is edited, if not `node.py`.
+        base: Option<String>,
+        #[serde(default)]
         edit: Vec<Edit>,
     }
 
@@ -88,6 +107,19 @@ mod grading {
         toml::from_str::<Cases>(&read(name)).unwrap().case
     }
 
+    fn edited<'a>(case: &Case, file: &str, edits: impl Iterator<Item = &'a Edit>) -> String {
+        edits.fold(read(file), |node, Edit { replace, by }| {
+            assert_eq!(node.matches(replace).count(), 1, "{}: {replace}", case.name);
+            node.replace(replace, by)
+        })
+    }
+
+    impl Case {
+        fn node(&self) -> String {
+            edited(self, self.base.as_deref().unwrap_or("node.py"), self.edit.iter())
+        }
+    }
+
     /// A student's project, and the judge that grading it has built.
     struct Student {
         project: PathBuf,
@@ -95,39 +127,46 @@ mod grading {
     }
 
     impl Student {
-        /// Starts a project, and grades it with this node.
-        fn graded(name: &str, node: &str) -> (Student, Value) {
+        /// Starts a project, and grades it with this node and these further arguments.
+        fn graded(name: &str, node: &str, arguments: &str) -> (Student, Value) {
             let dir = folder(name);
             let desk = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("labs");
             assert_eq!(lab(&dir, "start open-raft student").0, Some(0));
             fs::write(dir.join("student/node.py"), node).unwrap();
-            let (code, grades, error) =
-                run_to_end(command(&dir, "grade student --format json --build-dir").arg(&desk));
-            assert_eq!(code, Some(1), "some points are lost: {error}");
+            let (code, grades, error) = run_to_end(
+                command(&dir, &format!("grade student {arguments}--format json --build-dir")).arg(&desk),
+            );
+            assert!(matches!(code, Some(0 | 1)), "{error}");
             let student =
                 Student { project: dir.join("student"), judge: desk.join("open-judge/debug/open-judge") };
             (student, serde_json::from_str::<Value>(&grades).unwrap()[0].take())
         }
 
-        /// Checks that the edited node loses this part without crashing, or else that it keeps those.
-        fn check<'a>(&self, case: &Case, node: &str, edits: impl Iterator<Item = &'a Edit>, keeps: &[&str]) {
-            let node = edits.fold(read(node), |node, Edit { replace, by }| {
-                assert_eq!(node.matches(replace).count(), 1, "{}: {replace}", case.name);
-                node.replace(replace, by)
-            });
+        /// Checks that the node loses this part without crashing, or else that it keeps those.
+        fn check(&self, case: &Case, node: &str, keeps: &[&str]) {
             fs::write(self.project.join("node.py"), node).unwrap();
             // `python3` may be a version manager's script, which would double the time of each restart.
             let python =
                 run_to_end(Program::new("python3").args(["-c", "import sys; print(sys.executable)"])).1;
-            for part in case.loses.as_deref().map_or(keeps.to_vec(), |part| vec![part]) {
+            let parts = match (&case.loses, &case.keeps) {
+                (Some(part), _) => vec![part.as_str()],
+                (None, Some(parts)) => parts.iter().map(String::as_str).collect(),
+                (None, None) => keeps.to_vec(),
+            };
+            for part in parts {
                 let mut judge = Program::new(&self.judge);
                 judge.args(["open-raft", part, python.trim(), "node.py"]).current_dir(&self.project);
-                let feedback: Option<String> = serde_json::from_str(&run_to_end(&mut judge).1).unwrap();
+                let (_, verdict, notes) = run_to_end(&mut judge);
+                let feedback: Option<String> = serde_json::from_str(&verdict).unwrap();
+                let says_it = match &case.says {
+                    Some(text) => verdict.contains(text) || notes.contains(text),
+                    None => case.loses.is_some() || notes.is_empty(),
+                };
                 let is_crash =
                     feedback.as_ref().is_some_and(|feedback| feedback.contains("exited with code"));
                 assert!(
-                    feedback.is_some() == case.loses.is_some() && !is_crash,
-                    "{}, {part}: {feedback:?}",
+                    feedback.is_some() == case.loses.is_some() && !is_crash && says_it,
+                    "{}, {part}: {feedback:?}\n{notes}",
                     case.name
                 );
             }
@@ -136,24 +175,74 @@ mod grading {
 
     #[test]
     fn a_raft_with_five_bugs_loses_points_for_each_of_them() {
-        let (student, grade) = Student::graded("open-five-bugs", &read("five_bugs.py"));
+        let (student, grade) = Student::graded("open-five-bugs", &read("five_bugs.py"), "");
         assert!(grade["points"].as_u64() <= Some(80), "{grade:#}");
         assert!(grade.to_string().contains("n0 acts as the leader"), "{grade:#}");
         let bugs = cases("five_bugs.toml");
         let repaired = Case::default();
         for left in bugs.iter().chain([&repaired]) {
             let repairs = bugs.iter().filter(|bug| bug.name != left.name).flat_map(|bug| &bug.edit);
-            student.check(left, "five_bugs.py", repairs, &SCHEDULES);
+            student.check(left, &edited(left, "five_bugs.py", repairs), &SCHEDULES);
+        }
+    }
+
+    /// Judges the solutions of one file.
+    fn check_all(file: &str) {
+        let (student, _) = Student::graded(&format!("open-{file}"), "", "--part serves ");
+        // The three parts with random faults would double the time of these tests.
+        let keeps = [&SCHEDULES[..], &["serves", "a_majority_is_enough", "efficient"]].concat();
+        for case in cases(&format!("{file}.toml")) {
+            student.check(&case, &case.node(), &keeps);
         }
     }
 
     #[test]
     fn wrong_rafts_lose_points_and_unusual_ones_keep_them() {
-        let (student, _) = Student::graded("open-cases", "");
-        // The three parts with random faults would double the time of this test.
-        let keeps = [&SCHEDULES[..], &["serves", "a_majority_is_enough", "efficient"]].concat();
-        for case in cases("cases.toml").iter().chain([&Case::default()]) {
-            student.check(case, "node.py", case.edit.iter(), &keeps);
-        }
+        check_all("cases");
+    }
+
+    #[test]
+    fn other_designs_keep_their_points() {
+        check_all("designs");
+    }
+
+    #[test]
+    fn each_record_that_is_left_out_costs_points() {
+        check_all("records");
+    }
+
+    #[test]
+    fn a_raft_with_the_sticky_followers_of_the_paper_gets_all_points() {
+        let (_, grade) = Student::graded("open-sticky", &read("section_6.py"), "");
+        assert!(grade["points"] == 100 && grade["notes"] == json!([]), "{grade:#}");
+    }
+
+    #[test]
+    fn a_part_that_passes_keeps_its_points_and_its_notes_although_the_first_one_fails() {
+        let encodes =
+            cases("designs.toml").into_iter().find(|case| case.name.starts_with("encodes")).unwrap();
+        // The schedules have no compare-and-set, so only the first part meets this mistake.
+        let node = encodes.node().replace("!= arguments[0]", "== arguments[0]");
+        let (_, grade) = Student::graded("open-two-parts", &node, "--part serves --part requests ");
+        assert!(grade["points"] == 10 && grade["of"] == 20, "{grade:#}");
+        let feedback = grade["parts"][0]["story"]["text"].as_str().unwrap();
+        assert!(feedback.ends_with("synod lab status --part serves"), "{feedback}");
+        insta::assert_snapshot!(grade["notes"][0].as_str().unwrap(), @r"
+        safe_requests: this rule was not checked with 3 nodes, which costs no points: a new leader answers a read only when it knows what is committed
+        Its schedule could not be played: the messages with a certain write were to be lost, but no message has its value as text
+        ");
+    }
+
+    #[test]
+    fn status_tests_a_single_part_and_names_the_command_that_repeats_it() {
+        let dir = folder("open-one-part");
+        assert_eq!(lab(&dir, "start open-raft student").0, Some(0));
+        let (code, text, progress) = lab(&dir, "status student --part links");
+        assert_eq!((code, &*progress), (Some(1), "testing bad_links\n"), "{text}");
+        assert!(text.contains("0 of 15 points") && text.contains("no `read` request succeeded"), "{text}");
+        let again = text.lines().find(|line| line.contains("To test only this part:  cargo lab status "));
+        assert!(again.is_some_and(|line| line.ends_with("student --part bad_links")), "{text}");
+        assert!(dir.join("student/synod-failures/bad_links/film.html").is_file());
+        assert!(lab(&dir, "hint student").1.starts_with("bad_links holds if"));
     }
 }

@@ -39,8 +39,8 @@ pub(crate) struct Cluster<'a, 'b> {
     profile: &'a Profile,
     nodes: Vec<Node>,
     attacker: Option<Attacker>,
-    /// The number of points so far.
-    pub(crate) points: usize,
+    /// For each point so far, the nodes that have acted since the one before.
+    pub(crate) points: Vec<Vec<usize>>,
     /// Whether the moves have points at present.
     has_points: bool,
     /// The messages that are due. The next election or `connect` loses those that it does not deliver.
@@ -65,11 +65,13 @@ pub(crate) struct Cluster<'a, 'b> {
 struct Node {
     /// The body with which the node began its latest election.
     asked: String,
+    /// Whether the node has stood for election in this life.
+    has_stood: bool,
     /// Whether the node has won an election, and has neither restarted nor stood again since.
     may_lead: bool,
     /// The time of its start or of its latest message, unless it has been given the time to forget its leader since.
     heard_at: Option<Duration>,
-    /// Whether the node has got or sent a message since the latest attack on it.
+    /// Whether the node has got or sent a message since the latest point.
     has_acted: bool,
 }
 
@@ -100,7 +102,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
             profile,
             nodes: vec![Node { heard_at: Some(Duration::ZERO), ..Node::default() }; size],
             attacker: attack.map(Attacker::new),
-            points: 0,
+            points: Vec::new(),
             has_points: true,
             due: Vec::new(),
             seen: Vec::new(),
@@ -222,6 +224,13 @@ impl<'a, 'b> Cluster<'a, 'b> {
         self.talk(node, peers, self.profile.election_timeout + (10 + 2 * backlog) * HOP, &|_| false);
     }
 
+    /// Lets a leader talk to all nodes for one heartbeat, and for a few round trips.
+    pub(crate) fn settle(&mut self, node: usize) {
+        self.point();
+        self.note(&format!("n{node} exchanges messages with all nodes"));
+        self.talk(node, &self.others(node), self.profile.heartbeat + 6 * HOP, &|_| false);
+    }
+
     /// Does what `connect` does, but loses the messages that carry this value.
     pub(crate) fn connect_without(
         &mut self,
@@ -262,6 +271,7 @@ impl<'a, 'b> Cluster<'a, 'b> {
 
     fn reboot(&mut self, node: usize) {
         self.run.restart(node);
+        self.nodes[node].has_stood = false;
         self.nodes[node].may_lead = false;
         self.nodes[node].heard_at = Some(self.run.now());
         self.pass(HOP, &[]);

@@ -37,6 +37,8 @@ type Shared = Rc<RefCell<Box<dyn Program>>>;
 /// The traffic of one run. It keeps the latest life of each node beyond the end of the run.
 #[derive(Default)]
 pub(crate) struct Watch {
+    /// The feedback, if the run was stopped because its messages multiply.
+    pub(crate) flood: Option<String>,
     limit: usize,
     nodes: BTreeMap<String, Shared>,
     now: Duration,
@@ -45,7 +47,7 @@ pub(crate) struct Watch {
     latest: VecDeque<String>,
 }
 
-/// Plays a run, and fails with a diagram if its messages multiply. `play` gets the function that starts its programs.
+/// Plays a run, and returns it with its traffic. `play` gets the function that starts its programs.
 pub(crate) fn watched(
     start: Start<'_>,
     play: &mut dyn FnMut(Start<'_>) -> io::Result<CheckedRun>,
@@ -58,22 +60,18 @@ pub(crate) fn watched(
             Ok(Box::new(Watched { program, watch: watch.clone(), is_new: true }))
         };
         let result = play(&start).map_err(|error| error.to_string())?;
-        let watch = watch.take();
+        let mut watch = watch.take();
         if watch.count <= limit {
             return Ok((result, watch));
         }
-        let second = watch.now.as_secs();
-        let flood =
-            format!("the messages multiply: the nodes send more than {limit} in second {second} of the run");
-        if let Some(exchange) = watch.endless_exchange() {
-            return Err(format!("{flood}.\n{exchange}"));
-        } else if limit == MAX_PER_SECOND {
-            let latest: Vec<Arrow> =
-                watch.latest.iter().filter_map(|line| watch.arrow(line)).take(SHOWN).collect();
-            return Err(format!(
-                "{flood}.\nDo timers pile up? These are some of the last messages:\n{}",
-                diagram(&latest)
+        let cause =
+            watch.endless_exchange().or_else(|| (limit == MAX_PER_SECOND).then(|| watch.last_messages()));
+        if let Some(cause) = cause {
+            let second = watch.now.as_secs();
+            watch.flood = Some(format!(
+                "✗ the messages multiply: the nodes send more than {limit} in second {second} of the run\n{cause}"
             ));
+            return Ok((result, watch));
         }
         limit = MAX_PER_SECOND;
     }
@@ -84,10 +82,15 @@ impl Watch {
     pub(crate) fn endless_exchange(&self) -> Option<String> {
         let chain = self.latest.iter().rev().find_map(|line| self.follow(line))?;
         Some(format!(
-            "Each message below causes the next, and {ENDLESS} more follow without any timer or request:\n{}\n\
+            "Each message below causes the next, and no timer or request is needed for {ENDLESS} of them:\n{}\n\
              Which of these messages needs no answer, or is passed on although its receiver has seen it?",
             diagram(&chain)
         ))
+    }
+
+    fn last_messages(&self) -> String {
+        let arrows: Vec<Arrow> = self.latest.iter().filter_map(|line| self.arrow(line)).take(SHOWN).collect();
+        format!("Do timers pile up? These are some of the last messages:\n{}", diagram(&arrows))
     }
 
     /// Delivers a message and its consequences, the latest first. Returns the start of the longest chain, unless they come to an end.

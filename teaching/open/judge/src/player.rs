@@ -16,8 +16,8 @@ use crate::{
     trial::{Result, Trial, files_in},
 };
 
-/// The attacks of a part stop after this many messages and timers. The solution of `open-raft` needs less than half.
-const MAX_STEPS: u64 = 200_000;
+/// The attacks of a part stop after this many messages and timers. The labs' solutions need about half.
+const MAX_STEPS: u64 = 120_000;
 
 const RULES_FOR_MESSAGES: &str = "the nodes do not follow the handout's rules for fault schedules: with only the timers of n0 running, the \
     judge does not see it win an election and commit a write.\n\
@@ -38,6 +38,17 @@ impl Setup {
     fn of(size: usize) -> Setup {
         Setup { size, clients_per_node: 40, attack: None }
     }
+}
+
+/// How far a run has come in its schedule.
+#[derive(Default)]
+struct Played {
+    /// For each point, the nodes that have acted since the one before.
+    points: Vec<Vec<usize>>,
+    /// The first point that the run's attack has not covered.
+    next_point: usize,
+    /// The outcome that did not come, if the schedule ended early.
+    unreached: Option<String>,
 }
 
 struct Player<'a> {
@@ -61,11 +72,11 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
     player.learn_to_replace_the_leader()?;
     let mut attacked = Vec::new();
     for schedule in schedules.iter().filter(|schedule| nodes.is_none() || schedule.size == 3) {
-        let (points, reached) = player.play(schedule, None)?;
-        if let Err(why) = reached {
+        let Played { points, unreached, .. } = player.play(schedule, None)?;
+        if let Some(why) = unreached {
             trial.note(format!(
                 "{}: this rule was not checked with {} nodes, which costs no points: {}\n\
-                 Its schedule could not be played beyond move {points}: {why}",
+                 Its schedule could not be played: {why}",
                 trial.part, schedule.size, schedule.rule
             ));
         }
@@ -74,9 +85,9 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
         }
     }
     for fault in Fault::ALL {
-        for (schedule, points) in &attacked {
+        for (schedule, points) in attacked.iter().filter(|(schedule, _)| fault.applies_to(schedule.size)) {
             for victim in 0..schedule.size {
-                let attack = Attack { fault, victim, points: 0..*points };
+                let attack = Attack { fault, victim, points: 0..points.len() };
                 if player.steps > MAX_STEPS {
                     trial.note(format!(
                         "{}: some added faults were not tried, which costs no points: the nodes used up {MAX_STEPS} messages and timers\n\
@@ -85,7 +96,7 @@ pub(crate) fn play(trial: &Trial, schedules: &[Schedule], nodes: Option<usize>) 
                     ));
                     return Ok(());
                 }
-                player.attack(schedule, attack)?;
+                player.attack(schedule, points, attack)?;
             }
         }
     }
@@ -133,35 +144,34 @@ impl Player<'_> {
         checked.map(|()| is_reached).map_err(|why| format!("the nodes fail in a change of leader\n{why}"))
     }
 
-    /// Attacks at each point of a range. One run covers many points, and if a fault ends the schedule, the next run begins behind it.
-    fn attack(&mut self, schedule: &Schedule, mut attack: Attack) -> Result {
-        while !attack.points.is_empty() {
-            let passed = match self.play(schedule, Some(&attack)) {
-                Ok((passed, _)) => passed,
+    /// Attacks at each of the schedule's points. One run covers many, and the next one begins where a fault has ended it.
+    fn attack(&mut self, schedule: &Schedule, points: &[Vec<usize>], mut attack: Attack) -> Result {
+        while let Some(first) = attack.points.clone().find(|point| attack.matters_after(&points[*point])) {
+            attack.points.start = first;
+            match self.play(schedule, Some(&attack)) {
+                Ok(played) => attack.points.start = played.next_point.max(first + 1),
                 // A single fault is easier to follow, if one is enough.
                 Err(feedback) => {
                     for point in attack.points.clone() {
-                        self.play(schedule, Some(&Attack { points: point..point + 1, ..attack.clone() }))
-                            .map(drop)?;
+                        self.play(schedule, Some(&Attack { points: point..point + 1, ..attack.clone() }))?;
                     }
                     return Err(feedback);
                 }
-            };
-            attack.points.start = passed.max(attack.points.start + 1);
+            }
         }
         Ok(())
     }
 
-    /// Plays a schedule and the moves after it. Returns the number of points that it passed, and whether it came to its end.
-    fn play(&mut self, schedule: &Schedule, attack: Option<&Attack>) -> Result<(usize, Reached)> {
+    /// Plays a schedule and the moves after it.
+    fn play(&mut self, schedule: &Schedule, attack: Option<&Attack>) -> Result<Played> {
         let mut setup = Setup { attack: attack.cloned(), ..Setup::of(schedule.size) };
         if schedule.is_long {
             setup.clients_per_node += MANY as usize;
         }
-        let mut played = (0, Ok(()));
+        let mut played = Played::default();
         let checked = self.check(&setup, &mut |it| {
-            let reached = (schedule.moves)(it).map(|()| it.point());
-            played = (it.points, reached);
+            let unreached = (schedule.moves)(it).map(|()| it.point()).err();
+            played = Played { points: it.points.clone(), next_point: it.next_point(), unreached };
             it.end()
         });
         checked.map(|()| played).map_err(|why| match attack {
@@ -214,6 +224,9 @@ impl Player<'_> {
                     ));
                 })
             })?;
+        if let Some(flood) = watch.flood {
+            return Err(list_moves(&result) + &flood);
+        }
         if setup.attack.is_none() {
             self.trial.note_endless_exchange(&watch);
         }

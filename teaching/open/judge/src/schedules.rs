@@ -63,8 +63,8 @@ pub(crate) const ELECTIONS: &[Schedule] = &[
     schedule("a node votes once in a term, even after a crash", 3, |it| second_vote(it, true)),
     schedule(OLD_LEADER, 3, |it| old_leader(it, &[B], &[B], &[B])),
     schedule(OLD_LEADER, 5, |it| old_leader(it, &[D, E], &[B, D], &[B, E])),
-    schedule(LATER_TERM, 3, |it| third_leader(it, false)),
-    schedule(LATER_TERM, 3, |it| third_leader(it, true)),
+    schedule(LATER_TERM, 5, |it| third_leader(it, false)),
+    schedule(LATER_TERM, 5, |it| third_leader(it, true)),
     schedule("a longer log with an earlier last term gets no vote", 3, longer_log),
     schedule("a shorter log with the same last term gets no vote", 3, |it| shorter_log(it, &[])),
     schedule("an entry that counted for a commit survives a crash", 3, |it| shorter_log(it, &[A, B])),
@@ -111,7 +111,7 @@ fn first_term(it: &mut Cluster<'_, '_>) -> Reached {
     let all = it.others(A);
     it.elect(A, &all)?;
     it.commit(A, &all)?;
-    it.connect(A, &all, 0);
+    it.settle(A);
     Ok(())
 }
 
@@ -146,17 +146,19 @@ fn change_of_leader(it: &mut Cluster<'_, '_>) -> Reached {
     replace_leader(it, &[B]).map(drop)
 }
 
-/// A misses two elections, as the leader or as a candidate, and then takes an entry of C. Messages of B's term are still on their way.
+/// A misses two elections, as the leader or as a candidate, and then takes an entry of C. B still leads the term in between.
 fn third_leader(it: &mut Cluster<'_, '_>, stands: bool) -> Reached {
-    begin(it)?;
-    if stands {
-        it.stand(A, &[B, C])?;
-    }
-    it.elect(B, &[C])?;
-    it.propose(B, 1);
-    it.connect(B, &[C], 0);
-    it.elect(C, &[B])?;
-    it.commit(C, &[A]).map(drop)
+    // Other schedules have the attacks on such elections.
+    it.without_points(|it| {
+        first_term(it)?;
+        if stands {
+            it.stand(A, &[B, C])?;
+        }
+        it.elect(B, &[D, E])?;
+        it.propose(B, 1);
+        it.elect(C, &[D, E])
+    })?;
+    it.commit(C, &[A, D]).map(drop)
 }
 
 /// Among five nodes, A gets the vote of B several times, while D and E elect C. A must not lead.

@@ -84,8 +84,10 @@ impl Trial {
     ) -> Result {
         let folder = self.folder.as_deref();
         let (first, watch) =
-            watched(&stepped::start, &mut |start| test.play(plan, Some(start), folder, &|_| {}))
-                .map_err(|why| why + &folder.map(files_in).unwrap_or_default())?;
+            watched(&stepped::start, &mut |start| test.play(plan, Some(start), folder, &|_| {}))?;
+        if let Some(flood) = watch.flood {
+            return Err(flood + &folder.map(files_in).unwrap_or_default());
+        }
         self.note_endless_exchange(&watch);
         drop(watch);
         let Report { first: result, shrunk, .. } = self.shrink(test, first)?;

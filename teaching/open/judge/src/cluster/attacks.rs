@@ -17,12 +17,16 @@ pub(crate) enum Fault {
     Duplicates,
     LateDelivery,
     Loss,
-    Timeout,
 }
 
 impl Fault {
-    pub(crate) const ALL: [Fault; 5] =
-        [Fault::Restart, Fault::Duplicates, Fault::LateDelivery, Fault::Loss, Fault::Timeout];
+    pub(crate) const ALL: [Fault; 4] = [Fault::Restart, Fault::Duplicates, Fault::LateDelivery, Fault::Loss];
+
+    /// Says whether schedules of this size get the fault. Three nodes have all roles, and the attacks on five take four times as long.
+    /// Only restarts and duplicates are worth that, because they find miscounted votes and terms that three nodes cannot show.
+    pub(crate) fn applies_to(self, size: usize) -> bool {
+        size == 3 || matches!(self, Fault::Restart | Fault::Duplicates)
+    }
 }
 
 #[derive(Clone)]
@@ -32,6 +36,13 @@ pub(crate) struct Attack {
     pub(crate) points: Range<usize>,
 }
 
+impl Attack {
+    /// Says whether the attack differs from the one at the point before, if these nodes have acted in between.
+    pub(crate) fn matters_after(&self, acted: &[usize]) -> bool {
+        acted.contains(&self.victim) || matches!(self.fault, Fault::LateDelivery | Fault::Loss)
+    }
+}
+
 impl fmt::Display for Attack {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let what = match self.fault {
@@ -39,7 +50,6 @@ impl fmt::Display for Attack {
             Fault::Duplicates => "gets its earlier messages again, the oldest last",
             Fault::LateDelivery => "gets the messages that seemed lost",
             Fault::Loss => "misses a message",
-            Fault::Timeout => "hears nothing for an election timeout, while its timers run",
         };
         write!(f, "n{} {what}", self.victim)
     }
@@ -76,40 +86,52 @@ impl Cluster<'_, '_> {
         result
     }
 
-    /// Counts a point, and lets the attack strike unless it would only repeat its latest fault.
+    /// Marks a point, at which the attack may strike.
     pub(crate) fn point(&mut self) {
-        let point = self.points;
-        self.points += usize::from(self.has_points);
-        let Some(attacker) = &mut self.attacker else { return };
-        attacker.loses_next = false;
-        if !self.has_points || !attacker.attack.points.contains(&point) {
-            return;
+        self.attacker.iter_mut().for_each(|attacker| attacker.loses_next = false);
+        if self.has_points {
+            let acted: Vec<usize> = (0..self.size()).filter(|node| self.nodes[*node].has_acted).collect();
+            self.strike(self.points.len(), &acted);
+            self.points.push(acted);
+            self.nodes.iter_mut().for_each(|node| node.has_acted = false);
         }
-        let victim = attacker.attack.victim;
-        let has_acted = self.nodes[victim].has_acted;
-        match attacker.attack.fault {
-            Fault::Restart if has_acted => {
+    }
+
+    fn strike(&mut self, point: usize, acted: &[usize]) {
+        let is_due = |it: &&mut Attacker| it.attack.points.contains(&point) && it.attack.matters_after(acted);
+        let Some(attacker) = self.attacker.as_mut().filter(is_due) else { return };
+        let Attack { fault, victim, .. } = attacker.attack;
+        // A restart takes a candidate or a leader out of its role, so the later points need a run in which it still has that role.
+        if fault == Fault::Restart && self.nodes[victim].has_stood {
+            attacker.attack.points.end = point + 1;
+        }
+        match fault {
+            Fault::Restart => {
                 self.announce();
                 self.reboot(victim);
             }
-            Fault::Duplicates if has_acted => {
+            Fault::Duplicates => {
                 let copies = attacker.delivered.iter().rev().map(|held| self.run.duplicate(held)).collect();
-                self.announce();
-                self.hop(copies);
+                self.inject(copies);
             }
-            Fault::LateDelivery if !attacker.lost.is_empty() => {
+            Fault::LateDelivery => {
                 let late = mem::take(&mut attacker.lost);
-                self.announce();
-                self.hop(late);
+                self.inject(late);
             }
             Fault::Loss => attacker.loses_next = true,
-            Fault::Timeout if has_acted => {
-                self.announce();
-                self.pass(self.profile.election_timeout, &[victim]);
-            }
-            _ => {}
         }
-        self.nodes[victim].has_acted = false;
+    }
+
+    fn inject(&mut self, messages: Vec<Held>) {
+        if !messages.is_empty() {
+            self.announce();
+            self.hop(messages);
+        }
+    }
+
+    /// Returns the first point that this run has not covered.
+    pub(crate) fn next_point(&self) -> usize {
+        self.attacker.iter().map(|it| it.attack.points.end).fold(self.points.len(), usize::min)
     }
 
     fn announce(&mut self) {

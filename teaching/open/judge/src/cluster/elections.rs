@@ -26,6 +26,7 @@ impl Cluster<'_, '_> {
             self.restart(node);
             first = self.wait_for(node, LONGEST_TIMEOUT, &is_new);
         }
+        self.nodes[node].has_stood = true;
         self.nodes[node].may_lead = false;
         self.nodes[node].asked = first.as_deref().unwrap_or_default().to_owned();
         first.map(drop).ok_or_else(|| {
@@ -118,7 +119,7 @@ impl Cluster<'_, '_> {
         self.deliver(replies);
         // A new leader may be silent until its first heartbeat.
         let profile = self.profile;
-        if self.wait_for(node, profile.longest_silence, &|body| profile.is_from_a_leader(body)).is_none() {
+        if self.wait_for(node, profile.longest_silence(), &|body| profile.is_from_a_leader(body)).is_none() {
             let kinds = Vec::from_iter(profile.leader_kinds.iter().cloned()).join(" or ");
             return Err(format!(
                 "n{node} was to become the leader, but sent no {kinds} after it got {count} of the replies"

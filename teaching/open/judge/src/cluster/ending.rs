@@ -1,7 +1,9 @@
 //! The moves after a schedule, which turn damage in a node into something that a client sees.
 use serde_json::json;
+use synod_lab_maelstrom::Findings;
 
 use super::{Cluster, HOP, TIMEOUT, names};
+use crate::store::Store;
 
 /// After the last fault, a majority has this many seconds to serve a read. That is enough to send a backlog entry by entry.
 pub(crate) const RECOVERY_SECONDS: usize = 60;
@@ -38,21 +40,25 @@ impl Cluster<'_, '_> {
             }
             self.propose(former, 1);
             self.note(&format!("n{former} exchanges messages with n{victim}"));
-            self.talk(former, &[victim], self.profile.longest_silence, &|_| false);
+            self.talk(former, &[victim], self.profile.longest_silence(), &|_| false);
             // The overdue timers fire before the read, so a lease that a timer ends is treated like one that reads the clock.
             self.pass(HOP, &[former]);
             self.read(former);
-            self.talk(former, &[victim], self.profile.longest_silence, &|_| false);
+            self.talk(former, &[victim], self.profile.longest_silence(), &|_| false);
         }
     }
 
     /// Lets a node that may lack an acknowledged write ask for the victim's vote, before any leader repairs the victim's log.
     fn meet_stale_candidate(&mut self, victim: usize) {
-        let mut voters = self.behind.clone();
-        voters.retain(|node| *node != victim);
-        let Some(candidate) = voters.pop() else { return };
-        voters.push(victim);
-        let _ = self.elect(candidate, &voters);
+        let mut behind = self.behind.clone();
+        behind.retain(|node| *node != victim);
+        for &candidate in &behind {
+            let voters: Vec<usize> =
+                behind.iter().copied().filter(|it| *it != candidate).chain([victim]).collect();
+            if self.elect(candidate, &voters).is_ok() {
+                return;
+            }
+        }
     }
 
     /// Reads from the latest leader, and then from each of these nodes as the leader, because a node that has applied a wrong entry shows
@@ -76,6 +82,12 @@ impl Cluster<'_, '_> {
 
     /// Ends all faults among these nodes, and returns whether one of them serves a read in time.
     pub(crate) fn recovers(&mut self, nodes: &[usize]) -> bool {
+        // Nodes that have already misled a client often never recover, and the wait would only hide the better feedback.
+        let mut findings = Findings::default();
+        Store::with(1, 0).check(self.run.calls(), &mut findings);
+        if !findings.violations.is_empty() {
+            return false;
+        }
         let first = self.run.calls().len();
         self.note(&format!("{} run without faults, and each is asked for a read every second", names(nodes)));
         (0..RECOVERY_SECONDS).any(|_| {

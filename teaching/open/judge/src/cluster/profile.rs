@@ -20,8 +20,8 @@ pub(crate) struct Profile {
     /// The name of the timer that begins an election.
     pub(super) election_timer: String,
     pub(super) election_timeout: Duration,
-    /// A leader sends a message within this time.
-    pub(super) longest_silence: Duration,
+    /// The longest time between two messages of a leader.
+    pub(super) heartbeat: Duration,
     /// Whether the text of a value shows which messages carry its write.
     pub(super) shows_values: bool,
     /// The round trips before the real vote, of which a pre-vote has one.
@@ -75,13 +75,13 @@ impl Cluster<'_, '_> {
             early.iter().find(|(_, kind)| !is_among(&settled, kind))?.clone();
         let alone = &early[..early.partition_point(|(at, _)| *at <= APART)];
         settled.retain(|(_, kind)| !is_among(alone, kind));
-        let longest_gap = settled.windows(2).map(|pair| pair[1].0 - pair[0].0).max()?;
+        let heartbeat = settled.windows(2).map(|pair| pair[1].0 - pair[0].0).max()?;
         Some(Profile {
             election_timer: self.timers.first_to_send(&campaign_kind)?,
             campaign_kind,
             leader_kinds: settled.into_iter().map(|(_, kind)| kind).collect(),
             election_timeout,
-            longest_silence: (longest_gap + 2 * HOP).max(election_timeout * 2 / 5),
+            heartbeat,
             shows_values: self.seen.iter().any(|(.., body)| body.contains(&value.to_string())),
             ..Profile::default()
         })
@@ -89,6 +89,11 @@ impl Cluster<'_, '_> {
 }
 
 impl Profile {
+    /// Returns the time within which a leader sends a message, with a margin for designs whose intervals vary.
+    pub(super) fn longest_silence(&self) -> Duration {
+        (self.heartbeat + 2 * HOP).max(self.election_timeout * 2 / 5)
+    }
+
     pub(super) fn is_from_a_leader(&self, body: &str) -> bool {
         self.leader_kinds.contains(&kind(body))
     }

@@ -11,6 +11,7 @@ impl Cluster<'_, '_> {
     /// Sends a write of a new value to a node, and returns the key and the value. A new key is a multiple of 3, so that it belongs to the
     /// first group in the lab `open-shards`.
     fn send_write(&mut self, node: usize, key: Option<u64>) -> (u64, u64) {
+        self.nodes[node].has_acted = true;
         self.writes += 1;
         let key = key.unwrap_or(3 * self.writes);
         let value = FIRST_VALUE + self.writes;
@@ -21,7 +22,7 @@ impl Cluster<'_, '_> {
     /// Runs the timers of a node until it tries to pass a value on, which a node that sends batches does not do at once.
     fn await_sending(&mut self, node: usize, value: u64) {
         self.pass(HOP, &[]);
-        self.wait_for(node, self.profile.longest_silence, &|body| body.contains(&value.to_string()));
+        self.wait_for(node, self.profile.longest_silence(), &|body| body.contains(&value.to_string()));
     }
 
     /// Asks a node to write some new keys, and waits until it tries to pass the last value on. Returns that value.
@@ -104,7 +105,7 @@ impl Cluster<'_, '_> {
     pub(crate) fn read_at_leader(&mut self) -> bool {
         let node = self.leader;
         let peers = self.others(self.leader);
-        self.connect(node, &peers, 0);
+        self.settle(node);
         let first = self.read(node);
         self.await_replies(first, node, &peers);
         self.has_served(first)
