@@ -32,7 +32,7 @@ while inits:
     main.__file__ = path
     sys.stdin = life(inits.pop())
     with contextlib.suppress(SystemExit):
-        exec(code, vars(main))
+        exec(code, vars(main))  # noqa: S102 (running the node is this script's job)
     # The student's modules may hold state. Those of the library hold none, and are slow to load.
     for name in set(sys.modules) - known:
         is_own = (getattr(sys.modules[name], "__file__", None) or folder).startswith(folder)
