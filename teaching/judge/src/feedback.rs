@@ -10,6 +10,8 @@ use std::{
 use synod_lab::{Counterexample, Subject, counterexample::MOST_ROWS};
 use synod_teaching_pointer::recording;
 
+use crate::endless::{is_flood, shortest_loop};
+
 /// The result of a part: a pass, or feedback on the failure.
 pub type Verdict = Result<(), Story>;
 
@@ -34,9 +36,11 @@ impl Story {
         Story::drawn(subject, found, true)
     }
 
-    /// Draws a run, with or without the line that gives its size and its classes of faults.
+    /// Draws a run, with or without the line that gives its size and its classes of faults. Of a flood of messages, it draws only
+    /// the loop.
     pub(crate) fn drawn(subject: &'static Subject, found: Counterexample, describes_run: bool) -> Story {
-        let found = Counterexample { seed: None, ..found };
+        let in_short = is_flood(&found.violation.property).then(|| shortest_loop(subject, &found)).flatten();
+        let found = Counterexample { seed: None, ..in_short.unwrap_or(found) };
         let max = if found.needs_timing() { TIMED_ROWS } else { MOST_ROWS };
         let ((diagram, steps), printed) = recording(|| found.diagram(subject, max));
         // The notes of a headline are for authors of invariants, so students do not see them.

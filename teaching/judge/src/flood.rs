@@ -5,6 +5,8 @@ use synod_lab::{
     Input, Invariants, Message, NodeId, Nodes, Observer, Place, Simulated, Step, StepKind, Violation,
 };
 
+use crate::endless::Chains;
+
 /// The property that a run with too many messages violates.
 pub(crate) const FLOOD: &str = "No flood of messages";
 
@@ -12,20 +14,27 @@ pub(crate) const FLOOD: &str = "No flood of messages";
 const DESCRIBED: u64 = 1_000;
 const QUOTED: u64 = 8;
 
-/// Adds a limit to a lab's invariants: a run fails when its nodes have handled `most_messages`.
+/// Adds a limit to a lab's invariants: a run fails when its nodes have handled `most_messages`. If they answer each other
+/// without end, the feedback draws that loop.
 ///
 /// Choose at least five times the most that the reference needs for any seed.
 pub fn counted<A: Simulated>(
     most_messages: u64,
     invariants: impl Observer<A::Node> + Clone + 'static,
 ) -> Box<dyn Invariants<A::Node>> {
-    let counter = Counter::<A> { limit: most_messages, tally: Tally::default(), algorithm: PhantomData };
+    let counter = Counter::<A> {
+        limit: most_messages,
+        tally: Tally::default(),
+        chains: Chains::if_searched(),
+        algorithm: PhantomData,
+    };
     Box::new((invariants, counter))
 }
 
 struct Counter<A> {
     limit: u64,
     tally: Tally,
+    chains: Option<Chains>,
     algorithm: PhantomData<fn() -> A>,
 }
 
@@ -39,13 +48,21 @@ struct Tally {
 /// A derived `Clone` would require `A: Clone`.
 impl<A> Clone for Counter<A> {
     fn clone(&self) -> Self {
-        Counter { limit: self.limit, tally: self.tally.clone(), algorithm: PhantomData }
+        Counter {
+            limit: self.limit,
+            tally: self.tally.clone(),
+            chains: self.chains.clone(),
+            algorithm: PhantomData,
+        }
     }
 }
 
 impl<A: Simulated> Observer<A::Node> for Counter<A> {
-    fn observe(&mut self, step: &Step<'_, A::Node>, _: Nodes<'_, A::Node>) -> Result<(), Violation> {
+    fn observe(&mut self, step: &Step<'_, A::Node>, nodes: Nodes<'_, A::Node>) -> Result<(), Violation> {
         spend_a_step()?;
+        if let Some(chains) = &mut self.chains {
+            chains.observe(step, nodes)?;
+        }
         let (Place::Node(to), StepKind::Handled { input, .. }) = (step.place, &step.what) else {
             return Ok(());
         };

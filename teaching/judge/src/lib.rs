@@ -20,6 +20,7 @@ pub use trial::{Sweep, Trial, explore, explore_up_to_limit, timed};
 
 mod flood;
 pub use flood::counted;
+mod endless;
 
 mod script;
 pub use script::{Done, Script, script};

@@ -1,17 +1,22 @@
 //! A small cluster that a test drives action by action. If a claim fails, the feedback shows those actions.
+//!
+//! Correct solutions differ in how many messages they send. A script for students' code therefore moves all messages of a kind
+//! ([`Script::deliver_all`], [`Script::lose_all`]) and claims outcomes ([`Script::run_until`]). It picks a single message only where the
+//! claim is about that one, such as the first that leaves before a crash.
 use std::{cell::RefCell, collections::BTreeMap};
 
 use synod_lab::{
-    Answer, Caller, ClientId, ConfigOf, Counterexample, Effect, Message, Node, NodeId, Nodes, Observer,
-    Place, Simulated, Step, StepKind, Violation,
+    Answer, Caller, ClientId, ConfigOf, Counterexample, Effect, Input, Message, Node, NodeId, Nodes,
+    Observer, Place, Simulated, Step, StepKind, Violation,
     counterexample::{Course, actions::Line, nothing, replay::Until},
+    protocol::Time,
     simulator::{
         DynObserver,
         untimed::{Action, Address, World},
     },
 };
 
-use crate::{CLAIM, Story, Verdict, trial::subject};
+use crate::{CLAIM, Story, Verdict, flood::FLOOD, trial::subject};
 
 /// The result of an action of a script. The error says what was expected.
 pub type Done<T = ()> = Result<T, String>;
@@ -26,12 +31,17 @@ pub fn script<A: Simulated>(
     direct: impl FnOnce(&mut Script<'_, A::Node>) -> Done,
 ) -> Verdict {
     let node = serde_json::to_value(&config).map_err(|error| error.to_string())?;
-    let outputs =
-        RefCell::new(Outputs { messages: Vec::new(), answers: Vec::new(), effects: BTreeMap::new() });
+    let outputs = RefCell::new(Outputs {
+        messages: Vec::new(),
+        answers: Vec::new(),
+        effects: BTreeMap::new(),
+        timers: BTreeMap::new(),
+    });
     let observers = RefCell::new((&outputs, A::invariants()));
     let world = World::new(nodes, config, &observers as DynObserver<'_, A::Node>);
-    let mut script = Script { world, outputs: &outputs, lines: Vec::new() };
-    let expected = direct(&mut script).err().map(|why| Violation::new(CLAIM, why));
+    let mut script = Script { world, outputs: &outputs, lines: Vec::new(), is_flooded: false };
+    let failure = direct(&mut script).err();
+    let expected = failure.map(|why| Violation::new(if script.is_flooded { FLOOD } else { CLAIM }, why));
     // Replay the actions to check the consistency guarantee. `nothing` is a placeholder for the violation.
     let course = Course::Actions(script.lines);
     let played = Counterexample { seed: None, nodes, node, violation: nothing("a script"), course };
@@ -49,6 +59,8 @@ pub struct Script<'a, N: Node> {
     outputs: &'a RefCell<Outputs<N>>,
     /// The actions so far, for the replay and the feedback.
     lines: Vec<Line>,
+    /// Whether [`Script::settle_if`] has given up.
+    is_flooded: bool,
 }
 
 /// The outputs of nodes that are still in flight, oldest first.
@@ -58,18 +70,33 @@ struct Outputs<N: Node> {
     answers: Vec<(NodeId, Caller)>,
     /// The effects of each node's latest step.
     effects: BTreeMap<u32, Vec<Effect<N>>>,
+    /// The timers that are set, by their nodes, with the earliest time at which each may fire.
+    timers: BTreeMap<(u32, N::Timer), Time>,
 }
 
 impl<N: Node> Observer<N> for Outputs<N> {
     fn observe(&mut self, step: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
         let Place::Node(from) = step.place else { return Ok(()) };
-        if let StepKind::Handled { effects, .. } = &step.what {
-            self.effects.insert(from.0, effects.to_vec());
+        match &step.what {
+            StepKind::Handled { input, effects, .. } => {
+                self.effects.insert(from.0, effects.to_vec());
+                if let Input::Timer(timer) = **input {
+                    self.timers.remove(&(from.0, timer));
+                }
+            }
+            StepKind::Crashed { .. } => self.timers.retain(|(node, _), _| *node != from.0),
+            _ => {}
         }
         for effect in step.what.effects() {
             match effect {
                 Effect::Send(to, message) => self.messages.push((from.0, to.0, message.clone())),
                 Effect::Reply(caller, Answer::Done(_)) => self.answers.push((from, *caller)),
+                Effect::SetTimer(timer, after) => {
+                    self.timers.insert((from.0, *timer), step.at.after(after.start));
+                }
+                Effect::CancelTimer(timer) => {
+                    self.timers.remove(&(from.0, *timer));
+                }
                 _ => {}
             }
         }
@@ -78,7 +105,10 @@ impl<N: Node> Observer<N> for Outputs<N> {
 }
 
 /// [`Script::settle_if`] gives up after this many messages.
-const MAX_DELIVERIES: usize = 300;
+const MAX_DELIVERIES: usize = 1_000;
+
+/// [`Script::run_until`] gives up after this many timers.
+const MAX_TIMEOUTS: usize = 300;
 
 /// Actions.
 impl<N: Node> Script<'_, N> {
@@ -103,8 +133,36 @@ impl<N: Node> Script<'_, N> {
     /// Delivers the oldest message of this kind. It is lost if its receiver is down.
     pub fn deliver(&mut self, from: u32, to: u32, kind: &'static str) -> Done {
         let address = self.oldest(from, to, kind, false)?;
-        let is_up = self.world.nodes().get(NodeId(to)).is_some();
-        self.act(&if is_up { Action::Deliver(address) } else { Action::Drop(address) }).map(drop)
+        self.arrive(to, address)
+    }
+
+    /// Delivers all messages of this kind that are in flight on a link, the oldest first. There must be at least one.
+    pub fn deliver_all(&mut self, from: u32, to: u32, kind: &'static str) -> Done {
+        let count = self.positions(from, to, kind).len();
+        (0..count.max(1)).try_for_each(|_| self.deliver(from, to, kind))
+    }
+
+    /// Does the same where a correct solution may also send no such message.
+    pub fn deliver_any(&mut self, from: u32, to: u32, kind: &'static str) -> Done {
+        let count = self.positions(from, to, kind).len();
+        (0..count).try_for_each(|_| self.deliver(from, to, kind))
+    }
+
+    /// Delivers the oldest message of this kind, and then each equal one that was in flight with it. The others stay in flight.
+    pub fn deliver_with_repeats(&mut self, from: u32, to: u32, kind: &'static str) -> Done {
+        let mut of_kind = self.on_the_way(from, to);
+        of_kind.retain(|message| message.kind() == kind);
+        self.deliver(from, to, kind)?;
+        let mut skipped = 0;
+        for message in &of_kind[1..] {
+            if *message == of_kind[0] {
+                let address = self.nth_oldest(from, to, kind, skipped, false)?;
+                self.arrive(to, address)?;
+            } else {
+                skipped += 1;
+            }
+        }
+        Ok(())
     }
 
     /// Delivers the oldest message of this kind, and keeps a copy in flight.
@@ -115,13 +173,8 @@ impl<N: Node> Script<'_, N> {
 
     /// Delivers the newest message of this kind, ahead of the others.
     pub fn deliver_newest(&mut self, from: u32, to: u32, kind: &'static str) -> Done {
-        // `oldest` only checks that such a message exists, and leaves it in flight. `older: 0` then addresses the newest.
-        let address = Address { older: 0, again: false, ..self.oldest(from, to, kind, true)? };
-        let is_match = |it: &(u32, u32, N::Message)| (it.0, it.1, it.2.kind()) == (from, to, kind);
-        let newest = self.outputs.borrow().messages.iter().rposition(is_match);
-        if let Some(index) = newest {
-            self.outputs.borrow_mut().messages.remove(index);
-        }
+        let newest = self.positions(from, to, kind).len().saturating_sub(1);
+        let address = self.nth_oldest(from, to, kind, newest, false)?;
         self.must(&Action::Deliver(address), format!("n{to} is down"))
     }
 
@@ -129,6 +182,12 @@ impl<N: Node> Script<'_, N> {
     pub fn lose(&mut self, from: u32, to: u32, kind: &'static str) -> Done {
         let address = self.oldest(from, to, kind, false)?;
         self.act(&Action::Drop(address)).map(drop)
+    }
+
+    /// Drops all messages of this kind that are in flight on a link, if there are any.
+    pub fn lose_all(&mut self, from: u32, to: u32, kind: &'static str) -> Done {
+        let count = self.positions(from, to, kind).len();
+        (0..count).try_for_each(|_| self.lose(from, to, kind))
     }
 
     /// Drops all messages in flight. The feedback has no rows for them.
@@ -149,13 +208,31 @@ impl<N: Node> Script<'_, N> {
     /// Does the same for messages whose sender and receiver `arrives` accepts.
     pub fn settle_if(&mut self, arrives: impl Fn(u32, u32) -> bool) -> Done {
         for _ in 0..MAX_DELIVERIES {
-            let messages = &self.outputs.borrow().messages.clone();
-            let Some((from, to, message)) = messages.iter().find(|(from, to, _)| arrives(*from, *to)) else {
-                return Ok(());
-            };
-            self.deliver(*from, *to, message.kind())?;
+            let next = self.outputs.borrow().messages.iter().find(|it| arrives(it.0, it.1)).cloned();
+            let Some((from, to, message)) = next else { return Ok(()) };
+            self.deliver(from, to, message.kind())?;
         }
+        self.is_flooded = true;
         Err(format!("the nodes should stop sending, but still do after {MAX_DELIVERIES} deliveries"))
+    }
+
+    /// Runs the cluster without faults until `holds` is true, and fails with `claim` if that does not happen. All messages arrive, and
+    /// whenever none is in flight, the timer that is due first fires.
+    pub fn run_until(&mut self, holds: impl Fn(&Self) -> bool, claim: &str) -> Done {
+        self.settle()?;
+        for _ in 0..MAX_TIMEOUTS {
+            let due = self.outputs.borrow().timers.iter().min_by_key(|(_, at)| **at).map(|(timer, _)| *timer);
+            let Some((node, timer)) = due.filter(|_| !holds(self)) else { break };
+            self.fire(node, timer)?;
+            self.settle()?;
+        }
+        self.expect(holds(self), claim)
+    }
+
+    /// Runs the cluster without faults until this client has the answer to its call.
+    pub fn await_answer(&mut self, client: u32) -> Done {
+        let claim = format!("nothing fails in this run, so c{client} should be answered");
+        self.run_until(|cluster| cluster.answer(client).is_some(), &claim)
     }
 
     /// Crashes a node, and restarts it with all its records.
@@ -174,19 +251,43 @@ impl<N: Node> Script<'_, N> {
         self.must(&Action::Boot { node: NodeId(node) }, format!("n{node} is up already"))
     }
 
-    /// Returns the address of the oldest message of this kind on a link. `older` counts back from the newest such message. With `again`,
-    /// the message also stays in flight.
+    /// Returns where the messages of this kind on a link are among all that are in flight.
+    fn positions(&self, from: u32, to: u32, kind: &str) -> Vec<usize> {
+        let messages = &self.outputs.borrow().messages;
+        let of_kind =
+            messages.iter().enumerate().filter(|(_, it)| (it.0, it.1, it.2.kind()) == (from, to, kind));
+        of_kind.map(|(position, _)| position).collect()
+    }
+
     fn oldest(&mut self, from: u32, to: u32, kind: &'static str, again: bool) -> Done<Address> {
-        let messages = &mut self.outputs.borrow_mut().messages;
-        let is_match = |it: &(u32, u32, N::Message)| (it.0, it.1, it.2.kind()) == (from, to, kind);
-        let index = messages.iter().position(is_match);
-        let index =
-            index.ok_or_else(|| format!("n{from} should have sent n{to} a message of the kind {kind}"))?;
-        let older = messages.iter().filter(|it| is_match(it)).count() as u32 - 1;
+        self.nth_oldest(from, to, kind, 0, again)
+    }
+
+    /// Takes a message of this kind off a link, and returns its address. `nth` counts from the oldest such message, and the address counts
+    /// back from the newest. With `again`, the message also stays in flight.
+    fn nth_oldest(
+        &mut self,
+        from: u32,
+        to: u32,
+        kind: &'static str,
+        nth: usize,
+        again: bool,
+    ) -> Done<Address> {
+        let positions = self.positions(from, to, kind);
+        let position = positions
+            .get(nth)
+            .ok_or_else(|| format!("n{from} should have sent n{to} a message of the kind {kind}"))?;
         if !again {
-            messages.remove(index);
+            self.outputs.borrow_mut().messages.remove(*position);
         }
+        let older = (positions.len() - 1 - nth) as u32;
         Ok(Address { older, again, ..Address::new(Place::Node(NodeId(from)), Place::Node(NodeId(to)), kind) })
+    }
+
+    /// Delivers a message, or loses it if its receiver is down.
+    fn arrive(&mut self, to: u32, address: Address) -> Done {
+        let is_up = self.world.nodes().get(NodeId(to)).is_some();
+        self.act(&if is_up { Action::Deliver(address) } else { Action::Drop(address) }).map(drop)
     }
 
     fn must(&mut self, action: &Action<N>, otherwise: String) -> Done {

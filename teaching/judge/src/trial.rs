@@ -22,6 +22,7 @@ use synod_model_check::Scope;
 
 use crate::{
     Story, Verdict,
+    endless::{is_flood, shortest_loop},
     feedback::caught,
     flood::{FLOOD, within},
     holds,
@@ -164,7 +165,7 @@ impl Sweep {
         while candidates.len() < MAX_SHRUNK && candidates.iter().all(|feedback| feedback.steps > SHORT) {
             let Some(violated) = self.first_violated(from..to)? else { break };
             // A run that failed for flooding the network is too long to shrink. `within` gives `None` when the budget of steps runs out.
-            let may_shrink = self.shrinks && violated.property != FLOOD;
+            let may_shrink = self.shrinks && !is_flood(&violated.property);
             match may_shrink
                 .then(|| within(&mut budget, || self.shrink_seed(violated.seed)))
                 .flatten()
@@ -198,7 +199,8 @@ impl Sweep {
         )
     }
 
-    /// Describes the violation, and draws the end of its run if `may_draw` is set and the run is short.
+    /// Describes the violation, and draws the end of its run if `may_draw` is set and the run is short. Of a flood of messages, it draws
+    /// the loop.
     fn feedback_without_shrinking(
         &self,
         Violated { seed, property, story }: &Violated,
@@ -206,6 +208,18 @@ impl Sweep {
     ) -> Story {
         let config = self.config(*seed);
         let node = (self.subject.drawn_node)(&config);
+        if self.shrinks && is_flood(property) {
+            let flooded = Counterexample {
+                seed: None,
+                nodes: config.nodes,
+                node: node.clone(),
+                violation: Violation::new(FLOOD, story),
+                course: Course::Timed(Box::new(config.clone())),
+            };
+            if let Some(found) = shortest_loop(self.subject, &flooded) {
+                return Story::of(self.subject, found);
+            }
+        }
         let ended = may_draw.then(|| (self.subject.run)(&config, &node).ok()).flatten();
         match ended.filter(|it| it.counts.steps <= MAX_DRAWN_STEPS).and_then(|it| it.violation) {
             Some(violation) => {
