@@ -6,7 +6,7 @@ use std::{
     collections::BTreeMap,
     env, fs, io,
     path::Path,
-    process::{self, ExitCode},
+    process::{self, Command, ExitCode},
     sync::{
         PoisonError,
         atomic::Ordering,
@@ -44,6 +44,7 @@ const FAILURES: &str = "synod-failures";
 /// | none | checks the parts in order, and prints the feedback for the first that fails |
 /// | `WORD` | the same for the parts that have this word in their names |
 /// | `--status WORD…` | checks all parts, or those with one of these words in their names, without feedback |
+/// | `--holds PART` | checks one part, and answers by its exit code. `--status` starts this for each part |
 /// | `--play …` | opens the debugger, for `cargo lab play` |
 /// | `--record` | prints the text of `recorded.json`, for `cargo lab record` |
 /// | `--grade PART` | reads `FIRST_SEED JOBS` from stdin, and prints the verdict as JSON |
@@ -57,6 +58,7 @@ pub fn main(functions: Functions, parts: &[Part]) -> ExitCode {
         ["--grade", name] => grade(parts.iter().find(|part| part.name == name)).is_some(),
         ["--first-loss", ref first_seeds @ ..] => first_loss(parts, first_seeds),
         ["--status", ref words @ ..] => status(parts, words),
+        ["--holds", name] => parts.iter().any(|part| part.name == name && holds_here(part)),
         ["--play", ref words @ ..] => play(parts, words).map_err(|why| eprintln!("error: {why}")).is_ok(),
         ["--record"] => record(parts).map_err(|feedback| eprintln!("{}", feedback.text)).is_ok(),
         // Editors pass flags that are meant for Rust's own test harness.
@@ -79,7 +81,10 @@ fn test(parts: &[Part], word: &str) -> bool {
         if let Err(feedback) = verdict {
             print_feedback(part, &feedback);
             if done < chosen.len() {
-                println!("  {DIM}{} more after this one{DIM:#}", chosen.len() - done);
+                println!(
+                    "  {DIM}{} more after this one; `cargo lab status` checks them all and adds up your points{DIM:#}",
+                    chosen.len() - done
+                );
             }
             println!();
             return false;
@@ -133,7 +138,13 @@ fn status(parts: &[Part], words: &[&str]) -> bool {
     let mut points = 0;
     for part in &parts {
         let is_checked = !part.needs.iter().any(|name| lost.contains(name));
-        let holds = is_checked.then(|| check_with_timeout(part).is_ok());
+        let holds = match is_checked.then(|| holds_in_a_process(part)).transpose() {
+            Ok(holds) => holds,
+            Err(why) => {
+                println!("{why}\n\nThe parts from here on were not checked. The grader checks each of them.");
+                return false;
+            }
+        };
         println!("{}", row(part, holds));
         if holds == Some(true) {
             points += part.points;
@@ -143,6 +154,26 @@ fn status(parts: &[Part], words: &[&str]) -> bool {
     }
     println!("\n{points} of {} points", parts.iter().map(|part| part.points).sum::<u32>());
     lost.is_empty()
+}
+
+/// Checks a part in a process of its own, as the grader does, so that a stack overflow costs only that part.
+///
+/// # Errors
+/// The process cannot be started, or the part does not end. Each further part might take as long.
+fn holds_in_a_process(part: &Part) -> Result<bool, String> {
+    let ended =
+        env::current_exe().and_then(|program| Command::new(program).args(["--holds", part.name]).output());
+    let ended = ended.map_err(|error| format!("the judge cannot start itself: {error}"))?;
+    // Only the timeout prints something.
+    match String::from_utf8_lossy(&ended.stdout).trim() {
+        "" => Ok(ended.status.success()),
+        timeout => Err(timeout.to_owned()),
+    }
+}
+
+/// No feedback is shown, so no counterexample is shrunk.
+fn holds_here(part: &Part) -> bool {
+    check_in_time(part, &Trial { shrinks: false, ..Trial::new(0, None) }).is_ok()
 }
 
 /// `holds` is `None` for a part that was not checked.
@@ -209,6 +240,10 @@ const PART_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Checks a part with the public seeds, and ends the process if that does not end.
 pub(crate) fn check_with_timeout(part: &Part) -> Verdict {
+    check_in_time(part, &Trial::new(0, None))
+}
+
+fn check_in_time(part: &Part, trial: &Trial) -> Verdict {
     let (is_judging, ended) = mpsc::channel::<()>();
     let name = part.name;
     thread::spawn(move || {
@@ -219,7 +254,7 @@ pub(crate) fn check_with_timeout(part: &Part) -> Verdict {
             process::exit(1);
         }
     });
-    let verdict = check_part(part, &Trial::new(0, None));
+    let verdict = check_part(part, trial);
     drop(is_judging);
     verdict
 }
