@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use synod_chain_replication::{Body, ChainEvent, ChainMessage, Config, Index, RoleName, Timer, Watch};
 use synod_kv::{Command, Store, Value};
 use synod_model_check::{Budget, Opening, Scope};
-use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore, library::*, script};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore_up_to_limit, library::*, script};
 
 // `borrows` in lab.toml brings this file.
 #[rustfmt::skip]
@@ -29,12 +29,12 @@ const MASTER: u32 = 4;
 pub fn an_update_goes_down_the_chain(_: &Trial) -> Verdict {
     of_three(|cluster| {
         cluster.call(1, 1, put(1))?;
-        cluster.deliver(1, 2, "Update")?;
+        cluster.deliver_all(1, 2, "Update")?;
         cluster.expect(
             cluster.answer(1).is_none(),
             "the tail lacks the update, so c1 must not be answered yet",
         )?;
-        cluster.deliver(2, 3, "Update")?;
+        cluster.deliver_all(2, 3, "Update")?;
         cluster.expect(cluster.answer(1).is_some(), "the tail has the update, and should answer c1")
     })?;
     script::<Chain>(2, Chain::config(2), |cluster| {
@@ -48,8 +48,8 @@ pub fn acknowledgements_come_back(_: &Trial) -> Verdict {
     of_three(|cluster| {
         for client in [1, 2] {
             cluster.call(client, 1, put(client.into()))?;
-            cluster.deliver(1, 2, "Update")?;
-            cluster.deliver(2, 3, "Update")?;
+            cluster.deliver_all(1, 2, "Update")?;
+            cluster.deliver_all(2, 3, "Update")?;
         }
         cluster.deliver_newest(3, 2, "Ack")?;
         cluster.settle_among(&SERVERS)?;
@@ -58,8 +58,8 @@ pub fn acknowledgements_come_back(_: &Trial) -> Verdict {
     of_three(|cluster| {
         under_way(cluster, 2)?;
         cluster.call(2, 1, put(2))?;
-        cluster.deliver(1, 2, "Update")?;
-        cluster.deliver(3, 2, "Ack")?;
+        cluster.deliver_all(1, 2, "Update")?;
+        cluster.deliver_all(3, 2, "Ack")?;
         let claim =
             "the tail has the first update, so n2 should drop it from Sent without waiting for the second";
         cluster.expect(cluster.node(2).acked() == Index(1), claim)
@@ -71,7 +71,7 @@ pub fn losses_are_made_up_for(_: &Trial) -> Verdict {
         of_three(|cluster| {
             under_way(cluster, lost)?;
             let (from, to, kind) = WAY[lost];
-            cluster.lose(from, to, kind)?;
+            cluster.lose_all(from, to, kind)?;
             cluster.forget_messages();
             time_out(cluster, &SERVERS)?;
             have_finished(cluster, &SERVERS, 1)
@@ -81,7 +81,7 @@ pub fn losses_are_made_up_for(_: &Trial) -> Verdict {
     of_three(|cluster| {
         cluster.call(1, 1, put(1))?;
         cluster.deliver_a_copy(1, 2, "Update")?;
-        cluster.deliver(1, 2, "Update")?;
+        cluster.deliver_all(1, 2, "Update")?;
         cluster.settle_among(&[1, 2])?;
         cluster.settle_among(&[2, 3])?;
         cluster.forget_messages();
@@ -114,7 +114,7 @@ pub fn updates_keep_their_order(_: &Trial) -> Verdict {
     })?;
     of_three(|cluster| {
         cluster.call(1, 1, put(1))?;
-        cluster.deliver(1, 2, "Update")?;
+        cluster.deliver_all(1, 2, "Update")?;
         cluster.call(2, 1, put(2))?;
         cluster.forget_messages();
         cluster.fire(1, Timer::Resend)?;
@@ -122,8 +122,8 @@ pub fn updates_keep_their_order(_: &Trial) -> Verdict {
             Body::Update { first, entries } if first.0 <= 2 => Some(first.0 + entries.len() as u64),
             _ => None,
         };
-        if cluster.on_the_way(1, 2).iter().find_map(end) == Some(3) {
-            cluster.deliver(1, 2, "Update")?;
+        if cluster.on_the_way(1, 2).iter().any(|message| end(message) == Some(3)) {
+            cluster.deliver_all(1, 2, "Update")?;
             let claim = "the message ends with update 2, which fits: n2 should add it, whatever comes before it there";
             cluster.expect(cluster.node(2).last() == Index(2), claim)?;
         }
@@ -138,7 +138,7 @@ pub fn updates_keep_their_order(_: &Trial) -> Verdict {
         let has_both =
             |it: &ChainMessage<Store>| matches!(&it.body, Body::Update { entries, .. } if entries.len() == 2);
         if cluster.on_the_way(1, 2).iter().any(has_both) {
-            cluster.deliver(1, 2, "Update")?;
+            cluster.deliver_all(1, 2, "Update")?;
             cluster.expect(
                 cluster.node(2).last() == Index(2),
                 "both updates of the message fit, so n2 should add both",
@@ -211,8 +211,9 @@ pub fn generated_states_match_in_detail(_: &Trial) -> Verdict {
 }
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    makes_progress()?;
     let budget = Budget { duplicates: 1, timers: 1, ..Budget::default() };
-    explore::<Chain>(Scope {
+    explore_up_to_limit::<Chain>(Scope {
         opening: vec![Opening::Settle, Opening::Call(0, NodeId(1)), Opening::Call(1, NodeId(1))],
         scripts: vec![vec![put(1)], vec![put(2)]],
         fires: |timer| *timer == Timer::Resend,
@@ -221,7 +222,16 @@ pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    makes_progress()?;
     trial.sweep::<Chain>(60).run()
+}
+
+/// Code that does nothing breaks no invariant, so the parts that search for a violation first ask for this.
+fn makes_progress() -> Verdict {
+    of_three(|cluster| {
+        cluster.call(1, 1, put(1))?;
+        cluster.await_answer(1)
+    })
 }
 
 fn of_three(direct: impl FnOnce(&mut Cluster<'_>) -> Done) -> Verdict {
@@ -232,13 +242,13 @@ fn put(value: i64) -> Command {
     Command::Put { key: 1, value: Value::Number(value) }
 }
 
-/// The messages that one update takes.
+/// The links that one update takes, each with the kind of its messages.
 const WAY: [(u32, u32, &str); 4] = [(1, 2, "Update"), (2, 3, "Update"), (3, 2, "Ack"), (2, 1, "Ack")];
 
-/// Has c1 request an update, and delivers the first `steps` of its messages.
+/// Has c1 request an update, and delivers the messages of the first `steps` links of its way.
 fn under_way(cluster: &mut Cluster<'_>, steps: usize) -> Done {
     cluster.call(1, 1, put(1))?;
-    WAY[..steps].iter().try_for_each(|(from, to, kind)| cluster.deliver(*from, *to, kind))
+    WAY[..steps].iter().try_for_each(|(from, to, kind)| cluster.deliver_all(*from, *to, kind))
 }
 
 /// Each server that waits for an acknowledgement times out twice. A server that has heard of progress lets the first timeout pass.

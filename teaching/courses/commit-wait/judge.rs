@@ -17,7 +17,7 @@ use std::{ops::Range, time::Duration};
 
 use synod_model_check::{Budget, Scope};
 use synod_teaching_judge::{
-    Trial, Verdict, counted, explore, holds,
+    Trial, Verdict, counted, explore_up_to_limit, holds,
     library::{
         film::{Captions, Described, Holds},
         *,
@@ -145,8 +145,9 @@ pub fn generated_states_follow_the_rules(_: &Trial) -> Verdict {
 }
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    makes_progress()?;
     let budget = Budget { requests: 3, timers: 4, ..Budget::default() };
-    explore::<Wait<false>>(Scope {
+    explore_up_to_limit::<Wait<false>>(Scope {
         scripts: vec![vec![txn(&[], &[(X, 1)]), txn(&[], &[(Y, 2)])], vec![txn(&[X, Y], &[])]],
         fires: |timer| matches!(timer, Timer::CommitWait(_)),
         ..Scope::new("two writes and a reader", "", 2, slow_clocks(), budget)
@@ -154,7 +155,16 @@ pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    makes_progress()?;
     trial.sweep::<Wait>(30).run()
+}
+
+/// Code that does nothing breaks no invariant, so the parts that search for a violation first ask for this.
+fn makes_progress() -> Verdict {
+    script::<Wait>(2, <Wait>::config(2), |cluster| {
+        cluster.call(1, 1, txn(&[], &[(X, 1)]))?;
+        cluster.await_answer(1)
+    })
 }
 
 pub fn the_wait_is_exact(_: &Trial) -> Verdict {

@@ -10,7 +10,7 @@
 use exactly_once::{Buy, MOST_SESSIONS, Msg, Outcome, Peer, SERVER, Timeout};
 use synod_lab::{Draws, Invariants, Simulated, Tolerance, protocol::*};
 use synod_model_check::{Budget, Scope};
-use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore, script};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore_up_to_limit, script};
 
 type Cluster<'a> = Script<'a, Peer>;
 
@@ -26,7 +26,7 @@ pub fn at_least_once(_: &Trial) -> Verdict {
     script::<Tickets>(2, (), |cluster| {
         cluster.call(1, 2, Buy)?;
         for _ in 0..2 {
-            cluster.lose(2, 1, "Request")?;
+            cluster.lose_all(2, 1, "Request")?;
             cluster.fire(2, Timeout)?;
         }
         cluster.settle()?;
@@ -67,14 +67,14 @@ pub fn a_late_request_buys_nothing(_: &Trial) -> Verdict {
         cluster.retry(1, 2)?;
         cluster.settle_among(&[1, 2])?;
         buy(cluster, 1, 2)?;
-        cluster.deliver(3, 1, "Request")?;
+        cluster.deliver_all(3, 1, "Request")?;
         cluster.expect(!cluster.on_the_way(1, 3).is_empty(), "n1 should reply, or n3 retries forever")?;
         // The invariants ensure that the reply does not carry the ticket of the next call.
         cluster.settle()
     })?;
     script::<Tickets>(2, (), |cluster| {
         cluster.call(1, 2, Buy)?;
-        cluster.deliver(2, 1, "Request")?;
+        cluster.deliver_all(2, 1, "Request")?;
         cluster.deliver_a_copy(1, 2, "Reply")?;
         cluster.call(1, 2, Buy)?;
         cluster.deliver(1, 2, "Reply")?;
@@ -120,12 +120,25 @@ pub fn the_table_stays_small(_: &Trial) -> Verdict {
 }
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    makes_progress()?;
     let budget = Budget { requests: 2, duplicates: 1, timers: 1, crashes: 1, ..Budget::default() };
-    explore::<Tickets>(Scope { scripts: vec![vec![Buy; 2]], ..Scope::new("two calls", "", 2, (), budget) })
+    explore_up_to_limit::<Tickets>(Scope {
+        scripts: vec![vec![Buy; 2]],
+        ..Scope::new("two calls", "", 2, (), budget)
+    })
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    makes_progress()?;
     trial.sweep::<Tickets>(100).run()
+}
+
+/// Code that does nothing breaks no invariant, so the parts that search for a violation first ask for this.
+fn makes_progress() -> Verdict {
+    script::<Tickets>(2, (), |cluster| {
+        cluster.call(1, 2, Buy)?;
+        cluster.await_answer(1)
+    })
 }
 
 /// A client calls at n2, nothing is lost, and it must get this ticket.
@@ -138,8 +151,8 @@ fn buy(cluster: &mut Cluster<'_>, client: u32, ticket: u64) -> Done {
 /// A client calls at n2, and the server's reply is lost.
 fn buy_unanswered(cluster: &mut Cluster<'_>, client: u32) -> Done {
     cluster.call(client, 2, Buy)?;
-    cluster.deliver(2, 1, "Request")?;
-    cluster.lose(1, 2, "Reply")
+    cluster.deliver_all(2, 1, "Request")?;
+    cluster.lose_all(1, 2, "Reply")
 }
 
 fn has(cluster: &Cluster<'_>, client: u32, ticket: u64) -> Done {

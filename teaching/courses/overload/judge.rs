@@ -12,7 +12,7 @@ use synod_rpc::{
     Work, policies::Order,
 };
 use synod_teaching_judge::{
-    Trial, Verdict, counted, holds,
+    Script, Trial, Verdict, counted, holds,
     library::{
         film::{Captions, Described, Holds, MOST_CELLS, Rank, Role, Roles, Row},
         *,
@@ -168,6 +168,12 @@ pub fn the_service_recovers(trial: &Trial) -> Verdict {
 }
 
 pub fn generated_states_match_in_detail(_: &Trial) -> Verdict {
+    // A server that ignores all jobs refuses none twice, so this part first asks for progress.
+    script::<Service>(2, Config::new(2), |cluster| {
+        cluster.call(1, 1, Work)?;
+        let has_receipt = |cluster: &Script<'_, Rpc>| matches!(cluster.answer(1), Some(Ok(_)));
+        cluster.run_until(has_receipt, "nothing fails in this run, so c1 should get its receipt")
+    })?;
     states::RECORDED.details()
 }
 

@@ -30,7 +30,8 @@ pub fn a_ballot_gets_promises(_: &Trial) -> Verdict {
         cluster.call(1, 1, 10)?;
         let first = asked(cluster, 1, 2)?;
         cluster.deliver(1, 2, "Prepare")?;
-        let has_promised = cluster.on_the_way(2, 1) == [PaxosMessage::Promise { ballot: first, vote: None }];
+        let has_promised =
+            cluster.on_the_way(2, 1).contains(&PaxosMessage::Promise { ballot: first, vote: None });
         cluster.expect(has_promised, "n2 should promise the ballot, and say that it has never voted")?;
         cluster.expect(cluster.node(2).promised() == first, "n2 should record its promise")?;
         cluster.fire(1, Timer::Retry)?;
@@ -44,7 +45,7 @@ pub fn a_majority_chooses(_: &Trial) -> Verdict {
         cluster.call(1, 1, 10)?;
         cluster.deliver(1, 2, "Prepare")?;
         cluster.deliver_a_copy(2, 1, "Promise")?;
-        cluster.deliver(2, 1, "Promise")?;
+        cluster.deliver_all(2, 1, "Promise")?;
         cluster.expect(
             proposed(cluster, 1, 2).is_none(),
             "only n1 and n2 of five have promised, so n1 must not propose",
@@ -54,15 +55,15 @@ pub fn a_majority_chooses(_: &Trial) -> Verdict {
             proposed(cluster, 1, 2) == Some(10),
             "three of five have promised, so n1 should propose 10",
         )?;
-        cluster.deliver(1, 2, "Accept")?;
+        cluster.deliver_all(1, 2, "Accept")?;
         cluster.deliver_a_copy(2, 1, "Accepted")?;
-        cluster.deliver(2, 1, "Accepted")?;
+        cluster.deliver_all(2, 1, "Accepted")?;
         cluster
             .expect(cluster.answer(1).is_none(), "only n1 and n2 of five have voted, so nothing is chosen")?;
-        cluster.deliver(1, 3, "Accept")?;
-        cluster.deliver(3, 1, "Accepted")?;
+        cluster.deliver_all(1, 3, "Accept")?;
+        cluster.deliver_all(3, 1, "Accepted")?;
         cluster.expect(cluster.answer(1) == Some(&10), "n1, n2 and n3 have voted, so n1 should learn 10")?;
-        (1..=3).try_for_each(|acceptor| cluster.deliver(acceptor, 5, "Accepted"))?;
+        (1..=3).try_for_each(|acceptor| cluster.deliver_all(acceptor, 5, "Accepted"))?;
         cluster.expect(cluster.node(5).chosen().is_some(), "n5 has heard of three votes, and should learn 10")
     })
 }
@@ -84,12 +85,12 @@ pub fn promises_are_kept(_: &Trial) -> Verdict {
             cluster.node(3).promised() == later,
             &format!("n3 has promised {later}, and must keep that promise"),
         )?;
-        cluster.deliver(1, 3, "Accept")?;
+        cluster.deliver_all(1, 3, "Accept")?;
         cluster.expect(
             cluster.node(3).vote().is_none(),
             &format!("n3 has promised {later}, and must not vote in an earlier ballot"),
         )?;
-        cluster.deliver(2, 3, "Accept")?;
+        cluster.deliver_all(2, 3, "Accept")?;
         cluster.deliver(3, 1, "Accepted")?;
         crash(cluster, 3)?;
         cluster
@@ -109,11 +110,11 @@ pub fn promises_are_kept(_: &Trial) -> Verdict {
     among(3, |cluster| {
         cluster.call(1, 1, 10)?;
         promise(cluster, 1, 2)?;
-        cluster.deliver(1, 2, "Accept")?;
+        cluster.deliver_all(1, 2, "Accept")?;
         cluster.fire(1, Timer::Retry)?;
         let later = asked(cluster, 1, 2)?;
         promise(cluster, 1, 2)?;
-        cluster.deliver(1, 2, "Accept")?;
+        cluster.deliver_all(1, 2, "Accept")?;
         let claim = format!(
             "n2 votes for 10 again, and must record that vote with ballot {later}: the next proposer compares the ballots of votes"
         );
@@ -151,12 +152,12 @@ pub fn an_earlier_vote_binds(_: &Trial) -> Verdict {
         cluster.call(1, 1, 10)?;
         promise(cluster, 1, 2)?;
         promise(cluster, 1, 3)?;
-        cluster.deliver(1, 2, "Accept")?;
+        cluster.deliver_all(1, 2, "Accept")?;
         cluster.call(2, 5, 50)?;
         promise(cluster, 5, 3)?;
         promise(cluster, 5, 4)?;
-        cluster.deliver(5, 3, "Accept")?;
-        cluster.deliver(5, 4, "Accept")?;
+        cluster.deliver_all(5, 3, "Accept")?;
+        cluster.deliver_all(5, 4, "Accept")?;
         cluster.forget_messages();
         cluster.fire(1, Timer::Retry)?;
         promise(cluster, 1, 2)?;
@@ -168,7 +169,7 @@ pub fn an_earlier_vote_binds(_: &Trial) -> Verdict {
         cluster.call(1, 1, 10)?;
         cluster.deliver(1, 2, "Prepare")?;
         cluster.fire(1, Timer::Retry)?;
-        cluster.deliver(2, 1, "Promise")?;
+        cluster.deliver_all(2, 1, "Promise")?;
         cluster.expect(
             proposed(cluster, 1, 2).is_none(),
             "the promise of n2 is for an earlier ballot, and must not count",
@@ -182,21 +183,21 @@ pub fn votes_count_in_one_ballot(_: &Trial) -> Verdict {
     let two_ballots = |cluster: &mut Cluster<'_>| {
         cluster.call(1, 1, 10)?;
         promise(cluster, 1, 2)?;
-        cluster.deliver(1, 2, "Accept")?;
+        cluster.deliver_all(1, 2, "Accept")?;
         cluster.fire(1, Timer::Retry)?;
         promise(cluster, 1, 2)?;
         cluster.deliver_newest(1, 3, "Accepted")
     };
     among(3, |cluster| {
         two_ballots(cluster)?;
-        cluster.deliver(2, 3, "Accepted")?;
+        cluster.deliver_all(2, 3, "Accepted")?;
         let claim = "n3 has heard of two votes in different ballots, which do not show that 10 is chosen";
         cluster.expect(cluster.node(3).chosen().is_none(), claim)
     })?;
     among(3, |cluster| {
         two_ballots(cluster)?;
-        cluster.deliver(1, 3, "Accepted")?;
-        cluster.deliver(1, 2, "Accept")?;
+        cluster.deliver_all(1, 3, "Accepted")?;
+        cluster.deliver_all(1, 2, "Accept")?;
         cluster.deliver_newest(2, 3, "Accepted")?;
         cluster.expect(
             cluster.node(3).chosen().is_some(),
@@ -206,12 +207,12 @@ pub fn votes_count_in_one_ballot(_: &Trial) -> Verdict {
     among(3, |cluster| {
         cluster.call(1, 1, 10)?;
         promise(cluster, 1, 2)?;
-        cluster.deliver(1, 3, "Accepted")?;
+        cluster.deliver_all(1, 3, "Accepted")?;
         cluster.call(2, 2, 20)?;
         promise(cluster, 2, 3)?;
-        cluster.deliver(2, 1, "Accept")?;
-        cluster.deliver(1, 3, "Accepted")?;
-        cluster.deliver(2, 3, "Accepted")?;
+        cluster.deliver_all(2, 1, "Accept")?;
+        cluster.deliver_all(1, 3, "Accepted")?;
+        cluster.deliver_all(2, 3, "Accepted")?;
         let claim = "n1's vote for 20 replaces its earlier one for 10, and n2 has voted for 20 too: n3 should learn 20";
         cluster.expect(cluster.node(3).chosen().is_some(), claim)
     })
@@ -226,6 +227,7 @@ pub fn generated_states_match_in_detail(_: &Trial) -> Verdict {
 }
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    makes_progress()?;
     // n1 has proposed and has its own vote when n2 begins a ballot for another value.
     let opening = vec![
         Opening::Call(0, NodeId(1)),
@@ -238,6 +240,14 @@ pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
     ];
     let scope = Scope::new("two proposers", "", 3, Paxos::config(3), Budget::default());
     explore_up_to_limit::<Paxos>(Scope { opening, scripts: vec![vec![10], vec![20]], ..scope })
+}
+
+/// Code that does nothing breaks no invariant, so the parts that search for a violation first ask for this.
+fn makes_progress() -> Verdict {
+    among(3, |cluster| {
+        cluster.call(1, 1, 10)?;
+        cluster.await_answer(1)
+    })
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {

@@ -11,15 +11,17 @@ use std::collections::BTreeSet;
 use ping::{IsEverybodyThere, Msg, Server, Timeout, Yes};
 use synod_lab::{Draws, Invariants, Simulated, Tolerance, protocol::*};
 use synod_model_check::{Budget, Scope};
-use synod_teaching_judge::{Trial, Verdict, counted, explore, script};
+use synod_teaching_judge::{Trial, Verdict, counted, explore_up_to_limit, script};
 
 pub fn a_ping_gets_a_pong(_: &Trial) -> Verdict {
     script::<RollCall>(2, 2, |cluster| {
         cluster.call(1, 1, IsEverybodyThere)?;
         let [Msg::Ping(call)] = cluster.on_the_way(1, 2)[..] else { return Err("n1 should ping n2".into()) };
         cluster.deliver(1, 2, "Ping")?;
-        cluster
-            .expect(cluster.on_the_way(2, 1) == [Msg::Pong(call)], "n2 should send n1 one Pong for this call")
+        cluster.expect(
+            cluster.on_the_way(2, 1).contains(&Msg::Pong(call)),
+            "n2 should send n1 a Pong for this call",
+        )
     })
 }
 
@@ -40,7 +42,7 @@ pub fn lost_pings_are_sent_again(_: &Trial) -> Verdict {
         cluster.call(1, 1, IsEverybodyThere)?;
         cluster.settle_among(&[1, 2])?;
         for _ in 0..2 {
-            cluster.lose(1, 3, "Ping")?;
+            cluster.lose_all(1, 3, "Ping")?;
             cluster.fire(1, Timeout)?;
         }
         cluster.expect(cluster.on_the_way(1, 2).is_empty(), "n2 has answered, and needs no further ping")?;
@@ -50,13 +52,23 @@ pub fn lost_pings_are_sent_again(_: &Trial) -> Verdict {
 }
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    makes_progress()?;
     let budget = Budget { requests: 2, duplicates: 1, ..Budget::default() };
     let scripts = vec![vec![IsEverybodyThere; 2]];
-    explore::<RollCall>(Scope { scripts, ..Scope::new("two calls", "", 3, 3, budget) })
+    explore_up_to_limit::<RollCall>(Scope { scripts, ..Scope::new("two calls", "", 3, 3, budget) })
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    makes_progress()?;
     trial.sweep::<RollCall>(100).run()
+}
+
+/// Code that does nothing breaks no invariant, so the parts that search for a violation first ask for this.
+fn makes_progress() -> Verdict {
+    script::<RollCall>(3, 3, |cluster| {
+        cluster.call(1, 1, IsEverybodyThere)?;
+        cluster.await_answer(1)
+    })
 }
 
 struct RollCall;

@@ -209,8 +209,8 @@ pub fn campaign(cluster: &mut Cluster<'_>, candidate: u32, voters: &[u32]) -> Do
                 if question == "PreVote" {
                     stop_following(cluster, voter)?;
                 }
-                cluster.deliver(candidate, voter, question)?;
-                deliver_all(cluster, voter, candidate, answer)?;
+                cluster.deliver_with_repeats(candidate, voter, question)?;
+                cluster.deliver_any(voter, candidate, answer)?;
             }
         }
     }
@@ -227,12 +227,6 @@ pub fn elect(cluster: &mut Cluster<'_>, candidate: u32, voters: &[u32]) -> Done 
         }
     }
     Err(format!("n{candidate} should have been elected"))
-}
-
-/// Delivers all messages of this kind on one link, so that a script does not depend on how many there are.
-pub fn deliver_all(cluster: &mut Cluster<'_>, from: u32, to: u32, kind: &'static str) -> Done {
-    let count = cluster.on_the_way(from, to).iter().filter(|message| message.kind() == kind).count();
-    (0..count).try_for_each(|_| cluster.deliver(from, to, kind))
 }
 
 /// Makes a follower forget its leader, by firing the timer that expires when the leader has been silent.

@@ -21,7 +21,7 @@ mod clients;
 mod state_view;
 pub mod cluster;
 mod states;
-use cluster::{Cluster, FullNode, Lab, campaign, deliver_all, elect, put, settings};
+use cluster::{Cluster, FullNode, Lab, campaign, elect, put, settings};
 
 struct Elections;
 impl Lab for Elections {}
@@ -60,15 +60,15 @@ pub fn a_majority_elects(_: &Trial) -> Verdict {
             "n2 has not voted in term 1, and n1's log is as up-to-date as its own: it should vote for n1",
         )?;
         cluster.deliver_a_copy(2, 1, REPLY)?;
-        deliver_all(cluster, 2, 1, REPLY)?;
+        cluster.deliver_any(2, 1, REPLY)?;
         ask(cluster, 1, 5, false, "n5 has voted for itself, and should refuse n1")?;
-        deliver_all(cluster, 5, 1, REPLY)?;
+        cluster.deliver_any(5, 1, REPLY)?;
         cluster.expect(
             !cluster.node(1).is_leader(),
             "only n1 and n2 of five have voted for n1, so it must not lead",
         )?;
         ask(cluster, 1, 3, true, "n3 has not voted in term 1, and should vote for n1")?;
-        deliver_all(cluster, 3, 1, REPLY)?;
+        cluster.deliver_any(3, 1, REPLY)?;
         cluster
             .expect(cluster.node(1).is_leader(), "n1, n2 and n3 of five have voted for n1, so it should lead")
     })
@@ -80,7 +80,7 @@ pub fn one_vote_a_term(_: &Trial) -> Verdict {
         cluster.fire(1, Timer::Election)?;
         cluster.fire(2, Timer::Election)?;
         ask(cluster, 1, 3, true, "n3 has not voted in term 1, and should vote for n1")?;
-        deliver_all(cluster, 3, 1, REPLY)?;
+        cluster.deliver_any(3, 1, REPLY)?;
         ask(cluster, 2, 3, false, "n3 has voted for n1 in term 1, and should refuse n2")
     })?;
     script::<Raft>(3, settings(3), |cluster| {
@@ -95,7 +95,7 @@ pub fn one_vote_a_term(_: &Trial) -> Verdict {
         cluster.fire(1, Timer::Election)?;
         cluster.fire(2, Timer::Election)?;
         ask(cluster, 1, 3, true, "n3 has not voted in term 1, and should vote for n1")?;
-        deliver_all(cluster, 3, 1, REPLY)?;
+        cluster.deliver_any(3, 1, REPLY)?;
         // The crash loses every record that the answer did not wait for.
         cluster.crash(3, 9)?;
         cluster.boot(3)?;
@@ -109,11 +109,11 @@ pub fn the_later_term_wins(_: &Trial) -> Verdict {
         cluster.fire(1, Timer::Election)?;
         ask(cluster, 1, 2, true, "n2 has not voted in term 1, and should vote for n1")?;
         cluster.fire(1, Timer::Election)?;
-        deliver_all(cluster, 2, 1, REPLY)?;
+        cluster.deliver_any(2, 1, REPLY)?;
         cluster
             .expect(!cluster.node(1).is_leader(), "n2's vote is for term 1, and must not count in term 2")?;
         ask(cluster, 1, 2, true, "n2 has not voted in term 2, and should vote for n1")?;
-        deliver_all(cluster, 2, 1, REPLY)?;
+        cluster.deliver_any(2, 1, REPLY)?;
         cluster.expect(
             cluster.node(1).is_leader(),
             "n1 and n2 have voted for n1 in term 2, so it should lead",
@@ -134,7 +134,7 @@ pub fn the_later_term_wins(_: &Trial) -> Verdict {
     script::<Raft>(3, settings(3), |cluster| {
         [1, 2, 2, 3].into_iter().try_for_each(|server| cluster.fire(server, Timer::Election))?;
         ask(cluster, 3, 2, false, "n2 is in term 2, and should refuse a request of term 1")?;
-        deliver_all(cluster, 2, 3, REPLY)?;
+        cluster.deliver_any(2, 3, REPLY)?;
         let server = cluster.node(3);
         if server.current_term() == Term(1) {
             // n2 has refused in silence, which only `generated_states_match_in_detail` objects to.
@@ -177,11 +177,8 @@ pub fn only_an_up_to_date_log_wins(_: &Trial) -> Verdict {
 
 /// The oldest request of a candidate arrives, with any copies of it, and must get a vote or not, as `granted` says.
 fn ask(cluster: &mut Cluster<'_>, candidate: u32, voter: u32, granted: bool, claim: &str) -> Done {
-    let (before, mut requests) =
-        (cluster.on_the_way(voter, candidate).len(), cluster.on_the_way(candidate, voter));
-    requests.retain(|message| matches!(message.body, Body::RequestVote(_)));
-    let copies = requests.iter().take_while(|request| **request == requests[0]).count();
-    (0..copies.max(1)).try_for_each(|_| cluster.deliver(candidate, voter, "RequestVote"))?;
+    let before = cluster.on_the_way(voter, candidate).len();
+    cluster.deliver_with_repeats(candidate, voter, "RequestVote")?;
     let answers = cluster.on_the_way(voter, candidate).split_off(before);
     let votes = answers.iter().any(|answer| answer.body == Body::RequestVoteReply { granted: true });
     cluster.expect(votes == granted, claim)
@@ -257,11 +254,21 @@ impl Observer<FullNode> for Leaders {
 }
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    makes_progress()?;
     let budget = Budget { timers: 2, ..Budget::default() };
     let fires = |timer: &Timer| *timer == Timer::Election;
     explore_up_to_limit::<Raft>(Scope { fires, ..Scope::new("elections", "", 3, settings(3), budget) })
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    makes_progress()?;
     trial.sweep::<Raft>(500).safety_only().run()
+}
+
+/// Code that does nothing breaks no invariant, so the parts that search for a violation first ask for this.
+fn makes_progress() -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        let has_a_leader = |cluster: &Cluster<'_>| (1..=3).any(|server| cluster.node(server).is_leader());
+        cluster.run_until(has_a_leader, "nothing fails in this run, so a leader should be elected")
+    })
 }

@@ -108,7 +108,7 @@ pub fn late_messages_change_nothing(_: &Trial) -> Verdict {
     script::<Raft>(3, settings(3), |cluster| {
         elect(cluster, 1, &[2])?;
         cluster.deliver_a_copy(1, 2, APPEND)?;
-        cluster.deliver(2, 1, REPLY)?;
+        cluster.deliver_all(2, 1, REPLY)?;
         cluster.call(1, 1, put(1))?;
         cluster.deliver_newest(1, 2, APPEND)?;
         cluster.deliver(1, 2, APPEND)?;
@@ -120,7 +120,7 @@ pub fn late_messages_change_nothing(_: &Trial) -> Verdict {
     script::<Raft>(3, settings(3), |cluster| {
         elect(cluster, 1, &[2])?;
         cluster.deliver_a_copy(1, 2, APPEND)?;
-        cluster.deliver(2, 1, REPLY)?;
+        cluster.deliver_all(2, 1, REPLY)?;
         cluster.fire(1, Timer::Heartbeat)?;
         cluster.deliver_newest(1, 2, APPEND)?;
         let committed = commits(cluster, 2);
@@ -132,7 +132,7 @@ pub fn late_messages_change_nothing(_: &Trial) -> Verdict {
         // n2's answer is lost, so n1 sends entry 1 again, together with entry 2.
         elect(cluster, 1, &[2])?;
         cluster.deliver(1, 2, APPEND)?;
-        cluster.lose(2, 1, REPLY)?;
+        cluster.lose_all(2, 1, REPLY)?;
         cluster.call(1, 1, put(1))?;
         for _ in 0..3 {
             cluster.fire(1, Timer::Heartbeat)?;
@@ -159,7 +159,7 @@ pub fn late_messages_change_nothing(_: &Trial) -> Verdict {
         cluster.fire(1, Timer::Election)?;
         cluster.deliver_newest(1, 3, "RequestVote")?;
         cluster.deliver(3, 1, "RequestVoteReply")?;
-        cluster.deliver(2, 1, REPLY)?;
+        cluster.deliver_all(2, 1, REPLY)?;
         cluster.expect(
             match_index(cluster, 1, 2) == Index::ZERO,
             "n2's answer is of term 1, and must not count in term 2",
@@ -253,6 +253,7 @@ pub fn generated_states_match_in_detail(_: &Trial) -> Verdict {
 }
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    makes_progress()?;
     let [n1, n2] = [1, 2].map(NodeId);
     let opening = vec![
         Opening::Fire(n1, Timer::Election),
@@ -267,6 +268,16 @@ pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
         scripts: vec![vec![put(1)]],
         fires,
         ..Scope::new("takeover", "", 3, settings(3), budget)
+    })
+}
+
+/// Code that does nothing breaks no invariant, so the parts that search for a violation first ask for this.
+fn makes_progress() -> Verdict {
+    script::<Raft>(3, settings(3), |cluster| {
+        cluster.fire(1, Timer::Election)?;
+        cluster.settle()?;
+        cluster.call(1, 1, put(1))?;
+        cluster.await_answer(1)
     })
 }
 
@@ -296,9 +307,10 @@ fn part_the_logs(cluster: &mut Cluster<'_>, entries: i64) -> Done {
     elect(cluster, 2, &[3])
 }
 
+/// The oldest message of the leader arrives, and so do all answers.
 fn round_trip(cluster: &mut Cluster<'_>, leader: u32, follower: u32) -> Done {
-    cluster.deliver(leader, follower, APPEND)?;
-    cluster.deliver(follower, leader, REPLY)
+    cluster.deliver_with_repeats(leader, follower, APPEND)?;
+    cluster.deliver_all(follower, leader, REPLY)
 }
 
 fn has_the_log_of(cluster: &Cluster<'_>, follower: u32, leader: u32) -> bool {

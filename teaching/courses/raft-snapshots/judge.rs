@@ -18,7 +18,7 @@ mod state_view;
 #[rustfmt::skip]
 pub mod cluster;
 mod states;
-use cluster::{Cluster, FullNode, Lab, deliver_all, elect, put, settings};
+use cluster::{Cluster, FullNode, Lab, elect, put, settings};
 
 struct Snapshots;
 impl Lab for Snapshots {
@@ -152,7 +152,7 @@ fn leave_n3_behind(cluster: &mut Cluster<'_>) -> Done {
     cluster.fire(2, Timer::Snapshot)?;
     elect(cluster, 2, &[3])?;
     cluster.deliver(2, 3, "AppendEntries")?;
-    cluster.deliver(3, 2, "AppendEntriesReply")
+    cluster.deliver_all(3, 2, "AppendEntriesReply")
 }
 
 const CHUNK: &str = "InstallSnapshot";
@@ -197,7 +197,7 @@ pub fn a_follower_gets_a_snapshot(_: &Trial) -> Verdict {
         cluster.deliver(2, 3, CHUNK)?;
         let why = "a chunk shows that the leader is alive, so n3 should follow n2";
         cluster.expect(cluster.node(3).leader() == Some(NodeId(2)), why)?;
-        cluster.deliver(3, 2, "InstallSnapshotReply")?;
+        cluster.deliver_all(3, 2, "InstallSnapshotReply")?;
         cluster.deliver(2, 3, CHUNK)?;
         let why = "n3 should use the members of the snapshot, among which n4 is a learner";
         cluster.expect(cluster.node(3).members() == cluster.node(2).members(), why)?;
@@ -216,7 +216,7 @@ fn the_first_chunk_comes_late(cluster: &mut Cluster<'_>) -> Done {
     cluster.call(1, 1, put(7))?;
     leave_n3_behind(cluster)?;
     cluster.deliver(2, 3, CHUNK)?;
-    cluster.deliver(3, 2, "InstallSnapshotReply")?;
+    cluster.deliver_all(3, 2, "InstallSnapshotReply")?;
     cluster.deliver_a_copy(2, 3, CHUNK)?;
     let is_last =
         |body: &Body<Command>| matches!(body, Body::InstallSnapshot(it) if it.end() == it.head.bytes);
@@ -243,9 +243,9 @@ fn install_and_keep_a_copy(cluster: &mut Cluster<'_>) -> Done {
     elect(cluster, 1, &[2])?;
     leave_n3_behind(cluster)?;
     cluster.deliver(2, 3, CHUNK)?;
-    cluster.deliver(3, 2, "InstallSnapshotReply")?;
+    cluster.deliver_all(3, 2, "InstallSnapshotReply")?;
     cluster.deliver_a_copy(2, 3, CHUNK)?;
-    deliver_all(cluster, 3, 2, "AppendEntriesReply")
+    cluster.deliver_any(3, 2, "AppendEntriesReply")
 }
 
 /// Figure 13, rule 6
@@ -253,7 +253,7 @@ pub fn a_late_snapshot_takes_nothing_back(_: &Trial) -> Verdict {
     script::<Raft>(3, compacting(), |cluster| {
         install_and_keep_a_copy(cluster)?;
         cluster.deliver(2, 3, "AppendEntries")?;
-        cluster.deliver(3, 2, "AppendEntriesReply")?;
+        cluster.deliver_all(3, 2, "AppendEntriesReply")?;
         cluster.fire(2, Timer::Heartbeat)?;
         cluster.deliver(2, 3, "AppendEntries")?;
         cluster.deliver(2, 3, CHUNK)?;
@@ -266,7 +266,7 @@ pub fn a_late_snapshot_takes_nothing_back(_: &Trial) -> Verdict {
         cluster.call(1, 2, Command::Put { key: 1, value: Value::Text("x".repeat(300)) }.into())?;
         for _ in 0..2 {
             cluster.deliver(2, 3, "AppendEntries")?;
-            cluster.deliver(3, 2, "AppendEntriesReply")?;
+            cluster.deliver_all(3, 2, "AppendEntriesReply")?;
         }
         cluster.fire(2, Timer::Heartbeat)?;
         cluster.deliver_newest(2, 3, "AppendEntries")?;

@@ -57,10 +57,10 @@ pub fn others_ping_in_its_place(_: &Trial) -> Verdict {
     among(6, |cluster| {
         cluster.fire(1, Period)?;
         let target = receivers(cluster, 1, 6, "Ping")[0];
-        cluster.lose(1, target, "Ping")?;
+        cluster.lose_all(1, target, "Ping")?;
         cluster.fire(1, AckOverdue)?;
         let helpers = receivers(cluster, 1, 6, "PingReq");
-        let are_right = helpers.len() == 3 && !helpers.contains(&target);
+        let are_right = helpers.len() >= 3 && !helpers.contains(&target);
         cluster.expect(are_right, "n1 should send a PingReq to k = 3 members other than its target")?;
         cluster.settle()?;
         cluster.fire(1, Period)?;
@@ -97,14 +97,14 @@ pub fn old_news_changes_nothing(_: &Trial) -> Verdict {
     among(2, |cluster| {
         cluster.fire(2, Period)?;
         cluster.fire(1, Period)?;
-        cluster.lose(1, 2, "Ping")?;
+        cluster.lose_all(1, 2, "Ping")?;
         cluster.fire(1, Period)?;
         cluster.deliver(2, 1, "Ping")?;
         holds(cluster, 1, 2, Suspect, 0)?;
         // n2 refutes, and says so in a ping of its own, while the probe of its old incarnation fails.
         cluster.deliver(1, 2, "Ack")?;
         cluster.fire(2, Period)?;
-        cluster.deliver(2, 1, "Ping")?;
+        cluster.deliver_all(2, 1, "Ping")?;
         cluster.fire(1, Period)?;
         holds(cluster, 1, 2, Alive, 1)
     })

@@ -16,7 +16,7 @@ use synod_atomic_commit::{
     two_phase::{Record, Timer, TwoPhase},
 };
 use synod_model_check::{Budget, Scope};
-use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore, library::*, script};
+use synod_teaching_judge::{Done, Script, Trial, Verdict, counted, explore_up_to_limit, library::*, script};
 
 // `borrows` in lab.toml brings these four files.
 #[rustfmt::skip]
@@ -83,7 +83,7 @@ pub fn a_no_or_silence_aborts(_: &Trial) -> Verdict {
         cluster.expect(!is_in_doubt(cluster, 1), "n1 has voted no on c1.1, and must not vote yes now")
     })?;
     begun(|cluster| {
-        cluster.lose(2, 3, "Prepare")?;
+        cluster.lose_all(2, 3, "Prepare")?;
         cluster.deliver_a_copy(2, 1, "Prepare")?;
         cluster.deliver(2, 1, "Prepare")?;
         cluster.expect(
@@ -157,7 +157,7 @@ pub fn the_coordinator_is_asked(_: &Trial) -> Verdict {
         vote(cluster, 1)?;
         cluster.restart(2)?;
         cluster.fire(1, Timer::Doubt(TXN))?;
-        cluster.lose(1, 2, "Inquire")?;
+        cluster.lose_all(1, 2, "Inquire")?;
         cluster.fire(1, Timer::Doubt(TXN))?;
         cluster.settle_among(&[1, 2])?;
         has_aborted(cluster, 1)
@@ -177,7 +177,7 @@ pub fn the_coordinator_is_asked(_: &Trial) -> Verdict {
     begun(|cluster| {
         vote(cluster, 1)?;
         vote(cluster, 3)?;
-        cluster.lose(2, 1, "Commit")?;
+        cluster.lose_all(2, 1, "Commit")?;
         cluster.settle_among(&[2, 3])?;
         cluster.fire(1, Timer::Doubt(TXN))?;
         cluster.settle_among(&[1, 2])?;
@@ -186,9 +186,9 @@ pub fn the_coordinator_is_asked(_: &Trial) -> Verdict {
     begun(|cluster| {
         vote(cluster, 1)?;
         vote(cluster, 3)?;
-        cluster.lose(2, 3, "Commit")?;
-        cluster.deliver(2, 1, "Commit")?;
-        cluster.lose(1, 2, "Ack")?;
+        cluster.lose_all(2, 3, "Commit")?;
+        cluster.deliver_all(2, 1, "Commit")?;
+        cluster.lose_all(1, 2, "Ack")?;
         cluster.fire(2, Timer::Resend(TXN))?;
         cluster.settle()?;
         has_committed(cluster, 3)?;
@@ -238,13 +238,27 @@ pub fn generated_states_match_in_detail(_: &Trial) -> Verdict {
 }
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
+    makes_progress()?;
     let budget = Budget { requests: 1, crashes: 1, timers: 1, ..Budget::default() };
     let scripts = vec![vec![appends(&[0, 1], 10)]];
-    explore::<Lab>(Scope { scripts, ..Scope::new("one transaction", "", 2, Lab::config(2), budget) })
+    explore_up_to_limit::<Lab>(Scope {
+        scripts,
+        ..Scope::new("one transaction", "", 2, Lab::config(2), budget)
+    })
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    makes_progress()?;
     trial.sweep::<Lab>(60).run()
+}
+
+/// Code that does nothing breaks no invariant, so the parts that search for a violation first ask for this.
+fn makes_progress() -> Verdict {
+    begun(|cluster| {
+        let has_committed =
+            |cluster: &Cluster<'_>| matches!(cluster.answer(1), Some(Response::Committed { .. }));
+        cluster.run_until(has_committed, "nothing fails in this run, so c1.1 should commit")
+    })
 }
 
 /// Scripts three nodes, of which n2 has just sent its `Prepare` messages for [`TXN`].

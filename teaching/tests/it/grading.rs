@@ -65,13 +65,18 @@ fn a_bad_submission_gets_the_reason_and_the_others_are_graded() {
         ("good", solution(""), 100, "\"problem\":null,"),
         ("does-not-compile", solution("let a: u8 = from;"), 0, "it does not compile:\\nerror[E0308]"),
         ("renames", solution("").replace("on_timeout", "on_timer"), 0, "cannot find value `on_timeout`"),
-        ("loops", solution("if from.0 > 0 { loop {} }"), 10, "did not end within 5 s of processor time"),
+        (
+            "loops",
+            solution("if server.others.len() > 2 { loop {} }"),
+            75,
+            "did not end within 5 s of processor time",
+        ),
         ("prints", solution(prints), 10, "your code printed"),
         ("exits", solution("extern crate std; std::process::exit(0);"), 0, "may not have the word `extern`"),
         ("is-unsafe", solution("unsafe { core::arch::asm!(\"nop\") }"), 0, "usage of an `unsafe` block"),
         ("grows", solution(grows), 10, "needs more than 256 MiB"),
         ("recurses", solution(recurses), 10, "overflowed its stack"),
-        ("floods", solution(floods), 75, "far more than a correct solution needs"),
+        ("floods", solution(floods), 75, "leads to the next one"),
         ("changes-tests", solution("return;"), 10, "tests/lab.rs differs from the lab's"),
         ("takes-another-name", solution(""), 100, "Cargo.toml names the lab \\\"raft-election\\\""),
         ("is-empty", String::new(), 0, "there is no file src/solution.rs"),
@@ -154,6 +159,14 @@ fn a_student_goes_from_red_to_green_and_never_gets_the_build_of_another_project(
             "{printed}"
         );
     }
+
+    // As in the grader, a stack overflow costs only the parts in which it happens. Two parts fire a timer.
+    let overflows = "fn down(n: u64) -> u64 { 1 + core::hint::black_box(down(n + 1)) } down(0);";
+    let timeout = "for (call, missing) in";
+    let text = solution("").replace(timeout, &format!("{overflows} {timeout}"));
+    fs::write(dir.join("solved/src/solution.rs"), text).unwrap();
+    let printed = status();
+    assert!(printed.ends_with("\n55 of 100 points\n"), "{printed}");
 
     let (code, printed, error) = cargo("mine", "test --offline");
     assert!(

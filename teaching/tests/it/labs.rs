@@ -31,13 +31,24 @@ fn all_that_a_lab_names_is_in_the_reference() {
 }
 
 #[test]
-fn a_difference_in_detail_costs_less_than_any_other_part() {
+fn no_part_needs_another() {
+    for Lab { name, parts, .. } in checkout().labs().expect("they can be read") {
+        assert!(
+            parts.iter().all(|part| part.needs.is_empty()),
+            "{name}: a part that passes must keep its points"
+        );
+    }
+}
+
+#[test]
+fn a_difference_in_detail_costs_less_than_any_part_about_safety_or_progress() {
+    let about_speed = ["a_follower_catches_up_quickly", "accusers_are_counted"];
     for Lab { name, parts, .. } in checkout().labs().expect("they can be read") {
         let Some(details) = parts.iter().find(|part| part.name.ends_with("in_detail")) else { continue };
-        for part in parts.iter().filter(|part| part.name != details.name) {
-            let needing = parts.iter().filter(|other| other.needs.contains(&part.name));
-            let cost = part.points + needing.map(|other| other.points).sum::<u32>();
-            assert!(cost > details.points && !part.needs.contains(&details.name), "{name}: {}", part.name);
+        for part in
+            parts.iter().filter(|part| part.name != details.name && !about_speed.contains(&&*part.name))
+        {
+            assert!(part.points > details.points, "{name}: {}", part.name);
         }
     }
 }
@@ -102,7 +113,7 @@ fn a_description_that_does_not_fit_is_refused_with_the_name() {
         ("\"on_pong\"", "\"on_ping\""),
         ("reference/lib.rs", "reference/gone.rs"),
         ("name = \"it_survives_faults\"", "name = \"it_lives\""),
-        ("needs = [\"the_client_is_answered\"]", "needs = [\"it_survives_faults\"]"),
+        ("points = 25", "points = 25\nneeds = [\"it_survives_faults\"]"),
         ("replace = \"missing.remove(&from);\"", "replace = \"gone\""),
         ("points = 10", "pints = 10"),
     ] {
@@ -116,9 +127,9 @@ fn a_description_that_does_not_fit_is_refused_with_the_name() {
     teaching/courses/ping/lab.toml: the part it_holds_in_every_order needs it_survives_faults, which is not an earlier part
     teaching/courses/ping/lab.toml: the mistake "counts pongs, and not who sent them" edits the cut bodies, and this text occurs 0 times, but must occur once:
     gone
-    teaching/courses/ping/lab.toml: TOML parse error at line 31, column 1
+    teaching/courses/ping/lab.toml: TOML parse error at line 32, column 1
        |
-    31 | pints = 10
+    32 | pints = 10
        | ^^^^^
     unknown field `pints`, expected one of `name`, `points`, `holds`, `needs`, `hints`
     "#);

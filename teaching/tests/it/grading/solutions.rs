@@ -53,32 +53,124 @@ pub(super) fn variant(folder: &str, name: &str) -> String {
     solutions(folder).into_iter().find(|it| it.0 == name).unwrap().2
 }
 
-#[test]
 #[cfg(feature = "grading-tests")]
-fn only_right_solutions_get_all_points_and_unsafe_ones_get_less_than_harmless_ones() {
-    use synod_teaching::{Checkout, Desk, DeskOptions, Project, Submission};
+mod graded {
+    use synod_teaching::{Bodies, Checkout, Desk, DeskOptions, Grade, Project, Submission};
 
-    let checkout = Checkout::open(None).unwrap();
-    let mut found = 0;
-    for lab in checkout.labs().unwrap() {
-        let all = [solutions(&lab.name), solutions(&format!("{}-2", lab.name))].concat();
-        found += all.len();
-        if all.is_empty() {
-            continue;
-        }
-        let project = Project::cut(&checkout, &lab).unwrap();
-        let desk = Desk::open(&project, &DeskOptions::new(super::desk())).unwrap();
-        let mut points = Vec::new();
-        for (name, kind, text) in all {
-            let grade = desk.grade(&Submission::of(&name, &text)).unwrap();
-            assert!(
-                grade.problem.is_none() && (grade.points == 100) == (kind == Kind::Right),
-                "{kind:?}: {grade:#?}"
-            );
-            points.push((kind, grade.points));
-        }
-        let of = |kind| points.iter().filter(move |it| it.0 == kind).map(|it| it.1);
-        assert!(of(Kind::Unsafe).max() < of(Kind::Harmless).min().or(Some(100)), "{}: {points:?}", lab.name);
+    use super::{Kind, solutions, variant};
+    use crate::grading::desk;
+
+    /// Grades a solution that must compile, and prints a line with the parts that it loses.
+    fn grade(desk: &Desk<'_>, name: &str, text: &str) -> Grade {
+        let grade = desk.grade(&Submission::of(name, text)).unwrap();
+        assert!(grade.problem.is_none(), "{grade:#?}");
+        let lost: Vec<&str> = grade.failed().map(|(part, _)| part).collect();
+        println!("{}: {name}: {} points, loses {lost:?}", grade.lab, grade.points);
+        grade
     }
-    assert!(found > 60, "{found}");
+
+    fn project(lab: &str) -> Project {
+        let checkout = Checkout::open(None).unwrap();
+        Project::cut(&checkout, &checkout.lab(lab).unwrap()).unwrap()
+    }
+
+    #[test]
+    fn only_right_solutions_get_all_points_and_unsafe_ones_get_less_than_harmless_ones() {
+        let mut found = 0;
+        let mut flaws = Vec::new();
+        for lab in Checkout::open(None).unwrap().labs().unwrap() {
+            let all = [solutions(&lab.name), solutions(&format!("{}-2", lab.name))].concat();
+            found += all.len();
+            if all.is_empty() {
+                continue;
+            }
+            let project = project(&lab.name);
+            let desk = Desk::open(&project, &DeskOptions::new(desk())).unwrap();
+            let mut points = Vec::new();
+            for (name, kind, text) in all {
+                let grade = grade(&desk, &name, &text);
+                if (grade.points == 100) != (kind == Kind::Right) {
+                    flaws.push(format!("{kind:?}: {grade:#?}"));
+                }
+                points.push((kind, grade.points));
+            }
+            let of = |kind| points.iter().filter(move |it| it.0 == kind).map(|it| it.1);
+            if of(Kind::Unsafe).max() >= of(Kind::Harmless).min().or(Some(100)) {
+                flaws.push(format!("{}: {points:?}", lab.name));
+            }
+        }
+        assert!(flaws.is_empty(), "{}", flaws.join("\n"));
+        assert!(found > 60, "{found}");
+    }
+
+    /// Sends each message again that a function has sent once since the effect number `first`.
+    const REPEAT: &str = "
+fn repeat<N: synod_protocol::Node>(first: usize, out: &mut synod_protocol::Effects<N>) {
+    let effects = out.as_slice()[first..].to_vec();
+    for effect in &effects {
+        if let synod_protocol::Effect::Send(to, message) = effect
+            && effects.iter().filter(|other| *other == effect).count() == 1
+        {
+            out.send(*to, message.clone());
+        }
+    }
+}
+";
+
+    /// Makes each function of a solution that has the parameter `out` send its messages twice.
+    fn chatty(solution: &str) -> String {
+        let functions = solution.split_inclusive("\n}\n").map(|function| match function.split_once(" {\n") {
+            Some((head, body)) if head.contains("out: &mut Effects") => {
+                let body = body.trim_end();
+                format!(
+                    "{head} {{\nlet first_effect = out.as_slice().len();\nlet result = (|| {{\n{body})();\n\
+                     repeat(first_effect, out);\nresult\n}}\n"
+                )
+            }
+            _ => function.to_owned(),
+        });
+        functions.collect::<String>() + REPEAT
+    }
+
+    #[test]
+    fn a_reference_that_sends_everything_twice_loses_at_most_the_details() {
+        let mut flaws = Vec::new();
+        for lab in [
+            "ping",
+            "exactly-once",
+            "overload",
+            "mapreduce",
+            "two-phase-commit",
+            "commit-wait",
+            "chain-replication",
+            "swim",
+            "paxos",
+            "raft-election",
+            "raft-log",
+            "raft-snapshots",
+            "bracha",
+        ] {
+            let project = project(lab);
+            let text = chatty(&project.solution(Bodies::Reference).unwrap());
+            assert!(text.contains("first_effect"), "no function of {lab} sends");
+            let desk = Desk::open(&project, &DeskOptions::new(desk())).unwrap();
+            let grade = grade(&desk, "sends everything twice", &text);
+            if grade.failed().any(|(part, _)| !part.ends_with("in_detail")) {
+                flaws.push(format!("{grade:#?}"));
+            }
+        }
+        assert!(flaws.is_empty(), "{}", flaws.join("\n"));
+    }
+
+    #[test]
+    fn an_endless_exchange_is_drawn_in_a_few_rows() {
+        let project = project("chain-replication");
+        let desk = Desk::open(&project, &DeskOptions::new(desk())).unwrap();
+        let name = "answers each acknowledgement with all of Sent";
+        let grade = grade(&desk, name, &variant("chain-replication", name));
+        for part in ["losses_are_made_up_for", "it_survives_faults"] {
+            let (_, story) = grade.failed().find(|it| it.0 == part).expect(part);
+            assert!(story.text.contains("leads to the next one") && story.steps <= 15, "{}", story.text);
+        }
+    }
 }
