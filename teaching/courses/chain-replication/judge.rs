@@ -212,6 +212,11 @@ pub fn generated_states_match_in_detail(_: &Trial) -> Verdict {
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
     makes_progress()?;
+    // The search would follow an endless exchange up to its limit, and this script draws one at once.
+    of_three(|cluster| {
+        cluster.call(1, 1, put(1))?;
+        cluster.settle_twice()
+    })?;
     let budget = Budget { duplicates: 1, timers: 1, ..Budget::default() };
     explore_up_to_limit::<Chain>(Scope {
         opening: vec![Opening::Settle, Opening::Call(0, NodeId(1)), Opening::Call(1, NodeId(1))],

@@ -121,6 +121,11 @@ pub fn the_table_stays_small(_: &Trial) -> Verdict {
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
     makes_progress()?;
+    // The search would follow an endless exchange up to its limit, and this script draws one at once.
+    script::<Tickets>(2, (), |cluster| {
+        cluster.call(1, 2, Buy)?;
+        cluster.settle_twice()
+    })?;
     let budget = Budget { requests: 2, duplicates: 1, timers: 1, crashes: 1, ..Budget::default() };
     explore_up_to_limit::<Tickets>(Scope {
         scripts: vec![vec![Buy; 2]],

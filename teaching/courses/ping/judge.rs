@@ -53,6 +53,11 @@ pub fn lost_pings_are_sent_again(_: &Trial) -> Verdict {
 
 pub fn it_holds_in_every_order(_: &Trial) -> Verdict {
     makes_progress()?;
+    // The search would follow an endless exchange up to its limit, and this script draws one at once.
+    script::<RollCall>(3, 3, |cluster| {
+        cluster.call(1, 1, IsEverybodyThere)?;
+        cluster.settle_twice()
+    })?;
     let budget = Budget { requests: 2, duplicates: 1, ..Budget::default() };
     let scripts = vec![vec![IsEverybodyThere; 2]];
     explore_up_to_limit::<RollCall>(Scope { scripts, ..Scope::new("two calls", "", 3, 3, budget) })

@@ -9,10 +9,16 @@ use std::{
     iter,
 };
 
+use serde_json::Value as Json;
 use synod_lab::{
     Counterexample, Input, Message, Node, Nodes, Observer, Place, Step, StepKind, Subject, Violation,
-    counterexample::{Course, replay::Until, search::Shrunk},
+    counterexample::{
+        Course,
+        replay::Until,
+        search::{Found, Shrunk},
+    },
     protocol::PacketId,
+    simulator::Config,
 };
 
 use crate::flood::{FLOOD, within};
@@ -47,31 +53,59 @@ const MAX_ROUND: usize = 8;
 /// One shrinking may take this many steps, which is about a second.
 const SHRINKING_STEPS: u64 = 1_000_000;
 
-/// Returns a short list of actions that leads to the loop of a flooded run and shows three rounds of it, if there is such a loop.
-pub(crate) fn shortest_loop(subject: &Subject, flooded: &Counterexample) -> Option<Counterexample> {
-    shrunk(subject, flooded, SAME_MESSAGE).or_else(|| {
-        let long = shrunk(subject, flooded, SAME_KIND)?;
-        shrunk(subject, &long, Pattern { rounds: SAME_MESSAGE.rounds, ..SAME_KIND })
+/// A run that may have a loop.
+#[derive(Clone, Copy)]
+pub(crate) enum Run<'a> {
+    /// A simulation, with the settings of its nodes.
+    Timed(&'a Config, &'a Json),
+    /// The untimed runs of a sweep's seed.
+    Untimed(&'a Config),
+    Actions(&'a Counterexample),
+}
+
+impl<'a> Run<'a> {
+    pub(crate) fn of(found: &'a Counterexample) -> Run<'a> {
+        match &found.course {
+            Course::Timed(config) => Run::Timed(config, &found.node),
+            Course::Actions(_) => Run::Actions(found),
+        }
+    }
+
+    fn violation(self, subject: &Subject) -> Option<Violation> {
+        match self {
+            Run::Timed(config, node) => (subject.run)(config, node).ok()?.violation,
+            Run::Untimed(config) => (subject.moves)(config),
+            Run::Actions(found) => (subject.replay)(found, Until::default()).ok()?.violation,
+        }
+    }
+
+    fn shrink(self, subject: &Subject) -> Option<Found> {
+        match self {
+            Run::Timed(config, node) => match (subject.shrink_run)(config, node) {
+                Shrunk::Found(found) => Some(*found),
+                _ => None,
+            },
+            Run::Untimed(config) => (subject.shrink_moves)(config),
+            Run::Actions(found) => (subject.shrink_actions)(found),
+        }
+    }
+}
+
+/// Returns a short list of actions that leads to a loop and shows three rounds of it, if one of these runs has a loop.
+pub(crate) fn shortest_loop(subject: &Subject, runs: &[Run<'_>]) -> Option<Counterexample> {
+    let first = |pattern| runs.iter().find_map(|run| shrunk_to(pattern, subject, *run));
+    first(SAME_MESSAGE).or_else(|| {
+        let three_rounds = Pattern { rounds: SAME_MESSAGE.rounds, ..SAME_KIND };
+        shrunk_to(three_rounds, subject, Run::Actions(&first(SAME_KIND)?))
     })
 }
 
-fn shrunk(subject: &Subject, run: &Counterexample, pattern: Pattern) -> Option<Counterexample> {
+fn shrunk_to(pattern: Pattern, subject: &Subject, run: Run<'_>) -> Option<Counterexample> {
     let _search = Search::begin(pattern);
-    let violation = match &run.course {
-        Course::Timed(config) => (subject.run)(config, &run.node).ok()?.violation,
-        Course::Actions(_) => (subject.replay)(run, Until::default()).ok()?.violation,
-    };
     // A run without the pattern floods again, and is too long to shrink.
-    violation.filter(|violation| violation.property == LOOP)?;
+    run.violation(subject).filter(|violation| violation.property == LOOP)?;
     let mut steps = SHRINKING_STEPS;
-    let found = within(&mut steps, || match &run.course {
-        Course::Timed(config) => match (subject.shrink_run)(config, &run.node) {
-            Shrunk::Found(found) => Some(*found),
-            _ => None,
-        },
-        Course::Actions(_) => (subject.shrink_actions)(run),
-    });
-    Some(found??.counterexample)
+    within(&mut steps, || run.shrink(subject)).flatten().map(|found| found.counterexample)
 }
 
 thread_local! {

@@ -10,7 +10,7 @@ use std::{
 use synod_lab::{Counterexample, Subject, counterexample::MOST_ROWS};
 use synod_teaching_pointer::recording;
 
-use crate::endless::{is_flood, shortest_loop};
+use crate::endless::{Run, is_flood, shortest_loop};
 
 /// The result of a part: a pass, or feedback on the failure.
 pub type Verdict = Result<(), Story>;
@@ -39,7 +39,8 @@ impl Story {
     /// Draws a run, with or without the line that gives its size and its classes of faults. Of a flood of messages, it draws only
     /// the loop.
     pub(crate) fn drawn(subject: &'static Subject, found: Counterexample, describes_run: bool) -> Story {
-        let in_short = is_flood(&found.violation.property).then(|| shortest_loop(subject, &found)).flatten();
+        let in_short =
+            is_flood(&found.violation.property).then(|| shortest_loop(subject, &[Run::of(&found)])).flatten();
         let found = Counterexample { seed: None, ..in_short.unwrap_or(found) };
         let max = if found.needs_timing() { TIMED_ROWS } else { MOST_ROWS };
         let ((diagram, steps), printed) = recording(|| found.diagram(subject, max));

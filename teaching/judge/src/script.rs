@@ -107,6 +107,9 @@ impl<N: Node> Observer<N> for Outputs<N> {
 /// [`Script::settle_if`] gives up after this many messages.
 const MAX_DELIVERIES: usize = 1_000;
 
+/// [`Script::settle_twice`] copies at most this many messages.
+const MAX_COPIES: usize = 100;
+
 /// [`Script::run_until`] gives up after this many timers.
 const MAX_TIMEOUTS: usize = 300;
 
@@ -216,6 +219,21 @@ impl<N: Node> Script<'_, N> {
         Err(format!("the nodes should stop sending, but still do after {MAX_DELIVERIES} deliveries"))
     }
 
+    /// Settles, and then delivers a late copy of each message that has arrived, and whatever those cause. All nodes must be up.
+    pub fn settle_twice(&mut self) -> Done {
+        let mut arrived = Vec::new();
+        while arrived.len() < MAX_COPIES {
+            let messages = self.outputs.borrow().messages.clone();
+            let Some(next) = messages.iter().position(|it| !arrived.contains(it)) else { break };
+            arrived.push(messages[next].clone());
+            let (from, to, ref message) = messages[next];
+            let nth = self.positions(from, to, message.kind()).partition_point(|position| *position < next);
+            let address = self.nth_oldest(from, to, message.kind(), nth, true)?;
+            self.must(&Action::Deliver(address), format!("n{to} is down"))?;
+        }
+        self.settle()
+    }
+
     /// Runs the cluster without faults until `holds` is true, and fails with `claim` if that does not happen. All messages arrive, and
     /// whenever none is in flight, the timer that is due first fires.
     pub fn run_until(&mut self, holds: impl Fn(&Self) -> bool, claim: &str) -> Done {
@@ -277,8 +295,11 @@ impl<N: Node> Script<'_, N> {
         let position = positions
             .get(nth)
             .ok_or_else(|| format!("n{from} should have sent n{to} a message of the kind {kind}"))?;
-        if !again {
-            self.outputs.borrow_mut().messages.remove(*position);
+        let messages = &mut self.outputs.borrow_mut().messages;
+        let message = messages.remove(*position);
+        if again {
+            // The world puts a copy behind the other messages of its link, and addresses count in that order.
+            messages.insert(positions[positions.len() - 1], message);
         }
         let older = (positions.len() - 1 - nth) as u32;
         Ok(Address { older, again, ..Address::new(Place::Node(NodeId(from)), Place::Node(NodeId(to)), kind) })

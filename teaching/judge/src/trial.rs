@@ -22,9 +22,9 @@ use synod_model_check::Scope;
 
 use crate::{
     Story, Verdict,
-    endless::{is_flood, shortest_loop},
+    endless::{Run, is_flood, shortest_loop},
     feedback::caught,
-    flood::{FLOOD, within},
+    flood::within,
     holds,
 };
 
@@ -209,14 +209,10 @@ impl Sweep {
         let config = self.config(*seed);
         let node = (self.subject.drawn_node)(&config);
         if self.shrinks && is_flood(property) {
-            let flooded = Counterexample {
-                seed: None,
-                nodes: config.nodes,
-                node: node.clone(),
-                violation: Violation::new(FLOOD, story),
-                course: Course::Timed(Box::new(config.clone())),
-            };
-            if let Some(found) = shortest_loop(self.subject, &flooded) {
+            let untimed = self.options.untimed_config(self.subject, &config);
+            let mut runs = vec![Run::Timed(&config, &node)];
+            runs.extend(untimed.as_ref().map(Run::Untimed));
+            if let Some(found) = shortest_loop(self.subject, &runs) {
                 return Story::of(self.subject, found);
             }
         }
