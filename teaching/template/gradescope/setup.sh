@@ -20,4 +20,4 @@ cargo build --manifest-path "$root/source/Cargo.toml" --target-dir "$root/build/
 # Grading an example builds the lab into the image, and shows that the image can grade.
 code=0
 grade "$root/source/EXAMPLE" || code=$?
-[ "$code" -eq EXPECTED ]
+[ "$code" = "EXPECTED" ]
