@@ -150,6 +150,12 @@ pub fn generated_states_match_in_detail(_: &Trial) -> Verdict {
 }
 
 pub fn it_survives_faults(trial: &Trial) -> Verdict {
+    // Lists that never change pass the sweep, so this part first asks for progress.
+    among(2, |cluster| {
+        cluster.crash(2, 0)?;
+        let has_noticed = |cluster: &Cluster<'_>| cluster.node(1).status(NodeId(2)).state == Failed;
+        cluster.run_until(has_noticed, "n2 has crashed, and n1 should declare it failed")
+    })?;
     trial.sweep::<Group>(60).run()
 }
 
