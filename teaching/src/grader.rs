@@ -116,7 +116,8 @@ impl<'a> Desk<'a> {
     }
 
     /// Grades only the parts of `lab`, which are some of the project's.
-    pub(crate) fn grade_parts(&self, submission: &Submission, lab: &Lab) -> Result<Grade> {
+    #[doc(hidden)]
+    pub fn grade_parts(&self, submission: &Submission, lab: &Lab) -> Result<Grade> {
         let program = match &submission.solution {
             Ok(solution) => self.program(solution)?,
             Err(why) => Err(why.clone()),

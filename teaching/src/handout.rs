@@ -24,7 +24,7 @@ pub(crate) fn readme(lab: &Lab, handout: &str, lines: usize) -> String {
     let gate = if has_gate {
         "The later ones count only if the first holds."
     } else {
-        "A part that passes keeps its points."
+        "Each is judged on its own, and asks for some progress."
     };
     let mut parts = String::new();
     for part in &lab.parts {

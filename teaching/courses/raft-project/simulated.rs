@@ -138,6 +138,7 @@ impl Simulated for MyRaft {
     }
 
     /// Logs are compared and not stores, because a leader without an entry of its own term may not know what is committed.
+    /// Long logs are not compared, because a correct server may send one entry with each heartbeat, and miss the deadline.
     fn disagreement() -> Option<Disagreement<Hosted>> {
         Some(|nodes| {
             let Some((id, leader)) =
@@ -146,13 +147,14 @@ impl Simulated for MyRaft {
                 return Some("no server leads".to_owned());
             };
             let View { current_term, last_log_index, last_log_term, .. } = leader.view;
+            let compares_logs = Milestone::Replication.is_reached() && last_log_index <= 100;
             nodes.iter().find_map(|(other, server)| {
                 if server.view.current_term != current_term {
                     Some(format!(
                         "{id} leads term {current_term}, and {other} stays in term {}",
                         server.view.current_term
                     ))
-                } else if Milestone::Replication.is_reached() && !server.has(last_log_index, last_log_term) {
+                } else if compares_logs && !server.has(last_log_index, last_log_term) {
                     Some(format!("{id} leads, and {other} does not get its entry {last_log_index}"))
                 } else {
                     None

@@ -14,6 +14,9 @@ use crate::read;
 /// For each public item's path, the pairs of a member's name and its signature as JSON text. The item itself has the empty name.
 type Signatures = BTreeMap<String, BTreeSet<(String, String)>>;
 
+/// These modules were hidden in the release, and no crate re-exported their items. Other hidden modules have items that users can reach.
+const INTERNAL: &[&[&str]] = &[&["synod_lab_core", "stage", "live"]];
+
 /// Names what differs between two files of rustdoc's JSON. An item that is gone, or has moved to another module, is not compared.
 pub(crate) fn changed(released: &Path, current: &Path) -> Result<Vec<String>> {
     let released = signatures(released)?;
@@ -35,7 +38,8 @@ fn signatures(file: &Path) -> Result<Signatures> {
     for (id, item) in items.iter().filter(|(_, item)| item["visibility"] == "public" && !is_hidden(item)) {
         let path: Vec<_> =
             list(&docs.0["paths"][id]["path"]).filter_map(Value::as_str).map(current_name).collect();
-        if !path.is_empty() && item["inner"]["module"].is_null() {
+        let is_internal = INTERNAL.iter().any(|module| path.starts_with(module));
+        if !path.is_empty() && !is_internal && item["inner"]["module"].is_null() {
             docs.add(item, "", &Value::Null, all.entry(path.join("::")).or_default());
         }
     }
@@ -92,8 +96,8 @@ impl Docs {
 
     fn add_impl(&self, block: &Value, is_derived: bool, to: &mut BTreeSet<(String, String)>) {
         // The `where` clause of a derived trait names the types of private fields.
-        let generics = if is_derived { &block["generics"]["params"] } else { &block["generics"] };
-        let header = json!([generics, block["trait"], block["for"]]);
+        let bounds: Vec<_> = list(&block["generics"]["where_predicates"]).filter(|_| !is_derived).collect();
+        let header = json!([block["generics"]["params"], bounds, block["trait"], block["for"]]);
         let members = list(&block["items"]).map(|id| self.item(id));
         // A trait or type of another crate has no item here. rustdoc also lists `impl Trait<Public> for Private` under `Public`.
         let is_public = |id: &Value| self.item(id).is_null() || self.item(id)["visibility"] == "public";

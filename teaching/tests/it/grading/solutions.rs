@@ -1,6 +1,6 @@
 //! Grades the solutions in `tests/solutions`, whose README explains them. `cargo lab check` has built their labs already.
 //!
-//! Each folder is named after its lab, with `-2` for a second solution. It has a correct `base.rs`, and `cases.toml` lists variants of
+//! Each folder is named after its lab, with `-2` or `-3` for a further solution. It has a correct `base.rs`, and `cases.toml` lists variants of
 //! that as text edits. Only `Right` variants may get all points, and each `Unsafe` one must score below each `Harmless` one.
 use std::{fs, path::Path};
 
@@ -12,9 +12,15 @@ struct Cases {
 }
 
 #[derive(Deserialize)]
+#[cfg_attr(
+    not(feature = "grading-tests"),
+    allow(dead_code, reason = "only the grading tests read the kind and the part")
+)]
 struct Case {
     name: String,
     kind: Kind,
+    /// The one part in which a wrong variant is graded.
+    loses: Option<String>,
     edit: Vec<Edit>,
 }
 
@@ -33,8 +39,8 @@ struct Edit {
     by: String,
 }
 
-/// Returns the name, the kind and the text of each solution in a folder, or none if there is no such folder.
-fn solutions(folder: &str) -> Vec<(String, Kind, String)> {
+/// Returns each solution in a folder with its text, or none if there is no such folder.
+fn solutions(folder: &str) -> Vec<(Case, String)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/solutions").join(folder);
     let read = |name: &str| fs::read_to_string(folder.join(name)).map(|text| text.replace("\r\n", "\n"));
     let Ok(base) = read("base.rs") else { return Vec::new() };
@@ -42,22 +48,22 @@ fn solutions(folder: &str) -> Vec<(String, Kind, String)> {
         assert!(text.contains(replace), "{}: base.rs lacks {replace:?}", folder.display());
         text.replace(replace, by)
     };
-    let Cases { case } = toml::from_str(&read("cases.toml").unwrap()).unwrap();
-    let variants =
-        case.into_iter().map(|case| (case.name, case.kind, case.edit.iter().fold(base.clone(), edited)));
-    variants.chain([("base.rs".into(), Kind::Right, base.clone())]).collect()
+    let Cases { mut case } = toml::from_str(&read("cases.toml").unwrap()).unwrap();
+    case.push(Case { name: "base.rs".into(), kind: Kind::Right, loses: None, edit: Vec::new() });
+    let texts: Vec<String> = case.iter().map(|case| case.edit.iter().fold(base.clone(), edited)).collect();
+    case.into_iter().zip(texts).collect()
 }
 
 /// Returns the text of a variant.
 pub(super) fn variant(folder: &str, name: &str) -> String {
-    solutions(folder).into_iter().find(|it| it.0 == name).unwrap().2
+    solutions(folder).into_iter().find(|(case, _)| case.name == name).unwrap().1
 }
 
 #[cfg(feature = "grading-tests")]
 mod graded {
     use synod_teaching::{Bodies, Checkout, Desk, DeskOptions, Grade, Project, Submission};
 
-    use super::{Kind, solutions, variant};
+    use super::{Case, Kind, solutions, variant};
     use crate::grading::desk;
 
     /// Grades a solution that must compile, and prints a line with the parts that it loses.
@@ -79,7 +85,8 @@ mod graded {
         let mut found = 0;
         let mut flaws = Vec::new();
         for lab in Checkout::open(None).unwrap().labs().unwrap() {
-            let all = [solutions(&lab.name), solutions(&format!("{}-2", lab.name))].concat();
+            let all: Vec<_> =
+                ["", "-2", "-3"].iter().flat_map(|end| solutions(&format!("{}{end}", lab.name))).collect();
             found += all.len();
             if all.is_empty() {
                 continue;
@@ -87,7 +94,14 @@ mod graded {
             let project = project(&lab.name);
             let desk = Desk::open(&project, &DeskOptions::new(desk())).unwrap();
             let mut points = Vec::new();
-            for (name, kind, text) in all {
+            for (Case { name, kind, loses, .. }, text) in all {
+                if let Some(part) = loses {
+                    let mut only = lab.clone();
+                    only.parts.retain(|it| it.name == part);
+                    let grade = desk.grade_parts(&Submission::of(&name, &text), &only).unwrap();
+                    flaws.extend((grade.failed().count() != 1).then(|| format!("{kind:?}: {grade:#?}")));
+                    continue;
+                }
                 let grade = grade(&desk, &name, &text);
                 if (grade.points == 100) != (kind == Kind::Right) {
                     flaws.push(format!("{kind:?}: {grade:#?}"));
