@@ -177,6 +177,12 @@ fn check_assignments(assignments: &[Assignment<'_>], folder: &Path, out: Option<
             "an autograder has the solution and the secret, so --gradescope must name a folder outside of --out".into(),
         ));
     }
+    if let Some(repository) = resolved(folder).ancestors().find(|it| it.join(github::WORKFLOW).is_file()) {
+        return Err(Error::Usage(format!(
+            "an autograder has the solution and the secret, so --gradescope must name a folder outside of the class's repository {}",
+            word(repository)
+        )));
+    }
     for assignment in assignments {
         if assignments.len() > 1 && !assignment.parts.is_empty() {
             return Err(Error::Usage(

@@ -90,7 +90,7 @@ impl Elections {
             Some(other) if other != id => format!("{other} and {id} were both elected in term {term}"),
             None if votes < majority(members) => {
                 format!(
-                    "{id} leads term {term}, but only {votes} of {members} servers have voted for it in that term"
+                    "{id} leads term {term}, but only {votes} of {members} servers show a vote for it in their `view()`"
                 )
             }
             _ => return Ok(()),

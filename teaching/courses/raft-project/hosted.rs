@@ -21,6 +21,8 @@ pub struct Hosted {
     pub(crate) config: Arc<Config>,
     /// The server's view after its latest step.
     pub(crate) view: View,
+    /// Whether that step has cast a vote by an early send. An observer cannot see which sends are early.
+    pub(crate) has_voted_early: bool,
 }
 
 /// An input, by reference.
@@ -83,7 +85,7 @@ pub(crate) fn boot<S: Raft>(
 ) -> Hosted {
     let (server, effects) = nested(out, |out| S::boot(id, config, disk.get::<S::Durable>().clone(), out));
     pass_on(effects, out);
-    Hosted { view: server.view(), server: Box::new(server), config: config.clone() }
+    Hosted { view: server.view(), server: Box::new(server), config: config.clone(), has_voted_early: false }
 }
 
 /// Runs a handler with the clock and the random choices of `out`. Returns its effects, each with whether it is an early send.
@@ -176,7 +178,13 @@ impl Hosted {
     }
 
     fn handle(&mut self, input: Input<'_>, out: &mut Effects<Self>) {
-        self.view = self.server.handle(input, &self.view, out);
+        let before = self.view;
+        self.view = self.server.handle(input, &before, out);
+        let View { current_term, voted_for, .. } = self.view;
+        let is_to_candidate =
+            |effect: &Effect<Self>| matches!(effect, Effect::Send(to, _) if Some(*to) == voted_for);
+        self.has_voted_early = (current_term, voted_for) != (before.current_term, before.voted_for)
+            && out.as_slice().iter().rposition(is_to_candidate).is_some_and(|nth| out.is_early(nth));
     }
 }
 
@@ -219,7 +227,7 @@ impl Node for Hosted {
 
 impl Clone for Hosted {
     fn clone(&self) -> Hosted {
-        Hosted { server: self.server.cloned(), config: self.config.clone(), view: self.view }
+        Hosted { server: self.server.cloned(), config: self.config.clone(), ..*self }
     }
 }
 

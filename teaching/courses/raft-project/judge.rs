@@ -14,6 +14,7 @@ mod elections;
 mod log;
 mod late_copies;
 mod restarts;
+mod causality;
 mod timed;
 mod rare;
 
@@ -21,7 +22,7 @@ pub use erased::Table;
 use milestone::Milestone;
 pub use simulated::MyRaft;
 pub use synod_teaching_judge::install;
-use timed::{IDLE, Record, Script};
+use timed::{IDLE, Record, Script, call};
 
 /// Sweeps many seeds with faults, and then gives a few a guided search. Both check safety, and progress after the faults.
 fn survives_faults(trial: &Trial, milestone: Milestone) -> Verdict {
@@ -38,6 +39,8 @@ fn survives_faults(trial: &Trial, milestone: Milestone) -> Verdict {
     }
     rare::a_leader_returns(trial)
 }
+
+const BAD_LINKS: &[Fault] = &[Fault::Loss, Fault::Duplication, Fault::Delay];
 
 fn require(holds: bool, otherwise: String) -> Result<(), String> {
     if holds { Ok(()) } else { Err(otherwise) }
@@ -92,22 +95,23 @@ pub fn elections_survive_faults(trial: &Trial) -> Verdict {
     survives_faults(trial, Milestone::Elections)
 }
 
-const ONE_CALL: &str = r#"
-[[call]]
-at = "3s"
-who = "n1"
-request = "x=1"
-"#;
-
 pub fn replication_all_servers_apply_a_call(trial: &Trial) -> Verdict {
     Milestone::Replication.begin();
-    let script = Script { sizes: &[3, 4, 5], scenario: ONE_CALL, end: 5, ..IDLE };
-    script.play(trial, 6, |Record { before, after, .. }| {
-        require(after.answers > 0, "there were no faults, but a call had no answer after 2 s".to_owned())?;
-        let is_applied = after.most_applied() > before.most_applied();
-        require(is_applied, "a write was answered, but no server's `last_applied` has risen".to_owned())?;
-        all_have_applied(after.most_applied(), after, "2 s after the call")
-    })
+    // A scripted call stays at its server unless it is told the leader, so each server gets one.
+    let calls: String = (1..=5).map(|node| call(3_000, node)).collect();
+    Script { sizes: &[5], scenario: &calls, end: 5, ..IDLE }.play(
+        trial,
+        6,
+        |Record { before, after, .. }| {
+            require(
+                after.answers > 0,
+                "there were no faults, but a call had no answer after 2 s".to_owned(),
+            )?;
+            let is_applied = after.most_applied() > before.most_applied();
+            require(is_applied, "a write was answered, but no server's `last_applied` has risen".to_owned())?;
+            all_have_applied(after.most_applied(), after, "2 s after the call")
+        },
+    )
 }
 
 fn all_have_applied(index: usize, period: &timed::Period, when: &str) -> Result<(), String> {
@@ -223,15 +227,20 @@ pub fn snapshots_bring_a_follower_up_to_date(trial: &Trial) -> Verdict {
 
 pub fn snapshots_survive_faults(trial: &Trial) -> Verdict {
     takes_snapshots(trial)?;
-    survives_faults(trial, Milestone::Snapshots)
+    survives_faults(trial, Milestone::Snapshots)?;
+    // Late messages meet a follower's snapshot most often while one leader stays in office.
+    trial.sweep::<MyRaft>(60).faults(BAD_LINKS).run()?;
+    rare::a_bare_majority_serves(trial)
 }
 
 pub fn store_a_retried_call_takes_effect_once(trial: &Trial) -> Verdict {
     Milestone::Store.begin();
-    trial.sweep::<MyRaft>(60).faults(&[Fault::Loss, Fault::Duplication, Fault::Delay]).run()
+    trial.sweep::<MyRaft>(40).faults(BAD_LINKS).run()?;
+    // With one key and two values, half of the compare-and-sets succeed, so a second execution often has another result.
+    let sweep = trial.sweep::<MyRaft>(30).faults(BAD_LINKS).set("clients", "2").set("client.try_for", "10ms");
+    sweep.set("load.keys", "1").set("load.values", "few 2").set("load.reads", "10").set("safety", "1s").run()
 }
 
 pub fn store_survives_faults(trial: &Trial) -> Verdict {
-    survives_faults(trial, Milestone::Store)?;
-    rare::a_deposed_leader_is_asked(trial)
+    survives_faults(trial, Milestone::Store)
 }

@@ -42,6 +42,10 @@ impl Committed {
         self.last.map_or(0, |last| last.index)
     }
 
+    pub(crate) fn term_at(&self, index: Index) -> Option<Term> {
+        self.terms.get(&index).copied()
+    }
+
     /// Compares what a server has newly committed and applied with what others did. It has no view `before` a boot.
     pub(crate) fn check_server(&mut self, id: NodeId, before: Option<&View>, server: &Hosted) -> Checked {
         let view = &server.view;
@@ -75,7 +79,8 @@ impl Committed {
     }
 
     /// Checks that no server without the last committed entry leads, or could be elected. A server that is down counts as having it.
-    pub(crate) fn check_cluster(&self, nodes: Nodes<'_, Hosted>, members: usize) -> Checked {
+    /// `is_new` says that this step has committed the entry.
+    pub(crate) fn check_cluster(&self, nodes: Nodes<'_, Hosted>, members: usize, is_new: bool) -> Checked {
         let Some(last) = self.last else { return Ok(()) };
         self.check_majority(nodes.iter(), members, "lack it")?;
         let end = |server: &Hosted| (server.view.last_log_term, server.view.last_log_index);
@@ -83,6 +88,12 @@ impl Committed {
             let term = server.view.current_term;
             if server.is_leader() && term >= last.since {
                 return Err(last.violation(&format!("{id} leads term {term} without it")));
+            }
+            if last.term < last.since && is_new {
+                return Err(last.violation(&format!(
+                    "{id} lacks it. Counting a majority commits only an entry of the leader's own term, which is {} (Figure 8)",
+                    last.since
+                )));
             }
             let voters =
                 || nodes.iter().filter(|(_, voter)| end(voter) <= end(server)).map(|(voter, _)| voter);

@@ -5,8 +5,8 @@ use synod_simulator::{Delay, Fault};
 use synod_teaching_judge::{Trial, Verdict};
 
 use crate::{
-    MyRaft, ONE_CUT,
-    timed::{IDLE, Script},
+    MyRaft,
+    timed::{IDLE, Script, call},
 };
 
 const FOLLOWER_THEN_LEADER: &str = r#"
@@ -44,7 +44,6 @@ pub(crate) fn a_leader_returns(trial: &Trial) -> Verdict {
     let cut = |at, who| {
         format!("[[rule]]\nat = '{at}s'\npick = [{{ do = 'partition', who = {who}, lasts = '900ms' }}]\n")
     };
-    let call = |at, node| format!("[[call]]\nat = '{at}ms'\nwho = 'n{node}'\nrequest = 'x=1'\n");
     let mut scenario = cut(3, "MINORITY");
     scenario.extend((1..=5).flat_map(|node| [3_010, 3_020, 3_700].map(|at| call(at, node))));
     for second in 5..9 {
@@ -72,22 +71,4 @@ pub(crate) fn a_bare_majority_serves(trial: &Trial) -> Verdict {
     let sweep =
         sweep.set("network.loss", "0.3").set("nemesis.partition", "every 1ms..100ms for 100ms..600ms");
     sweep.set("nodes", "3").set("clients", "1").set("safety", "1500ms").set("liveness.operations", "1").run()
-}
-
-/// Clients read one key on both sides of a partition, while the majority elects a leader and overwrites it.
-pub(crate) fn a_deposed_leader_is_asked(trial: &Trial) -> Verdict {
-    let script = Script {
-        sizes: &[5],
-        scenario: ONE_CUT,
-        think: Some(0..100),
-        end: 4,
-        adjust: |run, _| {
-            run.clients = 12;
-            run.client.try_for = Duration::from_millis(50);
-            run.load =
-                [("keys", "1"), ("reads", "80")].map(|(name, value)| (name.into(), value.into())).into();
-        },
-        ..IDLE
-    };
-    script.play(trial, 6, |_| Ok(()))
 }

@@ -1,14 +1,16 @@
 //! Tries a crash after each record and each message: it boots a copy of the server from the disk, and checks what that copy knows.
-use std::{
-    collections::BTreeMap,
-    panic::{self, AssertUnwindSafe},
-    sync::Arc,
+use std::{collections::BTreeMap, sync::Arc};
+
+use raft_project::{Index, Term, View};
+use synod_lab::{Durable, Effect, Input, Message, NodeId, Nodes, StepKind, Violation};
+
+use crate::{
+    elections::Elections,
+    erased::Disk,
+    hosted::Hosted,
+    invariants::{Checked, caught},
+    log::Committed,
 };
-
-use raft_project::View;
-use synod_lab::{Durable, Effect, NodeId, Nodes, StepKind, Violation};
-
-use crate::{elections::Elections, erased::Disk, hosted::Hosted, invariants::Checked, log::Committed};
 
 pub(crate) const PERSISTENCE: &str = "Write Before You Send";
 
@@ -50,28 +52,49 @@ impl Restarts {
             let disk = durable.cloned().unwrap_or_default();
             self.0.insert(id, Running { disk, copy: None, promised: View::default() });
         }
+        if server.has_voted_early && !elections.has_won(view.voted_for, view.current_term) {
+            return Err(Violation::new(
+                PERSISTENCE,
+                format!("{id} casts its vote with `send_early`, which does not wait for the disk"),
+            ));
+        }
         let Some(running) = self.0.get_mut(&id) else { return Ok(()) };
         let effects = step.effects();
         let is_short = view.last_log_index - view.snapshot_index <= SHORT_LOG;
         let promise = |view: &View| (view.current_term, view.voted_for);
-        let last_send = effects.iter().rposition(|effect| matches!(effect, Effect::Send(to, _) if *to != id));
-        // A vote must be written before the message that casts it. A server may send before it enters a term, so a term alone is only
-        // due at the end of the step.
-        let due =
-            last_send.map(|last_send| if view.voted_for.is_some() { last_send } else { effects.len() - 1 });
+        let due = promise_is_due(id, &view, effects);
+        let answer = last_answer(step).filter(|_| !server.is_leader());
+        let before = running.copy.clone();
         for (nth, effect) in effects.iter().enumerate() {
             if let Effect::Persist(record) = effect {
-                explained(id, "after one of the records of its last step", || {
+                explained(id, "in the middle of its last step, or after it", || {
                     running.disk.apply(record);
+                    let previous = running.copy.take();
                     running.copy = is_short.then(|| Arc::new(server.restarted(id, &running.disk)));
                     let Some(copy) = &running.copy else { return Ok(()) };
+                    let end = |server: &Hosted| (server.view.last_log_index, server.view.last_log_term);
+                    if answer.is_some_and(|answer| answer < nth)
+                        && previous.is_some_and(|it| end(&it) != end(copy))
+                    {
+                        return Err(
+                            "it would have answered a message, and lack what it took from it".to_owned()
+                        );
+                    }
+                    if let Some((index, term)) =
+                        before.as_ref().and_then(|before| last_kept(before, server, committed))
+                        && !copy.has(index, term)
+                    {
+                        return Err(format!(
+                            "it would lack entry {index}, which it has before that step and after it"
+                        ));
+                    }
                     remembers(id, &running.promised, &copy.view, elections)?;
                     committed.check_server(id, None, copy).map_err(|violation| violation.message().to_owned())
                 })?;
             }
             if Some(nth) == due && promise(&view) != promise(&running.promised) {
                 running.promised = view;
-                explained(id, "after the last message of its last step", || {
+                explained(id, "right after a message of its last step", || {
                     remembers(id, &view, &server.restarted(id, &running.disk).view, elections)
                 })?;
             }
@@ -80,6 +103,40 @@ impl Restarts {
         let copies = nodes.iter().filter_map(|(id, _)| Some((id, &**self.0.get(&id)?.copy.as_ref()?)));
         committed.check_majority(copies, server.config.members.len(), "would lack it after a restart")
     }
+}
+
+/// Returns the place among a step's effects by which the term and the vote must be written, if the step sends to another server.
+///
+/// A vote is due before the first message that is like the last one, which is taken to cast it. A server may send before it enters a term,
+/// so a term alone is due only at the end.
+fn promise_is_due(id: NodeId, view: &View, effects: &[Effect<Hosted>]) -> Option<usize> {
+    let sent = |effect: &Effect<Hosted>| match effect {
+        Effect::Send(to, packet) if *to != id => Some((*to, packet.kind())),
+        _ => None,
+    };
+    let last = effects.iter().rev().find_map(sent)?;
+    match view.voted_for {
+        Some(_) => effects.iter().position(|effect| sent(effect) == Some(last)),
+        None => Some(effects.len() - 1),
+    }
+}
+
+/// Returns the place among a step's effects of its last message to the server whose message it handles.
+fn last_answer(step: &StepKind<'_, Hosted>) -> Option<usize> {
+    let StepKind::Handled { input, effects, .. } = step else { return None };
+    let Input::Message(from, _) = **input else { return None };
+    effects.iter().rposition(|effect| matches!(effect, Effect::Send(to, _) if *to == from))
+}
+
+/// Returns the last entry that is in both logs. The server may have acknowledged it, so no crash within the step may lose it.
+fn last_kept(before: &Hosted, after: &Hosted, committed: &Committed) -> Option<(Index, Term)> {
+    let indexes = before.view.snapshot_index..=before.view.last_log_index;
+    let mut entries = indexes.rev().filter_map(|index| Some((index, before.term_at(index)?)));
+    entries.find(|&(index, term)| {
+        // A snapshot has the committed entries, and not those that conflicted with them.
+        let is_covered = index < after.view.snapshot_index && committed.term_at(index) == Some(term);
+        is_covered || after.term_at(index) == Some(term)
+    })
 }
 
 /// Fails if a restarted server lacks the term or the vote with which it has sent a message.
@@ -104,9 +161,6 @@ fn remembers(id: NodeId, promised: &View, restarted: &View, elections: &Election
 
 /// Runs the student's code on a copy of a disk, and says in a failure that it is about a restart.
 fn explained(id: NodeId, when: &str, check: impl FnOnce() -> Result<(), String>) -> Checked {
-    let result = panic::catch_unwind(AssertUnwindSafe(check)).unwrap_or_else(|panic| {
-        let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
-        Err(format!("your code would panic: {}", text.unwrap_or("without a message")))
-    });
+    let result = caught(check).unwrap_or_else(|panic| Err(format!("your code would panic: {panic}")));
     result.map_err(|why| Violation::new(PERSISTENCE, format!("if {id} crashed and restarted {when}, {why}")))
 }

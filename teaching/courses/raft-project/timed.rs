@@ -9,7 +9,7 @@ use synod_lab::{
 use synod_simulator::{Config, LivenessGoal};
 use synod_teaching_judge::{CLAIM, Trial, Verdict, timed};
 
-use crate::{erased::Disk, hosted::Hosted, simulated::MyRaft};
+use crate::{causality::Causality, erased::Disk, hosted::Hosted, milestone::Milestone, simulated::MyRaft};
 
 /// A run. Its times are seconds.
 pub(crate) struct Script<'a> {
@@ -29,6 +29,11 @@ pub(crate) struct Script<'a> {
 /// A run without faults and without calls.
 pub(crate) const IDLE: Script<'static> =
     Script { sizes: &[3, 4, 5, 7], scenario: "", think: None, mark: 3, end: 8, adjust: |_, _| {} };
+
+/// Returns the lines of a scenario for a write at this millisecond and server.
+pub(crate) fn call(at: u32, node: u32) -> String {
+    format!("[[call]]\nat = '{at}ms'\nwho = 'n{node}'\nrequest = 'x=1'\n")
+}
 
 /// What happened before the mark, or after it.
 #[derive(Clone, Default)]
@@ -61,6 +66,8 @@ pub(crate) struct Record {
     pub(crate) before: Period,
     pub(crate) after: Period,
     mark: Duration,
+    members: usize,
+    causality: Causality,
     /// Disks are weighed only if there are snapshots, because that takes a step for each entry.
     disks: BTreeMap<NodeId, Disk>,
 }
@@ -74,7 +81,8 @@ impl Script<'_> {
         claim: impl Fn(&Record) -> Result<(), String>,
     ) -> Verdict {
         trial.seeds(seeds).zip(self.sizes.iter().cycle()).try_for_each(|(seed, &nodes)| {
-            let record = Record { mark: Duration::from_secs(self.mark), ..Record::default() };
+            let record =
+                Record { mark: Duration::from_secs(self.mark), members: nodes as usize, ..Record::default() };
             let (mut run, mut settings) = (self.run(seed, nodes)?, MyRaft::config(nodes));
             (self.adjust)(&mut run, &mut settings);
             timed::<MyRaft, _>(run, settings, record, |record, outcome| {
@@ -109,6 +117,18 @@ impl Script<'_> {
 
 impl Observer<Hosted> for Record {
     fn observe(&mut self, step: &Step<'_, Hosted>, nodes: Nodes<'_, Hosted>) -> Result<(), Violation> {
+        if Milestone::Replication.is_reached() {
+            self.causality.check(step, self.members)?;
+        }
+        // Only real nodes and files need JSON, so a student would otherwise learn this at the very end.
+        if step.number % 16 == 0
+            && let Err(error) = serde_json::to_vec(step.what.effects())
+        {
+            return Err(Violation::new(
+                CLAIM,
+                format!("a message or a record cannot be written as JSON: {error}"),
+            ));
+        }
         let is_before = Duration::from_nanos(step.at.0) < self.mark;
         let period = if is_before { &mut self.before } else { &mut self.after };
         if let StepKind::Returned { answer, .. } = &step.what {

@@ -6,9 +6,11 @@ use serde_json::json;
 use super::Options;
 use crate::{Checkout, Lab, Result, checkout::Files, open_labs::Language};
 
+pub(super) const WORKFLOW: &str = ".github/workflows/points.yml";
+
 pub(super) fn files(checkout: &Checkout, labs: &[Lab], options: &Options<'_>) -> Result<Files> {
     let mut files = Files::from([
-        (".github/workflows/points.yml".into(), workflow(labs, options)),
+        (WORKFLOW.into(), workflow(labs, options)),
         (".devcontainer/devcontainer.json".into(), container(checkout, labs, options)?),
         (".gitignore".into(), "/target\n".into()),
         // The grader compares the given files byte by byte, and Cargo builds again after any change.

@@ -298,3 +298,13 @@ fn each_week_has_its_sections_and_five_questions_with_answers() {
         assert!(items(questions) >= 5 && items(questions) == items(answers), "{name}");
     }
 }
+
+#[test]
+fn an_autograder_is_not_written_into_an_earlier_export() {
+    let dir = folder("export-staff");
+    std::fs::create_dir_all(dir.join("class/.github/workflows")).unwrap();
+    std::fs::write(dir.join("class/.github/workflows/points.yml"), "").unwrap();
+    let (code, _, text) = lab(&dir, "export ping --gradescope class/staff");
+    assert!(code == Some(2) && text.contains("outside of the class's repository"), "{text}");
+    assert!(!dir.join("class/staff").exists());
+}
