@@ -9,6 +9,7 @@ mod erased;
 mod hosted;
 mod milestone;
 mod simulated;
+mod spans;
 mod invariants;
 mod elections;
 mod log;

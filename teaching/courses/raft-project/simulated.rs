@@ -11,6 +11,7 @@ use synod_lab::{
     key_value::{self, short},
     load::{Load, WorkloadParams},
     note, readable,
+    telemetry::Narrator,
 };
 use synod_simulator::KnobError;
 use synod_teaching_judge::counted;
@@ -19,6 +20,7 @@ use crate::{
     hosted::{Change, Hosted},
     invariants::{History, PROPERTIES},
     milestone::Milestone,
+    spans::Spans,
 };
 
 /// The student's Raft.
@@ -203,6 +205,10 @@ impl Simulated for MyRaft {
     fn captions() -> Option<Box<dyn Captions<Hosted>>> {
         let request = |command: &Command| Some(short::written(command));
         Some(Box::new(Described::<Hosted> { request, ..Described::by(Self::describe) }))
+    }
+
+    fn narrator() -> Box<dyn Narrator<Hosted>> {
+        Box::new(Spans::default())
     }
 
     /// The judge does not see an entry's command, so a cell shows its term.

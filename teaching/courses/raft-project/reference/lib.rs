@@ -62,7 +62,7 @@ pub struct View {
     pub snapshot_index: Index,
     /// The candidate that got this server's vote in `current_term`.
     pub voted_for: Option<NodeId>,
-    /// The leader of `current_term`, if the server knows it. Only the status of a real cluster reads this.
+    /// The leader of `current_term`, if the server knows it. Only the status and the traces of a real cluster read this.
     pub leader: Option<NodeId>,
 }
 

@@ -1,0 +1,44 @@
+//! Names the student's messages for Jaeger, so that an election's trace has a span for each voter.
+use raft_project::View;
+use synod_lab::{Effect, Message, NodeId, Note, Simulated, Step, telemetry::Narrator};
+
+use crate::{
+    MyRaft,
+    erased::Packet,
+    hosted::{Change, Hosted},
+};
+
+#[derive(Default)]
+pub(crate) struct Spans {
+    /// The kind of message that a server sends in the step in which it stands.
+    vote_request: Option<&'static str>,
+}
+
+impl Narrator<Hosted> for Spans {
+    fn service(&self, node: NodeId) -> String {
+        format!("my-raft-{node}")
+    }
+
+    fn watch(&mut self, step: &Step<'_, Hosted>) {
+        let effects = step.what.effects();
+        if matches!(effects.first(), Some(Effect::Event(Change::Stands { .. }))) {
+            let last_kind = effects.iter().rev().find_map(|effect| match effect {
+                Effect::Send(_, packet) => Some(packet.kind()),
+                _ => None,
+            });
+            self.vote_request = last_kind.or(self.vote_request);
+        }
+    }
+
+    fn question(&self, packet: &Packet) -> Option<&'static str> {
+        Some(if self.vote_request == Some(packet.kind()) { "vote" } else { packet.kind() })
+    }
+
+    fn describe(&self, change: &Change) -> Note {
+        MyRaft::describe(change)
+    }
+
+    fn leader(&self, view: &View) -> Option<NodeId> {
+        view.leader
+    }
+}
