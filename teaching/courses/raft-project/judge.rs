@@ -231,6 +231,7 @@ pub fn snapshots_survive_faults(trial: &Trial) -> Verdict {
     survives_faults(trial, Milestone::Snapshots)?;
     // Late messages meet a follower's snapshot most often while one leader stays in office.
     trial.sweep::<MyRaft>(60).faults(BAD_LINKS).run()?;
+    rare::snapshots_are_overtaken(trial)?;
     rare::a_bare_majority_serves(trial)
 }
 

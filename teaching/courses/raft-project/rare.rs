@@ -72,3 +72,18 @@ pub(crate) fn a_bare_majority_serves(trial: &Trial) -> Verdict {
         sweep.set("network.loss", "0.3").set("nemesis.partition", "every 1ms..100ms for 100ms..600ms");
     sweep.set("nodes", "3").set("clients", "1").set("safety", "1500ms").set("liveness.operations", "1").run()
 }
+
+/// The leader discards entries whose acknowledgements are under way, so its snapshots reach followers that have got further meanwhile.
+pub(crate) fn snapshots_are_overtaken(trial: &Trial) -> Verdict {
+    let script = Script {
+        sizes: &[5],
+        think: Some(0..60),
+        end: 3,
+        adjust: |run, _| {
+            run.clients = 12;
+            run.network.delay = Delay::Uniform(Duration::from_millis(1)..Duration::from_millis(20));
+        },
+        ..IDLE
+    };
+    script.play(trial, 6, |_| Ok(()))
+}
