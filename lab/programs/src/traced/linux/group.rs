@@ -130,9 +130,13 @@ impl Watchdog {
 
 /// Names the system call in which the thread sleeps, unless the thread is busy.
 fn blocking_call(thread: i32) -> Option<String> {
-    let stat = fs::read_to_string(format!("/proc/{thread}/stat")).ok()?;
-    stat.rsplit_once(") ")?.1.strip_prefix('S')?;
+    let sleep = sleep_number(thread)?;
     let call = fs::read_to_string(format!("/proc/{thread}/syscall")).ok()?;
+    // A busy thread also sleeps for moments in the kernel, and may have gone on to another call between the two reads.
+    thread::sleep(Duration::from_millis(50));
+    if sleep_number(thread)? != sleep {
+        return None;
+    }
     let name = match call.split(' ').next()?.parse().ok()? {
         libc::SYS_accept | libc::SYS_accept4 => "`accept`".into(),
         libc::SYS_connect => "`connect`".into(),
@@ -141,4 +145,13 @@ fn blocking_call(thread: i32) -> Option<String> {
         number => format!("system call {number}"),
     };
     Some(format!("a blocking {name}"))
+}
+
+/// Returns how often the thread has gone to sleep, if it sleeps now.
+fn sleep_number(thread: i32) -> Option<u64> {
+    let status = fs::read(format!("/proc/{thread}/status")).ok()?;
+    let status = String::from_utf8_lossy(&status);
+    let field = |name| status.lines().find_map(|line| line.strip_prefix(name)).map(str::trim);
+    field("State:")?.strip_prefix('S')?;
+    field("voluntary_ctxt_switches:")?.parse().ok()
 }
