@@ -40,6 +40,9 @@ impl Submission {
             if path != SOLUTION && path != "solution.rs" {
                 notes.push(format!("{path} was graded as {SOLUTION}"));
             }
+            if text.trim().is_empty() {
+                return Err(format!("{path} is empty; save the solution, and hand it in again"));
+            }
             admitted(&text).map(|()| text)
         });
         if let Some(other) = claimed_lab(&root).filter(|claimed| *claimed != project.lab.name) {

@@ -82,6 +82,7 @@ fn a_bad_submission_gets_the_reason_and_the_others_are_graded() {
         ("is-empty", String::new(), 0, "there is no file src/solution.rs"),
         ("links", String::new(), 0, "a link to a file outside of the submission"),
         ("index.html", String::new(), 0, "there is no file src/solution.rs; found: index.html"),
+        ("not-saved.rs", "\n".into(), 0, "not-saved.rs is empty"),
         ("ada_4711_solution-1.rs", solution(""), 100, "was graded as src/solution.rs"),
     ];
     for (name, solution, ..) in &class {
