@@ -1,5 +1,10 @@
 //! Limits the work of a sweep by counts, so that a solution that floods the network gets feedback and not a timeout.
-use std::{cell::Cell, collections::BTreeMap, marker::PhantomData};
+use std::{
+    cell::Cell,
+    collections::BTreeMap,
+    marker::PhantomData,
+    panic::{self, AssertUnwindSafe},
+};
 
 use synod_lab::{
     Input, Invariants, Message, NodeId, Nodes, Observer, Place, Simulated, Step, StepKind, Violation,
@@ -59,7 +64,7 @@ impl<A> Clone for Counter<A> {
 
 impl<A: Simulated> Observer<A::Node> for Counter<A> {
     fn observe(&mut self, step: &Step<'_, A::Node>, nodes: Nodes<'_, A::Node>) -> Result<(), Violation> {
-        spend_a_step()?;
+        spend_a_step();
         if let Some(chains) = &mut self.chains {
             chains.observe(step, nodes)?;
         }
@@ -104,28 +109,48 @@ thread_local! {
     static BUDGET: Cell<Option<u64>> = const { Cell::new(None) };
 }
 
-fn spend_a_step() -> Result<(), Violation> {
+/// The payload with which a run unwinds when the budget is spent.
+struct Spent;
+
+fn spend_a_step() {
     match BUDGET.get() {
-        Some(0) => return Err(Violation::new("The budget of steps", "it is spent")),
+        // A violation would end only this run, and the shrinker would still set up each of its remaining candidates.
+        Some(0) => panic::resume_unwind(Box::new(Spent)),
         Some(left) => BUDGET.set(Some(left - 1)),
         None => {}
     }
-    Ok(())
 }
 
-/// Lets all counted runs of `work` take `steps` together, and subtracts what they took. After that, each run ends at its first step,
-/// and the result is `None`.
+/// Lets all counted runs of `work` take `steps` together, and subtracts what they took. If they need more, `work` is abandoned, and the
+/// result is `None`.
 pub(crate) fn within<T>(steps: &mut u64, work: impl FnOnce() -> T) -> Option<T> {
-    /// Lifts the budget even if `work` panics.
-    struct Lift;
-    impl Drop for Lift {
-        fn drop(&mut self) {
-            BUDGET.set(None);
-        }
-    }
-    let _lift = Lift;
     BUDGET.set(Some(*steps));
-    let result = work();
-    *steps = BUDGET.get().unwrap_or(0);
-    (*steps > 0).then_some(result)
+    let result = panic::catch_unwind(AssertUnwindSafe(work));
+    *steps = BUDGET.take().unwrap_or(0);
+    match result {
+        Ok(result) => Some(result),
+        Err(payload) if payload.is::<Spent>() => None,
+        Err(payload) => panic::resume_unwind(payload),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{spend_a_step, within};
+
+    #[test]
+    fn work_ends_at_the_first_step_beyond_its_budget() {
+        let (mut budget, mut taken) = (5, 0);
+        let mut take_three = || {
+            for _ in 0..3 {
+                spend_a_step();
+                taken += 1;
+            }
+        };
+        assert_eq!(within(&mut budget, &mut take_three), Some(()));
+        assert_eq!(within(&mut budget, &mut take_three), None);
+        // A run outside of `within` has no budget.
+        take_three();
+        assert_eq!((budget, taken), (0, 8));
+    }
 }
