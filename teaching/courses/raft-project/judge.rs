@@ -232,6 +232,7 @@ pub fn snapshots_survive_faults(trial: &Trial) -> Verdict {
     // Late messages meet a follower's snapshot most often while one leader stays in office.
     trial.sweep::<MyRaft>(60).faults(BAD_LINKS).run()?;
     rare::snapshots_are_overtaken(trial)?;
+    rare::a_snapshot_meets_stale_entries(trial)?;
     rare::a_bare_majority_serves(trial)
 }
 

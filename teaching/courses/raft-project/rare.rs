@@ -87,3 +87,30 @@ pub(crate) fn snapshots_are_overtaken(trial: &Trial) -> Verdict {
     };
     script.play(trial, 6, |_| Ok(()))
 }
+
+const CUT_THEN_ALL_RESTART: &str = r#"
+[[rule]]
+at = "3s"
+pick = [{ do = "partition", who = MINORITY, lasts = "1s" }]
+
+[[rule]]
+at = "3900ms"
+pick = [{ do = "crash", who = "all", lasts = "200ms" }]
+"#;
+
+/// A leader and a follower are cut off with entries that they cannot commit, and then all servers restart. The next leader backs up to
+/// what these two know to be committed. So it may send them a snapshot whose last entry they have, with their stale entries after it.
+pub(crate) fn a_snapshot_meets_stale_entries(trial: &Trial) -> Verdict {
+    let mut scenario = CUT_THEN_ALL_RESTART.to_owned();
+    // Bursts are committed in batches, so the servers take their snapshots at different indexes.
+    let bursts = [2_000, 2_100, 2_200, 2_300, 2_400, 2_500, 3_010, 3_020];
+    scenario.extend((1..=5).flat_map(|node| bursts.map(|at| call(at, node))));
+    let script = Script {
+        sizes: &[5],
+        scenario: &scenario,
+        end: 6,
+        adjust: |_, settings| settings.snapshot_after = Some(20),
+        ..IDLE
+    };
+    script.play(trial, 12, |_| Ok(()))
+}

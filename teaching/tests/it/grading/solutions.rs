@@ -1,6 +1,6 @@
 //! Grades the solutions in `tests/solutions`, whose README explains them. `cargo lab check` has built their labs already.
 //!
-//! Each folder is named after its lab, with `-2` or `-3` for a further solution. It has a correct `base.rs`, and `cases.toml` lists variants of
+//! Each folder is named after its lab, with `-2` to `-4` for a further solution. It has a correct `base.rs`, and `cases.toml` lists variants of
 //! that as text edits. Only `Right` variants may get all points, and each `Unsafe` one must score below each `Harmless` one.
 use std::{fs, path::Path};
 
@@ -85,8 +85,10 @@ mod graded {
         let mut found = 0;
         let mut flaws = Vec::new();
         for lab in Checkout::open(None).unwrap().labs().unwrap() {
-            let all: Vec<_> =
-                ["", "-2", "-3"].iter().flat_map(|end| solutions(&format!("{}{end}", lab.name))).collect();
+            let all: Vec<_> = ["", "-2", "-3", "-4"]
+                .iter()
+                .flat_map(|end| solutions(&format!("{}{end}", lab.name)))
+                .collect();
             found += all.len();
             if all.is_empty() {
                 continue;
