@@ -4,7 +4,11 @@
 //!
 //! A *stepped* program is a student's node in a child process, which handles one JSON line at a time in virtual time. `step` delivers a
 //! line, or fires the earliest timer if there is none.
-use std::{cell::RefCell, rc::Rc, time::Duration};
+use std::{
+    cell::{Cell, RefCell},
+    rc::Rc,
+    time::Duration,
+};
 
 use serde_json::{Value, json};
 use synod_lab_maelstrom::{
@@ -21,6 +25,9 @@ pub(crate) struct Timers {
     postponed: RefCell<(String, Duration)>,
     /// Each line that a timer has caused, with the timer's name.
     sent: RefCell<Vec<(String, String)>>,
+    /// Whether every delay is random. Otherwise a timer that a message sets gets its shortest delay, so that a schedule can end while its
+    /// clients still wait.
+    pub(crate) are_all_random: Cell<bool>,
 }
 
 /// Returns a timer's name without the number at its end, by which a program may tell one timeout from the next.
@@ -87,8 +94,9 @@ impl LateTimers {
         for timer in step.timers {
             self.timers.retain(|(_, name)| *name != timer.name);
             let Some((min, max)) = timer.delay else { continue };
-            // Short delays let a schedule end while its clients still wait, but a split vote needs random ones to end at all.
-            let more = if is_timer { self.random.around((max - min) / 2) } else { Duration::ZERO };
+            // A split vote needs random delays to end at all.
+            let is_random = is_timer || self.shared.are_all_random.get();
+            let more = if is_random { self.random.around((max - min) / 2) } else { Duration::ZERO };
             self.timers.push((now + (min + more).max(Duration::from_millis(1)), timer.name));
         }
         Ok(Output { lines: step.lines, wake: None, records: step.records })

@@ -90,7 +90,9 @@ impl Cluster<'_, '_> {
         }
         let first = self.run.calls().len();
         self.note(&format!("{} run without faults, and each is asked for a read every second", names(nodes)));
-        (0..RECOVERY_SECONDS).any(|_| {
+        // With a pre-vote, a message starts the timer of an election. Equal delays would then split the votes for ever.
+        self.timers.are_all_random.set(true);
+        let serves = (0..RECOVERY_SECONDS).any(|_| {
             nodes.iter().for_each(|node| self.run.request(*node, json!({"type": "read", "key": 3})));
             (0..TIMEOUT.as_millis().div_ceil(HOP.as_millis())).any(|_| {
                 let due = self.take(nodes, nodes);
@@ -99,6 +101,8 @@ impl Cluster<'_, '_> {
                 self.pass(HOP, nodes);
                 self.has_served(first)
             })
-        })
+        });
+        self.timers.are_all_random.set(false);
+        serves
     }
 }
