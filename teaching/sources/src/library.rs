@@ -94,6 +94,11 @@ impl Library {
         Ok(Library(files))
     }
 
+    /// Says whether the copy has the file with this path in the checkout.
+    pub fn has(&self, path: &str) -> bool {
+        self.0.contains_key(path)
+    }
+
     /// Says whether the copy has the package of this name.
     pub fn has_package(&self, name: &str) -> bool {
         let named = line("name", &name.into());
