@@ -108,6 +108,7 @@ mod event;
 pub use event::{ChainEvent, View};
 
 mod display;
+mod deployment;
 
 pub mod invariants;
 

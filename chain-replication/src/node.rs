@@ -135,6 +135,10 @@ impl<S: StateMachine> Node for Chain<S> {
         node
     }
 
+    fn default_deployment() -> synod_protocol::deployment::Deployment<Self> {
+        crate::deployment::deployment()
+    }
+
     fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>) {
         let ChainMessage { epoch, body } = message;
         let by_master = from == self.config.master;

@@ -46,6 +46,7 @@ mod event;
 pub use event::{MultiPaxosEvent, Objection, View, Why};
 
 mod display;
+mod deployment;
 
 pub mod invariants;
 

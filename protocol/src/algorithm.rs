@@ -33,6 +33,11 @@ pub trait Algorithm: Sized + 'static {
     /// Whether nodes [sign](crate::Effects::sign) statements. Real nodes then start only with keys.
     const SIGNS: bool = false;
 
+    /// Whether this is one of Synod's own algorithms with Synod's own types. Their fields and variants keep their positions in every
+    /// release, so real nodes encode them without names.
+    #[doc(hidden)]
+    const IS_BUILT_IN: bool = false;
+
     /// Returns the default configuration for a cluster of `nodes` nodes, which are numbered from 1.
     fn config(nodes: u32) -> ConfigOf<Self>;
 

@@ -25,11 +25,28 @@ pub struct Deployment<N: Node> {
     pub settings: Settings,
     /// Without this, the runtime looks for the fields `leader`, `term` and `commit_index` in the node's view.
     pub report: Option<fn(&N, &N::Config) -> Report>,
+    /// Says whether the node leads.
+    #[doc(hidden)]
+    pub leads: Option<fn(&N) -> bool>,
+    /// Checks the parts of a durable state that only the node's boot would decode.
+    #[doc(hidden)]
+    pub check_durable: Option<Check<N::Durable>>,
+    /// Checks that the log can carry a request. Without this, the whole request must survive JSON.
+    #[doc(hidden)]
+    pub check_request: Option<Check<N::Request>>,
 }
+
+type Check<T> = fn(&T) -> Result<(), String>;
 
 impl<N: Node> Default for Deployment<N> {
     fn default() -> Self {
-        Deployment { settings: Settings::default(), report: None }
+        Deployment {
+            settings: Settings::default(),
+            report: None,
+            leads: None,
+            check_durable: None,
+            check_request: None,
+        }
     }
 }
 
@@ -57,6 +74,14 @@ impl<N: Node> Deployment<N> {
     pub fn replicates_members(mut self) -> Self {
         self.settings.replicates_members = true;
         self
+    }
+
+    /// Returns `default` if this declares nothing.
+    #[doc(hidden)]
+    pub fn or(self, default: Self) -> Self {
+        let Settings { fixed, free, replicates_members } = self.settings;
+        let is_empty = fixed.is_empty() && free.is_empty() && !replicates_members && self.report.is_none();
+        if is_empty { default } else { self }
     }
 
     /// Describes a running node. The runtime calls this about ten times a second.

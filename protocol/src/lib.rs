@@ -120,6 +120,7 @@ mod state_machine;
 pub use state_machine::StateMachine;
 mod replicated;
 pub use replicated::{Image, Replicated, Seen};
+pub mod replica;
 
 mod piece;
 pub use piece::fill_piece;

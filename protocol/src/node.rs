@@ -1,7 +1,7 @@
 //! The trait, and the contract that every harness keeps and every algorithm may rely on.
 use core::time::Duration;
 
-use crate::{Caller, Data, Durable, Effects, Never, NodeId, Value};
+use crate::{Caller, Data, Durable, Effects, Never, NodeId, Value, deployment::Deployment};
 
 /// A message between nodes. Derive it, or implement [`kind`](Message::kind).
 #[diagnostic::on_unimplemented(note = "with `synod::prelude`, put `#[data(Message)]` on `{Self}`")]
@@ -177,6 +177,12 @@ pub trait Node: Value + Sized {
     fn reconnected(config: &Self::Config) -> Option<Self::Message> {
         let _ = config;
         None
+    }
+
+    /// Describes the node to real nodes, for an algorithm that is built on it and declares nothing itself.
+    #[doc(hidden)]
+    fn default_deployment() -> Deployment<Self> {
+        Deployment::new()
     }
 
     /// Handles a message from a node. Messages may be lost, duplicated and reordered.

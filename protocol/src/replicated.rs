@@ -61,6 +61,12 @@ pub enum Seen<'a, O> {
 }
 
 impl<S: StateMachine> Replicated<S> {
+    /// Begins with this state, and no sessions.
+    #[doc(hidden)]
+    pub fn new(state_machine: S) -> Self {
+        Replicated { state_machine, sessions: BTreeMap::new() }
+    }
+
     /// Returns the state machine, with all commands applied so far.
     pub fn state_machine(&self) -> &S {
         &self.state_machine

@@ -142,6 +142,7 @@ mod sessions;
 
 // Support for observers and checkers.
 mod symmetry;
+mod deployment;
 
 mod event;
 pub use event::{RaftEvent, Refusal, SnapshotRefusal, Why};

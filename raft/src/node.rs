@@ -121,8 +121,8 @@ impl<S: StateMachine> Node for Server<S> {
     type Durable = Persistent<S::Command>;
     type View = Status;
 
-    /// A small value for the byte limit of one apply step, which some simulated runs use to reach that limit.
-    const THRESHOLDS: &'static [(&'static str, usize)] = &[("apply_bytes", 100)];
+    /// Small values for the byte limit of one apply step and for `snapshot_after_bytes`, which some simulated runs use to reach them.
+    const THRESHOLDS: &'static [(&'static str, usize)] = &[("apply_bytes", 100), ("snapshot_bytes", 100)];
 
     /// "When servers start up, they begin as followers" (§5.2).
     ///
@@ -133,9 +133,12 @@ impl<S: StateMachine> Node for Server<S> {
         out.set_timer(Timer::Election, settings.election_timeout.clone());
         let members = Arc::new(Members::new(&settings.members, &[]));
         let large = LargeState::at_boot(&durable.log);
+        let mut settings = settings.clone();
+        settings.snapshot_after_bytes =
+            settings.snapshot_after_bytes.map(|it| out.threshold("snapshot_bytes", it));
         let mut server = Server {
             id,
-            settings: Shared::new(settings.clone()),
+            settings: Shared::new(settings),
             persistent: Stable::recovered(durable),
             role: Role::Follower { leader: None },
             commit_index: Index::ZERO,
@@ -163,6 +166,10 @@ impl<S: StateMachine> Node for Server<S> {
         server.resume_promise(out);
         server.arm_session_timeout(out);
         server
+    }
+
+    fn default_deployment() -> synod_protocol::deployment::Deployment<Self> {
+        crate::deployment::deployment()
     }
 
     fn shortened(record: &Self::Record) -> Option<Self::Record> {

@@ -10,6 +10,7 @@ use core::hash::Hasher;
 
 use serde::{Deserialize, Serialize};
 use synod_protocol::{ClientId, Data, Digest, Replicated, Shared, StateMachine, fill_piece};
+use synod_protocol_codec as codec;
 
 use crate::{Index, Log, Payload, Record, SnapshotHead, sessions::Expiry};
 
@@ -98,7 +99,7 @@ impl<S: StateMachine> Cutter<S> {
         self.next == NextPiece::None
     }
 
-    /// Cuts at most `pieces` pieces. Returns `None` if a session does not survive a round trip through JSON.
+    /// Cuts at most `pieces` pieces. Returns `None` if a session does not survive a round trip through its encoding.
     pub(crate) fn cut(&mut self, pieces: usize) -> Option<()> {
         let until = self.cut.len().saturating_add(pieces);
         while self.cut.len() < until {
@@ -129,8 +130,7 @@ impl<S: StateMachine> Cutter<S> {
         let after = sessions.last().map(|(client, ..)| *client).or(after);
         let done = done + calls.len();
         let some = SomeSessions { sessions, expiry: Expiry { calls, ..*expiry } };
-        let json = serde_json::to_string(&some).ok()?;
-        serde_json::from_str(&json).ok().filter(|read: &SomeSessions<S::Output>| *read == some)?;
+        let json = codec::to_text(&some).ok()?;
         self.cut.push((json.len(), PieceContent::Sessions(Shared::new(json))));
         let is_last = done == expiry.calls.len() && replicated.sessions_after(after).next().is_none();
         Some(if is_last { NextPiece::None } else { NextPiece::Sessions { after, calls: done } })
@@ -161,7 +161,7 @@ pub(crate) fn add_piece<S: StateMachine>(
     match &piece.content {
         PieceContent::Commands(commands) => commands.iter().for_each(|command| replicated.rebuild(command)),
         PieceContent::Sessions(json) => {
-            let some: SomeSessions<S::Output> = serde_json::from_str(json).ok()?;
+            let some: SomeSessions<S::Output> = codec::from_text_strictly(json).ok()?;
             for (client, number, output) in some.sessions {
                 replicated.rebuild_session(client, number, output);
             }
@@ -170,6 +170,12 @@ pub(crate) fn add_piece<S: StateMachine>(
         }
     }
     Some(())
+}
+
+/// Says why a piece's sessions do not fit the state machine, if so.
+pub(crate) fn check_sessions<S: StateMachine>(piece: &SnapshotPiece<S::Command>) -> Result<(), String> {
+    let PieceContent::Sessions(json) = &piece.content else { return Ok(()) };
+    codec::from_text_strictly::<SomeSessions<S::Output>>(json).map(drop)
 }
 
 pub(crate) fn rebuilt<S: StateMachine>(pieces: &[SnapshotPiece<S::Command>]) -> Option<WholeState<S>> {

@@ -20,6 +20,8 @@ use crate::{
     sessions::Expiry,
 };
 
+mod any_state;
+
 /// The replicated state after some entry.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Snapshot {
@@ -83,8 +85,13 @@ impl Snapshot {
         if checksum(&self.state) != self.head.checksum {
             return None;
         }
-        let state: State<S> = serde_json::from_str(&self.state).ok()?;
-        Some((Replicated::restore(&state.replicated), state.expiry))
+        self.decode().ok()
+    }
+
+    /// Refuses a field that the state machine does not know: a server of an older program would drop a part of the state.
+    pub(crate) fn decode<S: StateMachine>(&self) -> Result<(Replicated<S>, Expiry), String> {
+        let state: State<S> = synod_protocol_codec::from_text_strictly(&self.state)?;
+        Ok((Replicated::restore(&state.replicated), state.expiry))
     }
 }
 
@@ -137,7 +144,7 @@ impl<S: StateMachine> Server<S> {
             return self.begin_pieces(piece_bytes, out);
         }
         let index = self.last_applied;
-        let Some(snapshot) = self.make_snapshot() else {
+        let Some(snapshot) = self.make_snapshot().or_else(|| self.make_binary_snapshot()) else {
             return self.fail_snapshot(index, out);
         };
         let base = self.first_needed();

@@ -132,8 +132,8 @@ impl<S: StateMachine> Watch<S> {
                 }
                 Effect::Event(RaftEvent::SnapshotFailed { index }) => {
                     let message = format!(
-                        "the state of {} after entry {index} does not read back from JSON as it was, so its log would grow for ever: \
-                         check `snapshot` and `restore`, and look for maps whose keys are tuples and for options of options",
+                        "the state of {} after entry {index} does not read back from a snapshot as it was, so its log would grow for ever: \
+                         check `snapshot` and `restore`, and look for serde attributes such as `skip`",
                         node.id()
                     );
                     return Err(Violation::new(name::STATE_MACHINE_SAFETY, message));

@@ -63,7 +63,7 @@ pub fn take(config: &Config, read: &str, path: &Path, time_limit: Duration) -> R
         )));
     }
     let mut temp = TempFile::create(path)?;
-    let (id, bytes) = crate::runtime()?.block_on(async {
+    let (id, bytes) = crate::block_on::Blocking::new()?.block_on(async {
         let (id, mut pieces) = begin(config, read, time_limit).await?;
         let broken = |why| Error::Machine(format!("the backup from {id} broke off: {why}; try again"));
         let mut length = 0;

@@ -2,9 +2,8 @@
 //!
 //! A session is a client id and a call number, by which the cluster recognizes a retry. A higher number of the same client *outdates* it.
 use std::{
-    cell::Cell,
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
+    sync::{Arc, Mutex},
     time::Duration,
 };
 
@@ -28,6 +27,8 @@ use crate::{
 
 mod blocking;
 pub use blocking::Client;
+mod typed;
+pub use typed::{CommandError, TypedClient};
 mod discovery;
 pub use discovery::Discovery;
 mod operation;
@@ -53,6 +54,8 @@ pub(crate) const FORWARD: &str = "synod-forward";
 pub(crate) const NEVER: &str = "never";
 /// A change of members with this metadata is made even if it leaves no live majority.
 pub(crate) const FORCE: &str = "synod-force";
+/// A call with this metadata is a command, and its client also takes an answer that JSON cannot express.
+pub(crate) const TYPED: &str = "synod-typed";
 /// The response to `Open` names the leader and its address in this metadata.
 pub(crate) const LEADER: &str = "synod-leader";
 pub(crate) const LEADER_ADDRESS: &str = "synod-leader-address";
@@ -75,6 +78,7 @@ struct CallMetadata {
     cluster: AsciiMetadataValue,
     follows_leader: bool,
     forces: bool,
+    is_typed: bool,
     /// The node refuses a call at once if it cannot answer within this time.
     timeout: Option<Duration>,
 }
@@ -87,6 +91,9 @@ impl Interceptor for CallMetadata {
         }
         if self.forces {
             request.metadata_mut().insert(FORCE, AsciiMetadataValue::from_static("true"));
+        }
+        if self.is_typed {
+            request.metadata_mut().insert(TYPED, AsciiMetadataValue::from_static("true"));
         }
         if let Some(timeout) = self.timeout {
             request.set_timeout(timeout);
@@ -156,8 +163,13 @@ impl Connections {
         let cluster = &config.name;
         let name =
             cluster.parse().map_err(|_| Error::Setup(format!("{cluster:?} is not a valid cluster name")))?;
-        let named =
-            CallMetadata { cluster: name, follows_leader: only.is_none(), forces: false, timeout: None };
+        let named = CallMetadata {
+            cluster: name,
+            follows_leader: only.is_none(),
+            forces: false,
+            is_typed: false,
+            timeout: None,
+        };
         let mut connections = Connections {
             channels: Vec::new(),
             named,
@@ -269,15 +281,17 @@ impl Connections {
         {
             self.turn_to(index);
         }
-        let session = &Cell::new(opened.into_inner());
+        let session = &Mutex::new(opened.into_inner());
         let attempt = &attempt;
         let attempt = |channel: Channel, may_start_over| async move {
             // A node reuses a small set of client ids, so a busy one may have outdated this session during the backoff. Nothing has taken
             // effect yet, so a new session is safe.
             if may_start_over {
-                session.set(open(channel.clone()).await?.into_inner());
+                let opened = open(channel.clone()).await?.into_inner();
+                *session.lock().expect("only this call has the lock") = opened;
             }
-            attempt(channel, session.get()).await
+            let session = *session.lock().expect("only this call has the lock");
+            attempt(channel, session).await
         };
         self.retry(deadline, first_timeout, may_write, attempt).await.inspect(|_| self.pacing.on_success())
     }
@@ -393,13 +407,14 @@ async fn open(channel: Channel) -> Result<Response<Session>, Status> {
 fn final_error(address: &str, status: &Status, may_have_written: bool) -> Option<CallError> {
     use Reason::{
         KeyCollides, NoLiveMajority, NotUpgraded, RequestTooLong, SessionExpired, SessionOutdated, StoreFull,
-        StoreLimit, ValueTooLong,
+        StoreLimit, UnknownRequest, ValueTooLong,
     };
     let unknown = || Some(CallError::Unknown(format!("\n  {address}: {}", reason(status))));
     match (status.code(), Reason::of(status)) {
         (_, Some(SessionOutdated)) => unknown(),
         // A node gives these refusals without knowing the result of an earlier try. The store's own refusals are that result.
-        (Code::Unimplemented, _) | (_, Some(NotUpgraded | SessionExpired | NoLiveMajority | StoreLimit))
+        (Code::Unimplemented, _)
+        | (_, Some(NotUpgraded | SessionExpired | NoLiveMajority | StoreLimit | UnknownRequest))
             if may_have_written =>
         {
             unknown()
@@ -428,9 +443,10 @@ mod tests {
         let is_refused = |status: &Status, may_have_written| {
             matches!(final_error("n1", status, may_have_written).expect("it is final"), CallError::Refused(_))
         };
-        let [old, expired, full] =
-            [Reason::NotUpgraded, Reason::SessionExpired, Reason::StoreFull].map(|it| it.status("no", []));
-        for status in [old, expired, Status::unimplemented("")] {
+        let [old, expired, new_command, full] =
+            [Reason::NotUpgraded, Reason::SessionExpired, Reason::UnknownRequest, Reason::StoreFull]
+                .map(|it| it.status("no", []));
+        for status in [old, expired, new_command, Status::unimplemented("")] {
             assert!(is_refused(&status, false) && !is_refused(&status, true), "{status:?}");
         }
         assert!(is_refused(&full, true));

@@ -1,8 +1,8 @@
 //! Runs any node as a real process: gRPC between the nodes and to their clients, mutual TLS, and a log on disk.
 //!
 //! [`serve`] is one node. [`Client`] calls a cluster, [`Local`] starts one as child processes, and [`torture`] injects faults into such a
-//! cluster. All of these block: each has a tokio runtime inside. The node itself is behind [`synod_runtime_driver::Machine`], so nothing
-//! here is compiled for a particular algorithm.
+//! cluster. All of these block: each has a tokio runtime inside. [`TypedClient`] and [`RunningNode`] are for async programs. The node
+//! itself is behind [`synod_runtime_driver::Machine`], so it is not compiled here for each algorithm.
 pub mod config;
 pub use config::{Config, ConfigError, ConfigFile, Member};
 
@@ -11,7 +11,9 @@ pub use error::Error;
 pub use synod_runtime_log::LogError;
 
 mod node;
-pub use node::{Booting, LAYOUT, NodeOptions, next_disk, serve, serve_file, stored_first_members};
+pub use node::{
+    Booting, Embedding, LAYOUT, NodeOptions, RunningNode, next_disk, serve, serve_file, stored_first_members,
+};
 pub mod metrics;
 
 mod tls;
@@ -22,7 +24,8 @@ pub mod signing;
 mod store;
 pub mod backup;
 mod client;
-pub use client::{CallError, Client, Discovery, Operation, Outcome};
+pub use client::{CallError, Client, CommandError, Discovery, Operation, Outcome, TypedClient};
+mod block_on;
 
 #[cfg(unix)]
 mod local;

@@ -10,7 +10,7 @@ use std::{
     hash::{BuildHasher, RandomState},
     path::PathBuf,
     sync::{
-        Arc, Mutex,
+        Arc, Mutex, Weak,
         atomic::{AtomicBool, AtomicU64},
     },
     time::{Duration, SystemTime},
@@ -35,6 +35,8 @@ mod start;
 mod waiting;
 mod clock;
 mod signals;
+mod embedded;
+mod conversion;
 pub(crate) mod restore;
 mod backups;
 mod members;
@@ -59,6 +61,7 @@ mod hand_over;
 mod reload;
 mod addresses;
 
+pub use embedded::{Embedding, RunningNode};
 #[cfg(unix)]
 pub(crate) use peer_table::is_known_to_all;
 pub use peer_table::next_disk;
@@ -153,7 +156,7 @@ fn life(disk: u64, boots: u64) -> u64 {
 /// # Errors
 /// The node cannot start, or its disk fails.
 pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
-    with_log_flushed(run(options, booting, None))
+    with_log_flushed(run(options, booting, None, None, &mut None))
 }
 
 /// Runs the node as [`serve`] does, for a config that was read from this file. The node follows changes of the file's addresses.
@@ -161,7 +164,7 @@ pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
 /// # Errors
 /// The node cannot start, or its disk fails.
 pub fn serve_file(options: NodeOptions, booting: Booting, file: ConfigFile) -> Result<(), Error> {
-    with_log_flushed(run(options, booting, Some(file)))
+    with_log_flushed(run(options, booting, Some(file), None, &mut None))
 }
 
 fn with_log_flushed(result: Result<(), Error>) -> Result<(), Error> {
@@ -170,8 +173,14 @@ fn with_log_flushed(result: Result<(), Error>) -> Result<(), Error> {
 }
 
 /// Locks the data folder, replays the log, checks the folder with the peers, boots the algorithm, starts the services, and runs the event
-/// loop.
-fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>) -> Result<(), Error> {
+/// loop. The folder stays locked as long as `locked` has a strong reference.
+fn run(
+    mut options: NodeOptions,
+    mut booting: Booting,
+    file: Option<ConfigFile>,
+    embedding: Option<Embedding>,
+    locked: &mut Option<Weak<dyn Folder>>,
+) -> Result<(), Error> {
     if booting.needs_connections() {
         return Err(Error::Setup(format!(
             "{} asks for links like TCP (`Node::reconnected`), and real nodes may lose a message without a notice: it runs only in the simulator",
@@ -191,8 +200,10 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     // A thread rereads the addresses and certificates, and `latest` has the current ones.
     let latest = Latest::watch(id, config, Tls::of_node(config, id)?, file.clone(), nodes_may_change)?;
     places::check_descriptors(config.nodes.len() - 1)?;
-    let (control, mut controls) = mpsc::unbounded_channel();
-    let _signals = signals::listen(control.clone(), options.ends_with_stdin)?;
+    let (channel, listens) = embedding.map(|it| (it.control, it.listens)).unzip();
+    let (control, mut controls) = channel.unwrap_or_else(mpsc::unbounded_channel);
+    let _signals =
+        listens.is_none().then(|| signals::listen(control.clone(), options.ends_with_stdin)).transpose()?;
     let runtime = crate::runtime()?;
     let _inside = runtime.enter();
     let bind = || {
@@ -209,6 +220,7 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         true => (Arc::new(Forgetful { folder, pause: Duration::from_millis(2) }), 64 << 10),
         false => (Arc::new(folder), SEGMENT_BYTES),
     };
+    *locked = Some(Arc::downgrade(&folder));
     let cluster = config.name.clone();
     let algorithm = algorithm.clone();
     let data = &member.data;
@@ -220,8 +232,16 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
         runtime.block_on(outbound::greet(&now.config, now.tls.as_ref(), greeting, time_limit))
     };
     let (begins_with_all, store_limit) = file.map_or((false, None), |it| (it.begin_with_all, it.store_limit));
-    let start =
-        Start { options: &options, data, folder, segment_bytes, members: &members, greet, begins_with_all };
+    let start = Start {
+        options: &options,
+        data,
+        folder,
+        segment_bytes,
+        members: &members,
+        greet,
+        begins_with_all,
+        has_names: booting.has_names(),
+    };
     let mut started = start.open(&mut *booting)?;
     // With `begin_with_all`, a new node waits here for its peers. `false` means that it was told to stop.
     if !runtime.block_on(start.wait_for_all(&mut started, latest.get().tls.as_ref(), &mut controls))? {
@@ -231,7 +251,10 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     let Started { opened, meta, greeting, numbers } = started;
     // From now on, a peer must have begun with the same data as this node: none, or the same backup.
     known.compare_with(&greeting.origin);
-    let Opened { log, identity, snapshot_bytes, was_torn } = opened;
+    let Opened { mut log, identity, mut snapshot_bytes, was_torn } = opened;
+    if let Some(parts) = booting.converted() {
+        snapshot_bytes = conversion::convert(&mut log, data, parts)?.unwrap_or(snapshot_bytes);
+    }
     let (listener, metrics_listener) = bind()?;
     let disk = identity.disk;
     let boots = identity.boots;
@@ -322,6 +345,7 @@ fn run(mut options: NodeOptions, mut booting: Booting, file: Option<ConfigFile>)
     let disk = disk::Disk::start(log, data, snapshot_bytes, segment_bytes as u64, control)?;
     let inputs = Inputs { peers: from_peers, clients: from_clients, controls };
     let event_loop = EventLoop::new(facts, machine, outputs, disk, known, meta);
+    listens.into_iter().for_each(|listens| _ = listens.send(()));
     runtime.block_on(event_loop.run(inputs, server))
 }
 

@@ -26,12 +26,15 @@ class Failed(Exception):
 
 def program(given: str | None) -> str:
     """Builds the default release program, unless one is given."""
-    if given:
-        return str(Path(given).resolve())
-    build = "cargo build --release --package synod-cli"
+    return str(Path(given).resolve()) if given else release_build("synod-cli", "synod")
+
+
+def release_build(package: str, name: str) -> str:
+    """Builds a package, and returns the path of its program with this name."""
+    build = f"cargo build --release --package {package}"
     if subprocess.run(build.split(), cwd=ROOT, check=False).returncode != 0:
         raise Missing(f"`{build}` failed")
-    return str(TARGET / "release" / "synod")
+    return str(TARGET / "release" / name)
 
 
 def built_clients() -> str:

@@ -98,8 +98,8 @@ pub(crate) trait Cluster {
     fn forget_crashed(&mut self, id: NodeId);
     /// Empties the disk of a node that is down.
     fn wipe(&mut self, id: NodeId);
-    /// Encodes the newest record of the node.
-    fn write_newest(&self, id: NodeId, store: &mut Store);
+    /// Encodes the newest record of the node. It is a violation if a real node could not.
+    fn write_newest(&self, id: NodeId, store: &mut Store, is_built_in: bool) -> Result<(), Violation>;
     /// Replaces the records of a node that is down by those that its disk decodes to. Checksums are checked only if `verified` is set.
     fn read_back(&mut self, id: NodeId, store: &mut Store, verified: bool) -> Result<ReadBack, Damage>;
 

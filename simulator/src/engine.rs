@@ -67,6 +67,8 @@ pub(crate) struct State<C: ?Sized> {
     pub(crate) nemesis: Nemesis,
     /// Says which nodes may fail, but never permanently.
     pub(crate) comes_back: fn(NodeId) -> bool,
+    /// Whether the algorithm is one of Synod's own, whose records have no names.
+    pub(crate) is_built_in: bool,
     /// How many nodes may be down or recovering at once, if the algorithm limits that.
     pub(crate) max_down: Option<u32>,
     /// Counts the paused and slow nodes, and the events that have waited for them.
@@ -160,6 +162,7 @@ impl<C> State<C> {
             clients: Clients::new(&config),
             nemesis: Nemesis::default(),
             comes_back: |_| false,
+            is_built_in: false,
             max_down: None,
             stalls: Stalls::default(),
             script,

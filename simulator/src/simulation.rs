@@ -91,6 +91,14 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Simulation<N, W, O> {
         self
     }
 
+    /// Passes on [`Algorithm::IS_BUILT_IN`](synod_protocol::Algorithm::IS_BUILT_IN).
+    #[doc(hidden)]
+    #[must_use]
+    pub fn built_in(mut self, is_built_in: bool) -> Self {
+        self.state.is_built_in = is_built_in;
+        self
+    }
+
     /// Selects the nodes that half of the faults target, such as leaders.
     #[must_use]
     pub fn favourite(mut self, favourite: fn(&N) -> bool) -> Self {

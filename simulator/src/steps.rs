@@ -150,8 +150,10 @@ impl<'a> Engine<'a> {
                 Effect::Persist => {
                     self.counts.records += 1;
                     let disk = &mut self.servers[node_index(id)].disk;
-                    if let Some(store) = &mut disk.store {
-                        self.cluster.write_newest(id, store);
+                    if let Some(store) = &mut disk.store
+                        && let Err(violation) = self.cluster.write_newest(id, store, self.is_built_in)
+                    {
+                        self.stream.fail(violation);
                     }
                     disk.write();
                     waits = true;

@@ -69,6 +69,14 @@ pub(crate) struct Recovered<R> {
 /// A description of the durable records that are missing.
 pub(crate) type Damage = String;
 
+/// Why a disk cannot be read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Failure {
+    Damaged(Damage),
+    /// A record has the right checksum, so its type is at fault and not the disk.
+    Undecodable(String),
+}
+
 impl Store {
     pub(crate) fn new(seed: u64, node: NodeId, torn: f64) -> Store {
         Store {
@@ -91,10 +99,21 @@ impl Store {
         Draws::new(self.seed, Site::Store, self.node, self.faults_drawn)
     }
 
-    /// Writes a record to the cache.
+    /// Writes a record of a built-in algorithm to the cache.
     pub(crate) fn write(&mut self, record: &impl serde::Serialize) {
+        self.append(&mut |bytes| codec::write_compact(bytes, record));
+    }
+
+    /// Writes a record that may have a user's values, and fails if a real node could not.
+    pub(crate) fn write_checked(&mut self, record: &impl codec::Exact) -> Result<(), String> {
+        let mut result = Ok(());
+        self.append(&mut |bytes| result = codec::write_simulated(bytes, record));
+        result
+    }
+
+    fn append(&mut self, encode: &mut dyn FnMut(&mut Vec<u8>)) {
         let number = self.records + self.ends.len() as u64;
-        frame::append(&mut self.cache, number, |bytes| codec::write(bytes, record));
+        frame::append(&mut self.cache, number, encode);
         self.ends.push_back(self.cache.len());
     }
 
@@ -163,12 +182,12 @@ impl Store {
     /// caller has from the last boot.
     ///
     /// # Errors
-    /// A durable record is missing or damaged.
+    /// A durable record is missing or damaged, or cannot be decoded.
     pub(crate) fn recover<R: DeserializeOwned>(
         &mut self,
         verified: bool,
         known_records: u64,
-    ) -> Result<Recovered<R>, Damage> {
+    ) -> Result<Recovered<R>, Failure> {
         let from = match self.read {
             Some(Read { end, verified: was_verified })
                 if was_verified == verified && end.records == known_records && self.device.is_untouched() =>
@@ -178,9 +197,18 @@ impl Store {
             _ => Position::first(0),
         };
         let mut records = Vec::new();
-        let mut take = |payload: &[u8]| codec::read(payload).map(|record| records.push(record));
+        let mut is_undecodable = false;
+        let mut take = |payload: &[u8]| {
+            codec::read_compact(payload)
+                .map(|record| records.push(record))
+                .inspect_err(|_| is_undecodable = true)
+        };
+        let scanned = segment::recover(&mut self.device, from, verified, &mut take);
         let segment::Scanned { end, was_torn } =
-            segment::recover(&mut self.device, from, verified, &mut take).map_err(|damage| damage.what)?;
+            scanned.map_err(|damage| match verified && is_undecodable {
+                true => Failure::Undecodable(damage.what),
+                false => Failure::Damaged(damage.what),
+            })?;
         self.end = end.offset;
         self.records = end.records;
         // Track writes to these bytes, so that `is_untouched` tells the next boot whether it can skip them.

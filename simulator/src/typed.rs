@@ -8,7 +8,7 @@ use std::mem::ManuallyDrop;
 
 use synod_protocol::{
     self as protocol, Answer, Caller, ClientCall, ClientId, Effects, Message, Node, NodeId, Nodes, Observer,
-    PacketId, Place, Step, StepKind, Time, fault::FaultEvent,
+    PacketId, Place, Step, StepKind, Time, Violation, fault::FaultEvent,
 };
 use synod_runtime_log::codec;
 
@@ -331,9 +331,8 @@ impl<N: Node, W: Workload<N>, O: Observer<N>> Cluster for Typed<N, W, O> {
         self.records[node_index(id)] = Records::default();
     }
 
-    fn write_newest(&self, id: NodeId, store: &mut Store) {
-        let record = self.records[node_index(id)].newest();
-        store.write(N::shortened(record).as_ref().unwrap_or(record));
+    fn write_newest(&self, id: NodeId, store: &mut Store, is_built_in: bool) -> Result<(), Violation> {
+        self.records[node_index(id)].write_newest(id, store, is_built_in)
     }
 
     fn read_back(&mut self, id: NodeId, store: &mut Store, verified: bool) -> Result<ReadBack, Damage> {

@@ -51,6 +51,12 @@ const RULES: &[Rule] = &[
     // Foundations.
     rule("protocol-derive", &[], &["proc-macro2", "quote", "syn"], "serde's derive builds these anyway"),
     rule(
+        "protocol-codec",
+        &[],
+        SERDE_AND_JSON,
+        "the log and Raft's snapshots share the encoding, so it knows neither",
+    ),
+    rule(
         "protocol",
         &["protocol-derive"],
         SERDE,
@@ -85,12 +91,17 @@ const RULES: &[Rule] = &[
     rule("rpc-policies", &["protocol"], SERDE, "policies are plain values, with the time of `protocol`"),
     rule(
         "runtime-log",
-        &[],
+        &["protocol-codec"],
         &["crc32c", "serde", "serde_json", "thiserror"],
         "the simulator and real nodes share the log, so it knows neither",
     ),
     // Algorithms and applications that differ from `ALGORITHM`.
-    rule("raft", &["protocol"], SERDE_AND_JSON, "it is an algorithm, whose snapshots are JSON"),
+    rule(
+        "raft",
+        &["protocol", "protocol-codec"],
+        SERDE_AND_JSON,
+        "it is an algorithm, whose snapshots are JSON",
+    ),
     rule(
         "byzantine",
         &["protocol"],
@@ -160,6 +171,7 @@ const RULES: &[Rule] = &[
         "lab-core",
         &[
             "protocol",
+            "protocol-codec",
             "protocol-derive",
             "linearizability",
             "vector-clock",
@@ -206,10 +218,11 @@ const RULES: &[Rule] = &[
     rule("cli-quick", &["lab", "cli-verbs"], &[], "it is the program with fewer features"),
     rule(
         "synod",
-        &[PARTS, "lab", "lab-library", "cli"],
+        &[PARTS, FAMILY_LABS, "lab", "lab-library", "cli"],
         ANY,
         "it has the library and the program under one name",
     ),
+    rule("examples-bank", &["synod"], ANY, "it has only what a user has"),
     rule("tests", &[PARTS, "lab", "cli", "synod"], ANY, "the tests run what users run"),
     rule("xtask", &[PARTS], ANY, "it starts other programs, and needs none of them to be built"),
 ];
@@ -231,6 +244,7 @@ const IN_TESTS: &[(&str, &[&str])] = &[
     ("cli-debugger", &["lab"]),
     ("cli-verbs", &["lab"]),
     ("tests", &["lab-checks"]),
+    ("examples-bank", &[PARTS]),
 ];
 
 /// These crates are not published, so only tests may use them.
@@ -238,7 +252,11 @@ const ONLY_FOR_TESTS: &[&str] = &["tests-child", "lab-checks"];
 
 /// Only these crates may depend on a crate of this name, or on one whose name begins with it and a hyphen. That holds for tests too.
 const RESERVED: &[(&str, &[&str], &str)] = &[
-    ("tokio", &["runtime", "telemetry"], "only the runtime and the exporter have sockets"),
+    (
+        "tokio",
+        &["runtime", "telemetry", "examples-bank"],
+        "only the runtime, the exporter and their users have sockets",
+    ),
     ("tonic", &["runtime", "telemetry"], "only the runtime and the exporter speak gRPC"),
     ("opentelemetry", &["telemetry"], "all other crates describe a run by its steps"),
     ("stateright", &["model-check", "synod"], "only `model-check` calls it, and `synod` re-exports it"),

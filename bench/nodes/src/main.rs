@@ -1,5 +1,5 @@
-//! `synod-bench-nodes synod|etcd ADDRESS put|get CLIENTS SECONDS` prints the rate and the latencies as JSON. In place of CLIENTS,
-//! `500/s` offers that rate in an open loop: see `open_loop.rs`.
+//! `synod-bench-nodes synod|etcd ADDRESS put|get|deposit CLIENTS SECONDS` prints the rate and the latencies as JSON. In place of CLIENTS,
+//! `500/s` offers that rate in an open loop: see `open_loop.rs`. A deposit is a command of `examples/bank`.
 //!
 //! Both stores have the key in field 1 of a request and the value in field 2, so they get the same bytes. The clients speak HTTP/2
 //! directly, to leave as much of the machine as they can to the servers.
@@ -26,23 +26,24 @@ const MAX_CONNECTIONS: usize = 4;
 fn main() -> Result<()> {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let [store, address, operation, clients, seconds] = &words[..] else {
-        bail!("usage: synod-bench-nodes synod|etcd ADDRESS put|get CLIENTS|RATE/s SECONDS");
+        bail!("usage: synod-bench-nodes synod|etcd ADDRESS put|get|deposit CLIENTS|RATE/s SECONDS");
     };
-    let method = match (&**store, &**operation) {
-        ("synod", "put") => "synod.v1.Kv/Put",
-        ("synod", "get") => "synod.v1.Kv/Get",
-        ("etcd", "put") => "etcdserverpb.KV/Put",
-        ("etcd", "get") => "etcdserverpb.KV/Range",
-        _ => bail!("the stores are synod and etcd, and the operations put and get"),
+    let (method, message): (_, Message) = match (&**store, &**operation) {
+        ("synod", "put") => ("synod.v1.Kv/Put", put),
+        ("synod", "get") => ("synod.v1.Kv/Get", get),
+        ("synod", "deposit") => ("synod.v1.Calls/Call", deposit),
+        ("etcd", "put") => ("etcdserverpb.KV/Put", put),
+        ("etcd", "get") => ("etcdserverpb.KV/Range", get),
+        _ => bail!("the stores are synod and etcd, and the operations put and get; synod also has deposit"),
     };
     let (uri, time) =
         (format!("http://{address}/{method}").parse()?, Duration::try_from_secs_f64(seconds.parse()?)?);
     ensure!(!time.is_zero(), "give a time above zero");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     if let Some(rate) = clients.strip_suffix("/s") {
-        return runtime.block_on(open_loop::offer(address, uri, operation == "put", rate.parse()?, time));
+        return runtime.block_on(open_loop::offer(address, uri, message, rate.parse()?, time));
     }
-    let mut latencies = runtime.block_on(load(address, uri, operation == "put", clients.parse()?, time))?;
+    let mut latencies = runtime.block_on(load(address, uri, message, clients.parse()?, time))?;
     ensure!(!latencies.is_empty(), "no call was made; give more clients or more time");
     latencies.sort();
     let millis = |percent: usize| latencies[latencies.len() * percent / 100].as_secs_f64() * 1e3;
@@ -52,7 +53,7 @@ fn main() -> Result<()> {
 }
 
 /// Runs closed-loop clients, and returns the latency of each call. Any call that fails ends the measurement.
-async fn load(address: &str, uri: Uri, puts: bool, clients: usize, time: Duration) -> Result<Vec<Duration>> {
+async fn load(address: &str, uri: Uri, message: Message, clients: usize, time: Duration) -> Result<Vec<Duration>> {
     let connections = Connection::open_many(address, clients.min(MAX_CONNECTIONS)).await?;
     let ends = Instant::now() + time;
     let client = |number: usize| {
@@ -63,7 +64,7 @@ async fn load(address: &str, uri: Uri, puts: bool, clients: usize, time: Duratio
                 // Multiplying by a prime scatters consecutive calls over the keys.
                 let key = (number + latencies.len() * clients) as u64 * 7_919 % KEYS;
                 let began = Instant::now();
-                let headers = call(sender.clone(), &uri, message(key, puts), None).await?;
+                let headers = call(sender.clone(), &uri, message(key), None).await?;
                 ensure!(status(&headers)? == "0", "a call failed: {headers:?}");
                 latencies.push(began.elapsed());
             }
@@ -77,14 +78,27 @@ async fn load(address: &str, uri: Uri, puts: bool, clients: usize, time: Duratio
     Ok(all)
 }
 
-/// Encodes a get, or with `has_value` a put, as a gRPC frame. `N << 3 | 2` is protobuf's tag for the length-delimited field N.
-fn message(key: u64, has_value: bool) -> Bytes {
-    let key = key.to_string();
-    let mut bytes = vec![0, 0, 0, 0, 0, 1 << 3 | 2, key.len() as u8];
-    bytes.extend(key.as_bytes());
-    if has_value {
-        bytes.extend([2 << 3 | 2, VALUE.len() as u8]);
-        bytes.extend(VALUE);
+/// Encodes the request for a key.
+type Message = fn(u64) -> Bytes;
+
+fn get(key: u64) -> Bytes {
+    frame(&[key.to_string().as_bytes()])
+}
+
+fn put(key: u64) -> Bytes {
+    frame(&[key.to_string().as_bytes(), &VALUE])
+}
+
+fn deposit(account: u64) -> Bytes {
+    frame(&[format!(r#"{{"Deposit":{{"account":{account},"amount":1}}}}"#).as_bytes()])
+}
+
+/// Encodes short fields as a gRPC frame. `N << 3 | 2` is protobuf's tag for the length-delimited field N.
+fn frame(fields: &[&[u8]]) -> Bytes {
+    let mut bytes = vec![0; 5];
+    for (field, number) in fields.iter().zip(1..) {
+        bytes.extend([number << 3 | 2, field.len() as u8]);
+        bytes.extend(*field);
     }
     // gRPC puts a flag and the length before a message.
     bytes[4] = bytes.len() as u8 - 5;

@@ -11,7 +11,7 @@ use tokio::{
     time::{sleep_until, timeout_at},
 };
 
-use crate::{KEYS, call, connection::Connection, message, status};
+use crate::{KEYS, Message, call, connection::Connection, status};
 
 /// Each call carries this deadline, and an answer after it is useless.
 const DEADLINE: Duration = Duration::from_secs(1);
@@ -40,7 +40,7 @@ const ENDS: [(&str, End); 5] = [
 ];
 
 /// Prints the calls a second that ended in each way, their 99th percentile in milliseconds, and the number of reconnections, as JSON.
-pub(crate) async fn offer(address: &str, uri: Uri, puts: bool, rate: u32, time: Duration) -> Result<()> {
+pub(crate) async fn offer(address: &str, uri: Uri, message: Message, rate: u32, time: Duration) -> Result<()> {
     ensure!(rate > 0, "give a rate above zero");
     let mut connections = Connection::open_many(address, CONNECTIONS).await?;
     let mut reconnections = 0;
@@ -66,7 +66,7 @@ pub(crate) async fn offer(address: &str, uri: Uri, puts: bool, rate: u32, time: 
         let (sender, uri) = (connection.sender.clone(), uri.clone());
         calls.spawn(async move {
             // Multiplying by a prime scatters consecutive calls over the keys.
-            let answer = call(sender, &uri, message(number * 7_919 % KEYS, puts), Some(due + DEADLINE));
+            let answer = call(sender, &uri, message(number * 7_919 % KEYS), Some(due + DEADLINE));
             let end = end_of(answer, due + DEADLINE).await;
             drop(stream);
             (due, end, due.elapsed())

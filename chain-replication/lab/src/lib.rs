@@ -5,6 +5,7 @@
 use synod_lab_core::*;
 
 pub mod chain;
+pub mod own_machine;
 #[cfg(feature = "nodes")]
 pub mod restore;
 

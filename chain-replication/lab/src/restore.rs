@@ -1,19 +1,22 @@
 //! Backup and restore for chains. A backup is the store after all of a server's updates. A restore writes puts that the tail has
-//! acknowledged.
+//! acknowledged, or for a user's state machine, a snapshot.
 //!
 //! `Salvaged` is a store that was read from a data folder. It comes with a `Seed` function, which writes the first records of each node
 //! of the new cluster from batches of numbered puts.
+use std::sync::Arc;
+
 use synod_chain_replication::{Change, Config, Entry, Epoch, Index, Persistent, Record};
 use synod_kv::{Command, Store};
 use synod_lab_core::restore::{
     Restorable,
     puts::{self, Batch, CLIENT},
 };
-use synod_protocol::{Algorithm, Caller, Durable, NodeId, Replicated, Shared, Time};
+use synod_protocol::{Algorithm, Caller, Durable, NodeId, Replicated, Shared, StateMachine, Time};
 use synod_runtime_driver::{Salvage, Salvaged, salvage};
 
 use crate::{
     chain::{Chain, ChainNode},
+    machine::{self, Workload},
     subject::typed,
 };
 
@@ -34,10 +37,7 @@ const UNFINISHED: &str =
 
 /// Reads the store of a server, and refuses a master.
 pub fn read_chain(durable: Persistent<Store>) -> Result<Salvaged, String> {
-    // A master may be a server too, and then it has updates.
-    if durable.configurations.current.epoch > Epoch(0) && durable.last() == Index::ZERO {
-        return Err(OF_A_MASTER.into());
-    }
+    refuse_master(&durable)?;
     read(durable, |settings, id, batches, records| {
         let config = typed::<Chain>(settings);
         if id == config.master {
@@ -47,8 +47,45 @@ pub fn read_chain(durable: Persistent<Store>) -> Result<Salvaged, String> {
     })
 }
 
-/// Returns the store after all of this server's updates. The unacknowledged ones count too, because the tail may have answered them.
+/// A master may be a server too, and then it has updates.
+fn refuse_master<S: StateMachine>(durable: &Persistent<S>) -> Result<(), String> {
+    let is_master = durable.configurations.current.epoch > Epoch(0) && durable.last() == Index::ZERO;
+    if is_master { Err(OF_A_MASTER.into()) } else { Ok(()) }
+}
+
+pub(crate) const fn of_machine<M: Workload>() -> Restorable {
+    Restorable {
+        read: machine::restore::read::<synod_chain_replication::Chain<M>>,
+        salvage: || salvage::<synod_chain_replication::Chain<M>>(Chain::config(2), read_machine::<M>),
+    }
+}
+
+fn read_machine<M: Workload>(mut durable: Persistent<M>) -> Result<Salvaged, String> {
+    refuse_master(&durable)?;
+    let position = apply_all(&mut durable)?;
+    let state = durable.replicated.state_machine().clone();
+    machine::check_snapshot(&state)?;
+    Ok(machine::restore::salvaged(state, position, |state, settings, id, records| {
+        let config = typed::<Chain>(settings);
+        if id == config.master {
+            first_decisions(&config).for_each(|change| records.write_named(&Record::<M>::Decided(change)));
+        }
+        if config.servers.contains(&id) {
+            let image = Arc::new(Replicated::new(state.clone()).image());
+            records.write_named(&Record::<M>::Named { disk: FIRST_DISK });
+            records.write_named(&Record::Restored { index: Index(1), image, entries: Arc::default() });
+        }
+    }))
+}
+
+/// Returns the store after all of this server's updates.
 pub fn read(mut durable: Persistent<Store>, seed: puts::Seed) -> Result<Salvaged, String> {
+    let position = apply_all(&mut durable)?;
+    Ok(puts::salvaged(durable.replicated.state_machine(), position, seed))
+}
+
+/// Applies the unacknowledged updates too, because the tail may have answered them. Says how far the updates went.
+fn apply_all<S: StateMachine>(durable: &mut Persistent<S>) -> Result<String, String> {
     // A state without any update is the beginning of one that was arriving in pieces.
     if durable.last() == Index::ZERO && durable.replicated != Replicated::default() {
         return Err(UNFINISHED.into());
@@ -56,7 +93,7 @@ pub fn read(mut durable: Persistent<Store>, seed: puts::Seed) -> Result<Salvaged
     let epoch = durable.configuration.as_ref().map_or(Epoch(1), |it| it.epoch);
     let index = durable.last();
     durable.apply(&Record::Committed { index });
-    Ok(puts::salvaged(durable.replicated.state_machine(), format!("epoch {epoch}, update {index}"), seed))
+    Ok(format!("epoch {epoch}, update {index}"))
 }
 
 /// The master begins with the first chain, and knows each server's disk. Otherwise it would take a replaced disk for a first one, and

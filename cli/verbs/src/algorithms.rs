@@ -16,6 +16,7 @@ pub struct Repository {
 }
 
 static ALGORITHMS: OnceLock<Vec<Entry>> = OnceLock::new();
+static OWN_LISTINGS: OnceLock<Vec<Listing>> = OnceLock::new();
 static REPOSITORY: OnceLock<Repository> = OnceLock::new();
 
 /// Sets the list, before the command line is read.
@@ -23,6 +24,16 @@ pub(crate) fn register(entries: &[Entry], repository: Repository) {
     // Only the first call counts. A test that calls `main` again does so with the same algorithms.
     let _ = ALGORITHMS.set(entries.to_vec());
     let _ = REPOSITORY.set(repository);
+}
+
+pub(crate) fn register_listings(listings: &[Listing]) {
+    let _ = OWN_LISTINGS.set(listings.to_vec());
+}
+
+/// Returns the listing of a user's state machine.
+#[cfg(feature = "nodes")]
+pub(crate) fn own_listing(name: &str) -> Option<&'static Listing> {
+    OWN_LISTINGS.get()?.iter().find(|listing| listing.entry.name() == name)
 }
 
 pub(crate) fn all() -> &'static [Entry] {

@@ -16,7 +16,7 @@ use std::{
 use anstream::{eprintln, print};
 use clap::{Command, CommandFactory, FromArgMatches};
 use synod_lab_core::{
-    Entry,
+    Entry, Listing,
     again::{program, started_as},
 };
 
@@ -45,6 +45,15 @@ pub use algorithms::Repository;
 use args::{Cli, CliCommand};
 use exit::Exit;
 use failure::Failure;
+#[cfg(feature = "nodes")]
+pub use nodes::EmbeddedNode;
+
+/// Works like [`main`], for algorithms that bring their own backups.
+#[doc(hidden)]
+pub fn main_of(listings: &[Listing], repository: Repository) -> ExitCode {
+    algorithms::register_listings(listings);
+    main(&Vec::from_iter(listings.iter().map(|listing| listing.entry)), repository)
+}
 
 /// Parses the command line, and runs it with these algorithms. Exits as `synod` does: `synod --help` has the codes.
 pub fn main(entries: &[Entry], repository: Repository) -> ExitCode {

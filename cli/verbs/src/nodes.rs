@@ -14,6 +14,8 @@ use synod_runtime::Config;
 use crate::{exit::Exit, failure::Failure};
 
 mod node;
+mod embedded;
+pub use embedded::EmbeddedNode;
 mod disks;
 #[cfg(unix)]
 mod cluster;

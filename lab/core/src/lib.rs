@@ -83,6 +83,7 @@ pub mod restore;
 mod registry;
 #[doc(hidden)]
 pub mod testing;
+pub mod machine;
 pub mod hot;
 mod forward;
 pub mod prelude;

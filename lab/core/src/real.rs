@@ -77,7 +77,9 @@ pub(crate) fn unbooted<A: Simulated>(node: &Json, spans: Option<spans::Settings>
     let rules = Rules::from_environment(&|name| env::var(name).ok());
     let span_builder = spans.map(|spans| NodeSpans::new(spans, A::narrator()).with(rules));
     let tracer = span_builder.map(|span_builder| Box::new(Spans(span_builder)) as _);
-    Setup::<A::Node> { config: typed::<A>(node), leads: A::is_favourite, tracer }.deployed(A::deployment())
+    let setup = Setup::<A::Node> { config: typed::<A>(node), leads: A::is_favourite, tracer };
+    let deployment = A::deployment().or(A::Node::default_deployment());
+    if A::IS_BUILT_IN { setup.deployed_compactly(deployment) } else { setup.deployed(deployment) }
 }
 
 #[inline(never)]

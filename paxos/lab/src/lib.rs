@@ -6,6 +6,7 @@ use synod_lab_core::*;
 
 pub mod paxos;
 pub mod multi_paxos;
+pub mod own_machine;
 #[cfg(feature = "nodes")]
 mod restore;
 

@@ -1,14 +1,21 @@
-//! Backup and restore for Multi-Paxos. A backup is the store after an acceptor's votes. A restore writes a log of chosen puts.
+//! Backup and restore for Multi-Paxos. A backup is the store after an acceptor's votes. A restore writes a log of chosen puts,
+//! or for a user's state machine, a snapshot.
+use std::sync::Arc;
+
 use serde_json::Value as Json;
 use synod_kv::Store;
 use synod_paxos::{
     Ballot,
-    multi::{Acceptor, Config, Record, Slot, Timer, Value},
+    multi::{self, Acceptor, Config, Record, Schedule, Slot, Snapshot, Timer, Value},
 };
-use synod_protocol::{Algorithm, Effect, Effects, Input, NodeId, Shared, Time};
+use synod_protocol::{Algorithm, Effect, Effects, Input, NodeId, Replicated, Shared, StateMachine, Time};
 use synod_runtime_driver::{FirstRecords, Salvage, Salvaged, salvage};
 
-use crate::multi_paxos::{MultiPaxos, MultiPaxosNode, Request};
+use crate::{
+    machine::{self, Workload},
+    multi_paxos::{MultiPaxos, MultiPaxosNode, Request},
+    subject::typed,
+};
 use synod_lab_core::restore::{
     Restorable,
     puts::{self, Batch, CLIENT},
@@ -20,21 +27,42 @@ fn reader() -> Box<dyn Salvage> {
     salvage::<MultiPaxosNode>(MultiPaxos::config(1), read)
 }
 
-/// Rebuilds the store from an acceptor's disk, by booting a lone server on it and letting that execute the log.
-fn read(mut acceptor: Acceptor<Store>) -> Result<Salvaged, String> {
+fn read(acceptor: Acceptor<Store>) -> Result<Salvaged, String> {
+    let (store, position) = replayed(acceptor);
+    Ok(puts::salvaged(&store, position, seed))
+}
+
+pub(crate) const fn of_machine<M: Workload>() -> Restorable {
+    Restorable {
+        read: machine::restore::read::<multi::MultiPaxos<M>>,
+        salvage: || salvage::<multi::MultiPaxos<M>>(MultiPaxos::config(1), read_machine::<M>),
+    }
+}
+
+fn read_machine<M: Workload>(acceptor: Acceptor<M>) -> Result<Salvaged, String> {
+    let (state, position) = replayed(acceptor);
+    machine::check_snapshot(&state)?;
+    Ok(machine::restore::salvaged(state, position, |state, settings, _, records| {
+        let schedule = Schedule::new(&typed::<MultiPaxos>(settings)).expect("the settings were validated");
+        let snapshot = Snapshot { through: Slot(1), schedule, image: Replicated::new(state.clone()).image() };
+        records.write_named(&Record::Snapshot { cut: snapshot.through, snapshot: Arc::new(snapshot) });
+    }))
+}
+
+/// Rebuilds the state machine from an acceptor's disk, by booting a lone server on it and letting that execute the log. Also says how
+/// far the log went.
+fn replayed<S: StateMachine>(mut acceptor: Acceptor<S>) -> (S, String) {
     acceptor.chosen = last_usable(&acceptor);
     let id = NodeId(1);
     let position = format!("slot {}", acceptor.chosen);
     let mut config = Config::new([id]);
     config.snapshot_every = usize::MAX;
-    let mut effects = Effects::<MultiPaxosNode>::default();
+    let mut effects = Effects::<multi::MultiPaxos<S>>::default();
     let mut server = effects.boot(Time::ZERO, id, &config, acceptor);
     while effects.as_slice().iter().any(|effect| matches!(effect, Effect::SetTimer(Timer::Execute, _))) {
         effects.step(Time::ZERO, &mut server, &Input::Timer(Timer::Execute));
     }
-    let store = server.state_machine().clone();
-    drop(server);
-    Ok(puts::salvaged(&store, position, seed))
+    (server.state_machine().clone(), position)
 }
 
 /// Returns the last slot that the backup includes.
@@ -42,7 +70,7 @@ fn read(mut acceptor: Acceptor<Store>) -> Result<Salvaged, String> {
 /// `chosen` lags on the disk, so the votes after it may have been acknowledged, and count too. They count up to a hole, or up to a vote of
 /// a later ballot than the one before it: that ballot may have chosen other values for the earlier slots. Going on would keep a write and
 /// lose one that was acknowledged before it.
-fn last_usable(acceptor: &Acceptor<Store>) -> Slot {
+fn last_usable<S: StateMachine>(acceptor: &Acceptor<S>) -> Slot {
     let mut last = acceptor.chosen;
     let mut ballot = acceptor.promised;
     while let Some(vote) = acceptor.votes.get(&last.next()).filter(|vote| vote.ballot <= ballot) {

@@ -135,7 +135,8 @@ impl<S: StateMachine> MultiPaxos<S> {
     fn take_snapshot(&mut self, out: &mut Effects<Self>) {
         let through = self.chosen;
         let last = self.persistent.snapshot.as_ref();
-        let earliest = last.map_or(Slot::ZERO, |last| last.through).plus(self.config.snapshot_every);
+        let every = out.threshold("snapshot_slots", self.config.snapshot_every);
+        let earliest = last.map_or(Slot::ZERO, |last| last.through).plus(every);
         if through < earliest || self.weights.log <= self.weights.due {
             return;
         }

@@ -89,8 +89,9 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
     type Durable = Acceptor<S>;
     type View = View;
 
-    /// Small values for the size limits, which some simulated runs use to reach the code for large states.
-    const THRESHOLDS: &'static [(&'static str, usize)] = &[("large_bytes", 1), ("bytes_per_heartbeat", 400)];
+    /// Small values for the size limits, which some simulated runs use to take snapshots and to reach the code for large states.
+    const THRESHOLDS: &'static [(&'static str, usize)] =
+        &[("large_bytes", 1), ("bytes_per_heartbeat", 400), ("snapshot_slots", 4)];
 
     /// Restores the snapshot, and begins to execute once more what was known to be chosen after it.
     ///
@@ -126,6 +127,10 @@ impl<S: StateMachine> Node for MultiPaxos<S> {
         node.execute(node.persistent.chosen, out);
         out.set_timer(Timer::Election, node.election_timeout());
         node
+    }
+
+    fn default_deployment() -> synod_protocol::deployment::Deployment<Self> {
+        super::deployment::deployment()
     }
 
     fn shortened(record: &Record<S>) -> Option<Record<S>> {

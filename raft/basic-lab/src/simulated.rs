@@ -31,6 +31,7 @@ pub struct BasicRaft;
 impl Algorithm for BasicRaft {
     type Node = KvServer;
     const NAME: &'static str = "basic-raft";
+    const IS_BUILT_IN: bool = true;
     const LEAST_NODES: u32 = 2;
 
     fn config(nodes: u32) -> Config {

@@ -1,13 +1,19 @@
-//! Backup and restore for Raft. A backup is the store after the last log entry. A restore writes a log of puts in term 1.
+//! Backup and restore for Raft. A backup is the store after the last log entry. A restore writes a log of puts in term 1,
+//! or for a user's state machine, a snapshot.
 use serde_json::Value as Json;
 use synod_kv::Command;
-use synod_protocol::{Algorithm, Data, Effects, Input, NodeId, Shared, Time};
+use synod_protocol::{Algorithm, Data, Effects, Input, NodeId, Shared, StateMachine, Time};
 use synod_raft::{
-    Body, Entry, Index, Payload, Persistent, RaftMessage, Record, Request, Settings, Term, Timer,
+    Body, Entry, Index, Payload, Persistent, RaftMessage, Record, Request, Server, Settings, Snapshot, Term,
+    Timer,
 };
 use synod_runtime_driver::{FirstRecords, Salvage, Salvaged, salvage};
 
-use crate::raft::{FullNode, FullRaft};
+use crate::{
+    machine::{self, Workload},
+    raft::{FullNode, FullRaft},
+    subject::typed,
+};
 use synod_lab_core::restore::{
     Restorable,
     puts::{self, Batch, CLIENT},
@@ -19,18 +25,43 @@ fn reader() -> Box<dyn Salvage> {
     salvage::<FullNode>(FullRaft::config(1), read)
 }
 
-/// Rebuilds the store from a server's disk.
+fn read(durable: Persistent<Command>) -> Result<Salvaged, String> {
+    replayed(durable).map(|(store, position)| puts::salvaged(&store, position, seed))
+}
+
+pub(crate) const fn of_machine<M: Workload>() -> Restorable {
+    Restorable {
+        read: machine::restore::read::<Server<M>>,
+        salvage: || salvage::<Server<M>>(FullRaft::config(1), read_machine::<M>),
+    }
+}
+
+fn read_machine<M: Workload>(durable: Persistent<M::Command>) -> Result<Salvaged, String> {
+    let (state, position) = replayed::<M>(durable)?;
+    Snapshot::first(&state, &FullRaft::config(1))
+        .map_err(|why| format!("its state cannot be encoded: {why}"))?;
+    Ok(machine::restore::salvaged(state, position, |state, settings, _, records| {
+        let snapshot = Snapshot::first(state, &typed::<FullRaft>(settings)).expect("it was encoded before");
+        records.write_named(&Record::<M::Command>::Vote {
+            current_term: snapshot.head.last.last_log_term,
+            voted_for: None,
+        });
+        records.write_named(&Record::<M::Command>::Snapshot { base: snapshot.index(), snapshot });
+    }))
+}
+
+/// Rebuilds the state machine from a server's disk, and says how far its log went.
 ///
 /// A log does not say how far it is committed, and its last entry may have been acknowledged. So a follower boots from the log, and
 /// hears that all of it is committed. Sessions then keep a repeated call from taking effect twice, as in the old cluster.
-fn read(durable: Persistent<Command>) -> Result<Salvaged, String> {
+fn replayed<S: StateMachine>(durable: Persistent<S::Command>) -> Result<(S, String), String> {
     let follower = NodeId(1);
     let leader = NodeId(2);
     let term = durable.current_term;
     let last = durable.log.last();
     let mut settings = Settings::new([follower, leader]);
     settings.snapshot_after_bytes = None;
-    let mut effects = Effects::<FullNode>::default();
+    let mut effects = Effects::<Server<S>>::default();
     let mut server = effects.boot(Time::ZERO, follower, &settings, durable);
     let heartbeat = RaftMessage { term, body: Body::Heartbeat { committed: last, round: 0 } };
     effects.step(Time::ZERO, &mut server, &Input::Message(leader, heartbeat));
@@ -43,9 +74,7 @@ fn read(durable: Persistent<Command>) -> Result<Salvaged, String> {
     }
     let position = format!("term {}, entry {}", last.last_log_term, last.last_log_index);
     // A clone shares the values, and the log is freed before they are copied.
-    let store = server.state_machine().clone();
-    drop(server);
-    Ok(puts::salvaged(&store, position, seed))
+    Ok((server.state_machine().clone(), position))
 }
 
 /// Writes the first records of a restored server, from batches of puts that are numbered by their log index.

@@ -55,6 +55,8 @@ struct CollectedEffects {
     frames: Vec<u8>,
     /// How many records the node has ever written, durable or not.
     written: u64,
+    /// Why a record could not be encoded. The next flush fails, and so nothing that depends on the record leaves.
+    unwritable: Option<String>,
     events: Vec<(&'static str, u64)>,
     /// Draws the delays of timers.
     rng: Xoshiro256PlusPlus,
@@ -86,9 +88,13 @@ impl Effects for CollectedEffects {
         self.outputs.push_back(Output { cause: self.cause, index, after_records: self.written, content });
     }
 
-    fn persist(&mut self, encode: &dyn Fn(&mut Vec<u8>)) -> usize {
+    fn persist(&mut self, encode: &dyn Fn(&mut Vec<u8>) -> Result<(), String>) -> usize {
         let before = self.frames.len();
-        frame::append(&mut self.frames, self.written, encode);
+        frame::append(&mut self.frames, self.written, |bytes| {
+            if let Err(why) = encode(bytes) {
+                self.unwritable = Some(why);
+            }
+        });
         self.written += 1;
         self.frames.len() - before
     }
@@ -122,6 +128,7 @@ impl Driver {
             outputs: VecDeque::new(),
             frames: Vec::new(),
             written: records,
+            unwritable: None,
             events: Vec::new(),
             rng: Xoshiro256PlusPlus::seed_from_u64(seed),
         };
@@ -186,30 +193,34 @@ impl Driver {
         let sequence = self.sequence;
         let parcel =
             move |kind: &'static str, payload| Parcel { life, sequence, kind: kind.into(), context, payload };
-        let sent =
-            match content {
-                Content::Message(to, message) if to == self.steps.id => {
-                    return self.to_itself.push_back((packet, context, message));
-                }
-                Content::Message(to, message) if message.is_longer_than(fragments::LONG) => self
-                    .fragments
-                    .send(self.steps.now, to, Box::new(move || parcel(message.kind(), message.encode()))),
-                Content::Message(to, message) => wire.send(to, parcel(message.kind(), message.encode())),
-                // `via` is the node to which the client is connected. If that is another node, it relays the answer.
-                Content::Answer(caller, answer) if caller.via == self.steps.id => {
-                    return self.answer(packet, caller, &answer, wire);
-                }
-                Content::Answer(caller, answer) => {
-                    wire.send(caller.via, parcel(Parcel::ANSWER, self.node.encode_answer(caller, &answer)))
-                }
-            };
+        let sent = match content {
+            Content::Message(to, message) if to == self.steps.id => {
+                return self.to_itself.push_back((packet, context, message));
+            }
+            Content::Message(to, message) if message.is_long() => {
+                let with_names = wire.reads_names(to);
+                let encode = move || parcel(message.kind(), message.encode(with_names));
+                self.fragments.send(self.steps.now, to, Box::new(encode))
+            }
+            Content::Message(to, message) => {
+                wire.send(to, parcel(message.kind(), message.encode(wire.reads_names(to))))
+            }
+            // `via` is the node to which the client is connected. If that is another node, it relays the answer.
+            Content::Answer(caller, answer) if caller.via == self.steps.id => {
+                return self.answer(packet, caller, &answer, wire);
+            }
+            Content::Answer(caller, answer) => {
+                let payload = self.node.encode_answer(caller, &answer, wire.reads_names(caller.via));
+                wire.send(caller.via, parcel(Parcel::ANSWER, payload))
+            }
+        };
         if let Err(why) = sent {
             self.dropped(packet, why);
         }
     }
 
     fn answer(&mut self, packet: PacketId, caller: Caller, answer: &AnyAnswer, wire: &mut dyn Wire) {
-        if wire.answer(caller, self.node.answer_in_json(answer)) {
+        if wire.answer(caller, self.node.answer_in_json(answer, wire.is_typed(caller))) {
             self.node.emit(&mut self.steps, DriverStep::Returned { packet, caller, answer });
         } else {
             self.dropped(packet, Loss::Down);
@@ -249,7 +260,10 @@ impl Machine for Driver {
         }
         let packet = packet(from, parcel.life, parcel.sequence);
         if parcel.kind == Parcel::ANSWER {
-            let (caller, answer) = self.node.decode_answer(&parcel.payload).ok_or("it is not an answer")?;
+            let (caller, answer) = self
+                .node
+                .decode_answer(&parcel.payload)
+                .map_err(|why| format!("it is not an answer: {why}"))?;
             self.answer(packet, caller, &answer, wire);
             return Ok(());
         }
@@ -270,7 +284,7 @@ impl Machine for Driver {
         wire: &mut dyn Wire,
     ) -> Result<(), String> {
         self.steps.now = now;
-        let request = self.node.decode_request(request).map_err(|error| error.to_string())?;
+        let request = self.node.decode_request(request)?;
         let packet = self.next_packet();
         let call =
             self.node.emit(&mut self.steps, DriverStep::Called { packet, caller, request: &request, parent });
@@ -315,8 +329,15 @@ impl Machine for Driver {
     }
 
     fn flush(&mut self, now: Time) -> io::Result<(Vec<u8>, u64)> {
+        if let Some(why) = &self.asked.unwritable {
+            let why = format!("a record cannot be encoded, so the node stops before it acts on it: {why}");
+            return Err(io::Error::new(io::ErrorKind::InvalidData, why));
+        }
         self.node.flush_spans(now);
-        self.steps.recorder.as_mut().map_or(Ok(()), crate::Recorder::flush)?;
+        let unrecorded = |error: io::Error| {
+            io::Error::new(error.kind(), format!("the recording cannot be written: {error}"))
+        };
+        self.steps.recorder.as_mut().map_or(Ok(()), crate::Recorder::flush).map_err(unrecorded)?;
         Ok((std::mem::take(&mut self.asked.frames), self.asked.written))
     }
 

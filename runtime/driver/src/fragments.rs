@@ -106,13 +106,13 @@ impl Fragments {
         parcel: &Parcel,
     ) -> Result<Option<Parcel>, String> {
         if parcel.kind == RECEIPT {
-            return codec::read(&parcel.payload)
+            return codec::read_compact(&parcel.payload)
                 .map(|receipt| self.on_receipt(now, from, receipt))
                 .map(|()| None);
         }
         // The label is a log frame at offset 0 with the number 0, and its checksum is verified.
         let label = frame::read(&parcel.payload, 0, 0, true).ok_or("the fragment has no label")?;
-        let (sequence, kind, traceparent, length, offset): Label = codec::read(label.payload)?;
+        let (sequence, kind, traceparent, length, offset): Label = codec::read_compact(label.payload)?;
         let data = &parcel.payload[label.end..];
         let end = (offset as u64).saturating_add(data.len() as u64);
         if length > MAX_BYTES || end > length || [FRAGMENT, RECEIPT].contains(&&*kind) {
@@ -140,7 +140,7 @@ impl Fragments {
 
     fn acknowledge(&mut self, to: NodeId, receipt: (u64, u64, usize)) {
         let mut payload = Vec::new();
-        codec::write(&mut payload, &receipt);
+        codec::write_compact(&mut payload, &receipt);
         self.due.push((to, RECEIPT, payload));
     }
 
@@ -169,7 +169,7 @@ fn fragment(parcel: &Parcel, offset: usize) -> (Vec<u8>, usize) {
     let label: Label = (*sequence, kind.to_string(), traceparent, payload.len() as u64, offset);
     let mut bytes = Vec::new();
     let end = payload.len().min(offset + FRAGMENT_BYTES);
-    frame::append(&mut bytes, 0, |bytes| codec::write(bytes, &label));
+    frame::append(&mut bytes, 0, |bytes| codec::write_compact(bytes, &label));
     bytes.extend_from_slice(&payload[offset..end]);
     (bytes, end)
 }

@@ -2,7 +2,7 @@
 //!
 //! The driver is compiled once for all algorithms, so it sees a `Typed` node only through the type-erased trait `Hosted`. To *emit* a
 //! step is to number it, and to pass it to the recorder and the tracer. `Context` is a W3C trace context.
-use std::{any::Any, borrow::Cow, ops::Range, time::Duration};
+use std::{any::Any, borrow::Cow, marker::PhantomData, ops::Range, time::Duration};
 
 use synod_protocol::{
     self as protocol, Answer, Caller, Effect, Event, Loss, Message, Node, NodeId, PacketId, Place, Step,
@@ -13,6 +13,7 @@ use synod_runtime_log::codec;
 
 use crate::{
     Context, Encode, EncodeParts, Recorder, Tracer,
+    encoding::Encoding,
     setup::{Replaying, Setup},
     snapshot_worker::SnapshotWorker,
 };
@@ -34,11 +35,13 @@ pub(crate) trait Hosted {
     fn next_timer(&self) -> Option<Time>;
 
     fn decode_message(&self, bytes: &[u8]) -> Result<Box<dyn AnyMessage>, String>;
-    fn decode_request(&self, json: &str) -> serde_json::Result<AnyRequest>;
+    /// Also refuses a request that the log could not carry.
+    fn decode_request(&self, json: &str) -> Result<AnyRequest, String>;
     /// Answers between nodes are JSON, because some responses rely on its names.
-    fn encode_answer(&self, caller: Caller, answer: &AnyAnswer) -> Vec<u8>;
-    fn decode_answer(&self, json: &[u8]) -> Option<(Caller, AnyAnswer)>;
-    fn answer_in_json(&self, answer: &AnyAnswer) -> Answer<String>;
+    fn encode_answer(&self, caller: Caller, answer: &AnyAnswer, with_names: bool) -> Vec<u8>;
+    fn decode_answer(&self, json: &[u8]) -> Result<(Caller, AnyAnswer), String>;
+    /// A response that cannot be encoded is the empty text.
+    fn answer_in_json(&self, answer: &AnyAnswer, is_typed: bool) -> Answer<String>;
 
     fn leads(&self) -> bool;
     fn report(&self) -> Option<Report>;
@@ -53,7 +56,7 @@ pub(crate) trait Effects {
     fn send(&mut self, index: u32, to: NodeId, message: Box<dyn AnyMessage>, is_early: bool);
     fn reply(&mut self, index: u32, caller: Caller, answer: AnyAnswer);
     /// Returns the length of the record's frame.
-    fn persist(&mut self, encode: &dyn Fn(&mut Vec<u8>)) -> usize;
+    fn persist(&mut self, encode: &dyn Fn(&mut Vec<u8>) -> Result<(), String>) -> usize;
     /// Draws the delay of a timer. An empty range gives its start.
     fn delay(&mut self, range: Range<Duration>) -> Duration;
     fn note(&mut self, event: &'static str);
@@ -62,22 +65,35 @@ pub(crate) trait Effects {
 /// A message stays unencoded until it leaves, because a long one is encoded by another thread.
 pub(crate) trait AnyMessage: Any + Send {
     fn kind(&self) -> &'static str;
-    fn is_longer_than(&self, bytes: u64) -> bool;
-    fn encode(&self) -> Vec<u8>;
+    fn is_long(&self) -> bool;
+    /// A message that cannot be encoded becomes the reason, which its receiver refuses and reports.
+    fn encode(&self, with_names: bool) -> Vec<u8>;
 }
 
-impl<M: Message> AnyMessage for M {
+struct Carried<M, E>(M, PhantomData<E>);
+
+impl<M: Message, E: Encoding> Carried<M, E> {
+    fn boxed(message: M) -> Box<dyn AnyMessage> {
+        Box::new(Carried::<M, E>(message, PhantomData))
+    }
+}
+
+impl<M: Message, E: Encoding> AnyMessage for Carried<M, E> {
     fn kind(&self) -> &'static str {
-        Message::kind(self)
+        self.0.kind()
     }
 
-    fn is_longer_than(&self, bytes: u64) -> bool {
-        codec::rough_length(self, bytes) > bytes
+    fn is_long(&self) -> bool {
+        E::is_long(&self.0)
     }
 
-    fn encode(&self) -> Vec<u8> {
+    fn encode(&self, with_names: bool) -> Vec<u8> {
         let mut payload = Vec::with_capacity(256);
-        codec::write(&mut payload, self);
+        let write = if with_names { E::write } else { E::write_compact };
+        if let Err(why) = write(&mut payload, &self.0) {
+            payload.clear();
+            codec::write_unwritable(&mut payload, &why);
+        }
         payload
     }
 }
@@ -119,11 +135,13 @@ pub(crate) struct Booting {
     pub(crate) choices: u64,
 }
 
-pub(crate) struct Typed<N: Node> {
+pub(crate) struct Typed<N: Node, E> {
     node: N,
     config: N::Config,
     deployment: Deployment<N>,
     leads: fn(&N) -> bool,
+    /// What the node's type says about itself, whatever its algorithm declares.
+    defaults: Deployment<N>,
     effects: protocol::Effects<N>,
     /// A thread that keeps a second copy of the durable state for snapshots, and frees what the node discards.
     snapshot_worker: SnapshotWorker<N::Durable>,
@@ -132,6 +150,7 @@ pub(crate) struct Typed<N: Node> {
     /// The timers that were taken in this tick.
     fired: Vec<N::Timer>,
     spans: Spans<N>,
+    encoding: PhantomData<E>,
 }
 
 struct Spans<N: Node>(Option<Box<dyn Tracer<N>>>);
@@ -157,14 +176,20 @@ impl<N: Node> Spans<N> {
     }
 }
 
-impl<N: Node> Typed<N> {
+impl<N: Node, E: Encoding> Typed<N, E> {
     pub(crate) fn boot(
-        replaying: Replaying<N>,
+        replaying: Replaying<N, E>,
         Booting { disk, records, choices }: Booting,
         steps: &mut Steps,
     ) -> Self {
-        let Replaying { setup: Setup { config, leads, tracer }, deployment, durable, origin: clock, keys } =
-            replaying;
+        let Replaying {
+            setup: Setup { config, leads, tracer },
+            deployment,
+            durable,
+            origin: clock,
+            keys,
+            ..
+        } = replaying;
         let mut effects = protocol::Effects::default();
         effects.set_disk(disk);
         if let Some(keys) = keys {
@@ -179,11 +204,13 @@ impl<N: Node> Typed<N> {
             config,
             deployment,
             leads,
+            defaults: N::default_deployment(),
             effects,
             snapshot_worker,
             timers: Vec::new(),
             fired: Vec::new(),
             spans,
+            encoding: PhantomData,
         };
         it.report_choices(steps);
         it.spans.emit(steps, Place::Node(steps.id), None, &mut || {
@@ -218,12 +245,13 @@ fn set<T: Ord>(timers: &mut Vec<(T, Time)>, timer: T, due: Option<Time>) {
     }
 }
 
-impl<N: Node> Hosted for Typed<N> {
+impl<N: Node, E: Encoding> Hosted for Typed<N, E> {
     fn step(&mut self, steps: &mut Steps, clock: Time, choices: u64, input: Input, parent: Option<Context>) {
         let (packet, input) = match input {
             Input::Message(packet, from, message) => {
-                let message = (message as Box<dyn Any>).downcast().expect(OWN_TYPE);
-                (Some(packet), protocol::Input::Message(from, *message))
+                let carried: Box<Carried<N::Message, E>> =
+                    (message as Box<dyn Any>).downcast().expect(OWN_TYPE);
+                (Some(packet), protocol::Input::Message(from, carried.0))
             }
             Input::Request(packet, caller, request) => {
                 (Some(packet), protocol::Input::Request(caller, *request.0.downcast().expect(OWN_TYPE)))
@@ -244,12 +272,14 @@ impl<N: Node> Hosted for Typed<N> {
         let (list, is_early) = self.effects.drain_with_early();
         for (effect, index) in list.zip(0..) {
             match effect {
-                Effect::Send(node, message) => to.send(index, node, Box::new(message), is_early(index)),
+                Effect::Send(node, message) => {
+                    to.send(index, node, Carried::<_, E>::boxed(message), is_early(index))
+                }
                 Effect::Reply(caller, answer) => to.reply(index, caller, AnyAnswer(Box::new(answer))),
                 Effect::Persist(record) => {
                     // The algorithm may offer a shorter form of the record for the log.
                     let short = N::shortened(&record);
-                    let length = to.persist(&|bytes| codec::write(bytes, short.as_ref().unwrap_or(&record)));
+                    let length = to.persist(&|bytes| E::write(bytes, short.as_ref().unwrap_or(&record)));
                     self.snapshot_worker.apply(record, length);
                 }
                 Effect::SetTimer(timer, after) => {
@@ -317,31 +347,38 @@ impl<N: Node> Hosted for Typed<N> {
     }
 
     fn decode_message(&self, bytes: &[u8]) -> Result<Box<dyn AnyMessage>, String> {
-        Ok(Box::new(codec::read::<N::Message>(bytes)?))
+        E::read::<N::Message>(bytes).map(Carried::<_, E>::boxed)
     }
 
-    fn decode_request(&self, json: &str) -> serde_json::Result<AnyRequest> {
-        Ok(AnyRequest(Box::new(serde_json::from_slice::<N::Request>(json.as_bytes())?)))
+    fn decode_request(&self, json: &str) -> Result<AnyRequest, String> {
+        let request: N::Request = E::from_text(json)?;
+        if E::HAS_NAMES {
+            self.defaults.check_request.unwrap_or(codec::check_json)(&request)?;
+        }
+        Ok(AnyRequest(Box::new(request)))
     }
 
-    fn encode_answer(&self, caller: Caller, answer: &AnyAnswer) -> Vec<u8> {
-        serde_json::to_vec(&(caller, Self::typed(answer))).unwrap_or_default()
+    fn encode_answer(&self, caller: Caller, answer: &AnyAnswer, with_names: bool) -> Vec<u8> {
+        let answer = Self::typed(answer);
+        let exact = (E::HAS_NAMES && with_names).then(|| E::to_text(&(caller, answer.clone()))).flatten();
+        exact.map_or_else(|| serde_json::to_vec(&(caller, answer)).unwrap_or_default(), String::into_bytes)
     }
 
-    fn decode_answer(&self, json: &[u8]) -> Option<(Caller, AnyAnswer)> {
-        let (caller, answer): (Caller, Answer<N::Response>) = serde_json::from_slice(json).ok()?;
-        Some((caller, AnyAnswer(Box::new(answer))))
+    fn decode_answer(&self, json: &[u8]) -> Result<(Caller, AnyAnswer), String> {
+        let (caller, answer): (Caller, Answer<N::Response>) = E::from_text(&String::from_utf8_lossy(json))?;
+        Ok((caller, AnyAnswer(Box::new(answer))))
     }
 
-    fn answer_in_json(&self, answer: &AnyAnswer) -> Answer<String> {
+    fn answer_in_json(&self, answer: &AnyAnswer, is_typed: bool) -> Answer<String> {
         match Self::typed(answer) {
+            Answer::Done(response) if is_typed => Answer::Done(E::to_text(response).unwrap_or_default()),
             Answer::Done(response) => Answer::Done(serde_json::to_string(response).unwrap_or_default()),
             Answer::Elsewhere(hint) => Answer::Elsewhere(*hint),
         }
     }
 
     fn leads(&self) -> bool {
-        (self.leads)(&self.node)
+        (self.leads)(&self.node) || self.defaults.leads.is_some_and(|leads| leads(&self.node))
     }
 
     fn report(&self) -> Option<Report> {
@@ -353,10 +390,10 @@ impl<N: Node> Hosted for Typed<N> {
     }
 
     fn snapshot(&self) -> Encode {
-        self.snapshot_worker.whole()
+        self.snapshot_worker.whole::<E>()
     }
 
     fn snapshot_in_parts(&self) -> EncodeParts {
-        self.snapshot_worker.in_parts()
+        self.snapshot_worker.in_parts::<E>()
     }
 }

@@ -10,6 +10,7 @@ pub use machine::{
 mod snapshot_worker;
 pub use snapshot_worker::{EncodeParts, Parts};
 mod fragments;
+mod encoding;
 
 mod driver;
 mod hosted;

@@ -34,6 +34,18 @@ pub trait Unbooted: Replay {
         false
     }
 
+    /// Says whether the node encodes the names of fields and variants, as all but the built-in algorithms do.
+    #[doc(hidden)]
+    fn has_names(&self) -> bool {
+        false
+    }
+
+    /// Encodes the replayed state with names, if the node has names and its log lacks some.
+    #[doc(hidden)]
+    fn converted(&self) -> Option<crate::Parts> {
+        None
+    }
+
     /// Says which settings may change.
     fn settings(&self) -> Settings {
         Settings::default()
@@ -110,7 +122,7 @@ pub trait Machine {
     /// were visible outside, even if the process is killed.
     ///
     /// # Errors
-    /// The recording cannot be written.
+    /// The recording cannot be written, or a record cannot be encoded.
     fn flush(&mut self, now: Time) -> io::Result<(Vec<u8>, u64)>;
 
     /// Copies the durable state after all records so far.
@@ -141,6 +153,18 @@ pub trait Wire {
 
     /// Answers a client of this node, in JSON. Returns whether the client was still waiting.
     fn answer(&mut self, caller: Caller, answer: Answer<String>) -> bool;
+
+    /// Says whether this peer can read a message with names. A node of an earlier release cannot.
+    #[doc(hidden)]
+    fn reads_names(&self, _peer: NodeId) -> bool {
+        true
+    }
+
+    /// Says whether this caller decodes its answer to the algorithm's own type, and so also takes one that JSON cannot express.
+    #[doc(hidden)]
+    fn is_typed(&self, _caller: Caller) -> bool {
+        false
+    }
 }
 
 /// A message, or an answer that another node is to pass on to its client.

@@ -3,7 +3,7 @@ use serde_json::Value as Json;
 use synod_protocol::{Data, Node, NodeId};
 use synod_runtime_log::{Replay, codec, frame};
 
-use crate::{Setup, setup::Replaying};
+use crate::{Setup, encoding::Named, setup::Replaying};
 
 /// A log that is being read for the data in it. No node boots from this log.
 pub trait Salvage: Replay {
@@ -37,9 +37,22 @@ impl<'a> FirstRecords<'a> {
         FirstRecords { records: 0, commit }
     }
 
+    /// Writes a record of a built-in algorithm.
     pub fn write(&mut self, record: &impl Data) {
+        self.append(&|bytes| codec::write_compact(bytes, record));
+    }
+
+    /// Writes a record with a user's values. A node refuses to start from one that could not be encoded, so check that before.
+    #[doc(hidden)]
+    pub fn write_named(&mut self, record: &impl Data) {
+        self.append(&|bytes| {
+            codec::write_exactly(bytes, record).unwrap_or_else(|why| codec::write_unwritable(bytes, &why))
+        });
+    }
+
+    fn append(&mut self, encode: &dyn Fn(&mut Vec<u8>)) {
         let mut bytes = Vec::new();
-        frame::append(&mut bytes, self.records, |bytes| codec::write(bytes, record));
+        frame::append(&mut bytes, self.records, encode);
         self.records += 1;
         (self.commit)(&bytes, self.records);
     }
@@ -54,7 +67,7 @@ pub fn salvage<N: Node>(config: N::Config, finish: Finish<N>) -> Box<dyn Salvage
 type Finish<N> = fn(<N as Node>::Durable) -> Result<Salvaged, String>;
 
 struct Salvaging<N: Node> {
-    log: Replaying<N>,
+    log: Replaying<N, Named>,
     finish: Finish<N>,
 }
 
@@ -65,6 +78,10 @@ impl<N: Node> Replay for Salvaging<N> {
 
     fn record(&mut self, content: &[u8]) -> Result<(), String> {
         self.log.record(content)
+    }
+
+    fn verify(&mut self) -> Result<(), String> {
+        self.log.verify()
     }
 }
 

@@ -1,5 +1,5 @@
 //! A node before its boot, while its log is read.
-use std::{sync::Arc, time::Duration};
+use std::{marker::PhantomData, sync::Arc, time::Duration};
 
 use synod_protocol::{
     Durable, Keys, Node, Time,
@@ -7,7 +7,13 @@ use synod_protocol::{
 };
 use synod_runtime_log::{Replay, codec};
 
-use crate::{Boot, Machine, Tracer, Unbooted, Wire, driver::Driver, hosted::Typed};
+use crate::{
+    Boot, Machine, Parts, Tracer, Unbooted, Wire,
+    driver::Driver,
+    encoding::{Compact, Encoding, Named},
+    hosted::Typed,
+    snapshot_worker::parts,
+};
 
 /// Everything that a real node needs to know about its algorithm.
 pub struct Setup<N: Node> {
@@ -25,39 +31,70 @@ impl<N: Node> Setup<N> {
 
     /// Hides the node's types, and keeps what its algorithm declares for real nodes.
     pub fn deployed(self, deployment: Deployment<N>) -> Box<dyn Unbooted> {
-        Box::new(self.replaying(deployment))
+        Box::new(self.replaying::<Named>(deployment))
     }
 
-    pub(crate) fn replaying(self, deployment: Deployment<N>) -> Replaying<N> {
-        Replaying { setup: self, deployment, durable: N::Durable::default(), origin: Time::ZERO, keys: None }
+    /// Works like [`deployed`](Setup::deployed), for a [built-in](synod_protocol::Algorithm::IS_BUILT_IN) algorithm.
+    #[doc(hidden)]
+    pub fn deployed_compactly(self, deployment: Deployment<N>) -> Box<dyn Unbooted> {
+        Box::new(self.replaying::<Compact>(deployment))
+    }
+
+    pub(crate) fn replaying<E: Encoding>(self, deployment: Deployment<N>) -> Replaying<N, E> {
+        Replaying {
+            setup: self,
+            deployment,
+            durable: N::Durable::default(),
+            origin: Time::ZERO,
+            keys: None,
+            has_read_compact: false,
+            encoding: PhantomData,
+        }
     }
 }
 
 /// A node whose durable state is being rebuilt from its snapshot and its records.
-pub(crate) struct Replaying<N: Node> {
+pub(crate) struct Replaying<N: Node, E> {
     pub(crate) setup: Setup<N>,
     pub(crate) deployment: Deployment<N>,
     pub(crate) durable: N::Durable,
     /// The reading of the node's clock at its boot.
     pub(crate) origin: Time,
     pub(crate) keys: Option<Arc<dyn Keys>>,
+    has_read_compact: bool,
+    encoding: PhantomData<E>,
 }
 
-impl<N: Node> Replay for Replaying<N> {
+impl<N: Node, E: Encoding> Replay for Replaying<N, E> {
     fn snapshot(&mut self, content: &[u8]) -> Result<(), String> {
-        codec::read(content).map(|durable| self.durable = durable)
+        self.has_read_compact |= codec::is_compact(content);
+        E::read(content).map(|durable| self.durable = durable)
     }
 
     fn record(&mut self, content: &[u8]) -> Result<(), String> {
-        codec::read(content).map(|record| {
+        self.has_read_compact |= codec::is_compact(content);
+        E::read(content).map(|record| {
             // The log may hold a shortened form of the record, which the state so far completes.
             let record = N::expanded(&self.durable, record);
             self.durable.apply(&record);
         })
     }
+
+    fn verify(&mut self) -> Result<(), String> {
+        let check = N::default_deployment().check_durable.filter(|_| E::HAS_NAMES);
+        check.map_or(Ok(()), |check| check(&self.durable))
+    }
 }
 
-impl<N: Node> Unbooted for Replaying<N> {
+impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
+    fn has_names(&self) -> bool {
+        E::HAS_NAMES
+    }
+
+    fn converted(&self) -> Option<Parts> {
+        (E::HAS_NAMES && self.has_read_compact).then(|| parts::<_, E>(&self.durable))
+    }
+
     fn set_keys(&mut self, keys: Arc<dyn Keys>) {
         self.keys = Some(keys);
     }

@@ -6,9 +6,8 @@
 use std::{any::Any, iter, sync::mpsc, thread};
 
 use synod_protocol::{Data, Durable, Garbage};
-use synod_runtime_log::codec;
 
-use crate::Encode;
+use crate::{Encode, encoding::Encoding};
 
 /// The parts of a snapshot: a durable state, and the records that follow it. Each part is encoded when it is asked for.
 pub type Parts = Box<dyn Iterator<Item = Result<Vec<u8>, String>>>;
@@ -89,25 +88,28 @@ impl<D: Durable> SnapshotWorker<D> {
         }
     }
 
-    pub(crate) fn whole(&self) -> Encode {
+    pub(crate) fn whole<E: Encoding>(&self) -> Encode {
         let copy = self.copy();
-        Box::new(move || encoded(&copy()?))
+        Box::new(move || encoded::<_, E>(&copy()?))
     }
 
-    pub(crate) fn in_parts(&self) -> EncodeParts {
+    pub(crate) fn in_parts<E: Encoding>(&self) -> EncodeParts {
         let copy = self.copy();
-        Box::new(move || copy().map_or_else(|why| Box::new(iter::once(Err(why))) as Parts, |it| parts(&it)))
+        Box::new(move || {
+            copy().map_or_else(|why| Box::new(iter::once(Err(why))) as Parts, |it| parts::<D, E>(&it))
+        })
     }
 }
 
 /// Splits a state into parts. It stays in one part unless its records rebuild it exactly.
-fn parts<D: Durable>(durable: &D) -> Parts {
+pub(crate) fn parts<D: Durable, E: Encoding>(durable: &D) -> Parts {
     let split = durable.split().filter(|(first, records)| folded(first.clone(), records) == *durable);
     match split {
-        Some((first, records)) => {
-            Box::new(iter::once(encoded(&first)).chain(records.into_iter().map(|record| encoded(&record))))
-        }
-        None => Box::new(iter::once(encoded(durable))),
+        Some((first, records)) => Box::new(
+            iter::once(encoded::<_, E>(&first))
+                .chain(records.into_iter().map(|record| encoded::<_, E>(&record))),
+        ),
+        None => Box::new(iter::once(encoded::<_, E>(durable))),
     }
 }
 
@@ -117,9 +119,9 @@ fn folded<D: Durable>(mut durable: D, records: &[D::Record]) -> D {
 }
 
 /// Encodes a part, and checks that it decodes to the same value, because the records that it replaces are deleted.
-fn encoded<T: Data>(value: &T) -> Result<Vec<u8>, String> {
+fn encoded<T: Data, E: Encoding>(value: &T) -> Result<Vec<u8>, String> {
     let mut bytes = Vec::new();
-    codec::write(&mut bytes, value);
-    let is_whole = codec::read::<T>(&bytes)? == *value;
-    if is_whole { Ok(bytes) } else { Err("the durable state decodes to a different value".to_owned()) }
+    E::write_checked(&mut bytes, value)
+        .map_err(|why| format!("the durable state cannot be encoded: {why}"))?;
+    Ok(bytes)
 }

@@ -16,6 +16,14 @@ pub enum LogError {
         path.display()
     )]
     Damaged { path: PathBuf, offset: usize, what: String },
+    /// The files are intact, and do not fit the program's types. Nothing was changed.
+    #[error(
+        "{}: {what}. The checksums are right, so another version of the program wrote this. The log is unchanged: start the node \
+         with a version that knows all its fields and variants",
+        path.display()
+    )]
+    #[non_exhaustive]
+    Unreadable { path: PathBuf, what: String },
     /// The folder belongs to another node, or was written by a later release.
     #[error("{}: {why}", path.display())]
     Foreign { path: PathBuf, why: String },

@@ -15,6 +15,9 @@ use crate::{
     snapshot_file,
 };
 
+mod reading;
+use reading::{Contents, Decoder, read_all};
+
 const IDENTITY: &str = "identity";
 const SEGMENT: &str = "log-";
 const SNAPSHOT: &str = "snapshot-";
@@ -37,6 +40,14 @@ pub trait Replay {
     /// # Errors
     /// It cannot be decoded.
     fn record(&mut self, content: &[u8]) -> Result<(), String>;
+
+    /// Checks the state after the last record, before any file is changed.
+    ///
+    /// # Errors
+    /// A part of it cannot be decoded.
+    fn verify(&mut self) -> Result<(), String> {
+        Ok(())
+    }
 }
 
 /// A log that is open for appending. After an error it must be dropped: a failed fsync may have lost anything since the last one.
@@ -71,7 +82,7 @@ impl Log {
     /// Opens a data folder, or makes one, and replays it. A segment ends when it has `segment_bytes`.
     ///
     /// # Errors
-    /// The folder is another node's, is damaged, or cannot be written.
+    /// The folder is another node's, is damaged, or cannot be written. If `replay` refuses its content, no file is changed.
     pub fn open(
         folder: Arc<dyn Folder>,
         owner: &Owner,
@@ -84,31 +95,23 @@ impl Log {
         let mut identity = identify(at, owner)?;
         let names = at.names().map_err(disk_error(at, ""))?;
         let snapshot = numbers(&names, SNAPSHOT).pop();
-        let snapshot_bytes = snapshot.map_or(Ok(0), |records| read_snapshot(at, records, replay))?;
-        let mut first = snapshot.unwrap_or(0);
-        let segments: Vec<u64> = numbers(&names, SEGMENT).into_iter().filter(|it| *it >= first).collect();
-        if segments.first() != Some(&first) {
-            return Err(damaged(at, &name(SEGMENT, first))(Damage {
-                offset: 0,
-                what: "it is missing".into(),
-            }));
-        }
-        let mut take = |content: &[u8]| replay.record(content);
-        let mut bytes = 0;
-        for &next in &segments[1..] {
-            bytes += read_sealed(at, first, next, &mut take)?;
-            first = next;
-        }
+        let mut decoder = Decoder { replay, has_refused: false };
+        let contents =
+            read_all(at, &names, snapshot, &mut decoder).map_err(|error| decoder.explain(error))?;
+        let Contents { snapshot_bytes, segments, sealed_bytes: bytes, end } = contents;
+        decoder.verify().map_err(|what| LogError::Unreadable { path: at.path().to_owned(), what })?;
+
+        let (&first, earlier) = segments.split_last().expect("a log has a segment");
+        earlier.iter().try_for_each(|first| ensure_sealed(at, *first))?;
         let last = name(SEGMENT, first);
         let mut file = open_watched(at, &last)?;
-        let unpromised = check_last(&file).and_then(|()| segment::unpromised(&file, first));
-        let (offset, frames) = unpromised.map_err(failed(at, &last, &file))?;
+        let (offset, frames) = segment::unpromised(&file, first).map_err(failed(at, &last, &file))?;
         // After a failed fsync, Linux may keep showing bytes that it will never write. Only a new write makes the next fsync include them.
         if !frames.is_empty() {
             file.write(offset, &frames).map_err(disk_error(at, &last))?;
         }
-        // Replay the last segment with checksums verified (`true`), and cut off a torn tail.
-        let scanned = segment::recover(&mut file, Position::first(first), true, &mut take);
+        // All records are read, so this only cuts off a torn tail, and marks them as durable.
+        let scanned = segment::recover(&mut file, end, true, &mut |_| Err("the file has changed".into()));
         let scanned = scanned.map_err(failed(at, &last, &file))?;
         let file = file.file;
         identity.boots += 1;
@@ -266,41 +269,15 @@ fn seal(file: &mut dyn File) -> io::Result<()> {
     file.sync()
 }
 
-/// Reads a segment that has a successor, and returns the length of its frames.
-fn read_sealed(at: &dyn Folder, first: u64, next: u64, take: segment::Take<'_>) -> Result<usize, LogError> {
+/// A crash may have come between making a segment's successor and sealing it.
+fn ensure_sealed(at: &dyn Folder, first: u64) -> Result<(), LogError> {
     let name = name(SEGMENT, first);
     let mut file = open_watched(at, &name)?;
-    // All records before `next` must be there. `true` verifies their checksums.
-    let end =
-        segment::scan(&file, Position::first(first), next, true, take).map_err(failed(at, &name, &file))?.end;
-    if end.records != next {
-        let what = format!("it has records up to {}, and the next segment begins with {next}", end.records);
-        return Err(damaged(at, &name)(Damage { offset: end.offset, what }));
+    if segment::promised(&file) == Ok(SEALED) {
+        Ok(())
+    } else {
+        seal(&mut file).map_err(disk_error(at, &name))
     }
-    // A crash may have come between making the successor and sealing this one.
-    if segment::promised(&file) != Ok(SEALED) {
-        seal(&mut file).map_err(disk_error(at, &name))?;
-    }
-    Ok(end.offset - FRAMES)
-}
-
-/// Checks the marks of the last segment. Every segment is created with marks, so blank ones mean that the file was emptied. A seal means
-/// that a later segment is missing.
-fn check_last(file: &dyn File) -> Result<(), Damage> {
-    let is_blank =
-        file.read(0..FRAMES).is_ok_and(|marks| marks.len() < FRAMES || marks.iter().all(|it| *it == 0));
-    let what = match segment::promised(file)? {
-        SEALED => "the segment that follows it is missing",
-        _ if is_blank => "its marks are gone",
-        _ => return Ok(()),
-    };
-    Err(Damage { offset: 0, what: what.into() })
-}
-
-fn read_snapshot(at: &dyn Folder, records: u64, replay: &mut dyn Replay) -> Result<u64, LogError> {
-    let name = name(SNAPSHOT, records);
-    let file = at.open(&name).map_err(disk_error(at, &name))?;
-    snapshot_file::read(&*file, records, replay).map_err(disk_error(at, &name))?.map_err(damaged(at, &name))
 }
 
 /// Removes the segments and snapshots before this record, and snapshots that a crash left unfinished.

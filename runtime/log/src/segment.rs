@@ -114,7 +114,9 @@ pub fn scan(
     while let Some(frame) = frame::read(&bytes, end, number, verified) {
         match take(frame.payload) {
             Ok(()) => {}
-            Err(error) if verified => return damage(end, format!("record {number} is no record: {error}")),
+            Err(error) if verified => {
+                return damage(end, format!("record {number} cannot be decoded: {error}"));
+            }
             Err(_) => break,
         }
         number += 1;

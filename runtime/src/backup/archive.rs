@@ -31,7 +31,7 @@ struct Listed {
 }
 
 /// Lists the files of a data folder that make up its log. The others hold the node's state about its peers.
-pub(super) fn log_files(data: &Path) -> io::Result<Vec<String>> {
+pub(crate) fn log_files(data: &Path) -> io::Result<Vec<String>> {
     let mut names = Vec::new();
     for entry in fs::read_dir(data)? {
         let name = entry?.file_name().to_string_lossy().into_owned();

@@ -2,23 +2,21 @@
 use std::time::Duration;
 
 use synod_protocol::NodeId;
-use tokio::{
-    runtime::Runtime,
-    time::{Instant, timeout},
-};
+use tokio::time::{Instant, timeout};
 use tonic::{Response, Status};
 
 use super::{ATTEMPT_TIMEOUT, CallError, Connections, MAX_PROBE, OTHER_CLUSTER, Operation, Outcome, once};
 use crate::{
     Config, Error,
+    block_on::Blocking,
     error::reason,
     proto::{self, admin_client::AdminClient, kv_client::KvClient},
 };
 
-/// A client that blocks.
+/// A client that blocks its thread. An async program is better served by [`TypedClient`](super::TypedClient).
 pub struct Client {
     connections: Connections,
-    runtime: Runtime,
+    runtime: Blocking,
 }
 
 impl Client {
@@ -37,7 +35,7 @@ impl Client {
     }
 
     fn to(config: &Config, only: Option<NodeId>) -> Result<Client, Error> {
-        let runtime = crate::runtime()?;
+        let runtime = Blocking::new()?;
         let connections = runtime.block_on(async { Connections::to(config, only) })?;
         Ok(Client { connections, runtime })
     }

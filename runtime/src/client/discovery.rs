@@ -48,7 +48,7 @@ impl Discovery {
     fn run(config: &Config, tls: Option<Tls>) -> Result<Discovery, Error> {
         let mut found =
             Discovery { config: config.clone(), members: None, is_unsupported: false, failures: Vec::new() };
-        crate::runtime()?.block_on(async {
+        crate::block_on::Blocking::new()?.block_on(async {
             for _ in 0..ROUNDS {
                 let asked = found.config.clone();
                 found.note(Connections::with_tls(&asked, None, tls.clone())?.member_lists().await);

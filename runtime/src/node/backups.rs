@@ -60,6 +60,7 @@ impl Service {
                 // The method's name and status code, for the trace.
                 method: ("synod.backup.v1.Backup/Take", |_| "OK"),
                 request,
+                is_typed: false,
                 parent: None,
                 deadline: None,
                 reply,

@@ -39,6 +39,8 @@ pub(super) struct Ask {
     pub(super) session: Option<Session>,
     pub(super) method: synod_runtime_driver::Method,
     pub(super) request: String,
+    /// The client decodes the answer to the algorithm's own type.
+    pub(super) is_typed: bool,
     pub(super) parent: Option<Context>,
     pub(super) deadline: Option<Instant>,
     pub(super) reply: Reply,
@@ -54,7 +56,7 @@ pub(super) struct Calls {
     /// The numbers that are reserved for sessions. Each is used once with each client, and `slot` names the next client.
     pub(super) numbers: Range<u64>,
     slot: u32,
-    waiting: HashMap<Caller, (Instant, Reply)>,
+    waiting: HashMap<Caller, Waiting>,
     /// The number of each client's latest write that was answered here. The algorithms silently ignore an earlier one.
     latest: HashMap<ClientId, u64>,
     backlog: Backlog,
@@ -64,6 +66,12 @@ pub(super) struct Calls {
     /// The calls that were refused for overload, and those that were dropped because their clients had given up.
     pub(super) refused: u64,
     pub(super) expired: u64,
+}
+
+struct Waiting {
+    since: Instant,
+    reply: Reply,
+    is_typed: bool,
 }
 
 /// Returns the overload error for an attempt that the algorithm has not seen. It names its node, because an older follower passes it on
@@ -164,11 +172,19 @@ impl Calls {
         let caller = self.caller(session);
         self.backlog.on_admission(caller, now);
         // An earlier try of the same call ends without an answer.
-        if let Some((_, earlier)) = self.waiting.insert(caller, (now, reply)) {
-            let _ = earlier.send(Ok((session, None)));
+        if let Some(earlier) = self.waiting.insert(caller, Waiting { since: now, reply, is_typed: false }) {
+            let _ = earlier.reply.send(Ok((session, None)));
         }
         self.shedder.set_open(self.waiting.len());
         Some(caller)
+    }
+
+    pub(super) fn set_typed(&mut self, caller: Caller) {
+        self.waiting.entry(caller).and_modify(|call| call.is_typed = true);
+    }
+
+    pub(super) fn is_typed(&self, caller: Caller) -> bool {
+        self.waiting.get(&caller).is_some_and(|call| call.is_typed)
     }
 
     fn caller(&self, Session { client, number }: Session) -> Caller {
@@ -214,7 +230,7 @@ impl Calls {
 
     /// Passes the algorithm's answer on, and returns whether the client was still waiting.
     pub(super) fn answer(&mut self, caller: Caller, answer: Answer<String>, now: Instant) -> bool {
-        let is_awaited = self.waiting.get(&caller).is_some_and(|(_, reply)| !reply.is_closed());
+        let is_awaited = self.waiting.get(&caller).is_some_and(|call| !call.reply.is_closed());
         if !is_awaited && matches!(answer, Answer::Done(_)) && self.backlog.contains(caller) {
             self.last_late_answer = Some(now);
         }
@@ -241,7 +257,7 @@ impl Calls {
     }
 
     fn close(&mut self, caller: Caller) -> Option<Reply> {
-        let (_, reply) = self.waiting.remove(&caller)?;
+        let Waiting { reply, .. } = self.waiting.remove(&caller)?;
         self.shedder.set_open(self.waiting.len());
         Some(reply)
     }
@@ -249,8 +265,8 @@ impl Calls {
     /// Ends the calls that took too long, and those whose clients have gone.
     pub(super) fn expire(&mut self, now: Instant) {
         self.backlog.forget(CALL_TIMEOUT, now);
-        for (caller, (_, reply)) in
-            self.waiting.extract_if(|_, (since, reply)| now - *since > CALL_TIMEOUT || reply.is_closed())
+        for (caller, Waiting { reply, .. }) in
+            self.waiting.extract_if(|_, call| now - call.since > CALL_TIMEOUT || call.reply.is_closed())
         {
             let _ = reply.send(Ok((session_of(caller), None)));
         }

@@ -92,6 +92,14 @@ impl Wire for Outputs {
         }
         self.calls.answer(caller, answer, Instant::now())
     }
+
+    fn reads_names(&self, peer: NodeId) -> bool {
+        self.peers.reads_names(peer)
+    }
+
+    fn is_typed(&self, caller: Caller) -> bool {
+        self.calls.is_typed(caller)
+    }
 }
 
 pub(super) struct EventLoop {
@@ -292,8 +300,8 @@ impl EventLoop {
     }
 
     fn flush(&mut self) -> Result<(), Error> {
-        let unrecorded = |error| Error::Machine(format!("the recording cannot be written: {error}"));
-        let (frames, records) = self.machine.flush(self.now()).map_err(unrecorded)?;
+        let (frames, records) =
+            self.machine.flush(self.now()).map_err(|error| Error::Machine(error.to_string()))?;
         self.disk.write(frames, records);
         if self.disk.wants_snapshot() {
             self.disk.snapshot(self.machine.snapshot_in_parts());
@@ -391,7 +399,7 @@ impl EventLoop {
     }
 
     /// Delivers a client's call, or refuses it.
-    fn ask(&mut self, Ask { session, method, request, parent, deadline, reply }: Ask) {
+    fn ask(&mut self, Ask { session, method, request, is_typed, parent, deadline, reply }: Ask) {
         if self.stops_at.is_some() {
             return drop(reply.send(Err(Status::unavailable("this node is shutting down; ask another one"))));
         }
@@ -403,6 +411,9 @@ impl EventLoop {
             return drop(reply.send(Err(refusal)));
         }
         let Some(caller) = self.outputs.calls.take(session, deadline, reply, Instant::now()) else { return };
+        if is_typed {
+            self.outputs.calls.set_typed(caller);
+        }
         self.machine.set_method(method);
         if let Err(why) = self.machine.request(self.now(), caller, &request, parent, &mut self.outputs) {
             let why = format!("this is not a request of {}: {}", self.facts.algorithm, printable(&why));

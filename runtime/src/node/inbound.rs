@@ -31,6 +31,7 @@ pub(super) const ORIGIN: &str = "synod-origin-bin";
 pub(super) const ADDRESS: &str = "synod-address";
 pub(super) const REPORTS: &str = "synod-reports";
 pub(super) const STORE_BYTES: &str = "synod-store-bytes";
+pub(super) const NAMES: &str = "synod-names";
 pub(super) const PAUSED: &str = "synod-paused";
 pub(super) const MAX_ENVELOPE_BYTES: usize = 64 << 20;
 

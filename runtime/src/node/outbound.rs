@@ -33,7 +33,7 @@ use super::{
     Facts,
     clock::{CLOCK, Clock},
     event_loop::Control,
-    inbound::{MAX_ENVELOPE_BYTES, PAUSED, STORE_BYTES},
+    inbound::{MAX_ENVELOPE_BYTES, NAMES, PAUSED, STORE_BYTES},
     readiness::Reached,
     reload::Latest,
 };
@@ -98,6 +98,8 @@ struct Standings {
     is_paused: bool,
     peer: Option<Standing>,
     is_peer_paused: bool,
+    /// The peer has greeted this node without asking for messages with names.
+    needs_compact: bool,
     store_bytes: u64,
     peer_store_bytes: u64,
     /// The peer's clock offset in seconds at the last comparison. It is positive if the peer is ahead.
@@ -129,6 +131,7 @@ impl Link {
         let standings = &mut *self.standings();
         standings.peer = standing;
         standings.is_peer_paused = metadata.contains_key(PAUSED);
+        standings.needs_compact = !metadata.contains_key(NAMES);
         standings.peer_store_bytes =
             metadata.get(STORE_BYTES).and_then(|it| it.to_str().ok()?.parse().ok()).unwrap_or(0);
     }
@@ -224,6 +227,12 @@ impl Peers {
 
     pub(super) fn offsets(&self) -> Vec<(NodeId, Option<f64>)> {
         self.all().map(|(id, link)| (id, link.standings().offset)).collect()
+    }
+
+    /// A peer that has not called yet gets names, because it would at worst refuse those, and might misread positions.
+    pub(super) fn reads_names(&self, peer: NodeId) -> bool {
+        self.links.facts.greeting.has_names
+            && self.links.get(peer).is_none_or(|link| !link.standings().needs_compact)
     }
 
     pub(super) fn send(&mut self, to: NodeId, parcel: Parcel) -> Result<(), Loss> {

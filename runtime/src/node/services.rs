@@ -24,7 +24,7 @@ use super::{
     peer_table::PeerTable,
 };
 use crate::{
-    client::{LEADER, LEADER_ADDRESS},
+    client::{LEADER, LEADER_ADDRESS, TYPED},
     proto::{self, Done, Session, admin_server::Admin, calls_server::Calls, kv_server::Kv},
     store::{self, Op, Reason},
 };
@@ -124,6 +124,7 @@ impl Services {
         let deadline = of.extensions().get().map(|Deadline(deadline)| deadline.into_std());
         let session = of.get_ref().session();
         let parent = parent(of);
+        let is_typed = self.facts.greeting.has_names && of.metadata().contains_key(TYPED);
         let (reply, answer) = oneshot::channel();
         let busy = |error| match error {
             TrySendError::Closed(_) => gone(),
@@ -132,7 +133,9 @@ impl Services {
                 overloaded(self.facts.id, "its queue is full", None)
             }
         };
-        self.asks.try_send(Ask { session, method, request, parent, deadline, reply }).map_err(busy)?;
+        self.asks
+            .try_send(Ask { session, method, request, is_typed, parent, deadline, reply })
+            .map_err(busy)?;
         match answer.await.map_err(|_| gone())?? {
             (_, Some(Answer::Done(response))) => Ok(response),
             (session, Some(Answer::Elsewhere(hint))) => Err(Unanswered::Elsewhere(session, hint)),
@@ -390,13 +393,16 @@ impl Calls for Services {
         let method: Method = (&path[1..], |_| "OK");
         let response = |json| proto::CallResponse { json };
         if self.facts.members.are_replicated()
+            && !request.metadata().contains_key(TYPED)
             && let Some(edit) = Edit::of_call(json)?
         {
             let answer = Box::pin(self.change_members(method, &request, edit)).await;
             return self.or_forward(answer.map(response), path, request).await;
         }
-        // A write by number is rewritten as a write by name, to which the store's size limits always apply.
+        // A write by number is rewritten as a write by name, to which the store's size limits always apply. A user's command may
+        // look like such a write.
         let limited = match self.check_upgraded().await {
+            _ if self.facts.greeting.has_names => None,
             Ok(()) => store::limited(json),
             Err(not_upgraded) if store::needs_names(json) => return Err(not_upgraded),
             Err(_) => None,

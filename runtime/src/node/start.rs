@@ -37,6 +37,7 @@ pub(super) struct Start<'a> {
     pub(super) members: &'a FirstMembers,
     pub(super) greet: Greet<'a>,
     pub(super) begins_with_all: bool,
+    pub(super) has_names: bool,
 }
 
 /// Greets the peers, and returns the answers that come in this time.
@@ -110,14 +111,7 @@ impl Start<'_> {
         if wants_replacement {
             warn(&format!("the data folder of {id} is sound, so --replaced-disk leaves it alone"));
         }
-        self.join(None, replay).map_err(|error| match error {
-            Error::Log(LogError::Damaged { path, offset, what }) if wants_replacement => Error::Machine(format!(
-                "{}, offset {offset}: {what}. Its checksums are right, so another release may have written it. To replace it all the \
-                 same, move the folder away",
-                path.display()
-            )),
-            other => other,
-        })
+        self.join(None, replay)
     }
 
     /// Reads a data folder's identity and metadata, if it belongs to that node of this cluster.
@@ -167,7 +161,10 @@ impl Start<'_> {
         let id = self.options.id;
         let is_new = started.meta.first_members.is_none();
         let is_empty = started.opened.log.records() == 0;
-        if is_empty && started.opened.identity.disk > 0 && self.options.algorithm == "raft" {
+        if is_empty
+            && started.opened.identity.disk > 0
+            && (self.options.algorithm == "raft" || self.members.are_replicated())
+        {
             warn(&format!(
                 "{id} has a replaced disk, and joins only through a leader. If most nodes have lost their folders, none can lead: \
                  `synod admin restore` makes a new cluster from a surviving folder or from a backup"
@@ -229,6 +226,7 @@ impl Start<'_> {
                 .member(*id)
                 .filter(|_| self.members.are_replicated())
                 .map(|own| own.address.clone()),
+            has_names: self.has_names,
         };
         Ok(Started { opened, meta, greeting, numbers })
     }

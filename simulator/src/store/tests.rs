@@ -68,7 +68,7 @@ proptest! {
         store.sync(texts.len() as u64);
         match store.recover::<String>(true, 0) {
             Ok(back) => prop_assert_eq!(back.records, texts),
-            Err(damage) => prop_assert!(damage.contains("damaged") || damage.contains("read"), "{}", damage),
+            Err(failure) => prop_assert!(matches!(failure, Failure::Damaged(_)), "{:?}", failure),
         }
     }
 }

@@ -8,7 +8,9 @@
 use synod_protocol::{Durable, Node, NodeId, Violation};
 
 use crate::cluster::ReadBack;
-use crate::store::{Damage, Recovered, Store};
+use crate::store::{Damage, Failure, Recovered, Store};
+
+const READ_BACK: &str = "Records are read back as they were written";
 
 #[derive(Clone)]
 pub(super) struct Records<N: Node> {
@@ -45,8 +47,26 @@ impl<N: Node> Records<N> {
         self.folded + self.unfolded.len() as u64
     }
 
-    pub(super) fn newest(&self) -> &N::Record {
-        &self.unfolded[self.unfolded.len() - 1]
+    /// Encodes the newest record. A built-in algorithm has only the compact form, and its boot shows whether that reads back.
+    pub(super) fn write_newest(
+        &self,
+        id: NodeId,
+        store: &mut Store,
+        is_built_in: bool,
+    ) -> Result<(), Violation> {
+        let record = &self.unfolded[self.unfolded.len() - 1];
+        let short = N::shortened(record);
+        let record = short.as_ref().unwrap_or(record);
+        if is_built_in {
+            store.write(record);
+            return Ok(());
+        }
+        store.write_checked(record).map_err(|why| {
+            Violation::new(
+                READ_BACK,
+                format!("{id} writes {record:?}, which a real node cannot encode: {why}"),
+            )
+        })
     }
 
     /// Keeps the records up to this number.
@@ -79,7 +99,14 @@ impl<N: Node> Records<N> {
         store: &mut Store,
         verified: bool,
     ) -> Result<ReadBack, Damage> {
-        let read = store.recover::<N::Record>(verified, self.folded)?;
+        let read = match store.recover::<N::Record>(verified, self.folded) {
+            Ok(read) => read,
+            Err(Failure::Damaged(damage)) => return Err(damage),
+            Err(Failure::Undecodable(why)) => {
+                let violation = Violation::new(READ_BACK, format!("the disk of {id} is intact, but {why}"));
+                return Ok(ReadBack { records: Err(violation), was_torn: false });
+            }
+        };
         let was_torn = read.was_torn;
         if verified && !self.agrees_with(&read) {
             let known = read.known;
@@ -89,7 +116,7 @@ impl<N: Node> Records<N> {
                 self.fold(),
                 read.records,
             );
-            let violation = Violation::new("Records are read back as they were written", message);
+            let violation = Violation::new(READ_BACK, message);
             return Ok(ReadBack { records: Err(violation), was_torn });
         }
         // The records that an earlier boot has read are folded already.

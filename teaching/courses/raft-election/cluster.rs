@@ -49,6 +49,7 @@ pub fn settings(nodes: u32) -> Settings {
 
 impl<L: Lab> Algorithm for Raft<L> {
     type Node = FullNode;
+    const IS_BUILT_IN: bool = true;
     // The timeline chooses its picture of the algorithm by this name.
     const NAME: &'static str = "raft";
     const LEAST_NODES: u32 = 3;

@@ -24,7 +24,7 @@ use build_dir::Build;
 use manifests::Workspace;
 
 /// The commit of the last release.
-const RELEASE: &str = "ef1412c";
+const RELEASE: &str = "7f5fd1e";
 
 fn main() -> ExitCode {
     command::exit(run().map(|()| ExitCode::SUCCESS))

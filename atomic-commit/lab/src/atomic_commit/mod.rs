@@ -66,6 +66,7 @@ impl<P: CommitProtocol> Algorithm for Commit<P> {
     type Node = P;
 
     const NAME: &'static str = P::NAME;
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new((1..=nodes).map(NodeId))

@@ -46,6 +46,7 @@ impl Algorithm for Broadcast {
     type Node = BroadcastNode;
 
     const NAME: &'static str = "broadcast";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new((1..=nodes).map(NodeId))

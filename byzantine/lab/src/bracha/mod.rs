@@ -31,6 +31,7 @@ impl Algorithm for Bracha {
     type Node = BrachaNode;
 
     const NAME: &'static str = "bracha";
+    const IS_BUILT_IN: bool = true;
     const LEAST_NODES: u32 = 4;
 
     fn config(nodes: u32) -> Config {

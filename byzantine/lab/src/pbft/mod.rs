@@ -38,6 +38,7 @@ impl Algorithm for Pbft {
     type Node = PbftNode;
 
     const NAME: &'static str = "pbft";
+    const IS_BUILT_IN: bool = true;
     const LEAST_NODES: u32 = 5;
     const SIGNS: bool = true;
 

@@ -25,15 +25,13 @@
 //! * `is_whole` says whether a node has recovered from the loss of its disk.
 //! * `drawn_config` picks random settings for each seed of a sweep.
 //! * `LECTURE` is the fault script of `synod run --lecture`.
-//! * In `deployment`, `free` settings may change when a real node restarts, and `fixed` ones may not.
 use std::{collections::BTreeSet, marker::PhantomData, time::Duration};
 
 use synod_chain_replication::{ChainEvent, Config, Reads, RoleName, Watch};
 use synod_kv::Store;
 use synod_protocol::{
-    Algorithm, Effect, NodeId, Note, Quorum, StateMachine,
-    deployment::Deployment,
-    deployment::{Need, Report},
+    Algorithm, Effect, Node, NodeId, Note, Quorum, StateMachine,
+    deployment::{Deployment, Report},
     has_place,
 };
 use synod_simulator::{Draws, Fault, Tolerance};
@@ -107,10 +105,16 @@ fn spare(nodes: u32) -> u32 {
     (servers(nodes) - 1) / 2
 }
 
+/// Faults prefer the ends of the chain, and a server that is about to become the tail.
+pub(crate) fn is_at_an_end(role: RoleName) -> bool {
+    matches!(role, RoleName::Head | RoleName::Tail | RoleName::Alone | RoleName::Joining)
+}
+
 impl<R: Answered> Algorithm for ChainReplication<R> {
     type Node = ChainNode;
 
     const NAME: &'static str = R::NAME;
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         let config = Config::new((1..=servers(nodes)).map(NodeId), NodeId(nodes));
@@ -165,9 +169,8 @@ impl<R: Answered> Simulated for ChainReplication<R> {
         Some(config.least as u32 + u32::from(!config.servers.contains(&config.master)))
     }
 
-    /// Faults prefer the ends of the chain, and a server that is about to become the tail.
     fn is_favourite(node: &ChainNode) -> bool {
-        matches!(node.role(), RoleName::Head | RoleName::Tail | RoleName::Alone | RoleName::Joining)
+        is_at_an_end(node.role())
     }
 
     fn is_whole(node: &ChainNode) -> bool {
@@ -219,11 +222,7 @@ impl<R: Answered> Simulated for ChainReplication<R> {
     };
 
     fn deployment() -> Deployment<Self::Node> {
-        let free = "reads least heartbeat_interval detection_interval resend_interval max_entries_per_update rejoins";
-        Deployment::<Self::Node>::new()
-            .fixed("servers master")
-            .free(free)
-            .report(|node, config| report(node, config, &[config.master]))
+        ChainNode::default_deployment().report(|node, config| report(node, config, &[config.master]))
     }
 }
 
@@ -239,13 +238,5 @@ impl<R: Answered> Replicates for ChainReplication<R> {
 /// Describes a server or a master for real nodes.
 #[doc(hidden)]
 pub fn report(node: &ChainNode, config: &Config, masters: &[NodeId]) -> Report {
-    use synod_chain_replication::RoleName::{Joining, Outside};
-    let is_in_chain = !matches!(node.role(), Joining | Outside);
-    let last = node.last().0;
-    let mut report = Report::new().term(node.epoch().0).store_bytes(node.state_machine().bytes());
-    let masters = masters.into();
-    let servers = config.servers.clone();
-    report.needs.push(Need::Chain { masters, servers, least: config.least, is_in_chain, last });
-    report.snapshot_index = Some(last);
-    report.list("chain", &node.configuration().chain)
+    node.status_report(config, masters).store_bytes(node.state_machine().bytes())
 }

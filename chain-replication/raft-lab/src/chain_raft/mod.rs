@@ -91,6 +91,7 @@ impl Algorithm for ChainRaft {
     type Node = ChainRaftNode;
 
     const NAME: &'static str = "chain-raft";
+    const IS_BUILT_IN: bool = true;
 
     const LEAST_NODES: u32 = 2;
 

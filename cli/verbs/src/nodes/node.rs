@@ -6,7 +6,7 @@ use clap::Args;
 use synod_lab_core::Entry;
 use synod_protocol::NodeId;
 use synod_runtime::{
-    ConfigFile, NodeOptions,
+    ConfigFile, Embedding, NodeOptions,
     config::{MOST_NODES, host},
     metrics::{BOUNDS, Metric, Value},
     signing,
@@ -39,46 +39,57 @@ down; a Raft leader transfers its leadership first. SYNOD_REPLACED_DISK=n2:1 in 
 pub(crate) struct NodeArgs {
     /// The algorithm to run
     #[arg(value_parser = args::algorithm())]
-    algorithm: &'static Entry,
+    pub(super) algorithm: &'static Entry,
 
     /// This node's id in the config
     #[arg(long, value_name = "N", value_parser = node_id)]
-    id: u32,
+    pub(super) id: u32,
 
     #[command(flatten)]
-    config: ConfigArg,
+    pub(super) config: ConfigArg,
 
     #[command(flatten)]
-    telemetry: TelemetryArgs,
+    pub(super) telemetry: TelemetryArgs,
 
     /// With an empty data folder, enter the running Raft cluster of the config's other nodes, and never begin a new one
     #[arg(long)]
-    join: bool,
+    pub(super) join: bool,
 
     /// Declare that this node, or NODE, has lost its data for the Nth time: move the rest aside, and rejoin. Intact
     /// data is kept
     #[arg(long, value_name = "[NODE:]N", value_parser = disks::replaced)]
-    replaced_disk: Option<disks::Replaced>,
+    pub(super) replaced_disk: Option<disks::Replaced>,
 
     /// Lose unsynced writes when the process is killed, and use the small limits of a simulated run
     #[arg(long, hide = true)]
-    tortured: bool,
+    pub(super) tortured: bool,
 
     /// Shut down when stdin is closed
     #[arg(long, hide = true)]
-    end_with_stdin: bool,
+    pub(super) end_with_stdin: bool,
 }
 
 /// Runs the node until it is told to stop.
-pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
+pub(super) fn node(mut args: NodeArgs) -> Result<Exit, Failure> {
+    args.replaced_disk = args.replaced_disk.map_or_else(replaced_disk_of_environment, |it| Ok(Some(it)))?;
+    synod_runtime::log_to_stderr();
+    let ended = serve(args, None).map(|()| Exit::Holds);
+    if !synod_runtime::flush_log() {
+        // The log could not be flushed, so stderr is blocked. Printing the error would block too, and a node that never exits is never
+        // restarted.
+        std::process::exit(ended.unwrap_or_else(|failure| failure.exit) as i32);
+    }
+    ended
+}
+
+/// Runs the node as this process, or inside another program.
+pub(super) fn serve(args: NodeArgs, embedding: Option<Embedding>) -> Result<(), Failure> {
     let NodeArgs { algorithm: entry, telemetry, replaced_disk, .. } = args;
-    let replaced_disk = replaced_disk.map_or_else(replaced_disk_of_environment, |it| Ok(Some(it)))?;
     let file = ConfigFile::read(&args.config.path()).map_err(Failure::usage)?;
     let id = NodeId(args.id);
     let config = file.config.clone();
     let algorithm = entry.name().to_owned();
     let default = if args.tortured { entry.real.node_for_tests } else { entry.real.node };
-    synod_runtime::log_to_stderr();
     let own_disk = replaced_disk.filter(|it| it.node.is_none_or(|node| node == id)).map(|it| it.disk);
     let first_members = join::first_members(entry, (&config, id), args.join, own_disk.is_some())?;
     // The option may be left over for a node that has left the file.
@@ -157,20 +168,17 @@ pub(super) fn node(args: NodeArgs) -> Result<Exit, Failure> {
         ends_with_stdin,
         meter,
     };
-    let served = synod_runtime::serve_file(options, booting, file);
+    let served = match embedding {
+        Some(embedding) => embedding.serve(options, booting, file),
+        None => synod_runtime::serve_file(options, booting, file),
+    };
     if let Some(export) = export {
         export.finish(Duration::from_secs(1));
         if export.dropped() > 0 {
             synod_runtime::warn(&format!("{} spans did not reach the collector", export.dropped()));
         }
     }
-    let ended = served.map(|()| Exit::Holds).map_err(|error| disks::advise(error, entry, obstacle));
-    if !synod_runtime::flush_log() {
-        // The log could not be flushed, so stderr is blocked. Printing the error would block too, and a node that never exits is never
-        // restarted.
-        std::process::exit(ended.unwrap_or_else(|failure| failure.exit) as i32);
-    }
-    ended
+    served.map_err(|error| disks::advise(error, entry, obstacle))
 }
 
 /// Reads `SYNOD_REPLACED_DISK`, the equivalent of `--replaced-disk`. It exists because Kubernetes restarts all pods when their arguments

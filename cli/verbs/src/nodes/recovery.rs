@@ -35,7 +35,7 @@ The config needs a name that no cluster has had, and may have other nodes. Resto
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Task {
-    /// Back up all keys of a running cluster to a file
+    /// Back up all data of a running cluster to a file
     Backup {
         /// The backup file; an earlier backup there is replaced when the new one is complete
         file: PathBuf,
@@ -67,7 +67,7 @@ pub(super) fn execute(task: &Task, config: &ConfigArg, timeout: Duration) -> Res
 }
 
 pub(super) fn find(algorithm: &str) -> Option<&'static Restorable> {
-    crate::algorithms::listing(algorithm)?.restorable.as_ref()
+    algorithms::own_listing(algorithm).or_else(|| algorithms::listing(algorithm))?.restorable.as_ref()
 }
 
 fn restorable(algorithm: &str) -> Result<&'static Restorable, Failure> {
@@ -76,7 +76,8 @@ fn restorable(algorithm: &str) -> Result<&'static Restorable, Failure> {
         let names = if names.is_empty() { "no algorithm".to_owned() } else { names.join(", ") };
         Failure::usage(anyhow!(
             "a cluster of {} cannot be backed up or restored by this program. That needs the replicated key-value store, which it has for \
-             {names}. A build with the feature `algorithms` has it for Multi-Paxos and chains too",
+             {names}. A build with the feature `algorithms` has it for Multi-Paxos and chains too. For your own state machine, \
+             use your own program, with `synod::machine::main` as its `main`",
             algorithm.escape_debug()
         ))
     })
@@ -85,7 +86,14 @@ fn restorable(algorithm: &str) -> Result<&'static Restorable, Failure> {
 fn take(config: &Config, file: &Path, timeout: Duration) -> Result<(), Failure> {
     let algorithm = config.algorithm.clone().map_or_else(|| ask_for_algorithm(config, timeout), Ok)?;
     let config = &synod_runtime::Discovery::by_client(config)?.config;
-    let (id, bytes) = backup::take(config, &(restorable(&algorithm)?.read)(), file, timeout)?;
+    let read = (restorable(&algorithm)?.read)();
+    if read.is_empty() {
+        return Err(Failure::usage(anyhow!(
+            "a backup begins with a read-only command, and `Workload::draw` of {algorithm} returns none. Let it draw one, or stop a \
+             node and restore from its data folder"
+        )));
+    }
+    let (id, bytes) = backup::take(config, &read, file, timeout)?;
     println!("{} has a backup of {}: {} from {id}", file.display(), config.name, ByteSize(bytes));
     Ok(())
 }
@@ -125,12 +133,9 @@ fn salvage(source: &Source, path: &Path, algorithm: &Restorable) -> Result<Salva
         format!("a backup of {} from", humantime::format_rfc3339_seconds(taken))
     });
     println!("{} is {kind} n{node} of the {} cluster {cluster}", path.display(), source.identity.algorithm);
-    println!(
-        "keys: {}; up to {}; digest {:016x}",
-        grouped(salvaged.keys),
-        salvaged.position,
-        salvaged.digest
-    );
+    let has_keys = algorithms::own_listing(&source.identity.algorithm).is_none();
+    let keys = if has_keys { format!("keys: {}; ", grouped(salvaged.keys)) } else { String::new() };
+    println!("{keys}up to {}; digest {:016x}", salvaged.position, salvaged.digest);
     Ok(salvaged)
 }
 

@@ -39,6 +39,7 @@ impl Algorithm for Supervisor {
     type Node = Process;
 
     const NAME: &'static str = "supervisor";
+    const IS_BUILT_IN: bool = true;
 
     const LEAST_NODES: u32 = 2;
 

@@ -47,6 +47,7 @@ impl Algorithm for Crdt {
     type Node = CrdtNode;
 
     const NAME: &'static str = "crdt";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new((1..=nodes).map(NodeId))

@@ -45,6 +45,7 @@ impl Algorithm for Chord {
     type Node = ChordNode;
 
     const NAME: &'static str = "chord";
+    const IS_BUILT_IN: bool = true;
     const LEAST_NODES: u32 = 3;
 
     /// Small clusters have shorter lists, so that some of their nodes are outside the base. `synod torture` uses these settings too, so

@@ -51,6 +51,7 @@ impl Algorithm for Rumour {
     type Node = RumourNode;
 
     const NAME: &'static str = "rumour";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new(nodes)

@@ -50,6 +50,7 @@ impl Algorithm for Swim {
     type Node = SwimNode;
 
     const NAME: &'static str = "swim";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new(nodes)

@@ -31,7 +31,11 @@ impl Subject {
             // Validate the workload's parameters, and draw random ones for a seed.
             check_load: |params| A::load(params).map(drop),
             drawn_load: |nodes, draws| {
-                with_thresholds(A::drawn_load(nodes, draws), <A::Node as Node>::THRESHOLDS, draws)
+                // The built-in algorithms draw the settings of their snapshots themselves.
+                let is_drawn = |(name, _): &(&str, usize)| !(A::IS_BUILT_IN && name.starts_with("snapshot_"));
+                let thresholds =
+                    Vec::from_iter(<A::Node as Node>::THRESHOLDS.iter().copied().filter(is_drawn));
+                with_thresholds(A::drawn_load(nodes, draws), &thresholds, draws)
             },
             // The default and the randomised node configuration, each adapted to the run's faults.
             node: |config| json::<A>(&facing::<A>(config, A::config(config.nodes))),

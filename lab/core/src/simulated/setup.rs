@@ -114,6 +114,7 @@ pub(crate) fn described<A: Simulated>(simulation: SimulationOf<'_, A>) -> Simula
     // Faults prefer the `favourite` node, usually the leader. A node is `whole` once it has recovered from a lost disk, `comes_back` if
     // it must always recover, and is `unsettled` while it has unfinished work.
     simulation
+        .built_in(A::IS_BUILT_IN)
         .favourite(A::is_favourite)
         .predicates(A::predicates())
         .whole(A::has_rejoined)

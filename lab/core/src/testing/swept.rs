@@ -37,6 +37,9 @@ use crate::{
 
 const SHRINK_SECONDS: &str = "SYNOD_SHRINK_SECONDS";
 const SEARCH_STEPS: &str = "SYNOD_SEARCH_STEPS";
+/// A test fails if more than one in this many seeds has no verdict, unless they are so few that chance explains them.
+const MAX_UNDECIDED_ONE_IN: u64 = 4;
+const MAX_UNDECIDED: u64 = 2;
 const REPLAYED: &str = "  this is a replay of a kept failure, with its own nodes, faults and settings: if the test now sets others, delete the kept file";
 
 /// A simulation test with fault injection. Each seed chooses a cluster, its clients and its faults, unless an option fixes them.
@@ -225,11 +228,8 @@ impl Sweep {
             return Err(self.failures(&tally, &options));
         }
         let undecided = tally.undecided.len() as u64;
-        if undecided == tally.runs {
-            return Err(format!(
-                "none of the {undecided} seeds could be checked. Either too many nodes failed permanently for a liveness \
-                 check (`Simulated::tolerance` says how many are needed), or the clients' history is too hard to check"
-            ));
+        if undecided == tally.runs || undecided > MAX_UNDECIDED.max(tally.runs / MAX_UNDECIDED_ONE_IN) {
+            return Err(self.undecided_report(&tally, &options));
         }
         if undecided > 0 {
             println!("{undecided} of {} seeds could not be checked", tally.runs);
@@ -285,6 +285,25 @@ impl Sweep {
             overrides: self.overrides.clone(),
             ..Options::new(self.subject, Seeds { from, to })
         })
+    }
+
+    /// Says how many seeds have no verdict, and what the first of them left unchecked.
+    fn undecided_report(&self, tally: &Tally, options: &Options) -> String {
+        let (undecided, runs) = (tally.undecided.len() as u64, tally.runs);
+        let mut report = match undecided == runs {
+            true => format!("none of the {runs} seeds could be checked"),
+            false => {
+                format!("{undecided} of {runs} seeds could not be checked, which is more than a quarter")
+            }
+        };
+        let first = tally.undecided.iter().copied().min().unwrap_or_default();
+        let alone = Options { seeds: Seeds { from: first, to: first.saturating_add(1) }, ..options.clone() };
+        if let Ok((_, coverage)) = hung::sweep(self.subject, alone, self.poll_interval) {
+            let unchecked = coverage.iter().filter(|it| it.not_checked > 0);
+            report.extend(unchecked.map(|it| format!("\n  {}: {}", it.property, it.reason())));
+        }
+        report
+            + "\nFewer `clients` or `operations` make a history easier to check. `Simulated::tolerance` says how many nodes may fail for good"
     }
 
     /// Reports the first failure of each kind, and how many seeds have each.

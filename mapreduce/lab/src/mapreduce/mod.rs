@@ -51,6 +51,7 @@ impl Algorithm for MapReduce {
     type Node = MapReduceNode;
 
     const NAME: &'static str = "mapreduce";
+    const IS_BUILT_IN: bool = true;
 
     const LEAST_NODES: u32 = 2;
 

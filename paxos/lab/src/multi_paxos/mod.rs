@@ -20,7 +20,6 @@
 //! * `is_favourite` picks the nodes that fault injection prefers.
 //! * `drawn_config` picks random settings for each seed of a sweep.
 //! * `LECTURE` is the fault script of `synod run --lecture`.
-//! * In `deployment`, `free` settings may change when a real node restarts, and `fixed` ones may not.
 use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};
@@ -29,9 +28,7 @@ use synod_paxos::{
     multi::{self, Config, LeaseConfig, MultiPaxosEvent, Watch},
 };
 use synod_protocol::{
-    Algorithm, ClientId, Effect, NodeId, StateMachine,
-    deployment::{Deployment, Report},
-    has_place,
+    Algorithm, ClientId, Effect, Node, NodeId, StateMachine, deployment::Deployment, has_place,
 };
 use synod_simulator::{Draws, Tolerance};
 
@@ -46,7 +43,7 @@ use crate::{
 mod clients;
 mod coverage;
 mod summary;
-mod state_view;
+pub(crate) mod state_view;
 mod spans;
 mod scopes;
 mod conform;
@@ -74,6 +71,7 @@ impl Algorithm for MultiPaxos {
     type Node = MultiPaxosNode;
 
     const NAME: &'static str = "multipaxos";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new((1..=nodes).map(NodeId))
@@ -204,18 +202,8 @@ impl Simulated for MultiPaxos {
     const LECTURE: &'static str = crate::lecture::LEADER;
 
     fn deployment() -> Deployment<Self::Node> {
-        let free = "spares election_timeout heartbeat_interval max_slots_per_message max_runs_in_flight snapshot_every \
-                    kept_behind_snapshot lease";
-        Deployment::<Self::Node>::new().fixed("members quorums window").free(free).report(|node, _| {
-            let view = synod_protocol::Node::view(node);
-            let mut report = Report::new().term(view.promised.round).follows(
-                view.leader,
-                view.chosen.0,
-                view.last_voted.0,
-            );
-            report.snapshot_index = Some(view.snapshot.0);
-            report.voters(node.schedule().latest().members()).store_bytes(node.state_machine().bytes())
-        })
+        MultiPaxosNode::default_deployment()
+            .report(|node, _| node.status_report().store_bytes(node.state_machine().bytes()))
     }
 }
 

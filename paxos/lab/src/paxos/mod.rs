@@ -66,6 +66,7 @@ impl Algorithm for Paxos {
     type Node = PaxosNode;
 
     const NAME: &'static str = "paxos";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new((1..=nodes).map(NodeId))

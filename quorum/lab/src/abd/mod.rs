@@ -45,6 +45,7 @@ impl Algorithm for Abd {
     type Node = AbdNode;
 
     const NAME: &'static str = "abd";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new((1..=nodes).map(NodeId))

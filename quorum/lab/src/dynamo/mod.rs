@@ -52,6 +52,7 @@ impl Algorithm for Dynamo {
     type Node = DynamoNode;
 
     const NAME: &'static str = "dynamo";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new((1..=nodes).map(NodeId))

@@ -10,13 +10,12 @@
 //! * `is_whole` says whether a node has recovered from the loss of its disk.
 //! * `drawn_config` picks random settings for each seed of a sweep.
 //! * `LECTURE` is the fault script of `synod run --lecture`.
-//! * In `deployment`, `free` settings may change when a real node restarts, and `fixed` ones may not.
 use std::time::Duration;
 
 use synod_kv::{Command, Output, Store};
 use synod_protocol::{
-    Algorithm, ClientId, NodeId, Quorum, StateMachine, StepKind,
-    deployment::{Deployment, Need, Report},
+    Algorithm, ClientId, Node, NodeId, Quorum, StateMachine, StepKind,
+    deployment::{Deployment, Report},
     has_place, majority,
 };
 use synod_raft::{AsServer, Denial, RaftEvent, Request, Response, Settings, Watch};
@@ -35,6 +34,7 @@ impl Algorithm for FullRaft {
     type Node = FullNode;
 
     const NAME: &'static str = Raft::NAME;
+    const IS_BUILT_IN: bool = true;
 
     /// A simulated run is short, and would show no snapshot and no deadline with the library's sizes.
     fn config(nodes: u32) -> Settings {
@@ -202,31 +202,8 @@ impl Simulated for FullRaft {
     const LECTURE: &'static str = Raft::LECTURE;
 
     fn deployment() -> Deployment<Self::Node> {
-        let free = "spares election_timeout heartbeat_interval catch_up_timeout send_early follower_reads lease_drift_ppm \
-                    session_timeout snapshot_after_bytes snapshot_piece_bytes max_appends_in_flight max_backoffs \
-                    max_bytes_in_flight max_bytes_per_message max_entries_per_append max_entries_per_apply max_uncommitted_bytes \
-                    max_uncommitted_entries";
-        Deployment::<Self::Node>::new().fixed("members cluster").free(free).replicates_members().report(
-            |node, _| {
-                let mut report =
-                    report(node).voters(node.members().voters()).store_bytes(node.state_machine().bytes());
-                report.learners = node.members().learners().into();
-                let pending = node.pending_members();
-                report.pending = pending.map(|it| (it.voters().into(), it.learners().into()));
-                report.addresses = pending
-                    .into_iter()
-                    .chain([node.members()])
-                    .flat_map(|it| it.addresses())
-                    .cloned()
-                    .collect();
-                if let Some(length) = node.longer_promise().filter(|_| report.leader.is_none()) {
-                    let why = "it knows no leader, and does not vote until a lease of its earlier settings has ended";
-                    report.needs.insert(0, Need::Unmet(why));
-                    report.details.push(("earlier_lease", format!("{length:?} from its start")));
-                }
-                report
-            },
-        )
+        FullNode::default_deployment()
+            .report(|node, _| node.status_report().store_bytes(node.state_machine().bytes()))
     }
 }
 
@@ -237,8 +214,5 @@ impl Replicates for FullRaft {
 /// Describes any Raft server for real nodes, also one inside another algorithm.
 #[doc(hidden)]
 pub fn report<S: StateMachine>(server: &synod_raft::Server<S>) -> Report {
-    let view = synod_protocol::Node::view(server);
-    let mut report = Report::new().term(view.current_term.0);
-    report.snapshot_index = view.snapshot_index.map(|index| index.0);
-    report.follows(view.leader, view.commit_index.0, view.last_log_index.0)
+    server.log_report()
 }

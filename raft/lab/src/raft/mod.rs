@@ -86,6 +86,7 @@ impl Algorithm for Raft {
     type Node = RaftNode;
 
     const NAME: &'static str = "raft";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new((1..=nodes).map(NodeId))

@@ -44,6 +44,7 @@ impl Algorithm for RemoteCalls {
     type Node = Rpc;
 
     const NAME: &'static str = "rpc";
+    const IS_BUILT_IN: bool = true;
     const LEAST_NODES: u32 = 2;
 
     fn config(nodes: u32) -> Config {

@@ -9,7 +9,7 @@ use tonic::{Request, metadata::MetadataValue, transport::Endpoint};
 use crate::{
     Config, Error,
     node::{
-        inbound::{ADDRESS, HELLO, ORIGIN, REPORTS},
+        inbound::{ADDRESS, HELLO, NAMES, ORIGIN, REPORTS},
         members::FIXED,
         start::Answer,
     },
@@ -28,6 +28,8 @@ pub(crate) struct Greeting {
     pub(crate) fixed: Vec<u8>,
     /// The node's own address, if its algorithm replicates the members.
     pub(crate) address: Option<String>,
+    /// Whether the node encodes the names of fields and variants, and wants messages with them.
+    pub(crate) has_names: bool,
 }
 
 impl Greeting {
@@ -41,6 +43,9 @@ impl Greeting {
             request.metadata_mut().insert_bin(name, MetadataValue::from_bytes(&bytes));
         }
         request.metadata_mut().insert(REPORTS, MetadataValue::from_static("1"));
+        if self.has_names {
+            request.metadata_mut().insert(NAMES, MetadataValue::from_static("1"));
+        }
         if let Some(address) = self.address.as_ref().and_then(|it| it.parse().ok()) {
             request.metadata_mut().insert(ADDRESS, address);
         }

@@ -19,7 +19,7 @@ use tonic_prost::ProstCodec;
 use super::codes::Deadline;
 use crate::{
     Config,
-    client::{CLUSTER, FORCE, FORWARD, NEVER},
+    client::{CLUSTER, FORCE, FORWARD, NEVER, TYPED},
     error::reason,
     node::calls::{CALL_TIMEOUT, MAX_CALLS},
     tls::{self, Tls},
@@ -27,7 +27,7 @@ use crate::{
 
 /// The leader gets this much longer than the call has, so that the follower's own timer ends the call.
 const GRACE: Duration = Duration::from_millis(100);
-const PASSED_ON: [&str; 4] = ["traceparent", "tracestate", "baggage", FORCE];
+const PASSED_ON: [&str; 5] = ["traceparent", "tracestate", "baggage", FORCE, TYPED];
 
 pub(super) struct Forwarder {
     id: NodeId,

@@ -54,6 +54,7 @@ impl Algorithm for Snapshot {
     type Node = SnapshotNode;
 
     const NAME: &'static str = "snapshot";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config<Kind> {
         Config::new((1..=nodes).map(NodeId), Kind::Bank)

@@ -47,6 +47,7 @@ impl Algorithm for Stream {
     type Node = StreamNode;
 
     const NAME: &'static str = "stream";
+    const IS_BUILT_IN: bool = true;
 
     /// With one mapper the join would have one input, and nothing to align.
     const LEAST_NODES: u32 = 5;

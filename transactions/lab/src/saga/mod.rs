@@ -38,6 +38,7 @@ impl Algorithm for Saga {
     type Node = Server;
 
     const NAME: &'static str = "saga";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new(nodes)

@@ -50,6 +50,7 @@ impl Algorithm for Sharded {
     type Node = ShardedNode;
 
     const NAME: &'static str = "sharded";
+    const IS_BUILT_IN: bool = true;
 
     const LEAST_NODES: u32 = 3;
 

@@ -35,6 +35,7 @@ impl Algorithm for Spanner {
     type Node = SpannerNode;
 
     const NAME: &'static str = "spanner";
+    const IS_BUILT_IN: bool = true;
 
     fn config(nodes: u32) -> Config {
         Config::new(nodes)

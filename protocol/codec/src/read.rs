@@ -3,46 +3,66 @@
 //!
 //! Each value is a tag byte and its content. Numbers and lengths are LEB128, except that a tag from `SMALL` on is itself the number `tag
 //! - SMALL`. An *open* list or map has no length, and ends with `END`.
-use std::ops::Range;
-
-use serde::de::{
-    Deserialize, DeserializeOwned, DeserializeSeed, Deserializer, EnumAccess, Error, MapAccess, SeqAccess,
-    VariantAccess, Visitor,
+use alloc::{
+    format,
+    string::{String, ToString},
 };
+
+use serde::de::{Deserialize, DeserializeOwned, Deserializer, Error, Visitor};
 
 use super::{
-    BYTES, CodecError, END, FALSE, FLOAT, LIST, MAP, NEGATIVE, NONE, NUMBER, OPEN_LIST, OPEN_MAP, RECORD,
-    SMALL, SOME, TEXT, TRUE, UNIT, VARIANT,
+    BYTES, COMPACT, CodecError, FALSE, FLOAT, LIST, MAP, NAMED, NAMED_UNREADABLE, NEGATIVE, NONE, NUMBER,
+    OPEN_LIST, OPEN_MAP, SMALL, SOME, TEXT, TRUE, UNIT, VARIANT,
 };
 
+mod access;
+use access::{Choice, Elements, Variant};
+
+/// Returns the record, and the name of a field that its type has ignored.
+///
 /// # Errors
 /// The bytes are not such a record, or have trailing data.
-pub(super) fn record<R: DeserializeOwned>(bytes: &[u8]) -> Result<R, CodecError> {
-    let mut reader = Reader { bytes, depth: 0, is_json: false, is_key: false };
-    if reader.byte()? != RECORD {
-        return Err(CodecError::new("no record begins so"));
+pub(super) fn record<R: DeserializeOwned>(bytes: &[u8]) -> Result<(R, Option<&str>), String> {
+    let mut reader = Reader::of_record(bytes).map_err(|error| error.to_string())?;
+    match reader.whole() {
+        Ok(record) => Ok((record, reader.ignored)),
+        Err(error) => Err(reader.explain(&error)),
     }
-    reader.whole()
 }
 
-/// Reads JSON that was written in this format.
+/// Reads JSON that was written in the compact form.
 ///
 /// # Errors
 /// It is not such a value.
 pub(super) fn json<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
-    Reader { bytes, depth: 0, is_json: true, is_key: false }.whole()
+    Reader::new(bytes, Source::Json).whole()
 }
 
 /// The nesting limit. Deeper data is corrupt, and would overflow the stack.
 const MAX_DEPTH: u32 = 128;
+/// A named form has room for the deepest value that `serde_json` reads, with its options and newtypes, inside a record.
+const MAX_NAMED_DEPTH: u32 = 512;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Source {
+    Compact,
+    /// Variants are texts or maps of one entry. An option also takes a plain value, so that a field may become optional.
+    Named {
+        is_human_readable: bool,
+    },
+    /// The value was JSON. It is read like a named form, and its keys are texts.
+    Json,
+}
 
 struct Reader<'de> {
     bytes: &'de [u8],
+    source: Source,
     depth: u32,
-    /// The value was JSON: variants are texts or maps of one entry, an option that is present has no tag, and keys are texts.
-    is_json: bool,
     /// The next value is a key in JSON.
     is_key: bool,
+    /// The name of the latest field or variant, and that of the first field whose value the type has ignored.
+    latest: Option<&'de str>,
+    ignored: Option<&'de str>,
 }
 
 fn cut_short<T>() -> Result<T, CodecError> {
@@ -79,9 +99,29 @@ enum Name<'de> {
 }
 
 impl<'de> Reader<'de> {
+    fn new(bytes: &'de [u8], source: Source) -> Self {
+        Reader { bytes, source, depth: 0, is_key: false, latest: None, ignored: None }
+    }
+
+    fn of_record(bytes: &'de [u8]) -> Result<Self, CodecError> {
+        let mut reader = Reader::new(bytes, Source::Compact);
+        match reader.byte()? {
+            COMPACT => {}
+            form @ (NAMED | NAMED_UNREADABLE) => {
+                reader.source = Source::Named { is_human_readable: form == NAMED }
+            }
+            _ => return Err(CodecError::new("no record begins so")),
+        }
+        Ok(reader)
+    }
+
+    fn explain(&self, error: &CodecError) -> String {
+        self.latest.map_or_else(|| error.to_string(), |name| format!("{error}, at `{name}`"))
+    }
+
     /// Reads a value, and rejects trailing data.
-    fn whole<T: Deserialize<'de>>(mut self) -> Result<T, CodecError> {
-        let value = T::deserialize(&mut self)?;
+    fn whole<T: Deserialize<'de>>(&mut self) -> Result<T, CodecError> {
+        let value = T::deserialize(&mut *self)?;
         if self.bytes.is_empty() { Ok(value) } else { Err(CodecError::new("something follows it")) }
     }
 
@@ -119,7 +159,7 @@ impl<'de> Reader<'de> {
     }
 
     fn text(&mut self) -> Result<&'de str, CodecError> {
-        std::str::from_utf8(self.take()?).map_err(CodecError::custom)
+        core::str::from_utf8(self.take()?).map_err(CodecError::custom)
     }
 
     fn number(&mut self, tag: u8) -> Result<Number, CodecError> {
@@ -152,7 +192,7 @@ impl<'de> Reader<'de> {
 
     fn name(&mut self) -> Result<Name<'de>, CodecError> {
         match self.byte()? {
-            TEXT => self.text().map(Name::Text),
+            TEXT => self.text().inspect(|name| self.latest = Some(name)).map(Name::Text),
             BYTES => self.take().map(Name::Bytes),
             tag => match self.number(tag)? {
                 Number::Positive(index) => Ok(Name::Index(index)),
@@ -162,7 +202,7 @@ impl<'de> Reader<'de> {
     }
 
     fn deeper(&mut self) -> Result<(), CodecError> {
-        if self.depth == MAX_DEPTH {
+        if self.depth == if let Source::Named { .. } = self.source { MAX_NAMED_DEPTH } else { MAX_DEPTH } {
             return Err(CodecError::new("values are nested too deep"));
         }
         self.depth += 1;
@@ -210,38 +250,6 @@ impl<'de> Reader<'de> {
         let value = visitor.visit_map(&mut elements)?;
         elements.finish()?;
         Ok(value)
-    }
-}
-
-/// The remaining elements of a list or a map.
-struct Elements<'a, 'de> {
-    reader: &'a mut Reader<'de>,
-    /// `None`: up to the next [`END`].
-    left: Option<usize>,
-    /// The indices of the remaining fields, if this is a struct that is encoded without names.
-    fields: Option<Range<u64>>,
-}
-
-impl Elements<'_, '_> {
-    /// Returns whether no element is left. Otherwise it counts the next one as read.
-    fn is_over(&mut self) -> Result<bool, CodecError> {
-        match &mut self.left {
-            Some(0) => return Ok(true),
-            Some(left) => *left -= 1,
-            None if self.reader.bytes.first() == Some(&END) => {
-                self.reader.byte()?;
-                self.left = Some(0);
-                return Ok(true);
-            }
-            None => {}
-        }
-        Ok(false)
-    }
-
-    /// All elements must have been read.
-    fn finish(mut self) -> Result<(), CodecError> {
-        self.reader.depth -= 1;
-        if self.is_over()? { Ok(()) } else { Err(CodecError::new("a list is longer than expected")) }
     }
 }
 
@@ -351,7 +359,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
                 self.depth -= 1;
                 Ok(value)
             }
-            tag if !self.is_json => unexpected(tag),
+            tag if self.source == Source::Compact => unexpected(tag),
             _ => {
                 self.bytes = before;
                 visitor.visit_some(self)
@@ -434,7 +442,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
             VARIANT => (Name::Index(self.length()? as u64), true),
             // A type that writes its variants as texts.
             TEXT => (Name::Text(self.text()?), false),
-            MAP if self.is_json => match self.length()? {
+            MAP if self.source != Source::Compact => match self.length()? {
                 1 => (self.name()?, true),
                 _ => return Err(CodecError::new("a variant is one name, and what it holds")),
             },
@@ -446,117 +454,16 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
         Ok(value)
     }
 
-    serde::forward_to_deserialize_any! { bytes byte_buf ignored_any }
-}
-
-impl<'de> SeqAccess<'de> for &mut Elements<'_, 'de> {
-    type Error = CodecError;
-    fn next_element_seed<T: DeserializeSeed<'de>>(
-        &mut self,
-        seed: T,
-    ) -> Result<Option<T::Value>, CodecError> {
-        if self.is_over()? { Ok(None) } else { seed.deserialize(&mut *self.reader).map(Some) }
-    }
-    fn size_hint(&self) -> Option<usize> {
-        self.left
-    }
-}
-
-impl<'de> MapAccess<'de> for &mut Elements<'_, 'de> {
-    type Error = CodecError;
-    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, CodecError> {
-        if let Some(fields) = &mut self.fields {
-            return match fields.next() {
-                Some(index) if !self.is_over()? => seed.deserialize(Name::Index(index)).map(Some),
-                _ => Ok(None),
-            };
+    fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
+        if self.bytes.first() != Some(&NONE) {
+            self.ignored = self.ignored.or(self.latest);
         }
-        self.reader.is_key = self.reader.is_json;
-        let key = self.next_element_seed(seed);
-        self.reader.is_key = false;
-        key
+        self.deserialize_any(visitor)
     }
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, CodecError> {
-        seed.deserialize(&mut *self.reader)
-    }
-    fn size_hint(&self) -> Option<usize> {
-        self.left
-    }
-}
 
-impl<'de> Deserializer<'de> for Name<'de> {
-    type Error = CodecError;
-    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
-        match self {
-            Name::Index(index) => visitor.visit_u64(index),
-            Name::Text(text) => visitor.visit_borrowed_str(text),
-            Name::Bytes(bytes) => visitor.visit_borrowed_bytes(bytes),
-        }
+    fn is_human_readable(&self) -> bool {
+        self.source != Source::Named { is_human_readable: false }
     }
-    serde::forward_to_deserialize_any! {
-        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char str string bytes byte_buf option unit unit_struct
-        newtype_struct seq tuple tuple_struct map struct enum identifier ignored_any
-    }
-}
 
-/// A variant of an enum, and what it holds, if anything can follow its name.
-struct Choice<'a, 'de> {
-    name: Name<'de>,
-    content: Option<&'a mut Reader<'de>>,
-}
-
-struct Content<'a, 'de>(Option<&'a mut Reader<'de>>);
-
-impl<'a, 'de> EnumAccess<'de> for Choice<'a, 'de> {
-    type Error = CodecError;
-    type Variant = Content<'a, 'de>;
-    fn variant_seed<V: DeserializeSeed<'de>>(self, seed: V) -> Result<(V::Value, Self::Variant), CodecError> {
-        Ok((seed.deserialize(self.name)?, Content(self.content)))
-    }
-}
-
-impl<'a, 'de> Content<'a, 'de> {
-    fn reader(self) -> Result<&'a mut Reader<'de>, CodecError> {
-        self.0.ok_or_else(|| CodecError::new("a variant holds nothing"))
-    }
-}
-
-impl<'de> VariantAccess<'de> for Content<'_, 'de> {
-    type Error = CodecError;
-    fn unit_variant(self) -> Result<(), CodecError> {
-        self.0.map_or(Ok(()), <()>::deserialize)
-    }
-    fn newtype_variant_seed<T: DeserializeSeed<'de>>(self, seed: T) -> Result<T::Value, CodecError> {
-        seed.deserialize(self.reader()?)
-    }
-    fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value, CodecError> {
-        self.reader()?.deserialize_seq(visitor)
-    }
-    fn struct_variant<V: Visitor<'de>>(
-        self,
-        name: &'static [&'static str],
-        visitor: V,
-    ) -> Result<V::Value, CodecError> {
-        self.reader()?.deserialize_struct("", name, visitor)
-    }
-}
-
-/// A variant as a map: its number is the key, and what it holds is the value.
-struct Variant<'a, 'de> {
-    reader: &'a mut Reader<'de>,
-    is_unread: bool,
-}
-
-impl<'de> MapAccess<'de> for Variant<'_, 'de> {
-    type Error = CodecError;
-    fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, seed: K) -> Result<Option<K::Value>, CodecError> {
-        if !std::mem::take(&mut self.is_unread) {
-            return Ok(None);
-        }
-        let index = Name::Index(self.reader.length()? as u64);
-        seed.deserialize(index).map(Some)
-    }
-    fn next_value_seed<V: DeserializeSeed<'de>>(&mut self, seed: V) -> Result<V::Value, CodecError> {
-        seed.deserialize(&mut *self.reader)
-    }
+    serde::forward_to_deserialize_any! { bytes byte_buf }
 }

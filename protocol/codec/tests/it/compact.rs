@@ -1,14 +1,19 @@
-//! Every serde value round-trips, and corrupt bytes cause no panic.
+//! The binary forms: plain values round-trip, and corrupt bytes cause no panic.
 //!
-//! The constants in capitals are tag bytes, and each encoding begins with `RECORD`. A struct is a `LIST` of its fields, or, if it skips
+//! The constants in capitals are tag bytes, and each encoding begins with `COMPACT`. A struct is a `LIST` of its fields, or, if it skips
 //! any, an `OPEN_MAP` of names and values up to `END`. 191 is the largest number that takes one byte.
 use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 use proptest::prelude::*;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use synod_protocol_codec::{from_json, json_length, read, write, write_compact};
 
-use super::*;
+const COMPACT: u8 = 0x00;
+const TEXT: u8 = 0x08;
+const LIST: u8 = 0x0a;
+const OPEN_MAP: u8 = 0x0e;
+const END: u8 = 0x0f;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 struct Everything {
@@ -51,7 +56,7 @@ enum Tagged {
 
 fn assert_round_trip<T: Serialize + DeserializeOwned + PartialEq + Debug>(value: &T) -> Vec<u8> {
     let mut bytes = Vec::new();
-    write(&mut bytes, value);
+    write_compact(&mut bytes, value);
     assert_eq!(read::<T>(&bytes).as_ref(), Ok(value), "{bytes:02x?}");
     bytes
 }
@@ -94,14 +99,17 @@ fn everything() -> impl Strategy<Value = Everything> {
 proptest! {
     #[test]
     fn what_is_written_is_read_back(value in everything()) {
-        prop_assert_eq!(assert_round_trip(&value)[0], RECORD);
+        prop_assert_eq!(assert_round_trip(&value)[0], COMPACT);
+        let mut named = Vec::new();
+        write(&mut named, &value);
+        prop_assert_eq!(read(&named), Ok(value));
     }
 
     /// A flipped bit or a truncation gives an error or another value, but never a panic.
     #[test]
     fn damage_does_no_harm(value in everything(), bit in 0usize..10_000, cut in 0usize..1_000) {
         let mut bytes = Vec::new();
-        write(&mut bytes, &value);
+        if cut % 2 == 0 { write_compact(&mut bytes, &value) } else { write(&mut bytes, &value) }
         let bit = bit % (bytes.len() * 8);
         bytes[bit / 8] ^= 1 << (bit % 8);
         let _ = read::<Everything>(&bytes);
@@ -111,7 +119,7 @@ proptest! {
 
     #[test]
     fn noise_is_refused_or_read(bytes in prop::collection::vec(any::<u8>(), 0..60)) {
-        let compact: Vec<u8> = std::iter::once(RECORD).chain(bytes).collect();
+        let compact: Vec<u8> = std::iter::once(COMPACT).chain(bytes).collect();
         let _ = read::<Everything>(&compact);
         let _ = read::<Vec<Unnamed>>(&compact);
     }
@@ -135,9 +143,9 @@ struct Flat {
 #[test]
 fn a_record_that_leaves_out_fields_is_written_with_names() {
     let bytes = assert_round_trip(&Gaps { a: None, b: 0.5 });
-    assert_eq!(bytes[..5], [RECORD, OPEN_MAP, TEXT, 1, b'b']);
+    assert_eq!(bytes[..5], [COMPACT, OPEN_MAP, TEXT, 1, b'b']);
     assert_eq!(bytes.last(), Some(&END));
-    assert_eq!(assert_round_trip(&Gaps { a: Some(1), b: 0.5 })[..2], [RECORD, LIST]);
+    assert_eq!(assert_round_trip(&Gaps { a: Some(1), b: 0.5 })[..2], [COMPACT, LIST]);
     // The length of a flattened struct is not known beforehand.
     let kinds = vec![Kind::Unit, Kind::Two(true, "two".into()), Kind::Named { from: -1, to: None }];
     assert_round_trip(&Flat { kinds, gaps: Gaps { a: None, b: -1.5 } });
@@ -152,12 +160,14 @@ fn extremes_are_read_back() {
 /// The inputs are a list with a huge declared length, and deeply nested lists.
 #[test]
 fn absurd_lengths_and_depths_are_refused() {
-    let endless = [RECORD, LIST, 0xff, 0xff, 0xff, 0xff, 0x0f];
+    let endless = [COMPACT, LIST, 0xff, 0xff, 0xff, 0xff, 0x0f];
     assert!(read::<Vec<()>>(&endless).is_err());
-    let deep: Vec<u8> = std::iter::once(RECORD).chain([LIST, 1].repeat(100_000)).collect();
     #[derive(Debug, Deserialize)]
     struct Nest(#[expect(dead_code, reason = "only its depth counts")] Vec<Nest>);
-    assert!(read::<Nest>(&deep).is_err());
+    for form in [COMPACT, b'n'] {
+        let deep: Vec<u8> = std::iter::once(form).chain([LIST, 1].repeat(100_000)).collect();
+        assert!(read::<Nest>(&deep).is_err());
+    }
 }
 
 proptest! {

@@ -3,6 +3,8 @@
 //! Each value is a tag byte and its content. Numbers and lengths are LEB128, except that a small number is the single byte `SMALL +
 //! number`. An *open* list or map has no length, and ends with `END`. One serializer does both jobs, because serde compiles each
 //! serializer again for every type.
+use alloc::{format, vec::Vec};
+
 use serde::ser::{self, Serialize};
 
 use super::{
@@ -16,7 +18,9 @@ pub(super) enum Form {
     /// Fields are identified by position, so none may be skipped.
     Compact,
     /// Lists and maps are open, and fields have names.
-    Named,
+    Open,
+    /// Variants have names too. Types such as addresses have a second representation for formats that are not human-readable.
+    Named { is_human_readable: bool },
     /// Writes nothing, and adds up the length of the value as JSON.
     JsonLength,
 }
@@ -45,6 +49,11 @@ impl<'a> Writer<'a> {
         self.json_length as u64
     }
 
+    #[inline]
+    fn is_open(&self) -> bool {
+        matches!(self.form, Form::Open | Form::Named { .. })
+    }
+
     fn tagged(&mut self, tag: u8, number: u64) {
         self.bytes.push(tag);
         self.leb(number);
@@ -69,11 +78,11 @@ impl<'a> Writer<'a> {
     }
 
     /// Writes the beginning of a tuple variant or a struct variant. Most of what a node stores has this form, so it has a fast path.
-    fn write_open_variant(&mut self, index: u32, length: usize, open_tag: u8) {
+    fn write_open_variant(&mut self, index: u32, name: &str, length: usize, open_tag: u8) {
         if self.form == Form::Compact && index < 0x80 && length < 0x80 {
             return self.bytes.extend_from_slice(&[VARIANT, index as u8, LIST, length as u8]);
         }
-        self.write_variant(index);
+        self.write_variant(index, name);
         self.write_open(length, open_tag);
     }
 
@@ -92,7 +101,7 @@ impl<'a> Writer<'a> {
     fn plain(&mut self, json: &str, bytes: &[u8]) -> Written {
         match self.form {
             Form::JsonLength => self.json_length += json.len(),
-            Form::Compact | Form::Named => self.bytes.extend_from_slice(bytes),
+            _ => self.bytes.extend_from_slice(bytes),
         }
         Ok(())
     }
@@ -116,7 +125,7 @@ impl<'a> Writer<'a> {
 
     #[inline]
     fn close(&mut self) {
-        if self.form == Form::Named {
+        if self.is_open() {
             self.bytes.push(END);
         }
     }
@@ -126,7 +135,7 @@ impl<'a> Writer<'a> {
     fn variant(&mut self, index: u32, name: &'static str) {
         self.json_length += name.len() + "{\"\":}".len();
         if self.form != Form::JsonLength {
-            self.write_variant(index);
+            self.write_variant(index, name);
         }
     }
 
@@ -134,12 +143,17 @@ impl<'a> Writer<'a> {
     fn open_variant(&mut self, index: u32, name: &'static str, length: usize, open_tag: u8) {
         self.json_length += name.len() + "{\"\":[]}".len() + length.saturating_sub(1);
         if self.form != Form::JsonLength {
-            self.write_open_variant(index, length, open_tag);
+            self.write_open_variant(index, name, length, open_tag);
         }
     }
 
-    fn write_variant(&mut self, index: u32) {
-        self.tagged(VARIANT, index.into());
+    fn write_variant(&mut self, index: u32, name: &str) {
+        if let Form::Named { .. } = self.form {
+            self.tagged(MAP, 1);
+            self.text(name);
+        } else {
+            self.tagged(VARIANT, index.into());
+        }
     }
 
     fn text(&mut self, text: &str) {
@@ -203,8 +217,8 @@ impl<'w, 'a> Elements<'w, 'a> {
         match (writer.form, length) {
             (Form::Compact, Some(length)) => writer.tagged(tag, length as u64),
             (Form::Compact, None) => return Err(CodecError::new("its length is not known beforehand")),
-            (Form::Named, _) => writer.bytes.push(open_tag),
             (Form::JsonLength, _) => {}
+            _ => writer.bytes.push(open_tag),
         }
         Ok(Elements { writer, count: 0 })
     }
@@ -227,6 +241,10 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
     type SerializeStruct = Self;
     type SerializeStructVariant = Self;
 
+    fn is_human_readable(&self) -> bool {
+        self.form != Form::Named { is_human_readable: false }
+    }
+
     fn serialize_bool(self, value: bool) -> Written {
         if value { self.plain("true", &[TRUE]) } else { self.plain("false", &[FALSE]) }
     }
@@ -243,7 +261,7 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
         match self.form {
             _ if value >= 0 => return self.serialize_u64(value as u64),
             Form::JsonLength => self.json_length += "-".len() + digits(value.unsigned_abs()),
-            Form::Compact | Form::Named => self.tagged(NEGATIVE, !value as u64),
+            _ => self.tagged(NEGATIVE, !value as u64),
         }
         Ok(())
     }
@@ -251,7 +269,7 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
         match self.form {
             _ if value >= 0 => return self.serialize_u128(value as u128),
             Form::JsonLength => self.json_length += "-".len() + digits_of_wide(value.unsigned_abs()),
-            Form::Compact | Form::Named => self.tagged_wide(NEGATIVE, !value as u128),
+            _ => self.tagged_wide(NEGATIVE, !value as u128),
         }
         Ok(())
     }
@@ -277,7 +295,7 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
     fn serialize_u128(self, value: u128) -> Written {
         match self.form {
             Form::JsonLength => self.json_length += digits_of_wide(value),
-            Form::Compact | Form::Named => self.tagged_wide(NUMBER, value),
+            _ => self.tagged_wide(NUMBER, value),
         }
         Ok(())
     }
@@ -285,7 +303,7 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
         match self.form {
             // Its shortest form has fewer digits than that of the same number in 64 bits.
             Form::JsonLength => self.plain(&serde_json::to_string(&value).unwrap_or_default(), &[]),
-            Form::Compact | Form::Named => self.serialize_f64(value.into()),
+            _ => self.serialize_f64(value.into()),
         }
     }
     fn serialize_f64(self, value: f64) -> Written {
@@ -302,7 +320,7 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
     fn serialize_str(self, value: &str) -> Written {
         match self.form {
             Form::JsonLength => self.json_text(value),
-            Form::Compact | Form::Named => self.text(value),
+            _ => self.text(value),
         }
         Ok(())
     }
@@ -334,6 +352,9 @@ impl<'w, 'a> ser::Serializer for &'w mut Writer<'a> {
             self.json_length += name.len() + "\"\"".len();
             self.is_text = true;
             return Ok(());
+        }
+        if let Form::Named { .. } = self.form {
+            return self.serialize_str(name);
         }
         self.variant(index, name);
         self.serialize_unit()
@@ -428,7 +449,7 @@ macro_rules! structs {
             #[inline]
             fn serialize_field<T: Serialize + ?Sized>(&mut self, name: &'static str, value: &T) -> Written {
                 self.json_length += name.len() + "\"\":".len();
-                if self.form == Form::Named {
+                if self.is_open() {
                     self.text(name);
                 }
                 value.serialize(&mut **self)
@@ -436,7 +457,7 @@ macro_rules! structs {
             fn skip_field(&mut self, name: &'static str) -> Written {
                 match self.form {
                     Form::Compact => Err(CodecError::new(format!("the field {name} is left out"))),
-                    Form::Named | Form::JsonLength => Ok(()),
+                    _ => Ok(()),
                 }
             }
             #[inline]

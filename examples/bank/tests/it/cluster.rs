@@ -1,0 +1,83 @@
+//! A folder with a `cluster.toml`, and the bank's program.
+use std::{
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use synod::machine::{Client, Replication};
+use synod_tests_child::{Child, Program};
+
+pub(crate) struct Folder {
+    pub(crate) path: PathBuf,
+    /// The port of n1. Those of the other nodes follow it, and one more is free.
+    pub(crate) port: u16,
+}
+
+impl Folder {
+    /// Makes an empty folder for a cluster of this name.
+    pub(crate) fn new(test: &str, name: &str, nodes: u16) -> Folder {
+        let path = Path::new(env!("CARGO_TARGET_TMPDIR")).join("bank").join(test).join(name);
+        let _ = fs::remove_dir_all(&path);
+        fs::create_dir_all(&path).expect("it is made");
+        let port = synod_runtime::free_ports(nodes + 1).expect("there are ports");
+        let folder = Folder { path, port };
+        fs::write(folder.config(), format!("name = '{name}'\n")).expect("it is written");
+        (1..=nodes).for_each(|id| folder.add_node(id));
+        folder
+    }
+
+    pub(crate) fn config(&self) -> PathBuf {
+        self.path.join("cluster.toml")
+    }
+
+    pub(crate) fn append(&self, lines: &str) {
+        let text = fs::read_to_string(self.config()).expect("it is there");
+        fs::write(self.config(), text + lines).expect("it is written");
+    }
+
+    pub(crate) fn add_node(&self, id: u16) {
+        self.append(&format!(
+            "[[node]]\nid = {id}\naddress = '127.0.0.1:{}'\ndata = 'n{id}'\n",
+            self.port + id - 1
+        ));
+    }
+
+    /// The timeout is long, so that a busy machine leaves no outcome open.
+    pub(crate) async fn client<A: Replication>(&self) -> Client<A> {
+        Client::<A>::connect(self.config()).await.expect("it is valid").with_timeout(Duration::from_secs(60))
+    }
+
+    fn bank(&self, line: &str) -> Program {
+        let mut program = Program::new(env!("CARGO_BIN_EXE_bank"));
+        program.args(line.split(' ')).current_dir(&self.path);
+        program
+    }
+
+    /// Starts a process, which is killed by SIGKILL when the result is dropped.
+    pub(crate) fn start(&self, algorithm: &str, options: &str) -> Child {
+        let mut node = self.bank(&format!("node {algorithm} --id {options}")).start();
+        assert!(node.says("listens on"), "{}", node.log());
+        node
+    }
+
+    /// Runs a subcommand that must succeed, and returns what it prints.
+    pub(crate) fn prints(&self, line: &str) -> String {
+        let output = self.bank(line).output();
+        assert!(output.status.success(), "{line}: {output:?}");
+        String::from_utf8_lossy(&output.stdout).into_owned()
+    }
+
+    /// Repeats a subcommand until it succeeds, as an operator does while a cluster starts.
+    pub(crate) fn eventually_prints(&self, line: &str) -> String {
+        let output = (0..3_000).map(|_| self.bank(line).output()).find(|output| output.status.success());
+        output.map_or_else(|| self.prints(line), |it| String::from_utf8_lossy(&it.stdout).into_owned())
+    }
+
+    /// Returns the content of each file in a node's data folder.
+    pub(crate) fn files(&self, id: u32) -> BTreeMap<PathBuf, Vec<u8>> {
+        let entries = fs::read_dir(self.path.join(format!("n{id}"))).expect("it is there").flatten();
+        entries.filter_map(|entry| Some((entry.path(), fs::read(entry.path()).ok()?))).collect()
+    }
+}

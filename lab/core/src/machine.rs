@@ -1,0 +1,130 @@
+//! Connects a user's state machine to the harnesses, whichever algorithm replicates it.
+//!
+//! The lab crates of Raft, Multi-Paxos and chain replication each have a type that implements [`Replication`] with the functions here.
+//! Users find all of it in `synod::machine`.
+use synod_model_check::{Budget, Opening, Scope};
+use synod_protocol::{
+    Algorithm, ClientId, StateMachine,
+    replica::{CommandOf, Replica},
+};
+use synod_protocol_codec as codec;
+use synod_simulator::{Draws, Site};
+
+use crate::{Entry, Listing, ModelCheck, explore::Explored, readable};
+
+mod checks;
+#[doc(hidden)]
+pub use checks::{MachineChecks, check_snapshot, check_state, with_machine_properties};
+mod linearizable;
+#[doc(hidden)]
+pub use linearizable::linearizable;
+mod name;
+#[doc(hidden)]
+pub use name::Name;
+#[cfg(feature = "nodes")]
+#[doc(hidden)]
+pub mod restore;
+
+/// Names a state machine, and draws commands for it. That is all that tests and real nodes need besides the [`StateMachine`].
+pub trait Workload: StateMachine {
+    /// The name of the application, such as `bank`. On Raft, it is `bank-raft` in command lines, traces and data folders.
+    const NAME: &'static str;
+
+    /// Replaces the whole name. Set it to keep the data folders of a cluster that had an [`Algorithm::NAME`] of its own.
+    const FULL_NAME: Option<&'static str> = None;
+
+    /// Draws a command. Equal draws must give equal commands.
+    ///
+    /// Use few keys, so that commands conflict. Draw reads too: they show lost writes, and a backup begins with one.
+    fn draw(draws: &mut Draws) -> Self::Command;
+}
+
+/// An algorithm that replicates a user's state machine, such as `Raft<Bank>`.
+pub trait Replication: Explored<Node: Replica<Machine: Workload>> {
+    /// A one-line description.
+    #[doc(hidden)]
+    const ABOUT: &'static str;
+
+    /// The functions for backups.
+    #[cfg(feature = "nodes")]
+    #[doc(hidden)]
+    const RESTORABLE: Option<crate::restore::Restorable> = None;
+
+    /// Returns the steps after which a cluster of three nodes takes calls.
+    #[doc(hidden)]
+    fn opening() -> Vec<Opening<Self::Node>>;
+}
+
+/// The commands of the state machine that an algorithm replicates.
+pub type Command<A> = CommandOf<<A as Algorithm>::Node>;
+
+/// Prepares a model check of three nodes that are ready for calls. Each client sends its commands in order, and one node may crash.
+///
+/// The number of states grows quickly, so two or three commands are enough. [`ModelCheck::of_scope`] takes other bounds.
+pub fn model_check<A: Replication>(
+    clients: impl IntoIterator<Item: IntoIterator<Item = Command<A>>>,
+) -> ModelCheck<A> {
+    ModelCheck::of_scope(scope::<A>(clients))
+}
+
+fn scope<A: Replication>(
+    clients: impl IntoIterator<Item: IntoIterator<Item = Command<A>>>,
+) -> Scope<A::Node> {
+    let scripts =
+        clients.into_iter().map(|commands| Vec::from_iter(commands.into_iter().map(A::Node::request_for)));
+    let scripts = Vec::from_iter(scripts);
+    let requests = scripts.iter().map(Vec::len).sum::<usize>().try_into().unwrap_or(u8::MAX);
+    let budget = Budget { crashes: 1, requests, ..Budget::default() };
+    let about = "concurrent commands, while a node crashes";
+    Scope { opening: A::opening(), scripts, ..Scope::new("small", about, 3, A::config(3), budget) }
+}
+
+/// Returns the scopes of `synod check`: one client writes, and another reads if the workload has reads.
+#[doc(hidden)]
+pub fn scopes<A: Replication>() -> Vec<Scope<A::Node>> {
+    let example = example::<<A::Node as Replica>::Machine>;
+    vec![scope::<A>([false, true].map(|is_read| example(is_read).or_else(|| example(!is_read))))]
+}
+
+/// Finds a read or a write among the first commands of the workload.
+fn example<M: Workload>(is_read: bool) -> Option<M::Command> {
+    let draw = |nth| M::draw(&mut Draws::new(0, Site::Workload, 0, nth));
+    (1..=10_000).map(draw).find(|command| M::is_read_only(command) == is_read)
+}
+
+/// Lists an algorithm for a program that has several: see `synod::machine::main_of`.
+pub const fn listing<A: Replication>() -> Listing {
+    Listing {
+        #[cfg(feature = "nodes")]
+        restorable: A::RESTORABLE,
+        ..Listing::of(Entry::of::<A>(A::ABOUT).explored::<A>())
+    }
+}
+
+/// Implements [`Simulated::request`](crate::Simulated::request).
+#[doc(hidden)]
+pub fn request<N: Replica<Machine: Workload>>(_: ClientId, _: u64, draws: &mut Draws) -> N::Request {
+    N::request_for(N::Machine::draw(draws))
+}
+
+/// Implements [`Simulated::typed`](crate::Simulated::typed): it reads a command as JSON. A variant without fields needs no quotation marks.
+#[doc(hidden)]
+pub fn typed<N: Replica<Machine: Workload>>(text: &str) -> Result<N::Request, String> {
+    let quoted = || codec::from_text_strictly(&format!("\"{text}\"")).ok().filter(|_| !text.is_empty());
+    codec::from_text_strictly(text).ok().or_else(quoted).map(N::request_for).ok_or_else(|| {
+        let examples = [false, true].into_iter().filter_map(example::<N::Machine>);
+        Vec::from_iter(examples.filter_map(|it| serde_json::to_string(&it).ok())).join(" or ")
+    })
+}
+
+/// Formats a request as its command alone.
+#[doc(hidden)]
+pub fn format_request<N: Replica>(request: &N::Request) -> String {
+    N::command_in(request).map_or_else(|| readable(request), |command| readable(command))
+}
+
+/// Formats a response as its output alone.
+#[doc(hidden)]
+pub fn format_response<N: Replica>(response: &N::Response) -> String {
+    N::output_in(response).map_or_else(|| readable(response), |output| readable(output))
+}

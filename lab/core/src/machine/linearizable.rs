@@ -1,0 +1,71 @@
+//! Checks the clients' history against the state machine itself, which is its own sequential specification.
+use std::marker::PhantomData;
+
+use synod_linearizability::{Call, Model, Options, Verdict, check_model};
+use synod_protocol::{ClientCall, StateMachine, compat, replica::Replica, weight};
+
+use crate::{Promise, promise::Judged, readable};
+
+/// Each step copies the state, so the search gives up sooner than one over a register.
+const MAX_STEPS: u64 = 1_000_000;
+
+/// Promises that one copy of the machine, given the commands in an order that agrees with real time, would return the same outputs.
+pub fn linearizable<N: Replica>() -> Promise<N> {
+    Promise::own("linearizability", "Linearizability", judge::<N>, |call| {
+        let returned = call.returned.as_ref();
+        serde_json::json!({
+            "client": call.client,
+            "call": call.called,
+            "command": serde_json::to_value(N::command_in(&call.request)).ok(),
+            "return": returned.map(|(at, _)| at),
+            "output": returned.and_then(|(_, response)| serde_json::to_value(N::output_in(response)).ok()),
+        })
+    })
+}
+
+fn judge<N: Replica>(calls: &[&ClientCall<N>]) -> Judged {
+    // A call without an output stays open while its client goes on, so each call counts as a client of its own.
+    let convert = |(client, call): (u64, &&ClientCall<N>)| {
+        let returned = call.returned.as_ref().and_then(|(at, it)| Some((at.0, N::output_in(it)?.clone())));
+        Some(Call { client, call: call.called.0, op: N::command_in(&call.request)?.clone(), returned })
+    };
+    let calls = Vec::from_iter((0..).zip(calls).filter_map(convert));
+    match check_model(&Sequential::<N::Machine>(PhantomData), &calls, &Options::default().steps(MAX_STEPS)) {
+        Ok(Verdict::Linearizable { .. }) => {
+            Judged::Kept(format!("an order of all {} commands explains every output", calls.len()))
+        }
+        Ok(Verdict::NotLinearizable(violation)) => Judged::Broken(violation.to_string()),
+        Ok(Verdict::Unknown { why, .. }) => Judged::Undecided(compat::undecided_text(&why.to_string())),
+        other => Judged::Undecided(format!("{other:?}")),
+    }
+}
+
+struct Sequential<M>(PhantomData<M>);
+
+impl<M: StateMachine> Model for Sequential<M> {
+    type Op = M::Command;
+    type Output = M::Output;
+    type State = M;
+
+    fn initial(&self) -> M {
+        M::default()
+    }
+
+    fn step(&self, state: &M, command: &M::Command, seen: Option<&M::Output>, next: &mut Vec<M>) {
+        let mut after = state.clone();
+        let output = after.apply(command);
+        next.extend(seen.is_none_or(|seen| *seen == output).then_some(after));
+    }
+
+    fn is_read_only(&self, command: &M::Command, _: Option<&M::Output>) -> bool {
+        M::is_read_only(command)
+    }
+
+    fn heap_bytes(&self, state: &M) -> usize {
+        weight(state)
+    }
+
+    fn describe(&self, state: &M) -> String {
+        readable(state)
+    }
+}

@@ -1,0 +1,111 @@
+//! Multi-Paxos, replicating a user's state machine. The settings and faults are those of the built-in store, and the acceptors do not
+//! change in a sweep.
+use std::marker::PhantomData;
+
+use synod_model_check::{Opening, Scope};
+use synod_paxos::multi::{
+    self, Config, MultiPaxosEvent, Request, Response, Timer, Watch, invariants::PROPERTIES,
+};
+use synod_protocol::{Algorithm, Node, NodeId, deployment::Deployment};
+use synod_simulator::Draws;
+
+use crate::{
+    Simulated,
+    explore::Explored,
+    machine::{self, MachineChecks, Name, Replication, Workload},
+    multi_paxos::{MultiPaxos as BuiltIn, state_view},
+    readable,
+};
+
+/// Replicates the state machine `M` by Multi-Paxos. A majority of the nodes must be up, and a node cannot rejoin with a new disk.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct MultiPaxos<M>(PhantomData<M>);
+
+const ALL_PROPERTIES: [&str; PROPERTIES.len() + 3] = machine::with_machine_properties(PROPERTIES);
+
+impl<M: Workload> Algorithm for MultiPaxos<M> {
+    type Node = multi::MultiPaxos<M>;
+
+    const NAME: &'static str = const { &Name::of::<M>("-paxos") }.as_str();
+
+    /// A short run takes several snapshots.
+    fn config(nodes: u32) -> Config {
+        Config { snapshot_every: 16, kept_behind_snapshot: 4, ..BuiltIn::config(nodes) }
+    }
+
+    fn resized(config: &Config, nodes: u32) -> Config {
+        BuiltIn::resized(config, nodes)
+    }
+
+    fn validate(config: &Config, nodes: u32) -> Result<(), String> {
+        BuiltIn::validate(config, nodes)
+    }
+}
+
+impl<M: Workload> Simulated for MultiPaxos<M> {
+    crate::forward! {
+        request: machine::request::<Self::Node>,
+        typed: machine::typed::<Self::Node>,
+        promise: machine::linearizable(),
+        invariants: (MachineChecks::<M>::new(machine::check_snapshot), Watch::<M>::default()),
+        properties: &ALL_PROPERTIES,
+        describe: MultiPaxosEvent::describe,
+        label: ToString::to_string,
+        holds: |node: &Self::Node| state_view::votes(node, |command| readable(command)),
+    }
+
+    fn format_request(request: &Request<M::Command>) -> String {
+        machine::format_request::<Self::Node>(request)
+    }
+
+    fn format_response(response: &Response<M::Output>) -> String {
+        machine::format_response::<Self::Node>(response)
+    }
+
+    const HAS_LEADER: bool = true;
+    const LECTURE: &'static str = BuiltIn::LECTURE;
+
+    fn needed(config: &Config) -> Option<u32> {
+        BuiltIn::needed(config)
+    }
+
+    fn is_favourite(node: &Self::Node) -> bool {
+        node.is_leader()
+    }
+
+    fn real_config(nodes: u32) -> Config {
+        BuiltIn::real_config(nodes)
+    }
+
+    fn drawn_config(nodes: u32, draws: &mut Draws) -> Config {
+        BuiltIn::drawn_config(nodes, draws)
+    }
+
+    fn on_clocks(config: Config, off_by_ppm: Option<u32>) -> Config {
+        BuiltIn::on_clocks(config, off_by_ppm)
+    }
+
+    fn deployment() -> Deployment<Self::Node> {
+        Self::Node::default_deployment()
+    }
+}
+
+impl<M: Workload> Explored for MultiPaxos<M> {
+    type Memory = ();
+
+    fn scopes() -> Vec<Scope<Self::Node>> {
+        machine::scopes::<Self>()
+    }
+}
+
+impl<M: Workload> Replication for MultiPaxos<M> {
+    const ABOUT: &'static str = "the state machine, replicated by Multi-Paxos";
+
+    #[cfg(feature = "nodes")]
+    const RESTORABLE: Option<synod_lab_core::restore::Restorable> = Some(crate::restore::of_machine::<M>());
+
+    fn opening() -> Vec<Opening<Self::Node>> {
+        vec![Opening::Fire(NodeId(1), Timer::Election), Opening::Settle]
+    }
+}

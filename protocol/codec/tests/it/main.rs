@@ -1,0 +1,4 @@
+//! The tests of the encoding.
+mod compact;
+mod representations;
+mod upgrades;

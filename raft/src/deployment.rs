@@ -1,0 +1,84 @@
+//! Describes a server to real nodes, and to tests and clients that know only its state machine.
+use alloc::{format, string::String};
+
+use synod_protocol::{
+    Node, StateMachine,
+    deployment::{Deployment, Need, Report},
+    replica::Replica,
+};
+
+use crate::{Persistent, Request, Response, Server, pieces};
+
+impl<S: StateMachine> Replica for Server<S> {
+    type Machine = S;
+
+    fn machine(&self) -> &S {
+        self.state_machine()
+    }
+
+    fn request_for(command: S::Command) -> Request<S::Command> {
+        Request::Command(command)
+    }
+
+    fn command_in(request: &Request<S::Command>) -> Option<&S::Command> {
+        if let Request::Command(command) = request { Some(command) } else { None }
+    }
+
+    fn output_in(response: &Response<S::Output>) -> Option<&S::Output> {
+        if let Response::Output(output) = response { Some(output) } else { None }
+    }
+}
+
+pub(crate) fn deployment<S: StateMachine>() -> Deployment<Server<S>> {
+    let free = "spares election_timeout heartbeat_interval catch_up_timeout send_early follower_reads lease_drift_ppm \
+                session_timeout snapshot_after_bytes snapshot_piece_bytes max_appends_in_flight max_backoffs \
+                max_bytes_in_flight max_bytes_per_message max_entries_per_append max_entries_per_apply max_uncommitted_bytes \
+                max_uncommitted_entries";
+    let mut deployment = Deployment::new().fixed("members cluster").free(free).replicates_members();
+    deployment.report = Some(|server: &Server<S>, _| server.status_report());
+    deployment.leads = Some(Server::is_leader);
+    deployment.check_durable = Some(check_snapshots::<S>);
+    // The log holds the command without its request, whose JSON is ambiguous for some commands.
+    deployment.check_request =
+        Some(|request| Server::<S>::command_in(request).map_or(Ok(()), synod_protocol_codec::check_json));
+    deployment
+}
+
+/// Records hold a snapshot's state and sessions as text, so reading the log does not show whether those fit the program's types.
+pub(crate) fn check_snapshots<S: StateMachine>(durable: &Persistent<S::Command>) -> Result<(), String> {
+    let log = &durable.log;
+    let whole = log.snapshot().filter(|snapshot| !snapshot.is_in_pieces());
+    let mut all_pieces = log.pieces().into_iter().flat_map(|pieces| pieces.iter()).chain(log.arriving());
+    whole
+        .map_or(Ok(()), |snapshot| snapshot.decode::<S>().map(drop))
+        .and_then(|()| all_pieces.try_for_each(pieces::check_sessions::<S>))
+        .map_err(|why| format!("Raft's snapshot: {why}"))
+}
+
+impl<S: StateMachine> Server<S> {
+    /// Describes the server's term and log, also for one inside another algorithm.
+    #[doc(hidden)]
+    pub fn log_report(&self) -> Report {
+        let view = self.view();
+        let mut report = Report::new().term(view.current_term.0);
+        report.snapshot_index = view.snapshot_index.map(|index| index.0);
+        report.follows(view.leader, view.commit_index.0, view.last_log_index.0)
+    }
+
+    /// Describes the server's log and its cluster.
+    #[doc(hidden)]
+    pub fn status_report(&self) -> Report {
+        let mut report = self.log_report().voters(self.members().voters());
+        report.learners = self.members().learners().into();
+        let pending = self.pending_members();
+        report.pending = pending.map(|it| (it.voters().into(), it.learners().into()));
+        report.addresses =
+            pending.into_iter().chain([self.members()]).flat_map(|it| it.addresses()).cloned().collect();
+        if let Some(length) = self.longer_promise().filter(|_| report.leader.is_none()) {
+            let why = "it knows no leader, and does not vote until a lease of its earlier settings has ended";
+            report.needs.insert(0, Need::Unmet(why));
+            report.details.push(("earlier_lease", format!("{length:?} from its start")));
+        }
+        report
+    }
+}

@@ -1,0 +1,100 @@
+//! The two ways in which a real node encodes its values. It is a type, so that each algorithm compiles only the one that it uses.
+use synod_protocol::Data;
+use synod_runtime_log::codec;
+
+use crate::fragments::LONG;
+
+pub(crate) trait Encoding: Send + 'static {
+    const HAS_NAMES: bool;
+
+    /// Appends a record or a message to `bytes`.
+    fn write<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String>;
+    /// Works like `write`, for a reader that knows only positions.
+    fn write_compact<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String>;
+    /// Works like `write`, and always checks that the bytes decode to the same value.
+    fn write_checked<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String>;
+    fn read<T: Data>(bytes: &[u8]) -> Result<T, String>;
+    /// Says whether a message must be sent in fragments.
+    fn is_long<T: Data>(message: &T) -> bool;
+
+    /// Writes an answer as text that gives the very same value back.
+    fn to_text<T: Data>(value: &T) -> Option<String>;
+    fn from_text<T: Data>(text: &str) -> Result<T, String>;
+}
+
+/// Identifies fields and variants by position. Only Synod's own algorithms keep those from release to release.
+pub(crate) struct Compact;
+
+impl Encoding for Compact {
+    const HAS_NAMES: bool = false;
+
+    fn write<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
+        codec::write_compact(bytes, value);
+        Ok(())
+    }
+
+    fn write_compact<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
+        Compact::write(bytes, value)
+    }
+
+    fn write_checked<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
+        let start = bytes.len();
+        codec::write_compact(bytes, value);
+        match codec::read_compact::<T>(&bytes[start..])? == *value {
+            true => Ok(()),
+            false => Err("it decodes to a different value".to_owned()),
+        }
+    }
+
+    fn read<T: Data>(bytes: &[u8]) -> Result<T, String> {
+        codec::read_compact(bytes)
+    }
+
+    fn is_long<T: Data>(message: &T) -> bool {
+        codec::rough_length(message, LONG) > LONG
+    }
+
+    fn to_text<T: Data>(value: &T) -> Option<String> {
+        serde_json::to_string(value).ok()
+    }
+
+    fn from_text<T: Data>(text: &str) -> Result<T, String> {
+        serde_json::from_slice(text.as_bytes()).map_err(|error| error.to_string())
+    }
+}
+
+/// Identifies fields and variants by name, checks each value that it writes, and refuses a field that it does not know.
+pub(crate) struct Named;
+
+impl Encoding for Named {
+    const HAS_NAMES: bool = true;
+
+    fn write<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
+        codec::write_exactly(bytes, value)
+    }
+
+    fn write_compact<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
+        Compact::write_checked(bytes, value)
+    }
+
+    fn write_checked<T: Data>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
+        Named::write(bytes, value)
+    }
+
+    fn read<T: Data>(bytes: &[u8]) -> Result<T, String> {
+        codec::read_strictly(bytes)
+    }
+
+    /// A binary form with names may be some times longer than the JSON.
+    fn is_long<T: Data>(message: &T) -> bool {
+        codec::json_length(message) > LONG / 4
+    }
+
+    fn to_text<T: Data>(value: &T) -> Option<String> {
+        codec::to_text(value).ok()
+    }
+
+    fn from_text<T: Data>(text: &str) -> Result<T, String> {
+        codec::from_text_strictly(text)
+    }
+}

@@ -1,0 +1,31 @@
+//! A tokio runtime for blocking functions, which also works if its caller is itself a task of tokio.
+use std::{panic, thread};
+
+use tokio::runtime::{Handle, Runtime};
+
+use crate::Error;
+
+/// The runtime is `None` only during the drop.
+pub(crate) struct Blocking(Option<Runtime>);
+
+impl Blocking {
+    pub(crate) fn new() -> Result<Blocking, Error> {
+        crate::runtime().map(|runtime| Blocking(Some(runtime)))
+    }
+
+    /// tokio panics if a task blocks on a future, so a task waits for another thread that does.
+    pub(crate) fn block_on<F: Future<Output: Send> + Send>(&self, future: F) -> F::Output {
+        let run = || self.0.as_ref().expect("it is not dropped yet").block_on(future);
+        if Handle::try_current().is_err() {
+            return run();
+        }
+        thread::scope(|scope| scope.spawn(run).join()).unwrap_or_else(|payload| panic::resume_unwind(payload))
+    }
+}
+
+impl Drop for Blocking {
+    /// A plain drop waits for the runtime's threads, which a task must not do.
+    fn drop(&mut self) {
+        self.0.take().into_iter().for_each(Runtime::shutdown_background);
+    }
+}

@@ -1,0 +1,151 @@
+//! The client of a replicated state machine, for async programs.
+use std::{
+    fmt,
+    marker::PhantomData,
+    path::Path,
+    sync::{Arc, Mutex, MutexGuard},
+    time::Duration,
+};
+
+use synod_protocol::{
+    StateMachine,
+    replica::{CommandOf, OutputOf, Replica},
+};
+use synod_runtime_log::codec;
+use thiserror::Error;
+use tokio::{
+    sync::Semaphore,
+    time::{Instant, timeout_at},
+};
+
+use super::{ATTEMPT_TIMEOUT, CallError, Connections, Operation, Outcome, once};
+use crate::{Config, Error};
+
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
+/// A longer timeout could overflow the clock.
+const MAX_TIMEOUT: Duration = Duration::from_secs(365 * 24 * 3600);
+/// Further calls wait in the client. A node has only 1,024 sessions to give out, and refuses more open calls than that.
+const MAX_OPEN_CALLS: usize = 256;
+
+/// Why a call has no output.
+#[derive(Clone, Debug, Error, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum CommandError {
+    /// The command has not taken effect, and never will. It is safe to call again.
+    #[error("the command was not executed: {0}")]
+    NotExecuted(String),
+    /// The command may have taken effect, or may still do so. Calling again could execute it twice.
+    #[error("the command may or may not take effect: {0}")]
+    OutcomeUnknown(String),
+    /// The command has taken effect, and its output does not fit this program's type.
+    #[error("the command was executed, but its output cannot be read: {0}")]
+    UnreadableOutput(String),
+}
+
+/// Calls a cluster of nodes of the type `N`. Clones share their connections, and any number of tasks may call at once.
+#[non_exhaustive]
+pub struct TypedClient<N> {
+    shared: Arc<Shared>,
+    timeout: Duration,
+    node: PhantomData<fn() -> N>,
+}
+
+struct Shared {
+    /// Each call works on a copy, and leaves it here, so that the next one begins at the leader.
+    connections: Mutex<Connections>,
+    open_calls: Semaphore,
+}
+
+impl<N: Replica> TypedClient<N> {
+    /// Makes a client of the cluster in this config file. No node needs to be up yet.
+    ///
+    /// # Errors
+    /// The file is invalid, or the client's certificate cannot be used.
+    pub async fn connect(config: impl AsRef<Path>) -> Result<Self, Error> {
+        Self::with_config(&Config::read(config.as_ref())?).await
+    }
+
+    /// Works like [`connect`](Self::connect), with a config that was read already.
+    ///
+    /// # Errors
+    /// The cluster has certificates, and the client's cannot be used.
+    pub async fn with_config(config: &Config) -> Result<Self, Error> {
+        let mut connections = Connections::to(config, None)?;
+        connections.named.is_typed = true;
+        let shared = Shared { connections: connections.into(), open_calls: Semaphore::new(MAX_OPEN_CALLS) };
+        Ok(TypedClient { shared: Arc::new(shared), timeout: DEFAULT_TIMEOUT, node: PhantomData })
+    }
+
+    /// Sets how long a call is retried. The default is ten seconds.
+    #[must_use]
+    pub fn with_timeout(self, timeout: Duration) -> Self {
+        TypedClient { timeout: timeout.min(MAX_TIMEOUT), ..self }
+    }
+
+    /// Executes the command at most once, and returns its output. The client finds the leader, and retries under the same call number
+    /// until its timeout. If the future is dropped, the outcome is unknown.
+    ///
+    /// # Errors
+    /// The variant says whether the command has taken effect.
+    pub async fn call(&self, command: CommandOf<N>) -> Result<OutputOf<N>, CommandError> {
+        let may_write = !N::Machine::is_read_only(&command);
+        let request = codec::check_json(&command).and_then(|()| codec::to_text(&N::request_for(command)));
+        let request = request.map_err(CommandError::NotExecuted)?;
+        let response = self.shared.call(request, may_write, Instant::now() + self.timeout).await?;
+        if response.is_empty() {
+            return Err(CommandError::UnreadableOutput("no encoding gives the same value back".into()));
+        }
+        let response: N::Response = codec::from_text(&response).map_err(CommandError::UnreadableOutput)?;
+        N::output_in(&response).cloned().ok_or_else(|| CommandError::OutcomeUnknown(format!("{response:?}")))
+    }
+}
+
+impl Shared {
+    fn connections(&self) -> MutexGuard<'_, Connections> {
+        self.connections.lock().expect("no thread panics with the lock")
+    }
+
+    async fn call(
+        &self,
+        request: String,
+        may_write: bool,
+        deadline: Instant,
+    ) -> Result<String, CommandError> {
+        let busy = |_| {
+            CommandError::NotExecuted(format!(
+                "{MAX_OPEN_CALLS} earlier calls of this client were open until its timeout"
+            ))
+        };
+        let _permit = timeout_at(deadline, self.open_calls.acquire()).await.map_err(busy)?;
+        let mut connections = self.connections().clone();
+        let attempt = |channel, session| once(channel, Some(session), Operation::Call(request.clone()));
+        let outcome = connections.call_in_new_session(deadline, ATTEMPT_TIMEOUT, may_write, attempt).await;
+        *self.connections() = connections;
+        match outcome {
+            Ok(Outcome::Json(response)) => Ok(response),
+            Ok(other) => Err(CommandError::OutcomeUnknown(format!("{other:?}"))),
+            Err(CallError::Unknown(failures)) => {
+                let why = format!("the cluster has not answered{failures}");
+                Err(if may_write {
+                    CommandError::OutcomeUnknown(why)
+                } else {
+                    CommandError::NotExecuted(why)
+                })
+            }
+            Err(error) => Err(CommandError::NotExecuted(error.to_string())),
+        }
+    }
+}
+
+/// A derive would require `N: Clone`.
+impl<N> Clone for TypedClient<N> {
+    fn clone(&self) -> Self {
+        TypedClient { shared: self.shared.clone(), ..*self }
+    }
+}
+
+impl<N> fmt::Debug for TypedClient<N> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("TypedClient").field("timeout", &self.timeout).finish_non_exhaustive()
+    }
+}

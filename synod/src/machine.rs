@@ -1,0 +1,37 @@
+//! Replicates your own state machine by Raft, Multi-Paxos or a chain.
+//!
+//! Implement [`StateMachine`](crate::node::StateMachine) and [`Workload`], and choose the algorithm by one type. The page "Replicate your
+//! state machine" of the manual has a whole program.
+//!
+//! | feature | adds |
+//! |---|---|
+//! | `raft`, `paxos`, `chain` | `Raft<M>`, `MultiPaxos<M>` and `Chain<M>`, for [`Sweep`](crate::Sweep) and [`model_check`] |
+//! | `program` | `main`, with the subcommands of `synod`, such as the debugger |
+//! | `nodes` | the subcommands of real nodes, `Client` and `EmbeddedNode` |
+pub use synod_lab::machine::{Command, Replication, Workload, listing, model_check};
+pub use synod_lab::protocol::replica::Replica;
+
+#[cfg(feature = "chain")]
+pub use synod_chain_replication_lab::own_machine::Chain;
+#[cfg(feature = "paxos")]
+pub use synod_paxos_lab::own_machine::MultiPaxos;
+#[cfg(feature = "raft")]
+pub use synod_raft_lab::own_machine::Raft;
+
+#[cfg(feature = "program")]
+pub use synod_cli::main_of;
+
+/// Runs the subcommands of `synod` for this algorithm. Call it from your `main`, outside any async runtime.
+#[cfg(feature = "program")]
+pub fn main<A: Replication>() -> std::process::ExitCode {
+    main_of(&[listing::<A>()])
+}
+
+#[cfg(feature = "nodes")]
+pub use synod_cli::EmbeddedNode;
+#[cfg(feature = "nodes")]
+pub use synod_runtime::{CommandError, Config, Error, RunningNode};
+
+/// Calls a cluster of the algorithm `A` from an async program: `Client::<Raft<Bank>>::connect("cluster.toml")`.
+#[cfg(feature = "nodes")]
+pub type Client<A> = synod_runtime::TypedClient<<A as crate::Algorithm>::Node>;
