@@ -200,7 +200,7 @@ fn run(
     // A thread rereads the addresses and certificates, and `latest` has the current ones.
     let latest = Latest::watch(id, config, Tls::of_node(config, id)?, file.clone(), nodes_may_change)?;
     places::check_descriptors(config.nodes.len() - 1)?;
-    let (channel, listens) = embedding.map(|it| (it.control, it.listens)).unzip();
+    let (channel, mut listens) = embedding.map(|it| (it.control, it.listens)).unzip();
     let (control, mut controls) = channel.unwrap_or_else(mpsc::unbounded_channel);
     let _signals =
         listens.is_none().then(|| signals::listen(control.clone(), options.ends_with_stdin)).transpose()?;
@@ -243,6 +243,11 @@ fn run(
         has_names: booting.has_names(),
     };
     let mut started = start.open(&mut *booting)?;
+    let mut announce = || listens.take().into_iter().for_each(|listens| _ = listens.send(()));
+    if begins_with_all && started.meta.first_members.is_none() {
+        // The program that embeds this node may start its peers next.
+        announce();
+    }
     // With `begin_with_all`, a new node waits here for its peers. `false` means that it was told to stop.
     if !runtime.block_on(start.wait_for_all(&mut started, latest.get().tls.as_ref(), &mut controls))? {
         return Ok(());
@@ -345,7 +350,7 @@ fn run(
     let disk = disk::Disk::start(log, data, snapshot_bytes, segment_bytes as u64, control)?;
     let inputs = Inputs { peers: from_peers, clients: from_clients, controls };
     let event_loop = EventLoop::new(facts, machine, outputs, disk, known, meta);
-    listens.into_iter().for_each(|listens| _ = listens.send(()));
+    announce();
     runtime.block_on(event_loop.run(inputs, server))
 }
 

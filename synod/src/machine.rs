@@ -21,7 +21,7 @@ pub use synod_raft_lab::own_machine::Raft;
 #[cfg(feature = "program")]
 pub use synod_cli::main_of;
 
-/// Runs the subcommands of `synod` for this algorithm. Call it from your `main`, outside any async runtime.
+/// Runs the subcommands of `synod` for this algorithm. Call it from your `main`.
 #[cfg(feature = "program")]
 pub fn main<A: Replication>() -> std::process::ExitCode {
     main_of(&[listing::<A>()])
@@ -30,8 +30,4 @@ pub fn main<A: Replication>() -> std::process::ExitCode {
 #[cfg(feature = "nodes")]
 pub use synod_cli::EmbeddedNode;
 #[cfg(feature = "nodes")]
-pub use synod_runtime::{CommandError, Config, Error, RunningNode};
-
-/// Calls a cluster of the algorithm `A` from an async program: `Client::<Raft<Bank>>::connect("cluster.toml")`.
-#[cfg(feature = "nodes")]
-pub type Client<A> = synod_runtime::TypedClient<<A as crate::Algorithm>::Node>;
+pub use synod_runtime::{CommandError, Config, Error, RunningNode, TypedClient as Client};

@@ -1,7 +1,7 @@
 //! Chain replication of a user's state machine. The settings and faults are those of the built-in store.
 use std::marker::PhantomData;
 
-use synod_chain_replication::{ChainEvent, Config, Watch, invariants::PROPERTIES};
+use synod_chain_replication::{ChainEvent, ChainMessage, Config, Watch, invariants::PROPERTIES};
 use synod_model_check::{Opening, Scope};
 use synod_protocol::{Algorithm, Node, deployment::Deployment};
 use synod_simulator::{Draws, Fault, Tolerance};
@@ -47,6 +47,7 @@ impl<M: Workload> Simulated for Chain<M> {
         invariants: (MachineChecks::<M>::new(machine::check_state), Watch::<M>::default()),
         properties: &ALL_PROPERTIES,
         describe: ChainEvent::describe,
+        label: |message: &ChainMessage<M>| format!("{} in epoch {}", readable(&message.body), message.epoch),
         holds: |node: &Self::Node| state_view::updates(node, |command| readable(command)),
     }
 

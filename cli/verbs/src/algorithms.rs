@@ -30,6 +30,11 @@ pub(crate) fn register_listings(listings: &[Listing]) {
     let _ = OWN_LISTINGS.set(listings.to_vec());
 }
 
+#[cfg(feature = "nodes")]
+pub(crate) fn has_own_listings() -> bool {
+    OWN_LISTINGS.get().is_some()
+}
+
 /// Returns the listing of a user's state machine.
 #[cfg(feature = "nodes")]
 pub(crate) fn own_listing(name: &str) -> Option<&'static Listing> {

@@ -52,7 +52,11 @@ pub use nodes::EmbeddedNode;
 #[doc(hidden)]
 pub fn main_of(listings: &[Listing], repository: Repository) -> ExitCode {
     algorithms::register_listings(listings);
-    main(&Vec::from_iter(listings.iter().map(|listing| listing.entry)), repository)
+    let entries = Vec::from_iter(listings.iter().map(|listing| listing.entry));
+    // A node starts a tokio runtime, which it cannot do on the thread of an async `main`.
+    let thread = std::thread::Builder::new().name("main".into()).stack_size(8 << 20);
+    let ended = thread.spawn(move || main(&entries, repository)).ok().and_then(|thread| thread.join().ok());
+    ended.unwrap_or(Exit::Internal.into())
 }
 
 /// Parses the command line, and runs it with these algorithms. Exits as `synod` does: `synod --help` has the codes.

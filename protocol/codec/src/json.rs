@@ -1,8 +1,9 @@
-//! Reads JSON text, and notices a field that the type would drop.
+//! Reads JSON text, and notices a field or a variant that the type would drop.
 //!
 //! Serde ignores unknown fields, and inside a tagged, untagged or flattened type it does not even tell the deserializer. So the value is
 //! written again, and a field that is then missing is a suspect. It may also be an alias, or a default that is left out. The type knows
-//! the field if nonsense in its place makes a difference.
+//! the field if nonsense in its place makes a difference. Likewise a text that comes back changed may be a variant that `#[serde(other)]`
+//! has swallowed, or only an alias or another spelling.
 use alloc::{
     collections::BTreeMap,
     format,
@@ -10,11 +11,13 @@ use alloc::{
     vec::Vec,
 };
 
+use core::mem::discriminant;
+
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 
-/// Each suspect costs one more decoding, so only this many names are tested.
-const MAX_SUSPECTS: usize = 64;
+/// Each suspect costs one more decoding, so only this many names of each kind are tested.
+const MAX_SUSPECTS: usize = 32;
 /// An error quotes this many bytes before its place, which include the name of the field.
 const EXCERPT_BYTES: usize = 60;
 
@@ -39,58 +42,79 @@ pub(crate) fn read_strictly<T: Serialize + DeserializeOwned>(text: &[u8]) -> Res
     let value: T = read(text)?;
     let Ok(again) = serde_json::to_vec(&value) else { return Ok(value) };
     let rewrite = |text: &[u8]| serde_json::to_vec(&serde_json::from_slice::<T>(text).ok()?).ok();
-    match ignored_field(text, &again, &rewrite) {
-        Some(field) => Err(unknown_field(&field)),
-        None => Ok(value),
-    }
+    find_unknown(text, &again, &rewrite).map_or(Ok(value), Err)
 }
 
 pub(crate) fn unknown_field(name: &str) -> String {
     format!("unknown field `{name}`")
 }
 
-/// `again` is what `rewrite` makes of `text`, by decoding and encoding it.
-fn ignored_field(text: &[u8], again: &[u8], rewrite: &dyn Fn(&[u8]) -> Option<Vec<u8>>) -> Option<String> {
+/// Describes the first unknown field or variant. `again` is what `rewrite` makes of `text`, by decoding and encoding it.
+fn find_unknown(text: &[u8], again: &[u8], rewrite: &dyn Fn(&[u8]) -> Option<Vec<u8>>) -> Option<String> {
     if text == again {
         return None;
     }
     let stored: Value = serde_json::from_slice(text).ok()?;
     let mut suspects = BTreeMap::new();
-    find_missing(&stored, &serde_json::from_slice(again).ok()?, &mut String::new(), &mut suspects);
-    let is_ignored = |pointer: &str| {
+    find_suspects(&stored, &serde_json::from_slice(again).ok()?, &mut String::new(), &mut suspects);
+    let means_the_same = |pointer: &str, nonsense: Value| {
         let mut probe = stored.clone();
-        probe.pointer_mut(pointer).into_iter().for_each(|field| *field = json!([{ "": [[]] }]));
+        probe.pointer_mut(pointer).into_iter().for_each(|place| *place = nonsense.clone());
         rewrite(probe.to_string().as_bytes()).is_some_and(|rewritten| rewritten == again)
     };
-    suspects.into_iter().find(|(_, pointer)| is_ignored(pointer)).map(|(name, _)| name.into())
+    suspects.into_iter().find_map(|(suspect, pointer)| {
+        let is_ignored = means_the_same(&pointer, json!([{ "": [[]] }]));
+        match suspect {
+            Suspect::Field(name) => is_ignored.then(|| unknown_field(name)),
+            Suspect::Variant(name) => (!is_ignored && means_the_same(&pointer, json!("\0")))
+                .then(|| format!("unknown variant `{name}`")),
+        }
+    })
 }
 
-/// Collects the fields that `again` lacks: each name once, with a JSON pointer to it. A `null` says the same as no field.
-fn find_missing<'a>(
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Suspect<'a> {
+    Variant(&'a str),
+    Field(&'a str),
+}
+
+/// Collects what `again` lacks: each name once, with a JSON pointer to it. A `null` says the same as no field.
+fn find_suspects<'a>(
     stored: &'a Value,
     again: &Value,
     pointer: &mut String,
-    missing: &mut BTreeMap<&'a str, String>,
+    suspects: &mut BTreeMap<Suspect<'a>, String>,
 ) {
     let length = pointer.len();
     match stored {
+        Value::String(name) if again.is_string() && again != stored => {
+            add(suspects, Suspect::Variant(name), pointer)
+        }
         Value::Array(elements) => {
             for (index, element) in elements.iter().enumerate() {
                 *pointer += &format!("/{index}");
-                find_missing(element, &again[index], pointer, missing);
+                find_suspects(element, &again[index], pointer, suspects);
                 pointer.truncate(length);
             }
         }
         Value::Object(fields) => {
             for (name, field) in fields.iter().filter(|(_, field)| !field.is_null()) {
                 *pointer += &format!("/{}", name.replace('~', "~0").replace('/', "~1"));
-                if again.get(name).is_none() && missing.len() < MAX_SUSPECTS {
-                    missing.entry(name).or_insert_with(|| pointer.clone());
+                if again.get(name).is_none() {
+                    add(suspects, Suspect::Field(name), pointer);
                 }
-                find_missing(field, &again[name], pointer, missing);
+                find_suspects(field, &again[name], pointer, suspects);
                 pointer.truncate(length);
             }
         }
         _ => {}
+    }
+}
+
+/// Each kind has its own limit, so that many changed texts hide no field.
+fn add<'a>(suspects: &mut BTreeMap<Suspect<'a>, String>, suspect: Suspect<'a>, pointer: &str) {
+    let of_its_kind = suspects.keys().filter(|other| discriminant(*other) == discriminant(&suspect));
+    if of_its_kind.count() < MAX_SUSPECTS {
+        suspects.entry(suspect).or_insert_with(|| pointer.into());
     }
 }

@@ -9,6 +9,7 @@ extern crate alloc;
 use alloc::{
     borrow::Cow,
     boxed::Box,
+    collections::BTreeSet,
     format,
     string::{String, ToString},
     vec::Vec,
@@ -21,8 +22,8 @@ use serde::de::DeserializeOwned;
 mod named;
 #[doc(hidden)]
 pub use named::{
-    Exact, check_json, from_text, from_text_strictly, is_binary_text, read_strictly, to_text, to_text_if,
-    write_exactly,
+    Exact, binary_in, check_json, from_text, from_text_strictly, is_binary_text, read_strictly,
+    to_binary_text, to_text, to_text_if, write_exactly,
 };
 mod json;
 mod read;
@@ -129,8 +130,8 @@ pub fn read_compact<R: DeserializeOwned>(bytes: &[u8]) -> Result<R, String> {
     }
 }
 
-/// Returns the record, and the name of a field that its type has ignored.
-fn read_binary<R: DeserializeOwned>(bytes: &[u8]) -> Result<(R, Option<&str>), String> {
+/// Returns the record, and the names of the fields that its type has ignored.
+fn read_binary<R: DeserializeOwned>(bytes: &[u8]) -> Result<(R, BTreeSet<&str>), String> {
     match bytes.strip_prefix(UNWRITABLE) {
         Some(why) => Err(format!("its writer could not encode it: {}", String::from_utf8_lossy(why))),
         None => read::record(bytes),

@@ -31,7 +31,7 @@ const DIFFERS: &str = "it decodes to a different value; look for serde attribute
 /// # Errors
 /// No form gives an equal value back. Nothing is written.
 pub fn write_exactly<T: Exact>(bytes: &mut Vec<u8>, value: &T) -> Result<(), String> {
-    write_first(bytes, value, FORMS.into_iter(), read, &|read| read == value)
+    write_first(bytes, value, FORMS.into_iter(), read_back, &|read| read == value)
 }
 
 /// Checks that a client's command survives JSON. Commands share records and messages, which have one form, so all must fit the same.
@@ -91,11 +91,19 @@ pub fn read_strictly<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T,
         return json::read_strictly(text);
     }
     let (value, ignored) = read_binary::<T>(bytes)?;
-    let Some(field) = ignored.filter(|_| !is_compact(bytes)) else { return Ok(value) };
+    if ignored.is_empty() || is_compact(bytes) {
+        return Ok(value);
+    }
     // A type may ignore a field that it writes itself, as with `skip_deserializing`.
     let mut again = Vec::new();
     write_as(&mut again, Form::Named { is_human_readable: bytes[0] == NAMED }, &value)?;
-    if again == bytes { Ok(value) } else { Err(json::unknown_field(field)) }
+    let (_, own) = read_binary::<T>(&again)?;
+    ignored.difference(&own).next().map_or(Ok(value), |field| Err(json::unknown_field(field)))
+}
+
+/// Reads back what was just written, as its later readers will. JSON that a type has written has no field that it does not know.
+fn read_back<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, String> {
+    if bytes.first() == Some(&JSON) { read(bytes) } else { read_strictly(bytes) }
 }
 
 /// Works like [`write_exactly`], and returns JSON text.
@@ -115,13 +123,24 @@ pub fn to_text_if<T: Serialize + DeserializeOwned>(
     is_same: &dyn Fn(&T) -> bool,
 ) -> Result<String, String> {
     let mut bytes = Vec::new();
-    write_first(&mut bytes, value, FORMS.into_iter(), read, is_same)?;
+    write_first(&mut bytes, value, FORMS.into_iter(), read_back, is_same)?;
     if let [JSON, text @ ..] = &*bytes {
         return Ok(String::from_utf8_lossy(text).into_owned());
     }
-    let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 0xf]);
+    Ok(as_text(&bytes))
+}
+
+/// Writes a value that has no JSON as text, without reading it back.
+pub fn to_binary_text(value: &impl Serialize) -> String {
+    let mut bytes = Vec::new();
+    crate::write(&mut bytes, value);
+    as_text(&bytes)
+}
+
+fn as_text(record: &[u8]) -> String {
+    let digits = record.iter().flat_map(|byte| [byte >> 4, byte & 0xf]);
     let hex: String = digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect();
-    Ok(format!("{}{hex}{}", BINARY_TEXT[0], BINARY_TEXT[1]))
+    format!("{}{hex}{}", BINARY_TEXT[0], BINARY_TEXT[1])
 }
 
 /// Reads what [`to_text`] wrote, or any JSON of the type.
@@ -145,7 +164,8 @@ pub fn is_binary_text(text: &str) -> bool {
     text.starts_with(BINARY_TEXT[0])
 }
 
-fn binary_in(text: &str) -> Option<Vec<u8>> {
+/// Returns the record in a text, if that has a binary form.
+pub fn binary_in(text: &str) -> Option<Vec<u8>> {
     let hex = text.strip_prefix(BINARY_TEXT[0])?.strip_suffix(BINARY_TEXT[1])?;
     (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok()).collect()
 }

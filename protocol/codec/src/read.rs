@@ -4,6 +4,7 @@
 //! Each value is a tag byte and its content. Numbers and lengths are LEB128, except that a tag from `SMALL` on is itself the number `tag
 //! - SMALL`. An *open* list or map has no length, and ends with `END`.
 use alloc::{
+    collections::BTreeSet,
     format,
     string::{String, ToString},
 };
@@ -18,11 +19,11 @@ use super::{
 mod access;
 use access::{Choice, Elements, Variant};
 
-/// Returns the record, and the name of a field that its type has ignored.
+/// Returns the record, and the names of the fields that its type has ignored.
 ///
 /// # Errors
 /// The bytes are not such a record, or have trailing data.
-pub(super) fn record<R: DeserializeOwned>(bytes: &[u8]) -> Result<(R, Option<&str>), String> {
+pub(super) fn record<R: DeserializeOwned>(bytes: &[u8]) -> Result<(R, BTreeSet<&str>), String> {
     let mut reader = Reader::of_record(bytes).map_err(|error| error.to_string())?;
     match reader.whole() {
         Ok(record) => Ok((record, reader.ignored)),
@@ -60,9 +61,9 @@ struct Reader<'de> {
     depth: u32,
     /// The next value is a key in JSON.
     is_key: bool,
-    /// The name of the latest field or variant, and that of the first field whose value the type has ignored.
+    /// The name of the latest field or variant, and those of the fields whose values the type has ignored.
     latest: Option<&'de str>,
-    ignored: Option<&'de str>,
+    ignored: BTreeSet<&'de str>,
 }
 
 fn cut_short<T>() -> Result<T, CodecError> {
@@ -100,7 +101,7 @@ enum Name<'de> {
 
 impl<'de> Reader<'de> {
     fn new(bytes: &'de [u8], source: Source) -> Self {
-        Reader { bytes, source, depth: 0, is_key: false, latest: None, ignored: None }
+        Reader { bytes, source, depth: 0, is_key: false, latest: None, ignored: BTreeSet::new() }
     }
 
     fn of_record(bytes: &'de [u8]) -> Result<Self, CodecError> {
@@ -456,7 +457,7 @@ impl<'de> Deserializer<'de> for &mut Reader<'de> {
 
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, CodecError> {
         if self.bytes.first() != Some(&NONE) {
-            self.ignored = self.ignored.or(self.latest);
+            self.ignored.extend(self.latest);
         }
         self.deserialize_any(visitor)
     }

@@ -37,5 +37,7 @@ impl Snapshot {
 
 fn encode<S: StateMachine>(replicated: &Replicated<S>, expiry: &Expiry) -> Result<String, String> {
     let state = State { replicated: replicated.image(), expiry: expiry.clone() };
-    codec::to_text_if(&state, &|read| Replicated::restore(&read.replicated) == *replicated)
+    let text = codec::to_text_if(&state, &|read| Replicated::restore(&read.replicated) == *replicated)?;
+    // Compaction is irreversible, so the text must pass the very reader of a boot.
+    codec::from_text_strictly::<State<S>>(&text).map(|_| text)
 }

@@ -99,7 +99,15 @@ impl<M: Message, E: Encoding> AnyMessage for Carried<M, E> {
 }
 
 pub(crate) struct AnyRequest(Box<dyn Any>);
-pub(crate) struct AnyAnswer(Box<dyn Any>);
+
+pub(crate) struct AnyAnswer {
+    value: Box<dyn Any>,
+    /// Another node has relayed it as JSON that does not give the same value back. Only a client that wants JSON may get it.
+    is_inexact: bool,
+}
+
+/// A relayed answer begins with this if it is inexact. No JSON does.
+const INEXACT: &[u8] = b"~";
 
 const OWN_TYPE: &str = "the driver hands back what this node has made";
 
@@ -231,7 +239,7 @@ impl<N: Node, E: Encoding> Typed<N, E> {
     }
 
     fn typed(answer: &AnyAnswer) -> &Answer<N::Response> {
-        answer.0.downcast_ref().expect(OWN_TYPE)
+        answer.value.downcast_ref().expect(OWN_TYPE)
     }
 }
 
@@ -275,7 +283,9 @@ impl<N: Node, E: Encoding> Hosted for Typed<N, E> {
                 Effect::Send(node, message) => {
                     to.send(index, node, Carried::<_, E>::boxed(message), is_early(index))
                 }
-                Effect::Reply(caller, answer) => to.reply(index, caller, AnyAnswer(Box::new(answer))),
+                Effect::Reply(caller, answer) => {
+                    to.reply(index, caller, AnyAnswer { value: Box::new(answer), is_inexact: false })
+                }
                 Effect::Persist(record) => {
                     // The algorithm may offer a shorter form of the record for the log.
                     let short = N::shortened(&record);
@@ -360,17 +370,23 @@ impl<N: Node, E: Encoding> Hosted for Typed<N, E> {
 
     fn encode_answer(&self, caller: Caller, answer: &AnyAnswer, with_names: bool) -> Vec<u8> {
         let answer = Self::typed(answer);
-        let exact = (E::HAS_NAMES && with_names).then(|| E::to_text(&(caller, answer.clone()))).flatten();
-        exact.map_or_else(|| serde_json::to_vec(&(caller, answer)).unwrap_or_default(), String::into_bytes)
+        let json = || serde_json::to_vec(&(caller, answer)).unwrap_or_default();
+        if !(E::HAS_NAMES && with_names) {
+            return json();
+        }
+        E::to_text(&(caller, answer.clone())).map_or_else(|| [INEXACT, &json()].concat(), String::into_bytes)
     }
 
     fn decode_answer(&self, json: &[u8]) -> Result<(Caller, AnyAnswer), String> {
-        let (caller, answer): (Caller, Answer<N::Response>) = E::from_text(&String::from_utf8_lossy(json))?;
-        Ok((caller, AnyAnswer(Box::new(answer))))
+        let inexact = json.strip_prefix(INEXACT);
+        let text = String::from_utf8_lossy(inexact.unwrap_or(json));
+        let (caller, answer): (Caller, Answer<N::Response>) = E::from_text(&text)?;
+        Ok((caller, AnyAnswer { value: Box::new(answer), is_inexact: inexact.is_some() }))
     }
 
     fn answer_in_json(&self, answer: &AnyAnswer, is_typed: bool) -> Answer<String> {
         match Self::typed(answer) {
+            Answer::Done(_) if is_typed && answer.is_inexact => Answer::Done(String::new()),
             Answer::Done(response) if is_typed => Answer::Done(E::to_text(response).unwrap_or_default()),
             Answer::Done(response) => Answer::Done(serde_json::to_string(response).unwrap_or_default()),
             Answer::Elsewhere(hint) => Answer::Elsewhere(*hint),

@@ -8,7 +8,7 @@ use std::{
 };
 
 use synod_protocol::{
-    StateMachine,
+    Algorithm, StateMachine,
     replica::{CommandOf, OutputOf, Replica},
 };
 use synod_runtime_log::codec;
@@ -31,7 +31,7 @@ const MAX_OPEN_CALLS: usize = 256;
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CommandError {
-    /// The command has not taken effect, and never will. It is safe to call again.
+    /// The command has not taken effect, and never will. It is safe to call again, but a refusal of the command itself repeats.
     #[error("the command was not executed: {0}")]
     NotExecuted(String),
     /// The command may have taken effect, or may still do so. Calling again could execute it twice.
@@ -42,12 +42,12 @@ pub enum CommandError {
     UnreadableOutput(String),
 }
 
-/// Calls a cluster of nodes of the type `N`. Clones share their connections, and any number of tasks may call at once.
+/// Calls a cluster of the algorithm `A`. Clones share their connections, and any number of tasks may call at once.
 #[non_exhaustive]
-pub struct TypedClient<N> {
+pub struct TypedClient<A> {
     shared: Arc<Shared>,
     timeout: Duration,
-    node: PhantomData<fn() -> N>,
+    algorithm: PhantomData<fn() -> A>,
 }
 
 struct Shared {
@@ -56,11 +56,11 @@ struct Shared {
     open_calls: Semaphore,
 }
 
-impl<N: Replica> TypedClient<N> {
+impl<N: Replica, A: Algorithm<Node = N>> TypedClient<A> {
     /// Makes a client of the cluster in this config file. No node needs to be up yet.
     ///
     /// # Errors
-    /// The file is invalid, or the client's certificate cannot be used.
+    /// The file is invalid or names another algorithm, or the client's certificate cannot be used.
     pub async fn connect(config: impl AsRef<Path>) -> Result<Self, Error> {
         Self::with_config(&Config::read(config.as_ref())?).await
     }
@@ -68,12 +68,18 @@ impl<N: Replica> TypedClient<N> {
     /// Works like [`connect`](Self::connect), with a config that was read already.
     ///
     /// # Errors
-    /// The cluster has certificates, and the client's cannot be used.
+    /// The config names another algorithm, or the client's certificate cannot be used.
     pub async fn with_config(config: &Config) -> Result<Self, Error> {
+        if let Some(other) = config.algorithm.as_ref().filter(|it| *it != A::NAME) {
+            return Err(Error::Setup(format!(
+                "the config is of a cluster of {other}, and this client is for {}",
+                A::NAME
+            )));
+        }
         let mut connections = Connections::to(config, None)?;
         connections.named.is_typed = true;
         let shared = Shared { connections: connections.into(), open_calls: Semaphore::new(MAX_OPEN_CALLS) };
-        Ok(TypedClient { shared: Arc::new(shared), timeout: DEFAULT_TIMEOUT, node: PhantomData })
+        Ok(TypedClient { shared: Arc::new(shared), timeout: DEFAULT_TIMEOUT, algorithm: PhantomData })
     }
 
     /// Sets how long a call is retried. The default is ten seconds.
@@ -111,12 +117,11 @@ impl Shared {
         may_write: bool,
         deadline: Instant,
     ) -> Result<String, CommandError> {
-        let busy = |_| {
-            CommandError::NotExecuted(format!(
-                "{MAX_OPEN_CALLS} earlier calls of this client were open until its timeout"
-            ))
-        };
-        let _permit = timeout_at(deadline, self.open_calls.acquire()).await.map_err(busy)?;
+        let has_to_wait = self.open_calls.available_permits() == 0;
+        let busy = || format!("its timeout ended behind the {MAX_OPEN_CALLS} open calls of this client");
+        let _permit = timeout_at(deadline, self.open_calls.acquire())
+            .await
+            .map_err(|_| CommandError::NotExecuted(busy()))?;
         let mut connections = self.connections().clone();
         let attempt = |channel, session| once(channel, Some(session), Operation::Call(request.clone()));
         let outcome = connections.call_in_new_session(deadline, ATTEMPT_TIMEOUT, may_write, attempt).await;
@@ -132,19 +137,22 @@ impl Shared {
                     CommandError::NotExecuted(why)
                 })
             }
+            Err(CallError::Unreachable(failures)) if has_to_wait => {
+                Err(CommandError::NotExecuted(busy() + &failures))
+            }
             Err(error) => Err(CommandError::NotExecuted(error.to_string())),
         }
     }
 }
 
-/// A derive would require `N: Clone`.
-impl<N> Clone for TypedClient<N> {
+/// A derive would require `A: Clone`.
+impl<A> Clone for TypedClient<A> {
     fn clone(&self) -> Self {
         TypedClient { shared: self.shared.clone(), ..*self }
     }
 }
 
-impl<N> fmt::Debug for TypedClient<N> {
+impl<A> fmt::Debug for TypedClient<A> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("TypedClient").field("timeout", &self.timeout).finish_non_exhaustive()
     }

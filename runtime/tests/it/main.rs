@@ -13,6 +13,7 @@ mod health;
 mod restore;
 mod signing;
 mod spans;
+mod values;
 
 use std::{fs, path::PathBuf};
 

@@ -186,8 +186,10 @@ pub(crate) struct CallArgs {
 pub(super) fn call(CallArgs { request, at, connection }: &CallArgs) -> Result<Exit, Failure> {
     let config = connection.config.read()?;
     // `typed` translates a short form such as `x=1` to the algorithm's JSON. If it cannot, it returns examples of valid requests.
-    let typed =
-        config.algorithm.as_deref().and_then(algorithms::find).map(|entry| (entry.real.typed)(request));
+    // It also wraps a user's command in the algorithm's request.
+    let asked = || super::recovery::ask_for_algorithm(&config, Duration::ZERO).ok();
+    let algorithm = config.algorithm.clone().or_else(|| algorithms::has_own_listings().then(asked).flatten());
+    let typed = algorithm.as_deref().and_then(algorithms::find).map(|entry| (entry.real.typed)(request));
     let json = match typed {
         Some(Ok(json)) => json,
         Some(Err(examples)) if serde_json::from_str::<Json>(request).is_err() => {
@@ -215,6 +217,12 @@ pub(super) fn call_and_print(
 ) -> Result<Exit, Failure> {
     let text = match client.call(operation, timeout).map_err(failure)? {
         Outcome::Done | Outcome::Set(true) => "OK".to_owned(),
+        Outcome::Json(text) if text.is_empty() => {
+            let error = anyhow!(
+                "the call was executed, but JSON cannot express its response; `synod::machine::Client` can read it"
+            );
+            return Err(Failure { exit: Exit::Inconclusive, error });
+        }
         Outcome::Value(Some(text)) | Outcome::Json(text) => text,
         Outcome::Value(None) => {
             eprintln!("the key does not exist");

@@ -55,7 +55,8 @@ impl<A: Simulated> EmbeddedNode<A> {
         self
     }
 
-    /// Reads the node's log, and returns when the node listens. Its cluster may not have a leader yet.
+    /// Reads the node's log, and returns when the node listens. Its cluster may not have a leader yet. With
+    /// `begin_with_all`, a new node goes on to wait for its peers.
     ///
     /// # Errors
     /// The config is invalid, the port or the data folder is in use, or the log cannot be read.

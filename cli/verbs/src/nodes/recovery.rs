@@ -98,7 +98,7 @@ fn take(config: &Config, file: &Path, timeout: Duration) -> Result<(), Failure> 
     Ok(())
 }
 
-fn ask_for_algorithm(config: &Config, timeout: Duration) -> Result<String, Failure> {
+pub(super) fn ask_for_algorithm(config: &Config, timeout: Duration) -> Result<String, Failure> {
     let client = Client::new(config)?;
     let began = std::time::Instant::now();
     loop {

@@ -18,7 +18,7 @@ use clap::Args;
 use serde_json::json;
 use synod_lab_core::{
     Entry,
-    promise::Judged,
+    promise::{History, Judged},
     real,
     styles::{BAD, BOLD, GOOD, UNSURE},
 };
@@ -255,6 +255,11 @@ pub(super) fn torture(args: &TortureArgs) -> Result<Exit, Failure> {
     let verdicts = verdicts(&report, nodes, ((entry.real.promise)(), promise));
     let answered = calls.iter().filter(|call| call.returned.is_some()).count() as u64;
     print(&report, &verdicts, (answered, calls.len() as u64 - answered), &out, json);
+    if !json {
+        // Only the algorithm's own checker understands a history of its own.
+        let reader = if matches!(history, History::Own(..)) { "" } else { ", for `synod lin`" };
+        println!("{} has the history{reader}", out.display());
+    }
     if let Some(folder) = &args.telemetry.record {
         files::merge_folder(folder)?;
     }
@@ -389,5 +394,4 @@ fn print(report: &Report, verdicts: &[Verdict], (answered, unknown): (u64, u64),
         let (style, sign) = holds.map_or((UNSURE, '?'), |holds| if holds { (GOOD, '✓') } else { (BAD, '✗') });
         println!("{style}{sign} {name:<16}{style:#} {how}");
     }
-    println!("{} has the history, for `synod lin`", out.display());
 }

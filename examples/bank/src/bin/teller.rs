@@ -7,7 +7,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let client = Client::<Cluster>::connect("synod-cluster/cluster.toml").await?;
     match client.call(Command::Deposit { account: 7, amount: 100 }).await {
         Ok(receipt) => println!("{receipt:?}"),
-        Err(CommandError::NotExecuted(why)) => println!("nothing was paid, so try again: {why}"),
+        Err(CommandError::NotExecuted(why)) => println!("nothing was paid: {why}"),
         Err(other) => println!("look at the balance before you pay again: {other}"),
     }
     Ok(())

@@ -69,6 +69,13 @@ impl Folder {
         String::from_utf8_lossy(&output.stdout).into_owned()
     }
 
+    /// Runs a subcommand that must fail, and returns its error.
+    pub(crate) fn fails(&self, line: &str) -> String {
+        let output = self.bank(line).output();
+        assert!(!output.status.success(), "{line}: {output:?}");
+        String::from_utf8_lossy(&output.stderr).into_owned()
+    }
+
     /// Repeats a subcommand until it succeeds, as an operator does while a cluster starts.
     pub(crate) fn eventually_prints(&self, line: &str) -> String {
         let output = (0..3_000).map(|_| self.bank(line).output()).find(|output| output.status.success());

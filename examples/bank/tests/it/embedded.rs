@@ -1,6 +1,8 @@
 //! Nodes inside a tokio program carry each of serde's representations through the wire, the log, a snapshot and a restart.
 use synod::{
-    machine::{Chain, CommandError, Config, EmbeddedNode, MultiPaxos, Raft, Replica, Replication, Workload},
+    machine::{
+        Chain, Client, CommandError, Config, EmbeddedNode, MultiPaxos, Raft, Replica, Replication, Workload,
+    },
     prelude::*,
 };
 use synod_runtime::{CallError, Operation};
@@ -80,7 +82,12 @@ impl Workload for Journal {
 
 async fn carries_all_values<A: Replication<Node: Replica<Machine = Journal>>>(settings: &str) {
     let folder = Folder::new("embedded", A::NAME, 3);
-    folder.append(&format!("[settings]\n{settings}\n"));
+    let nodes = std::fs::read_to_string(folder.config()).expect("it is there");
+    let config = format!("algorithm = '{}'\nbegin_with_all = true\n{nodes}[settings]\n{settings}\n", A::NAME);
+    std::fs::write(folder.config(), config).expect("it is written");
+    let stranger =
+        Client::<bank::Cluster>::connect(folder.config()).await.expect_err("it is another algorithm");
+    assert!(stranger.to_string().contains("this client is for bank-raft"), "{stranger}");
     let client = folder.client::<A>().await;
     let mut expected = Journal::default();
     // The second life replays the log, and the third begins from a snapshot of the data folder.
@@ -113,6 +120,9 @@ async fn carries_all_values<A: Replication<Node: Replica<Machine = Journal>>>(se
             blocking.snapshot(NodeId(id)).expect("it is written");
         }
         if A::NAME.ends_with("chain") {
+            assert!(
+                folder.fails(r#"call "read" --timeout 60s"#).contains("JSON cannot express its response")
+            );
             let call = Operation::Call(r#"{"put":{"key":1,"value":2,"fee":3}}"#.into());
             let refused = blocking.call(&call, Duration::from_secs(60));
             assert!(

@@ -15,6 +15,11 @@ enum Mistake {
     ReadWrites,
     AmbiguousCommand,
     UnstorableState,
+    NothingInterferes,
+    PiecesRepeat,
+    WrittenSnapshotDiffers,
+    Panics,
+    CommandWithoutJson,
 }
 
 #[data(Default)]
@@ -29,6 +34,7 @@ struct Total {
 enum Ask {
     Add(Mistake, Amount),
     Sum,
+    Pairs(BTreeMap<(u8, u8), u8>),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -46,10 +52,12 @@ impl StateMachine for Total {
     fn apply(&mut self, ask: &Ask) -> u64 {
         match *ask {
             Ask::Add(mistake, Amount::Euros(amount) | Amount::Cents(amount)) => {
+                assert!(mistake != Mistake::Panics || self.sum < 20, "too much");
                 self.mistake = mistake;
                 self.sum += amount;
                 self.cached = u64::from(mistake == Mistake::UnstorableState);
             }
+            Ask::Pairs(_) => {}
             Ask::Sum => self.sum += u64::from(self.mistake == Mistake::ReadWrites),
         }
         self.sum
@@ -71,6 +79,24 @@ impl StateMachine for Total {
         let sum = if snapshot.mistake == Mistake::RestoreForgets { 0 } else { snapshot.sum };
         Total { sum, ..snapshot.clone() }
     }
+
+    fn interferes(update: &Ask, _: &Ask) -> bool {
+        !matches!(update, Ask::Add(Mistake::NothingInterferes, _))
+    }
+
+    fn size(&self) -> Option<usize> {
+        [Mistake::PiecesRepeat, Mistake::WrittenSnapshotDiffers].contains(&self.mistake).then_some(8)
+    }
+
+    fn commands_after(&self, previous: Option<&Ask>) -> impl Iterator<Item = Ask> {
+        let is_due = previous.is_none() || self.mistake == Mistake::PiecesRepeat;
+        is_due.then_some(Ask::Add(self.mistake, Amount::Euros(self.sum))).into_iter()
+    }
+
+    fn write_snapshot<W: serde::Serializer>(&self, writer: W) -> Result<W::Ok, W::Error> {
+        let sum = if self.mistake == Mistake::WrittenSnapshotDiffers { 0 } else { self.sum };
+        Total { sum, ..self.clone() }.serialize(writer)
+    }
 }
 
 /// Each test runs in a process of its own, whose environment names the mistake.
@@ -84,6 +110,7 @@ impl Workload for Total {
         match named.unwrap_or_default() {
             _ if draws.chance(0.3) => Ask::Sum,
             Mistake::AmbiguousCommand => Ask::Add(Mistake::None, Amount::Cents(5)),
+            Mistake::CommandWithoutJson => Ask::Pairs([((1, 2), 3)].into()),
             mistake => Ask::Add(mistake, Amount::Euros(1 + draws.below(9))),
         }
     }
@@ -98,7 +125,7 @@ fn assert_found(test: &str, mistakes: &[(Mistake, &str)], sweep: impl Fn() -> Re
         let mut child = synod_tests_child::Program::test(&format!("mistakes::{test}"));
         let output = child.env(MISTAKE, serde_json::json!(mistake).to_string()).output();
         let report = String::from_utf8_lossy(&output.stdout);
-        assert!(report.contains(expected), "{mistake:?}: {report}");
+        assert!(output.status.success() && report.contains(expected), "{mistake:?}: {output:?}");
     }
 }
 
@@ -115,6 +142,11 @@ fn each_mistake_of_a_machine_is_named() {
         (Mistake::ReadWrites, "Sum is read-only, but `apply` changes the state"),
         (Mistake::AmbiguousCommand, "real nodes would refuse the command Add(none, Cents(5))"),
         (Mistake::UnstorableState, "real nodes cannot encode the snapshot"),
+        (Mistake::NothingInterferes, "`interferes` is false, but"),
+        (Mistake::PiecesRepeat, "`commands_after` does not end"),
+        (Mistake::WrittenSnapshotDiffers, "`write_snapshot` differs"),
+        (Mistake::Panics, "too much"),
+        (Mistake::CommandWithoutJson, "key must be a string"),
     ];
     assert_found("each_mistake_of_a_machine_is_named", &mistakes, || sweep::<Chain<Total>>(3));
 }

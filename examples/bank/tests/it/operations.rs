@@ -11,6 +11,7 @@ async fn is_backed_up_and_restored<A: Replication<Node: Replica<Machine = Bank>>
     let deposit = Command::Deposit { account: 7, amount: 100 };
     assert_eq!(old.client::<A>().await.call(deposit.clone()).await, Ok(Receipt::Balance(100)));
     old.eventually_prints("admin status");
+    assert!(old.prints(r#"call {"Balance":7} --timeout 60s"#).contains(r#"{"Balance":100}"#));
     old.prints("admin backup ../monday.backup --timeout 60s");
     drop(nodes);
 

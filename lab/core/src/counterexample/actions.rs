@@ -8,6 +8,7 @@ use std::time::Duration;
 use serde::{Deserialize, de::Error as _};
 use serde_json::Value as Json;
 use synod_protocol::{Node, NodeId, Observer, Time};
+use synod_protocol_codec as codec;
 use synod_simulator::{
     from_json,
     untimed::{Action, Chance, World},
@@ -89,8 +90,11 @@ pub(crate) fn written<N: Node>(actions: &[Action<N>]) -> Vec<Line> {
 }
 
 fn line<N: Node>(action: &Action<N>) -> Line {
-    // This cannot fail: a message that cannot be written as JSON could not have been sent in a run either.
-    Line { json: serde_json::to_string(action).unwrap_or_default(), text: action.to_string() }
+    // JSON cannot express a map whose keys are tuples.
+    Line {
+        json: serde_json::to_string(action).unwrap_or_else(|_| codec::to_binary_text(action)),
+        text: action.to_string(),
+    }
 }
 
 /// Reads lines of a replay file. An error has the index of the line.
@@ -101,7 +105,11 @@ pub(crate) fn parsed<'l, N: Node>(
     for (index, line) in lines.into_iter().enumerate() {
         let located = |error| (index, error);
         let value: Json = serde_json::from_str(line).map_err(located)?;
-        let action = from_json(&value).map_err(located)?;
+        let action = match codec::binary_in(line) {
+            Some(record) => codec::read_compact(&record).map_err(serde_json::Error::custom),
+            None => from_json(&value),
+        };
+        let action = action.map_err(located)?;
         actions.push(Scheduled { action, at_us: time_of(&value).map_err(located)? });
     }
     Ok(actions)

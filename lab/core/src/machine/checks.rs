@@ -2,8 +2,13 @@
 //!
 //! A wrong `restore` shows in a run only after a restart from a snapshot, and a simulated message is never encoded. So these checks try
 //! each assumption directly, on the commands and states that the run reaches.
-use std::fmt::Debug;
+use std::{
+    collections::VecDeque,
+    fmt::Debug,
+    panic::{AssertUnwindSafe, catch_unwind},
+};
 
+use serde::{Serialize, Serializer};
 use synod_protocol::{
     Answer, Effect, Input, Nodes, Observer, Place, StateMachine, Step, StepKind, Violation, replica::Replica,
 };
@@ -13,10 +18,14 @@ use crate::readable;
 
 const ENCODING: &str = "Values Survive Encoding";
 const RESTORE: &str = "Restore Undoes Snapshot";
-const READS: &str = "Reads Change Nothing";
+const DECLARED: &str = "Commands Behave As Declared";
 
 /// A check that copies the state runs this many times, and from then on only once in so many.
 const SAMPLE: u64 = 32;
+/// Each command is tested against this many earlier ones, if the machine says that they do not interfere.
+const RECENT: usize = 8;
+/// A list of commands that is this much longer than it is in one piece does not end.
+const MAX_EXTRA_COMMANDS: usize = 1_000;
 /// A message quotes this many characters of a value.
 const MAX_QUOTED: usize = 200;
 
@@ -25,41 +34,69 @@ pub const fn with_machine_properties<const N: usize>(algorithm: &[&'static str])
     let mut all = [""; N];
     let (first, rest) = all.split_at_mut(algorithm.len());
     first.copy_from_slice(algorithm);
-    rest.copy_from_slice(&[ENCODING, RESTORE, READS]);
+    rest.copy_from_slice(&[ENCODING, RESTORE, DECLARED]);
     all
 }
 
 /// Observes a cluster of the machine `M`.
 #[derive(Clone, Debug)]
-pub struct MachineChecks<M> {
+pub struct MachineChecks<M: StateMachine> {
     /// Checks that the algorithm can store and send this state.
     check_stored: fn(&M) -> Result<(), String>,
+    recent: VecDeque<M::Command>,
     reads: u64,
+    independent_pairs: u64,
     answers: u64,
 }
 
 impl<M: StateMachine> MachineChecks<M> {
     /// `check_stored` is [`check_snapshot`], [`check_state`], or nothing if the algorithm checks its snapshots itself.
     pub fn new(check_stored: fn(&M) -> Result<(), String>) -> Self {
-        MachineChecks { check_stored, reads: 0, answers: 0 }
+        MachineChecks { check_stored, recent: VecDeque::new(), reads: 0, independent_pairs: 0, answers: 0 }
+    }
+
+    fn check<N: Replica<Machine = M>>(
+        &mut self,
+        step: &Step<'_, N>,
+        nodes: Nodes<'_, N>,
+    ) -> Result<(), Violation> {
+        if let StepKind::Ended { .. } = step.what {
+            return nodes.iter().try_for_each(|(_, node)| self.state(node.machine()));
+        }
+        let (Place::Node(id), StepKind::Handled { input, effects, .. }) = (step.place, &step.what) else {
+            return Ok(());
+        };
+        let Some(state) = nodes.get(id).map(N::machine) else { return Ok(()) };
+        if let Input::Request(_, request) = &**input
+            && let Some(command) = N::command_in(request)
+        {
+            self.command(state, command)?;
+        }
+        let outputs = effects.iter().filter_map(|effect| match effect {
+            Effect::Reply(_, Answer::Done(response)) => N::output_in(response),
+            _ => None,
+        });
+        outputs.into_iter().try_for_each(|output| self.output(state, output))
     }
 
     fn command(&mut self, state: &M, command: &M::Command) -> Result<(), Violation> {
         let refused = |why| format!("real nodes would refuse the command {}, because {why}", quoted(command));
         codec::check_json(command).map_err(|why| Violation::new(ENCODING, refused(why)))?;
-        if !M::is_read_only(command) || !is_sampled(&mut self.reads) {
-            return Ok(());
+        if M::is_read_only(command) && is_sampled(&mut self.reads) {
+            check_read(state, command).map_err(|why| Violation::new(DECLARED, why))?;
         }
-        let mut after = state.clone();
-        let (applied, queried) = (after.apply(command), state.query(command));
-        let mistake = if after != *state {
-            "`apply` changes the state".to_owned()
-        } else if applied != queried {
-            format!("`apply` returns {}, and `query` returns {}", quoted(&applied), quoted(&queried))
-        } else {
-            return Ok(());
-        };
-        Err(Violation::new(READS, format!("{} is read-only, but {mistake}", quoted(command))))
+        for (update, other) in self.recent.iter().flat_map(|earlier| [(earlier, command), (command, earlier)])
+        {
+            if !M::is_read_only(update)
+                && !M::interferes(update, other)
+                && is_sampled(&mut self.independent_pairs)
+            {
+                check_independent(state, update, other).map_err(|why| Violation::new(DECLARED, why))?;
+            }
+        }
+        self.recent.push_front(command.clone());
+        self.recent.truncate(RECENT);
+        Ok(())
     }
 
     fn output(&mut self, state: &M, output: &M::Output) -> Result<(), Violation> {
@@ -69,13 +106,99 @@ impl<M: StateMachine> MachineChecks<M> {
     }
 
     fn state(&self, state: &M) -> Result<(), Violation> {
-        let restored = M::restore(&state.snapshot());
-        if restored != *state {
-            let message = format!("a snapshot of {} is restored as {}", quoted(state), quoted(&restored));
-            return Err(Violation::new(RESTORE, message));
-        }
+        let restored = check_restore(state)
+            .and_then(|()| check_write_snapshot(state))
+            .and_then(|()| check_pieces(state));
+        restored.map_err(|why| Violation::new(RESTORE, why))?;
         (self.check_stored)(state).map_err(|why| Violation::new(ENCODING, why))
     }
+}
+
+fn check_read<M: StateMachine>(state: &M, read: &M::Command) -> Result<(), String> {
+    let mut after = state.clone();
+    let (applied, queried) = (after.apply(read), state.query(read));
+    let mistake = if after != *state {
+        "`apply` changes the state".to_owned()
+    } else if applied != queried {
+        format!("`apply` returns {}, and `query` returns {}", quoted(&applied), quoted(&queried))
+    } else {
+        return Ok(());
+    };
+    Err(format!("{} is read-only, but {mistake}", quoted(read)))
+}
+
+fn check_independent<M: StateMachine>(
+    state: &M,
+    update: &M::Command,
+    other: &M::Command,
+) -> Result<(), String> {
+    let mut updated = state.clone();
+    updated.apply(update);
+    let (before, after) = (state.clone().apply(other), updated.apply(other));
+    if before == after {
+        return Ok(());
+    }
+    let [update, other, before, after] = [update as &dyn Debug, other, &before, &after].map(quoted);
+    Err(format!("`interferes` is false, but {update} changes the output of {other} from {before} to {after}"))
+}
+
+fn check_restore<M: StateMachine>(state: &M) -> Result<(), String> {
+    let restored = M::restore(&state.snapshot());
+    if restored != *state {
+        return Err(format!("a snapshot of {} is restored as {}", quoted(state), quoted(&restored)));
+    }
+    let (size, restored_size) = (state.size(), restored.size());
+    (size == restored_size)
+        .then_some(())
+        .ok_or(format!("`size` is {size:?} and {restored_size:?} for two equal states"))
+}
+
+/// Real nodes call `write_snapshot` only for a state of more than 1 MiB, which no short run has.
+fn check_write_snapshot<M: StateMachine>(state: &M) -> Result<(), String> {
+    struct Written<'a, M>(&'a M);
+    impl<M: StateMachine> Serialize for Written<'_, M> {
+        fn serialize<W: Serializer>(&self, writer: W) -> Result<W::Ok, W::Error> {
+            self.0.write_snapshot(writer)
+        }
+    }
+    if state.size().is_none() {
+        return Ok(());
+    }
+    let snapshot = state.snapshot();
+    let (binary, json) = (codec::to_binary_text(&Written(state)), serde_json::to_string(&Written(state)));
+    let reads_back = |text: &str| codec::from_text(text).is_ok_and(|read: M::Snapshot| read == snapshot);
+    let is_same = binary == codec::to_binary_text(&snapshot)
+        || reads_back(&binary)
+        || json.is_ok_and(|it| reads_back(&it));
+    is_same
+        .then_some(())
+        .ok_or_else(|| format!("`write_snapshot` differs from `snapshot` for {}", quoted(state)))
+}
+
+/// A large state is sent as commands, in pieces that may end after any of them.
+fn check_pieces<M: StateMachine>(state: &M) -> Result<(), String> {
+    let Some(size) = state.size() else { return Ok(()) };
+    let most =
+        state.commands_after(None).take(size.saturating_add(MAX_EXTRA_COMMANDS)).count() + MAX_EXTRA_COMMANDS;
+    let mut commands = std::iter::successors(state.commands_after(None).next(), |previous| {
+        state.commands_after(Some(previous)).next()
+    });
+    let mut rebuilt = M::default();
+    commands.by_ref().take(most).for_each(|command| rebuilt.rebuild(&command));
+    if commands.next().is_some() {
+        return Err(format!(
+            "`commands_after` does not end if it resumes after each command, for {}",
+            quoted(state)
+        ));
+    }
+    let mistake = || {
+        format!(
+            "`commands_after` rebuilds {} as {}, if it resumes after each command",
+            quoted(state),
+            quoted(&rebuilt)
+        )
+    };
+    (rebuilt == *state).then_some(()).ok_or_else(mistake)
 }
 
 /// Checks the encoding of a snapshot.
@@ -103,35 +226,25 @@ fn is_sampled(count: &mut u64) -> bool {
     *count <= SAMPLE || count.is_multiple_of(SAMPLE)
 }
 
-fn quoted(value: &dyn Debug) -> String {
+pub(super) fn quoted(value: &dyn Debug) -> String {
     let text = readable(value);
     text.char_indices().nth(MAX_QUOTED).map_or(text.clone(), |(end, _)| format!("{}…", &text[..end]))
 }
 
 impl<N: Replica> Observer<N> for MachineChecks<N::Machine> {
     fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
-        if let StepKind::Ended { .. } = step.what {
-            return nodes.iter().try_for_each(|(_, node)| self.state(node.machine()));
-        }
-        let (Place::Node(id), StepKind::Handled { input, effects, .. }) = (step.place, &step.what) else {
-            return Ok(());
-        };
-        let Some(state) = nodes.get(id).map(N::machine) else { return Ok(()) };
-        if let Input::Request(_, request) = &**input
-            && let Some(command) = N::command_in(request)
-        {
-            self.command(state, command)?;
-        }
-        let outputs = effects.iter().filter_map(|effect| match effect {
-            Effect::Reply(_, Answer::Done(response)) => N::output_in(response),
-            _ => None,
-        });
-        outputs.into_iter().try_for_each(|output| self.output(state, output))
+        catch_unwind(AssertUnwindSafe(|| self.check(step, nodes))).unwrap_or_else(|panic| {
+            let why =
+                panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref::<&str>().copied());
+            Err(Violation::new(DECLARED, format!("the state machine panics: {}", why.unwrap_or_default())))
+        })
     }
 
     fn not_checked(&self, property: &str) -> Option<String> {
         match property {
-            READS if self.reads == 0 => Some("no read-only command was drawn".into()),
+            DECLARED if self.reads + self.independent_pairs == 0 => {
+                Some("no read-only command was drawn".into())
+            }
             ENCODING | RESTORE if self.answers == 0 => Some("no call was answered".into()),
             _ => None,
         }

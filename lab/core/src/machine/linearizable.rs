@@ -1,13 +1,18 @@
 //! Checks the clients' history against the state machine itself, which is its own sequential specification.
-use std::marker::PhantomData;
+use std::{
+    marker::PhantomData,
+    panic::{AssertUnwindSafe, catch_unwind},
+    sync::OnceLock,
+};
 
 use synod_linearizability::{Call, Model, Options, Verdict, check_model};
 use synod_protocol::{ClientCall, StateMachine, compat, replica::Replica, weight};
 
+use super::checks::quoted;
 use crate::{Promise, promise::Judged, readable};
 
 /// Each step copies the state, so the search gives up sooner than one over a register.
-const MAX_STEPS: u64 = 1_000_000;
+const MAX_STEPS: u64 = 200_000;
 
 /// Promises that one copy of the machine, given the commands in an order that agrees with real time, would return the same outputs.
 pub fn linearizable<N: Replica>() -> Promise<N> {
@@ -30,7 +35,12 @@ fn judge<N: Replica>(calls: &[&ClientCall<N>]) -> Judged {
         Some(Call { client, call: call.called.0, op: N::command_in(&call.request)?.clone(), returned })
     };
     let calls = Vec::from_iter((0..).zip(calls).filter_map(convert));
-    match check_model(&Sequential::<N::Machine>(PhantomData), &calls, &Options::default().steps(MAX_STEPS)) {
+    let model = Sequential::<N::Machine> { panic: OnceLock::new(), machine: PhantomData };
+    let verdict = check_model(&model, &calls, &Options::default().steps(MAX_STEPS));
+    if let Some(panic) = model.panic.into_inner() {
+        return Judged::Broken(panic);
+    }
+    match verdict {
         Ok(Verdict::Linearizable { .. }) => {
             Judged::Kept(format!("an order of all {} commands explains every output", calls.len()))
         }
@@ -40,7 +50,11 @@ fn judge<N: Replica>(calls: &[&ClientCall<N>]) -> Judged {
     }
 }
 
-struct Sequential<M>(PhantomData<M>);
+struct Sequential<M> {
+    /// Describes the first panic of `apply`. The search tries only orders that a cluster could have chosen too.
+    panic: OnceLock<String>,
+    machine: PhantomData<M>,
+}
 
 impl<M: StateMachine> Model for Sequential<M> {
     type Op = M::Command;
@@ -52,9 +66,20 @@ impl<M: StateMachine> Model for Sequential<M> {
     }
 
     fn step(&self, state: &M, command: &M::Command, seen: Option<&M::Output>, next: &mut Vec<M>) {
+        if self.panic.get().is_some() {
+            return;
+        }
         let mut after = state.clone();
-        let output = after.apply(command);
-        next.extend(seen.is_none_or(|seen| *seen == output).then_some(after));
+        match catch_unwind(AssertUnwindSafe(|| after.apply(command))) {
+            Ok(output) => next.extend(seen.is_none_or(|seen| *seen == output).then_some(after)),
+            Err(_) => {
+                _ = self.panic.set(format!(
+                    "`apply` panics for {} in the state {}",
+                    quoted(command),
+                    quoted(state)
+                ))
+            }
+        }
     }
 
     fn is_read_only(&self, command: &M::Command, _: Option<&M::Output>) -> bool {

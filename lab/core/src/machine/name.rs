@@ -24,7 +24,7 @@ impl Name {
     const fn with(mut self, part: &str) -> Name {
         assert!(
             !part.is_empty() && self.length + part.len() <= MAX_BYTES,
-            "`Workload::NAME` must have 1 to 50 characters"
+            "the name must have 1 to 64 characters, with the algorithm's"
         );
         let mut rest = part.as_bytes();
         while let [byte, after @ ..] = rest {

@@ -4,7 +4,8 @@ use std::{collections::BTreeMap, fmt::Debug, net::IpAddr};
 use proptest::{collection, option, prelude::*};
 use serde::{Deserialize, Deserializer, Serialize};
 use synod_protocol_codec::{
-    Exact, from_text_strictly, read, read_compact, read_strictly, to_text, write_exactly, write_simulated,
+    Exact, check_json, from_text_strictly, read, read_compact, read_strictly, to_text, write_exactly,
+    write_simulated,
 };
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -165,6 +166,12 @@ proptest! {
         assert_carried_like_json(&flattened);
         assert_carried_like_json(&(Transparent(map), Marker));
         assert_carried_like_json(&wide);
+    }
+
+    #[test]
+    fn every_finite_float_survives_json(floats in any::<(f32, f64)>()) {
+        prop_assert_eq!(check_json(&floats), Ok(()));
+        assert_carried(&(floats, f64::INFINITY));
     }
 
     #[test]

@@ -119,3 +119,42 @@ fn a_field_that_the_type_itself_only_writes_is_no_error() {
     }
     assert_eq!(read_by(&Labelled { label: 0 }), [Ok(Labelled { label: 0 }), Ok(Labelled { label: 0 })]);
 }
+
+#[test]
+fn a_field_that_is_only_written_does_not_stand_in_the_way_of_a_change() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct Before {
+        total: String,
+        amount: u64,
+    }
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    struct After {
+        amount: u64,
+        fee: Option<u64>,
+        #[serde(skip_deserializing)]
+        total: String,
+    }
+    let after = || Ok(After { amount: 5, fee: None, total: String::new() });
+    assert_eq!(read_by(&Before { total: "5".into(), amount: 5 }), [after(), after()]);
+}
+
+#[test]
+fn a_variant_that_other_would_take_is_refused_and_an_alias_is_not() {
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    #[serde(tag = "type")]
+    enum Before {
+        #[serde(alias = "Shut")]
+        Close,
+        #[serde(other)]
+        Other,
+    }
+    #[derive(Debug, PartialEq, Serialize, Deserialize)]
+    #[serde(tag = "type")]
+    enum After {
+        Shut,
+        Freeze,
+    }
+    let ([alias, _], [unknown, _]) = (read_by(&After::Shut), read_by::<Before>(&After::Freeze));
+    assert_eq!(alias, Ok(Before::Close));
+    assert_names([unknown], "unknown variant `Freeze`");
+}

@@ -191,7 +191,7 @@ fn a_bad_source_is_refused_and_a_failed_backup_leaves_the_last_one() {
         || crate::synod(&nodes.folder, "admin backup good --config other.toml").status.code() == Some(2);
     until(|| "a stranger is not refused".into(), is_refused);
     nodes.write_edited_config("other.toml", "raft", "abd");
-    assert_snapshot!(&nodes.fails("admin backup good --config other.toml", 2), @"error: a cluster of abd cannot be backed up or restored by this program. That needs the replicated key-value store, which it has for raft, multipaxos, chain, craq, chain-raft. A build with the feature `algorithms` has it for Multi-Paxos and chains too");
+    assert_snapshot!(&nodes.fails("admin backup good --config other.toml", 2), @"error: a cluster of abd cannot be backed up or restored by this program. That needs the replicated key-value store, which it has for raft, multipaxos, chain, craq, chain-raft. A build with the feature `algorithms` has it for Multi-Paxos and chains too. For your own state machine, use your own program, with `synod::machine::main` as its `main`");
 
     let good = fs::read(nodes.path("good")).expect("it is there");
     let changed = |at: usize, byte: u8| [&good[..at], &[byte], &good[at + 1..]].concat();

@@ -74,7 +74,9 @@ impl Dependency {
         let line = synod.line(Origin::Copy(&format!("{COPY}/"))).trim_end().to_owned();
         // The project may turn on a feature later. Few projects need the algorithms, which are half of the crates.
         let mut features = workspace.features(&synod)?;
-        features.retain(|feature| args.algorithms || feature != "algorithms");
+        features.retain(|feature| {
+            args.algorithms || !["algorithms", "raft", "paxos", "chain"].contains(&&**feature)
+        });
         let copy = Library::of(&workspace, &[synod.with_features(features)])?;
         let note = format!(
             "{}: a copy of Synod's library; commit it with the project. With --git URL, a project needs none",

@@ -1,0 +1,140 @@
+//! A value that cannot be carried never arrives as another one, and a peer of an earlier release gets messages that it can read.
+use serde::{Deserialize, Serialize};
+use synod_protocol::{Answer, Caller, Durable, Effects, Loss, Never, Node, NodeId, Time, macros::Message};
+use synod_runtime::driver::{Machine, Parcel, Setup, Wire};
+use synod_runtime_log::codec;
+
+use crate::driver::{CALLER, boot};
+
+/// No form carries `Small`, and the compact one does not carry `Debit` either.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, Message)]
+#[serde(untagged)]
+enum Value {
+    Large(u64),
+    Small(u8),
+    Credit(Credit),
+    Debit(Debit),
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Credit {
+    credit: u8,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Debit {
+    debit: u8,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Nothing;
+
+impl Durable for Nothing {
+    type Record = Value;
+
+    fn apply(&mut self, _: &Value) {}
+}
+
+/// Emits the value that a request names.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Emitter;
+
+impl Node for Emitter {
+    type Config = ();
+    type Message = Value;
+    type Timer = Never;
+    type Request = String;
+    type Response = Value;
+    type Event = Never;
+    type Record = Value;
+    type Durable = Nothing;
+    type View = ();
+
+    fn boot(_: NodeId, (): &(), _: Nothing, _: &mut Effects<Self>) -> Self {
+        Emitter
+    }
+
+    fn on_request(&mut self, from: Caller, request: &String, out: &mut Effects<Self>) {
+        match &**request {
+            "store" => synod_protocol::Stable::recovered(Nothing).write(Value::Small(5), out),
+            "reply" => out.reply(from, Value::Small(5)),
+            "credit" => out.send(NodeId(2), Value::Credit(Credit { credit: 5 })),
+            _ => out.send(NodeId(2), Value::Debit(Debit { debit: 5 })),
+        }
+    }
+
+    fn on_message(&mut self, _: NodeId, _: &Value, _: &mut Effects<Self>) {}
+
+    fn on_timer(&mut self, _: Never, _: &mut Effects<Self>) {}
+
+    fn view(&self) {}
+}
+
+#[derive(Default)]
+struct Outbox {
+    has_old_peer: bool,
+    has_typed_client: bool,
+    parcels: Vec<Parcel>,
+    answers: Vec<Answer<String>>,
+}
+
+impl Wire for Outbox {
+    fn send(&mut self, _: NodeId, parcel: Parcel) -> Result<(), Loss> {
+        self.parcels.push(parcel);
+        Ok(())
+    }
+
+    fn answer(&mut self, _: Caller, answer: Answer<String>) -> bool {
+        self.answers.push(answer);
+        true
+    }
+
+    fn reads_names(&self, _: NodeId) -> bool {
+        !self.has_old_peer
+    }
+
+    fn is_typed(&self, _: Caller) -> bool {
+        self.has_typed_client
+    }
+}
+
+fn start(id: u32, outbox: &mut Outbox) -> Box<dyn Machine> {
+    Setup::<Emitter> { config: (), leads: |_| false, tracer: None }.unbooted().boot(boot(id, 1, None), outbox)
+}
+
+fn after(id: u32, request: &str, outbox: &mut Outbox) -> Box<dyn Machine> {
+    let mut node = start(id, outbox);
+    node.request(Time::ZERO, CALLER, &format!("{request:?}"), None, outbox).expect("it is a request");
+    node
+}
+
+#[test]
+fn a_record_that_cannot_be_carried_stops_the_node_and_is_not_written() {
+    let error = after(1, "store", &mut Outbox::default()).flush(Time::ZERO).expect_err("it would be `Large`");
+    assert!(error.to_string().starts_with("a record cannot be encoded"), "{error}");
+}
+
+#[test]
+fn a_typed_client_gets_no_changed_answer_directly_or_by_way_of_another_node() {
+    for (has_typed_client, expected) in [(true, ""), (false, "5")] {
+        let mut outbox = Outbox { has_typed_client, ..Outbox::default() };
+        after(1, "reply", &mut outbox);
+        after(2, "reply", &mut outbox);
+        let relayed = outbox.parcels.remove(0);
+        start(1, &mut outbox).deliver(Time::ZERO, NodeId(2), &relayed, &mut outbox).expect("it is an answer");
+        assert_eq!(outbox.answers, [Answer::Done(expected.to_owned()), Answer::Done(expected.to_owned())]);
+    }
+}
+
+#[test]
+fn an_old_peer_gets_the_compact_form_unless_it_would_misread_that() {
+    let sent = |has_old_peer, request| {
+        let mut outbox = Outbox { has_old_peer, ..Outbox::default() };
+        after(1, request, &mut outbox);
+        let payload = outbox.parcels.remove(0).payload;
+        codec::read::<Value>(&payload).ok().map(|value| (value, codec::is_compact(&payload)))
+    };
+    assert_eq!(sent(false, "debit"), Some((Value::Debit(Debit { debit: 5 }), false)));
+    assert_eq!(sent(true, "debit"), None);
+    assert_eq!(sent(true, "credit"), Some((Value::Credit(Credit { credit: 5 }), true)));
+}
