@@ -214,7 +214,7 @@ fn without_a_parent(files: &[File]) -> Vec<&str> {
         let (folder, name) = file.path.strip_suffix(".rs")?.trim_end_matches("/mod").rsplit_once('/')?;
         let line = format!("mod {name};");
         let parents = ["/lib.rs", "/main.rs", "/mod.rs", ".rs"].map(|end| format!("{folder}{end}"));
-        let is_root = ["lib", "main", "build"].contains(&name);
+        let is_root = ["lib", "main", "build"].contains(&name) || folder.ends_with("/src/bin");
         (!is_root && !parents.iter().any(|parent| says(parent, &line))).then_some(&*file.path)
     });
     orphans.collect()
