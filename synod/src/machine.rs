@@ -8,6 +8,8 @@
 //! | `raft`, `paxos`, `chain` | `Raft<M>`, `MultiPaxos<M>` and `Chain<M>`, for [`Sweep`](crate::Sweep) and [`model_check`] |
 //! | `program` | `main`, with the subcommands of `synod`, such as the debugger |
 //! | `nodes` | the subcommands of real nodes, `Client` and `EmbeddedNode` |
+#[doc(hidden)]
+pub use synod_lab::Listing;
 pub use synod_lab::machine::{Command, Replication, Workload, listing, model_check};
 pub use synod_lab::protocol::replica::Replica;
 
@@ -31,3 +33,6 @@ pub fn main<A: Replication>() -> std::process::ExitCode {
 pub use synod_cli::EmbeddedNode;
 #[cfg(feature = "nodes")]
 pub use synod_runtime::{CommandError, Config, Error, RunningNode, TypedClient as Client};
+#[cfg(feature = "nodes")]
+#[doc(hidden)]
+pub use synod_runtime::{ConfigError, LogError, Member};

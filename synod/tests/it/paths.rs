@@ -1,8 +1,6 @@
 //! Imports each type that a documented signature of `synod` names, but that has no page there. That this file compiles shows that
 //! these types have a path, and `cargo x ci --only doc` checks that none is missing.
 #![allow(unused_imports, reason = "the imports are the test")]
-#[cfg(feature = "nodes")]
-use synod::real::Real;
 use synod::{
     Check, Spec, Subject,
     comparison::{Contestant, Replicates},
@@ -11,6 +9,7 @@ use synod::{
     explore::{Budget, Explored, Scope},
     film::{InSnapshot, Look, Role},
     linearizability::{History, HistoryError, Model, Options, Rejection, Return, Violation},
+    machine::Listing,
     measure::Row,
     meter::Readings,
     model_check::{BudgetError, Cluster, Search},
@@ -31,4 +30,9 @@ use synod::{
     },
     testing::Test,
     transactions::{Model as _, Transaction},
+};
+#[cfg(feature = "nodes")]
+use synod::{
+    machine::{LogError, Member},
+    real::Real,
 };
