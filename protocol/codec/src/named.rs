@@ -117,7 +117,7 @@ pub fn to_text<T: Exact>(value: &T) -> Result<String, String> {
 /// Works like [`to_text`], for a value that is carried if `is_same` accepts what comes back.
 ///
 /// # Errors
-/// It accepts the result of no form.
+/// No encoding of the value decodes to one that `is_same` accepts.
 pub fn to_text_if<T: Serialize + DeserializeOwned>(
     value: &T,
     is_same: &dyn Fn(&T) -> bool,

@@ -148,7 +148,7 @@ pub(crate) struct Typed<N: Node, E> {
     config: N::Config,
     deployment: Deployment<N>,
     leads: fn(&N) -> bool,
-    /// What the node's type says about itself, whatever its algorithm declares.
+    /// This is `Node::default_deployment`, which does not depend on what the algorithm declares.
     defaults: Deployment<N>,
     effects: protocol::Effects<N>,
     /// A thread that keeps a second copy of the durable state for snapshots, and frees what the node discards.

@@ -83,7 +83,7 @@ impl RunningNode {
     /// Waits until the node ends by itself, which it does only if it fails. This is safe to cancel, as in `tokio::select!`.
     ///
     /// # Errors
-    /// Its disk has failed, a peer has refused its data folder, or its state machine has panicked.
+    /// The node's disk has failed, a peer has refused its data folder, or its state machine has panicked.
     pub async fn ended(&mut self) -> Result<(), Error> {
         let Some(result) = &mut self.result else { return Ok(()) };
         let result = result.await;

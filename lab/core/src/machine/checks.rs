@@ -20,7 +20,7 @@ const ENCODING: &str = "Values Survive Encoding";
 const RESTORE: &str = "Restore Undoes Snapshot";
 const DECLARED: &str = "Commands Behave As Declared";
 
-/// A check that copies the state runs this many times, and from then on only once in so many.
+/// Checks that copy the state are sampled: they run the first `SAMPLE` times, and then once in every `SAMPLE`.
 const SAMPLE: u64 = 32;
 /// Each command is tested against this many earlier ones, if the machine says that they do not interfere.
 const RECENT: usize = 8;
@@ -204,7 +204,7 @@ fn check_pieces<M: StateMachine>(state: &M) -> Result<(), String> {
 /// Checks the encoding of a snapshot.
 ///
 /// # Errors
-/// It does not decode to an equal one.
+/// The snapshot of `state` does not decode to an equal snapshot.
 pub fn check_snapshot<M: StateMachine>(state: &M) -> Result<(), String> {
     let lost = |why| format!("real nodes cannot encode the snapshot of {}: {why}", quoted(state));
     codec::to_text(&state.snapshot()).map(drop).map_err(lost)
