@@ -16,7 +16,7 @@ use alloc::{
 };
 use core::fmt::Display;
 
-use crate::{Node, NodeId};
+use crate::{DiskId, Node, NodeId};
 
 /// Declares an algorithm's settings and health checks to real nodes. Sweeps let nodes differ in the free settings.
 #[non_exhaustive]
@@ -153,6 +153,12 @@ pub struct Report {
     /// The voters and the learners that an unfinished change of members leads to.
     #[doc(hidden)]
     pub pending: Option<(Vec<NodeId>, Vec<NodeId>)>,
+    /// The disks that the cluster has admitted for good, where they are not a node's first. A process that one supersedes has to stop.
+    #[doc(hidden)]
+    pub admitted_disks: Vec<(NodeId, DiskId)>,
+    /// The same, with the admissions that may still be undone.
+    #[doc(hidden)]
+    pub latest_disks: Vec<(NodeId, DiskId)>,
 }
 
 /// A condition for readiness. The runtime evaluates it, because only the runtime knows which peers the node reaches.

@@ -8,7 +8,7 @@ use core::{
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Answer, Caller, Choice, Event, Garbage, Keys, Node, NodeId, Time, choice::Chooser};
+use crate::{Answer, Caller, Choice, DiskId, Event, Garbage, Keys, Node, NodeId, Time, choice::Chooser};
 
 mod byzantine;
 
@@ -113,7 +113,7 @@ pub struct Effects<N: Node> {
     /// The plan of Byzantine faults, by which `follow_plan` rewrites the sends of each step.
     lying: Option<Box<byzantine::Lying<N::Message>>>,
     thresholds: Option<Arc<[(String, usize)]>>,
-    disk: u64,
+    disk: DiskId,
     now: Time,
     clock_was_read: bool,
     chooser: Chooser,
@@ -136,7 +136,7 @@ impl<N: Node> Default for Effects<N> {
             keys: None,
             lying: None,
             thresholds: None,
-            disk: 0,
+            disk: DiskId::new(0),
             now: Time::ZERO,
             clock_was_read: false,
             chooser: Chooser::default(),
@@ -248,6 +248,11 @@ impl<N: Node> Effects<N> {
     ///
     /// A node cannot distinguish a replaced disk from its first boot, so the harness or the operator must report the replacement.
     pub fn disk(&self) -> u64 {
+        self.disk.number
+    }
+
+    /// Returns the full id of this node's [disk](Effects::disk), as its peers get it in [`Node::fences`].
+    pub fn disk_id(&self) -> DiskId {
         self.disk
     }
 
@@ -395,7 +400,12 @@ impl<N: Node> Effects<N> {
 
     /// Sets the value that [`disk`](Effects::disk) returns to the node that boots next.
     pub fn set_disk(&mut self, replaced: u64) {
-        self.disk = replaced;
+        self.disk = DiskId::new(replaced);
+    }
+
+    /// Sets the value that [`disk_id`](Effects::disk_id) returns to the node that boots next.
+    pub fn set_disk_id(&mut self, disk: DiskId) {
+        self.disk = disk;
     }
 
     /// Overrides the defaults of these [thresholds](Effects::threshold) in the following steps.

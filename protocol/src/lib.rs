@@ -84,6 +84,9 @@ pub use shared::Shared;
 mod ids;
 pub use ids::{Answer, Caller, ClientId, NodeId};
 
+mod disk;
+pub use disk::DiskId;
+
 mod time;
 pub use time::{Interval, Time};
 

@@ -1,7 +1,7 @@
 //! The trait, and the contract that every harness keeps and every algorithm may rely on.
 use core::time::Duration;
 
-use crate::{Caller, Data, Durable, Effects, Never, NodeId, Value, deployment::Deployment};
+use crate::{Caller, Data, DiskId, Durable, Effects, Never, NodeId, Value, deployment::Deployment};
 
 /// A message between nodes. Derive it, or implement [`kind`](Message::kind).
 #[diagnostic::on_unimplemented(note = "with `synod::prelude`, put `#[data(Message)]` on `{Self}`")]
@@ -177,6 +177,16 @@ pub trait Node: Value + Sized {
     fn reconnected(config: &Self::Config) -> Option<Self::Message> {
         let _ = config;
         None
+    }
+
+    /// Returns whether this message must not count, because it comes from a disk of `from` that has been replaced.
+    ///
+    /// A replaced machine may boot again, and then two processes send as `from`. Only the transport can tell them apart. So a harness in
+    /// which that can happen asks before each [`on_message`](Node::on_message), and drops a fenced message as if the link had lost it.
+    /// A node that [contains another](Effects::nest) passes the question on.
+    fn fences(&self, from: NodeId, disk: DiskId, message: &Self::Message) -> bool {
+        let _ = (from, disk, message);
+        false
     }
 
     /// Describes the node to real nodes, for an algorithm that is built on it and declares nothing itself.

@@ -74,6 +74,12 @@ impl<S: StateMachine> Server<S> {
         report.pending = pending.map(|it| (it.voters().into(), it.learners().into()));
         report.addresses =
             pending.into_iter().chain([self.members()]).flat_map(|it| it.addresses()).cloned().collect();
+        report.admitted_disks = self.members_at(self.commit_index()).disks().into();
+        report.latest_disks = self.members().disks().into();
+        if !report.admitted_disks.is_empty() {
+            let disks = report.admitted_disks.clone();
+            report = report.list("disks", disks.iter().map(|(node, disk)| format!("{node}:{}", disk.number)));
+        }
         if let Some(length) = self.longer_promise().filter(|_| report.leader.is_none()) {
             let why = "it knows no leader, and does not vote until a lease of its earlier settings has ended";
             report.needs.insert(0, Need::Unmet(why));

@@ -92,7 +92,7 @@ impl<S: StateMachine> Server<S> {
         self.role = Role::Candidate { granted: BTreeSet::from([self.id]) };
         out.set_timer(Timer::Election, self.back_off());
         for peer in self.other_voters() {
-            self.send(peer, request(self.log().last()).with_disk(self.disk), out);
+            self.send(peer, request(self.log().last()).with_disk(self.disk.number), out);
         }
         self.count_votes(out);
     }
@@ -140,7 +140,7 @@ impl<S: StateMachine> Server<S> {
         granted: bool,
         out: &mut Effects<Self>,
     ) {
-        if matches!(self.role, Role::Candidate { .. }) && disk == self.disk {
+        if matches!(self.role, Role::Candidate { .. }) && disk == self.disk.number {
             self.on_vote(from, term, granted, out);
         }
     }

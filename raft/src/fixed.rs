@@ -4,7 +4,7 @@
 use core::{convert::identity, fmt, ops::Deref};
 
 use synod_protocol::{
-    Answer, Caller, Effect, Effects, Names, Node, NodeId, Quorum, Renamed, Replicated, StateMachine,
+    Answer, Caller, DiskId, Effect, Effects, Names, Node, NodeId, Quorum, Renamed, Replicated, StateMachine,
 };
 
 use crate::{
@@ -114,6 +114,10 @@ impl<S: StateMachine> Node for Raft<S> {
 
     fn on_message(&mut self, from: NodeId, message: &Self::Message, out: &mut Effects<Self>) {
         out.nest(|out| self.server.on_message(from, message, out), translate);
+    }
+
+    fn fences(&self, from: NodeId, disk: DiskId, message: &Self::Message) -> bool {
+        self.server.fences(from, disk, message)
     }
 
     fn on_timer(&mut self, timer: Timer, out: &mut Effects<Self>) {

@@ -132,7 +132,7 @@ impl<S: StateMachine> Server<S> {
     }
 
     fn promise_stored(&self) -> RaftMessage<S::Command> {
-        RaftMessage::promise_stored(self.disk, self.log().promise().version)
+        RaftMessage::promise_stored(self.disk.number, self.log().promise().version)
     }
 }
 

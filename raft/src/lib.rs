@@ -135,6 +135,9 @@ pub use members::{Members, MembersEdit};
 
 mod membership;
 mod rejoin;
+#[doc(hidden)]
+pub use rejoin::compat::unpack as unpack_disk;
+mod fencing;
 mod transfer;
 mod lease;
 mod follower_read;

@@ -8,13 +8,13 @@ use core::{
 };
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Caller, ClientId, Names, NodeId, Renamed, majority};
+use synod_protocol::{Caller, ClientId, DiskId, Names, NodeId, Renamed, majority};
 
 use crate::Index;
 
 mod edit;
 pub use edit::MembersEdit;
-mod format;
+mod compat;
 
 /// The members of a cluster. Each list is in ascending order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -27,6 +27,20 @@ pub struct Members {
     /// would undo the changes after it.
     calls: Vec<(ClientId, u64)>,
     addresses: Addresses,
+    disks: Disks,
+}
+
+/// The latest admitted disk of each server that no longer has its first, in the order of their ids. A removed server stays in the list,
+/// because its id may be used again.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+struct Disks(Vec<(NodeId, DiskId)>);
+
+/// As for addresses, an empty list adds nothing to an entry's weight.
+impl Hash for Disks {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.0.iter().for_each(|disk| disk.hash(state));
+    }
 }
 
 /// Where the members listen, in the order of their ids. A member may have no address.
@@ -56,7 +70,14 @@ impl Members {
     /// Returns a configuration that is not joint. The order of the servers does not matter.
     pub fn new(voters: &[NodeId], learners: &[NodeId]) -> Members {
         let (voters, learners) = (sorted(voters.to_vec()), sorted(learners.to_vec()));
-        Members { voters, outgoing: Vec::new(), learners, calls: Vec::new(), addresses: Addresses::default() }
+        Members {
+            voters,
+            outgoing: Vec::new(),
+            learners,
+            calls: Vec::new(),
+            addresses: Addresses::default(),
+            disks: Disks::default(),
+        }
     }
 
     /// Returns the servers that vote, in ascending order. In a joint configuration, these are C_new.
@@ -77,6 +98,38 @@ impl Members {
     /// Returns the addresses that [edits](MembersEdit) have given to the members.
     pub fn addresses(&self) -> &[(NodeId, String)] {
         &self.addresses.0
+    }
+
+    /// Returns the disk that stands for this server. No vote or acknowledgement of an earlier one counts.
+    pub fn disk(&self, server: NodeId) -> DiskId {
+        self.disks().iter().find(|(node, _)| *node == server).map_or(DiskId::new(0), |(_, disk)| *disk)
+    }
+
+    /// Returns the disks that were admitted, also those of servers that have left.
+    pub fn disks(&self) -> &[(NodeId, DiskId)] {
+        &self.disks.0
+    }
+
+    /// Returns these members after the admission of a disk.
+    pub(crate) fn with_disk(&self, server: NodeId, disk: DiskId) -> Members {
+        let mut members = self.clone();
+        members.disks.0.retain(|(node, _)| *node != server);
+        members.disks.0.push((server, disk));
+        members.disks.0.sort_unstable();
+        members
+    }
+
+    pub(crate) fn without_disks(&self) -> Members {
+        Members { disks: Disks::default(), ..self.clone() }
+    }
+
+    /// Returns whether these members follow the `previous` ones by an admission, and not by a step of a change. `None` stands for the
+    /// first members.
+    pub(crate) fn is_admission(&self, previous: Option<&Members>) -> bool {
+        match previous {
+            None => !self.disks().is_empty() && self.calls.is_empty(),
+            Some(it) => self.disks != it.disks && self.calls == it.calls && self.outgoing == it.outgoing,
+        }
     }
 
     /// Returns whether this is C_old,new, which needs majorities of both the old and the new voters (§6).
@@ -122,7 +175,7 @@ impl Members {
         calls.retain(|(client, _)| *client != by.client);
         calls.push((by.client, by.number));
         calls.drain(..calls.len().saturating_sub(OPERATORS));
-        let next = Members { outgoing, calls, ..wanted.clone() };
+        let next = Members { outgoing, calls, disks: self.disks.clone(), ..wanted.clone() };
         Members { addresses: Addresses::of(&next, &[wanted.addresses(), self.addresses()]), ..next }
     }
 
@@ -161,11 +214,14 @@ impl Renamed for Members {
         let mut addresses = self.addresses.clone();
         addresses.0.iter_mut().for_each(|(node, _)| *node = names.of(*node));
         addresses.0.sort_unstable();
-        Members { voters, outgoing, learners, calls: self.calls.clone(), addresses }
+        let mut disks = Disks(self.disks().iter().map(|(node, disk)| (names.of(*node), *disk)).collect());
+        disks.0.sort_unstable();
+        Members { voters, outgoing, learners, calls: self.calls.clone(), addresses, disks }
     }
 }
 
-/// `n1 n2 n3`; in joint consensus `n1 n2 n3 → n2 n3 n4`; with learners `n1 n2 n3 (learning: n4)`.
+/// `n1 n2 n3`; in joint consensus `n1 n2 n3 → n2 n3 n4`; with learners `n1 n2 n3 (learning: n4)`; after an admission
+/// `n1 n2 n3, n3 on disk 1`.
 impl fmt::Display for Members {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let list = |nodes: &[NodeId]| {
@@ -177,6 +233,9 @@ impl fmt::Display for Members {
         f.write_str(&list(&self.voters))?;
         if !self.learners.is_empty() {
             write!(f, " (learning: {})", list(&self.learners))?;
+        }
+        for (node, disk) in self.disks().iter().filter(|(node, _)| self.all().contains(node)) {
+            write!(f, ", {node} on disk {}", disk.number)?;
         }
         Ok(())
     }

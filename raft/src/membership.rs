@@ -44,13 +44,21 @@ impl<S: StateMachine> Server<S> {
         self.log().members_at(index).unwrap_or(&self.first_members)
     }
 
+    /// Returns the members for the server's view, unless they are the first ones. An admission is no change of the members.
+    pub(crate) fn changed_members(&self) -> Option<Arc<Members>> {
+        if self.members.disks().is_empty() {
+            return (self.members != self.first_members).then(|| self.members.clone());
+        }
+        Some(Arc::new(self.members.without_disks())).filter(|members| *members != self.first_members)
+    }
+
     /// Returns whether this server may campaign. Voters may, and so may a removed server until its removal is committed: it may be the only
     /// one with the latest log (dissertation §4.2.2). Its own vote does not count.
     pub(crate) fn may_campaign(&self) -> bool {
         let changed_at = self.log().last_change();
         let is_leaving =
             changed_at > self.commit_index && self.members_at(changed_at.previous()).votes(self.id);
-        (self.members.votes(self.id) || is_leaving) && self.has_joined()
+        (self.members.votes(self.id) || is_leaving) && self.has_joined() && !self.is_replaced()
     }
 
     /// Returns the members that an unfinished change leads to. Until the new voters have caught up, only the leader knows of it.

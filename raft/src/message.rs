@@ -142,9 +142,9 @@ pub enum Body<C> {
         /// The read index with its term: the entry to apply before answering.
         committed: LastLog,
     },
-    /// The sender's disk was replaced, for the `disk`th time.
+    /// The sender's disk was replaced, and it asks to be admitted.
     Join {
-        /// How often the server's disk has been replaced.
+        /// The server's disk. A real node also puts its nonce here (`rejoin/compat.rs`).
         disk: u64,
     },
     /// The leader has committed the entry `floor` of its term since it heard of that disk.
@@ -152,7 +152,7 @@ pub enum Body<C> {
     /// The disk ties this to a [`Body::Join`]. No crash repeats that number, because it comes from the operator who replaces the disk. Each
     /// new disk of a server must have a higher number, because a leader takes a `Join` with a lower one for a late message.
     Admit {
-        /// How often the server's disk has been replaced.
+        /// Echoes the disk of the request.
         disk: u64,
         /// The entry of the admission. The admitted server votes for no log that ends before it.
         floor: Index,

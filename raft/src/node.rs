@@ -7,7 +7,9 @@
 use alloc::{boxed::Box, collections::BTreeSet, sync::Arc, vec::Vec};
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::{Caller, ClientId, Effects, Node, NodeId, Replicated, Shared, Stable, StateMachine};
+use synod_protocol::{
+    Caller, ClientId, DiskId, Effects, Node, NodeId, Replicated, Shared, Stable, StateMachine,
+};
 
 use crate::{
     Chunk, Index, Log, Members, MembersEdit, RaftEvent, Request, Response, RoleName, Settings, SnapshotPiece,
@@ -46,8 +48,8 @@ pub struct Server<S: StateMachine> {
     pub(crate) members: Arc<Members>,
     /// The members that the settings name.
     pub(crate) first_members: Arc<Members>,
-    /// How often this server's disk was replaced.
-    pub(crate) disk: u64,
+    /// The disk that this server has booted from.
+    pub(crate) disk: DiskId,
     /// The weight of the entries that were applied since the last snapshot.
     pub(crate) applied_bytes: usize,
     /// The replicated state that decides which client sessions expire.
@@ -148,7 +150,7 @@ impl<S: StateMachine> Node for Server<S> {
             backoffs: 0,
             members: members.clone(),
             first_members: members,
-            disk: out.disk(),
+            disk: out.disk_id(),
             applied_bytes: 0,
             expiry: Expiry::default(),
             promise: Promise::default(),
@@ -227,7 +229,7 @@ impl<S: StateMachine> Node for Server<S> {
             Body::ReadIndexReply { caller, command, committed } => {
                 self.on_read_index_reply(from, term, *caller, command, *committed, out);
             }
-            Body::Join { disk } => self.on_join(from, *disk, out),
+            Body::Join { disk } => self.on_join(from, term, crate::unpack_disk(*disk), out),
             // This server is not blank, so it was admitted before.
             Body::Admit { .. } => {}
             Body::RequestVoteWithDisk { disk, last_log, is_successor } => {
@@ -237,13 +239,21 @@ impl<S: StateMachine> Node for Server<S> {
                 self.on_request_vote_reply(from, term, *disk, *granted, out);
             }
         }
+        self.ask_to_be_named(from, &message.body, out);
+    }
+
+    fn fences(&self, from: NodeId, disk: DiskId, message: &Self::Message) -> bool {
+        self.is_fenced(from, disk, &message.body)
     }
 
     fn on_timer(&mut self, timer: Timer, out: &mut Effects<Self>) {
         match timer {
             Timer::LeaderContact => self.forget_leader(out),
             Timer::Election => self.start_pre_vote(out),
-            Timer::Heartbeat => self.send_heartbeats(out),
+            Timer::Heartbeat => {
+                self.name_own_disk(out);
+                self.send_heartbeats(out);
+            }
             Timer::CheckQuorum => self.check_quorum(out),
             Timer::Apply => {
                 self.apply(out);
@@ -284,7 +294,7 @@ impl<S: StateMachine> Node for Server<S> {
             last_log_term: last.last_log_term,
             commit_index: self.commit_index,
             snapshot_index: self.log().snapshot().map(|snapshot| snapshot.index()),
-            members: (self.members != self.first_members).then(|| self.members.clone()),
+            members: self.changed_members(),
         }
     }
 }

@@ -15,22 +15,27 @@
 //! 4. The server never *leads* a term twice. Had it won a term with the old disk, no leader of an earlier term could commit the floor.
 //!    So the term is enough to tie a reply to a leadership.
 //!
+//! The floor also names the new disk, in case the old one is not lost after all (`fencing.rs`).
+//!
 //! Deviation: the dissertation (§3.8) has such a server come back under a new name, by a change of members. That works here too.
-use synod_protocol::{Effects, NodeId, StateMachine, Time};
+use synod_protocol::{DiskId, Effects, NodeId, StateMachine, Time};
 
-use crate::{Body, Index, LastLog, Payload, RaftEvent, RaftMessage, Record, Server, node::Role};
+use crate::{Body, Index, LastLog, RaftEvent, RaftMessage, Record, Server, Term, node::Role};
+
+pub(crate) mod compat;
+use compat::{pack, unpack};
 
 /// The leader's state for a server that asked to join.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Admission {
-    disk: u64,
+    disk: DiskId,
     pub(crate) floor: Index,
 }
 
 /// The server with the new disk.
 impl<S: StateMachine> Server<S> {
     pub(crate) fn is_blank(&self) -> bool {
-        self.disk > 0 && self.log().floor().is_none()
+        self.disk.number > 0 && self.log().floor().is_none()
     }
 
     /// Returns whether the server has all that an earlier disk of it may have held. Until then it does not stand for election.
@@ -49,12 +54,11 @@ impl<S: StateMachine> Server<S> {
             Body::AppendEntries(_)
             | Body::Heartbeat { .. }
             | Body::InstallSnapshot(_)
-            | Body::InstallPiece(_) => {
-                out.note(RaftEvent::AskedToJoin { leader: from, disk: self.disk });
-                self.send(from, Body::Join { disk: self.disk }, out);
-            }
+            | Body::InstallPiece(_) => self.ask_to_join(from, out),
             // An admission of an earlier disk has a floor from before this loss.
-            Body::Admit { disk, floor } if disk == self.disk && message.term >= self.current_term() => {
+            Body::Admit { disk, floor }
+                if unpack(disk).matches(self.disk) && message.term >= self.current_term() =>
+            {
                 if message.term > self.current_term() {
                     self.update_term(message.term, out);
                 }
@@ -65,23 +69,57 @@ impl<S: StateMachine> Server<S> {
             _ => {}
         }
     }
+
+    /// A server that an earlier release has admitted answers heartbeats with `Join` too, until the log names its disk.
+    pub(crate) fn ask_to_be_named(&self, from: NodeId, body: &Body<S::Command>, out: &mut Effects<Self>) {
+        let is_heartbeat = match body {
+            Body::AppendEntries(append) => append.entries.is_empty(),
+            body => matches!(body, Body::Heartbeat { .. }),
+        };
+        if is_heartbeat && self.is_unnamed(self.id, self.disk) && self.has_joined() {
+            self.ask_to_join(from, out);
+        }
+    }
+
+    fn ask_to_join(&self, leader: NodeId, out: &mut Effects<Self>) {
+        out.note(RaftEvent::AskedToJoin { leader, disk: self.disk.number });
+        self.send(leader, Body::Join { disk: pack(self.disk) }, out);
+    }
 }
 
 /// The leader.
 impl<S: StateMachine> Server<S> {
+    /// A leader that an earlier release has admitted has nobody to ask, so it puts its own disk into the log.
+    pub(crate) fn name_own_disk(&mut self, out: &mut Effects<Self>) {
+        if self.is_leader() && self.is_unnamed(self.id, self.disk) {
+            self.append_admission(self.id, self.disk, out);
+        }
+    }
+
+    fn append_admission(&mut self, server: NodeId, disk: DiskId, out: &mut Effects<Self>) {
+        let piece = self.append(self.entry_naming(server, disk), out);
+        self.adopt_members();
+        self.replicate(piece, out);
+    }
+
     /// The blank server answers each heartbeat with `Join`. The first one begins its admission, and a later one ends it.
     ///
     /// Spec: RaftRejoin!HandleJoin, RaftRejoin!SendAdmit
-    pub(crate) fn on_join(&mut self, from: NodeId, disk: u64, out: &mut Effects<Self>) {
+    pub(crate) fn on_join(&mut self, from: NodeId, its_term: Term, disk: DiskId, out: &mut Effects<Self>) {
+        // A server learns its first term from its admission.
+        let would_fence = its_term == Term(0) && self.is_unnamed(from, disk);
+        if self.members.disk(from).supersedes(disk) || would_fence && !self.can_commit_without(from) {
+            return;
+        }
         let term = self.current_term();
         let last_index = self.log().last_index();
         let Role::Leader(leadership) = &mut self.role else { return };
         let Some(progress) = leadership.followers.get_mut(from) else { return };
         match leadership.admissions.get(&from) {
-            Some(&Admission { disk: known, floor }) if known >= disk => {
-                if known == disk && floor <= self.commit_index {
+            Some(&Admission { disk: known, floor }) if known == disk => {
+                if floor <= self.commit_index {
                     out.note(RaftEvent::Admitted { term, server: from, floor });
-                    self.send(from, Body::Admit { disk, floor }, out);
+                    self.send(from, Body::Admit { disk: pack(disk), floor }, out);
                 }
             }
             _ => {
@@ -93,8 +131,7 @@ impl<S: StateMachine> Server<S> {
                 progress.granted_until = Time::ZERO;
                 leadership.lease.grants_from = None;
                 leadership.admissions.insert(from, Admission { disk, floor });
-                let piece = self.append(Payload::NoOp, out);
-                self.replicate(piece, out);
+                self.append_admission(from, disk, out);
             }
         }
     }

@@ -173,7 +173,7 @@ impl<S: StateMachine> Server<S> {
         let (granted, question) = match &self.role {
             Role::PreCandidate { granted } => (granted, Body::pre_vote(self.campaigns, self.log().last())),
             Role::Candidate { granted } => {
-                (granted, Body::RequestVote(self.log().last()).with_disk(self.disk))
+                (granted, Body::RequestVote(self.log().last()).with_disk(self.disk.number))
             }
             Role::Follower { .. } | Role::Leader(_) => return,
         };

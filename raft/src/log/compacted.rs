@@ -209,9 +209,16 @@ impl<C: Clone + PartialEq> Log<C> {
         self.compacted.changes.iter().rev().find(|(at, _)| *at <= index).map(|(_, members)| members)
     }
 
-    /// Returns the index of the entry or snapshot with the latest members; 0 if there is none.
+    /// Returns the index of the entry or snapshot that last changed the members; 0 if there is none. Admissions of disks do not count.
     pub(crate) fn last_change(&self) -> Index {
-        self.compacted.changes.last().map_or(Index::ZERO, |(at, _)| *at)
+        let mut changes = &self.compacted.changes[..];
+        while let [earlier @ .., (at, members)] = changes {
+            if !members.is_admission(earlier.last().map(|(_, previous)| &**previous)) {
+                return *at;
+            }
+            changes = earlier;
+        }
+        Index::ZERO
     }
 
     /// Updates the list of changes when `entries` replace everything after `after`.

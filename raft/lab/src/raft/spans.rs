@@ -97,7 +97,7 @@ impl<N: EitherNode> Narrator<N> for NarratorOf<N> {
             Body::RequestVoteAsSuccessor(_) | Body::RequestVoteWithDisk { is_successor: true, .. } => {
                 self.elections.of(from, &message.term).into_iter().collect()
             }
-            Body::Join { disk } => vec![admission(from, *disk)],
+            Body::Join { disk } => vec![admission(from, synod_raft::unpack_disk(*disk).number)],
             _ => Vec::new(),
         }
     }

@@ -1,7 +1,8 @@
-//! Serializes [`Members`]. Without addresses they have exactly the four fields that earlier releases read and write.
+//! Serializes [`Members`]. Without addresses and disks they have exactly the four fields that earlier releases read and write.
 //!
 //! A format such as postcard stores neither the names of fields nor their number. So in binary formats, a last call that no client can
-//! make announces the fifth field.
+//! make announces the fifth field. The disks are written there as first calls that no client can make, which a server of an earlier
+//! release reads and passes on. So a disk can be admitted during a rolling upgrade.
 use alloc::vec::Vec;
 use core::fmt;
 
@@ -10,21 +11,28 @@ use serde::{
     de::{Error, MapAccess, SeqAccess, Visitor, value::MapAccessDeserializer},
     ser::SerializeStruct,
 };
-use synod_protocol::{ClientId, NodeId};
+use synod_protocol::{ClientId, DiskId, NodeId};
 
-use super::{Addresses, Members};
+use super::{Addresses, Disks, Members};
+use crate::rejoin::compat::{pack, unpack};
 
 /// Calls are numbered from 1.
 const ADDRESSES_FOLLOW: (ClientId, u64) = (ClientId(0xadd7_e55e), 0);
+/// Each disk takes three calls of this client. Their numbers are the server, the disk, and 0.
+const DISK: ClientId = ClientId(0xd15c_d15c);
+const DISK_PRECEDES: (ClientId, u64) = (DISK, 0);
 
 impl Serialize for Members {
     fn serialize<W: Serializer>(&self, serializer: W) -> Result<W::Ok, W::Error> {
         let has_addresses = !self.addresses().is_empty();
-        let mut calls = self.calls.clone();
+        let names_disks = !self.disks().is_empty() && serializer.is_human_readable();
+        let mut calls = if names_disks { Vec::new() } else { disks_as_calls(&self.disks) };
+        calls.extend(&self.calls);
         if has_addresses && !serializer.is_human_readable() {
             calls.push(ADDRESSES_FOLLOW);
         }
-        let mut fields = serializer.serialize_struct("Members", 4 + usize::from(has_addresses))?;
+        let mut fields = serializer
+            .serialize_struct("Members", 4 + usize::from(has_addresses) + usize::from(names_disks))?;
         fields.serialize_field("voters", &self.voters)?;
         fields.serialize_field("outgoing", &self.outgoing)?;
         fields.serialize_field("learners", &self.learners)?;
@@ -32,15 +40,31 @@ impl Serialize for Members {
         if has_addresses {
             fields.serialize_field("addresses", &self.addresses)?;
         }
+        if names_disks {
+            fields.serialize_field("disks", &self.disks)?;
+        }
         fields.end()
     }
 }
 
+fn disks_as_calls(disks: &Disks) -> Vec<(ClientId, u64)> {
+    let calls = |(node, disk): &(NodeId, DiskId)| [(DISK, node.0.into()), (DISK, pack(*disk)), DISK_PRECEDES];
+    disks.0.iter().flat_map(calls).collect()
+}
+
+/// A leader of an earlier release drops the oldest calls, so the first disk may be incomplete. Its server then asks to be named again.
+fn take_disks(calls: &mut Vec<(ClientId, u64)>) -> Vec<(NodeId, DiskId)> {
+    let end = calls.iter().rposition(|call| *call == DISK_PRECEDES).map_or(0, |last| last + 1);
+    let taken: Vec<_> = calls.drain(..end).collect();
+    taken.rchunks_exact(3).rev().map(|it| (NodeId(it[0].1 as u32), unpack(it[1].1))).collect()
+}
+
 impl<'de> Deserialize<'de> for Members {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let names = &["voters", "outgoing", "learners", "calls", "addresses"];
+        let names = &["voters", "outgoing", "learners", "calls", "addresses", "disks"];
         let mut members = deserializer.deserialize_struct("Members", names, MembersVisitor)?;
         members.calls.pop_if(|last| *last == ADDRESSES_FOLLOW);
+        members.disks.0.extend(take_disks(&mut members.calls));
         Ok(members)
     }
 }
@@ -54,6 +78,8 @@ struct NamedFields {
     calls: Vec<(ClientId, u64)>,
     #[serde(default)]
     addresses: Addresses,
+    #[serde(default)]
+    disks: Disks,
 }
 
 struct MembersVisitor;
@@ -76,6 +102,7 @@ impl<'de> Visitor<'de> for MembersVisitor {
             learners: next(&mut fields)?,
             calls: next(&mut fields)?,
             addresses: Addresses::default(),
+            disks: Disks::default(),
         };
         if members.calls.last() == Some(&ADDRESSES_FOLLOW) {
             members.addresses = next(&mut fields)?;

@@ -1,0 +1,46 @@
+//! Tells apart the disks that one node has had.
+use core::num::NonZeroU32;
+
+use serde::{Deserialize, Serialize};
+
+/// Identifies one of a node's disks. A machine that was given up for lost may boot again, so two processes can have one
+/// [`NodeId`](crate::NodeId). They differ in this.
+///
+/// ```
+/// use synod_protocol::DiskId;
+///
+/// assert!(DiskId::new(1).supersedes(DiskId::new(0)));
+/// assert!(!DiskId::new(1).supersedes(DiskId::new(1)));
+/// ```
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct DiskId {
+    /// A node's first disk is 0, and each replacement has a higher number.
+    pub number: u64,
+    /// Two real machines can be given the same number, so each also draws this at random. A simulated disk needs none.
+    #[serde(default)]
+    pub nonce: Option<NonZeroU32>,
+}
+
+impl DiskId {
+    /// Returns the disk with this number.
+    pub const fn new(number: u64) -> DiskId {
+        DiskId { number, nonce: None }
+    }
+
+    /// Sets the nonce. Zero means none.
+    #[must_use]
+    pub const fn with_nonce(self, nonce: u32) -> DiskId {
+        DiskId { nonce: NonZeroU32::new(nonce), ..self }
+    }
+
+    /// Returns whether both name the same disk. An id without a nonce matches each disk of its number.
+    pub fn matches(self, other: DiskId) -> bool {
+        self.number == other.number && self.nonce.zip(other.nonce).is_none_or(|(ours, theirs)| ours == theirs)
+    }
+
+    /// Returns whether `other` must not count once this disk is admitted: it is an earlier disk, or a rival for the same number.
+    pub fn supersedes(self, other: DiskId) -> bool {
+        self.number >= other.number && !self.matches(other)
+    }
+}

@@ -1,0 +1,69 @@
+//! Keeps a replaced disk from counting, if its machine boots again beside the replacement (`rejoin.rs`).
+//!
+//! The entry that admits a disk names it in the [`Members`](crate::Members). As with any members, a server goes by the latest ones in its
+//! log, committed or not. It counts no vote, acknowledgement or lease grant of an earlier disk, and not its own vote if it has such a disk.
+//! That suffices, although some servers lack the entry:
+//!
+//! 1. The new disk takes part only after a quorum *without* that server has committed the entry. So each quorum that contains the old disk
+//!    also contains another server that has the entry.
+//! 2. By the election restriction, a candidate that gets this other server's vote has the entry too, and ignores the old disk.
+//! 3. A leader without the entry has an earlier term than that server, so it commits nothing and confirms no read. Its lease had ended
+//!    before a later leader was elected.
+//!
+//! If the entry is overwritten instead, the new disk has never taken part, and the old one counts again. It may even be the leader that
+//! overwrites the entry. So only its replies are fenced, and not its requests.
+use alloc::sync::Arc;
+
+use synod_protocol::{DiskId, NodeId, StateMachine};
+
+use crate::{Body, Payload, Server};
+
+impl<S: StateMachine> Server<S> {
+    pub(crate) fn is_fenced(&self, from: NodeId, disk: DiskId, body: &Body<S::Command>) -> bool {
+        self.members.disk(from).supersedes(disk) && body.is_counted()
+    }
+
+    /// Returns whether this server's own log names a disk that has taken its place.
+    pub fn is_replaced(&self) -> bool {
+        self.members.disk(self.id).supersedes(self.disk)
+    }
+
+    /// Returns whether the log has yet to name this disk. That is also so if a leader of an earlier release has admitted it.
+    pub(crate) fn is_unnamed(&self, server: NodeId, disk: DiskId) -> bool {
+        let named = self.members.disk(server);
+        disk.number > 0 && disk > named && !named.supersedes(disk)
+    }
+
+    /// Returns an entry after which the log names this disk.
+    pub(crate) fn entry_naming(&self, server: NodeId, disk: DiskId) -> Payload<S::Command> {
+        if self.is_unnamed(server, disk) {
+            Payload::Members(Arc::new(self.members.with_disk(server, disk)))
+        } else {
+            Payload::NoOp
+        }
+    }
+
+    /// Returns whether a quorum is left without this server, and without those whose admissions are not committed. Otherwise its
+    /// admission could never commit, and would only shut out an old disk that may still save the cluster.
+    pub(crate) fn can_commit_without(&self, server: NodeId) -> bool {
+        let committed = self.members_at(self.commit_index);
+        let counts = |voter| voter == self.id || committed.disk(voter) == self.members.disk(voter);
+        self.members.is_quorum(|voter| voter != server && counts(voter))
+    }
+}
+
+impl<C> Body<C> {
+    /// Returns whether the message counts towards a quorum, or as a follower's progress.
+    fn is_counted(&self) -> bool {
+        matches!(
+            self,
+            Body::PreVoteReply { .. }
+                | Body::PreVoteAgainReply { .. }
+                | Body::RequestVoteReply { .. }
+                | Body::RequestVoteWithDiskReply { .. }
+                | Body::AppendEntriesReply { .. }
+                | Body::HeartbeatReply { .. }
+                | Body::InstallSnapshotReply { .. }
+        )
+    }
+}
