@@ -32,8 +32,7 @@ pub struct Members {
 
 /// The latest admitted disk of each server that no longer has its first, in the order of their ids. A removed server stays in the list,
 /// because its id may be used again.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Disks(Vec<(NodeId, DiskId)>);
 
 /// As for addresses, an empty list adds nothing to an entry's weight.

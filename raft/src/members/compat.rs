@@ -1,7 +1,7 @@
-//! Serializes [`Members`]. Without addresses and disks they have exactly the four fields that earlier releases read and write.
+//! Serializes [`Members`]. Without addresses they have exactly the four fields that earlier releases read and write.
 //!
 //! A format such as postcard stores neither the names of fields nor their number. So in binary formats, a last call that no client can
-//! make announces the fifth field. The disks are written there as first calls that no client can make, which a server of an earlier
+//! make announces the fifth field. In every format, the disks are first calls that no client can make, which a server of an earlier
 //! release reads and passes on. So a disk can be admitted during a rolling upgrade.
 use alloc::vec::Vec;
 use core::fmt;
@@ -25,23 +25,18 @@ const DISK_PRECEDES: (ClientId, u64) = (DISK, 0);
 impl Serialize for Members {
     fn serialize<W: Serializer>(&self, serializer: W) -> Result<W::Ok, W::Error> {
         let has_addresses = !self.addresses().is_empty();
-        let names_disks = !self.disks().is_empty() && serializer.is_human_readable();
-        let mut calls = if names_disks { Vec::new() } else { disks_as_calls(&self.disks) };
+        let mut calls = disks_as_calls(&self.disks);
         calls.extend(&self.calls);
         if has_addresses && !serializer.is_human_readable() {
             calls.push(ADDRESSES_FOLLOW);
         }
-        let mut fields = serializer
-            .serialize_struct("Members", 4 + usize::from(has_addresses) + usize::from(names_disks))?;
+        let mut fields = serializer.serialize_struct("Members", 4 + usize::from(has_addresses))?;
         fields.serialize_field("voters", &self.voters)?;
         fields.serialize_field("outgoing", &self.outgoing)?;
         fields.serialize_field("learners", &self.learners)?;
         fields.serialize_field("calls", &calls)?;
         if has_addresses {
             fields.serialize_field("addresses", &self.addresses)?;
-        }
-        if names_disks {
-            fields.serialize_field("disks", &self.disks)?;
         }
         fields.end()
     }
@@ -61,7 +56,7 @@ fn take_disks(calls: &mut Vec<(ClientId, u64)>) -> Vec<(NodeId, DiskId)> {
 
 impl<'de> Deserialize<'de> for Members {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let names = &["voters", "outgoing", "learners", "calls", "addresses", "disks"];
+        let names = &["voters", "outgoing", "learners", "calls", "addresses"];
         let mut members = deserializer.deserialize_struct("Members", names, MembersVisitor)?;
         members.calls.pop_if(|last| *last == ADDRESSES_FOLLOW);
         members.disks.0.extend(take_disks(&mut members.calls));
@@ -78,7 +73,7 @@ struct NamedFields {
     calls: Vec<(ClientId, u64)>,
     #[serde(default)]
     addresses: Addresses,
-    #[serde(default)]
+    #[serde(skip)]
     disks: Disks,
 }
 
