@@ -34,6 +34,8 @@
 //!    of its disk, which the harness tells it ([`Effects::disk`]).
 //! 4. Without [`Config::rejoins`] a first disk takes part without a name, and only later disks ask for one. So a master
 //!    that knows no disk of a server, and hears a name above 1, must assume that a disk was lost.
+//! 5. A lost disk may boot again, and get the messages for its replacement. So a server that has replaced a disk gets every configuration
+//!    as a welcome, which names the new disk. The old one never learns an epoch in which the new one has a part, and epochs fence it.
 //!
 //! A master whose own disk was replaced cannot know the latest epoch. It decides, confirms and welcomes nothing.
 use alloc::{
@@ -182,6 +184,16 @@ impl Configurations {
     pub fn next_disk(&self, server: NodeId) -> Option<Time> {
         let last = self.disks.get(&server).map_or(0, |disk| disk.0);
         last.checked_add(1).map(Time)
+    }
+
+    /// Returns the message that tells a server the latest configuration, in a form that none of its earlier disks accepts.
+    fn announcement<S: StateMachine>(&self, server: NodeId) -> ChainMessage<S> {
+        let configuration = self.current.clone();
+        let body = match self.disks.get(&server) {
+            Some(&disk) if disk > FIRST_DISK => Body::Welcome { disk, configuration },
+            _ => Body::Configured(configuration),
+        };
+        ChainMessage { epoch: self.current.epoch, body }
     }
 
     /// Returns the chain without the dead servers, and the server that joins it. `None` if no server that has everything would be left.
@@ -363,8 +375,8 @@ pub trait Master<S: StateMachine> {
 
     /// Sends the latest decided configuration to a server.
     fn tell_latest(&mut self, server: NodeId, out: &mut Self::Out) {
-        let current = self.decided().current.clone();
-        self.tell(server, ChainMessage { epoch: current.epoch, body: Body::Configured(current) }, out);
+        let message = self.decided().announcement(server);
+        self.tell(server, message, out);
     }
 }
 
@@ -389,7 +401,7 @@ impl<S: StateMachine> Master<S> for Chain<S> {
             return;
         }
         for &server in self.config.servers.iter().filter(|&&server| server != self.id) {
-            out.send(server, ChainMessage { epoch: next.epoch, body: Body::Configured(next.clone()) });
+            out.send(server, self.persistent.configurations.announcement(server));
         }
         self.on_configured(&next, out);
     }

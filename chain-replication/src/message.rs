@@ -87,11 +87,12 @@ pub enum Body<S: StateMachine> {
         disk: Time,
     },
     /// The master says that the server with this disk may take part from this configuration on. It counts only for the disk
-    /// of that name, and no two disks of a server that take part have one name.
+    /// of that name, and no two disks of a server that take part have one name. A server that has replaced a disk gets all later
+    /// configurations in this form too.
     Welcome {
         /// The name of the server's disk.
         disk: Time,
-        /// The first configuration in which the disk may take part.
+        /// A configuration in which the disk may take part.
         configuration: Configuration,
     },
     /// To the master: is this epoch still the latest?

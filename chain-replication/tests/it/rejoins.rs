@@ -100,6 +100,24 @@ fn a_message_for_another_disk_makes_nobody_a_member() {
     assert_eq!(cluster.decided(), (2, vec![1], None));
 }
 
+/// The old disk boots again, and gets all that the master sends to its replacement. As the tail, it would answer reads from its old state.
+#[test]
+fn an_old_disk_learns_no_epoch_of_its_replacement() {
+    for mut cluster in [with_rejoins(3), Cluster::new(3)] {
+        let mut old = cluster.node(2).clone();
+        loses_its_disk(&mut cluster, 2);
+        for _ in 0..4 {
+            cluster.detect(&[1, 2, 3]);
+            for envelope in cluster.network.iter().filter(|envelope| envelope.to == n(2)) {
+                old.on_message(envelope.from, &envelope.message, &mut Effects::default());
+            }
+            cluster.deliver();
+        }
+        assert_eq!(cluster.node(2).role(), RoleName::Tail);
+        assert!(old.epoch() <= Epoch(2), "epoch 2 took n2 out, and the old disk is in {}", old.epoch());
+    }
+}
+
 /// The `Unnamed` and `Hello` of a lost disk arrive again after the server has rejoined with a newer disk. It stays in the chain.
 #[test]
 fn what_comes_late_of_a_lost_disk_costs_nobody_its_place() {
