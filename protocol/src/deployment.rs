@@ -34,6 +34,9 @@ pub struct Deployment<N: Node> {
     /// Checks that the log can carry a request. Without this, the whole request must survive JSON.
     #[doc(hidden)]
     pub check_request: Option<Check<N::Request>>,
+    /// Whether a replaced disk may boot again.
+    #[doc(hidden)]
+    pub old_disks_return: bool,
 }
 
 type Check<T> = fn(&T) -> Result<(), String>;
@@ -46,6 +49,7 @@ impl<N: Node> Default for Deployment<N> {
             leads: None,
             check_durable: None,
             check_request: None,
+            old_disks_return: true,
         }
     }
 }
@@ -65,6 +69,12 @@ impl<N: Node> Deployment<N> {
     /// Names the settings that may change at a restart. A change of a setting that is neither fixed nor free gets a warning.
     pub fn free(mut self, names: &'static str) -> Self {
         self.settings.free = names;
+        self
+    }
+
+    /// Declares that the algorithm relies on its operator never to boot a replaced disk again. Sweeps then leave out the fault `old-disk`.
+    pub fn old_disks_never_return(mut self) -> Self {
+        self.old_disks_return = false;
         self
     }
 

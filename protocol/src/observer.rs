@@ -44,12 +44,22 @@ pub trait Observer<N: Node> {
         let _ = property;
         None
     }
+
+    /// Says whether this observer allows for two processes with one id, of which the second is at [`Nodes::old_disk`]. If it does not, a
+    /// sweep stops showing it the steps of a run when a replaced disk boots again.
+    fn handles_old_disks(&self) -> bool {
+        false
+    }
 }
 
 /// Observes nothing.
 impl<N: Node> Observer<N> for () {
     fn observe(&mut self, _: &Step<'_, N>, _: Nodes<'_, N>) -> Result<(), Violation> {
         Ok(())
+    }
+
+    fn handles_old_disks(&self) -> bool {
+        true
     }
 }
 
@@ -64,6 +74,10 @@ impl<N: Node, O: Observer<N> + ?Sized> Observer<N> for &mut O {
 
     fn not_checked(&self, property: &str) -> Option<String> {
         (**self).not_checked(property)
+    }
+
+    fn handles_old_disks(&self) -> bool {
+        (**self).handles_old_disks()
     }
 }
 
@@ -80,6 +94,10 @@ impl<N: Node, O: Observer<N> + ?Sized> Observer<N> for &RefCell<O> {
     fn not_checked(&self, property: &str) -> Option<String> {
         self.borrow().not_checked(property)
     }
+
+    fn handles_old_disks(&self) -> bool {
+        self.borrow().handles_old_disks()
+    }
 }
 
 /// Runs the observer if there is one.
@@ -94,6 +112,10 @@ impl<N: Node, O: Observer<N>> Observer<N> for Option<O> {
 
     fn not_checked(&self, property: &str) -> Option<String> {
         self.as_ref()?.not_checked(property)
+    }
+
+    fn handles_old_disks(&self) -> bool {
+        self.as_ref().is_none_or(O::handles_old_disks)
     }
 }
 
@@ -111,6 +133,10 @@ impl<N: Node, A: Observer<N>, B: Observer<N>> Observer<N> for (A, B) {
     fn not_checked(&self, property: &str) -> Option<String> {
         self.0.not_checked(property).or_else(|| self.1.not_checked(property))
     }
+
+    fn handles_old_disks(&self) -> bool {
+        self.0.handles_old_disks() && self.1.handles_old_disks()
+    }
 }
 
 /// The nodes of a run after a step. A node is `None` if it is down or not visible: in a real cluster, each node sees only itself.
@@ -120,6 +146,8 @@ pub struct Nodes<'a, N> {
     /// The places of the liars as bits, and those of them that are hidden.
     liars: u32,
     hidden: u32,
+    /// Whether the last place is that of an old disk.
+    has_old_disk: bool,
     pub(crate) fault_event: Option<&'a FaultEvent>,
 }
 
@@ -138,7 +166,7 @@ impl<N> Copy for Nodes<'_, N> {}
 impl<'a, N> Nodes<'a, N> {
     /// Wraps a slice that starts with node 1.
     pub fn new(nodes: &'a [Option<N>]) -> Self {
-        Nodes { all: nodes, liars: 0, hidden: 0, fault_event: None }
+        Nodes { all: nodes, liars: 0, hidden: 0, has_old_disk: false, fault_event: None }
     }
 
     /// Attaches the event that [`Step::fault_event`] returns. A harness does this for each step that reports a fault.
@@ -171,6 +199,26 @@ impl<'a, N> Nodes<'a, N> {
     #[must_use]
     pub fn correct(self) -> Self {
         Nodes { hidden: self.liars, ..self }
+    }
+
+    /// Says whether the last place is that of an old disk.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_old_disk(self, has_old_disk: bool) -> Self {
+        Nodes { has_old_disk, ..self }
+    }
+
+    /// Returns the place at which a replaced disk has booted again, if one has. It follows the last node. Steps name that process by this
+    /// place, while the process and its peers use the id of the node whose disk it was.
+    pub fn old_disk(&self) -> Option<NodeId> {
+        self.has_old_disk.then_some(NodeId(self.all.len() as u32))
+    }
+
+    /// Leaves out the [old disk](Nodes::old_disk), so that no two processes have one id.
+    #[must_use]
+    pub fn without_old_disk(self) -> Self {
+        let all = &self.all[..self.all.len() - usize::from(self.has_old_disk)];
+        Nodes { all, has_old_disk: false, ..self }
     }
 
     /// Returns a node; `None` if the node is down or does not exist.

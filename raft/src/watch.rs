@@ -31,7 +31,7 @@ pub struct Watch<S: StateMachine> {
     stored: BTreeMap<Term, BTreeMap<NodeId, (Index, Arc<Members>)>>,
     /// The entries known to be committed, with the term in which that was first known.
     committed: Vec<(Entry<S::Command>, Term)>,
-    /// The last observed state of each server since its boot.
+    /// The last observed state of each process since its boot, by its place. Only an old disk's place differs from its id.
     seen: BTreeMap<NodeId, Seen>,
     steps: u64,
     /// The step of the next full check.
@@ -73,8 +73,8 @@ impl<S: StateMachine, N: AsServer<S>> Observer<N> for Watch<S> {
         let Place::Node(id) = step.place else { return Ok(()) };
         let Some(node) = nodes.get(id).map(N::server) else { return Ok(()) };
         match &step.what {
-            StepKind::Booted { .. } => self.booted(node)?,
-            StepKind::Handled { effects, .. } => self.handled(node, effects)?,
+            StepKind::Booted { .. } => self.booted(id, node)?,
+            StepKind::Handled { effects, .. } => self.handled(id, node, effects)?,
             _ => return Ok(()),
         }
         self.steps += 1;
@@ -84,14 +84,23 @@ impl<S: StateMachine, N: AsServer<S>> Observer<N> for Watch<S> {
         }
         Ok(())
     }
+
+    fn handles_old_disks(&self) -> bool {
+        true
+    }
 }
 
 impl<S: StateMachine> Watch<S> {
     /// A sole voter is elected before its term is durable, and a sole server even commits before the fsync, since no other node can see it
     /// yet. Whatever a crash loses of that counts as never having happened.
-    fn booted(&mut self, node: &Server<S>) -> Checked {
+    fn booted(&mut self, place: NodeId, node: &Server<S>) -> Checked {
         let term = node.current_term();
         let last_index = node.log().last_index();
+        self.seen.insert(place, Seen { leads: None, last_index, commit_index: node.commit_index() });
+        // An old disk says nothing about what its replacement has lost.
+        if place != node.id() {
+            return Ok(());
+        }
         // These are the terms that this server won as the only voter, and that are no longer on its disk.
         let lost: Vec<Term> = self
             .unopposed
@@ -110,7 +119,6 @@ impl<S: StateMachine> Watch<S> {
         for (&term, servers) in self.stored.range_mut(last.last_log_term..) {
             servers.retain(|id, (index, _)| *id != node.id() || entry_at(term, *index) <= last);
         }
-        self.seen.insert(node.id(), Seen { leads: None, last_index, commit_index: node.commit_index() });
         if node.is_only_server() {
             self.committed.truncate(last_index.0 as usize);
             self.matching(node, node.log().base())?;
@@ -118,10 +126,10 @@ impl<S: StateMachine> Watch<S> {
         Ok(())
     }
 
-    fn handled(&mut self, node: &Server<S>, effects: &[Effect<impl AsServer<S>>]) -> Checked {
+    fn handled(&mut self, place: NodeId, node: &Server<S>, effects: &[Effect<impl AsServer<S>>]) -> Checked {
         let leads = node.is_leader().then_some(node.current_term());
         let now = Seen { leads, last_index: node.log().last_index(), commit_index: node.commit_index() };
-        let before = core::mem::replace(self.seen.entry(node.id()).or_default(), now);
+        let before = core::mem::replace(self.seen.entry(place).or_default(), now);
         let mut last_index = before.last_index;
         for effect in effects {
             match effect {
@@ -154,7 +162,10 @@ impl<S: StateMachine> Watch<S> {
             }
             last_index = after.plus(entries.len());
             self.matching(node, *after)?;
-            self.stores(node)?;
+            // An old disk may be fenced, so its copy need not count towards a quorum.
+            if place == node.id() {
+                self.stores(node)?;
+            }
         }
         if let Some(term) = leads
             && before.leads != leads

@@ -266,8 +266,11 @@ impl Config {
         self.faults().into_iter().map(Fault::kind).chain(newer).collect()
     }
 
-    /// Returns the name and value for [`set_knob`](Config::set_knob) that enable a scheduled kind at its default intensity.
+    /// Returns the name and value for [`set_knob`](Config::set_knob) that enable a kind which is not continuous.
     pub fn fault_setting(kind: FaultKind) -> Option<(String, String)> {
+        if kind == FaultKind::OldDisk {
+            return Some((Config::OLD_DISK_SHARE.to_owned(), "100%".to_owned()));
+        }
         let Strikes { pause, lasts } = default_schedule(kind, 0.5);
         let span =
             |range: Range<Duration>| format!("{}ms..{}ms", range.start.as_millis(), range.end.as_millis());

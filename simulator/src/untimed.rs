@@ -58,6 +58,8 @@ mod guided;
 pub use guided::{Guide, Plan, Searched};
 
 mod late_replies;
+#[doc(hidden)]
+pub use late_replies::old_disk::with_old_disk;
 pub use late_replies::{LostDisks, with_late_replies};
 
 mod liveness_phase;

@@ -1,7 +1,7 @@
 //! The parts of a [`Node`](crate::Node): its effects, its durable state, and the types of its messages.
 pub use synod_lab::protocol::{
-    Answer, Caller, ClientId, ConfigOf, Data, Durable, Effect, Effects, Event, Input, Interval, Message,
-    Never, NodeId, Quorum, Replicated, Signature, Stable, StateMachine, Time, Value, majority,
+    Answer, Caller, ClientId, ConfigOf, Data, DiskId, Durable, Effect, Effects, Event, Input, Interval,
+    Message, Never, NodeId, Quorum, Replicated, Signature, Stable, StateMachine, Time, Value, majority,
 };
 
 /// Derives the traits of [`Data`]: `Clone`, `Debug`, `PartialEq`, `Eq`, `Hash`, `Serialize` and `Deserialize`. Its arguments are further

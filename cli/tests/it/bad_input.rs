@@ -165,7 +165,7 @@ fn flags_that_make_no_sense_are_refused() {
     $ run crdt --set node.kind=tags
     error: --set node.kind=tags: a node has no setting "kind" there; there are exchange_interval, members, most_kept, replication
     $ run raft --faults crash,earthquake
-    error: invalid value 'crash,earthquake' for '--faults <LIST>': there is no fault class "earthquake"; there are loss, duplication, delay, partition, one-way, crash, disk, clock, torn, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe, disconnect, power-failure
+    error: invalid value 'crash,earthquake' for '--faults <LIST>': there is no fault class "earthquake"; there are loss, duplication, delay, partition, one-way, crash, disk, clock, torn, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe, disconnect, power-failure, old-disk
     $ run raft --clients 0
     error: invalid value '0' for '--clients <N>': 0 is not in 1..=10000
     $ run raft --ops 0

@@ -135,7 +135,7 @@ fn what_makes_no_sense_is_refused() {
     Usage: synod sweep --merge <FILE>... [ALGORITHM]
 
     For more information, try '--help'.
-    error: invalid value 'crash,earthquake' for '--faults <LIST>': there is no fault class "earthquake"; there are loss, duplication, delay, partition, one-way, crash, disk, clock, torn, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe, disconnect, power-failure
+    error: invalid value 'crash,earthquake' for '--faults <LIST>': there is no fault class "earthquake"; there are loss, duplication, delay, partition, one-way, crash, disk, clock, torn, failed-sync, full-disk, bit-rot, latent-error, misdirection, crash-loop, pause, slow-node, clock-jump, clock-strobe, bandwidth, clog, filter, flapping, wipe, disconnect, power-failure, old-disk
 
     For more information, try '--help'.
     error: invalid value '0' for '--jobs <N>': 0 is not in 1..=1024

@@ -19,6 +19,7 @@ pub mod file;
 pub mod limit;
 mod lies;
 mod mixed;
+mod old_disk;
 pub mod recording;
 pub mod replay;
 mod rust_test;
@@ -133,10 +134,22 @@ impl Counterexample {
         let left_out = deviations.len().saturating_sub(MAX_DEVIATIONS);
         let rest = (left_out > 0).then(|| format!("    · … and {left_out} more"));
         let lies = self.liars().sentences().into_iter().map(|sentence| format!("    · {sentence}"));
-        let causes =
-            self.open_loop().into_iter().chain(self.mixed_settings()).chain(lies).chain(listed).chain(rest);
-        let notes =
-            [self.lost_record_note(), self.cut_off_note(), self.promise_note(), self.mixed_note()].concat();
+        let causes = self
+            .open_loop()
+            .into_iter()
+            .chain(self.mixed_settings())
+            .chain(self.old_disk_cause())
+            .chain(lies)
+            .chain(listed)
+            .chain(rest);
+        let notes = [
+            self.lost_record_note(),
+            self.cut_off_note(),
+            self.promise_note(),
+            self.mixed_note(),
+            self.old_disk_note(),
+        ]
+        .concat();
         Headline { violation, run, causes: causes.collect(), notes }
     }
 

@@ -50,6 +50,8 @@ pub struct Rows {
     /// Whether any client has received a response.
     is_answered: bool,
     rows: Vec<Row>,
+    /// The node whose old disk has the last lane.
+    pub(crate) old_disk_of: Option<NodeId>,
     /// The verdicts on the replay that was drawn. They are kept here because a new field in the public `Replayed` would break its users.
     pub(crate) verdicts: Verdicts,
 }
@@ -91,6 +93,7 @@ impl<A: Simulated> Diagram<A> {
             handled: Vec::new(),
             is_answered: false,
             rows: Vec::new(),
+            old_disk_of: None,
             verdicts: Verdicts::default(),
         };
         Diagram { rows, algorithm: PhantomData }
@@ -268,6 +271,8 @@ impl Rows {
                         with_captions(format!("restarts with {}", count(kept, "record"))),
                     );
                 }
+                // An old disk brings records that were written in another lane.
+                self.written[slot] = self.written[slot].max(kept);
                 self.is_up[slot] = true;
             }
             NodeStep::Step { from, text, is_new, is_timer } => {

@@ -18,7 +18,7 @@ use synod_simulator::{
 
 use crate::{
     liars,
-    load::{LIVENESS_PROMISE, MIXED, SEARCH, WorkloadParams, take_size},
+    load::{LIVENESS_PROMISE, MIXED, OLD_DISK, SEARCH, WorkloadParams, take_size},
     node_knobs,
     subject::Subject,
 };
@@ -230,7 +230,7 @@ pub(crate) fn turned(subject: &Subject, seed: u64, faults: &[Fault], overrides: 
     // An algorithm may require of itself that it keeps up with a drawn load. That says nothing about a load that the user has changed.
     if overrides
         .settings()
-        .any(|(name, _)| ![liars::PREFIX, SEARCH, MIXED].iter().any(|it| name.starts_with(it)))
+        .any(|(name, _)| ![liars::PREFIX, SEARCH, MIXED, OLD_DISK].iter().any(|it| name.starts_with(it)))
     {
         config.load.remove(LIVENESS_PROMISE);
     }

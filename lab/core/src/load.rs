@@ -21,6 +21,12 @@ pub(crate) const SEARCH: &str = "search.";
 /// The prefix of the settings of mixed runs, in which nodes differ in their own settings.
 pub(crate) const MIXED: &str = "mixed.";
 
+/// The prefix of the settings of the runs in which a replaced disk boots again.
+pub(crate) const OLD_DISK: &str = "old_disk.";
+
+/// With this key, a seed makes no other untimed run than that with an old disk.
+pub(crate) const OLD_DISK_ONLY: &str = "old_disk.only";
+
 /// The setting that overrides an algorithm's liveness promise in a timed run.
 pub(crate) const LIVENESS_PROMISE: &str = "liveness.promise";
 

@@ -1,4 +1,5 @@
-//! The untimed runs of each seed of a sweep: a few random walks, one run with late replies, and sometimes a guided search.
+//! The untimed runs of each seed of a sweep: a few random walks, one run with late replies, and sometimes a guided search or a run in
+//! which a replaced disk boots again.
 //!
 //! An untimed run is a list of actions on a `World`, in which any message may be delayed without bound. Single faults rarely lead to two
 //! leaders, or to a reply that comes a term or a disk too late; these schedules do within thousands of seeds. Liars are Byzantine nodes,
@@ -13,6 +14,7 @@ use synod_simulator::{
 
 use crate::{
     counterexample::search::{Found, PATIENCE, shrink},
+    load::OLD_DISK_ONLY,
     simulated::{Simulated, why_only_timed},
 };
 
@@ -41,13 +43,23 @@ fn first_failure<A: Simulated>(config: &Config) -> Option<Failing<A>> {
     if why_only_timed::<A>().is_some() {
         return None;
     }
-    walks::<A>(config).or_else(|| late_replies::<A>(config)).or_else(|| guided::search::<A>(config))
+    if config.load.contains_key(OLD_DISK_ONLY) {
+        return old_disk::<A>(config);
+    }
+    walks::<A>(config)
+        .or_else(|| late_replies::<A>(config))
+        .or_else(|| guided::search::<A>(config))
+        .or_else(|| old_disk::<A>(config))
 }
 
-/// The keys of the draws for the run with late replies, the walks, and the guided search. `draw.rs` has the other keys.
+/// The keys of the draws for the run with late replies, the walks, the guided search, and the old disk. `draw.rs` has the other keys.
 const LATE: u64 = 1_006;
 const WALKS: u64 = 1_009;
 const SEARCH: u64 = 1_010;
+const OLD_DISK: u64 = 1_020;
+
+/// The default of `old_disk.share`.
+const OLD_DISK_SHARE: f64 = 0.25;
 
 /// A seed begins new walks until they have taken this many steps.
 const WALKED_STEPS: u64 = 2_000;
@@ -78,5 +90,18 @@ fn late_replies<A: Simulated>(run: &Config) -> Option<Failing<A>> {
     let watch = RefCell::new(setup.judge.watch());
     let mut world = setup.world(&watch);
     let actions = setup.with_late_replies(&mut world, run.seed);
+    setup.check(&mut world, actions, true)
+}
+
+fn old_disk<A: Simulated>(run: &Config) -> Option<Failing<A>> {
+    let draws = &mut Draws::new(run.seed, Site::Swarm, OLD_DISK, 0);
+    let default = || if A::deployment().old_disks_return { OLD_DISK_SHARE } else { 0.0 };
+    if !Setup::<A>::may_lose_disks(run) || draws.unit() >= run.old_disk_share().unwrap_or_else(default) {
+        return None;
+    }
+    let setup = Setup::<A>::for_old_disk(run, draws);
+    let watch = RefCell::new(setup.judge.watch());
+    let mut world = setup.world(&watch);
+    let actions = setup.with_old_disk(&mut world, run.seed);
     setup.check(&mut world, actions, true)
 }

@@ -183,7 +183,8 @@ pub trait Simulated: Algorithm {
     const CAN_BE_CLONED: bool = true;
 
     /// The faults that sweeps inject, by default [`Fault::DEFAULT`].
-    /// With [`Fault::Wipe`] among them ([`Fault::WITH_WIPE`]), a node that lost its disk must rejoin by itself.
+    /// With [`Fault::Wipe`] among them ([`Fault::WITH_WIPE`]), a node that lost its disk must rejoin by itself. Sweeps then also boot
+    /// the old disk again: see [`Node::fences`], or opt out with [`Deployment::old_disks_never_return`].
     const FAULTS: &'static [Fault] = &Fault::DEFAULT;
 
     /// Says how many nodes must be up for progress, and which never fail. The liveness check heals only that many nodes, and cuts off the

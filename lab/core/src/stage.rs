@@ -76,9 +76,11 @@ fn header(algorithm: &str, played: &Counterexample) -> Header {
         Course::Timed(config) => serde_json::to_value(config).unwrap_or_default(),
         Course::Actions(_) => serde_json::Value::Null,
     };
-    Header::new(algorithm, played.seed.unwrap_or(0), played.nodes, config)
+    let mut header = Header::new(algorithm, played.seed.unwrap_or(0), played.nodes, config)
         .with_node_config(crate::liars::settings(&played.node).clone())
-        .with_liars(&played.liars())
+        .with_liars(&played.liars());
+    header.nodes = played.places();
+    header
 }
 
 struct TraceSink<'a>(Option<Writer<&'a mut dyn Write>>);

@@ -29,6 +29,7 @@ impl Display for InjectedFault {
             (_, Some(partition)) => write!(f, "{partition}"),
             (kind, None) if self.nodes.is_empty() => write!(f, "{kind}"),
             (FaultKind::PowerFailure, _) => write!(f, "power failure {nodes}"),
+            (FaultKind::OldDisk, _) => write!(f, "the old disk of {nodes} boots again"),
             (FaultKind::Disk, _) => write!(f, "slow disk {nodes}"),
             (FaultKind::FullDisk, _) => write!(f, "full disk {nodes}"),
             (FaultKind::FailedSync, _) => write!(f, "the next sync of {nodes} fails"),

@@ -66,6 +66,7 @@ fault_kinds! {
     Wipe         "wipe"          Nodes Instant    "A node restarts with an empty disk, if its algorithm can rejoin."
     Disconnect   "disconnect"    Links Instant    "A node's connections break, if its algorithm has links like TCP."
     PowerFailure "power-failure" Nodes Instant    "All nodes that may fail crash at once."
+    OldDisk      "old-disk"      Nodes Instant    "A replaced disk boots again, and runs beside its replacement."
 }
 
 /// The part of a cluster that a fault hits.
@@ -98,8 +99,10 @@ impl FaultKind {
         FaultKind::ALL.iter().copied().find(|kind| kind.name().eq_ignore_ascii_case(name))
     }
 
-    /// Returns the kinds that are injected on a schedule, which are all but the continuous ones.
+    /// Returns the kinds that are injected on a schedule, which are all but the continuous ones and `old-disk`. Only untimed runs
+    /// have that one.
     pub fn scheduled() -> impl Iterator<Item = FaultKind> {
-        FaultKind::ALL.iter().copied().filter(|kind| kind.timing() != Timing::Continuous)
+        let timed = FaultKind::ALL.iter().copied().filter(|kind| *kind != FaultKind::OldDisk);
+        timed.filter(|kind| kind.timing() != Timing::Continuous)
     }
 }

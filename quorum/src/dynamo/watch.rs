@@ -53,7 +53,7 @@ impl<V: Data> Observer<Dynamo<V>> for Watch<V> {
     fn observe(&mut self, step: &Step<'_, Dynamo<V>>, nodes: Nodes<'_, Dynamo<V>>) -> Result<(), Violation> {
         match (&step.what, step.place) {
             (StepKind::Booted { .. }, Place::Node(id)) => {
-                nodes.get(id).map_or(Ok(()), |server| self.on_boot(server))
+                nodes.get(id).map_or(Ok(()), |server| self.on_boot(id, server))
             }
             (StepKind::Handled { input, effects, .. }, Place::Node(id)) => {
                 self.check_writes(id, input, effects)?;
@@ -94,6 +94,10 @@ impl<V: Data> Observer<Dynamo<V>> for Watch<V> {
         };
         Some(reason.into())
     }
+
+    fn handles_old_disks(&self) -> bool {
+        true
+    }
 }
 
 impl<V: Data> Watch<V> {
@@ -102,13 +106,14 @@ impl<V: Data> Watch<V> {
         self.stale_gets
     }
 
-    fn on_boot(&mut self, server: &Dynamo<V>) -> Result<(), Violation> {
+    /// An old disk that boots again has a place of its own, and so counts as one more disk.
+    fn on_boot(&mut self, place: NodeId, server: &Dynamo<V>) -> Result<(), Violation> {
         self.write_quorum = server.config.write_quorum;
         self.reads_are_fresh = server.config.reads_are_fresh();
-        self.stored.values_mut().for_each(|servers| drop(servers.remove(&server.id)));
-        self.postponed.retain(|(id, _), _| *id != server.id);
+        self.stored.values_mut().for_each(|servers| drop(servers.remove(&place)));
+        self.postponed.retain(|(id, _), _| *id != place);
         for (key, entry) in &server.disk.entries {
-            self.stored.entry(*key).or_default().insert(server.id, entry.versions.clone());
+            self.stored.entry(*key).or_default().insert(place, entry.versions.clone());
         }
         self.check_all()
     }

@@ -23,7 +23,7 @@ pub(crate) const OVERTIME: &str = "liveness.overtime";
 const SEARCH_STEPS: &str = "search.steps";
 const SEARCH_MEMORY: &str = "search.memory";
 /// These settings concern a sweep, and not its timed runs.
-pub(super) const OF_SWEEPS: [&str; 3] = [SEARCH_STEPS, SEARCH_MEMORY, mixed::SHARE];
+pub(super) const OF_SWEEPS: [&str; 4] = [SEARCH_STEPS, SEARCH_MEMORY, mixed::SHARE, Config::OLD_DISK_SHARE];
 const NEMESIS: &str = "nemesis.";
 const THRESHOLD: &str = "threshold.";
 
@@ -39,7 +39,7 @@ pub(super) struct Stored {
     pub(super) read: fn(&str) -> Option<String>,
 }
 
-const STORED: [Stored; 15] = [
+const STORED: [Stored; 16] = [
     Stored {
         name: PROMISE,
         unset: "default",
@@ -103,12 +103,8 @@ const STORED: [Stored; 15] = [
         syntax: "a whole number above 0, or default",
         read: |it| number(it).filter(|it| it != "0"),
     },
-    Stored {
-        name: mixed::SHARE,
-        unset: "default",
-        syntax: "a share of the seeds, such as 0, 0.5 or 100%, or default",
-        read: |it| share(it).map(|_| it.to_owned()),
-    },
+    share_of_seeds(mixed::SHARE),
+    share_of_seeds(Config::OLD_DISK_SHARE),
     Stored {
         name: mixed::VALUE,
         unset: "",
@@ -123,6 +119,15 @@ const MIXED_BOOTS: Stored = Stored {
     syntax: "old or new for each boot of the node, such as \"old new\"",
     read: |it| mixed::boots(it).map(|_| it.to_owned()),
 };
+
+const fn share_of_seeds(name: &'static str) -> Stored {
+    Stored {
+        name,
+        unset: "default",
+        syntax: "a share of the seeds, such as 0, 0.5 or 100%, or default",
+        read: |it| share(it).map(|_| it.to_owned()),
+    }
+}
 
 pub(super) fn find(name: &str) -> Option<&'static Stored> {
     if mixed::node_of(name).is_some() {
@@ -167,6 +172,16 @@ pub struct ScriptedCall {
 }
 
 impl Config {
+    /// The setting for the share of a sweep's seeds that add a run in which a replaced disk boots again.
+    #[doc(hidden)]
+    pub const OLD_DISK_SHARE: &str = "old_disk.share";
+
+    /// Returns the value of `old_disk.share`, if it is set.
+    #[doc(hidden)]
+    pub fn old_disk_share(&self) -> Option<f64> {
+        share(self.load.get(Config::OLD_DISK_SHARE)?)
+    }
+
     /// Returns the workload parameters in [`load`](Config::load). Its other entries are settings of the simulator.
     pub fn workload(&self) -> BTreeMap<String, String> {
         let mut words = self.load.clone();

@@ -25,7 +25,7 @@ pub enum Action<N: Node> {
         #[serde(default, skip_serializing_if = "is_default")]
         lose: u64,
     },
-    /// A crashed node restarts.
+    /// A crashed node restarts. At the place after the last node, the disk that was replaced last boots beside its replacement.
     Boot { node: NodeId },
     /// A client calls. If its last call is still open, it gives that up, and a new client takes its place.
     Request {

@@ -160,7 +160,8 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
     }
 
     fn may_wipe(&self, node: NodeId) -> bool {
-        self.lost_disks.is_some_and(|it| (it.may_wipe)(self.nodes(), node))
+        self.nodes().old_disk().is_none()
+            && self.lost_disks.is_some_and(|it| (it.may_wipe)(self.nodes(), node))
     }
 
     fn has_failed(&self) -> bool {

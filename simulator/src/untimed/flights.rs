@@ -69,6 +69,8 @@ pub(super) struct Flight {
     pub(super) packet: Option<PacketId>,
     /// Whether it was sent early, or is a copy of such a message.
     pub(super) is_early: bool,
+    /// The number of the disk from which its sender had booted.
+    pub(super) disk: u64,
     content: u32,
 }
 
@@ -109,7 +111,8 @@ impl<N: Node> Flights<N> {
             self.contents.push(None);
         }
         self.contents[index as usize] = Some(content);
-        self.list.add(link, Flight { ticket: 0, kind, digest, packet, is_early: false, content: index })
+        self.list
+            .add(link, Flight { ticket: 0, kind, digest, packet, is_early: false, disk: 0, content: index })
     }
 
     /// Adds a message that has left without waiting for records.

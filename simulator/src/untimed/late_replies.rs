@@ -25,6 +25,7 @@ use super::{Action, Address, Moves, World};
 use crate::{Draws, Repeat, Site};
 
 mod split_vote;
+pub(super) mod old_disk;
 
 /// Says when a node may lose its disk.
 pub struct LostDisks<'a, N: Node> {

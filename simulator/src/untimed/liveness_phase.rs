@@ -85,7 +85,11 @@ struct LivenessPhase<'a, N: Node, O> {
 
 impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
     fn run(&mut self) -> Liveness {
-        let healed = self.world.ids();
+        let mut healed = self.world.ids();
+        // An old disk is a fault too, so it is switched off.
+        for node in healed.split_off(self.world.size()) {
+            self.act(Action::Crash { node, lose: 0 });
+        }
         let within = self.expected.within;
         for &node in &healed {
             self.act(Action::Boot { node });
@@ -181,8 +185,9 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
 
     /// Delivers all packets in flight, including new ones. Drops responses that no client awaits.
     fn deliver_all(&mut self) {
+        let old_disk = self.world.nodes().old_disk().map(Place::Node);
         for _ in 0..MAX_ROUNDS {
-            let round = self.world.in_flight_on(&|_| true);
+            let round = self.world.in_flight_on(&|(_, to)| Some(to) != old_disk);
             if round.is_empty() {
                 break;
             }
@@ -206,13 +211,13 @@ impl<N: Node, O: Observer<N>> LivenessPhase<'_, N, O> {
         };
         let by = self.redirected_by.get_mut(client.0 as usize).filter(|by| !by.contains(&caller.via))?;
         by.push(self.world.asked_last(client).filter(|via| *via == caller.via)?);
-        let next = NodeId(caller.via.0 % self.world.ids().len() as u32 + 1);
+        let next = NodeId(caller.via.0 % self.world.size() as u32 + 1);
         Some(Action::Retry { client, via: hint.unwrap_or(next), arrives: true })
     }
 
     /// Retries the client's open call at the next node, or makes a new call.
     fn ask(&mut self, client: ClientId) {
-        let nodes = self.world.ids().len() as u32;
+        let nodes = self.world.size() as u32;
         let tries = &mut self.tries[client.0 as usize];
         *tries += 1;
         // Continue after the node at which the last try began, and not where its redirects ended. Otherwise every try might be redirected

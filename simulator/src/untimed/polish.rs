@@ -162,13 +162,15 @@ pub(super) fn smaller_cluster(search: &mut Search<'_>, nodes: &mut u32, actions:
     parts.retain(|part| part.count_ones() >= search.runner.least_nodes());
     parts.sort_by_key(|part| part.count_ones());
     for part in parts {
+        let size = part.count_ones();
+        // The place of an old disk stays in every part, and so still follows the last node.
+        let part = part | old_disk_place(*nodes, actions).and_then(|_| 1u32.checked_shl(*nodes)).unwrap_or(0);
         let is_in = |id: NodeId| part & (1 << (id.0 - 1)) != 0;
         // A node's new id is its rank within the part.
         let name =
             |id: NodeId| NodeId((part & ((1u32 << (id.0 - 1)) | ((1u32 << (id.0 - 1)) - 1))).count_ones());
         let within = actions.iter().filter(|action| action.nodes().all(is_in));
         let candidate: Vec<_> = within.map(|action| action.renamed(name, |client| client)).collect();
-        let size = part.count_ones();
         if candidate.is_empty() {
             continue;
         }
@@ -177,6 +179,11 @@ pub(super) fn smaller_cluster(search: &mut Search<'_>, nodes: &mut u32, actions:
             return;
         }
     }
+}
+
+/// Returns the place at which an old disk may boot, if the list replaces a disk.
+fn old_disk_place(nodes: u32, actions: &[SymbolicAction]) -> Option<NodeId> {
+    actions.iter().any(|action| matches!(action, Action::Wipe { .. })).then_some(NodeId(nodes + 1))
 }
 
 /// Tries the list with one action moved forward. With fewer nodes a quorum is reached sooner, so that a message may come too
@@ -278,8 +285,9 @@ const DELIVERED_EARLY_UP_TO: usize = 64;
 pub(super) fn renumber(search: &mut Search<'_>, nodes: u32, actions: &mut Vec<SymbolicAction>) {
     let mut node_names: BTreeMap<NodeId, NodeId> = BTreeMap::new();
     let mut client_names: BTreeMap<ClientId, ClientId> = BTreeMap::new();
+    let old_disk = old_disk_place(nodes, actions);
     for action in actions.iter() {
-        for id in action.nodes() {
+        for id in action.nodes().filter(|id| Some(*id) != old_disk) {
             let next = NodeId(node_names.len() as u32 + 1);
             node_names.entry(id).or_insert(next);
         }

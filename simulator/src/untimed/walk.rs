@@ -101,7 +101,7 @@ impl Walker {
         self.features.of_this_leg()
     }
 
-    fn walk_in(&mut self, cluster: &mut dyn Cluster, legs: &[Leg]) {
+    pub(super) fn walk_in(&mut self, cluster: &mut dyn Cluster, legs: &[Leg]) {
         let all = cluster.ids();
         for leg in legs {
             let last_step = cluster.steps() + MAX_STEPS;

@@ -19,6 +19,7 @@ use crate::sorted_map::SortedMap;
 mod nodes;
 mod clients;
 mod connections;
+mod old_disk;
 
 /// A cluster without time. It keeps the contract of `Node`, and emits the same steps as the simulator, so that the same observers can
 /// watch it.
@@ -38,6 +39,10 @@ pub struct World<N: Node, O> {
     next_packet: u64,
     nodes: Vec<Option<N>>,
     hosts: Vec<NodeHost<N>>,
+    /// The disk that was replaced last, and its node.
+    replaced: Option<(NodeId, NodeHost<N>)>,
+    /// The node whose old disk has booted at the last place.
+    old_disk_of: Option<NodeId>,
     /// The messages, requests and responses in flight.
     flights: Flights<N>,
     /// The clients, by their names in the list of actions.
@@ -170,6 +175,8 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             next_packet: 0,
             nodes: down,
             hosts,
+            replaced: None,
+            old_disk_of: None,
             flights: Flights::new(),
             clients: SortedMap::default(),
             names: SortedMap::default(),
@@ -231,6 +238,9 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             }
             Action::Crash { node, lose } => self.crash(*node, *lose),
             Action::Boot { node } => {
+                if self.is_free_for_old_disk(*node) {
+                    self.add_old_disk();
+                }
                 if self.notice.is_some() {
                     self.reconnect(*node);
                 }
@@ -279,6 +289,9 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             Action::Drop(address) => self.flights.list.find(address).is_some(),
             Action::Fire { node, timer } => is_up(*node) && self.armed(*node, timer).is_some(),
             Action::Crash { node, .. } => is_up(*node) && self.may_go_down(*node),
+            Action::Boot { node } | Action::Choose { node, .. } if self.is_free_for_old_disk(*node) => true,
+            // An old disk may hold the only copy that its node has of some writes, so no further disk can be spared.
+            Action::Wipe { .. } if self.old_disk_of.is_some() => false,
             Action::Boot { node } | Action::Wipe { node } => is_here(*node) && !is_up(*node),
             Action::Choose { node, .. } | Action::ChooseAtStart { node, .. } => is_here(*node),
             Action::Request { via, .. } => is_here(*via),
@@ -290,8 +303,12 @@ impl<N: Node, O: Observer<N>> World<N, O> {
 
     fn may_go_down(&self, victim: NodeId) -> bool {
         self.max_down.is_none_or(|max| {
-            let healthy = self.nodes().iter().filter(|(id, node)| *id != victim && (self.has_rejoined)(node));
-            self.nodes.len() - healthy.count() <= max as usize
+            let healthy = self
+                .nodes()
+                .without_old_disk()
+                .iter()
+                .filter(|(id, node)| *id != victim && (self.has_rejoined)(node));
+            self.nodes().old_disk() == Some(victim) || self.size() - healthy.count() <= max as usize
         })
     }
 
@@ -411,7 +428,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     }
 
     pub fn nodes(&self) -> Nodes<'_, N> {
-        Nodes::new(&self.nodes).with_liars(self.liars)
+        Nodes::new(&self.nodes).with_liars(self.liars).with_old_disk(self.old_disk_of.is_some())
     }
 
     /// Returns the calls of all clients so far.
@@ -447,6 +464,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             self.next_step += 1;
             let step = Step { number, at: self.now, place, what };
             let nodes = Nodes::new(&self.nodes).with_liars(self.liars).with_fault_event(fault_event);
+            let nodes = nodes.with_old_disk(self.old_disk_of.is_some());
             self.violation = self.observer.observe(&step, nodes).err();
         }
         number

@@ -23,6 +23,10 @@ impl<const MAX_DOWN: u32> Algorithm for Diskless<MAX_DOWN> {
 impl<const MAX_DOWN: u32> Simulated for Diskless<MAX_DOWN> {
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
 
+    fn deployment() -> synod::harness::Deployment<Self::Node> {
+        synod::harness::Deployment::new().old_disks_never_return()
+    }
+
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Ask {
         Vr::request(client, nth, draws)
     }

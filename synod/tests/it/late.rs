@@ -106,6 +106,10 @@ thread_local! {
 impl Simulated for RollCall {
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
 
+    fn deployment() -> synod::harness::Deployment<Self::Node> {
+        synod::harness::Deployment::new().old_disks_never_return()
+    }
+
     fn request(_: ClientId, _: u64, _: &mut Draws) {}
 
     fn losing_disks((nodes, _): (u32, u8)) -> (u32, u8) {

@@ -210,9 +210,10 @@ fn check(entry: &Entry, options: &Options) -> Result<(), Failure> {
         configure(scenario, set, options.seeds.from).map_err(|why| Failure::usage(anyhow::anyhow!(why)))?;
     let seeds: Vec<u64> = options.seeds.of(options.shard).take(SEEDS_FOR_AN_EFFECT).collect();
     let valid = |scenario: Option<&_>, set: &[_], seed| configure(scenario, set, seed).ok();
-    // Only the timed runs are compared, which the guided search and the mixed runs do not change.
-    let is_of_timed_runs =
-        |(name, _): &(String, String)| !name.starts_with("search.") && !name.starts_with("mixed.");
+    // Only the timed runs are compared, which the guided search, the mixed runs and old disks do not change.
+    let is_of_timed_runs = |(name, _): &(String, String)| {
+        !["search.", "mixed.", "old_disk."].iter().any(|it| name.starts_with(it))
+    };
     let compared: Vec<_> = set.iter().filter(|it| is_of_timed_runs(it)).cloned().collect();
     let mut ineffective = settings::without_effect(subject, (scenario, &compared), &seeds, &valid);
     ineffective.retain(is_of_timed_runs);

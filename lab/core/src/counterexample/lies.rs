@@ -19,9 +19,9 @@ impl Counterexample {
         }
     }
 
-    /// Returns the number of nodes and twins.
+    /// Returns the number of nodes, twins and old disks.
     pub fn places(&self) -> u32 {
-        self.liars().places(self.nodes)
+        self.liars().places(self.nodes) + u32::from(self.old_disk_of().is_some())
     }
 
     /// Replaces the course by a list of actions, and keeps the liars.

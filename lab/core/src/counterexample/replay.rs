@@ -35,6 +35,7 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
     let properties = Properties::of::<A>(&node);
     let judge = Judge::<A>::of(found.nodes, node, &found.node, should_continue);
     let observers = RefCell::new((Diagram::<A>::new(found.places()), watch::<A>()));
+    observers.borrow_mut().0.rows.old_disk_of = found.old_disk_of();
     let list = actions::typed(lines);
     let mut world = untimed::Judge::world(&judge, found.nodes, &observers, actions::chance(&list));
     let max = until.row.unwrap_or(usize::MAX);
@@ -102,7 +103,11 @@ fn extra_row<A: Simulated, O: Observer<A::Node>>(
     let at = |id: &NodeId, text: String| ExtraRow { at: Some(*id), from: None, text };
     let text = content.unwrap_or_else(|| action.to_string());
     match action {
-        Action::Deliver(address) => ExtraRow { at: node(address.to), from: node(address.from), text },
+        Action::Deliver(address) => {
+            let is_fenced = world.nodes().old_disk().is_some() && world.violation().is_none();
+            let text = if is_fenced { format!("{text}; is fenced") } else { text };
+            ExtraRow { at: node(address.to), from: node(address.from), text }
+        }
         Action::Fire { node, timer } => at(node, format!("{} fires", crate::readable(timer))),
         Action::Boot { node } => at(node, "boots".to_owned()),
         Action::Request { client, via, request, arrives } => {

@@ -100,7 +100,11 @@ impl Rows {
 
     fn header(&self) -> String {
         let lane = self.lane();
-        let names: String = (1..=self.is_up.len()).map(|id| format!("{:^lane$}", format!("n{id}"))).collect();
+        let name = |place| match self.old_disk_of {
+            Some(id) if place == self.is_up.len() => format!("old {id}"),
+            _ => format!("n{place}"),
+        };
+        let names: String = (1..=self.is_up.len()).map(|id| format!("{:^lane$}", name(id))).collect();
         format!("{}{BOLD}{}{BOLD:#}", " ".repeat(MARGIN), names.trim_end())
     }
 

@@ -15,6 +15,7 @@ use std::{
 use synod_film::{Moment, Row};
 use synod_protocol::{
     Durable, Effect, Effects, Keys, Node, NodeId, Nodes, Observer, Place, Step, StepKind, Violation,
+    liars::Liars,
 };
 use synod_simulator::{Config, from_json};
 use synod_telemetry::trace_file::Header;
@@ -30,6 +31,9 @@ pub(super) struct Replicas<N: Node> {
     holds: Box<dyn Holds<N>>,
     replicas: Vec<Replica<N>>,
     effects: Effects<N>,
+    is_untimed: bool,
+    /// The disk that was replaced last, and its node.
+    replaced: Option<(NodeId, Replica<N>)>,
 }
 
 struct Replica<N: Node> {
@@ -91,12 +95,28 @@ impl<N: Node> Replicas<N> {
         if header.config["real"] == true {
             effects.set_keys(Arc::new(Trusting));
         }
-        Replicas { config, mixed, holds, replicas: Vec::new(), effects }
+        Replicas {
+            config,
+            mixed,
+            holds,
+            replicas: Vec::new(),
+            effects,
+            is_untimed: header.config.is_null(),
+            replaced: None,
+        }
     }
 
     /// Takes the step at its node, and returns what the node holds then. There are no rows if the node does not reach the recorded view: a
     /// wrong log would mislead more than none.
     pub(super) fn step(&mut self, id: NodeId, step: &Step<'_, N>) -> Vec<Row> {
+        // All nodes of an untimed run boot at its start, so a place that appears later is that of an old disk.
+        if self.is_untimed
+            && self.replicas.len() == id.0 as usize
+            && let Some((node, replica)) = self.replaced.take()
+        {
+            self.effects.set_liars(&Liars::with_twins(id.0 - 1, &[node]));
+            self.replicas.push(replica);
+        }
         while self.replicas.len() <= id.0 as usize {
             self.replicas.push(Replica::new(0));
         }
@@ -105,7 +125,7 @@ impl<N: Node> Replicas<N> {
             return Vec::new();
         }
         self.holds.note(id, step);
-        let Replicas { config, mixed, holds, replicas, effects } = self;
+        let Replicas { config, mixed, holds, replicas, effects, replaced, .. } = self;
         let replica = &mut replicas[id.0 as usize];
         effects.dictate_choices(&std::mem::take(&mut replica.chosen));
         // An input from an edited trace may make the node panic.
@@ -131,7 +151,8 @@ impl<N: Node> Replicas<N> {
                 (node.view() == *view).then_some(node)
             }
             StepKind::Wiped => {
-                *replica = Replica { boots: replica.boots, ..Replica::new(replica.wipes + 1) };
+                let empty = Replica { boots: replica.boots, ..Replica::new(replica.wipes + 1) };
+                *replaced = Some((id, std::mem::replace(replica, empty)));
                 None
             }
             _ => None,

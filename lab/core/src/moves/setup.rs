@@ -5,14 +5,16 @@
 use synod_protocol::{NodeId, Nodes};
 use synod_simulator::{
     Config, Draws, DynObserver, Fault, Tolerance,
-    untimed::{self, Action, Chance, Judge as _, Leg, LostDisks, Moves, Walker, with_late_replies},
+    untimed::{
+        self, Action, Chance, Judge as _, Leg, LostDisks, Moves, Walker, with_late_replies, with_old_disk,
+    },
 };
 
 use super::Failing;
 use crate::{
     load::{Load, SIZE, take_size},
     simulated::Simulated,
-    verdict::{CLIENTS, Judge, can_spare_disk, is_liveness_failure, is_of_time},
+    verdict::{CLIENTS, Judge, can_spare_disk, is_liveness_failure, is_of_time, tolerates_wipe},
 };
 
 pub(super) type World<'a, N> = untimed::World<N, DynObserver<'a, N>>;
@@ -52,7 +54,25 @@ impl<A: Simulated> Setup<A> {
         Setup::new(run, nodes, loses_disks, !run.seed, draws)
     }
 
-    fn may_lose_disks(run: &Config) -> bool {
+    /// Some sizes and workloads can spare no disk, so this draws a few times.
+    pub(super) fn for_old_disk(run: &Config, draws: &mut Draws) -> Self {
+        let mut draw = || {
+            let nodes = [3, 3, 4, 5, 5, 7][draws.below(6) as usize];
+            Self::new(run, nodes, true, draws.bits(), draws).with_any_workload(draws)
+        };
+        for _ in 0..8 {
+            let setup = draw();
+            let Judge { nodes, ref config, .. } = setup.judge;
+            for id in (1..=nodes).map(NodeId) {
+                if can_spare_disk(&setup.tolerance, nodes, id) && tolerates_wipe::<A>(config, nodes, id) {
+                    return setup;
+                }
+            }
+        }
+        draw()
+    }
+
+    pub(super) fn may_lose_disks(run: &Config) -> bool {
         A::FAULTS.contains(&Fault::Wipe) && run.liars.plan.untimed().is_empty()
     }
 
@@ -100,6 +120,10 @@ impl<A: Simulated> Setup<A> {
         self.with_faults(&mut |moves, lost_disks| {
             with_late_replies(world, seed, moves, A::repeats(), lost_disks)
         })
+    }
+
+    pub(super) fn with_old_disk(&self, world: &mut World<'_, A::Node>, seed: u64) -> Vec<Action<A::Node>> {
+        self.with_faults(&mut |moves, lost_disks| with_old_disk(world, seed, moves, A::repeats(), lost_disks))
     }
 
     /// Runs a schedule with the workload, and with the faults that the algorithm tolerates.

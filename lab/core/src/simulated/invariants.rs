@@ -2,6 +2,7 @@
 use std::any::TypeId;
 
 use synod_protocol::{ConfigOf, Input, Node, Nodes, Observer, Step, StepKind, Violation};
+use synod_simulator::Fault;
 
 use super::{Correct, Simulated};
 use crate::{
@@ -44,6 +45,10 @@ impl<N: Node> Observer<N> for Box<dyn Invariants<N>> {
     fn not_checked(&self, property: &str) -> Option<String> {
         (**self).not_checked(property)
     }
+
+    fn handles_old_disks(&self) -> bool {
+        (**self).handles_old_disks()
+    }
 }
 
 impl<N: Node> Clone for Box<dyn Invariants<N>> {
@@ -85,10 +90,49 @@ impl<N: Node> Observer<N> for Stateless<N> {
             StepKind::Booted { .. }
             | StepKind::Handled { .. }
             | StepKind::Crashed { .. }
-            | StepKind::Ended { .. } => self.1(nodes).map_err(|message| Violation::new(self.0, message)),
+            | StepKind::Ended { .. } => {
+                self.1(nodes.without_old_disk()).map_err(|message| Violation::new(self.0, message))
+            }
             _ => Ok(()),
         }
     }
+
+    fn handles_old_disks(&self) -> bool {
+        true
+    }
+}
+
+/// Stops checks that assume one process for each id when an old disk boots, because they could accuse correct code.
+#[derive(Clone)]
+struct UntilOldDisk<N: Node> {
+    checks: Box<dyn Invariants<N>>,
+    /// Says whether a property is one of these checks.
+    covers: fn(&str) -> bool,
+    has_stopped: bool,
+}
+
+impl<N: Node> Observer<N> for UntilOldDisk<N> {
+    fn observe(&mut self, step: &Step<'_, N>, nodes: Nodes<'_, N>) -> Result<(), Violation> {
+        self.has_stopped |= nodes.old_disk().is_some();
+        if self.has_stopped { Ok(()) } else { self.checks.observe(step, nodes) }
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        if self.has_stopped && (self.covers)(property) {
+            return Some("an old disk booted, and the check assumes one process for each id".to_owned());
+        }
+        self.checks.not_checked(property)
+    }
+}
+
+fn until_old_disk<A: Simulated>(
+    checks: Box<dyn Invariants<A::Node>>,
+    covers: fn(&str) -> bool,
+) -> Box<dyn Invariants<A::Node>> {
+    if checks.handles_old_disks() || !A::FAULTS.contains(&Fault::Wipe) {
+        return checks;
+    }
+    Box::new(UntilOldDisk { checks, covers, has_stopped: false })
 }
 
 /// Wraps checks, and describes inputs by the algorithm's labels.
@@ -132,9 +176,16 @@ pub(crate) fn watch<A: Simulated>() -> Box<dyn Invariants<A::Node>> {
 
 /// Returns the algorithm's own invariants, if it has any. `ReadWatch` adds the check that a quorum confirms each read.
 pub(crate) fn invariants<A: Simulated>() -> Option<Box<dyn Invariants<A::Node>>> {
-    let invariants = A::invariants();
+    let is_own = |name: &str| {
+        ![CONFIRMED_READS, Violation::LIVENESS, synod_simulator::CONVERGENCE, A::promise().property()]
+            .contains(&name)
+    };
+    let invariants = until_old_disk::<A>(A::invariants(), is_own);
     match A::confirmed_reads() {
-        Some(reads) => Some(Box::new((invariants, ReadWatch::new(reads)))),
+        Some(reads) => {
+            let reads = until_old_disk::<A>(Box::new(ReadWatch::new(reads)), |name| name == CONFIRMED_READS);
+            Some(Box::new((invariants, reads)))
+        }
         None => Some(invariants).filter(|invariants| !(**invariants).is_nobody()),
     }
 }

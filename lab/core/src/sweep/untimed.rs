@@ -1,10 +1,10 @@
 //! Decides whether the seeds of a sweep add their untimed runs, and tells the user what the options have changed besides.
-use synod_simulator::Config;
+use synod_simulator::{Config, Fault};
 
 use super::Options;
 use crate::{
     liars,
-    load::{MIXED, SEARCH, SIZE},
+    load::{MIXED, OLD_DISK, OLD_DISK_ONLY, SEARCH, SIZE},
     subject::Subject,
 };
 
@@ -16,6 +16,7 @@ impl Options {
             let search = if self.has_search_settings() { ", and with them the guided search" } else { "" };
             notes.push(format!("the untimed runs are skipped{search}, because {why}"));
         }
+        notes.extend(self.old_disk_note(subject));
         if let factor @ 2.. = self.overrides.slowdown() {
             let nodes = match self.overrides.slows_nodes(subject) {
                 true => "and so are the nodes' timeouts",
@@ -31,6 +32,21 @@ impl Options {
         notes
     }
 
+    /// Tells a user who has asked for old disks what the sweep makes of that.
+    fn old_disk_note(&self, subject: &Subject) -> Option<String> {
+        let (name, value) = self.overrides.set.iter().rfind(|(name, _)| name == Config::OLD_DISK_SHARE)?;
+        let mut asked = Config::new(0);
+        asked.set_knob(name, value).ok()?;
+        asked.old_disk_share().filter(|share| *share > 0.0)?;
+        let keeps_disks =
+            (!subject.faults.contains(&Fault::Wipe)).then_some("the algorithm tolerates no lost disk");
+        if let Some(why) = keeps_disks.or(subject.liars.only_timed) {
+            return Some(format!("no old disk boots, because {why}"));
+        }
+        self.why_only_timed(subject)?;
+        Some("the untimed runs with an old disk are still made; they draw their own settings, crashes and delays".to_owned())
+    }
+
     pub(crate) fn has_search_settings(&self) -> bool {
         self.overrides.set.iter().any(|(name, _)| name.starts_with(SEARCH))
     }
@@ -42,6 +58,7 @@ impl Options {
             name.starts_with(liars::PREFIX)
                 || name.starts_with(SEARCH)
                 || name.starts_with(MIXED)
+                || name.starts_with(OLD_DISK)
                 || ["nodes", "liveness.operations"].contains(&name)
         };
         if let Some(why) = subject.liars.only_timed {
@@ -59,7 +76,12 @@ impl Options {
     /// Returns the configuration for the untimed runs of a seed, given that of its timed run. Returns `None` if they are skipped.
     #[doc(hidden)]
     pub fn untimed_config(&self, subject: &Subject, timed: &Config) -> Option<Config> {
-        let mut config = self.why_only_timed(subject).is_none().then(|| timed.clone())?;
+        let mut config = timed.clone();
+        if self.why_only_timed(subject).is_some() {
+            // No timed run has an old disk, so a user who asks for one gets the untimed run that has.
+            timed.old_disk_share()?;
+            config.load.insert(OLD_DISK_ONLY.to_owned(), true.to_string());
+        }
         // These runs draw clusters of their own unless they are told the size.
         if self.overrides.set.iter().any(|(name, _)| name == "nodes") {
             config.load.insert(SIZE.to_owned(), timed.nodes.to_string());

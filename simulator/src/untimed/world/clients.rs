@@ -42,7 +42,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
     /// client a node by its number, and this keeps the node.
     fn free_id(&self, name: ClientId) -> ClientId {
         let is_free = |number: &u32| self.names.get(&ClientId(*number)).is_none();
-        (name.0..=u32::MAX).step_by(self.nodes.len().max(1)).find(is_free).map_or(name, ClientId)
+        (name.0..=u32::MAX).step_by(self.size().max(1)).find(is_free).map_or(name, ClientId)
     }
 
     /// Returns the client that currently has this name in the list. A client that abandons a call is replaced.

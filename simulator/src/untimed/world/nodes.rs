@@ -47,8 +47,12 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             } else {
                 self.flights.add(link, flight.kind, flight.digest, Some(twin), content.clone());
             }
+            self.mark_newest(link, flight.disk);
         }
         match (address.to, content) {
+            (Place::Node(to), Content::Input(input)) if self.is_fenced(to, flight.disk, &input) => {
+                self.emit(Place::Network, StepKind::Dropped { packet, why: Loss::Lost });
+            }
             (Place::Node(to), Content::Input(input)) => {
                 // If this is a request, its call may take effect from now on.
                 self.reached(&input);
@@ -137,7 +141,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         }
     }
 
-    fn assertion_failed(&mut self, id: NodeId, input: Option<&str>, assertion: &str) {
+    pub(super) fn assertion_failed(&mut self, id: NodeId, input: Option<&str>, assertion: &str) {
         self.violation.get_or_insert(violation(id, self.now, input, assertion));
     }
 
@@ -150,6 +154,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             let host = &mut self.hosts[node_index(id)];
             match effect {
                 Effect::Send(to, message) => {
+                    let disk = host.wipes;
                     let kind = message.kind();
                     let to = Place::Node(to);
                     let content = Content::Input(Input::Message(id, message));
@@ -160,6 +165,7 @@ impl<N: Node, O: Observer<N>> World<N, O> {
                     } else {
                         self.output(id, cause, number, to, kind, content);
                     }
+                    self.mark_newest((Place::Node(id), to), disk);
                 }
                 Effect::Reply(caller, answer) => {
                     // A node that is a client of other nodes has no name in the list.
@@ -274,7 +280,8 @@ impl<N: Node, O: Observer<N>> World<N, O> {
             }
         }
         let host = &mut self.hosts[node_index(id)];
-        *host = NodeHost::empty(host.wipes + 1);
+        let empty = NodeHost::empty(host.wipes + 1);
+        self.replaced = Some((id, std::mem::replace(host, empty)));
         self.emit(Place::Node(id), StepKind::Wiped);
     }
 }

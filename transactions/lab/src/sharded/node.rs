@@ -6,7 +6,7 @@
 //! An outcome is the event and the reply that applying an entry produces. The node reads outcomes from Raft's session table, which keeps
 //! the last `OUTCOMES` of them. Raft applies no more entries than that in one step.
 use synod_kv::{Command, Output};
-use synod_protocol::{Caller, ClientId, Effect, Effects, Node, NodeId, Seen, Shared};
+use synod_protocol::{Caller, ClientId, DiskId, Effect, Effects, Node, NodeId, Seen, Shared};
 use synod_raft::{self as raft, Index, RaftEvent, Server};
 use synod_transactions::sharded::{
     Configuration, Denial, Entry, GroupId, Holding, Machine, Outcome, Reply, Request, Response,
@@ -61,6 +61,10 @@ impl Node for ShardedNode {
             (Message::Routes(routes), Some(GroupId::CONTROLLERS)) => self.learn(routes),
             _ => out.note(Event::Raft(self.group, RaftEvent::IgnoredNonsense { from })),
         }
+    }
+
+    fn fences(&self, from: NodeId, disk: DiskId, message: &Message) -> bool {
+        matches!(message, Message::Raft(message) if self.raft.fences(from, disk, message))
     }
 
     fn on_timer(&mut self, timer: Timer, out: &mut Out) {

@@ -97,6 +97,10 @@ impl Observer<ShardedNode> for Watch {
             .contains(&property)
             .then(|| format!("no server of {group} showed the group's state"))
     }
+
+    fn handles_old_disks(&self) -> bool {
+        true
+    }
 }
 
 const FINISHED: &str = "a change is finished";

@@ -66,6 +66,12 @@ impl Options {
             &entry.subject,
             set.chain(args.liars.knobs()).chain(fault_settings).chain(explicit),
         );
+        if set.iter().any(|(name, _)| name == Config::OLD_DISK_SHARE) {
+            let name = entry.name();
+            return Err(Failure::usage(anyhow!(
+                "a timed run has no old disks; use `sweep {name} --faults old-disk`"
+            )));
+        }
         let faults = args.faults.clone().map(|faults| faults.classes);
         Ok(Options { entry, seed, faults, swarm: args.swarm, lecture, scenario, set, flags })
     }

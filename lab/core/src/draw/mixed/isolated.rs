@@ -8,7 +8,7 @@ use synod_simulator::{Action, Config, Draws, Fault, Moment, Scenario, Shape};
 use crate::{
     draw::{MS, Overrides, one_of},
     liars,
-    load::{MIXED, SEARCH},
+    load::{MIXED, OLD_DISK, SEARCH},
     node_knobs,
 };
 
@@ -16,7 +16,9 @@ use crate::{
 pub(super) fn is_allowed(timed: &Config, faults: &[Fault], overrides: &Overrides) -> bool {
     let is_kept = |name: &str| {
         name == "nodes"
-            || [node_knobs::PREFIX, liars::PREFIX, SEARCH, MIXED].iter().any(|it| name.starts_with(it))
+            || [node_knobs::PREFIX, liars::PREFIX, SEARCH, MIXED, OLD_DISK]
+                .iter()
+                .any(|it| name.starts_with(it))
     };
     faults.contains(&Fault::Crash)
         && faults.contains(&Fault::Partition)

@@ -34,6 +34,10 @@ impl Algorithm for CasPaxos {
 impl Simulated for CasPaxos {
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
 
+    fn deployment() -> synod::harness::Deployment<Self::Node> {
+        synod::harness::Deployment::new().old_disks_never_return()
+    }
+
     /// There are only five values, so that a compare-and-set often succeeds.
     fn request(_: ClientId, _: u64, draws: &mut Draws) -> Ask {
         match draws.below(3) {

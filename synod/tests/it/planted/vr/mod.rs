@@ -30,6 +30,10 @@ impl Algorithm for Vr {
 impl Simulated for Vr {
     const FAULTS: &'static [Fault] = &Fault::WITH_WIPE;
 
+    fn deployment() -> synod::harness::Deployment<Self::Node> {
+        synod::harness::Deployment::new().old_disks_never_return()
+    }
+
     fn request(client: ClientId, nth: u64, draws: &mut Draws) -> Ask {
         if draws.chance(0.5) { Ask::Get } else { Ask::Put(i64::from(client.0) * 1_000 + nth as i64) }
     }

@@ -1,0 +1,107 @@
+//! Runs in which a replaced disk boots again beside its replacement.
+//!
+//! 1. **Replace.** A node gets a new disk, and usually has the time to rejoin. A minority may hear nothing of that.
+//! 2. **Return.** The old disk boots, at the place after the last node.
+//! 3. **Split.** Some nodes talk to the old process and the others to the new one, so that both sides may seem to have a quorum. Clients
+//!    call both sides. The sides change a few times.
+//!
+//! A random walk may follow, in which the messages of both processes mix.
+use synod_protocol::{Node, NodeId, Observer, majority};
+
+use super::{LostDisks, Schedule, without};
+use crate::untimed::cluster::{Cluster, Recording};
+use crate::untimed::{Action, Leg, Moves, Walker, World};
+use crate::{Draws, Repeat, Site};
+
+/// Draws a run with an old disk, up to its first violation, and returns the actions that happened.
+pub fn with_old_disk<N: Node, O: Observer<N>>(
+    world: &mut World<N, O>,
+    seed: u64,
+    moves: &Moves<'_, N>,
+    repeats: Option<Repeat<N>>,
+    lost_disks: Option<&LostDisks<'_, N>>,
+) -> Vec<Action<N>> {
+    let mut recording = Recording::new(world, moves, repeats, lost_disks);
+    run(&mut recording, seed);
+    recording.into_actions()
+}
+
+fn run(cluster: &mut dyn Cluster, seed: u64) {
+    let mut draws = Draws::new(seed, Site::Strike, u64::MAX, 2);
+    let (all, client) = (cluster.ids(), cluster.any_client(&mut draws));
+    let old = NodeId(all.len() as u32 + 1);
+    let mut schedule = Schedule { cluster, draws, all, client, sent: Vec::new(), held: Vec::new() };
+    schedule.collect();
+    let Some(mut new) = schedule.replace_a_disk(None) else { return };
+    // The disk that returns need not be its node's first.
+    if schedule.draws.chance(0.2) {
+        new = schedule.replace_a_disk(Some(new)).unwrap_or(new);
+    }
+    schedule.cluster.boot(old);
+    if !schedule.cluster.is_up(old) {
+        return;
+    }
+    schedule.collect();
+    for _ in 0..schedule.one_of(&[0, 1, 2, 3, 4]) {
+        schedule.split(old, new);
+    }
+    if schedule.draws.chance(0.4) {
+        Walker::default().walk_in(schedule.cluster, &Leg::blind_walk(&mut schedule.draws));
+    }
+}
+
+impl Schedule<'_> {
+    /// Replaces the disk of this node or of any, and returns the node. Returns `None` if the cluster cannot spare the disk.
+    fn replace_a_disk(&mut self, wanted: Option<NodeId>) -> Option<NodeId> {
+        let all = self.all.clone();
+        self.fire_timers(&all, 3 * all.len() as u32);
+        self.calls(&all, &all, 3);
+        let mut victims = wanted.map_or(all.clone(), |node| vec![node]);
+        victims.retain(|node| !self.cluster.is_spared(*node) && self.cluster.may_wipe(*node));
+        if victims.is_empty() {
+            return None;
+        }
+        let victim = self.node(&victims, 0.3);
+        self.restart(victim, true);
+        let mut group = without(&all, &[victim]);
+        self.draws.shuffle(&mut group);
+        group.truncate(self.one_of(&[majority(all.len()), all.len()]));
+        group.push(victim);
+        if self.draws.chance(0.75) {
+            // A large cluster has many timers to fire before it notices the new disk.
+            self.wait_until_joined(victim, &group);
+            self.wait_until_joined(victim, &group);
+        } else {
+            // The admission may stop at any message.
+            for _ in 0..self.draws.below(8) {
+                self.cluster.fire_next(&group);
+                self.collect();
+                (0..self.draws.below(5)).for_each(|_| self.hop(&group));
+            }
+        }
+        Some(victim)
+    }
+
+    /// Lets each of the two processes work with some of the other nodes, one side after the other.
+    fn split(&mut self, old: NodeId, new: NodeId) {
+        let mut others = without(&self.all, &[new]);
+        self.draws.shuffle(&mut others);
+        // An algorithm that needs more than a majority makes progress only if all nodes turn from one process to the other.
+        let peers = self.one_of(&[majority(self.all.len()) - 1, others.len()]);
+        let mut sides =
+            [[&others[..peers], &[new]].concat(), [&others[others.len() - peers..], &[old]].concat()];
+        self.draws.shuffle(&mut sides);
+        for side in &sides {
+            if self.draws.chance(0.2) {
+                let node = self.one_of(side);
+                self.restart(node, false);
+            }
+            if self.draws.chance(0.4) {
+                self.timeouts(side);
+            }
+            let rounds = self.one_of(&[0, 2, 4]);
+            self.fire_timers(side, rounds * side.len() as u32);
+            self.calls(side, side, 5);
+        }
+    }
+}
