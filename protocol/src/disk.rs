@@ -1,5 +1,8 @@
 //! Tells apart the disks that one node has had.
-use core::num::NonZeroU32;
+use core::{
+    hash::{Hash, Hasher},
+    num::NonZeroU32,
+};
 
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +15,7 @@ use serde::{Deserialize, Serialize};
 /// assert!(DiskId::new(1).supersedes(DiskId::new(0)));
 /// assert!(!DiskId::new(1).supersedes(DiskId::new(1)));
 /// ```
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct DiskId {
     /// A node's first disk is 0, and each replacement has a higher number.
@@ -20,6 +23,14 @@ pub struct DiskId {
     /// Two real machines can be given the same number, so each also draws this at random. A simulated disk needs none.
     #[serde(default)]
     pub nonce: Option<NonZeroU32>,
+}
+
+/// A disk without a nonce hashes as its number, because trace hashes cover the states of nodes.
+impl Hash for DiskId {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.number.hash(state);
+        self.nonce.iter().for_each(|nonce| nonce.hash(state));
+    }
 }
 
 impl DiskId {
