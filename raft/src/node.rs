@@ -128,7 +128,7 @@ impl<S: StateMachine> Node for Server<S> {
 
     /// "When servers start up, they begin as followers" (§5.2).
     ///
-    /// Spec: Raft!Restart, RaftRejoin!Wipe · §5.2
+    /// Spec: Raft!Restart, RaftRejoin!Wipe, RaftRejoin!RunOtherDisk · §5.2
     fn boot(id: NodeId, settings: &Settings, durable: Self::Durable, out: &mut Effects<Self>) -> Self {
         settings.validate().unwrap_or_else(|error| panic!("invalid settings: {error}"));
         assert!(settings.knows(id), "{id} must be a member of its own cluster, or a spare");

@@ -6,7 +6,7 @@
 (*   RaftState          the further variables                              *)
 (*   RaftDisk           a disk that lags, and what a crash takes back      *)
 (*   RaftMembers        joint consensus and learners                       *)
-(*   RaftRejoin         a server that lost its disk                        *)
+(*   RaftRejoin         a server that lost its disk, which may come back   *)
 (*   RaftTransfer       a leader names its successor                       *)
 (*   RaftFollowerReads  reads at followers                                 *)
 (*   RaftLeases         reads by lease                                     *)
@@ -101,11 +101,12 @@ FullSpec == FullInit /\ [][FullNext]_fullVars
 ------------------------------------------------------------------------------
 (* The properties of Figure 3 and ReadsAreFresh hold as Raft.tla and RaftReads.tla state them. *)
 
-\* The server t could vote for c, now or after a crash.
+\* The server t could give c a vote that counts, now or after a crash.
 CouldVoteFor(t, c) ==
     LET own     == OnDisk(t).log
         ownTerm == IF own = <<>> THEN 0 ELSE own[Len(own)].term
     IN  /\ ~IsBlank(t) /\ ReachesFloor(t, LastTerm(c), LastIndex(c))
+        /\ disk[t].others # {} => ~Supersedes(c, t, disk[t].number)
         /\ IF LastTerm(c) = ownTerm THEN LastIndex(c) >= Len(own) ELSE LastTerm(c) > ownTerm
 
 \* No server that lacks a committed entry could be elected. This takes the place of CommittedIsDurable, which lost disks

@@ -18,6 +18,9 @@ LastChangeAmongKnown(entries) ==
 \* Replaces NamedDisk. In a trace of an earlier version no campaign names its disk, and its records say `disk |-> 0`.
 NamedDiskInTrace(s) == IF "disk" \in DOMAIN Ev THEN Ev.disk ELSE disk[s].number
 
+\* Replaces IsUnnamed. Each admission of an earlier version is a no-op, and the record of a no-op has the field `noOp`.
+IsUnnamedInTrace(s, m) == "noOp" \notin DOMAIN Ev /\ ~Supersedes(s, m.from, m.disk - 1)
+
 \* A message that waits for its sender's disk cannot be received.
 Arrived  == Received /\ HasLeft(Ev.m)
 Takes(s) == Arrived /\ ~IsBlank(s)

@@ -8,11 +8,11 @@ EXTENDS CoreRaft
 CONSTANTS
     FirstVoters,    \* the servers that vote until a log says otherwise
     SlowDisks,      \* the servers whose disks lag; the others sync each record as they write it
-    Features        \* those of "early", "leases" and "follower-reads" that the settings turn on
+    Features        \* those of "early", "leases" and "follower-reads" that the settings turn on, and the fault "old-disks"
 
 VARIABLES
     snapshot,       \* RaftSnapshots: how much of its log a server has replaced, and the chunks that have arrived
-    disk,           \* RaftRejoin: how often its disk was replaced, and its floor
+    disk,           \* RaftRejoin: the number of its disk, its floor, and the processes on its other disks
     promises,       \* RaftLeases: a ghost that stands for the clocks
     relayed,        \* RaftFollowerReads: the reads that a follower has passed on to its leader
     unsynced        \* RaftDisk: the records that a crash would take back
@@ -34,7 +34,7 @@ NoFloor    == [term |-> 0, index |-> 0]
 NoPromises == [made |-> [t \in Server |-> 0], over |-> 0]
 
 InitBeyond == /\ snapshot = [s \in Server |-> NoSnapshot]
-              /\ disk     = [s \in Server |-> [number |-> 0, floor |-> NoFloor]]
+              /\ disk     = [s \in Server |-> [number |-> 0, floor |-> NoFloor, others |-> {}]]
               /\ promises = [s \in Server |-> NoPromises]
               /\ relayed  = [s \in Server |-> [asked |-> {}, told |-> {}]]
               /\ unsynced = [s \in Server |-> <<>>]

@@ -137,6 +137,37 @@ fn a_server_with_a_new_disk_names_it_in_its_campaigns_or_never_does() {
     assert!(is_accepted(&arranged.into_iter().map(|(_, event)| event).collect::<Vec<_>>()));
 }
 
+/// The admissions of earlier versions are no-ops, and their traces are still accepted.
+#[test]
+#[ignore = "slow"]
+fn an_admission_names_the_disk_that_asked_or_is_a_no_op() {
+    let specs = SpecDir::unpack().expect("a temporary folder");
+    let setting = Setting { set: BUSY, ..BUSY_RUNS.with(with_everything) };
+    let has_admission = |event: &Json| event["m"]["entries"][0]["call"] == "admission";
+    let found = (0..5 * BUSY_RUNS.seeds).find_map(|seed| {
+        let (constants, mut events) = run_with::<FullRaft>(&BUSY_RUNS, &setting, seed);
+        events.truncate(next(&events, 0, has_admission)? + 1);
+        Some((constants, events))
+    });
+    let (constants, events) = found.expect("a server is sent an admission");
+    let original = Original::follow(&specs, FullRaft::SPEC, &constants, &events).expect("a verdict");
+    let original = original.expect("the run is accepted");
+    let is_accepted = |copy: &[Json]| original.accepts_copy(copy).expect("a verdict");
+
+    let mut copy = events.clone();
+    copy[events.len() - 1]["m"]["entries"][0]["disk"] = json!(1_000);
+    assert!(!is_accepted(&copy), "the entry names another disk");
+    let entries = copy.iter_mut().filter_map(|event| event.pointer_mut("/m/entries")?.as_array_mut());
+    for entry in entries.flatten().filter(|entry| entry["call"] == "admission") {
+        *entry = json!({ "term": entry["term"], "call": "no-op" });
+    }
+    assert!(!is_accepted(&copy), "the leader sends another entry than it has appended");
+    for event in copy.iter_mut().filter(|event| is(event, &["HandleJoin"])) {
+        event["noOp"] = json!(true);
+    }
+    assert!(is_accepted(&copy));
+}
+
 /// Returns whether the event handles a reply that acknowledges no entry. Such a reply need not wait for a sync, so removing syncs would
 /// not make it wrong.
 fn acknowledges_nothing(event: &Json) -> bool {

@@ -14,8 +14,8 @@ use serde_json::{Value as Json, json};
 use synod_kv::{Output, Store};
 use synod_protocol::{Caller, Effect, Event, Input, NodeId, StateMachine};
 use synod_raft::{
-    AsServer, Body, Entry, Payload, Persistent, RaftEvent, RaftMessage, Refusal, Request, Response, RoleName,
-    Settings, Status,
+    AsServer, Body, Entry, Payload, Persistent, RaftEvent, RaftMessage, Record, Refusal, Request, Response,
+    RoleName, Settings, Status,
 };
 
 use super::{
@@ -131,8 +131,30 @@ impl Conforms for FullRaft {
     }
 
     fn arranged(actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
-        with_first_calls(with_unnamed_disks(actions))
+        with_first_calls(with_unnamed_disks(with_admissions(actions)))
     }
+}
+
+/// The spec has an entry of its own for an admission. In a message that entry looks like any other members, so it is recognised by the
+/// position at which a leader appended it. If it does not name the disk that asked, it stays as it is, and the spec rejects it.
+fn with_admissions(mut actions: Vec<(u64, Json)>) -> Vec<(u64, Json)> {
+    let mut joins = BTreeMap::new();
+    for (_, action) in &mut actions {
+        if let Some(floor) = action["floor"].as_u64() {
+            joins.insert((action["term"].as_u64(), floor), action["m"].clone());
+        }
+        let Some(prev) = action["m"]["prev"].as_u64() else { continue };
+        for (index, entry) in (prev + 1..).zip(action["m"]["entries"].as_array_mut().into_iter().flatten()) {
+            if let Some(disks) = entry.as_object_mut().and_then(|fields| fields.remove("disks"))
+                && let Some(join) = joins.get(&(entry["term"].as_u64(), index))
+                && let Some(server) = join["from"].as_str()
+                && disks[server] == join["disk"]
+            {
+                *entry = json!({ "term": entry["term"], "call": "admission", "server": server, "disk": join["disk"] });
+            }
+        }
+    }
+    actions
 }
 
 /// In a trace of an earlier version, a server with a replaced disk asks for votes as if it had its first one. This marks such a
@@ -223,6 +245,17 @@ fn action_of_event(event: &RaftEvent, done: &Done<'_, FullNode>) -> Option<Json>
         RaftEvent::AppendedMembers { ref members, .. } => {
             json!({ "action": action, "members": members_of(members) })
         }
+        RaftEvent::BeganAdmission { term, floor, .. } => {
+            let appends_no_op = done.effects.iter().any(|effect| {
+                let Effect::Persist(Record::Append { entries, .. }) = effect else { return false };
+                entries.iter().any(|entry| matches!(entry.payload, Payload::NoOp))
+            });
+            if appends_no_op {
+                json!({ "action": action, "noOp": true })
+            } else {
+                json!({ "action": action, "term": term.0, "floor": floor.0 })
+            }
+        }
         RaftEvent::SentTimeoutNow { to, .. } => json!({ "action": action, "to": to.to_string() }),
         RaftEvent::ReadByLease { client, number, .. } => {
             json!({ "action": action, "id": id_of(Caller { client, number, via: sender }) })
@@ -259,7 +292,12 @@ fn entry_of(entry: &Entry<Command>) -> Json {
         Payload::Command { client, number, .. } => {
             json!({ "call": "command", "client": client.0, "number": number })
         }
-        Payload::Members(members) => json!({ "call": "members", "members": members_of(members) }),
+        Payload::Members(members) => {
+            // Only `with_admissions` reads the disks, and it takes them out.
+            let disks: Json =
+                members.disks().iter().map(|(id, disk)| (id.to_string(), disk.number)).collect();
+            json!({ "call": "members", "members": members_of(members), "disks": disks })
+        }
         Payload::ExpireSessions => json!({ "call": "expiry" }),
     };
     json["term"] = json!(entry.term.0);

@@ -4,7 +4,9 @@
 //! set.
 use serde_json::{Value as Json, json};
 use synod_protocol::{Caller, Message, NodeId, round::Round};
-use synod_raft::{Body, Chunk, Entry, Members, Outcome, RaftMessage, SnapshotHead, SnapshotPiece};
+use synod_raft::{
+    Body, Chunk, Entry, Members, Outcome, RaftMessage, SnapshotHead, SnapshotPiece, unpack_disk,
+};
 
 use super::Command;
 
@@ -65,8 +67,10 @@ pub(super) fn message_of(
             "commit": committed.last_log_index.0,
             "commitTerm": committed.last_log_term.0,
         }),
-        Body::Join { disk } => json!({ "disk": disk }),
-        Body::Admit { disk, floor } => json!({ "disk": disk, "floor": floor.0, "to": to }),
+        Body::Join { disk } => json!({ "disk": unpack_disk(*disk).number }),
+        Body::Admit { disk, floor } => {
+            json!({ "disk": unpack_disk(*disk).number, "floor": floor.0, "to": to })
+        }
     };
     if let Body::RequestVoteWithDisk { disk, .. } | Body::RequestVoteWithDiskReply { disk, .. } = message.body
     {
