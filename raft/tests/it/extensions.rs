@@ -11,6 +11,7 @@ mod compaction;
 mod membership;
 mod member_edits;
 mod rejoin;
+mod fencing;
 mod transfer;
 mod leases;
 mod lease_settings;
