@@ -12,7 +12,8 @@ pub use synod_runtime_log::LogError;
 
 mod node;
 pub use node::{
-    Booting, Embedding, LAYOUT, NodeOptions, RunningNode, next_disk, serve, serve_file, stored_first_members,
+    Booting, Embedding, Hosting, LAYOUT, NodeOptions, RunningNode, next_disk, serve, serve_file,
+    stored_first_members,
 };
 pub mod metrics;
 

@@ -7,5 +7,9 @@ pub(crate) const LISTENS: &str = " listens on ";
 pub(crate) const WAITS_FOR_MEMBERS: &str = " waits for ";
 /// Begins the error for two sources that disagree on the first members.
 pub(crate) const MEMBERS_DIFFER: &str = "the first members differ";
+/// In the line of a node with an empty folder that has found its cluster running without it.
+pub(crate) const AWAITS_ADDITION: &str = " is not a first member, and takes part once it is added";
+/// In the error of a process whose node has a later disk.
+pub(crate) const WAS_REPLACED: &str = " was replaced";
 /// Begins the reason why a node with a hung disk is not ready.
 pub(crate) const DISK_HANGS: &str = "its disk hangs";

@@ -48,6 +48,8 @@ mod shedder;
 mod disk;
 mod inbound;
 mod peer_table;
+mod profile;
+mod lineage;
 mod outbound;
 mod listener;
 mod router;
@@ -156,7 +158,7 @@ fn life(disk: u64, boots: u64) -> u64 {
 /// # Errors
 /// The node cannot start, or its disk fails.
 pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
-    with_log_flushed(run(options, booting, None, None, &mut None))
+    Hosting::default().serve(options, booting)
 }
 
 /// Runs the node as [`serve`] does, for a config that was read from this file. The node follows changes of the file's addresses.
@@ -164,12 +166,35 @@ pub fn serve(options: NodeOptions, booting: Booting) -> Result<(), Error> {
 /// # Errors
 /// The node cannot start, or its disk fails.
 pub fn serve_file(options: NodeOptions, booting: Booting, file: ConfigFile) -> Result<(), Error> {
-    with_log_flushed(run(options, booting, Some(file), None, &mut None))
+    Hosting { file: Some(file), ..Hosting::default() }.serve(options, booting)
 }
 
-fn with_log_flushed(result: Result<(), Error>) -> Result<(), Error> {
-    crate::flush_log();
-    result
+/// The options of a node for which [`NodeOptions`] has no room.
+#[doc(hidden)]
+#[derive(Default)]
+pub struct Hosting {
+    pub file: Option<ConfigFile>,
+    pub embedding: Option<Embedding>,
+    /// This works like [`NodeOptions::replaced_disk`], and the node asks its peers for the number.
+    pub has_lost_disk: bool,
+}
+
+impl Hosting {
+    /// Runs the node until a signal or its handle stops it.
+    ///
+    /// # Errors
+    /// The node cannot start, or its disk fails.
+    pub fn serve(self, options: NodeOptions, booting: Booting) -> Result<(), Error> {
+        let is_embedded = self.embedding.is_some();
+        let mut folder = None;
+        let result = run(options, booting, self, &mut folder);
+        if is_embedded {
+            folder.iter().for_each(embedded::wait_until_unlocked);
+        } else {
+            crate::flush_log();
+        }
+        result
+    }
 }
 
 /// Locks the data folder, replays the log, checks the folder with the peers, boots the algorithm, starts the services, and runs the event
@@ -177,8 +202,7 @@ fn with_log_flushed(result: Result<(), Error>) -> Result<(), Error> {
 fn run(
     mut options: NodeOptions,
     mut booting: Booting,
-    file: Option<ConfigFile>,
-    embedding: Option<Embedding>,
+    Hosting { file, embedding, has_lost_disk }: Hosting,
     locked: &mut Option<Weak<dyn Folder>>,
 ) -> Result<(), Error> {
     if booting.needs_connections() {
@@ -226,7 +250,7 @@ fn run(
     let data = &member.data;
     let members = FirstMembers::new(config, &algorithm, node_config, booting.settings());
     // The table remembers each peer's data folder, in order to refuse a peer that has lost its data.
-    let known = peer_table::PeerTable::read(data)?;
+    let known = peer_table::PeerTable::read(data, &members)?;
     let greet = &|greeting: &_, time_limit| {
         let now = latest.get();
         runtime.block_on(outbound::greet(&now.config, now.tls.as_ref(), greeting, time_limit))
@@ -239,6 +263,8 @@ fn run(
         segment_bytes,
         members: &members,
         greet,
+        known: &known,
+        has_lost_disk,
         begins_with_all,
         has_names: booting.has_names(),
     };
@@ -254,8 +280,6 @@ fn run(
     }
     // `numbers` are the call numbers that this boot has reserved for sessions.
     let Started { opened, meta, greeting, numbers } = started;
-    // From now on, a peer must have begun with the same data as this node: none, or the same backup.
-    known.compare_with(&greeting.origin);
     let Opened { mut log, identity, mut snapshot_bytes, was_torn } = opened;
     if let Some(parts) = booting.converted() {
         snapshot_bytes = conversion::convert(&mut log, data, parts)?.unwrap_or(snapshot_bytes);
@@ -272,6 +296,7 @@ fn run(
         clock.at_boot = clock.at_boot.after(Duration::from_secs(86_400));
     }
     booting.set_wall_clock(clock.at_boot);
+    booting.set_disk_nonce(profile::disk_id(disk, identity.folder).nonce.map_or(0, u32::from));
     let recorder = options.record.as_ref().map(|folder| {
         let cluster = cluster.clone();
         let algorithm = algorithm.clone();
@@ -324,7 +349,7 @@ fn run(
         takes_replaced_disks: !meta.ran_without_rejoins,
         links: outputs.peers.links.clone(),
     };
-    let shared = services::Shared::new(id, known.clone());
+    let shared = services::Shared::new(id, known.clone(), outputs.peers.links.clone());
     let client_services = services::Services { facts: facts.clone(), asks, control: control.clone(), shared };
     let server = listener::serve(listener, peer_service, client_services, outputs.calls.shedder.clone())?;
     if let Some(listener) = metrics_listener {

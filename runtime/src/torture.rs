@@ -26,6 +26,7 @@ mod clients;
 mod nemesis;
 mod mistakes;
 mod added;
+mod old_disk;
 mod changes;
 mod machine;
 mod proxy;

@@ -5,7 +5,7 @@
 use std::{collections::VecDeque, io, ops::Range, time::Duration};
 
 use rand::{RngExt, SeedableRng, rngs::Xoshiro256PlusPlus};
-use synod_protocol::{Caller, Loss, NodeId, PacketId, Place, Time, deployment::Report};
+use synod_protocol::{Caller, DiskId, Loss, NodeId, PacketId, Place, Time, deployment::Report};
 use synod_runtime_log::frame;
 
 use crate::{
@@ -243,20 +243,20 @@ impl Driver {
             }
         }
     }
-}
 
-impl Machine for Driver {
-    fn deliver(
+    /// `disk` is that of the sender, if the transport knows it.
+    fn receive(
         &mut self,
         now: Time,
         from: NodeId,
+        disk: Option<DiskId>,
         parcel: &Parcel,
         wire: &mut dyn Wire,
     ) -> Result<(), String> {
         self.steps.now = now;
         if [fragments::FRAGMENT, fragments::RECEIPT].contains(&&*parcel.kind) {
             let whole = self.fragments.receive(now, from, parcel)?;
-            return whole.map_or(Ok(()), |whole| self.deliver(now, from, &whole, wire));
+            return whole.map_or(Ok(()), |whole| self.receive(now, from, disk, &whole, wire));
         }
         let packet = packet(from, parcel.life, parcel.sequence);
         if parcel.kind == Parcel::ANSWER {
@@ -271,8 +271,34 @@ impl Machine for Driver {
         if message.kind() != parcel.kind {
             return Err(format!("it is a {}, but its envelope names another kind", message.kind()));
         }
-        self.handle(Input::Message(packet, from, message), parcel.context, wire);
+        if disk.is_some_and(|disk| self.node.fences(from, disk, &*message)) {
+            self.dropped(packet, Loss::Lost);
+        } else {
+            self.handle(Input::Message(packet, from, message), parcel.context, wire);
+        }
         Ok(())
+    }
+}
+
+impl Machine for Driver {
+    fn deliver(
+        &mut self,
+        now: Time,
+        from: NodeId,
+        parcel: &Parcel,
+        wire: &mut dyn Wire,
+    ) -> Result<(), String> {
+        self.receive(now, from, None, parcel, wire)
+    }
+
+    fn deliver_from_disk(
+        &mut self,
+        now: Time,
+        (from, disk): (NodeId, DiskId),
+        parcel: &Parcel,
+        wire: &mut dyn Wire,
+    ) -> Result<(), String> {
+        self.receive(now, from, Some(disk), parcel, wire)
     }
 
     fn request(

@@ -5,8 +5,8 @@
 use std::{any::Any, borrow::Cow, marker::PhantomData, ops::Range, time::Duration};
 
 use synod_protocol::{
-    self as protocol, Answer, Caller, Effect, Event, Loss, Message, Node, NodeId, PacketId, Place, Step,
-    StepKind, Time,
+    self as protocol, Answer, Caller, DiskId, Effect, Event, Loss, Message, Node, NodeId, PacketId, Place,
+    Step, StepKind, Time,
     deployment::{Deployment, Report},
 };
 use synod_runtime_log::codec;
@@ -43,6 +43,7 @@ pub(crate) trait Hosted {
     /// A response that cannot be encoded is the empty text.
     fn answer_in_json(&self, answer: &AnyAnswer, is_typed: bool) -> Answer<String>;
 
+    fn fences(&self, from: NodeId, disk: DiskId, message: &dyn AnyMessage) -> bool;
     fn leads(&self) -> bool;
     fn report(&self) -> Option<Report>;
     /// Returns the node's view as JSON.
@@ -196,10 +197,11 @@ impl<N: Node, E: Encoding> Typed<N, E> {
             durable,
             origin: clock,
             keys,
+            disk_nonce,
             ..
         } = replaying;
         let mut effects = protocol::Effects::default();
-        effects.set_disk(disk);
+        effects.set_disk_id(DiskId::new(disk).with_nonce(disk_nonce));
         if let Some(keys) = keys {
             effects.set_keys(keys);
         }
@@ -391,6 +393,11 @@ impl<N: Node, E: Encoding> Hosted for Typed<N, E> {
             Answer::Done(response) => Answer::Done(serde_json::to_string(response).unwrap_or_default()),
             Answer::Elsewhere(hint) => Answer::Elsewhere(*hint),
         }
+    }
+
+    fn fences(&self, from: NodeId, disk: DiskId, message: &dyn AnyMessage) -> bool {
+        let carried: &Carried<N::Message, E> = (message as &dyn Any).downcast_ref().expect(OWN_TYPE);
+        self.node.fences(from, disk, &carried.0)
     }
 
     fn leads(&self) -> bool {

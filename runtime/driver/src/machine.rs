@@ -3,7 +3,7 @@ use std::{io, sync::Arc, time::Duration};
 
 use serde_json::Value as Json;
 use synod_protocol::{
-    Answer, Caller, Keys, Loss, Node, NodeId, PacketId, Step, Time,
+    Answer, Caller, DiskId, Keys, Loss, Node, NodeId, PacketId, Step, Time,
     deployment::{Report, Settings},
 };
 use synod_runtime_log::Replay;
@@ -25,6 +25,10 @@ pub trait Unbooted: Replay {
     fn set_wall_clock(&mut self, at_boot: Time) {
         let _ = at_boot;
     }
+
+    /// Sets the [nonce](DiskId::nonce) of the disk that the node boots from.
+    #[doc(hidden)]
+    fn set_disk_nonce(&mut self, _nonce: u32) {}
 
     /// Boots the node from what was replayed. Its clock reads zero, unless it starts from the wall clock.
     fn boot(self: Box<Self>, boot: Boot, wire: &mut dyn Wire) -> Box<dyn Machine>;
@@ -91,6 +95,20 @@ pub trait Machine {
         parcel: &Parcel,
         wire: &mut dyn Wire,
     ) -> Result<(), String>;
+
+    /// Works like [`deliver`](Machine::deliver), but drops a message that the node [fences](Node::fences) because of its sender's disk.
+    ///
+    /// # Errors
+    /// The payload is not a message of this algorithm.
+    fn deliver_from_disk(
+        &mut self,
+        now: Time,
+        (from, _): (NodeId, DiskId),
+        parcel: &Parcel,
+        wire: &mut dyn Wire,
+    ) -> Result<(), String> {
+        self.deliver(now, from, parcel, wire)
+    }
 
     /// Delivers a client's request, in JSON, to the node.
     ///

@@ -23,6 +23,8 @@ use calls::Calls;
 /// A node counts as crashed if the others continue for this many nanoseconds after its last step. A packet counts as lost if it was sent
 /// this long before the end.
 const GRACE: u64 = 1_000_000_000;
+/// A damaged header must not make the trace endless.
+const MAX_DISK: u64 = 10_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Merged {
@@ -172,6 +174,8 @@ struct Lane {
     incarnations: VecDeque<Recording>,
     reading: Option<(Recording, Lines)>,
     ready: VecDeque<(u64, Json)>,
+    /// The number of the disk that the steps so far have used.
+    disk: u64,
     /// Maps the recorded number of each step with outputs to its number in the trace, and to how many of its outputs are still unsent.
     causes: HashMap<u64, (u64, usize)>,
 }
@@ -184,6 +188,11 @@ impl Lane {
                 let Some(incarnation) = self.incarnations.pop_front() else { return Ok(()) };
                 let mut lines = Lines::open(&incarnation.path)?;
                 lines.next()?;
+                // A trace tells the number of a disk by the wipes before it. A node that joins a cluster has no disk 0.
+                let wiped = json!({ "place": { "node": incarnation.number("node") }, "what": "wiped" });
+                let disk = incarnation.number("disk").min(MAX_DISK);
+                self.ready.extend((self.disk..disk).map(|_| (incarnation.number("booted"), wiped.clone())));
+                self.disk = disk;
                 self.reading = Some((incarnation, lines));
                 self.causes.clear();
                 continue;
@@ -202,7 +211,7 @@ impl Lane {
             // A crash reports how many records survived it. The next boot shows that, unless the disk was replaced.
             match self.incarnations.front() {
                 Some(next) if next.number("disk") != incarnation.number("disk") => {
-                    self.ready.extend([crashed(incarnation.synced), at_node(json!("wiped"))]);
+                    self.ready.push_back(crashed(incarnation.synced));
                 }
                 Some(next) => self.ready.push_back(crashed(next.booted_with)),
                 None if run_ends - incarnation.ends > GRACE => {

@@ -47,6 +47,7 @@ impl<N: Node> Setup<N> {
             durable: N::Durable::default(),
             origin: Time::ZERO,
             keys: None,
+            disk_nonce: 0,
             has_read_compact: false,
             encoding: PhantomData,
         }
@@ -61,6 +62,7 @@ pub(crate) struct Replaying<N: Node, E> {
     /// The reading of the node's clock at its boot.
     pub(crate) origin: Time,
     pub(crate) keys: Option<Arc<dyn Keys>>,
+    pub(crate) disk_nonce: u32,
     has_read_compact: bool,
     encoding: PhantomData<E>,
 }
@@ -97,6 +99,10 @@ impl<N: Node, E: Encoding> Unbooted for Replaying<N, E> {
 
     fn set_keys(&mut self, keys: Arc<dyn Keys>) {
         self.keys = Some(keys);
+    }
+
+    fn set_disk_nonce(&mut self, nonce: u32) {
+        self.disk_nonce = nonce;
     }
 
     fn set_wall_clock(&mut self, at_boot: Time) {

@@ -11,8 +11,8 @@ pub enum LogError {
     Disk { path: PathBuf, source: io::Error },
     /// The data is permanently corrupt.
     #[error(
-        "{}, offset {offset}: {what}. This node has lost acknowledged data: start it with --replaced-disk 1 (one more than \
-         `disk` in its file `identity`), so that it sets its data aside and catches up from the others",
+        "{}, offset {offset}: {what}. This node has lost acknowledged data: start it with --replaced-disk, so that it \
+         sets its data aside and catches up from the others",
         path.display()
     )]
     Damaged { path: PathBuf, offset: usize, what: String },

@@ -5,12 +5,14 @@
 //! 3. A peer announces its own address when it connects. So a lagging node can answer a leader that joined while it was down.
 //!
 //! The node therefore tries them in turn. A wrong address does no harm, because a node refuses a stream that is meant for another.
+//! But a node that is being added is *pinned* to the address that the operator gave, or another process could catch up in its place.
 use std::{
     collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Weak},
     time::{Duration, Instant},
 };
 
-use synod_protocol::NodeId;
+use synod_protocol::{NodeId, deployment::Report};
 
 use crate::Config;
 
@@ -21,14 +23,23 @@ const ANNOUNCEMENT_LASTS: Duration = Duration::from_secs(30);
 pub(super) struct Addresses {
     file: Config,
     pub(super) replicated: Vec<(NodeId, String)>,
-    announced: BTreeMap<NodeId, (String, Instant)>,
+    /// Two processes may announce one id. The earlier one comes first, so that the later one does not displace it.
+    announced: Vec<(NodeId, String, Instant)>,
+    /// A pin lasts while a call holds its token, or while the change is pending.
+    pinned: BTreeMap<NodeId, (String, Weak<()>)>,
     /// The address that is in use for a peer, if the node has had to try more than one.
     chosen: BTreeMap<NodeId, String>,
 }
 
 impl Addresses {
     pub(super) fn new(file: Config) -> Addresses {
-        Addresses { file, replicated: Vec::new(), announced: BTreeMap::new(), chosen: BTreeMap::new() }
+        Addresses {
+            file,
+            replicated: Vec::new(),
+            announced: Vec::new(),
+            pinned: BTreeMap::new(),
+            chosen: BTreeMap::new(),
+        }
     }
 
     pub(super) fn file(&self) -> &Config {
@@ -42,11 +53,37 @@ impl Addresses {
     }
 
     pub(super) fn announce(&mut self, peer: NodeId, address: &str, now: Instant) {
-        self.announced.insert(peer, (address.to_owned(), now));
+        match self.announced.iter_mut().find(|(node, known, _)| *node == peer && known == address) {
+            Some((_, _, at)) => *at = now,
+            None => self.announced.push((peer, address.to_owned(), now)),
+        }
+    }
+
+    pub(super) fn pin_of(&self, peer: NodeId) -> Option<&String> {
+        self.pinned.get(&peer).map(|(address, _)| address)
+    }
+
+    pub(super) fn has_pins(&self) -> bool {
+        !self.pinned.is_empty()
+    }
+
+    /// Returns the token of the pin, which all calls for this peer share.
+    pub(super) fn pin(&mut self, peer: NodeId, address: &str) -> Arc<()> {
+        let token = self.pinned.get(&peer).and_then(|(_, token)| token.upgrade()).unwrap_or_default();
+        self.pinned.insert(peer, (address.to_owned(), Arc::downgrade(&token)));
+        self.chosen.insert(peer, address.to_owned());
+        token
+    }
+
+    pub(super) fn unpin_unless_pending(&mut self, report: &Report) {
+        let is_pending = |peer: &NodeId, address: &String| {
+            report.pending.is_some() && report.addresses.contains(&(*peer, address.clone()))
+        };
+        self.pinned.retain(|peer, (address, token)| token.strong_count() > 0 || is_pending(peer, address));
     }
 
     pub(super) fn expire(&mut self, now: Instant) {
-        self.announced.retain(|_, (_, at)| now < *at + ANNOUNCEMENT_LASTS);
+        self.announced.retain(|(_, _, at)| now < *at + ANNOUNCEMENT_LASTS);
     }
 
     /// Moves on to the peer's next address, after a connection to this one has failed.
@@ -58,9 +95,13 @@ impl Addresses {
     }
 
     fn candidates(&self, peer: NodeId) -> Vec<&String> {
+        if let Some(address) = self.pin_of(peer) {
+            return vec![address];
+        }
         let in_file = self.file.member(peer).map(|node| &node.address);
         let replicated = self.replicated.iter().filter(|(node, _)| *node == peer).map(|(_, address)| address);
-        let announced = self.announced.get(&peer).map(|(address, _)| address);
+        let announced =
+            self.announced.iter().filter(|(node, ..)| *node == peer).map(|(_, address, _)| address);
         let mut seen = BTreeSet::new();
         in_file.into_iter().chain(replicated).chain(announced).filter(|it| seen.insert(*it)).collect()
     }
@@ -68,7 +109,8 @@ impl Addresses {
     /// Returns the config with every node that a source names, each at the address to use now.
     pub(super) fn merged(&self) -> Config {
         let mut config = self.file.clone();
-        for peer in self.replicated.iter().map(|(node, _)| node).chain(self.announced.keys()) {
+        let announced = self.announced.iter().map(|(node, ..)| node);
+        for peer in self.replicated.iter().map(|(node, _)| node).chain(announced).chain(self.pinned.keys()) {
             let candidates = self.candidates(*peer);
             let chosen = self.chosen.get(peer).filter(|chosen| candidates.contains(chosen));
             config.set_address(*peer, chosen.unwrap_or(candidates[0]).clone());

@@ -8,8 +8,8 @@ use std::{
 use synod_runtime_log::Folder;
 use tokio::sync::{mpsc, oneshot};
 
-use super::{Booting, NodeOptions, event_loop::Control, run};
-use crate::{ConfigFile, Error};
+use super::event_loop::Control;
+use crate::Error;
 
 /// A node that has ended waits this long for a snapshot that is still being written.
 const UNLOCK_WITHIN: Duration = Duration::from_secs(10);
@@ -30,20 +30,11 @@ pub struct Embedding {
     pub(super) listens: oneshot::Sender<()>,
 }
 
-impl Embedding {
-    /// Runs the node until its handle stops it.
-    ///
-    /// # Errors
-    /// The node cannot start, or its disk fails.
-    pub fn serve(self, options: NodeOptions, booting: Booting, file: ConfigFile) -> Result<(), Error> {
-        let mut folder: Option<Weak<dyn Folder>> = None;
-        let result = run(options, booting, Some(file), Some(self), &mut folder);
-        // The program may start the node again at once, and then needs the folder's lock.
-        let began = Instant::now();
-        while folder.as_ref().is_some_and(|it| it.strong_count() > 0) && began.elapsed() < UNLOCK_WITHIN {
-            thread::sleep(Duration::from_millis(5));
-        }
-        result
+/// The program may start the node again at once, and then needs the folder's lock.
+pub(super) fn wait_until_unlocked(folder: &Weak<dyn Folder>) {
+    let began = Instant::now();
+    while folder.strong_count() > 0 && began.elapsed() < UNLOCK_WITHIN {
+        thread::sleep(Duration::from_millis(5));
     }
 }
 

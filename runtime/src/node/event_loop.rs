@@ -23,6 +23,7 @@ use super::{
     meta::Meta,
     outbound::Peers,
     peer_table::PeerTable,
+    profile::{Refusal, disk_id},
     readiness::Readiness,
 };
 use crate::{
@@ -61,7 +62,7 @@ pub(super) enum Control {
     Snapshot(disk::Waiter),
     Stop,
     /// A peer refuses the data folder of this node.
-    Refused(String),
+    Refused(Refusal),
 }
 
 pub(super) struct Inputs {
@@ -245,6 +246,10 @@ impl EventLoop {
         if report.voters != self.last_report.voters {
             self.warn_of_outdated_file(&report.voters);
         }
+        if self.facts.latest.get().addresses.has_pins() {
+            self.facts.latest.edit_addresses(|addresses| addresses.unpin_unless_pending(&report));
+        }
+        self.known.set_report(report.clone());
         self.last_report = report;
         if let Err(error) = self.outputs.peers.links.update() {
             warn(&error.to_string());
@@ -317,6 +322,7 @@ impl EventLoop {
             Control::Disk(report) => {
                 if let Some(records) = self.disk.take(report)? {
                     self.stalled[0] = 0;
+                    self.known.note_own_records(records);
                     self.outputs.peers.note_synced(records);
                     self.machine.synced(self.now(), records, &mut self.outputs);
                 }
@@ -336,25 +342,30 @@ impl EventLoop {
             }
             Control::Snapshot(waiter) => self.disk.ask_for_snapshot(waiter),
             Control::Stop => drop(self.stops_at.get_or_insert(Instant::now() + DRAIN)),
-            Control::Refused(why) => return Err(self.meta.refuse(why)),
+            Control::Refused(refusal) => return Err(self.meta.refuse(refusal)),
         }
         Ok(())
     }
 
-    /// Delivers a peer's message, unless it is a duplicate or the node is paused.
+    /// Delivers a peer's message, unless it is a duplicate, its sender was replaced, or the node is paused.
     fn arrive(&mut self, Arrival { stream, parcel, room: _room }: Arrival) {
         let from = NodeId(stream.hello.from);
         if self.paused.is_some() {
             return;
         }
-        if self.known.has_seen(from, &parcel) {
+        if let Err(refusal) = self.known.check_stream(&stream.hello) {
+            self.refused += 1;
+            return stream.refuse(refusal);
+        }
+        if self.known.has_seen(&stream.hello, &parcel) {
             self.refused += 1;
             return warn(&format!("{from} repeats old envelopes, which are dropped"));
         }
-        match self.machine.deliver(self.now(), from, &parcel, &mut self.outputs) {
+        let sender = (from, disk_id(stream.hello.disk, stream.hello.folder));
+        match self.machine.deliver_from_disk(self.now(), sender, &parcel, &mut self.outputs) {
             Ok(()) => {
                 self.received += 1;
-                self.known.note(from, &parcel);
+                self.known.note(&stream.hello, &parcel);
             }
             Err(why) => {
                 self.refused += 1;

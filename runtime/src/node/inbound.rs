@@ -16,7 +16,16 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 use tracing::{Instrument, debug_span};
 
-use super::{Facts, clock::CLOCK, life, listener::Remote, outbound::Links, peer_table::PeerTable};
+use super::{
+    Facts,
+    clock::CLOCK,
+    life,
+    listener::Remote,
+    outbound::{self, Link, Links},
+    peer_table::{PeerTable, Visitor},
+    profile::Profile,
+    start::profile_in,
+};
 use crate::{
     error::printable,
     proto::{
@@ -75,8 +84,8 @@ fn split<T>(request: Request<T>) -> (Request<()>, T) {
 }
 
 impl Service {
-    /// Checks a peer's certificate, cluster, settings and data folder, and returns its `Hello`.
-    async fn admit(&self, request: &Request<()>) -> Result<Hello, Status> {
+    /// Checks a peer's certificate, cluster, settings and data folder.
+    async fn admit(&self, request: &Request<()>, reported_records: u64) -> Result<Visitor, Status> {
         let Facts { config, id, algorithm, members, latest, .. } = &*self.facts;
         let hello: Hello = metadata(request, HELLO)
             .ok_or_else(|| Status::invalid_argument(format!("the metadata {HELLO} has no Hello")))?;
@@ -102,12 +111,49 @@ impl Service {
         if from == *id || announced.is_none() && latest.get().config.member(from).is_none() {
             return Err(Status::failed_precondition(format!("{from} is not a peer of {id} in its config")));
         }
-        self.known.admit(&hello, origin.as_ref(), self.takes_replaced_disks, address.is_some()).await?;
-        if let Some(address) = announced.filter(|_| origin.is_some_and(|origin| !origin.is_probe)) {
+        let profile = Profile::read(request.metadata());
+        let visitor =
+            Visitor { hello, origin, profile, reported_records, reads_addresses: address.is_some() };
+        self.check_place(&visitor).await?;
+        let admitted = self.known.admit(&visitor, self.takes_replaced_disks).await;
+        admitted.map_err(|refusal| self.known.with_profile(from.0, refusal))?;
+        if let Some(address) = announced.filter(|_| !visitor.is_probe()) {
             latest.edit_addresses(|addresses| addresses.announce(from, address, Instant::now()));
             self.links.update().map_err(|error| Status::internal(error.to_string()))?;
         }
-        Ok(hello)
+        Ok(visitor)
+    }
+
+    /// Without replicated members, a new disk takes part at once, and shuts the earlier one out. So it has to be the process at the address
+    /// in this node's config, and not one that was started elsewhere by mistake.
+    async fn check_place(&self, visitor: &Visitor) -> Result<(), Status> {
+        let Facts { id, members, latest, greeting, .. } = &*self.facts;
+        let can_be_asked = visitor.profile.is_some() && !visitor.is_probe();
+        if members.are_replicated() || !can_be_asked || !self.known.is_new_disk(&visitor.hello) {
+            return Ok(());
+        }
+        let (now, from) = (latest.get(), NodeId(visitor.hello.from));
+        let answers =
+            outbound::probe(&now.config, now.tls.as_ref(), greeting, &[from], tls::PING_TIMEOUT).await;
+        if answers.iter().flatten().filter_map(profile_in).any(|it| it.folder == visitor.hello.folder) {
+            return Ok(());
+        }
+        let address = latest.address(from);
+        Err(Status::unavailable(format!(
+            "{id} takes a new disk of {from} only from the process at {address}, as its config says"
+        )))
+    }
+
+    /// Returns the link to the visitor. A process that waits beside the node's real one must not speak for it.
+    fn link_to(&self, visitor: &Visitor) -> Option<Arc<Link>> {
+        let link = self.links.get(NodeId(visitor.hello.from))?;
+        (visitor.has_records() || !link.leads_elsewhere(visitor.hello.folder)).then_some(link)
+    }
+
+    fn answer<T>(&self, visitor: &Visitor, message: T) -> Response<T> {
+        let mut response = Response::new(message);
+        self.known.profile_for(visitor.hello.from).write(response.metadata_mut());
+        response
     }
 }
 
@@ -115,12 +161,11 @@ impl Service {
 impl Progress for Service {
     async fn report(&self, request: Request<Synced>) -> Result<Response<Nothing>, Status> {
         let (request, Synced { records, standing }) = split(request);
-        let from = self.admit(&request).await?.from;
-        self.known.note_records(from, records);
-        if let Some(link) = self.links.get(NodeId(from)) {
+        let visitor = self.admit(&request, records).await?;
+        if let Some(link) = self.link_to(&visitor) {
             link.note_peer_report(standing, request.metadata());
         }
-        let mut response = Response::new(Nothing {});
+        let mut response = self.answer(&visitor, Nothing {});
         response.metadata_mut().insert(CLOCK, self.facts.clock.read().into());
         Ok(response)
     }
@@ -139,13 +184,15 @@ impl Peer for Service {
             request.extensions().get::<Remote>().map(|remote| remote.ip.to_string()).unwrap_or_default();
         let refused =
             |status: &Status| warn(&format!("a stream from {remote} is refused: {}", status.message()));
-        let hello = self.admit(&request).await.inspect_err(refused)?;
-        let is_probe = metadata(&request, ORIGIN).is_some_and(|origin: Origin| origin.is_probe);
+        let visitor = self.admit(&request, 0).await.inspect_err(refused)?;
+        let (hello, is_probe) = (visitor.hello.clone(), visitor.is_probe());
         // A leader asks by a probe whether it can rely on this node.
         if is_probe && self.facts.is_disk_slow.load(Relaxed) {
-            return Err(Status::unavailable("this node waits for its disk"));
+            return Err(self
+                .known
+                .with_profile(hello.from, Status::unavailable("this node waits for its disk")));
         }
-        if let Some(link) = self.links.get(NodeId(hello.from)) {
+        if let Some(link) = self.link_to(&visitor) {
             // A new stream resets the peer's standing until its first report. A probe must not, because no report follows it.
             if !is_probe {
                 link.note_peer_report(
@@ -170,7 +217,7 @@ impl Peer for Service {
                 () = stream.end.closed() => {}
             }
         });
-        Ok(Response::new(ReceiverStream::new(ending)))
+        Ok(self.answer(&visitor, ReceiverStream::new(ending)))
     }
 }
 

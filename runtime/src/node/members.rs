@@ -81,7 +81,7 @@ impl FirstMembers {
         let way_to_grow = match node_config.get("spares") {
             _ if declared.replicates_members() => "To grow a cluster, leave `members` out of [settings], start each new node with an \
                 empty folder and --join, and add it with `synod admin members add`. A member that has lost its folder needs \
-                --join and --replaced-disk 1".into(),
+                --replaced-disk".into(),
             Some(_) => "To grow a cluster, write its first `members` under [settings], list the new nodes there as `spares`, and add \
                 them with `synod call`".into(),
             None => {

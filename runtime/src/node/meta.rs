@@ -16,6 +16,7 @@ use std::{
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use synod_runtime_log::Identity;
 
+use super::profile::Refusal;
 use crate::Error;
 
 const META: &str = "meta";
@@ -43,6 +44,9 @@ pub(super) struct Meta {
     pub(super) ran_without_rejoins: bool,
     /// Why a peer has refused this folder. The node stays down, because that peer may be down at the next boot.
     pub(super) refused: Option<String>,
+    /// The facts of that refusal, which an earlier release does not store.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) refusal: Option<Refusal>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) restored: Option<Restored>,
 }
@@ -88,7 +92,9 @@ impl Meta {
     }
 
     /// Notes that a peer has refused the folder, and returns the error with which the node ends.
-    pub(super) fn refuse(&mut self, why: String) -> Error {
+    pub(super) fn refuse(&mut self, refusal: Refusal) -> Error {
+        let why = refusal.why.clone();
+        self.refusal = Some(refusal);
         self.refused = Some(why.clone());
         // The peer's reason matters more to the operator than a failed write, and the peer will refuse the folder again.
         let _ = self.write();

@@ -85,6 +85,7 @@ pub(super) struct Link {
     /// Streams are numbered, because tonic may still poll one whose call has failed.
     stream: AtomicUsize,
     wake: Notify,
+    redial: Notify,
     /// How many records of this node are durable, or 0 before its first sync.
     synced: AtomicU64,
     clock: Clock,
@@ -97,6 +98,8 @@ struct Standings {
     own: Standing,
     is_paused: bool,
     peer: Option<Standing>,
+    /// The id of the data folder at the other end of the open stream, if the peer tells it.
+    peer_folder: Option<u64>,
     is_peer_paused: bool,
     /// The peer has greeted this node without asking for messages with names.
     needs_compact: bool,
@@ -116,6 +119,7 @@ impl Link {
             is_up: true.into(),
             stream: 0.into(),
             wake: Notify::new(),
+            redial: Notify::new(),
             synced: 0.into(),
             clock,
             standings: Mutex::new(Standings { peer: Some(Standing::default()), ..Standings::default() }),
@@ -143,7 +147,19 @@ impl Link {
         }
     }
 
+    /// Says whether the open stream leads to another process than the one with this folder.
+    pub(super) fn leads_elsewhere(&self, folder: u64) -> bool {
+        self.standings().peer_folder.is_some_and(|connected| connected != folder)
+    }
+
+    /// Ends the stream at once, so that no further message goes to the address that it was opened to.
+    pub(super) fn redial(&self) {
+        self.go_down();
+        self.redial.notify_waiters();
+    }
+
     fn go_down(&self) {
+        self.standings().peer_folder = None;
         self.is_up.store(false, Relaxed);
         self.stream.fetch_add(1, Relaxed);
         let mut queue = self.queue.lock().expect("one thread has the lock");
@@ -303,25 +319,35 @@ async fn keep_open(
         let address = address(&endpoint);
         let span = debug_span!("outbound", %peer, address, attempt);
         let status = tokio::select! {
+            biased;
+            () = link.redial.notified() => None,
             status = deliver(&link, &endpoint, &greeting).instrument(span) => Some(status),
             () = wait_for_new_address(latest.clone(), &endpoint, &greeting) => None,
         };
         link.go_down();
         let Some(status) = status else { continue };
         // The peer knows a different or newer data folder of this node, so the node must stop.
-        if status.code() == Code::DataLoss {
-            let _ = control.send(Control::Refused(reason(&status)));
+        if let Some(refusal) = greeting.known.refusal_in(peer, &status) {
+            let _ = control.send(Control::Refused(refusal));
             return;
         }
         latest.edit_addresses(|addresses| addresses.note_failure(peer, &address));
         // Nodes that start together do not all listen at once.
         if attempt > 0 || began.elapsed() > PING_TIMEOUT {
-            warn(&format!("{peer} at {address} is unreachable: {}", reason(&status)));
+            warn(&format!("{peer} at {address} is unreachable: {}", why_unusable(&status)));
         }
         pause = if began.elapsed() > MAX_BACK_OFF { MIN_BACK_OFF } else { MAX_BACK_OFF.min(pause * 2) };
         // Jitter keeps the peers of a restarted node from reconnecting in lockstep.
         let jittered = pause.mul_f64(rng.random_range(0.5..1.0));
         let _ = timeout(jittered, link.wake.notified()).await;
+    }
+}
+
+/// Describes a peer's error that does not stop this node. Its advice on this node's folder is left out, because that folder is good.
+pub(super) fn why_unusable(error: &Status) -> String {
+    match error.code() {
+        Code::DataLoss => "the process there has another history, and is not a member of this cluster".into(),
+        _ => reason(error),
     }
 }
 
@@ -336,18 +362,12 @@ fn address(endpoint: &Endpoint) -> String {
 
 /// Returns when the config has another address for the peer, and the peer answers there. A typo must not end a stream that works.
 async fn wait_for_new_address(mut latest: Latest, old: &Endpoint, greeting: &Greeting) {
-    let mut probe = greeting.clone();
-    probe.origin.is_probe = true;
     loop {
         let Some(new) = latest_endpoint(&latest, greeting).filter(|new| new.uri() != old.uri()) else {
             latest.changed().await;
             continue;
         };
-        let call = async {
-            let mut client = PeerClient::new(new.connect().await.ok()?);
-            client.deliver(probe.request(tokio_stream::empty::<Envelope>())).await.ok()
-        };
-        if let Ok(Some(_)) = timeout(2 * PING_TIMEOUT, call).await {
+        if let Ok(Some((_, Ok(_)))) = timeout(2 * PING_TIMEOUT, greeting.clone().probe(new.clone())).await {
             return;
         }
         warn(&format!("n{} does not answer at its new address {}", greeting.hello.to, address(&new)));
@@ -360,7 +380,10 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
     let open = async {
         let channel = endpoint.connect().await.map_err(|error| Status::from_error(error.into()))?;
         let request = greeting.request(Envelopes(link.clone(), link.stream.load(Relaxed)));
-        PeerClient::new(channel.clone()).deliver(request).await.map(|answers| (answers.into_inner(), channel))
+        let answers = PeerClient::new(channel.clone()).deliver(request).await?;
+        let profile = greeting.known.check_answer(greeting.hello.to, answers.metadata())?;
+        link.standings().peer_folder = profile.map(|profile| profile.folder);
+        Ok((answers.into_inner(), channel))
     };
     let (mut answers, channel) =
         match timeout(2 * PING_TIMEOUT, open.instrument(debug_span!("connect"))).await {
@@ -372,14 +395,14 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
     tracing::info!("n{} is reached", greeting.hello.to);
     let end = tokio::select! {
         end = answers.message() => end,
-        () = report(link, channel, greeting) => answers.message().await,
+        Err(refusal) = report(link, channel, greeting) => Err(refusal),
     };
     end.err().unwrap_or_else(|| Status::unavailable("it has ended the stream"))
 }
 
 /// Reports the log length and the node's standing to the peer, and compares the clocks, until a call fails. A peer of the first release
-/// fails the first one.
-async fn report(link: &Link, channel: Channel, greeting: &Greeting) {
+/// fails the first one. An error ends the stream, because one of the two processes no longer stands for its node.
+async fn report(link: &Link, channel: Channel, greeting: &Greeting) -> Result<(), Status> {
     let mut client = ProgressClient::new(channel);
     let mut last_sent = None;
     let mut compared = Instant::now();
@@ -395,7 +418,14 @@ async fn report(link: &Link, channel: Channel, greeting: &Greeting) {
             if is_paused {
                 request.metadata_mut().insert(PAUSED, MetadataValue::from_static("true"));
             }
-            let Ok(answer) = client.report(request).await else { return };
+            let answer = match client.report(request).await {
+                Ok(answer) => answer,
+                Err(refusal) if [Code::DataLoss, Code::FailedPrecondition].contains(&refusal.code()) => {
+                    return Err(refusal);
+                }
+                Err(_) => return Ok(()),
+            };
+            greeting.known.check_answer(greeting.hello.to, answer.metadata())?;
             let theirs = answer.metadata().get(CLOCK).and_then(|it| it.to_str().ok()?.parse().ok());
             link.standings().offset =
                 Some(theirs.map_or(f64::NAN, |theirs| link.clock.offset(before, theirs)));

@@ -7,32 +7,43 @@
 //! A peer presents these facts in its `Hello` and `Origin`: `disk` counts its disk replacements, `folder` is the random id of its folder,
 //! and a *stamp* is a random number for each boot, in which two copies of a folder differ. A probe is checked like a connection, but is
 //! not recorded.
+//!
+//! These notes only catch mistakes early, because a node may never have met a peer. Raft's safety rests on its log, which names each
+//! admitted disk (`raft/src/fencing.rs`). The table gets those with the algorithm's report, and `rules.rs` decides by both.
 use std::{
     collections::{BTreeMap, HashMap},
-    fs,
+    fs, io,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard},
     thread,
 };
 
 use serde::{Deserialize, Serialize};
-use synod_protocol::NodeId;
+use synod_protocol::{NodeId, deployment::Report};
 use synod_runtime_driver::Parcel;
 use synod_runtime_log::Identity;
 use tonic::Status;
 
-use super::meta::{read_json, write_json};
+use super::{
+    lineage::Lineage,
+    members::FirstMembers,
+    meta::{read_json, write_json},
+    profile::Profile,
+};
 use crate::{
     Config, Error,
-    error::printable,
     proto::{Hello, Origin},
 };
 
+mod rules;
+pub(super) use rules::lost_folder;
+
 const PEERS: &str = "peers";
+const LINEAGE: &str = "lineage";
 pub(super) const IDENTITY: &str = "identity";
 
 #[derive(Clone)]
-pub(super) struct PeerTable {
+pub(crate) struct PeerTable {
     peers: Arc<Mutex<Peers>>,
     /// The thread that writes the file holds this.
     writing: Arc<tokio::sync::Mutex<()>>,
@@ -40,11 +51,57 @@ pub(super) struct PeerTable {
 
 struct Peers {
     data: PathBuf,
-    /// The digest of the backup that this node was restored from, or "" if it began empty. `None` fits any peer.
-    began_with: Option<String>,
+    first_members: FirstMembers,
+    /// This node's own greeting. Its `to` means nothing.
+    hello: Hello,
+    origin: Origin,
+    has_records: bool,
+    /// The algorithm's latest report, once it has booted.
+    report: Option<Report>,
     folders: BTreeMap<u32, Folder>,
-    /// The incarnation and the sequence number of each peer's newest envelope that had a message in it.
-    newest: HashMap<u32, (u64, u64)>,
+    /// The part of the lineage that is in its file.
+    stored_lineage: Lineage,
+    /// The lineage of the peers that have answered this node while it was empty.
+    heard_lineage: Lineage,
+    /// The incarnation and the sequence number of the newest envelope that had a message in it, for each peer and folder.
+    newest: HashMap<(u32, u64), (u64, u64)>,
+}
+
+/// All that a peer says about itself in one call.
+pub(super) struct Visitor {
+    pub(super) hello: Hello,
+    /// The first release sends none.
+    pub(super) origin: Option<Origin>,
+    pub(super) profile: Option<Profile>,
+    /// The length of its log, if the call is a report.
+    pub(super) reported_records: u64,
+    pub(super) reads_addresses: bool,
+}
+
+impl Visitor {
+    pub(super) fn is_probe(&self) -> bool {
+        self.origin.as_ref().is_some_and(|origin| origin.is_probe)
+    }
+
+    pub(super) fn has_records(&self) -> bool {
+        self.reported_records > 0
+            || self.origin.as_ref().is_none_or(|origin| origin.records > 0)
+            || self.profile.as_ref().is_some_and(|profile| profile.has_records)
+    }
+
+    fn folder(&self) -> Folder {
+        let Hello { disk, folder, boots, .. } = self.hello;
+        let stamp = self.origin.as_ref().and_then(|origin| origin.stamps.get(&boots).copied());
+        let records = self.origin.as_ref().map_or(0, |origin| origin.records);
+        Folder { disk, folder, boots, stamp, records, reads_addresses: self.reads_addresses }
+    }
+}
+
+/// The parts of the table that a visitor changes, and that must be durable before its messages count.
+#[derive(Default)]
+struct News {
+    folder: Option<Folder>,
+    lineage: Option<Lineage>,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -86,61 +143,92 @@ pub(super) fn identity(data: &Path) -> Option<Identity> {
 }
 
 impl PeerTable {
-    pub(super) fn read(data: &Path) -> Result<PeerTable, Error> {
-        let folders = folders(data)?;
-        let peers = Peers { data: data.to_owned(), began_with: None, folders, newest: HashMap::new() };
+    pub(super) fn read(data: &Path, first_members: &FirstMembers) -> Result<PeerTable, Error> {
+        let peers = Peers {
+            data: data.to_owned(),
+            first_members: first_members.clone(),
+            hello: Hello::default(),
+            origin: Origin::default(),
+            has_records: false,
+            report: None,
+            folders: folders(data)?,
+            stored_lineage: read_json(data, LINEAGE)?,
+            heard_lineage: Lineage::default(),
+            newest: HashMap::new(),
+        };
         Ok(PeerTable { peers: Arc::new(Mutex::new(peers)), writing: Arc::default() })
     }
 
-    /// From now on, a peer is admitted only if it began with the same data as this node.
-    pub(super) fn compare_with(&self, own: &Origin) {
-        self.lock().began_with.clone_from(&own.began_with);
+    /// Sets the folder with which this node greets its peers from now on.
+    pub(super) fn set_own(&self, hello: &Hello, origin: &Origin) {
+        let peers = &mut *self.lock();
+        peers.hello = hello.clone();
+        peers.origin = origin.clone();
+        peers.has_records = origin.records > 0;
+    }
+
+    pub(super) fn note_own_records(&self, records: u64) {
+        self.lock().has_records |= records > 0;
+    }
+
+    pub(super) fn set_report(&self, report: Report) {
+        self.lock().report = Some(report);
     }
 
     fn lock(&self) -> MutexGuard<'_, Peers> {
         self.peers.lock().expect("no thread panics with the lock")
     }
 
-    pub(super) fn has_seen(&self, from: NodeId, parcel: &Parcel) -> bool {
-        self.lock().newest.get(&from.0).is_some_and(|newest| (parcel.life, parcel.sequence) <= *newest)
+    pub(super) fn has_seen(&self, sender: &Hello, parcel: &Parcel) -> bool {
+        let key = (sender.from, sender.folder);
+        self.lock().newest.get(&key).is_some_and(|newest| (parcel.life, parcel.sequence) <= *newest)
     }
 
-    pub(super) fn note(&self, from: NodeId, parcel: &Parcel) {
-        self.lock().newest.insert(from.0, (parcel.life, parcel.sequence));
+    pub(super) fn note(&self, sender: &Hello, parcel: &Parcel) {
+        self.lock().newest.insert((sender.from, sender.folder), (parcel.life, parcel.sequence));
     }
 
-    /// Refuses a peer that has lost its folder, or has gone back to an older copy of it. A peer's boot is persisted before its messages are
-    /// accepted.
-    pub(super) async fn admit(
-        &self,
-        hello: &Hello,
-        origin: Option<&Origin>,
-        takes_replaced_disks: bool,
-        reads_addresses: bool,
-    ) -> Result<(), Status> {
-        if self.check(hello, origin, takes_replaced_disks)?.is_none() {
-            // This node may have noted the peer's boot before its own upgrade.
-            if let Some(known) = self.lock().folders.get_mut(&hello.from) {
-                known.reads_addresses = reads_addresses;
-            }
-            return Ok(());
+    /// Refuses a peer of another cluster, and one whose folder is replaced, lost or an older copy. A peer's boot is persisted before its
+    /// messages are accepted.
+    pub(super) async fn admit(&self, visitor: &Visitor, takes_replaced_disks: bool) -> Result<(), Status> {
+        let Hello { from, to, folder, .. } = visitor.hello;
+        let check = || self.lock().check(visitor, takes_replaced_disks);
+        if !matches!(check()?, News { folder: None, lineage: None }) {
+            let write_guard = self.writing.clone().lock_owned().await;
+            // Check again, because another admission may have changed the table during the wait for the lock.
+            let news = check()?;
+            let known = self.clone();
+            let (done, written) = tokio::sync::oneshot::channel();
+            // The event loop must not wait for an fsync, which may hang.
+            thread::spawn(move || {
+                let result = known.store(from, news);
+                drop((write_guard, done.send(result)));
+            });
+            let written = written.await.unwrap_or_else(|error| Err(io::Error::other(error)));
+            written.map_err(|error| {
+                Status::unavailable(format!("n{to} cannot write its file {PEERS}: {error}"))
+            })?;
         }
-        let write_guard = self.writing.clone().lock_owned().await;
-        // Check again, because another admission may have changed the table during the wait for the lock.
-        let Some(new) = self.check(hello, origin, takes_replaced_disks)? else { return Ok(()) };
-        let new = Folder { reads_addresses, ..new };
-        let known = self.clone();
-        let &Hello { from, to, .. } = hello;
-        let (done, written) = tokio::sync::oneshot::channel();
-        // The event loop must not wait for an fsync, which may hang.
-        thread::spawn(move || {
-            let (data, mut folders) = known.copy();
-            folders.insert(from, new);
-            let result = write_json(&data, PEERS, &folders).map(|()| known.lock().folders.insert(from, new));
-            drop((write_guard, done.send(result.map(drop))));
-        });
-        let written = written.await.unwrap_or_else(|error| Err(std::io::Error::other(error)));
-        written.map_err(|error| Status::unavailable(format!("n{to} cannot write its file {PEERS}: {error}")))
+        if let Some(known) = self.lock().folders.get_mut(&from).filter(|known| known.folder == folder) {
+            // This node may have noted the peer's boot before its own upgrade.
+            known.reads_addresses = visitor.reads_addresses;
+            known.records = known.records.max(visitor.reported_records);
+        }
+        Ok(())
+    }
+
+    fn store(&self, peer: u32, news: News) -> io::Result<()> {
+        let (data, mut folders) = self.copy();
+        if let Some(lineage) = news.lineage {
+            write_json(&data, LINEAGE, &lineage)?;
+            self.lock().stored_lineage = lineage;
+        }
+        if let Some(folder) = news.folder {
+            folders.insert(peer, folder);
+            write_json(&data, PEERS, &folders)?;
+            self.lock().folders.insert(peer, folder);
+        }
+        Ok(())
     }
 
     pub(super) fn is_writing(&self) -> bool {
@@ -152,57 +240,6 @@ impl PeerTable {
         (peers.data.clone(), peers.folders.clone())
     }
 
-    /// Returns the peer's folder if it has to be persisted.
-    fn check(
-        &self,
-        &Hello { from, to, disk, folder, boots, .. }: &Hello,
-        origin: Option<&Origin>,
-        takes_replaced_disks: bool,
-    ) -> Result<Option<Folder>, Status> {
-        let stamp = origin.and_then(|origin| origin.stamps.get(&boots).copied());
-        let records = origin.map_or(0, |origin| origin.records);
-        let new = Folder { disk, folder, boots, stamp, records, reads_addresses: false };
-        let peers = self.lock();
-        let known = peers.folders.get(&from);
-        let known_disk = known.map_or(0, |known| known.disk);
-        // A node without stamps runs the first release, which can mistake a peer's replaced disk for its first one.
-        // `takes_replaced_disks` is false where that applies: in chain replication that has run without the setting `rejoins`.
-        let is_mixed =
-            origin.is_none() || peers.folders.iter().any(|(id, it)| *id != from && it.stamp.is_none());
-        let takes_replaced_disks = takes_replaced_disks || !is_mixed;
-        let is_refused = match disk > known_disk {
-            true => !takes_replaced_disks,
-            false => known.is_some_and(|known| !known.is_continued_by(&new, origin)),
-        };
-        if is_refused {
-            let otherwise = match takes_replaced_disks {
-                true => format!("start the node with --replaced-disk {}", known_disk.saturating_add(1)),
-                false => {
-                    "upgrade all nodes: until then, a chain that has run without `rejoins` takes no replaced disk"
-                        .into()
-                }
-            };
-            return Err(Status::data_loss(format!(
-                "n{to} knows n{from} with another or a newer data folder, so this one lacks what the node has promised. Bring that \
-                 folder back, or {otherwise}"
-            )));
-        }
-        let began_with = peers.began_with.as_ref().zip(origin.and_then(|origin| origin.began_with.as_ref()));
-        if let Some((ours, theirs)) = began_with.filter(|(ours, theirs)| ours != theirs) {
-            let describe = |digest: &str| match digest {
-                "" => "began with an empty folder".to_owned(),
-                _ => format!("was restored from data with the digest {}", printable(digest)),
-            };
-            return Err(Status::aborted(format!(
-                "n{to} {}, and n{from} {}. Run `synod admin restore` for every node, with the same source",
-                describe(ours),
-                describe(theirs)
-            )));
-        }
-        let is_known = known.is_some_and(|known| (known.disk, known.boots) == (disk, boots));
-        Ok((!is_known && origin.is_none_or(|origin| !origin.is_probe)).then_some(new))
-    }
-
     /// Returns the peers whose latest known boot was of the first release.
     pub(super) fn of_first_release(&self) -> Vec<u32> {
         self.lock().folders.iter().filter(|(_, it)| it.stamp.is_none()).map(|(id, _)| *id).collect()
@@ -211,12 +248,6 @@ impl PeerTable {
     /// Says whether the peer was last seen with a release that can read addresses in the log. `None`: it was never seen.
     pub(super) fn reads_addresses(&self, peer: NodeId) -> Option<bool> {
         self.lock().folders.get(&peer.0).map(|it| it.reads_addresses)
-    }
-
-    /// Notes the length of a peer's log. The peer must have been admitted just now, so that the length belongs to the folder in the
-    /// table.
-    pub(super) fn note_records(&self, from: u32, records: u64) {
-        self.lock().folders.entry(from).and_modify(|known| known.records = known.records.max(records));
     }
 
     /// Writes how long the logs of the peers are. If that fails, the file keeps smaller numbers, which are true too.

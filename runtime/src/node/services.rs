@@ -21,6 +21,7 @@ use super::{
     Facts, ask,
     calls::{Ask, facts_of, overloaded, pushed_back},
     event_loop::Control,
+    outbound::Links,
     peer_table::PeerTable,
 };
 use crate::{
@@ -51,14 +52,15 @@ pub(super) struct Services {
 
 pub(super) struct Shared {
     known: PeerTable,
+    links: Arc<Links>,
     forwarder: Forwarder,
     /// The algorithm took its last typed request inside `{"Command":…}`, so that form is tried first.
     wraps: AtomicBool,
 }
 
 impl Shared {
-    pub(super) fn new(id: NodeId, known: PeerTable) -> Arc<Shared> {
-        Arc::new(Shared { known, forwarder: Forwarder::new(id), wraps: false.into() })
+    pub(super) fn new(id: NodeId, known: PeerTable, links: Arc<Links>) -> Arc<Shared> {
+        Arc::new(Shared { known, links, forwarder: Forwarder::new(id), wraps: false.into() })
     }
 }
 

@@ -3,10 +3,10 @@
 //! The *first members* are the nodes that the cluster began with. A folder is *bound* to them once its file `meta` stores them. Before it
 //! takes part, the node *greets* its peers with the folder's identity. A peer answers `Aborted` if their members, settings or initial
 //! data differ, and `DataLoss` if it knows a different or newer folder of this node.
-use std::{fs, io, ops::Range, path::Path, sync::Arc, time::Duration};
+use std::{ops::Range, path::Path, sync::Arc, time::Duration};
 
 use synod_protocol::NodeId;
-use synod_runtime_log::{Folder, Identity, Log, LogError, Opened, Owner, Replay};
+use synod_runtime_log::{Folder, Identity, Log, Opened, Owner, Replay};
 use tonic::{Code, Status};
 use tracing::{debug_span, field::Empty};
 
@@ -15,16 +15,19 @@ use super::{
     members::{FirstMembers, setting},
     meta::Meta,
     outbound::Greeting,
-    peer_table::{IDENTITY, identity},
+    peer_table::{PeerTable, identity},
+    profile::Profile,
 };
 use crate::{
     Error,
-    backup::Unread,
     error::reason,
+    markers::AWAITS_ADDITION,
     proto::{Hello, Origin},
     tls::PING_TIMEOUT,
     warn,
 };
+
+mod replacement;
 
 /// An ordinary restart waits only this long for a peer that hangs. If that peer refuses the folder later, the node ends then.
 const BRIEFLY: Duration = Duration::from_millis(300);
@@ -36,6 +39,9 @@ pub(super) struct Start<'a> {
     pub(super) segment_bytes: usize,
     pub(super) members: &'a FirstMembers,
     pub(super) greet: Greet<'a>,
+    pub(super) known: &'a PeerTable,
+    /// The operator has passed `--replaced-disk` without a number.
+    pub(super) has_lost_disk: bool,
     pub(super) begins_with_all: bool,
     pub(super) has_names: bool,
 }
@@ -44,7 +50,12 @@ pub(super) struct Start<'a> {
 type Greet<'a> = &'a dyn Fn(&Greeting, Duration) -> Result<Vec<Answer>, Error>;
 
 /// A peer admits the node, or says why it does not.
-pub(super) type Answer = (NodeId, Result<(), Status>);
+pub(super) type Answer = (NodeId, Result<Option<Profile>, Status>);
+
+/// Returns what the peer has told, whether or not it admits the node.
+pub(super) fn profile_in((_, answer): &Answer) -> Option<Profile> {
+    answer.as_ref().map_or_else(|refusal| Profile::read(refusal.metadata()), Clone::clone)
+}
 
 pub(super) struct Started {
     pub(super) opened: Opened,
@@ -58,12 +69,14 @@ impl Started {
     /// Aborts the startup if a peer refuses the node.
     pub(super) fn check_refusals(&mut self, answers: &[Answer]) -> Result<(), Error> {
         let is_new = self.meta.first_members.is_none();
-        for refusal in answers.iter().filter_map(|(_, answer)| answer.as_ref().err()) {
-            match refusal.code() {
-                // A peer with a wrong config must not keep an old member down. They refuse each other's streams.
-                Code::Aborted if is_new => return Err(Error::Setup(reason(refusal))),
-                Code::DataLoss => return Err(self.meta.refuse(reason(refusal))),
-                _ => {}
+        for (peer, answer) in answers {
+            let Err(error) = answer else { continue };
+            // A peer with a wrong config must not keep an old member down. They refuse each other's streams.
+            if error.code() == Code::Aborted && is_new {
+                return Err(Error::Setup(reason(error)));
+            }
+            if let Some(refusal) = self.greeting.known.refusal_in(*peer, error) {
+                return Err(self.meta.refuse(refusal));
             }
         }
         Ok(())
@@ -81,10 +94,10 @@ impl Start<'_> {
     /// Checks the data folder against the config, replays its log, and greets the peers. With `--replaced-disk`, a damaged or refused log
     /// is first moved aside.
     pub(super) fn open(&self, replay: &mut dyn Replay) -> Result<Started, Error> {
-        let NodeOptions { id, replaced_disk, .. } = *self.options;
+        let id = self.options.id;
         let own = self.stored(self.data, id.0).transpose()?;
         self.check_first_members(own.as_ref().map(|(_, meta)| meta))?;
-        let Some((identity, meta)) = own else { return self.join(replaced_disk, replay) };
+        let Some((identity, mut meta)) = own else { return self.join(self.disk_of_empty_folder()?, replay) };
         if let Some(stored) = &meta.settings {
             let warnings =
                 self.members.check_stored(&format!("the data folder {}", self.data.display()), stored);
@@ -96,22 +109,9 @@ impl Start<'_> {
                 self.data.display()
             )));
         }
-        let wants_replacement = replaced_disk > Some(identity.disk);
-        if wants_replacement && (meta.refused.is_some() || !self.is_sound()?) {
-            set_aside(self.data, identity.disk).map_err(Error::file(self.data))?;
-            return self.join(replaced_disk, replay);
-        }
-        if let Some(why) = meta.refused {
-            return Err(Error::Refused(format!(
-                "a peer refused this folder at an earlier start. If that peer's own folder was the wrong one, set `refused` to null in \
-                 {}. It said: {why}",
-                self.data.join("meta").display()
-            )));
-        }
-        if wants_replacement {
-            warn(&format!("the data folder of {id} is sound, so --replaced-disk leaves it alone"));
-        }
-        self.join(None, replay)
+        self.review_refusal(&identity, &mut meta)?;
+        let new_disk = self.replace_if_unsound(&identity, meta)?;
+        self.join(new_disk, replay)
     }
 
     /// Reads a data folder's identity and metadata, if it belongs to that node of this cluster.
@@ -141,19 +141,6 @@ impl Start<'_> {
         })
     }
 
-    /// A folder is sound if it has records, all its checksums are right, and no peer that is up refuses it.
-    fn is_sound(&self) -> Result<bool, Error> {
-        // `Unread` discards the records, so this boot only verifies their checksums.
-        match self.boot(None, &mut Unread) {
-            Err(Error::Log(LogError::Damaged { .. })) => Ok(false),
-            Err(error) => Err(error),
-            Ok(Started { opened, greeting, .. }) => Ok(opened.log.records() > 0
-                && (self.greet)(&greeting, PING_TIMEOUT)?.iter().all(|(_, answer)| {
-                    !answer.as_ref().is_err_and(|refusal| refusal.code() == Code::DataLoss)
-                })),
-        }
-    }
-
     /// Boots, and shows the folder to the peers before the node takes part. Otherwise new nodes could elect a leader among themselves, and
     /// an old copy could answer clients, before a refusal arrives.
     fn join(&self, replaced_disk: Option<u64>, replay: &mut dyn Replay) -> Result<Started, Error> {
@@ -161,7 +148,9 @@ impl Start<'_> {
         let id = self.options.id;
         let is_new = started.meta.first_members.is_none();
         let is_empty = started.opened.log.records() == 0;
-        if is_empty
+        if is_empty && self.is_newcomer() && !self.is_declared_lost() {
+            tracing::info!("{id}{AWAITS_ADDITION}: `synod admin members add {} ADDRESS`", id.0);
+        } else if is_empty
             && started.opened.identity.disk > 0
             && (self.options.algorithm == "raft" || self.members.are_replicated())
         {
@@ -207,13 +196,19 @@ impl Start<'_> {
         // A stamp is a random number for this boot, by which peers tell two copies of a folder apart.
         meta.stamp(boots);
         let numbers = meta.reserve_numbers()?;
-        let Owner { cluster, algorithm, .. } = owner;
+        let greeting = self.greeting(Hello { disk, folder, boots, ..Hello::default() }, &meta, records);
+        Ok(Started { opened, meta, greeting, numbers })
+    }
+
+    /// Returns the greeting for the disk, folder and boot that `hello` names. The node judges its peers' answers by it from now on.
+    fn greeting(&self, hello: Hello, meta: &Meta, records: u64) -> Greeting {
+        let NodeOptions { config, id, algorithm, .. } = self.options;
         // `began_with` is the digest of the restored backup, or "" for a first member that began empty. It is `None` for a replaced disk
         // or a new spare: they get all their data from their peers, so they fit whatever those began with.
-        let began_empty = (disk == 0 && self.members.ids.contains(id)).then(String::new);
+        let began_empty = (hello.disk == 0 && self.members.ids.contains(id)).then(String::new);
         let began_with = meta.restored.as_ref().map(|restored| restored.digest.clone()).or(began_empty);
         let greeting = Greeting {
-            hello: Hello { cluster, algorithm, from: id.0, to: 0, disk, folder, boots },
+            hello: Hello { cluster: config.name.clone(), algorithm: algorithm.clone(), from: id.0, ..hello },
             origin: Origin {
                 first_members: self.members.text.clone(),
                 stamps: meta.stamps.clone().into_iter().collect(),
@@ -227,21 +222,9 @@ impl Start<'_> {
                 .filter(|_| self.members.are_replicated())
                 .map(|own| own.address.clone()),
             has_names: self.has_names,
+            known: self.known.clone(),
         };
-        Ok(Started { opened, meta, greeting, numbers })
+        self.known.set_own(&greeting.hello, &greeting.origin);
+        greeting
     }
-}
-
-/// Moves the log into a folder `replaced-N`. The identity goes last, so that another start with the same option finishes what a crash has
-/// interrupted.
-fn set_aside(data: &Path, disk: u64) -> io::Result<()> {
-    let aside = data.join(format!("replaced-{disk}"));
-    fs::create_dir_all(&aside)?;
-    for entry in fs::read_dir(data)? {
-        let name = entry?.file_name();
-        if ["log-", "snapshot-"].iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
-            fs::rename(data.join(&name), aside.join(&name))?;
-        }
-    }
-    fs::rename(data.join(IDENTITY), aside.join(IDENTITY))
 }

@@ -85,7 +85,7 @@ impl Start<'_> {
             let mut reasons = BTreeSet::new();
             for (peer, answer) in answers {
                 match answer {
-                    Ok(()) => missing.clear(),
+                    Ok(_) => missing.clear(),
                     Err(status) if status.metadata().contains_key(WAITS) => drop(missing.remove(&peer)),
                     Err(status) => drop(reasons.insert(format!(". {peer}: {}", reason(&status)))),
                 }

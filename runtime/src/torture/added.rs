@@ -16,15 +16,15 @@ use crate::{
     Config, Error, Launch, Member, certs,
     config::MOST_NODES,
     free_ports,
-    markers::{LISTENS, MEMBERS_DIFFER, WAITS_FOR_MEMBERS},
+    markers::{AWAITS_ADDITION, LISTENS, MEMBERS_DIFFER, WAITS_FOR_MEMBERS},
     signing,
 };
 
 /// A node that should not be there. It is killed when this is dropped.
-struct Added {
+pub(super) struct Added {
     id: NodeId,
-    child: Child,
-    log: PathBuf,
+    pub(super) child: Child,
+    pub(super) log: PathBuf,
 }
 
 impl Drop for Added {
@@ -95,9 +95,9 @@ pub(super) async fn add_nodes(
 }
 
 impl Added {
-    fn start(id: NodeId, launch: &Launch, config: &Path) -> io::Result<Added> {
+    pub(super) fn start(id: NodeId, launch: &Launch, config: &Path) -> io::Result<Added> {
         let mut arguments = launch.arguments.clone();
-        if let Some(at) = arguments.iter().position(|it| it == "--config") {
+        while let Some(at) = arguments.iter().position(|it| it == "--config" || it == "--record") {
             arguments.drain(at..arguments.len().min(at + 2));
         }
         let log = config.with_file_name(format!("{id}.log"));
@@ -118,6 +118,7 @@ impl Added {
             let end = self.child.try_wait();
             let log = fs::read_to_string(&self.log).unwrap_or_default();
             match end.ok().flatten() {
+                None if log.contains(AWAITS_ADDITION) => return None,
                 _ if log.contains(LISTENS) => break "takes part".to_owned(),
                 Some(status) if status.code() == Some(REFUSED) && log.contains(MEMBERS_DIFFER) => {
                     return None;

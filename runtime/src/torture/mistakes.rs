@@ -100,45 +100,62 @@ impl Operator<'_> {
         Ok(Some(format!("{id} was started with --replaced-disk and a sound data folder")))
     }
 
-    /// Restarts the node without its folder and with `--replaced-disk`, and expects it to rejoin. It gets the folder back only if it
-    /// refuses the option, as a chain's master does.
+    /// Restarts the node without its folder and with `--replaced-disk`, and expects it to rejoin.
     async fn lose_disk(&mut self, data: &Path, original: &Path) -> Result<Option<String>, Error> {
         let id = self.id;
-        let disk = next_disk(self.config, self.id);
-        let failed = Error::file(data);
         // The other nodes need all the data, so none of them may still be joining.
         if !self.wait_until_caught_up().await {
             return Ok(None);
         }
         self.kill();
-        fs::rename(data, original).map_err(&failed)?;
-        self.local.restart_with(id, Some(disk))?;
+        let Some(disk) = self.start_replacement(data, original).await? else {
+            return Ok(Some(self.kept_disk()));
+        };
+        fs::remove_dir_all(original).map_err(Error::file(original))?;
+        self.must_rejoin().await;
+        Ok(Some(format!("{id} lost its disk, and was started with --replaced-disk {disk}")))
+    }
+
+    /// Moves the folder of the stopped node aside, starts the node with `--replaced-disk`, and returns the number of the disk. The node
+    /// gets the folder back if it refuses the option, as a chain's master does.
+    pub(super) async fn start_replacement(
+        &mut self,
+        data: &Path,
+        aside: &Path,
+    ) -> Result<Option<u64>, Error> {
+        let disk = next_disk(self.config, self.id);
+        let failed = Error::file(data);
+        fs::rename(data, aside).map_err(&failed)?;
+        self.local.restart_with(self.id, Some(disk))?;
         let began = Instant::now();
         while self.status().await.is_none() && began.elapsed() < TIMEOUT {
-            match self.local.end_of(id) {
+            match self.local.end_of(self.id) {
                 Some(status) if status.code() == Some(REFUSED) => {
                     let _ = fs::remove_dir_all(data);
-                    fs::rename(original, data).map_err(failed)?;
-                    return Ok(Some(format!(
-                        "{id} lost its disk, refused --replaced-disk, and got the disk back"
-                    )));
+                    return fs::rename(aside, data).map(|()| None).map_err(failed);
                 }
                 Some(_) => break,
                 None => sleep(POLL).await,
             }
         }
-        fs::remove_dir_all(original).map_err(failed)?;
+        Ok(Some(disk))
+    }
+
+    pub(super) fn kept_disk(&self) -> String {
+        format!("{} lost its disk, refused --replaced-disk, and got the disk back", self.id)
+    }
+
+    pub(super) async fn must_rejoin(&mut self) {
         // The first wait ends only after the node is admitted, because a new disk gets nothing before that. The second wait covers what
         // was committed in the meantime.
         if !(self.wait_until_caught_up().await && self.wait_until_caught_up().await) {
-            let words = self.local.last_words(id);
-            self.report.missing.push(format!("{id} does not rejoin with a replaced disk: {words}"));
+            let words = self.local.last_words(self.id);
+            self.report.missing.push(format!("{} does not rejoin with a replaced disk: {words}", self.id));
         }
-        Ok(Some(format!("{id} lost its disk, and was started with --replaced-disk {disk}")))
     }
 
     /// Waits until all nodes are up, all servers of a chain are in it, and all members of a log have committed what any had at first.
-    async fn wait_until_caught_up(&self) -> bool {
+    pub(super) async fn wait_until_caught_up(&self) -> bool {
         let began = Instant::now();
         let mut expected = None;
         while began.elapsed() < RECOVERY {

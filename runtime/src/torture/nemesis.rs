@@ -2,12 +2,7 @@
 //!
 //! The nodes are child processes, and each link between two of them runs through a proxy whose `State` can cut, delay or reset it.
 //! `report.missing` collects the failures of the test.
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    ops::Range,
-    sync::atomic::Ordering::Relaxed,
-    time::Duration,
-};
+use std::{collections::BTreeSet, ops::Range, sync::atomic::Ordering::Relaxed, time::Duration};
 
 use rand::{
     RngExt, SeedableRng,
@@ -19,16 +14,13 @@ use synod_protocol::{
     fault::{FaultEvent, FaultKind, InjectedFault, Partition},
 };
 use synod_runtime_driver::record_fault_event;
-use tokio::{
-    sync::watch,
-    time::{Instant, sleep},
-};
+use tokio::time::{Instant, sleep};
 
 use super::{
     Plan, Report,
     changes::{Members, Settings, write_settings},
     mistakes::Operator,
-    proxy::State,
+    proxy::Links,
     wait_until,
 };
 use crate::{Error, Launch, Local, client::Connections};
@@ -71,6 +63,8 @@ pub enum Fault {
     Members,
     /// Some nodes restart with other values of the settings that may change.
     Settings,
+    /// A node's disk is replaced, and the old one boots again beside the new one. It must count for nothing, and must stop.
+    OldDisk,
 }
 
 impl Fault {
@@ -89,6 +83,7 @@ impl Fault {
         Fault::LostDisk,
         Fault::AddedNodes,
         Fault::OtherCluster,
+        Fault::OldDisk,
     ];
 
     /// The faults of one node's machine. Each is injected alone.
@@ -120,11 +115,10 @@ impl Fault {
             "wrong-clock",
             "members",
             "settings",
+            "old-disk",
         ][self as usize]
     }
 }
-
-type Links = BTreeMap<(NodeId, NodeId), watch::Sender<State>>;
 
 pub(super) struct Nemesis<'a> {
     plan: &'a Plan,
@@ -216,7 +210,7 @@ impl<'a> Nemesis<'a> {
             }
             // The faults last for 0.3 to 2.2 s. Meanwhile, the connections of the victims of `Loss` are reset every 100 ms.
             for _ in 0..self.rng.random_range(3..23_u32) {
-                self.change_links(
+                self.links.change(
                     |from, to| resets.contains(&from) || resets.contains(&to),
                     |state| state.resets += 1,
                 );
@@ -289,6 +283,11 @@ impl<'a> Nemesis<'a> {
             Operator { config, launch: &self.launch, local: &mut self.local, connections, report, id };
         let what = match fault {
             Fault::AddedNodes => operator.add_nodes(self.spare_ports.clone()).await?,
+            Fault::OldDisk => {
+                // A trace has one process for each node, so no message of the old one may arrive in a recorded run.
+                let may_split = self.plan.record.is_none();
+                operator.boot_old_disk(&self.links, self.spare_ports.clone(), may_split).await?
+            }
             _ if Fault::MACHINE.contains(&fault) => operator.break_machine(fault).await?,
             _ => operator.make_mistake(fault).await?,
         };
@@ -366,7 +365,7 @@ impl<'a> Nemesis<'a> {
                 (InjectedFault::new(FaultKind::Pause, victims), format!("{hit} paused"))
             }
             Fault::Partition => {
-                self.change_links(crosses, |state| state.is_cut = true);
+                self.links.change(crosses, |state| state.is_cut = true);
                 (
                     Partition::TwoWay { sides: [victims.to_vec(), others], bridge: None }.into(),
                     format!("cut {hit} | {rest}"),
@@ -374,7 +373,7 @@ impl<'a> Nemesis<'a> {
             }
             Fault::OneWay => {
                 let is_deaf = self.rng.random_ratio(1, 2);
-                self.change_links(
+                self.links.change(
                     |from, to| crosses(from, to) && victims.contains(&to) == is_deaf,
                     |state| state.is_cut = true,
                 );
@@ -385,7 +384,7 @@ impl<'a> Nemesis<'a> {
             }
             Fault::Delay => {
                 let delay = Duration::from_millis(self.rng.random_range(20..400));
-                self.change_links(crosses, |state| state.delay = delay);
+                self.links.change(crosses, |state| state.delay = delay);
                 (
                     InjectedFault::new(FaultKind::Delay, victims).with_amount_ms(delay.as_millis() as u64),
                     format!("messages to and from {hit} are {} ms late", delay.as_millis()),
@@ -399,15 +398,8 @@ impl<'a> Nemesis<'a> {
         }
     }
 
-    fn change_links(&self, is_hit: impl Fn(NodeId, NodeId) -> bool, change: impl Fn(&mut State)) {
-        self.links
-            .iter()
-            .filter(|((from, to), _)| is_hit(*from, *to))
-            .for_each(|(_, link)| link.send_modify(&change));
-    }
-
     fn repair(&mut self, report: &mut Report) -> Result<(), Error> {
-        self.change_links(|_, _| true, |state| *state = State { resets: state.resets, ..State::default() });
+        self.links.heal();
         self.note_ended(report);
         self.all().into_iter().try_for_each(|id| {
             self.local.resume(id);

@@ -26,6 +26,24 @@ pub(super) struct State {
     pub(super) resets: u64,
     /// All connections are closed, and new ones at once, so the sender knows that its messages are lost.
     pub(super) is_closed: bool,
+    /// New connections go to this port of loopback, and not to the link's receiver.
+    pub(super) detour: Option<u16>,
+}
+
+/// The switch of each link, by its sender and its receiver.
+pub(super) struct Links(BTreeMap<(NodeId, NodeId), watch::Sender<State>>);
+
+impl Links {
+    pub(super) fn change(&self, is_hit: impl Fn(NodeId, NodeId) -> bool, change: impl Fn(&mut State)) {
+        self.0
+            .iter()
+            .filter(|((from, to), _)| is_hit(*from, *to))
+            .for_each(|(_, link)| link.send_modify(&change));
+    }
+
+    pub(super) fn heal(&self) {
+        self.change(|_, _| true, |state| *state = State { resets: state.resets, ..State::default() });
+    }
 }
 
 /// The proxies before anything is forwarded. Each has its link (sender and receiver), its listening socket, and the receiver's address.
@@ -77,7 +95,7 @@ impl Proxies {
     /// The thread cannot start.
     pub fn forward(self) -> Result<impl Fn(&BTreeSet<(NodeId, NodeId)>), Error> {
         let runtime = crate::runtime()?;
-        let switches = runtime.block_on(async { self.start() });
+        let Links(switches) = runtime.block_on(async { self.start() });
         let watched = switches.values().next().map(watch::Sender::subscribe);
         let until_dropped = async {
             let Some(mut state) = watched else { return };
@@ -94,13 +112,13 @@ impl Proxies {
     }
 
     /// Forwards from now on, and returns the switch of each link.
-    pub(super) fn start(self) -> BTreeMap<(NodeId, NodeId), watch::Sender<State>> {
+    pub(super) fn start(self) -> Links {
         let start = |(link, listener, target): (_, _, String)| {
             let (switch, state) = watch::channel(State::default());
             tokio::spawn(accept(listener, target.into(), state));
             (link, switch)
         };
-        self.0.into_iter().map(start).collect()
+        Links(self.0.into_iter().map(start).collect())
     }
 }
 
@@ -120,12 +138,12 @@ async fn accept(
 }
 
 async fn forward(near: TcpStream, target: Arc<str>, mut state: watch::Receiver<State>) -> io::Result<()> {
-    let far = TcpStream::connect(&*target).await?;
+    let State { detour, resets, .. } = *state.borrow();
+    let far = TcpStream::connect(&*detour.map_or(target, |port| format!("127.0.0.1:{port}").into())).await?;
     near.set_nodelay(true)?;
     far.set_nodelay(true)?;
     let (from_near, to_near) = near.into_split();
     let (from_far, to_far) = far.into_split();
-    let resets = state.borrow().resets;
     let there = state.clone();
     let back = state.clone();
     tokio::select! {

@@ -18,6 +18,7 @@ mod declared;
 mod clocks;
 mod manual;
 mod members;
+mod replaced;
 
 /// A setting for chain replication that keeps the master from declaring a server dead only because the machine is busy.
 const SLOW_FAILURE_DETECTION: &str = "detection_interval = \"2s\"";
@@ -42,7 +43,7 @@ fn until(what: impl Fn() -> String, mut holds: impl FnMut() -> bool) {
 impl Nodes {
     fn new(name: &str, algorithm: &'static str, nodes: u16, settings: &str) -> Nodes {
         let folder = folder(&format!("nodes-{name}"));
-        let port = free_ports(nodes.max(4)).expect("there are ports");
+        let port = free_ports(nodes.max(5)).expect("there are ports");
         let new = Nodes { folder, name: name.into(), algorithm, port, running: BTreeMap::new() };
         new.configure(nodes, settings);
         new
@@ -72,9 +73,14 @@ impl Nodes {
     }
 
     fn spawn(&mut self, id: u16, options: &str) -> &mut Child {
-        assert!(!self.running.contains_key(&id), "n{id} runs already");
+        self.spawn_on(id, id, options)
+    }
+
+    /// Starts a node on another machine than its first. The other methods then take the machine's number in place of the id.
+    fn spawn_on(&mut self, machine: u16, id: u16, options: &str) -> &mut Child {
+        assert!(!self.running.contains_key(&machine), "n{id} runs already");
         let mut node = program(&self.folder, &format!("node {} --id {id} {options}", self.algorithm));
-        self.running.entry(id).or_insert(node.limit(TIMEOUT).start())
+        self.running.entry(machine).or_insert(node.limit(TIMEOUT).start())
     }
 
     /// Waits until the node logs these words.

@@ -16,19 +16,29 @@ use crate::failure::Failure;
 const RESTORE_ADVICE: &str = ". If most nodes have lost their folders, or a master has, the cluster cannot recover: make a new one from a \
                        surviving folder or from a backup, with `synod admin restore`";
 
-/// The value of `--replaced-disk`: `1`, or `n2:1`.
+/// The value of `--replaced-disk`: `next`, `n2`, `1`, or `n2:1`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Replaced {
     /// `None`: whichever node gets the option.
     pub(super) node: Option<NodeId>,
-    pub(super) disk: u64,
+    /// `None`: the node asks its peers for the number.
+    pub(super) disk: Option<u64>,
 }
 
+/// The option has this value if it is given without one.
+pub(super) const NEXT: &str = "next";
+
 pub(super) fn replaced(text: &str) -> Result<Replaced, String> {
-    let (node, disk) = text.split_once(':').map_or((None, text), |(node, disk)| (Some(node), disk));
-    let disk = disk.parse().ok().filter(|disk| (1..=1_000).contains(disk));
-    let disk = disk.ok_or("write a whole number from 1 to 1000, alone or after its node: n2:1")?;
-    Ok(Replaced { node: node.map(node_id).transpose()?.map(NodeId), disk })
+    let (node, disk) = match text.split_once(':') {
+        Some((node, disk)) => (Some(node), disk),
+        None if text != NEXT && text.starts_with('n') => (Some(text), NEXT),
+        None => (None, text),
+    };
+    let number = disk.parse().ok().filter(|disk| (1..=1_000).contains(disk));
+    if number.is_none() && disk != NEXT {
+        return Err("write no value, a node such as n2, or a whole number from 1 to 1000, alone or after its node: n2:1".into());
+    }
+    Ok(Replaced { node: node.map(node_id).transpose()?.map(NodeId), disk: number })
 }
 
 /// Returns the settings that `Simulated::losing_disks` changes, by name and with their new values.
@@ -77,9 +87,7 @@ pub(super) fn obstacle(entry: &Entry, node_config: &Json, nodes: u32, id: NodeId
     let has_spares = setting("spares").as_array().is_some_and(|spares| !spares.is_empty());
     if nodes <= 2 && !has_spares && setting("replicas").as_u64() < Some(2) {
         let or_join = match join::is_possible(entry) {
-            true => {
-                ". If the cluster has grown, put a running member into the config, and pass --join with --replaced-disk"
-            }
+            true => ". If the cluster has grown, put a running member into the config",
             false => "",
         };
         return Some(format!(

@@ -45,7 +45,7 @@ impl<A: Simulated> EmbeddedNode<A> {
 
     /// Declares that the node has lost its data for this many times, as `--replaced-disk` does.
     pub fn replaced_disk(mut self, disk: u64) -> Self {
-        self.args.replaced_disk = (disk > 0).then_some(Replaced { node: None, disk });
+        self.args.replaced_disk = (disk > 0).then_some(Replaced { node: None, disk: Some(disk) });
         self
     }
 

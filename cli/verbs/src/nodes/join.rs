@@ -20,37 +20,63 @@ pub(super) fn is_possible(entry: &Entry) -> bool {
     (entry.real.unbooted)(&settings, None).settings().replicates_members()
 }
 
-/// Returns the first members of the node's cluster, or `None` if the config decides them. A node that `joins` waits for a peer to tell
-/// them, and one with a replaced disk asks once.
-pub(super) fn first_members(
+/// The facts that a node has about its cluster before it starts.
+#[derive(Default)]
+pub(super) struct Known {
+    /// `None`: the config decides them.
+    pub(super) first_members: Option<Vec<u32>>,
+    /// How many members a peer has named. The config may have fewer.
+    pub(super) size: usize,
+    /// The node takes the id of a first member that was removed, so its disk is not the first of that id.
+    pub(super) reuses_id: bool,
+}
+
+/// Reads the first members from the node's folder, or else asks its peers once. A node that `joins` asks until one answers.
+pub(super) fn find_cluster(
     entry: &Entry,
     (config, id): (&Config, NodeId),
     joins: bool,
     has_replaced_disk: bool,
-) -> Result<Option<Vec<u32>>, Failure> {
+) -> Result<Known, Failure> {
     let refused = |why: String| Err(Failure::usage(anyhow!("--join: {why}")));
     if !is_possible(entry) {
         return if joins {
             refused(format!("{} takes its nodes from the config file", entry.name()))
         } else {
-            Ok(None)
+            Ok(Known::default())
         };
     }
-    let stored = stored_first_members(config, id);
-    if stored.is_some() || !(joins || has_replaced_disk) {
-        return Ok(stored);
+    let first_members = stored_first_members(config, id);
+    if first_members.is_some() {
+        return Ok(Known { first_members, ..Known::default() });
+    }
+    let mut routed = config.clone();
+    for peer in &mut routed.nodes {
+        if let Some(route) = config.member(id).and_then(|own| own.routes.get(&peer.id)) {
+            peer.address.clone_from(route);
+        }
     }
     loop {
-        let Discovery { members, is_unsupported, mut failures, .. } = Discovery::by_node(config, id)?;
-        // Without a log, a first member would go by the first members, which might elect it.
-        if !has_replaced_disk && members.as_ref().is_some_and(|list| list.first_members.contains(&id.0)) {
-            return refused(format!(
-                "{id} was a first member, and its data folder is empty; give the node a new id. Only if {id} runs nowhere else \
-                 and has lost its folder, also pass --replaced-disk 1"
-            ));
+        let Discovery { members, is_unsupported, mut failures, .. } = Discovery::by_node(&routed, id)?;
+        if let Some(list) = members {
+            let present = list.present.map_or_else(Vec::new, |roles| [roles.voters, roles.learners].concat());
+            let was_first = list.first_members.contains(&id.0) && !has_replaced_disk;
+            return match (was_first && present.contains(&id.0), joins) {
+                // This may be the first start of a first member. If it is not, its peers refuse it.
+                (true, false) => Ok(Known::default()),
+                (true, true) => refused(format!(
+                    "{id} was a first member, and its data folder is empty; give the node a new id. Only if {id} runs nowhere else \
+                     and has lost its folder, pass --replaced-disk"
+                )),
+                (false, _) => Ok(Known {
+                    first_members: Some(list.first_members),
+                    size: present.len(),
+                    reuses_id: was_first,
+                }),
+            };
         }
-        if members.is_some() || !joins {
-            return Ok(members.map(|list| list.first_members));
+        if !joins {
+            return Ok(Known::default());
         }
         if is_unsupported {
             return refused(

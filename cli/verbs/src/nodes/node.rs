@@ -6,7 +6,7 @@ use clap::Args;
 use synod_lab_core::Entry;
 use synod_protocol::NodeId;
 use synod_runtime::{
-    ConfigFile, Embedding, NodeOptions,
+    ConfigFile, Embedding, Hosting, NodeOptions,
     config::{MOST_NODES, host},
     metrics::{BOUNDS, Metric, Value},
     signing,
@@ -28,11 +28,11 @@ Examples:
   synod node raft --id 1 --config cluster.toml            docs/cluster.md describes the file
   synod node raft --id 1 --otlp http://127.0.0.1:4317     with spans for Jaeger
   synod node raft --id 4 --join                           a new node, for `synod admin members add 4 ADDRESS`
-  synod node raft --id 2 --replaced-disk 1                after the first loss of n2's data folder
-  synod node raft --id $ID --replaced-disk n2:1           the same, in a form that every node can be given
+  synod node raft --id 2 --replaced-disk                  after the loss of n2's data folder
+  synod node raft --id $ID --replaced-disk n2             the same, in a form that every node can be given
 
 The node logs to stderr, at the level in RUST_LOG. It reloads addresses and certificates while it runs. SIGTERM or Ctrl-C shuts it
-down; a Raft leader transfers its leadership first. SYNOD_REPLACED_DISK=n2:1 in the environment means --replaced-disk n2:1.";
+down; a Raft leader transfers its leadership first. SYNOD_REPLACED_DISK=n2 in the environment means --replaced-disk n2.";
 
 #[derive(Debug, Args)]
 #[command(after_help = format!("{EXAMPLES}\n\n{}", exit::HELP))]
@@ -51,13 +51,13 @@ pub(crate) struct NodeArgs {
     #[command(flatten)]
     pub(super) telemetry: TelemetryArgs,
 
-    /// With an empty data folder, enter the running Raft cluster of the config's other nodes, and never begin a new one
+    /// With an empty data folder, wait for the running Raft cluster of the config's other nodes, and never begin a new one
     #[arg(long)]
     pub(super) join: bool,
 
-    /// Declare that this node, or NODE, has lost its data for the Nth time: move the rest aside, and rejoin. Intact
-    /// data is kept
-    #[arg(long, value_name = "[NODE:]N", value_parser = disks::replaced)]
+    /// Declare that this node, or NODE, has lost its data: move the rest aside, and rejoin. Intact data is kept. N
+    /// numbers the new disk [default: ask the peers]
+    #[arg(long, value_name = "NODE|N|NODE:N", value_parser = disks::replaced, num_args = 0..=1, default_missing_value = disks::NEXT)]
     pub(super) replaced_disk: Option<disks::Replaced>,
 
     /// Lose unsynced writes when the process is killed, and use the small limits of a simulated run
@@ -90,8 +90,9 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<Embedding>) -> Result<(), 
     let config = file.config.clone();
     let algorithm = entry.name().to_owned();
     let default = if args.tortured { entry.real.node_for_tests } else { entry.real.node };
-    let own_disk = replaced_disk.filter(|it| it.node.is_none_or(|node| node == id)).map(|it| it.disk);
-    let first_members = join::first_members(entry, (&config, id), args.join, own_disk.is_some())?;
+    let own = replaced_disk.filter(|it| it.node.is_none_or(|node| node == id));
+    let join::Known { first_members, size, reuses_id } =
+        join::find_cluster(entry, (&config, id), args.join, own.is_some())?;
     // The option may be left over for a node that has left the file.
     let has_existed = |node: NodeId| {
         first_members.iter().flatten().any(|it| *it == node.0) || synod_runtime::next_disk(&config, node) > 1
@@ -103,12 +104,13 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<Embedding>) -> Result<(), 
     }
     let node_config =
         settings_from(default, entry, &config, first_members, &args.config.path().display().to_string())?;
-    let nodes = config.nodes.len().max(node_config["members"].as_array().map_or(0, Vec::len));
+    let nodes = config.nodes.len().max(size).max(node_config["members"].as_array().map_or(0, Vec::len));
     // This is the reason why the node could not rejoin after losing its disk, if there is one. The cluster of a node that joins may
     // be larger than its config.
     let obstacle = disks::obstacle(entry, &node_config, nodes as u32, id).filter(|_| !args.join);
     // The option may be left over from a replacement that is long done.
-    let is_new = own_disk.is_some_and(|disk| disk >= synod_runtime::next_disk(&config, id));
+    let is_new =
+        own.is_some_and(|it| it.disk.is_none_or(|disk| disk >= synod_runtime::next_disk(&config, id)));
     if let Some(why) = obstacle.as_ref().filter(|_| is_new) {
         return Err(Failure::usage(anyhow!("{why}")));
     }
@@ -162,16 +164,14 @@ pub(super) fn serve(args: NodeArgs, embedding: Option<Embedding>) -> Result<(), 
         id,
         algorithm,
         node_config,
-        replaced_disk: own_disk,
+        replaced_disk: own.and_then(|it| it.disk),
         record,
         is_forgetful,
         ends_with_stdin,
         meter,
     };
-    let served = match embedding {
-        Some(embedding) => embedding.serve(options, booting, file),
-        None => synod_runtime::serve_file(options, booting, file),
-    };
+    let has_lost_disk = reuses_id || own.is_some_and(|it| it.disk.is_none());
+    let served = Hosting { file: Some(file), embedding, has_lost_disk }.serve(options, booting);
     if let Some(export) = export {
         export.finish(Duration::from_secs(1));
         if export.dropped() > 0 {
@@ -190,7 +190,7 @@ fn replaced_disk_of_environment() -> Result<Option<disks::Replaced>, Failure> {
         _ if text.trim().is_empty() => Ok(None),
         Ok(replaced) if replaced.node.is_some() => Ok(Some(replaced)),
         _ => Err(Failure::usage(anyhow!(
-            "SYNOD_REPLACED_DISK={text}: write the node, and how often its disk was replaced: n2:1"
+            "SYNOD_REPLACED_DISK={text}: write the node whose disk was replaced: n2"
         ))),
     }
 }

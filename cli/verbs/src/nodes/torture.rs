@@ -55,6 +55,7 @@ partition, one-way, delay and loss. The `mistakes` are operator errors, which mu
   lost-folder, lost-disk   a node starts without its data; with lost-disk, it is given --replaced-disk
   old-copy                 a node starts with an old copy of its data
   replaced-disk            a node with intact data is given --replaced-disk
+  old-disk                 a node's disk is replaced, and the old one boots again beside the new one
   added-nodes              a majority of new nodes is added to the config file
   other-cluster            a client calls with the config of another cluster
 The faults of a `machine` hit one node, which must notice them or go on (docs/torture.md):
@@ -86,9 +87,9 @@ pub(crate) struct TortureArgs {
     shape: ClusterShape,
 
     /// Faults to inject, separated by commas: crash, pause, partition, one-way, delay, loss, lost-folder, old-copy,
-    /// replaced-disk, lost-disk, added-nodes, other-cluster, hung-disk, full-disk, full-stderr, few-files, wrong-clock, members, settings.
-    /// Or all (the first six), mistakes (the next six), machine (the next five), changes (the last two), or none [default: those of the
-    /// first six that the algorithm tolerates, and for raft the changes]
+    /// replaced-disk, lost-disk, added-nodes, other-cluster, old-disk, hung-disk, full-disk, full-stderr, few-files, wrong-clock, members,
+    /// settings. Or all (the first six), mistakes (the next seven), machine (the next five), changes (the last two), or none [default:
+    /// those of the first six that the algorithm tolerates, and for raft the changes]
     #[arg(long, value_name = "LIST", value_parser = faults)]
     faults: Option<Faults>,
 

@@ -11,6 +11,7 @@ use crate::{
     node::{
         inbound::{ADDRESS, HELLO, NAMES, ORIGIN, REPORTS},
         members::FIXED,
+        peer_table::PeerTable,
         start::Answer,
     },
     proto::{Envelope, Hello, Origin, peer_client::PeerClient},
@@ -30,6 +31,8 @@ pub(crate) struct Greeting {
     pub(crate) address: Option<String>,
     /// Whether the node encodes the names of fields and variants, and wants messages with them.
     pub(crate) has_names: bool,
+    /// The table has the part of the handshake that changes while the node runs.
+    pub(crate) known: PeerTable,
 }
 
 impl Greeting {
@@ -43,6 +46,7 @@ impl Greeting {
             request.metadata_mut().insert_bin(name, MetadataValue::from_bytes(&bytes));
         }
         request.metadata_mut().insert(REPORTS, MetadataValue::from_static("1"));
+        self.known.profile_for(self.hello.to).write(request.metadata_mut());
         if self.has_names {
             request.metadata_mut().insert(NAMES, MetadataValue::from_static("1"));
         }
@@ -50,6 +54,15 @@ impl Greeting {
             request.metadata_mut().insert(ADDRESS, address);
         }
         request
+    }
+
+    /// Asks the peer whether it would admit this node. `None`: nothing listens there.
+    pub(super) async fn probe(mut self, endpoint: Endpoint) -> Option<Answer> {
+        self.origin.is_probe = true;
+        let mut client = PeerClient::new(endpoint.connect().await.ok()?);
+        let answer = client.deliver(self.request(tokio_stream::empty::<Envelope>())).await;
+        let peer = self.hello.to;
+        Some((NodeId(peer), answer.and_then(|answer| self.known.check_answer(peer, answer.metadata()))))
     }
 
     /// Returns the greeting and the endpoint for a peer, or `None` for this node itself.
@@ -87,13 +100,8 @@ pub(crate) async fn probe(
 ) -> Result<Vec<Answer>, Error> {
     let mut calls = JoinSet::new();
     for peer in peers.iter().filter_map(|peer| greeting.to(*peer, config, tls)) {
-        let (mut greeting, endpoint) = peer?;
-        greeting.origin.is_probe = true;
-        calls.spawn(timeout(time_limit, async move {
-            let mut client = PeerClient::new(endpoint.connect().await.ok()?);
-            let answer = client.deliver(greeting.request(tokio_stream::empty::<Envelope>())).await;
-            Some((NodeId(greeting.hello.to), answer.map(drop)))
-        }));
+        let (greeting, endpoint) = peer?;
+        calls.spawn(timeout(time_limit, greeting.probe(endpoint)));
     }
     Ok(calls.join_all().await.into_iter().flatten().flatten().collect())
 }

@@ -2,7 +2,7 @@
 //!
 //! The guard finds out what only the transport can know: which nodes answer, and at which addresses. Raft gets these facts with the edit.
 //! In one step it then applies the edit to its members, and checks that a majority of the new voters is live.
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
@@ -18,7 +18,7 @@ use super::{Answered, Call, Control, Reason, Services, Unanswered, ask, codes, d
 use crate::{
     Config,
     client::{FORCE, MAX_PROBE},
-    error::{printable, reason},
+    error::printable,
     node::{outbound, start::Answer},
     proto::{Done, EditMembersRequest, MemberList, MembersRequest, member_list::Roles},
     store,
@@ -201,10 +201,13 @@ impl Services {
         let no_live_majority = denied(json!("NoLiveMajority"));
         let answer = if self.facts.members.are_replicated() {
             if !is_forced {
-                self.check_new_addresses(&edit, &reached, &answers)?;
+                self.check_new_addresses(&edit, &report, &reached, &answers)?;
                 edit.live = Some(live);
             }
             self.fill_in_addresses(&mut edit, &config, &report, &involved)?;
+            let Some(_pins) = self.pin_addresses(&edit, &report) else {
+                return Ok(denied(json!("ChangeUnderWay")));
+            };
             self.json(method, of, edit.to_json()).await?
         } else if is_forced || report.voters.is_empty() || has_majority(&edit.voters, &live) {
             // Another algorithm takes only whole lists, and knows nothing of live nodes.
@@ -246,22 +249,58 @@ impl Services {
     }
 
     /// Refuses an address that is evidently wrong. One at which nothing answers may be that of a node which has yet to start.
-    fn check_new_addresses(&self, edit: &Edit, reached: &[NodeId], answers: &[Answer]) -> Result<(), Status> {
+    fn check_new_addresses(
+        &self,
+        edit: &Edit,
+        report: &Report,
+        reached: &[NodeId],
+        answers: &[Answer],
+    ) -> Result<(), Status> {
         for (id, address) in &edit.addresses {
             let known = self.facts.latest.address(*id);
+            // Raft waits only for new voters, so nothing else would look at the process there.
+            let stays_voter = edit.voters.contains(id) && report.voters.contains(id) && *id != self.facts.id;
             let why = match answers.iter().find(|(peer, _)| peer == id).map(|(_, answer)| answer) {
-                Some(Ok(())) => continue,
-                Some(Err(refusal)) if [Code::FailedPrecondition, Code::Aborted].contains(&refusal.code()) => {
-                    reason(refusal)
+                Some(Ok(Some(profile))) if stays_voter && !profile.has_records => {
+                    format!(
+                        "{id} is a voter already, and the process there has no log. A replacement rejoins by itself once the earlier {id} is off"
+                    )
+                }
+                Some(Ok(_)) => continue,
+                Some(Err(refusal))
+                    if [Code::FailedPrecondition, Code::Aborted, Code::DataLoss]
+                        .contains(&refusal.code()) =>
+                {
+                    outbound::why_unusable(refusal)
                 }
                 _ if known != *address && (reached.contains(id) || *id == self.facts.id) => {
                     format!("it runs at {known}")
+                }
+                _ if stays_voter => {
+                    "it is a voter already, and does not answer there. `members update` only sets the address"
+                        .into()
                 }
                 _ => continue,
             };
             return Err(Status::invalid_argument(format!("{id} cannot be added at {address}: {why}")));
         }
         Ok(())
+    }
+
+    /// Sends the messages for each added node only to its given address, so that it is the process there that catches up. Returns the
+    /// tokens of the pins, or `None` if another change has pinned such a node elsewhere.
+    fn pin_addresses(&self, edit: &Edit, report: &Report) -> Option<Vec<Arc<()>>> {
+        let is_added = |id: &NodeId| edit.added().any(|it| it == *id) && !report.voters.contains(id);
+        let mut tokens = Vec::new();
+        for (id, address) in edit.addresses.iter().filter(|(id, _)| is_added(id)) {
+            match self.facts.latest.get().addresses.pin_of(*id) {
+                Some(other) if other != address => return None,
+                Some(_) => {}
+                None => self.shared.links.get(*id).iter().for_each(|link| link.redial()),
+            }
+            self.facts.latest.edit_addresses(|addresses| tokens.push(addresses.pin(*id, address)));
+        }
+        Some(tokens)
     }
 
     /// Gives each member the address that this node knows. While a member of an earlier release could not read that, the log gets none.

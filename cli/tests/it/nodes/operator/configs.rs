@@ -20,16 +20,14 @@ fn added_nodes_start_no_second_cluster_and_spares_grow_the_first() {
     nodes.configure(3, "");
     // On another machine, n2 does not see the folder of n1, and hears it from n1 itself.
     nodes.write_edited_config("apart.toml", "id = 1\n", "id = 1\ndata = \"elsewhere\"\n");
-    // On a busy machine n1 may answer too late. Then n2 starts, and is tried again.
-    let is_refused = || {
-        let has_started = nodes.spawn(2, "--config apart.toml").says("listens on");
-        if has_started {
-            nodes.lose_folder(2);
-        }
-        !has_started
+    // On a busy machine n1 may answer too late. Then n2 is tried again.
+    let waits_to_be_added = || {
+        let node = nodes.spawn(2, "--config apart.toml");
+        let waits = node.says("listens on") && node.log().contains("takes part once it is added");
+        nodes.lose_folder(2);
+        waits
     };
-    until(|| "n2 takes part".into(), is_refused);
-    has(&nodes.ends(2, 2), "n1 has `members = [1]`, and n2 has `members = [1,2,3]`");
+    until(|| "n2 takes part".into(), waits_to_be_added);
     nodes.kill(&[1]);
     let log = nodes.is_refused(3, "");
     has(&log, "n1 has `members = [1]`, and the config has `members = [1,2,3]`");

@@ -40,7 +40,7 @@ fn the_option_for_a_replaced_disk_harms_no_other_node() {
     nodes.empty_log(2);
     // The prefix limits the option to n3, so n2 ignores it and fails on its emptied log.
     nodes.spawn(2, "--replaced-disk n3:1");
-    has(&nodes.ends(2, 10), "start it with --replaced-disk 1");
+    has(&nodes.ends(2, 10), "start it with --replaced-disk");
     has(&nodes.is_refused(2, "--replaced-disk n4:1"), "the cluster has no n4");
     nodes.start(&[2], "--replaced-disk n2:1");
     nodes.call(&Operation::Transfer { to: 2 });
@@ -94,8 +94,8 @@ fn the_option_for_a_replaced_disk_is_refused_where_it_cannot_work() {
         errors.push(redacted(&labelled(&nodes.is_refused(1, "--replaced-disk 1"), "error:")));
     }
     assert_snapshot!(errors.join("\n"), @"
-    error: n1 cannot rejoin after the loss of its disk: too few other nodes are left to let it in. If the cluster has grown, put a running member into the config, and pass --join with --replaced-disk
-    error: n1 cannot rejoin after the loss of its disk: too few other nodes are left to let it in. If the cluster has grown, put a running member into the config, and pass --join with --replaced-disk
+    error: n1 cannot rejoin after the loss of its disk: too few other nodes are left to let it in. If the cluster has grown, put a running member into the config
+    error: n1 cannot rejoin after the loss of its disk: too few other nodes are left to let it in. If the cluster has grown, put a running member into the config
     error: a node of multipaxos cannot rejoin after the loss of its disk; continue without n1
     error: a node of chain can rejoin after the loss of its disk only with the setting rejoins = true
     error: n1 is a master of this craq cluster, and cannot rejoin after the loss of its disk: no server knows what it decided

@@ -7,7 +7,7 @@ use super::{Nodes, has, manual::LONG_ELECTION_TIMEOUT, until};
 use crate::{stderr, synod, write_file};
 
 impl Nodes {
-    fn address(&self, id: u16) -> String {
+    pub(super) fn address(&self, id: u16) -> String {
         format!("127.0.0.1:{}", self.port + id - 1)
     }
 
@@ -25,7 +25,7 @@ impl Nodes {
     }
 
     /// Starts a new node whose file has only itself and n1, and adds it.
-    fn join(&mut self, id: u16) {
+    pub(super) fn join(&mut self, id: u16) {
         self.write_config(&format!("n{id}.toml"), &[1, id]);
         self.start(&[id], &format!("--join --config n{id}.toml"));
         self.change_members(&format!("add {id} {}", self.address(id)));
@@ -36,7 +36,7 @@ impl Nodes {
     }
 
     /// Repeats a command until it succeeds, because a busy machine may have no leader for a while.
-    fn succeeds(&self, line: &str) {
+    pub(super) fn succeeds(&self, line: &str) {
         let run = || synod(&self.folder, line);
         until(|| stderr(&run()), || run().status.success());
     }
@@ -65,8 +65,6 @@ fn members_that_share_no_file_find_each_other_after_a_restart() {
     nodes.holds("colour", "blue");
     nodes.succeeds("admin status");
 
-    nodes.lose_folder(1);
-    has(&nodes.is_refused(1, "--join --config n4.toml"), "n1 was a first member");
     nodes.write_edited_config("wrong-id.toml", "id = 2", "id = 3");
     has(&nodes.fails("admin snapshot 3 --config wrong-id.toml", 10), "n2 answers at its address");
     // Another node has the address that the client's file gives for n4.
@@ -120,6 +118,9 @@ fn a_pending_change_is_shown_and_cancelled_and_a_wrong_address_is_refused() {
     // If a busy machine has changed the leader, there is nothing left to cancel.
     synod(&nodes.folder, "admin members --timeout 30s cancel");
     assert_eq!(nodes.status()["pending"], Json::Null);
+    nodes.lose_folder(2);
+    has(&nodes.is_refused(2, "--join"), "n2 was a first member");
+    nodes.kill(&[1]);
     nodes.write_config("gap.toml", &[1, 4]);
     has(&nodes.is_refused(4, "--config gap.toml"), "start the node with --join");
 }

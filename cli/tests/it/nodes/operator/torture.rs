@@ -29,6 +29,7 @@ fn torture_starts_nodes_with_wrong_folders() {
 #[ignore = "slow"]
 fn torture_takes_a_disk_for_good_where_the_algorithm_survives_that() {
     check("raft", "lost-disk", "was started with --replaced-disk 1");
+    check("raft", "old-disk", "its old disk booted again, cut off with");
     check("multipaxos", "lost-disk", "refused --replaced-disk, and got the disk back");
 }
 

@@ -1,0 +1,74 @@
+//! Tells apart two clusters that have the same name and the same first members.
+//!
+//! No node can draw an id for a new cluster, because its first members start independently. But each data folder has a random id. A
+//! node's *lineage* has the earliest folder of each node that it has met or heard of, and peers merge their lineages. Two clusters that
+//! have each had a majority of the same first members have used some id for different folders, and have no folder in common.
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+/// Maps the id of a node to the number of a disk, and to the id of the folder on it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub(crate) struct Lineage(BTreeMap<u32, (u64, u64)>);
+
+impl Lineage {
+    /// The earliest disk stays, so that all nodes of a cluster come to the same entry.
+    pub(super) fn add(&mut self, node: u32, disk: u64, folder: u64) {
+        if self.0.get(&node).is_none_or(|(known, _)| disk < *known) {
+            self.0.insert(node, (disk, folder));
+        }
+    }
+
+    pub(super) fn merge(&mut self, other: &Lineage) {
+        other.0.iter().for_each(|(node, (disk, folder))| self.add(*node, *disk, *folder));
+    }
+
+    pub(super) fn disk(&self, node: u32) -> Option<u64> {
+        self.0.get(&node).map(|(disk, _)| *disk)
+    }
+
+    pub(super) fn folder(&self, node: u32, disk: u64) -> Option<u64> {
+        self.0.get(&node).filter(|(known, _)| *known == disk).map(|(_, folder)| *folder)
+    }
+
+    pub(super) fn has_only(&self, node: u32) -> bool {
+        self.0.keys().all(|it| *it == node)
+    }
+
+    /// Says whether the two differ in more folders than they share. One mistaken start can leave a wrong entry, which must neither split a
+    /// cluster nor unite two.
+    pub(super) fn is_foreign_to(&self, other: &Lineage) -> bool {
+        let compared =
+            self.0.iter().filter_map(|(node, (disk, ours))| Some(other.folder(*node, *disk)? == *ours));
+        compared.map(|is_shared| if is_shared { -1 } else { 1 }).sum::<i32>() > 0
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of(first_folders: &[(u32, u64)]) -> Lineage {
+        Lineage(first_folders.iter().map(|(node, folder)| (*node, (0, *folder))).collect())
+    }
+
+    #[test]
+    fn one_wrong_entry_neither_splits_a_cluster_nor_unites_two() {
+        let ours = of(&[(1, 11), (2, 12), (3, 13)]);
+        assert!(ours.is_foreign_to(&of(&[(3, 23), (4, 24), (5, 25)])));
+        assert!(ours.is_foreign_to(&of(&[(1, 21), (2, 22), (3, 13)])));
+        assert!(!ours.is_foreign_to(&of(&[(1, 11), (2, 12), (3, 23)])));
+        assert!(!ours.is_foreign_to(&of(&[(4, 14), (5, 15)])), "the parts of a new cluster have yet to meet");
+    }
+
+    #[test]
+    fn a_cluster_stays_the_same_when_all_its_disks_are_replaced() {
+        let mut later = Lineage::default();
+        later.add(1, 1, 31);
+        assert!(!later.is_foreign_to(&of(&[(1, 11)])));
+        later.merge(&of(&[(1, 11)]));
+        later.add(1, 2, 41);
+        assert_eq!(later, of(&[(1, 11)]));
+    }
+}

@@ -1,0 +1,246 @@
+//! Decides which process stands for a peer, and whose word can stop this node.
+use synod_protocol::{DiskId, NodeId};
+use tonic::{Code, Status, metadata::MetadataMap};
+
+use super::{News, PeerTable, Peers, Visitor};
+use crate::{
+    error::{printable, reason},
+    markers::WAS_REPLACED,
+    node::{
+        lineage::Lineage,
+        profile::{Profile, Refusal, disk_id},
+    },
+    proto::Hello,
+};
+
+/// Calls from peers.
+impl Peers {
+    /// Refuses the visitor, or returns what has to be persisted about it.
+    pub(super) fn check(&self, visitor: &Visitor, takes_replaced_disks: bool) -> Result<News, Status> {
+        let Hello { from, disk, boots, .. } = visitor.hello;
+        self.check_cluster(visitor)?;
+        self.check_disk(&visitor.hello, visitor.has_records())?;
+        self.check_folder(visitor, takes_replaced_disks)?;
+        self.check_first_data(visitor)?;
+        // A new disk of Raft may be a mistake, and its number must not shut out the node's real disk.
+        let awaits_admission = self.first_members.are_replicated() && disk > 0 && !visitor.has_records();
+        if visitor.is_probe() || awaits_admission {
+            return Ok(News::default());
+        }
+        let mut lineage = self.lineage();
+        lineage.add(from, disk, visitor.hello.folder);
+        visitor.profile.iter().for_each(|profile| lineage.merge(&profile.lineage));
+        let is_known =
+            self.folders.get(&from).is_some_and(|known| (known.disk, known.boots) == (disk, boots));
+        Ok(News {
+            folder: (!is_known).then(|| visitor.folder()),
+            lineage: (lineage != self.stored_lineage).then_some(lineage),
+        })
+    }
+
+    fn check_cluster(&self, visitor: &Visitor) -> Result<(), Status> {
+        let Hello { from, to, cluster, .. } = &visitor.hello;
+        let Some(Profile { lineage, has_records, .. }) = &visitor.profile else { return Ok(()) };
+        // A node that has met nobody has lost its folder, unless it is a cluster by itself.
+        let has_cluster = !lineage.has_only(*from) || *has_records && self.first_members.ids.len() == 1;
+        if has_cluster && lineage.is_foreign_to(&self.lineage()) {
+            return Err(Status::failed_precondition(format!(
+                "n{to} and n{from} belong to two clusters that are both named {cluster}, and began with different data folders. \
+                 Check the addresses"
+            )));
+        }
+        Ok(())
+    }
+
+    fn check_disk(
+        &self,
+        &Hello { from, to, disk, folder, .. }: &Hello,
+        has_records: bool,
+    ) -> Result<(), Status> {
+        let admitted = self.admitted_disk(from);
+        if !admitted.supersedes(disk_id(disk, folder)) {
+            return Ok(());
+        }
+        Err(Status::data_loss(match has_records {
+            true => format!(
+                "n{from}{WAS_REPLACED}: n{to} knows that the cluster has admitted disk {} in place of this data folder, which never \
+                 counts again. Leave this process off",
+                admitted.number
+            ),
+            false => lost_folder(to, from, self.last_disk(from).unwrap_or(0)),
+        }))
+    }
+
+    fn check_folder(&self, visitor: &Visitor, takes_replaced_disks: bool) -> Result<(), Status> {
+        let Hello { from, to, disk, folder, .. } = visitor.hello;
+        let known = self.folders.get(&from);
+        let is_later = disk > known.map_or(0, |known| known.disk);
+        let is_wrong = match known {
+            Some(known) => !is_later && !known.is_continued_by(&visitor.folder(), visitor.origin.as_ref()),
+            // Hearsay is enough to refuse a folder that has nothing to lose.
+            None => {
+                !visitor.has_records() && self.lineage().folder(from, disk).is_some_and(|it| it != folder)
+            }
+        };
+        // A node without stamps runs the first release, which can mistake a peer's replaced disk for its first one.
+        // `takes_replaced_disks` is false where that applies: in chain replication that has run without the setting `rejoins`.
+        let is_mixed =
+            visitor.origin.is_none() || self.folders.iter().any(|(id, it)| *id != from && it.stamp.is_none());
+        if (is_later || is_wrong) && is_mixed && !takes_replaced_disks {
+            let remedy = "upgrade all nodes: until then, a chain that has run without `rejoins` takes no replaced disk";
+            return Err(Status::data_loss(wrong_folder(to, from, remedy)));
+        }
+        match is_wrong {
+            true => Err(Status::data_loss(lost_folder(to, from, self.last_disk(from).unwrap_or(0)))),
+            false => Ok(()),
+        }
+    }
+
+    /// A peer must have begun with the same data as this node: none, or the same backup.
+    fn check_first_data(&self, visitor: &Visitor) -> Result<(), Status> {
+        let Hello { from, to, .. } = visitor.hello;
+        let theirs = visitor.origin.as_ref().and_then(|origin| origin.began_with.as_ref());
+        let both = self.origin.began_with.as_ref().zip(theirs);
+        let Some((ours, theirs)) = both.filter(|(ours, theirs)| ours != theirs) else { return Ok(()) };
+        let describe = |digest: &str| match digest {
+            "" => "began with an empty folder".to_owned(),
+            _ => format!("was restored from data with the digest {}", printable(digest)),
+        };
+        Err(Status::aborted(format!(
+            "n{to} {}, and n{from} {}. Run `synod admin restore` for every node, with the same source",
+            describe(ours),
+            describe(theirs)
+        )))
+    }
+}
+
+/// Says that `peer` knows another folder of `node`, and how the node can rejoin.
+pub(in crate::node) fn lost_folder(peer: u32, node: u32, last_disk: u64) -> String {
+    wrong_folder(peer, node, &format!("start the node with --replaced-disk {}", last_disk.saturating_add(1)))
+}
+
+fn wrong_folder(peer: u32, node: u32, remedy: &str) -> String {
+    format!(
+        "n{peer} knows n{node} with another or a newer data folder, so this one lacks what the node has promised. Bring that folder \
+         back, or {remedy}"
+    )
+}
+
+/// The knowledge of this node.
+impl Peers {
+    /// A folder of an earlier release has no stored lineage, and begins with the peers that it has met.
+    fn lineage(&self) -> Lineage {
+        let mut lineage = Lineage::default();
+        if self.hello.disk == 0 {
+            lineage.add(self.hello.from, 0, self.hello.folder);
+        }
+        self.folders.iter().for_each(|(peer, known)| lineage.add(*peer, known.disk, known.folder));
+        lineage.merge(&self.stored_lineage);
+        lineage.merge(&self.heard_lineage);
+        lineage
+    }
+
+    /// Returns the later of the disk that the algorithm has committed, and the one that this node has seen take part.
+    fn admitted_disk(&self, node: u32) -> DiskId {
+        let met = self.folders.get(&node).map(|known| disk_id(known.disk, known.folder));
+        let committed = self.report.as_ref().and_then(|report| find(&report.admitted_disks, node));
+        met.into_iter().chain(committed).max_by_key(|disk| disk.number).unwrap_or_default()
+    }
+
+    fn last_disk(&self, node: u32) -> Option<u64> {
+        let lists = self.report.iter().flat_map(|report| [&report.admitted_disks, &report.latest_disks]);
+        let logged = lists.filter_map(|disks| find(disks, node)).map(|disk| disk.number);
+        logged.chain(self.folders.get(&node).map(|known| known.disk)).chain(self.lineage().disk(node)).max()
+    }
+
+    /// Without replicated members, and before the boot, every node of the config counts as a member.
+    fn is_member(&self, node: u32) -> bool {
+        let report = self.report.as_ref().filter(|_| self.first_members.are_replicated());
+        report.is_none_or(|report| report.voters.iter().chain(&report.learners).any(|it| it.0 == node))
+    }
+}
+
+fn find(disks: &[(NodeId, DiskId)], node: u32) -> Option<DiskId> {
+    disks.iter().find(|(it, _)| it.0 == node).map(|(_, disk)| *disk)
+}
+
+impl PeerTable {
+    /// Returns what this node tells that peer.
+    pub(in crate::node) fn profile_for(&self, peer: u32) -> Profile {
+        let peers = self.lock();
+        let Hello { from, disk, folder, .. } = peers.hello;
+        Profile {
+            disk,
+            folder,
+            has_records: peers.has_records,
+            is_member: peers.is_member(from) && (disk == 0 || peers.has_records),
+            lineage: peers.lineage(),
+            you_are_member: peers.is_member(peer),
+            your_disk: peers.admitted_disk(peer),
+            your_last_disk: peers.last_disk(peer),
+        }
+    }
+
+    /// Adds this node's profile to its refusal of a peer.
+    pub(in crate::node) fn with_profile(&self, peer: u32, mut refusal: Status) -> Status {
+        self.profile_for(peer).write(refusal.metadata_mut());
+        refusal
+    }
+
+    /// Refuses an open stream whose sender has been replaced in the meantime.
+    pub(in crate::node) fn check_stream(&self, sender: &Hello) -> Result<(), Status> {
+        let checked = self.lock().check_disk(sender, true);
+        checked.map_err(|refusal| self.with_profile(sender.from, refusal))
+    }
+
+    /// Says whether this disk would take the place of the one that this node knows.
+    pub(in crate::node) fn is_new_disk(&self, sender: &Hello) -> bool {
+        sender.disk > self.lock().admitted_disk(sender.from).number
+    }
+
+    /// Reads the answer of a process that has accepted this node's call. It is an error if that process no longer stands for the peer.
+    pub(in crate::node) fn check_answer(
+        &self,
+        peer: u32,
+        answer: &MetadataMap,
+    ) -> Result<Option<Profile>, Status> {
+        let Some(profile) = Profile::read(answer) else { return Ok(None) };
+        let peers = &mut *self.lock();
+        if peers.admitted_disk(peer).supersedes(disk_id(profile.disk, profile.folder)) {
+            return Err(Status::failed_precondition(format!("the process there{WAS_REPLACED} as n{peer}")));
+        }
+        // A node that waits to join belongs to the cluster that has answered it, and another of that name cannot take it.
+        if !peers.has_records && peers.hello.disk > 0 && !profile.lineage.is_foreign_to(&peers.lineage()) {
+            peers.heard_lineage.merge(&profile.lineage);
+        }
+        Ok(Some(profile))
+    }
+
+    /// Returns the refusal in a peer's error, if this node has to stop for it.
+    ///
+    /// A folder with records gives way only to a member. The exception is a replacement, because the old disk's log may lack all of
+    /// today's members, and a peer tells only of a disk that was admitted.
+    pub(in crate::node) fn refusal_in(&self, peer: NodeId, error: &Status) -> Option<Refusal> {
+        if error.code() != Code::DataLoss {
+            return None;
+        }
+        let peers = self.lock();
+        let profile = Profile::read(error.metadata());
+        let own = disk_id(peers.hello.disk, peers.hello.folder);
+        let replacement = profile.as_ref().map(|it| it.your_disk).filter(|disk| disk.supersedes(own));
+        let stands_for_peer = match &profile {
+            Some(it) => it.is_member && !peers.admitted_disk(peer.0).supersedes(disk_id(it.disk, it.folder)),
+            // An earlier release does not check the lineage, so it may be a stranger unless this cluster has met it.
+            None => peers.last_disk(peer.0).is_some() || peers.first_members.ids.contains(&peer),
+        };
+        let is_binding =
+            !peers.has_records || replacement.is_some() || stands_for_peer && peers.is_member(peer.0);
+        is_binding.then(|| Refusal {
+            why: reason(error),
+            peer,
+            peer_folder: profile.map(|it| (it.disk, it.folder)),
+            replaced_by: replacement.filter(|_| peers.has_records).map(|disk| disk.number),
+            records: peers.origin.records,
+        })
+    }
+}

@@ -1,0 +1,57 @@
+//! The facts about disks that two nodes exchange with each call and each answer. A node of an earlier release sends none.
+use serde::{Deserialize, Serialize};
+use synod_protocol::{DiskId, NodeId};
+use tonic::metadata::{MetadataMap, MetadataValue};
+
+use super::lineage::Lineage;
+
+const PROFILE: &str = "synod-profile-bin";
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Profile {
+    /// These two are from the sender's file `identity`.
+    pub(super) disk: u64,
+    pub(super) folder: u64,
+    /// A Raft node with a new disk writes its first record when it is admitted.
+    pub(super) has_records: bool,
+    /// Whether the sender is a member by its own log.
+    pub(super) is_member: bool,
+    pub(super) lineage: Lineage,
+    /// Whether the receiver is a member by the sender's log.
+    pub(super) you_are_member: bool,
+    /// The receiver's disk that the sender knows to be admitted.
+    pub(super) your_disk: DiskId,
+    /// The highest number that the sender knows the receiver to have used for a disk.
+    pub(super) your_last_disk: Option<u64>,
+}
+
+impl Profile {
+    pub(super) fn read(metadata: &MetadataMap) -> Option<Profile> {
+        serde_json::from_slice(&metadata.get_bin(PROFILE)?.to_bytes().ok()?).ok()
+    }
+
+    pub(super) fn write(&self, metadata: &mut MetadataMap) {
+        let json = serde_json::to_vec(self).unwrap_or_default();
+        metadata.insert_bin(PROFILE, MetadataValue::from_bytes(&json));
+    }
+}
+
+/// A first disk is never admitted, so it needs no nonce.
+pub(super) fn disk_id(disk: u64, folder: u64) -> DiskId {
+    DiskId::new(disk).with_nonce(if disk == 0 { 0 } else { folder as u32 })
+}
+
+/// A peer's refusal of this node's data folder, which stops the node.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Refusal {
+    #[serde(skip)]
+    pub(super) why: String,
+    pub(super) peer: NodeId,
+    /// The peer's own disk and folder at that time, if it has told them.
+    pub(super) peer_folder: Option<(u64, u64)>,
+    /// The number of the disk that has taken the place of this one, if this one has taken part.
+    pub(super) replaced_by: Option<u64>,
+    /// How many records this node had at its boot.
+    pub(super) records: u64,
+}

@@ -1,0 +1,168 @@
+//! Decides whether a node keeps its data folder, and which number a new disk gets.
+use std::{fs, io, path::Path};
+
+use synod_runtime_log::{Identity, LogError};
+
+use super::{Answer, Start, profile_in};
+use crate::{
+    Error,
+    backup::Unread,
+    node::{
+        meta::Meta,
+        peer_table::{IDENTITY, identity, lost_folder, next_disk},
+        profile::Refusal,
+    },
+    proto::Hello,
+    tls::PING_TIMEOUT,
+    warn,
+};
+
+impl Start<'_> {
+    /// Says whether the node enters a cluster of Raft later than its first members. Its id may have had a disk that nobody remembers, so
+    /// each of its disks is admitted like a replacement.
+    pub(super) fn is_newcomer(&self) -> bool {
+        self.members.are_replicated() && !self.members.ids.contains(&self.options.id)
+    }
+
+    pub(super) fn is_declared_lost(&self) -> bool {
+        self.has_lost_disk || self.options.replaced_disk.is_some()
+    }
+
+    /// Returns the number for a new folder, unless it is a first disk.
+    pub(super) fn disk_of_empty_folder(&self) -> Result<Option<u64>, Error> {
+        // The log explains what is wrong with the folder of another node.
+        let is_empty = identity(self.data).is_none();
+        (is_empty && (self.is_declared_lost() || self.is_newcomer())).then(|| self.new_disk()).transpose()
+    }
+
+    /// Returns a number that is higher than those of the node's earlier disks.
+    fn new_disk(&self) -> Result<u64, Error> {
+        let (id, config, given) = (self.options.id, &self.options.config, self.options.replaced_disk);
+        if let Some(disk) = given.filter(|_| !self.members.are_replicated()) {
+            return Ok(disk);
+        }
+        // The question is a probe by a disk that is later than any other.
+        let question =
+            self.greeting(Hello { disk: u32::MAX.into(), ..Hello::default() }, &Meta::default(), 0);
+        let answers = (self.greet)(&question, PING_TIMEOUT)?;
+        let told = Vec::from_iter(answers.iter().filter_map(|answer| Some((answer.0, profile_in(answer)?))));
+        let last = told.iter().filter_map(|(_, profile)| profile.your_last_disk).max();
+        // A member's folder may only be unmounted, and a new disk would shut it out for good.
+        let misses_folder =
+            told.iter().find(|(_, it)| it.is_member && it.you_are_member && it.your_last_disk.is_some());
+        if let Some((peer, _)) = misses_folder.filter(|_| !self.is_declared_lost()) {
+            return Err(Error::Refused(lost_folder(peer.0, id.0, last.unwrap_or(0))));
+        }
+        // Raft refuses a number that was used before. Other algorithms would take the new disk for that earlier one.
+        let silent =
+            config.nodes.iter().find(|peer| peer.id != id && told.iter().all(|(it, _)| *it != peer.id));
+        if let Some(peer) = silent.filter(|_| !self.members.are_replicated()) {
+            return Err(Error::Setup(format!(
+                "--replaced-disk: {} does not tell which disks {id} has had. Start or upgrade it, or pass a number that is higher than \
+                 any that {id} has had: --replaced-disk 1 for its first replacement",
+                peer.id
+            )));
+        }
+        Ok(next_disk(config, id).max(last.unwrap_or(0).saturating_add(1)).max(given.unwrap_or(0)))
+    }
+
+    /// Lifts a refusal if the peer's own folder was the wrong one: the peer now runs with another, which knows this folder and admits it.
+    /// This question counts as no boot, or an old copy could outgrow the peers' notes by being restarted often enough.
+    pub(super) fn review_refusal(&self, identity: &Identity, meta: &mut Meta) -> Result<(), Error> {
+        let Some(refusal) = meta.refusal.as_ref().filter(|_| meta.refused.is_some()) else { return Ok(()) };
+        let Some((peer_disk, peer_folder)) = refusal.peer_folder else { return Ok(()) };
+        let &Identity { disk, folder, boots, .. } = identity;
+        let greeting =
+            self.greeting(Hello { disk, folder, boots, ..Hello::default() }, meta, refusal.records);
+        let lifts = |(peer, answer): &Answer| {
+            let Ok(Some(now)) = answer else { return false };
+            *peer == refusal.peer
+                && now.folder != peer_folder
+                && now.disk <= peer_disk
+                && now.your_last_disk.is_some()
+        };
+        if (self.greet)(&greeting, PING_TIMEOUT)?.iter().any(lifts) {
+            (meta.refused, meta.refusal) = (None, None);
+            meta.write()?;
+        }
+        Ok(())
+    }
+
+    /// Sets a damaged or refused log aside if the operator has declared it lost, and returns the number of the new disk.
+    pub(super) fn replace_if_unsound(
+        &self,
+        identity: &Identity,
+        mut meta: Meta,
+    ) -> Result<Option<u64>, Error> {
+        let given = self.options.replaced_disk;
+        // An option with a used number is left over from an earlier loss. The first disk of a newcomer was no loss.
+        let losses = identity.disk.saturating_sub(self.is_newcomer().into());
+        let is_declared = self.has_lost_disk || given > Some(losses);
+        if meta.refused.is_none() {
+            if !is_declared {
+                return Ok(None);
+            }
+            if self.is_sound()? {
+                warn(&format!(
+                    "the data folder of {} is sound, so --replaced-disk leaves it alone",
+                    self.options.id
+                ));
+                return Ok(None);
+            }
+            meta = Meta::read(self.data, identity)?;
+        }
+        if let Some(why) = meta.refused {
+            match meta.refusal {
+                // The old machine may have the option that was meant for its replacement, and must not replace that in turn.
+                Some(Refusal { replaced_by: Some(disk), .. }) if given <= Some(disk) => {
+                    return Err(Error::Refused(why));
+                }
+                _ if is_declared => {}
+                refusal => return Err(self.refused_earlier(refusal, &why)),
+            }
+        }
+        let disk = self.new_disk()?;
+        set_aside(self.data, identity.disk).map_err(Error::file(self.data))?;
+        Ok(Some(disk))
+    }
+
+    fn refused_earlier(&self, refusal: Option<Refusal>, why: &str) -> Error {
+        let remedy = match refusal.filter(|it| it.peer_folder.is_some()) {
+            Some(Refusal { peer, .. }) => format!("start {peer} with the right one, and then this node"),
+            None => format!("set `refused` to null in {}", self.data.join("meta").display()),
+        };
+        Error::Refused(format!(
+            "a peer refused this folder at an earlier start. If that peer's own folder was the wrong one, {remedy}. It said: {why}"
+        ))
+    }
+
+    /// A folder is sound if it has records, all its checksums are right, and no peer that is up refuses it.
+    fn is_sound(&self) -> Result<bool, Error> {
+        // `Unread` discards the records, so this boot only verifies their checksums.
+        let mut started = match self.boot(None, &mut Unread) {
+            Err(Error::Log(LogError::Damaged { .. })) => return Ok(false),
+            booted => booted?,
+        };
+        if started.opened.log.records() == 0 {
+            return Ok(false);
+        }
+        match started.check_refusals(&(self.greet)(&started.greeting, PING_TIMEOUT)?) {
+            Err(Error::Refused(_)) => Ok(false),
+            checked => checked.map(|()| true),
+        }
+    }
+}
+
+/// Moves the log into a folder `replaced-N`. The identity goes last, so that another start with the same option finishes what a crash has
+/// interrupted.
+fn set_aside(data: &Path, disk: u64) -> io::Result<()> {
+    let aside = data.join(format!("replaced-{disk}"));
+    fs::create_dir_all(&aside)?;
+    for entry in fs::read_dir(data)? {
+        let name = entry?.file_name();
+        if ["log-", "snapshot-"].iter().any(|prefix| name.to_string_lossy().starts_with(prefix)) {
+            fs::rename(data.join(&name), aside.join(&name))?;
+        }
+    }
+    fs::rename(data.join(IDENTITY), aside.join(IDENTITY))
+}

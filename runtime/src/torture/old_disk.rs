@@ -1,0 +1,144 @@
+//! A machine that was replaced boots again, beside its replacement.
+//!
+//! In a cluster of Raft, some nodes never meet the replacement. They are then cut off with the old process, so that each side has a
+//! majority of the ids. Only the log can tell them that the old process must not count.
+use std::{
+    fs,
+    ops::Range,
+    path::{Path, absolute},
+    time::{Duration, Instant},
+};
+
+use synod_protocol::NodeId;
+use tokio::time::{sleep, timeout};
+
+use super::{
+    Fault,
+    added::Added,
+    mistakes::{Operator, POLL, REFUSED, TIMEOUT},
+    proxy::Links,
+};
+use crate::{Config, Error, free_ports, markers::WAS_REPLACED};
+
+/// This is long enough for the side of the old process to elect a leader and to answer clients, if it could.
+const SPLIT: Duration = Duration::from_secs(3);
+
+impl Operator<'_> {
+    /// Injects the fault, and says what it was. `None`: the cluster was not ready for it.
+    pub(super) async fn boot_old_disk(
+        &mut self,
+        links: &Links,
+        ports: Option<Range<u16>>,
+        may_split: bool,
+    ) -> Result<Option<String>, Error> {
+        let (id, config) = (self.id, self.config);
+        let Some(port) = ports.map_or_else(|| free_ports(1), |mut ports| ports.next()) else {
+            return Ok(None);
+        };
+        let is_ready = self.wait_until_peers_know_boot().await && self.wait_until_caught_up().await;
+        if !is_ready || self.status().await.is_none_or(|it| it.records == 0) {
+            return Ok(None);
+        }
+        let machine = self.launch.logs.join("old-machine");
+        fs::create_dir_all(&machine).map_err(Error::file(&machine))?;
+        self.kill();
+        let side = if may_split { self.followers_for_a_majority().await } else { Vec::new() };
+        let crosses = |from, to| side.contains(&from) != side.contains(&to);
+        links
+            .change(|from, to| crosses(from, to) && [from, to].contains(&id), |state| state.is_closed = true);
+        if self.start_replacement(&config.require(id)?.data, &machine.join("data")).await?.is_none() {
+            return Ok(Some(self.kept_disk()));
+        }
+        // One of those followers may have become the leader, and then it has to meet the replacement.
+        if timeout(TIMEOUT / 6, self.must_rejoin()).await.is_err() {
+            links.heal();
+            self.must_rejoin().await;
+        }
+        if side.is_empty() {
+            self.wait_until_peers_know_boot().await;
+        } else {
+            self.split(links, &side, port)?;
+        }
+        let mut old = self.start_old_machine(&machine, &side, port)?;
+        if !side.is_empty() {
+            sleep(SPLIT).await;
+        }
+        links.heal();
+        match complaint(&mut old).await {
+            Some(what) => {
+                self.report.missing.push(format!("the old disk of {id} {what}; see {}", old.log.display()))
+            }
+            None => fs::remove_dir_all(&machine).map_err(Error::file(&machine))?,
+        }
+        let names = String::from_iter(side.iter().map(|node| format!(" {node}")));
+        let with = if side.is_empty() { "" } else { ", cut off with" };
+        Ok(Some(format!("{id} was replaced, and its old disk booted again{with}{names}")))
+    }
+
+    /// Returns as many followers as are a majority with this node. Returns none unless the cluster is of Raft, and elects a leader.
+    async fn followers_for_a_majority(&self) -> Vec<NodeId> {
+        let began = Instant::now();
+        loop {
+            let lists = self.connections.member_lists().await;
+            let lists = Vec::from_iter(lists.into_iter().filter_map(|(_, list)| list.ok()));
+            if let Some(leader) = lists.iter().filter(|list| list.leads).max_by_key(|list| list.term) {
+                let voters = leader.present.as_ref().map_or(&[][..], |roles| &roles.voters);
+                let followers = voters.iter().filter(|voter| ![leader.id, self.id.0].contains(voter));
+                return followers.take(voters.len() / 2).copied().map(NodeId).collect();
+            }
+            if lists.len() < 2 || began.elapsed() > TIMEOUT {
+                return Vec::new();
+            }
+            sleep(POLL).await;
+        }
+    }
+
+    /// Cuts these nodes off, and leads their links for this node to the port of its old machine.
+    fn split(&mut self, links: &Links, side: &[NodeId], port: u16) -> Result<(), Error> {
+        links.change(|from, to| side.contains(&from) != side.contains(&to), |state| state.is_closed = true);
+        links.change(
+            |from, to| side.contains(&from) && to == self.id,
+            |state| {
+                state.is_closed = false;
+                state.detour = Some(port);
+                state.resets += 1;
+            },
+        );
+        // A restart makes them forget that the admission is committed. They then talk to the old process, and Raft has to fence it.
+        if self.report.faults.get(&Fault::OldDisk).is_none_or(|count| count % 3 != 2) {
+            self.report.kills += side.len() as u64;
+            self.local.kill(side);
+        }
+        side.iter().try_for_each(|node| self.local.restart(*node))
+    }
+
+    /// Starts a process with the node's old folder. It reaches only the nodes of its side, if it has one.
+    fn start_old_machine(&self, machine: &Path, side: &[NodeId], port: u16) -> Result<Added, Error> {
+        let failed = Error::file(machine);
+        let certs = self.config.certs.as_ref().map(absolute).transpose().map_err(&failed)?;
+        let mut config = Config { certs, ..self.config.clone() };
+        let own = &mut config.nodes[self.id.0 as usize - 1];
+        own.listen = format!("127.0.0.1:{port}");
+        own.data = "data".into();
+        own.metrics = None;
+        own.routes.retain(|peer, _| !side.is_empty() && !side.contains(peer));
+        // A node refuses a stream that is meant for another, so a route to itself leads nowhere.
+        own.routes.values_mut().for_each(|route| route.clone_from(&own.listen));
+        let path = machine.join("cluster.toml");
+        fs::write(&path, config.to_toml()).map_err(&failed)?;
+        Added::start(self.id, self.launch, &path).map_err(failed)
+    }
+}
+
+/// The old process must end, and must say that it was replaced.
+async fn complaint(old: &mut Added) -> Option<String> {
+    let began = Instant::now();
+    while began.elapsed() < TIMEOUT {
+        if let Ok(Some(status)) = old.child.try_wait() {
+            let says_why = fs::read_to_string(&old.log).is_ok_and(|log| log.contains(WAS_REPLACED));
+            return (status.code() != Some(REFUSED) || !says_why).then(|| format!("ended ({status})"));
+        }
+        sleep(POLL).await;
+    }
+    Some("goes on beside its replacement".into())
+}
