@@ -4,8 +4,8 @@
 //! being checked, and `at.asked(client, number)` returns the requests made under that call number. `Executed` holds the committed log and
 //! a reference store, from which the correct responses follow.
 use synod_kv::{Output, Store};
-use synod_protocol::{Answer, Caller, Effect, NodeId};
-use synod_raft::{AsServer, Denial, Payload, RaftEvent, Record, Response};
+use synod_protocol::{Answer, Caller, Effect, Input, NodeId};
+use synod_raft::{AsServer, Body, Denial, Members, Payload, RaftEvent, Record, Response};
 
 use super::Command;
 use crate::{
@@ -40,6 +40,9 @@ impl<N: Server> Judge<N> for RaftJudge {
     fn effect(&mut self, at: &Context<'_, N>, effect: &Effect<N>) -> Result<(), String> {
         match effect {
             Effect::Persist(Record::Append { entries, .. }) => entries.iter().try_for_each(|entry| {
+                if let Payload::Members(members) = &entry.payload {
+                    return check_members(at, entry, members);
+                }
                 let Payload::Command { client, number, command } = &entry.payload else { return Ok(()) };
                 let mut asked = at.asked(*client, *number).iter().filter_map(N::command);
                 was_asked(*client, *number, &**command, asked.any(|asked| *asked == **command))
@@ -85,6 +88,46 @@ impl RaftJudge {
             // The answers to changes of members and to transfers are not checked.
             _ => Ok(()),
         }
+    }
+}
+
+/// The spec keeps admissions apart from members, so it would not notice an entry that changes both, or a second disk.
+fn check_members<N: Server>(
+    at: &Context<'_, N>,
+    entry: &synod_raft::Entry<Command>,
+    members: &Members,
+) -> Result<(), String> {
+    if let Some(Input::Message(_, message)) = at.input
+        && let Body::AppendEntries(append) = &message.body
+    {
+        let was_sent = append.entries.contains(entry);
+        return if was_sent {
+            Ok(())
+        } else {
+            Err(format!("stores the members {members}, which it was not sent"))
+        };
+    }
+    let log = &at.disk.log;
+    let in_entries = log.iter().rev().find_map(|(_, entry)| match &entry.payload {
+        Payload::Members(members) => Some(members),
+        _ => None,
+    });
+    // The log does not name the first voters. The spec compares those with the node's view.
+    let first = Members::new(members.voters(), &[]);
+    let previous = in_entries.or(log.snapshot().map(|it| &it.head.members)).map_or(&first, |it| it);
+    let admitted = match at.action {
+        Some(RaftEvent::BeganAdmission { server, .. }) => Some(*server),
+        _ => None,
+    };
+    let other_disks =
+        |of: &Members| Vec::from_iter(of.disks().iter().copied().filter(|(id, _)| Some(*id) != admitted));
+    let roles = |of: &Members| [of.voters(), of.outgoing(), of.learners()].map(<[_]>::to_vec);
+    if other_disks(members) != other_disks(previous) {
+        Err(format!("appends the members {members}, which change a disk that has not asked to join"))
+    } else if admitted.is_some() && roles(members) != roles(previous) {
+        Err(format!("admits a disk, and changes the members to {members} in the same entry"))
+    } else {
+        Ok(())
     }
 }
 
