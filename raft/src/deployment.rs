@@ -80,6 +80,11 @@ impl<S: StateMachine> Server<S> {
             let disks = report.admitted_disks.clone();
             report = report.list("disks", disks.iter().map(|(node, disk)| format!("{node}:{}", disk.number)));
         }
+        if self.is_replaced() {
+            report
+                .needs
+                .insert(0, Need::Unmet("its log names another disk in its place, so it does not count"));
+        }
         if let Some(length) = self.longer_promise().filter(|_| report.leader.is_none()) {
             let why = "it knows no leader, and does not vote until a lease of its earlier settings has ended";
             report.needs.insert(0, Need::Unmet(why));

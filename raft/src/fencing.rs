@@ -16,7 +16,7 @@ use alloc::sync::Arc;
 
 use synod_protocol::{DiskId, NodeId, StateMachine};
 
-use crate::{Body, Payload, Server};
+use crate::{Body, Payload, Server, node::Role};
 
 impl<S: StateMachine> Server<S> {
     pub(crate) fn is_fenced(&self, from: NodeId, disk: DiskId, body: &Body<S::Command>) -> bool {
@@ -43,11 +43,14 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
-    /// Returns whether a quorum is left without this server, and without those whose admissions are not committed. Otherwise its
-    /// admission could never commit, and would only shut out an old disk that may still save the cluster.
+    /// Returns whether a quorum answers without this server, and without those whose admissions are not committed. Otherwise its
+    /// admission might never commit, and would only shut out an old disk that may still save the cluster.
     pub(crate) fn can_commit_without(&self, server: NodeId) -> bool {
+        let Role::Leader(leadership) = &self.role else { return false };
+        let answers = |voter| leadership.followers.get(voter).is_some_and(|progress| progress.heard);
         let committed = self.members_at(self.commit_index);
-        let counts = |voter| voter == self.id || committed.disk(voter) == self.members.disk(voter);
+        let counts =
+            |voter| voter == self.id || answers(voter) && committed.disk(voter) == self.members.disk(voter);
         self.members.is_quorum(|voter| voter != server && counts(voter))
     }
 }

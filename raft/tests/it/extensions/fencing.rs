@@ -86,6 +86,15 @@ fn a_leader_fences_no_disk_that_it_needs_for_the_admission() {
 }
 
 #[test]
+fn a_leader_fences_no_disk_while_the_other_voter_is_down() {
+    let mut cluster = with_leader(3, defaults);
+    cluster.crash(2);
+    cluster.fire(1, Timer::CheckQuorum);
+    cluster.hand(3, 1, 0, Body::Join { disk: 1 });
+    assert_eq!(cluster.node(1).members().disk(n(3)), OLD);
+}
+
+#[test]
 fn a_disk_that_an_earlier_release_has_admitted_gets_into_the_log() {
     for (voters, id) in [(2, 2), (1, 1)] {
         let mut cluster = with_leader(voters, defaults);
