@@ -36,6 +36,8 @@ pub use local::{Launch, Local, free_ports};
 pub mod torture;
 
 mod markers;
+#[doc(hidden)]
+pub use markers::NAMESAKES;
 mod logs;
 pub use logs::{flush_log, log_to_stderr, warn};
 

@@ -97,13 +97,16 @@ impl Service {
         {
             return Err(Status::permission_denied(format!("the certificate is not that of {from}")));
         }
-        if (&hello.cluster, &hello.algorithm, hello.to) != (&config.name, algorithm, id.0) {
+        let origin: Option<Origin> = metadata(request, ORIGIN);
+        let asks_for_disk = hello.algorithm.is_empty() && origin.as_ref().is_some_and(|it| it.is_probe);
+        if (&hello.cluster, hello.to) != (&config.name, id.0)
+            || hello.algorithm != *algorithm && !asks_for_disk
+        {
             let meant =
                 printable(&format!("n{} of the {} cluster {}", hello.to, hello.algorithm, hello.cluster));
             let why = format!("this is {id} of the {algorithm} cluster {}, and not {meant}", config.name);
             return Err(Status::failed_precondition(why));
         }
-        let origin: Option<Origin> = metadata(request, ORIGIN);
         members.check_peer((*id, from), origin.as_ref(), request.metadata())?;
         let address = request.metadata().get(ADDRESS).and_then(|it| it.to_str().ok());
         let announced =

@@ -100,6 +100,8 @@ struct Standings {
     peer: Option<Standing>,
     /// The id of the data folder at the other end of the open stream, if the peer tells it.
     peer_folder: Option<u64>,
+    /// The last attempt to connect has found another cluster with the same name.
+    is_namesake: bool,
     is_peer_paused: bool,
     /// The peer has greeted this node without asking for messages with names.
     needs_compact: bool,
@@ -236,6 +238,11 @@ impl Peers {
         reached.map(|(id, link)| (id, link.standings().peer)).collect()
     }
 
+    /// Returns the peers at whose addresses another cluster answers.
+    pub(super) fn namesakes(&self) -> Vec<NodeId> {
+        self.all().filter(|(_, link)| link.standings().is_namesake).map(|(id, _)| id).collect()
+    }
+
     pub(super) fn largest_store(&self) -> u64 {
         let up = self.all().filter(|(_, link)| link.is_up.load(Relaxed));
         up.map(|(_, link)| link.standings().peer_store_bytes).max().unwrap_or(0)
@@ -331,6 +338,7 @@ async fn keep_open(
             let _ = control.send(Control::Refused(refusal));
             return;
         }
+        link.standings().is_namesake = greeting.known.is_of_namesake(&status);
         latest.edit_addresses(|addresses| addresses.note_failure(peer, &address));
         // Nodes that start together do not all listen at once.
         if attempt > 0 || began.elapsed() > PING_TIMEOUT {
@@ -392,6 +400,7 @@ async fn deliver(link: &Arc<Link>, endpoint: &Endpoint, greeting: &Greeting) -> 
             Err(_) => return Status::unavailable("it does not answer"),
         };
     link.is_up.store(true, Relaxed);
+    link.standings().is_namesake = false;
     tracing::info!("n{} is reached", greeting.hello.to);
     let end = tokio::select! {
         end = answers.message() => end,

@@ -167,6 +167,15 @@ impl PeerTable {
         peers.has_records = origin.records > 0;
     }
 
+    /// Forgets all peers. A folder without records may have met only other empty ones, which are no cluster.
+    pub(super) fn forget(&self) -> io::Result<()> {
+        let peers = &mut *self.lock();
+        peers.folders.clear();
+        peers.stored_lineage = Lineage::default();
+        write_json(&peers.data, LINEAGE, &peers.stored_lineage)?;
+        write_json(&peers.data, PEERS, &peers.folders)
+    }
+
     pub(super) fn note_own_records(&self, records: u64) {
         self.lock().has_records |= records > 0;
     }

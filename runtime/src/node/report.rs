@@ -35,9 +35,12 @@ fn from_view(view: &Json, node_config: &Json) -> Report {
 
 impl EventLoop {
     pub(super) fn report(&self) -> Report {
-        self.machine
+        let report = self
+            .machine
             .report()
-            .unwrap_or_else(|| from_view(&self.machine.status().view, &self.facts.node_config))
+            .unwrap_or_else(|| from_view(&self.machine.status().view, &self.facts.node_config));
+        let namesakes = self.outputs.peers.namesakes();
+        if namesakes.is_empty() { report } else { report.list(crate::NAMESAKES, namesakes) }
     }
 
     pub(super) fn status(&self) -> StatusResponse {

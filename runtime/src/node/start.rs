@@ -155,8 +155,8 @@ impl Start<'_> {
             && (self.options.algorithm == "raft" || self.members.are_replicated())
         {
             warn(&format!(
-                "{id} has a replaced disk, and joins only through a leader. If most nodes have lost their folders, none can lead: \
-                 `synod admin restore` makes a new cluster from a surviving folder or from a backup"
+                "{id} has a replaced disk, and joins only through a leader. Stop the earlier {id} if it still runs. If most nodes have \
+                 lost their folders, none can lead: `synod admin restore` makes a new cluster from a surviving folder or from a backup"
             ));
         }
         if is_new && is_empty && self.begins_with_all {

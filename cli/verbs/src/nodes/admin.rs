@@ -107,8 +107,10 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
     let pending = members.as_ref().and_then(|list| list.pending.as_ref());
     let client = Client::new(&config)?;
     let statuses = client.statuses();
+    let has_namesake = std::cell::Cell::new(false);
     let described = |status: &StatusResponse| {
         let Description { role: declared, details } = client.describe(NodeId(status.id)).unwrap_or_default();
+        has_namesake.update(|before| before || details.iter().any(|it| it.name == synod_runtime::NAMESAKES));
         (declared.unwrap_or_else(|| role(status)), details.into_iter().map(|it| (it.name, it.value)))
     };
     let nodes = config.nodes.iter().zip(&statuses);
@@ -166,6 +168,14 @@ fn status(config: &Config, as_json: bool) -> Result<Exit, Failure> {
         if let Some(line) = members.as_ref().and_then(members::describe_pending) {
             println!("{line}");
         }
+    }
+    if has_namesake.get() {
+        eprintln!(
+            "two clusters named {} answer at these addresses. If no address is wrong, some nodes have started with empty folders; \
+             keep all folders, and see docs/recovery.md",
+            config.name
+        );
+        return Ok(Exit::Violated);
     }
     let up: Vec<_> = statuses.iter().flatten().collect();
     if let Some(why) = outage(&up) {

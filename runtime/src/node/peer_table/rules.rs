@@ -39,14 +39,15 @@ impl Peers {
     }
 
     fn check_cluster(&self, visitor: &Visitor) -> Result<(), Status> {
-        let Hello { from, to, cluster, .. } = &visitor.hello;
+        let Hello { from, to, cluster, disk, .. } = &visitor.hello;
         let Some(Profile { lineage, has_records, .. }) = &visitor.profile else { return Ok(()) };
-        // A node that has met nobody has lost its folder, unless it is a cluster by itself.
-        let has_cluster = !lineage.has_only(*from) || *has_records && self.first_members.ids.len() == 1;
+        // A first disk that is empty, or has met none of its peers, is a lost folder and no cluster.
+        let has_met_peers = !lineage.has_only(*from) || self.first_members.ids.len() == 1;
+        let has_cluster = has_met_peers && (*has_records || *disk > 0);
         if has_cluster && lineage.is_foreign_to(&self.lineage()) {
             return Err(Status::failed_precondition(format!(
                 "n{to} and n{from} belong to two clusters that are both named {cluster}, and began with different data folders. \
-                 Check the addresses"
+                 An address is wrong, or some nodes have started with lost or unmounted folders. Keep all folders for now"
             )));
         }
         Ok(())
@@ -64,7 +65,7 @@ impl Peers {
         Err(Status::data_loss(match has_records {
             true => format!(
                 "n{from}{WAS_REPLACED}: n{to} knows that the cluster has admitted disk {} in place of this data folder, which never \
-                 counts again. Leave this process off",
+                 counts again. Leave this process off, or move its folder away to use the machine anew",
                 admitted.number
             ),
             false => lost_folder(to, from, self.last_disk(from).unwrap_or(0)),
@@ -216,6 +217,12 @@ impl PeerTable {
         Ok(Some(profile))
     }
 
+    /// Says whether this error comes from a node of another cluster with the same name.
+    pub(in crate::node) fn is_of_namesake(&self, error: &Status) -> bool {
+        Profile::read(error.metadata())
+            .is_some_and(|it| it.has_records && it.lineage.is_foreign_to(&self.lock().lineage()))
+    }
+
     /// Returns the refusal in a peer's error, if this node has to stop for it.
     ///
     /// A folder with records gives way only to a member. The exception is a replacement, because the old disk's log may lack all of
@@ -236,7 +243,11 @@ impl PeerTable {
         let is_binding =
             !peers.has_records || replacement.is_some() || stands_for_peer && peers.is_member(peer.0);
         is_binding.then(|| Refusal {
-            why: reason(error),
+            // On an open stream the peer cannot tell that this folder is empty.
+            why: match replacement {
+                Some(disk) if !peers.has_records => lost_folder(peer.0, peers.hello.from, disk.number),
+                _ => reason(error),
+            },
             peer,
             peer_folder: profile.map(|it| (it.disk, it.folder)),
             replaced_by: replacement.filter(|_| peers.has_records).map(|disk| disk.number),

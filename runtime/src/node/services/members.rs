@@ -276,13 +276,15 @@ impl Services {
                 _ if known != *address && (reached.contains(id) || *id == self.facts.id) => {
                     format!("it runs at {known}")
                 }
-                _ if stays_voter => {
+                // A peer that is only slow must not fail the retry of the call that has added it.
+                _ if stays_voter && !reached.contains(id) => {
                     "it is a voter already, and does not answer there. `members update` only sets the address"
                         .into()
                 }
                 _ => continue,
             };
-            return Err(Status::invalid_argument(format!("{id} cannot be added at {address}: {why}")));
+            let what = if edit.added().any(|it| it == *id) { "added at" } else { "moved to" };
+            return Err(Status::invalid_argument(format!("{id} cannot be {what} {address}: {why}")));
         }
         Ok(())
     }

@@ -17,9 +17,17 @@ use crate::{
     warn,
 };
 
+#[derive(PartialEq)]
+enum Condition {
+    /// The folder has records, all its checksums are right, and no peer that is up refuses it.
+    Sound,
+    Empty,
+    Unusable,
+}
+
 impl Start<'_> {
     /// Says whether the node enters a cluster of Raft later than its first members. Its id may have had a disk that nobody remembers, so
-    /// each of its disks is admitted like a replacement.
+    /// even its first disk is admitted like a replacement.
     pub(super) fn is_newcomer(&self) -> bool {
         self.members.are_replicated() && !self.members.ids.contains(&self.options.id)
     }
@@ -32,18 +40,21 @@ impl Start<'_> {
     pub(super) fn disk_of_empty_folder(&self) -> Result<Option<u64>, Error> {
         // The log explains what is wrong with the folder of another node.
         let is_empty = identity(self.data).is_none();
-        (is_empty && (self.is_declared_lost() || self.is_newcomer())).then(|| self.new_disk()).transpose()
+        if is_empty && (self.is_declared_lost() || self.is_newcomer()) { self.new_disk() } else { Ok(None) }
     }
 
-    /// Returns a number that is higher than those of the node's earlier disks.
-    fn new_disk(&self) -> Result<u64, Error> {
+    /// Returns a number that is higher than those of the node's earlier disks. Returns `None` if neither the operator nor a member says
+    /// that those are out of use. Peers that know an earlier disk then refuse the node.
+    fn new_disk(&self) -> Result<Option<u64>, Error> {
         let (id, config, given) = (self.options.id, &self.options.config, self.options.replaced_disk);
         if let Some(disk) = given.filter(|_| !self.members.are_replicated()) {
-            return Ok(disk);
+            return Ok(Some(disk));
         }
-        // The question is a probe by a disk that is later than any other.
-        let question =
+        // The question is a probe by a disk that is later than any other. It names no algorithm, so earlier releases refuse it: the first
+        // one would note that disk.
+        let mut question =
             self.greeting(Hello { disk: u32::MAX.into(), ..Hello::default() }, &Meta::default(), 0);
+        question.hello.algorithm.clear();
         let answers = (self.greet)(&question, PING_TIMEOUT)?;
         let told = Vec::from_iter(answers.iter().filter_map(|answer| Some((answer.0, profile_in(answer)?))));
         let last = told.iter().filter_map(|(_, profile)| profile.your_last_disk).max();
@@ -53,17 +64,21 @@ impl Start<'_> {
         if let Some((peer, _)) = misses_folder.filter(|_| !self.is_declared_lost()) {
             return Err(Error::Refused(lost_folder(peer.0, id.0, last.unwrap_or(0))));
         }
+        if !self.is_declared_lost() && told.iter().all(|(_, it)| !it.is_member) {
+            return Ok(None);
+        }
         // Raft refuses a number that was used before. Other algorithms would take the new disk for that earlier one.
         let silent =
             config.nodes.iter().find(|peer| peer.id != id && told.iter().all(|(it, _)| *it != peer.id));
         if let Some(peer) = silent.filter(|_| !self.members.are_replicated()) {
             return Err(Error::Setup(format!(
                 "--replaced-disk: {} does not tell which disks {id} has had. Start or upgrade it, or pass a number that is higher than \
-                 any that {id} has had: --replaced-disk 1 for its first replacement",
-                peer.id
+                 any that {id} has had. The peers that answer know none above {}",
+                peer.id,
+                last.unwrap_or(0)
             )));
         }
-        Ok(next_disk(config, id).max(last.unwrap_or(0).saturating_add(1)).max(given.unwrap_or(0)))
+        Ok(Some(next_disk(config, id).max(last.unwrap_or(0).saturating_add(1))).max(given))
     }
 
     /// Lifts a refusal if the peer's own folder was the wrong one: the peer now runs with another, which knows this folder and admits it.
@@ -98,11 +113,15 @@ impl Start<'_> {
         // An option with a used number is left over from an earlier loss. The first disk of a newcomer was no loss.
         let losses = identity.disk.saturating_sub(self.is_newcomer().into());
         let is_declared = self.has_lost_disk || given > Some(losses);
+        let mut is_empty =
+            meta.refusal.as_ref().is_some_and(|it| it.records == 0 && it.replaced_by.is_none());
         if meta.refused.is_none() {
             if !is_declared {
                 return Ok(None);
             }
-            if self.is_sound()? {
+            let condition = self.condition()?;
+            is_empty = condition == Condition::Empty;
+            if condition == Condition::Sound {
                 warn(&format!(
                     "the data folder of {} is sound, so --replaced-disk leaves it alone",
                     self.options.id
@@ -121,9 +140,12 @@ impl Start<'_> {
                 refusal => return Err(self.refused_earlier(refusal, &why)),
             }
         }
+        if is_empty {
+            self.known.forget().map_err(Error::file(self.data))?;
+        }
         let disk = self.new_disk()?;
         set_aside(self.data, identity.disk).map_err(Error::file(self.data))?;
-        Ok(Some(disk))
+        Ok(disk)
     }
 
     fn refused_earlier(&self, refusal: Option<Refusal>, why: &str) -> Error {
@@ -136,19 +158,18 @@ impl Start<'_> {
         ))
     }
 
-    /// A folder is sound if it has records, all its checksums are right, and no peer that is up refuses it.
-    fn is_sound(&self) -> Result<bool, Error> {
+    fn condition(&self) -> Result<Condition, Error> {
         // `Unread` discards the records, so this boot only verifies their checksums.
         let mut started = match self.boot(None, &mut Unread) {
-            Err(Error::Log(LogError::Damaged { .. })) => return Ok(false),
+            Err(Error::Log(LogError::Damaged { .. })) => return Ok(Condition::Unusable),
             booted => booted?,
         };
         if started.opened.log.records() == 0 {
-            return Ok(false);
+            return Ok(Condition::Empty);
         }
         match started.check_refusals(&(self.greet)(&started.greeting, PING_TIMEOUT)?) {
-            Err(Error::Refused(_)) => Ok(false),
-            checked => checked.map(|()| true),
+            Err(Error::Refused(_)) => Ok(Condition::Unusable),
+            checked => checked.map(|()| Condition::Sound),
         }
     }
 }

@@ -132,10 +132,42 @@ fn a_node_of_another_cluster_with_the_same_name_harms_nobody() {
     nodes.change_members(&format!("--force {add} --learner"));
     [1, 2].into_iter().for_each(|id| nodes.says(id, "is unreachable: n"));
     nodes.holds("colour", "red");
+    let status = || stderr(&synod(&nodes.folder, "admin status"));
+    until(status, || status().contains("two clusters"));
     assert_eq!(
         ["n1/meta", "n2/meta"].map(|name| nodes.file(name)["refused"].clone()),
         [Json::Null, Json::Null]
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_empty_folders_that_have_met_are_no_cluster_and_can_rejoin() {
+    let mut nodes = Nodes::of_raft("two-empty", 5);
+    nodes.kill(&[1, 2, 3]);
+    [4, 5].into_iter().for_each(|id| nodes.lose_folder(id));
+    nodes.start(&[4, 5], "");
+    [4, 5].into_iter().for_each(|id| nodes.wait_until_admitted(id));
+    nodes.start(&[1, 2, 3], "");
+    for id in [4, 5] {
+        has(&nodes.ends(id, 2), "--replaced-disk");
+        nodes.start(&[id], "--replaced-disk");
+        nodes.says(id, &format!("n{id} is ready"));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_added_node_without_its_folder_does_not_replace_itself_while_its_peers_are_down() {
+    let mut nodes = Nodes::new("unmounted", "raft", 2, "members = [1]\nspares = [2]");
+    nodes.start(&[1, 2], "");
+    nodes.change_members("add 2 --learner");
+    nodes.says(2, "n2 is ready");
+    nodes.kill(&[1]);
+    nodes.lose_folder(2);
+    nodes.start(&[2], "");
+    nodes.start(&[1], "");
+    has(&nodes.ends(2, 2), "Bring that folder back");
 }
 
 #[test]
