@@ -149,7 +149,7 @@ pub enum Body<C> {
     },
     /// The leader has committed the entry `floor` of its term since it heard of that disk.
     ///
-    /// The disk ties this to a [`Body::Join`]. No crash repeats that number, because it comes from the operator who replaces the disk. Each
+    /// The disk ties this to a [`Body::Join`]. No crash repeats that number, because it is given when the disk is replaced. Each
     /// new disk of a server must have a higher number, because a leader takes a `Join` with a lower one for a late message.
     Admit {
         /// Echoes the disk of the request.

@@ -43,7 +43,7 @@ impl<S: StateMachine> Server<S> {
         !self.is_blank() && self.log().floor() <= Some(self.log().last())
     }
 
-    /// Spec: RaftRejoin!AskToJoin, RaftRejoin!HandleAdmit
+    /// Spec: RaftRejoin!HandleAdmit
     pub(crate) fn on_message_while_blank(
         &mut self,
         from: NodeId,
@@ -81,6 +81,7 @@ impl<S: StateMachine> Server<S> {
         }
     }
 
+    /// Spec: RaftRejoin!AskToJoin
     fn ask_to_join(&self, leader: NodeId, out: &mut Effects<Self>) {
         out.note(RaftEvent::AskedToJoin { leader, disk: self.disk.number });
         self.send(leader, Body::Join { disk: pack(self.disk) }, out);
