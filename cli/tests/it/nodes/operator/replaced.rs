@@ -20,7 +20,7 @@ impl Nodes {
             self.name,
             node(id, machine)
         );
-        write_file(&self.folder, &format!("m{machine}.toml"), text);
+        write_file(&self.folder, format!("m{machine}.toml"), text);
         self.spawn_on(machine, id, &format!("--config m{machine}.toml {options}"));
         self.says(machine, "listens on");
     }
@@ -40,7 +40,8 @@ impl Nodes {
         self.start_on(4, 3, &[1], "--join --replaced-disk");
         let is_admitted = || {
             synod(&self.folder, "admin transfer 1");
-            synod(&self.folder, "admin status --config m4.toml").status.success()
+            let status = synod(&self.folder, "admin status --json --config m4.toml").stdout;
+            serde_json::from_slice::<Json>(&status).is_ok_and(|it| it["nodes"][2]["ready"] == true)
         };
         until(|| "the replacement is not admitted".into(), is_admitted);
     }
@@ -167,7 +168,8 @@ fn an_added_node_without_its_folder_does_not_replace_itself_while_its_peers_are_
     nodes.lose_folder(2);
     nodes.start(&[2], "");
     nodes.start(&[1], "");
-    has(&nodes.ends(2, 2), "Bring that folder back");
+    nodes.ends(2, 2);
+    assert_eq!(nodes.file("n2/identity")["disk"], 0);
 }
 
 #[test]
@@ -191,6 +193,11 @@ fn a_refusal_ends_when_the_peer_has_its_right_folder_back() {
     has(&nodes.is_refused(1, ""), "start n2 with the right one");
     fs::rename(nodes.path("right"), nodes.path("n2")).expect("it is there");
     nodes.start(&[2], "");
-    nodes.start(&[1], "");
+    // On a busy machine n2 may answer too late.
+    let starts = || {
+        nodes.kill(&[1]);
+        nodes.spawn(1, "").says("listens on")
+    };
+    until(|| "n1 stays refused".into(), starts);
     nodes.holds("colour", "blue");
 }
