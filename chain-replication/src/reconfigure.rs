@@ -102,7 +102,7 @@ impl<S: StateMachine> Chain<S> {
 
     /// The disk of this name may take part in this configuration. The name guards against a late
     /// welcome for an earlier disk, which is lost: in that configuration, the server may be a member of the chain.
-    /// It also keeps an earlier disk that boots again from taking the place of a later one.
+    /// The name also keeps an earlier disk that boots again from taking the place of a later one.
     ///
     /// Spec: ChainReplication!Configure
     pub(crate) fn on_welcome(&mut self, disk: Time, configuration: &Configuration, out: &mut Effects<Self>) {

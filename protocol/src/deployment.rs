@@ -166,7 +166,7 @@ pub struct Report {
     /// The disks that the cluster has admitted for good, where they are not a node's first. A process that one supersedes has to stop.
     #[doc(hidden)]
     pub admitted_disks: Vec<(NodeId, DiskId)>,
-    /// The same, with the admissions that may still be undone.
+    /// These are the latest disks in the node's log, including those whose admissions are not committed yet.
     #[doc(hidden)]
     pub latest_disks: Vec<(NodeId, DiskId)>,
 }

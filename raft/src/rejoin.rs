@@ -90,7 +90,7 @@ impl<S: StateMachine> Server<S> {
 
 /// The leader.
 impl<S: StateMachine> Server<S> {
-    /// A leader that an earlier release has admitted has nobody to ask, so it puts its own disk into the log.
+    /// A leader sends no `Join`, so it puts its own disk into the log if an earlier release has admitted that disk.
     pub(crate) fn name_own_disk(&mut self, out: &mut Effects<Self>) {
         if self.is_leader() && self.is_unnamed(self.id, self.disk) {
             self.append_admission(self.id, self.disk, out);

@@ -26,7 +26,7 @@ enum Condition {
 }
 
 impl Start<'_> {
-    /// Says whether the node enters a cluster of Raft later than its first members. Its id may have had a disk that nobody remembers, so
+    /// Says whether the node enters a cluster of Raft later than its first members. A removed node may have had its id, so
     /// even its first disk is admitted like a replacement.
     pub(super) fn is_newcomer(&self) -> bool {
         self.members.are_replicated() && !self.members.ids.contains(&self.options.id)

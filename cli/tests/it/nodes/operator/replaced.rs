@@ -83,7 +83,7 @@ fn a_replaced_process_stops_although_its_connections_are_open() {
 #[test]
 #[ignore = "slow"]
 fn a_process_that_is_never_admitted_leaves_no_trace() {
-    // Two voters can admit nobody, even if a busy machine lets the leader lose the real n2 for a moment.
+    // With two voters no quorum is left for an admission, even if the real n2 times out on a busy machine.
     let mut raft = Nodes::of_raft("stray", 2);
     raft.start_on(5, 2, &[1], "--join --replaced-disk");
     raft.says(5, "n1 is reached");
