@@ -104,9 +104,12 @@ impl Config {
     pub(crate) fn is_part_of(&self, participant: NodeId, branch: &Branch) -> bool {
         let Branch { participants, ops } = branch;
         let is_its = |op: &MicroOp| op.key().0 < self.keys && self.owner(op.key()) == participant;
-        !ops.is_empty()
-            && ops.iter().all(is_its)
-            && participants.contains(&participant)
+        !ops.is_empty() && ops.iter().all(is_its) && self.is_among(participant, participants)
+    }
+
+    /// Returns whether the participants are members, listed once and in order, and `participant` is one of them.
+    pub(crate) fn is_among(&self, participant: NodeId, participants: &[NodeId]) -> bool {
+        participants.contains(&participant)
             && participants.is_sorted_by(|one, next| one < next)
             && participants.iter().all(|it| self.members.contains(it))
     }

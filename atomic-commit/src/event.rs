@@ -28,8 +28,8 @@ pub enum CommitEvent {
         /// The transaction concerned.
         txn: TxnId,
     },
-    /// A participant voted no: another transaction has a lock that it needs, it was asked for an outcome first, or it knows another
-    /// transaction of the client under the same number.
+    /// A participant voted no: another transaction has a lock that it needs, its resource refused, it was asked for an outcome
+    /// first, or it knows another transaction of the client under the same number.
     #[event(action = "Refuse")]
     Refused {
         /// The transaction concerned.

@@ -1,7 +1,9 @@
 //! Atomic commit over partitioned data: two-phase commit, three-phase commit and Paxos Commit, readable beside the
 //! papers.
 //!
-//! Keys are spread over the nodes. A transaction appends to lists and reads them, wherever they are, and takes effect
+//! **To commit across your own databases or services, start at [`resource`].**
+//!
+//! Without such a resource, the nodes hold lists under keys. A transaction appends to lists and reads them, wherever they are, and takes effect
 //! as a whole or not at all: whatever crashes, no node commits what another aborts. Transactions seem to happen one
 //! after the other, in an order that agrees with real time, and a call that is tried again takes effect once.
 //!
@@ -96,6 +98,8 @@ pub mod paxos_commit;
 
 mod protocol;
 pub use protocol::{Fact, Protocol};
+
+pub mod resource;
 
 mod display;
 

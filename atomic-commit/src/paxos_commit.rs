@@ -20,7 +20,7 @@
 //! nothing either.
 //!
 //! **Exactly once, at any node.** A call needs no fixed coordinator, because the acceptors remember it. Its transaction has one id, made of
-//! its client, its number and its operations ([`Run`](crate::Run)), so a node that gets a retry leads the same transaction to the same
+//! its client, its number and its operations ([`Run`]), so a node that gets a retry leads the same transaction to the same
 //! outcome. For this, acceptors keep each client's latest transaction even when every participant has the decision. They drop only earlier
 //! ones.
 //!
@@ -35,7 +35,7 @@ use serde::{Deserialize, Serialize};
 use synod_protocol::{Caller, Effect, Effects, Node, NodeId, Quorum, Stable};
 
 use crate::{
-    Branches, CommitEvent, Config, Fact, Locks, Protocol, Response, Transaction, TxnId, View,
+    Branches, CommitEvent, Config, Fact, Locks, Protocol, Response, Run, Transaction, TxnId, View,
     reminders::HeldBack, store::Past, transaction::Decision,
 };
 
@@ -119,7 +119,10 @@ impl Node for PaxosCommit {
         }
         let txn = message.txn;
         match &message.body {
-            Body::Prepare(branch) => self.on_prepare(from, txn, branch, out),
+            Body::Prepare(branch) if self.config.is_part_of(self.id, branch) => {
+                self.on_prepare(from, txn, branch, || true, out);
+            }
+            Body::Prepare(_) => out.note(CommitEvent::IgnoredNonsense { from }),
             Body::Phase1a { ballot, not_over } => self.on_phase_1a(from, txn, *ballot, *not_over, out),
             Body::Phase1b { ballot, accepted } => self.on_phase_1b(from, txn, *ballot, accepted, out),
             Body::Phase2a { ballot, votes, leader } => {
@@ -144,7 +147,8 @@ impl Node for PaxosCommit {
     }
 
     fn on_request(&mut self, from: Caller, transaction: &Transaction, out: &mut Effects<Self>) {
-        self.on_transaction(from, transaction, out);
+        let participants = self.config.participants(transaction);
+        self.on_transaction(from, Run::asking(transaction), transaction, participants, out);
     }
 
     fn view(&self) -> View {

@@ -18,7 +18,7 @@ use crate::{MicroOp, Transaction};
 /// then be mixed. An accidental collision is unlikely, but the digest is no defence against a client that searches for one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct Run(u32);
+pub struct Run(pub(crate) u32);
 
 /// The bit that is set in every digest, and in no life.
 const IS_DIGEST: u32 = 1 << 31;
@@ -48,7 +48,11 @@ impl Run {
             };
             [kind, op.key().0, value].into_iter().for_each(|word| digest.word(word));
         }
-        Run((core::hash::Hasher::finish(&digest) >> 32) as u32 | IS_DIGEST)
+        Run::of_digest(&digest)
+    }
+
+    pub(crate) fn of_digest(digest: &Digest) -> Run {
+        Run((core::hash::Hasher::finish(digest) >> 32) as u32 | IS_DIGEST)
     }
 
     /// Returns the life of the coordinator that names this run; `None` if a digest names it.

@@ -1,5 +1,5 @@
 //! Clients' transactions and their responses.
-use alloc::{sync::Arc, vec::Vec};
+use alloc::{format, string::String, sync::Arc, vec::Vec};
 use core::{fmt, ops::RangeInclusive};
 
 use serde::{Deserialize, Serialize};
@@ -69,6 +69,21 @@ pub struct TxnId {
 }
 
 impl TxnId {
+    /// Returns the whole id as text, such as `1-7-3`, for a database or a file name. The text has at most 42 digits and hyphens, and is the
+    /// same in every release. `Display` is shorter, and may print different ids alike.
+    pub fn to_name(self) -> String {
+        format!("{}-{}-{}", self.client.0, self.number, self.run.0)
+    }
+
+    /// Reads what [`to_name`](Self::to_name) wrote, and returns `None` for any other text.
+    pub fn from_name(name: &str) -> Option<TxnId> {
+        let (client, rest) = name.split_once('-')?;
+        let (number, run) = rest.split_once('-')?;
+        let client = ClientId(client.parse().ok()?);
+        let txn = TxnId { client, number: number.parse().ok()?, run: Run(run.parse().ok()?) };
+        (txn.to_name() == name).then_some(txn)
+    }
+
     /// Returns whether `other` is an earlier call of the same client, or a run in an earlier life. A participant that has ended this one
     /// will not vote on it.
     pub fn outdates(self, other: TxnId) -> bool {

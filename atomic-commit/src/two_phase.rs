@@ -113,7 +113,10 @@ impl Node for TwoPhase {
         }
         let txn = message.txn;
         match &message.body {
-            Body::Prepare(branch) => self.on_prepare(from, txn, branch, out),
+            Body::Prepare(branch) if self.config.is_part_of(self.id, branch) => {
+                self.on_prepare(from, txn, branch, || true, out);
+            }
+            Body::Prepare(_) => out.note(CommitEvent::IgnoredNonsense { from }),
             Body::VoteYes { reads } => self.on_vote(from, txn, Some(reads), out),
             Body::VoteNo => self.on_vote(from, txn, None, out),
             Body::Commit => self.on_decision(from, txn, Decision::Commit, out),
@@ -133,7 +136,7 @@ impl Node for TwoPhase {
     }
 
     fn on_request(&mut self, from: Caller, transaction: &Transaction, out: &mut Effects<Self>) {
-        self.on_transaction(from, transaction, out);
+        self.on_transaction(from, transaction, self.config.participants(transaction), out);
     }
 
     fn view(&self) -> View {

@@ -138,6 +138,12 @@ const RULES: &[Rule] = &[
     rule("film", &["protocol", "telemetry"], ANY, "it draws a trace file, and knows no algorithm"),
     rule("mapreduce-files", &["protocol", "mapreduce"], ANY, "it is a harness for this one algorithm"),
     rule(
+        "atomic-commit-coordinator",
+        &["protocol", "atomic-commit", "runtime-log"],
+        &["serde", "thiserror"],
+        "applications embed it, so it has only the protocol and a log",
+    ),
+    rule(
         "lab-programs",
         &[],
         &["nix", "seccompiler", "serde_json"],

@@ -7,6 +7,7 @@ use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, tw
 use synod_lab_core::*;
 
 pub mod atomic_commit;
+pub mod own_resource;
 
 use atomic_commit::Commit;
 

@@ -67,12 +67,13 @@ impl PaxosCommit {
     pub(crate) fn on_transaction(
         &mut self,
         from: Caller,
+        run: Run,
         transaction: &Transaction,
+        participants: Option<Vec<NodeId>>,
         out: &mut Effects<Self>,
     ) {
         let Caller { client, number, .. } = from;
-        let txn = TxnId { client, number, run: Run::asking(transaction) };
-        let participants = self.config.participants(transaction);
+        let txn = TxnId { client, number, run };
         if let Some(leading) = self.leading.get_mut(&txn) {
             out.note(CommitEvent::SawCallAgain { txn });
             if participants.as_deref() != Some(&*leading.participants) {

@@ -16,6 +16,7 @@ use crate::{
 impl PaxosCommit {
     /// Votes, or repeats its vote. The participant is the only proposer of its instance in ballot 0, so it must never propose two different
     /// votes there. A yes and a no are therefore both durable before they are sent.
+    /// `prepare_resource` returns the vote of the node's [`Resource`](crate::resource::Resource), or `true` if it has none.
     ///
     /// Spec: PaxosCommit!Prepare, PaxosCommit!Refuse · §4
     pub(crate) fn on_prepare(
@@ -23,11 +24,9 @@ impl PaxosCommit {
         from: NodeId,
         txn: TxnId,
         branch: &Arc<Branch>,
+        prepare_resource: impl FnOnce() -> bool,
         out: &mut Effects<Self>,
     ) {
-        if !self.config.is_part_of(self.id, branch) {
-            return out.note(CommitEvent::IgnoredNonsense { from });
-        }
         let branches = &self.persistent.branches;
         if let Some(ours) = branches.branch(txn) {
             // A repeated `Prepare` must carry the branch that was prepared. Otherwise the client has reused its call number.
@@ -52,9 +51,9 @@ impl PaxosCommit {
             Past::Never => {}
         }
         let holder = self.locks.conflict(&branch.ops);
-        // Vote no if another transaction holds a lock, or if this node knows a different transaction (a rival) under the same call
-        // number.
-        if holder.is_some() || self.knows_rival(txn) {
+        // Vote no if another transaction holds a lock, if this node knows a different transaction (a rival) under the same call
+        // number, or if the resource refuses.
+        if holder.is_some() || self.knows_rival(txn) || !prepare_resource() {
             out.note(CommitEvent::Refused { txn, holder });
             self.persistent.write(Record::Branch(BranchRecord::Refused { txn }), out);
             return self.vote(from, txn, Vote::Aborted, out);

@@ -36,6 +36,7 @@ impl TwoPhase {
         &mut self,
         from: Caller,
         transaction: &Transaction,
+        participants: Option<Vec<NodeId>>,
         out: &mut Effects<Self>,
     ) {
         let Caller { client, number, .. } = from;
@@ -55,7 +56,7 @@ impl TwoPhase {
             Seen::Never => {}
         }
         // The transaction is checked only now, so that a decided call number gets its outcome, whatever its operations are.
-        let Some(participants) = self.config.participants(transaction) else {
+        let Some(participants) = participants else {
             return out.reply(from, Response::Aborted { why: Why::UnknownKey });
         };
         if participants.is_empty() {

@@ -16,6 +16,7 @@ use crate::{
 impl TwoPhase {
     /// Votes. A yes is a promise, and is on disk before it leaves; so is a no, or a repeated request could
     /// turn it into a yes.
+    /// `prepare_resource` returns the vote of the node's [`Resource`](crate::resource::Resource), or `true` if it has none.
     ///
     /// Spec: PresumedAbort!Prepare, PresumedAbort!Refuse
     pub(crate) fn on_prepare(
@@ -23,9 +24,10 @@ impl TwoPhase {
         from: NodeId,
         txn: TxnId,
         branch: &Arc<Branch>,
+        prepare_resource: impl FnOnce() -> bool,
         out: &mut Effects<Self>,
     ) {
-        if from != self.config.home(txn.client) || !self.config.is_part_of(self.id, branch) {
+        if from != self.config.home(txn.client) {
             return out.note(CommitEvent::IgnoredNonsense { from });
         }
         let branches = &self.persistent.branches;
@@ -34,6 +36,9 @@ impl TwoPhase {
         }
         if let Some(holder) = self.locks.conflict(&branch.ops) {
             return self.refuse(from, txn, Some(holder), out);
+        }
+        if !prepare_resource() {
+            return self.refuse(from, txn, None, out);
         }
         out.note(CommitEvent::Prepared { txn });
         let record = BranchRecord::Prepared { txn, branch: Arc::clone(branch) };

@@ -7,7 +7,11 @@ use synod_atomic_commit::{paxos_commit::PaxosCommit, three_phase::ThreePhase, tw
 use synod_atomic_commit_lab::atomic_commit::Commit;
 use synod_lab_checks as checks;
 
+mod coordinator;
+mod database;
+mod managers;
 mod one_is_down;
+mod own_resource;
 mod span_names;
 mod spans;
 

@@ -1,0 +1,125 @@
+//! Sweeps and model checks pass a correct resource, and find the usual mistakes.
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use synod_atomic_commit::{
+    TxnId,
+    resource::{Lists, Resource, Vote},
+};
+use synod_atomic_commit_lab::own_resource::{
+    Draws, NodeId, PaxosCommitOver, Sweep, TwoPhase, TwoPhaseOver, Workload, model_check,
+};
+
+/// The work chooses the bug, so that all cases share one type, which is compiled once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+enum Bug {
+    NoLock,
+    LockNotRecovered,
+    AbortKeepsLock,
+    PromiseOnlyInMemory,
+    CommitFails,
+    CommitLosesMoney,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+struct Account {
+    balance: u64,
+    prepared: BTreeMap<TxnId, u64>,
+    is_locked: bool,
+    bug: Option<Bug>,
+}
+
+impl Resource for Account {
+    type Work = (i64, Option<Bug>);
+    type Output = u64;
+    type Refusal = ();
+    type Error = ();
+
+    fn prepare(&mut self, txn: TxnId, &(change, bug): &Self::Work) -> Result<Vote<u64, ()>, ()> {
+        let Some(balance) = self.balance.checked_add_signed(change).filter(|_| !self.is_locked) else {
+            return Ok(Vote::No(()));
+        };
+        self.bug = bug;
+        self.is_locked = bug != Some(Bug::NoLock);
+        self.prepared.insert(txn, balance);
+        Ok(Vote::Yes(balance))
+    }
+
+    fn commit(&mut self, txn: TxnId) -> Result<(), ()> {
+        let balance = self.prepared.remove(&txn).filter(|_| self.bug != Some(Bug::CommitFails)).ok_or(())?;
+        self.balance = balance - u64::from(self.bug == Some(Bug::CommitLosesMoney));
+        self.is_locked = false;
+        Ok(())
+    }
+
+    fn abort(&mut self, txn: TxnId) -> Result<(), ()> {
+        self.prepared.remove(&txn);
+        self.is_locked = self.bug == Some(Bug::AbortKeepsLock);
+        Ok(())
+    }
+
+    fn in_doubt(&mut self) -> Result<Vec<TxnId>, ()> {
+        self.is_locked = !self.prepared.is_empty() && self.bug != Some(Bug::LockNotRecovered);
+        Ok(self.prepared.keys().copied().collect())
+    }
+}
+
+impl Workload for Account {
+    fn initial(_: NodeId) -> Account {
+        Account { balance: 100, prepared: BTreeMap::new(), is_locked: false, bug: None }
+    }
+
+    fn draw(draws: &mut Draws) -> BTreeMap<NodeId, Self::Work> {
+        transfer(draws.below(161) as i64 - 80, None)
+    }
+
+    fn crash(&mut self) {
+        self.is_locked = false;
+        self.prepared.retain(|_, _| self.bug != Some(Bug::PromiseOnlyInMemory));
+    }
+
+    fn check(accounts: &[&Account]) -> Result<(), String> {
+        let sum: u64 = accounts.iter().map(|account| account.balance).sum();
+        if sum == 200 { Ok(()) } else { Err(format!("the accounts hold {sum}, and not 200")) }
+    }
+}
+
+fn transfer(amount: i64, bug: Option<Bug>) -> BTreeMap<NodeId, (i64, Option<Bug>)> {
+    [(NodeId(1), (-amount, bug)), (NodeId(2), (amount, bug))].into()
+}
+
+fn check_transfer_and_read(bug: Option<Bug>) -> Result<Option<String>, String> {
+    model_check::<TwoPhase, Account>([transfer(70, bug), [(NodeId(2), (0, bug))].into()]).run()
+}
+
+#[test]
+fn the_lists_survive_faults_as_a_resource_of_paxos_commit() {
+    Sweep::new::<PaxosCommitOver<Lists>>().check(0..3);
+}
+
+#[test]
+fn a_correct_resource_survives_faults() {
+    Sweep::new::<TwoPhaseOver<Account>>().check(0..3);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_correct_resource_holds_in_every_order() {
+    assert_eq!(check_transfer_and_read(None), Ok(None));
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_mistake_is_found_and_named() {
+    for (bug, message) in [
+        (Bug::NoLock, "a copy that ran the committed work one by one"),
+        (Bug::LockNotRecovered, "a copy that ran the committed work one by one"),
+        (Bug::AbortKeepsLock, "while nothing is prepared"),
+        (Bug::PromiseOnlyInMemory, "`in_doubt` returns Ok([])"),
+        (Bug::CommitFails, "`commit` fails"),
+        (Bug::CommitLosesMoney, "the accounts hold 198"),
+    ] {
+        let result = check_transfer_and_read(Some(bug));
+        assert!(result.as_ref().is_err_and(|report| report.contains(message)), "{bug:?}: {result:?}");
+    }
+}

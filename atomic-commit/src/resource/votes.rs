@@ -1,0 +1,66 @@
+//! The outputs and reasons of the votes that a node has heard, from which it answers clients.
+//!
+//! The protocols see only yes and no. The rest of a vote goes with each message and record that has the vote, so a node that can decide
+//! also has every output. A participant's vote is durable before it leaves, so all copies are equal.
+use alloc::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use synod_protocol::NodeId;
+
+use super::{Outcome, Vote};
+use crate::{Decision, TxnId};
+
+/// The votes on each client's latest transaction. A client waits for no earlier one.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(super) struct Votes<V>(BTreeMap<TxnId, BTreeMap<NodeId, V>>);
+
+impl<V> Default for Votes<V> {
+    fn default() -> Self {
+        Votes(BTreeMap::new())
+    }
+}
+
+impl<V: Clone> Votes<V> {
+    pub(super) fn add(&mut self, txn: TxnId, votes: impl IntoIterator<Item = (NodeId, V)>) {
+        if self.later_than(txn).is_some() {
+            return;
+        }
+        self.0.extract_if(txn.of_client(), |other, _| txn.outdates(*other)).for_each(drop);
+        self.0.entry(txn).or_default().extend(votes);
+    }
+
+    /// Returns the votes that go with a message or a record about `txn`.
+    ///
+    /// If a later transaction has replaced them, the result names that one. The receiver then drops its votes on `txn` too, and so never
+    /// builds a response from a part of them.
+    pub(super) fn on(&self, txn: TxnId) -> (TxnId, BTreeMap<NodeId, V>) {
+        match self.later_than(txn) {
+            Some(later) => (later, BTreeMap::new()),
+            None => (txn, self.0.get(&txn).cloned().unwrap_or_default()),
+        }
+    }
+
+    fn later_than(&self, txn: TxnId) -> Option<TxnId> {
+        self.0.range(txn.of_client()).map(|(other, _)| *other).find(|other| other.outdates(txn))
+    }
+}
+
+impl<O: Clone, F: Clone> Votes<Vote<O, F>> {
+    /// Builds the response to a decided transaction. Returns `None` if its client has gone on to a later call.
+    pub(super) fn outcome(&self, txn: TxnId, decision: Decision) -> Option<Outcome<O, F>> {
+        // A restarted coordinator of two-phase commit answers a retry with the outcome of an earlier run.
+        let (_, votes) = self.0.range(txn.of_call()).find(|(run, _)| **run == txn || txn.outdates(**run))?;
+        let mut outputs = BTreeMap::new();
+        let mut refusals = BTreeMap::new();
+        for (node, vote) in votes.clone() {
+            match vote {
+                Vote::Yes(output) => drop(outputs.insert(node, output)),
+                Vote::No(refusal) => drop(refusals.insert(node, refusal)),
+            }
+        }
+        Some(match decision {
+            Decision::Commit => Outcome::Committed(outputs),
+            Decision::Abort => Outcome::Aborted(refusals),
+        })
+    }
+}
