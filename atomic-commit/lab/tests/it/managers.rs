@@ -10,6 +10,7 @@ use synod_atomic_commit::{
     resource::{Effect, Manager, MessageOf, Outcome, OutcomeOf, PersistentOf, ResourceProtocol, Timer},
     two_phase::TwoPhase,
 };
+use synod_protocol::Message as _;
 use synod_simulator::{Draws, Site};
 
 use crate::database::{Database, Fault};
@@ -49,6 +50,12 @@ struct Cluster<P: ResourceProtocol> {
 }
 
 impl<P: ResourceProtocol> Cluster<P> {
+    fn new(client: ClientId) -> Self {
+        let hosts = (0..3).map(|node| Host::boot(node, Default::default(), Database::default())).collect();
+        let caller = Caller { client, number: 1, via: NodeId(0) };
+        Cluster { hosts, network: Vec::new(), answers: Vec::new(), caller }
+    }
+
     fn perform(&mut self, node: usize, count: usize) {
         let host = &mut self.hosts[node];
         for effect in host.waiting.drain(..count.min(host.waiting.len())) {
@@ -98,9 +105,11 @@ impl<P: ResourceProtocol> Cluster<P> {
         }
     }
 
-    fn settle(&mut self) {
+    /// Delivers the messages whose kind and receiver `arrives` accepts, and loses the others.
+    fn settle(&mut self, arrives: fn(&str, u32) -> bool) {
         for _ in 0..100_000 {
             (0..3).for_each(|node| self.perform(node, usize::MAX));
+            self.network.retain(|(_, to, message)| arrives(message.kind(), to.0));
             if self.network.is_empty() {
                 return;
             }
@@ -112,16 +121,14 @@ impl<P: ResourceProtocol> Cluster<P> {
 
 /// Returns how many answers were commits, and how many were refusals with a reason.
 fn check<P: ResourceProtocol>(seed: u64) -> [usize; 2] {
-    let hosts = (0..3).map(|node| Host::<P>::boot(node, Default::default(), Database::default())).collect();
-    let caller = Caller { client: ClientId(seed as u32), number: 1, via: NodeId(0) };
-    let mut cluster = Cluster { hosts, network: Vec::new(), answers: Vec::new(), caller };
+    let mut cluster = Cluster::<P>::new(ClientId(seed as u32));
     let mut draws = Draws::new(seed, Site::Workload, 0, 0);
     (0..400).for_each(|_| cluster.step(&mut draws));
     let earlier = cluster.answers.len();
     for node in (0..3).cycle().take(12) {
         cluster.fire_timers(node);
         cluster.call(node);
-        cluster.settle();
+        cluster.settle(|_, _| true);
     }
     let is_answered = cluster.answers[earlier..].iter().any(|(number, _)| *number == cluster.caller.number);
     assert!(is_answered, "seed {seed}: a retry gets no answer");
@@ -159,6 +166,18 @@ fn resources_agree_and_every_answer_is_whole_and_true() {
             );
         }
     }
+}
+
+#[test]
+fn a_later_ballot_gets_the_outputs_from_a_promise() {
+    let mut cluster = Cluster::<PaxosCommit>::new(ClientId(0));
+    cluster.call(0);
+    // Only node 1 accepts the votes, and it sends nothing after its promise.
+    cluster.settle(|kind, to| matches!((kind, to), ("Prepare", _) | ("Phase2a", 1)));
+    cluster.fire_timers(0);
+    cluster.settle(|kind, to| (kind == "Phase1a") == (to == 1));
+    let outputs = [(NodeId(1), "1".into()), (NodeId(2), "1001".into())];
+    assert_eq!(cluster.answers, [(1, Outcome::Committed(outputs.into()))]);
 }
 
 #[test]

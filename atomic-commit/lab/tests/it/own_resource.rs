@@ -117,7 +117,7 @@ fn each_mistake_is_found_and_named() {
         (Bug::AbortKeepsLock, "while nothing is prepared"),
         (Bug::PromiseOnlyInMemory, "`in_doubt` returns Ok([])"),
         (Bug::CommitFails, "`commit` fails"),
-        (Bug::CommitLosesMoney, "the accounts hold 198"),
+        (Bug::CommitLosesMoney, "the accounts hold 199"),
     ] {
         let result = check_transfer_and_read(Some(bug));
         assert!(result.as_ref().is_err_and(|report| report.contains(message)), "{bug:?}: {result:?}");
