@@ -279,6 +279,9 @@ pub(crate) use is_of_counters;
 pub(crate) fn from_entries<C: Counters>(
     entries: impl IntoIterator<Item = (ProcessId, u64)>,
 ) -> Result<C, ClockError> {
+    // In this order, a sparse clock appends each entry and shifts none.
+    let mut entries = Vec::from_iter(entries);
+    entries.sort_unstable();
     let mut counters = C::default();
     entries.into_iter().try_for_each(|(process, counter)| counters.raise(process, counter))?;
     Ok(counters)

@@ -21,6 +21,7 @@ use crate::{ClockError, Dot, ProcessId, VersionVector};
 /// The concurrent values of one key at one server, with the context that a client gives back when it writes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct DottedVersionVectorSet<V> {
+    #[serde(deserialize_with = "crate::by_process::deserialize", bound(deserialize = "V: Deserialize<'de>"))]
     servers: BTreeMap<ProcessId, Writes<V>>,
 }
 

@@ -12,6 +12,7 @@ use crate::{ClockError, Dot, ProcessId, VersionVector};
 /// come back with an update that is concurrent with everything since.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct StabilityTracker {
+    #[serde(deserialize_with = "crate::by_process::deserialize")]
     members: BTreeMap<ProcessId, VersionVector>,
 }
 
