@@ -1,19 +1,19 @@
 //! A shared board, which shows how an application combines the types: a composite state is joined field by field.
 //!
 //! `prepare` returns the delta of a change, which is itself a small `Board`; `carry_out` also applies it. `news_in` extracts what another
-//! board has and this one lacks. `used_twice` finds an update ID (a dot) that two boards use for different updates.
+//! board has and this one lacks.
 use alloc::{string::String, vec::Vec};
 
 use serde::{Deserialize, Serialize};
-use synod_vector_clock::{Dot, ProcessId};
+use synod_vector_clock::ProcessId;
 
 use crate::{
     AddWinsSet, Causal, CrdtError, Document, Fugue, Lattice, MovableTree, Move, MultiValueRegister,
-    ObservedRemoveMap, PnCounter,
+    ObservedRemoveMap, PnCounter, lattice,
 };
 
 /// Votes, topics with their tags, a title, a text, and folders.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Board {
     votes: PnCounter,
     topics: Causal<ObservedRemoveMap<u8, AddWinsSet<u8>>>,
@@ -21,6 +21,7 @@ pub struct Board {
     text: Fugue<char>,
     folders: MovableTree<u8, ()>,
 }
+lattice!(Board { votes, topics, title, text, folders });
 
 /// A user's edit of the board.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -114,36 +115,6 @@ impl Board {
             folders: self.folders.shared_with(&both.folders),
         };
         joined(part.clone(), one) == joined(part, other)
-    }
-}
-
-impl Lattice for Board {
-    fn join(&mut self, other: &Self) {
-        self.votes.join(&other.votes);
-        self.topics.join(&other.topics);
-        self.title.join(&other.title);
-        self.text.join(&other.text);
-        self.folders.join(&other.folders);
-    }
-
-    /// Returns the sum over all fields, which grows with each of them, as [`PnCounter`] does.
-    fn latest_by(&self, replica: ProcessId) -> u64 {
-        let parts = [
-            self.votes.latest_by(replica),
-            self.topics.latest_by(replica),
-            self.title.latest_by(replica),
-            self.text.latest_by(replica),
-            self.folders.latest_by(replica),
-        ];
-        parts.into_iter().fold(0, u64::saturating_add)
-    }
-
-    fn used_twice(&self, other: &Self) -> Option<Dot> {
-        let of_topics = || self.topics.used_twice(&other.topics);
-        let of_title = || self.title.used_twice(&other.title);
-        let of_text = || self.text.used_twice(&other.text);
-        let of_folders = || self.folders.used_twice(&other.folders);
-        of_topics().or_else(of_title).or_else(of_text).or_else(of_folders)
     }
 }
 

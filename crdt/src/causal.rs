@@ -171,6 +171,17 @@ impl<S: DotStore> Causal<S> {
         Causal { store, context: unseen.filter(|dot| !self.context.contains(*dot)).chain(removed).collect() }
     }
 
+    /// Turns the delta of a field into the delta of its struct. `field` selects the field that the delta was made from, which may be
+    /// nested. [`dot_store!`](crate::dot_store) has an example.
+    #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
+    pub fn in_field<T: DotStore>(self, field: impl FnOnce(&mut T) -> &mut S) -> Causal<T> {
+        self.within(|store| {
+            let mut outer = T::default();
+            *field(&mut outer) = store;
+            outer
+        })
+    }
+
     /// Turns the delta of a store into that of an outer store which contains it.
     pub(crate) fn within<T: DotStore>(self, outer: impl FnOnce(S) -> T) -> Causal<T> {
         Causal { store: outer(self.store), context: self.context }

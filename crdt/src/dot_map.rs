@@ -15,10 +15,10 @@ use core::{
     mem,
 };
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error};
 use synod_vector_clock::Dot;
 
-use crate::{CausalContext, DotStore};
+use crate::{__private::used_twice_in, CausalContext, DotStore};
 
 /// A store for each key. Keys with an empty store are left out.
 #[derive(Clone)]
@@ -29,12 +29,12 @@ pub struct DotMap<K: Ord, S> {
     stores: Vec<Option<S>>,
     /// How many stores are `None`.
     removed: usize,
-    /// Each dot with the position of its store. A map that never had more than [`MAX_UNINDEXED_KEYS`] keys has no index, and is scanned.
+    /// Each dot with the position of its store. A map is scanned instead, until it has two keys and more than [`MAX_UNINDEXED_DOTS`].
     index: BTreeSet<(Dot, u32)>,
 }
 
 /// Debug builds have an index from the second key on, so that small sets in tests have one.
-const MAX_UNINDEXED_KEYS: usize = if cfg!(debug_assertions) { 1 } else { 16 };
+const MAX_UNINDEXED_DOTS: usize = if cfg!(debug_assertions) { 1 } else { 16 };
 
 impl<K: Ord, S> Default for DotMap<K, S> {
     fn default() -> Self {
@@ -59,12 +59,25 @@ impl<K: Ord, S> DotMap<K, S> {
         position
     }
 
-    /// Removes the keys whose stores became empty. This scans the whole map, so it waits until they are a quarter of all keys. The
-    /// amortized cost is a few steps for each.
+    /// Removes the keys whose stores became empty, and frees their positions. Each scan waits until the removals are a quarter of what it
+    /// visits, so the amortized cost is a few steps for each.
     fn compact(&mut self) {
-        if self.removed * 4 <= self.stores.len() {
-            return;
+        // In a map that is used as a queue, each look at the first key would otherwise pass all hidden ones.
+        while let Some(first) = self.positions.first_entry()
+            && self.stores[*first.get() as usize].is_none()
+        {
+            first.remove();
         }
+        let hidden = self.positions.len() - self.len();
+        if self.removed * 4 > self.stores.len().max(self.index.len()) {
+            self.renumber();
+        } else if hidden * 4 > self.positions.len() {
+            self.positions.retain(|_, position| self.stores[*position as usize].is_some());
+        }
+    }
+
+    /// Closes the gaps between the stores. This rewrites the index, which may have far more dots than the map has keys.
+    fn renumber(&mut self) {
         let mut old = mem::take(&mut self.stores);
         // Maps each old position to the new one.
         let mut moved = alloc::vec![0; old.len()];
@@ -184,13 +197,9 @@ impl<K: Clone + Ord, S: DotStore> DotStore for DotMap<K, S> {
         self.iter().all(|(_, store)| store.reads_as_new())
     }
 
-    /// Relies on the fact that a dot never moves to another key.
     fn used_twice(&self, other: &Self) -> Option<Dot> {
-        other.iter().find_map(|(key, theirs)| {
-            let ours = self.get(key);
-            let is_elsewhere = |dot: &Dot| !ours.is_some_and(|store| store.has(*dot)) && self.has(*dot);
-            theirs.dots().into_iter().find(is_elsewhere).or_else(|| ours?.used_twice(theirs))
-        })
+        let nothing = S::default();
+        other.iter().find_map(|(key, theirs)| used_twice_in(self, self.get(key).unwrap_or(&nothing), theirs))
     }
 }
 
@@ -213,7 +222,7 @@ impl<K: Clone + Ord, S: DotStore> DotMap<K, S> {
     }
 
     fn build_index(&mut self) {
-        if self.index.is_empty() && self.len() > MAX_UNINDEXED_KEYS {
+        if self.index.is_empty() && self.len() > 1 && self.dots().len() > MAX_UNINDEXED_DOTS {
             let stores =
                 (0..).zip(&self.stores).filter_map(|(position, store)| Some((position, store.as_ref()?)));
             let dots =
@@ -254,7 +263,39 @@ impl<K: Ord + Serialize, S: Serialize> Serialize for DotMap<K, S> {
 
 impl<'de, K: Ord + Deserialize<'de>, S: Deserialize<'de>> Deserialize<'de> for DotMap<K, S> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        Ok(Vec::<(K, S)>::deserialize(deserializer)?.into_iter().collect())
+        let entries = Vec::<(K, S)>::deserialize(deserializer)?;
+        let written = entries.len();
+        let map = DotMap::from_iter(entries);
+        // Without the bound `S: DotStore`, two stores cannot be merged, and dropping one would remove its data at all replicas.
+        if map.len() < written {
+            return Err(D::Error::custom(
+                "two keys of a map read back as equal: use a format that tells them apart",
+            ));
+        }
+        Ok(map)
+    }
+}
+
+impl<K: Ord, S: DotStore> DotMap<K, S> {
+    /// Collects entries, and merges the stores of equal keys. Different keys can read back as equal, as `None` and `Some(None)` do in JSON.
+    pub(crate) fn merging(entries: impl IntoIterator<Item = (K, S)>) -> Self {
+        let mut map = Self::default();
+        let nothing = CausalContext::default();
+        for (key, store) in entries {
+            match map.positions.get(&key).and_then(|position| map.stores[*position as usize].as_mut()) {
+                Some(first) => first.join(&nothing, &store, &nothing),
+                None => drop(map.put(key, store)),
+            }
+        }
+        map
+    }
+
+    pub(crate) fn deserialize_merging<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error>
+    where
+        K: Deserialize<'de>,
+        S: Deserialize<'de>,
+    {
+        Vec::deserialize(deserializer).map(DotMap::merging)
     }
 }
 

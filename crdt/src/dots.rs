@@ -21,7 +21,12 @@ use crate::{
 
 /// A collection of data in which each piece has a dot. Two stores are joined with the help of both sides' contexts.
 ///
-/// Only `dots` and `join` are required. The other methods scan all dots by default, so a store that can grow large should override them.
+/// [`dot_store!`](crate::dot_store) implements this trait for a struct of stores. Other implementations need only `dots` and `join`. The
+/// other methods scan all dots by default, and a map calls them for each update, so a store that can grow large must override them.
+#[diagnostic::on_unimplemented(
+    note = "for a struct of dot stores, use `synod_crdt::dot_store!`; as a field, `LastWrite` replaces `LastWriterWins`",
+    note = "counters, sequences and trees have no dots: keep them beside the map, with `synod_crdt::lattice!`"
+)]
 pub trait DotStore: Clone + Default + Eq {
     /// Returns the dots of the updates whose data is in this store.
     fn dots(&self) -> Vec<Dot>;
@@ -87,7 +92,7 @@ impl DotStore for DotSet {
         self.0.join(seen, &other.0, seen_by_other);
     }
     fn is_empty(&self) -> bool {
-        self.0.entries().is_empty()
+        self.0.len() == 0
     }
     fn has(&self, dot: Dot) -> bool {
         self.0.get(dot).is_some()
@@ -114,7 +119,7 @@ impl<V> DotFun<V> {
 
     /// Returns the values in the order of their dots.
     pub fn values(&self) -> impl Iterator<Item = &V> {
-        self.0.entries().iter().map(|(_, value)| value)
+        self.0.entries().map(|(_, value)| value)
     }
 }
 
@@ -126,46 +131,14 @@ impl<V: Clone + PartialEq> DotStore for DotFun<V> {
         self.0.join(seen, &other.0, seen_by_other);
     }
     fn is_empty(&self) -> bool {
-        self.0.entries().is_empty()
+        self.0.len() == 0
     }
     fn has(&self, dot: Dot) -> bool {
         self.0.get(dot).is_some()
     }
     fn used_twice(&self, other: &Self) -> Option<Dot> {
-        let differs = |(dot, theirs): &&(Dot, V)| self.0.get(*dot).is_some_and(|ours| !is_same(ours, theirs));
-        other.0.entries().iter().find(differs).map(|(dot, _)| *dot)
+        let differs =
+            |&(dot, theirs): &(&Dot, &V)| self.0.get(*dot).is_some_and(|ours| !is_same(ours, theirs));
+        other.0.entries().find(differs).map(|(dot, _)| *dot)
     }
 }
-
-/// Implements `Default` and `DotStore` for a newtype around a dot store.
-macro_rules! is_a_dot_store {
-    ($name:ident $(<$($parameter:ident: $bound:ident $(+ $more:ident)*),+>)?) => {
-        impl $(<$($parameter: $bound $(+ $more)*),+>)? Default for $name $(<$($parameter),+>)? {
-            fn default() -> Self {
-                $name(Default::default())
-            }
-        }
-
-        impl $(<$($parameter: $bound $(+ $more)*),+>)? $crate::DotStore for $name $(<$($parameter),+>)? {
-            fn dots(&self) -> alloc::vec::Vec<synod_vector_clock::Dot> {
-                self.0.dots()
-            }
-            fn join(&mut self, seen: &$crate::CausalContext, other: &Self, seen_by_other: &$crate::CausalContext) {
-                self.0.join(seen, &other.0, seen_by_other);
-            }
-            fn is_empty(&self) -> bool {
-                self.0.is_empty()
-            }
-            fn has(&self, dot: synod_vector_clock::Dot) -> bool {
-                self.0.has(dot)
-            }
-            fn reads_as_new(&self) -> bool {
-                self.0.reads_as_new()
-            }
-            fn used_twice(&self, other: &Self) -> Option<synod_vector_clock::Dot> {
-                self.0.used_twice(&other.0)
-            }
-        }
-    };
-}
-pub(crate) use is_a_dot_store;

@@ -1,14 +1,14 @@
 //! Values by their dots, in the order of the dots.
 //!
-//! There is nearly always one entry: only concurrent writes leave more. A single entry is therefore stored inline, with no allocation. A
-//! set of a million elements has a million of these lists.
+//! There is nearly always one entry: only concurrent or reordered writes leave more. A single entry is therefore stored inline, with no
+//! allocation, because a set of a million elements has a million of these collections.
 //!
 //! A dot identifies an update by its replica and a counter. In a join, `seen` and `seen_by_other` are the sets of dots that each side has
 //! seen. An entry survives if both sides have it, or if the side without it has never seen its dot.
-use alloc::vec::Vec;
+use alloc::{collections::BTreeMap, vec::Vec};
 use core::{
     hash::{Hash, Hasher},
-    mem, slice,
+    mem,
 };
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -19,92 +19,106 @@ use crate::{CausalContext, dots::is_news};
 #[derive(Clone, Debug)]
 pub(crate) enum Dotted<V> {
     One((Dot, V)),
-    /// Entries sorted by dot. There may also be one or none.
-    Several(Vec<(Dot, V)>),
+    /// Any other number of entries, including none.
+    Several(BTreeMap<Dot, V>),
 }
 
 impl<V> Default for Dotted<V> {
     fn default() -> Self {
-        Dotted::Several(Vec::new())
+        Dotted::Several(BTreeMap::new())
     }
 }
 
 impl<V> Dotted<V> {
-    pub(crate) fn entries(&self) -> &[(Dot, V)] {
+    pub(crate) fn len(&self) -> usize {
         match self {
-            Dotted::One(entry) => slice::from_ref(entry),
-            Dotted::Several(entries) => entries,
+            Dotted::One(_) => 1,
+            Dotted::Several(entries) => entries.len(),
         }
     }
 
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (&Dot, &V)> {
+        let (one, several) = match self {
+            Dotted::One((dot, value)) => (Some((dot, value)), Default::default()),
+            Dotted::Several(entries) => (None, entries.iter()),
+        };
+        one.into_iter().chain(several)
+    }
+
     pub(crate) fn dots(&self) -> impl Iterator<Item = Dot> {
-        self.entries().iter().map(|(dot, _)| *dot)
+        self.entries().map(|(dot, _)| *dot)
     }
 
     pub(crate) fn get(&self, dot: Dot) -> Option<&V> {
-        let entries = self.entries();
-        let index = entries.binary_search_by_key(&dot, |(dot, _)| *dot).ok()?;
-        Some(&entries[index].1)
+        match self {
+            Dotted::One((only, value)) => (*only == dot).then_some(value),
+            Dotted::Several(entries) => entries.get(&dot),
+        }
+    }
+
+    /// Adds an entry, unless its dot has one.
+    fn insert(&mut self, dot: Dot, value: V) {
+        if self.get(dot).is_some() {
+            return;
+        }
+        let mut entries = BTreeMap::new();
+        match mem::take(self) {
+            Dotted::One(entry) => entries.extend([entry]),
+            Dotted::Several(several) => entries = several,
+        }
+        if entries.is_empty() {
+            *self = Dotted::One((dot, value));
+        } else {
+            entries.insert(dot, value);
+            *self = Dotted::Several(entries);
+        }
+    }
+
+    fn remove(&mut self, dot: Dot) {
+        if self.get(dot).is_none() {
+            return;
+        }
+        let Dotted::Several(mut entries) = mem::take(self) else { return };
+        entries.remove(&dot);
+        *self = if entries.len() > 1 { Dotted::Several(entries) } else { entries.into_iter().collect() };
     }
 }
 
 impl<V: Clone> Dotted<V> {
     /// Joins as a [`DotStore`](crate::DotStore) does. The cost depends on what changes, even with thousands of concurrent writes.
     pub(crate) fn join(&mut self, seen: &CausalContext, other: &Self, seen_by_other: &CausalContext) {
-        let mut news = other.entries().iter().filter(|(dot, _)| is_news(dot, seen)).peekable();
-        if self.entries().is_empty() {
-            *self = news.cloned().collect();
-            return;
+        for dot in self.known_to(seen_by_other) {
+            if other.get(dot).is_none() {
+                self.remove(dot);
+            }
         }
-        let mut gone = self.known_to(seen_by_other);
-        gone.retain(|dot| other.get(*dot).is_none());
-        if gone.is_empty() && news.peek().is_none() {
-            return;
+        for (dot, value) in other.entries().filter(|(dot, _)| is_news(dot, seen)) {
+            self.insert(*dot, value.clone());
         }
-        let mut entries = match mem::take(self) {
-            Dotted::One(entry) => Vec::from([entry]),
-            Dotted::Several(entries) => entries,
-        };
-        if !gone.is_empty() {
-            entries.retain(|(dot, _)| gone.binary_search(dot).is_err());
-        }
-        for (dot, value) in news {
-            entries.insert(entries.partition_point(|(earlier, _)| earlier < dot), (*dot, value.clone()));
-        }
-        *self = match <[_; 1]>::try_from(entries) {
-            Ok([entry]) => Dotted::One(entry),
-            Err(entries) => Dotted::Several(entries),
-        };
     }
 
     /// Returns the dots that the other side has seen.
     fn known_to(&self, seen_by_other: &CausalContext) -> Vec<Dot> {
-        let entries = self.entries();
         // Scan whichever is shorter: the entries, or the other side's runs of consecutive dots.
-        if entries.len() <= seen_by_other.runs().size_hint().0 {
-            return self.dots().filter(|dot| seen_by_other.contains(*dot)).collect();
+        match self {
+            Dotted::Several(entries) if entries.len() > seen_by_other.runs().size_hint().0 => {
+                let known = seen_by_other.runs().flat_map(|(process, counters)| {
+                    let [first, last] =
+                        [counters.start(), counters.end()].map(|at| Dot { process, counter: *at });
+                    entries.range(first..=last).map(|(dot, _)| *dot)
+                });
+                known.collect()
+            }
+            _ => self.dots().filter(|dot| seen_by_other.contains(*dot)).collect(),
         }
-        let runs = seen_by_other.runs().flat_map(|(process, counters)| {
-            let [first, last] = [counters.start(), counters.end()].map(|at| Dot { process, counter: *at });
-            let start = entries.partition_point(|(dot, _)| *dot < first);
-            let end = entries.partition_point(|(dot, _)| *dot <= last);
-            entries[start..end].iter().map(|(dot, _)| *dot)
-        });
-        let mut known: Vec<Dot> = runs.collect();
-        known.sort_unstable();
-        known
     }
 }
 
 impl<V> FromIterator<(Dot, V)> for Dotted<V> {
     fn from_iter<T: IntoIterator<Item = (Dot, V)>>(entries: T) -> Self {
-        let mut entries = entries.into_iter();
-        let (Some(first), second) = (entries.next(), entries.next()) else { return Dotted::default() };
-        let Some(second) = second else { return Dotted::One(first) };
-        let mut all: Vec<_> = [first, second].into_iter().chain(entries).collect();
-        all.sort_by_key(|(dot, _)| *dot);
-        all.dedup_by_key(|(dot, _)| *dot);
-        Dotted::Several(all)
+        let mut all = Dotted::default();
+        entries.into_iter().for_each(|(dot, value)| all.insert(dot, value));
+        all
     }
 }
 
@@ -120,8 +134,8 @@ pub(crate) fn is_itself<V: PartialEq>(value: &V) -> bool {
 
 impl<V: PartialEq> PartialEq for Dotted<V> {
     fn eq(&self, other: &Self) -> bool {
-        self.entries().len() == other.entries().len()
-            && self.entries().iter().zip(other.entries()).all(|(a, b)| a.0 == b.0 && is_same(&a.1, &b.1))
+        self.len() == other.len()
+            && self.entries().zip(other.entries()).all(|(a, b)| a.0 == b.0 && is_same(a.1, b.1))
     }
 }
 
@@ -129,13 +143,14 @@ impl<V: PartialEq> Eq for Dotted<V> {}
 
 impl<V: Hash> Hash for Dotted<V> {
     fn hash<H: Hasher>(&self, state: &mut H) {
-        self.entries().hash(state);
+        self.len().hash(state);
+        self.entries().for_each(|entry| entry.hash(state));
     }
 }
 
 impl<V: Serialize> Serialize for Dotted<V> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        self.entries().serialize(serializer)
+        serializer.collect_seq(self.entries())
     }
 }
 

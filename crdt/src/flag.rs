@@ -5,12 +5,12 @@
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::Dot;
 
-use crate::{Causal, DotSet, DotStore, dots::is_a_dot_store};
+use crate::{Causal, DotSet, DotStore, dot_store};
 
 /// A flag in which an enable wins over a concurrent disable. It is off at first.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct EnableWinsFlag(DotSet);
-is_a_dot_store!(EnableWinsFlag);
+dot_store!(EnableWinsFlag { 0 });
 
 impl EnableWinsFlag {
     /// Returns the delta that turns the flag on. It wins over a concurrent `disable`.
@@ -34,7 +34,7 @@ impl EnableWinsFlag {
 /// A flag in which a disable wins over a concurrent enable. It is on at first.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct DisableWinsFlag(DotSet);
-is_a_dot_store!(DisableWinsFlag);
+dot_store!(DisableWinsFlag { 0 });
 
 impl DisableWinsFlag {
     /// Returns the delta that undoes each `disable` that this replica has seen.

@@ -3,7 +3,7 @@
 //! Shapiro, Preguiça, Baquero, Zawirski, *Conflict-Free Replicated Data Types*, 2011.
 use alloc::collections::BTreeSet;
 
-use synod_vector_clock::{ClockError, Dot, ProcessId, VersionVector};
+use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, VersionVector};
 
 use crate::CrdtError;
 
@@ -42,15 +42,24 @@ pub trait Lattice: Clone + Default + Eq {
     ///
     /// Neither symptom shows in counters, or if one of the two updates has been removed or replaced. Updates are then lost, so IDs must be
     /// unique: the README explains how to choose them.
+    ///
+    /// A value that [its format has changed](crate#sending-your-own-types), as JSON does with `Some(None)`, also gives the second symptom.
     fn receive(&mut self, own: ProcessId, other: &Self) -> Result<(), CrdtError> {
         let counter = other.latest_by(own);
-        let unknown = (counter > self.latest_by(own)).then_some(Dot { process: own, counter });
+        // Most deltas have no update by this replica, and then this state, which may be large, need not be asked.
+        let unknown = (counter > 0 && counter > self.latest_by(own)).then_some(Dot { process: own, counter });
         if let Some(dot) = unknown.or_else(|| self.used_twice(other)) {
             return Err(ClockError::UsedTwice { dot }.into());
         }
         self.join(other);
         Ok(())
     }
+}
+
+/// Adds a stamp to a vector of each replica's latest time, which answers [`Lattice::latest_by`] without a scan.
+pub(crate) fn record_latest(latest: &mut VersionVector, stamp: LamportStamp) {
+    let dot = Dot { process: stamp.process, counter: stamp.time };
+    latest.insert_up_to(dot).expect("a sparse vector has a place for every process");
 }
 
 /// Joins counters by their maximum.

@@ -1,7 +1,7 @@
 //! The observed-remove map. Its values can be of any type with dots, including maps.
 use serde::{Deserialize, Serialize};
 
-use crate::{Causal, DotMap, DotStore, dots::is_a_dot_store};
+use crate::{Causal, DotMap, DotStore, dot_store};
 
 /// A map in which a removal deletes only what the remover has seen. Concurrent changes to the value survive, and so does the key.
 ///
@@ -27,10 +27,13 @@ use crate::{Causal, DotMap, DotStore, dots::is_a_dot_store};
     serialize = "K: Serialize, V::Store: Serialize",
     deserialize = "K: Deserialize<'de>, V::Store: Deserialize<'de>"
 ))]
-pub struct ObservedRemoveMap<K: Ord, V: MapValue>(DotMap<K, V::Store>);
-is_a_dot_store!(ObservedRemoveMap<K: Clone + Ord, V: MapValue>);
+pub struct ObservedRemoveMap<K: Ord, V: MapValue>(
+    #[serde(deserialize_with = "DotMap::deserialize_merging")] DotMap<K, V::Store>,
+);
+dot_store!(ObservedRemoveMap<K, V> { 0 } where K: Clone + Ord, V: MapValue);
 
-/// A type that can be the value of a map: any type with dots, and [`LastWriterWins`](crate::LastWriterWins).
+/// A type that can be the value of a map: any type with dots, a [struct of them](crate::dot_store), and
+/// [`LastWriterWins`](crate::LastWriterWins).
 pub trait MapValue: Clone + Eq {
     /// The form in which a map stores the value. A type with dots is its own store.
     type Store: DotStore;

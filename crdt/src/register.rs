@@ -5,8 +5,7 @@ use serde::{Deserialize, Serialize};
 use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, Timestamp};
 
 use crate::{
-    Causal, CrdtError, DotFun, DotStore, Lattice,
-    dots::is_a_dot_store,
+    Causal, CrdtError, DotFun, DotStore, Lattice, dot_store,
     dotted::{compares_its_values, is_itself, is_same},
     map::MapValue,
 };
@@ -123,7 +122,7 @@ impl<V: Clone + PartialOrd> Lattice for LastWriterWins<V> {
     }
 }
 
-/// The form that [`LastWriterWins`] takes as the value of a map.
+/// The form that [`LastWriterWins`] takes as the value of a map, or as a field of a [struct with dots](crate::dot_store).
 ///
 /// A replica may remove the winning write without having seen a concurrent one. So all concurrent writes are kept until a write that has
 /// seen them replaces them.
@@ -139,7 +138,7 @@ impl<V: Clone + PartialOrd> Lattice for LastWriterWins<V> {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct LastWrite<V>(DotFun<LastWriterWins<V>>);
 compares_its_values!(LastWrite);
-is_a_dot_store!(LastWrite<V: Clone + PartialOrd>);
+dot_store!(LastWrite<V> { 0 } where V: Clone + PartialOrd);
 
 impl<V: Clone + PartialOrd> MapValue for LastWriterWins<V> {
     type Store = LastWrite<V>;
@@ -177,7 +176,7 @@ impl<V: Clone + PartialOrd> LastWrite<V> {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct MultiValueRegister<V>(DotFun<V>);
 compares_its_values!(MultiValueRegister);
-is_a_dot_store!(MultiValueRegister<V: Clone + PartialEq>);
+dot_store!(MultiValueRegister<V> { 0 } where V: Clone + PartialEq);
 
 impl<V: Clone + PartialEq> MultiValueRegister<V> {
     /// Returns the delta that replaces all values that this replica has seen. Concurrent writes stay beside the new value.

@@ -107,7 +107,7 @@ impl<E: Clone + Ord> From<Vec<(E, Vec<(Said, DotSet)>)>> for RemoveWinsSet<E> {
                 .iter()
                 .flat_map(|(element, operation)| operation.iter().map(move |it| (element, it)));
             let dots = dots.filter(move |(_, (operation, _))| *operation == which);
-            dots.map(|(element, (_, dots))| (element.clone(), dots.clone())).collect()
+            DotMap::merging(dots.map(|(element, (_, dots))| (element.clone(), dots.clone())))
         };
         RemoveWinsSet { added: operation(Said::Added), removed: operation(Said::Removed) }
     }

@@ -33,12 +33,15 @@ use core::{
 };
 
 use serde::{Deserialize, Serialize};
-use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId};
+use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, VersionVector};
 
-use crate::{CrdtError, Lattice, dotted::is_same};
+use crate::{CrdtError, Lattice, dotted::is_same, lattice::record_latest};
 
 mod order;
-use order::Order;
+use order::{Depth, Order};
+
+mod stored;
+mod null;
 
 /// A sequence that interleaves the texts that two users type back to front at one position.
 pub type Rga<V> = Sequence<V, RgaRule>;
@@ -113,7 +116,7 @@ impl Rule for FugueRule {
 /// assert_eq!(at_anna, at_ben);
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
-#[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(
     from = "Vec<(ElementId, Element<V>)>",
     into = "Vec<(ElementId, Element<V>)>",
@@ -128,14 +131,23 @@ pub struct Sequence<V, R> {
     hanging: BTreeSet<(Place, ElementId)>,
     /// The elements that are reachable from the root, from left to right. It caches the traversal, so that finding an index is cheap.
     order: Order,
+    /// The time of each replica's latest element.
+    latest: VersionVector,
     rule: R,
 }
 
 /// Among the values of elements NaN is equal to NaN, so that a list of numbers is equal to its copy.
 impl<V: PartialEq, R: Eq> Eq for Sequence<V, R> {}
 
+/// Recorded runs contain hashes of their messages, so the caches `order` and `latest` are left out.
+impl<V: Hash, R: Hash> Hash for Sequence<V, R> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (&self.elements, &self.hanging, &self.rule).hash(state);
+    }
+}
+
 /// An element of a sequence.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug)]
 pub struct Element<V> {
     place: Place,
     /// `None` marks a tombstone.
@@ -170,6 +182,7 @@ impl<V, R: Default> Default for Sequence<V, R> {
             elements: BTreeMap::new(),
             hanging: BTreeSet::new(),
             order: Order::default(),
+            latest: VersionVector::new(),
             rule: R::default(),
         }
     }
@@ -206,13 +219,11 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
         index: usize,
         values: impl IntoIterator<Item = V>,
     ) -> Result<Self, CrdtError> {
-        let (mut left, right) = match index.checked_sub(1) {
-            None => (None, self.order.iter().next().map(|(id, _)| id)),
-            Some(before) => {
-                let mut order = self.order.starting_at(before);
-                (Some(order.next().ok_or_else(|| self.past_end(index))?), order.next())
-            }
+        let mut left = match index.checked_sub(1) {
+            None => None,
+            Some(before) => Some(self.order.get(before).ok_or_else(|| self.past_end(index))?),
         };
+        let right = self.order.after(left);
         let mut hangs_right_of_left =
             self.hanging(Place { parent: left, side: Side::Right }).next().is_some();
         let mut time = self.elements.last_key_value().map_or(0, |(id, _)| id.time);
@@ -241,7 +252,7 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
 
     /// Returns the delta of a deletion without applying it.
     pub(crate) fn deletion(&self, index: usize) -> Result<Self, CrdtError> {
-        let id = self.order.starting_at(index).next().ok_or_else(|| self.past_end(index))?;
+        let id = self.order.get(index).ok_or_else(|| self.past_end(index))?;
         let place = self.elements[&id].place;
         Ok(Self::from(alloc::vec![(id, Element { place, value: None })]))
     }
@@ -268,10 +279,7 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
 
     /// Returns the elements from first to last, without deleted ones.
     pub fn iter(&self) -> impl Iterator<Item = &V> {
-        self.order
-            .iter()
-            .filter(|(_, exists)| *exists)
-            .filter_map(|(id, _)| self.elements[&id].value.as_ref())
+        self.order.iter().filter_map(|id| self.elements[&id].value.as_ref())
     }
 
     /// Returns the number of elements, without deleted ones.
@@ -281,16 +289,18 @@ impl<V: Clone + PartialEq, R: Rule> Sequence<V, R> {
 
     /// Returns whether no element is visible. Tombstones may remain.
     pub fn is_empty(&self) -> bool {
-        self.iter().next().is_none()
+        self.len() == 0
     }
 }
 
 impl<V, R> Sequence<V, R> {
     /// Adds a new element and its descendants to `order`. If its parent has not arrived yet, it is added later, with that parent.
     fn arrange(&mut self, id: ElementId, place: Place) {
-        if !place.parent.map_or(place == ROOT, |parent| self.order.contains(parent)) {
-            return;
-        }
+        let depth_of_parent = match place.parent {
+            Some(parent) => self.order.depth(parent),
+            None => (place == ROOT).then(Depth::default),
+        };
+        let Some(depth) = depth_of_parent.map(|depth| depth.of_child(place.side)) else { return };
         // The element stands next to the tree of the sibling that is nearer to the parent, or next to the parent itself.
         let Place { parent, side } = place;
         let nearer = match side {
@@ -298,41 +308,44 @@ impl<V, R> Sequence<V, R> {
             Side::Right => self.hanging.range((place, id)..).nth(1),
         };
         let nearer = nearer.filter(|(other, _)| *other == place).map(|(_, sibling)| *sibling);
-        // Descends to the element of that sibling's subtree that is farthest from the parent.
-        let outermost = iter::successors(nearer, |id| {
-            let mut outer = self.hanging(Place { parent: Some(*id), side });
-            if side == Side::Right { outer.next() } else { outer.next_back() }
-        });
-        let beside = outermost.last().or(parent).map(|other| (other, side));
-        self.lay_out(beside, self.walk([id]).collect());
+        let outermost = nearer.and_then(|sibling| self.order.outermost(sibling, side));
+        let beside = outermost.or(parent).map(|other| (other, side));
+        self.lay_out(beside, self.walk([id], depth).collect());
     }
 
     /// Inserts these elements into `order`, one after the other. The first goes on the given side of `beside`, or at the front if that is
     /// `None`.
-    fn lay_out(&mut self, mut beside: Option<(ElementId, Side)>, elements: Vec<ElementId>) {
-        for id in elements {
-            self.order.insert(beside, id, self.elements[&id].value.is_some());
+    fn lay_out(&mut self, mut beside: Option<(ElementId, Side)>, elements: Vec<(ElementId, Depth)>) {
+        for (id, depth) in elements {
+            self.order.insert(beside, id, depth, self.elements[&id].value.is_some());
             beside = Some((id, Side::Right));
         }
     }
 
-    /// Traverses subtrees from left to right, including tombstones. The subtrees are given from right to left.
-    fn walk(&self, trees: impl IntoIterator<Item = ElementId>) -> impl Iterator<Item = ElementId> {
+    /// Traverses subtrees from left to right, including tombstones. Their roots have this depth, and are given from right to left.
+    fn walk(
+        &self,
+        trees: impl IntoIterator<Item = ElementId>,
+        depth: Depth,
+    ) -> impl Iterator<Item = (ElementId, Depth)> {
         enum Next {
             /// The element with its descendants.
-            Tree(ElementId),
-            Element(ElementId),
+            Tree(ElementId, Depth),
+            Element(ElementId, Depth),
         }
         // The last entry is read next. A stack instead of recursion, because a text that was typed in one go is as deep as it is long.
-        let mut stack: Vec<Next> = trees.into_iter().map(Next::Tree).collect();
+        let mut stack: Vec<Next> = trees.into_iter().map(|id| Next::Tree(id, depth)).collect();
         iter::from_fn(move || {
             loop {
                 match stack.pop()? {
-                    Next::Element(id) => return Some(id),
-                    Next::Tree(id) => {
-                        let on = |side| self.hanging(Place { parent: Some(id), side }).map(Next::Tree);
+                    Next::Element(id, depth) => return Some((id, depth)),
+                    Next::Tree(id, depth) => {
+                        let on = |side| {
+                            let children = self.hanging(Place { parent: Some(id), side });
+                            children.map(move |child| Next::Tree(child, depth.of_child(side)))
+                        };
                         stack.extend(on(Side::Right));
-                        stack.push(Next::Element(id));
+                        stack.push(Next::Element(id, depth));
                         stack.extend(on(Side::Left));
                     }
                 }
@@ -341,7 +354,7 @@ impl<V, R> Sequence<V, R> {
     }
 
     /// Returns the children on one side of a parent, from right to left. Later insertions are further left.
-    fn hanging(&self, place: Place) -> impl DoubleEndedIterator<Item = ElementId> {
+    fn hanging(&self, place: Place) -> impl Iterator<Item = ElementId> {
         let id = |bound| ElementId { time: bound, process: ProcessId(bound) };
         self.hanging.range((place, id(0))..=(place, id(u64::MAX))).map(|(_, id)| *id)
     }
@@ -354,10 +367,11 @@ impl<V: Clone + PartialEq, R: Rule> Lattice for Sequence<V, R> {
                 Entry::Vacant(free) => {
                     self.hanging.insert((theirs.place, *id));
                     free.insert(theirs.clone());
+                    record_latest(&mut self.latest, *id);
                     self.arrange(*id, theirs.place);
                 }
                 // An element that was deleted once is deleted for ever.
-                Entry::Occupied(mut ours) if theirs.value.is_none() => {
+                Entry::Occupied(mut ours) if theirs.value.is_none() && ours.get().value.is_some() => {
                     ours.get_mut().value = None;
                     self.order.delete(*id);
                 }
@@ -367,8 +381,7 @@ impl<V: Clone + PartialEq, R: Rule> Lattice for Sequence<V, R> {
     }
 
     fn latest_by(&self, replica: ProcessId) -> u64 {
-        let own = self.elements.keys().rev().find(|id| id.process == replica);
-        own.map_or(0, |id| id.time)
+        self.latest.get(replica)
     }
 
     fn used_twice(&self, other: &Self) -> Option<Dot> {
@@ -384,8 +397,10 @@ impl<V, R: Default> From<Vec<(ElementId, Element<V>)>> for Sequence<V, R> {
     fn from(elements: Vec<(ElementId, Element<V>)>) -> Self {
         let elements: BTreeMap<_, _> = elements.into_iter().collect();
         let hanging = elements.iter().map(|(id, element)| (element.place, *id)).collect();
-        let mut sequence = Sequence { elements, hanging, order: Order::default(), rule: R::default() };
-        sequence.lay_out(None, sequence.walk(sequence.hanging(ROOT)).collect());
+        let mut sequence = Sequence { elements, hanging, ..Self::default() };
+        sequence.elements.keys().for_each(|id| record_latest(&mut sequence.latest, *id));
+        let depth = Depth::default().of_child(ROOT.side);
+        sequence.lay_out(None, sequence.walk(sequence.hanging(ROOT), depth).collect());
         sequence
     }
 }

@@ -6,7 +6,7 @@ use alloc::{collections::BTreeSet, vec::Vec};
 use serde::{Deserialize, Serialize};
 use synod_vector_clock::{Dot, ProcessId};
 
-use crate::{Causal, DotMap, DotSet, DotStore, Lattice, dots::is_a_dot_store};
+use crate::{Causal, DotMap, DotSet, DotStore, Lattice, dot_store};
 
 /// A set to which a removed element can never be added again. It needs no dots, because elements identify themselves.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -55,8 +55,9 @@ impl<E: Clone + Ord> Lattice for TwoPhaseSet<E> {
 
 /// A set in which an addition wins over a concurrent removal. Also called observed-remove set: a removal undoes only the additions it saw.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub struct AddWinsSet<E: Ord>(DotMap<E, DotSet>);
-is_a_dot_store!(AddWinsSet<E: Clone + Ord>);
+#[serde(bound(deserialize = "E: Deserialize<'de>"))]
+pub struct AddWinsSet<E: Ord>(#[serde(deserialize_with = "DotMap::deserialize_merging")] DotMap<E, DotSet>);
+dot_store!(AddWinsSet<E> { 0 } where E: Clone + Ord);
 
 impl<E: Clone + Ord> AddWinsSet<E> {
     /// Returns the delta that adds the element. It wins over a concurrent removal.

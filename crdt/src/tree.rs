@@ -3,15 +3,28 @@
 //! Kleppmann, Mulligan, Gomes, Beresford, *A Highly-Available Move Operation for Replicated Trees*, 2021.
 //!
 //! If Anna moves `a` into `b` while Ben moves `b` into `a`, both moves together would make a cycle that is detached from the root. So all
-//! moves have one order, that of their stamps, and a move that would put a folder into itself is skipped. When a move arrives late, those
-//! after it are undone, and then done again: one that was skipped may be possible now, or the other way round.
-use alloc::{collections::BTreeMap, vec::Vec};
-use core::iter;
+//! moves have one order, that of their stamps, and a move that would put a folder into itself is skipped. A move that arrives late can
+//! change these decisions for those after it: one that was skipped may become possible, or the other way round.
+//!
+//! Deviation: the paper undoes and redoes all later moves, so receiving the moves of an offline replica one by one takes quadratic time.
+//! Here each node keeps its own moves, which give its parent at any time, and `late.rs` finds the moves that must be decided again. The
+//! resulting tree is the same.
+use alloc::{
+    collections::{BTreeMap, BTreeSet},
+    vec::Vec,
+};
+use core::{iter, ops::Bound};
 
 use serde::{Deserialize, Serialize};
-use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId};
+use synod_vector_clock::{ClockError, Dot, LamportStamp, ProcessId, VersionVector};
 
-use crate::{CrdtError, Lattice};
+use crate::{CrdtError, Lattice, lattice::record_latest};
+
+mod late;
+mod hash;
+
+/// Deciding a move costs about as much as visiting this many nodes.
+const VISITS_PER_MOVE: u64 = 4;
 
 /// Puts a child under a parent, with a label such as its name. The first move of a node creates it. To delete a node, move it under one
 /// that represents the trash.
@@ -25,6 +38,11 @@ pub struct Move<N, L> {
     pub label: L,
 }
 
+/// A tree of nodes `N` with labels `L`, in which concurrent moves never make a cycle.
+///
+/// Creating a node takes logarithmic time, however late its delta arrives. Moving a node that has had children walks up to the root. If
+/// that move is late, the walk is repeated for each later move of the node's ancestors.
+///
 /// ```
 /// use synod_crdt::{Lattice, MovableTree, ProcessId};
 ///
@@ -43,7 +61,7 @@ pub struct Move<N, L> {
 /// assert_eq!(at_anna, at_ben);
 /// # Ok::<(), synod_crdt::CrdtError>(())
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(
     from = "Vec<(LamportStamp, Move<N, L>)>",
     into = "Vec<(LamportStamp, Move<N, L>)>",
@@ -53,29 +71,28 @@ pub struct Move<N, L> {
     )
 )]
 pub struct MovableTree<N: Ord, L> {
-    log: BTreeMap<LamportStamp, Logged<N, L>>,
-    /// Where each child is after all moves in the log.
-    places: BTreeMap<N, (N, L)>,
+    log: BTreeMap<LamportStamp, Move<N, L>>,
+    /// Every node that a move names as its child or parent.
+    nodes: BTreeMap<N, Node<N>>,
+    /// The time of each replica's latest move.
+    latest: VersionVector,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Logged<N, L> {
-    moved: Move<N, L>,
-    before: Before<N, L>,
-}
-
-/// The information needed to undo a move.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-enum Before<N, L> {
-    /// The move had no effect, because it would have put a node into itself.
-    Skipped,
-    Nowhere,
-    At(N, L),
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Node<N> {
+    /// The moves of this node that took effect. The last one gives its place.
+    applied: BTreeSet<LamportStamp>,
+    /// The moves that would have put this node into itself.
+    skipped: BTreeSet<LamportStamp>,
+    /// The first move that names this node as the parent. Until then, the node is a leaf.
+    parent_since: Option<LamportStamp>,
+    /// The nodes directly under this one, after all moves.
+    children: BTreeSet<N>,
 }
 
 impl<N: Ord, L> Default for MovableTree<N, L> {
     fn default() -> Self {
-        MovableTree { log: BTreeMap::new(), places: BTreeMap::new() }
+        MovableTree { log: BTreeMap::new(), nodes: BTreeMap::new(), latest: VersionVector::new() }
     }
 }
 
@@ -101,79 +118,126 @@ impl<N: Clone + Ord, L: Clone + Eq> MovableTree<N, L> {
     /// Returns the moves of `other` that are missing here.
     pub(crate) fn news_in(&self, other: &Self) -> Self {
         let news = other.log.iter().filter(|(stamp, _)| !self.log.contains_key(stamp));
-        Self::from(Vec::from_iter(news.map(|(stamp, logged)| (*stamp, logged.moved.clone()))))
+        Self::from(Vec::from_iter(news.map(|(stamp, moved)| (*stamp, moved.clone()))))
     }
 
     /// Returns the local moves that `other` also has.
     pub(crate) fn shared_with(&self, other: &Self) -> Self {
-        let ours = other.log.keys().filter_map(|stamp| Some((*stamp, self.log.get(stamp)?.moved.clone())));
+        let ours = other.log.keys().filter_map(|stamp| Some((*stamp, self.log.get(stamp)?.clone())));
         Self::from(Vec::from_iter(ours))
     }
 
     /// Returns the node's parent and label, or `None` for a root or an unknown node.
     pub fn parent(&self, child: &N) -> Option<(&N, &L)> {
-        self.places.get(child).map(|(parent, label)| (parent, label))
+        let moved = &self.log[self.nodes.get(child)?.applied.last()?];
+        Some((&moved.parent, &moved.label))
     }
 
-    /// Returns the nodes directly under `parent` in order, with their labels. It scans the whole tree.
+    /// Returns the nodes directly under `parent` in order, with their labels.
     pub fn children(&self, parent: &N) -> impl Iterator<Item = (&N, &L)> {
-        let places = self.places.iter().filter(move |(_, (other, _))| other == parent);
-        places.map(|(child, (_, label))| (child, label))
+        let children = self.nodes.get(parent).into_iter().flat_map(|node| &node.children);
+        children.filter_map(|child| Some((child, self.parent(child)?.1)))
     }
 
     /// Returns each node that has a parent, with that parent and its label.
     pub fn iter(&self) -> impl Iterator<Item = (&N, &N, &L)> {
-        self.places.iter().map(|(child, (parent, label))| (child, parent, label))
+        let last_moves = self.nodes.values().filter_map(|node| Some(&self.log[node.applied.last()?]));
+        last_moves.map(|Move { child, parent, label }| (child, parent, label))
     }
 
     /// Returns the parent, its parent, and so on.
     pub fn ancestors<'a>(&'a self, node: &'a N) -> impl Iterator<Item = &'a N> {
-        iter::successors(self.parent(node), |(node, _)| self.parent(node)).map(|(node, _)| node)
+        self.path_until(node, Bound::Unbounded).skip(1)
     }
 
-    fn do_move(&mut self, stamp: LamportStamp, moved: Move<N, L>) {
-        let Move { child, parent, label } = &moved;
-        let is_into_itself = child == parent || self.ancestors(parent).any(|above| above == child);
-        let before = match is_into_itself {
-            true => Before::Skipped,
-            false => match self.places.insert(child.clone(), (parent.clone(), label.clone())) {
-                Some((parent, label)) => Before::At(parent, label),
-                None => Before::Nowhere,
-            },
-        };
-        self.log.insert(stamp, Logged { moved, before });
+    /// Returns the parent that a node had after the moves up to `end`.
+    fn parent_until(&self, node: &N, end: Bound<LamportStamp>) -> Option<&N> {
+        let stamp = self.nodes.get(node)?.applied.range((Bound::Unbounded, end)).next_back()?;
+        Some(&self.log[stamp].parent)
     }
 
-    fn undo(&mut self, Logged { moved, before }: Logged<N, L>) -> Move<N, L> {
-        match before {
-            Before::Skipped => {}
-            Before::Nowhere => drop(self.places.remove(&moved.child)),
-            Before::At(parent, label) => drop(self.places.insert(moved.child.clone(), (parent, label))),
+    /// Returns a node and the ancestors that it had after the moves up to `end`.
+    fn path_until<'a>(&'a self, node: &'a N, end: Bound<LamportStamp>) -> impl Iterator<Item = &'a N> {
+        iter::successors(Some(node), move |node| self.parent_until(node, end))
+    }
+
+    /// Returns whether `node` was below `top` just before this time.
+    fn was_below(&self, node: &N, top: &N, stamp: LamportStamp) -> bool {
+        let had_children = self.nodes[top].parent_since.is_some_and(|since| since < stamp);
+        had_children && self.path_until(node, Bound::Excluded(stamp)).any(|above| above == top)
+    }
+
+    /// Logs a move, which has no effect until it is decided.
+    fn log_move(&mut self, stamp: LamportStamp, moved: Move<N, L>) {
+        self.node_mut(moved.child.clone());
+        let since = self.node_mut(moved.parent.clone()).parent_since.get_or_insert(stamp);
+        *since = stamp.min(*since);
+        record_latest(&mut self.latest, stamp);
+        self.log.insert(stamp, moved);
+    }
+
+    /// Applies or skips a logged move. All earlier moves must have been decided.
+    fn decide(&mut self, stamp: LamportStamp) {
+        let Move { child, parent, .. } = &self.log[&stamp];
+        let is_into_itself = child == parent || self.was_below(parent, child, stamp);
+        let node = self.nodes.get_mut(child).expect("each logged move has its nodes");
+        let last_before = node.applied.last().copied();
+        if is_into_itself {
+            node.applied.remove(&stamp);
+            node.skipped.insert(stamp);
+        } else {
+            node.skipped.remove(&stamp);
+            node.applied.insert(stamp);
         }
-        moved
+        let last = node.applied.last().copied();
+        if last == last_before {
+            return;
+        }
+        if let Some(old_parent) = last_before.and_then(|stamp| self.nodes.get_mut(&self.log[&stamp].parent)) {
+            old_parent.children.remove(child);
+        }
+        if let Some(new_parent) = last.and_then(|stamp| self.nodes.get_mut(&self.log[&stamp].parent)) {
+            new_parent.children.insert(child.clone());
+        }
+    }
+
+    fn node_mut(&mut self, node: N) -> &mut Node<N> {
+        self.nodes.entry(node).or_insert(Node {
+            applied: BTreeSet::new(),
+            skipped: BTreeSet::new(),
+            parent_since: None,
+            children: BTreeSet::new(),
+        })
     }
 }
 
 impl<N: Clone + Ord, L: Clone + Eq> Lattice for MovableTree<N, L> {
     fn join(&mut self, other: &Self) {
-        let Some(first) = other.log.keys().find(|stamp| !self.log.contains_key(stamp)) else { return };
-        let theirs = other.log.range(first..).map(|(stamp, logged)| (*stamp, logged.moved.clone()));
-        let mut again: BTreeMap<_, _> = theirs.collect();
-        // The latest is undone first.
-        for (stamp, logged) in self.log.split_off(first).into_iter().rev() {
-            again.insert(stamp, self.undo(logged));
+        let news = Vec::from_iter(other.log.iter().filter(|(stamp, _)| !self.log.contains_key(stamp)));
+        let Some((first, _)) = news.first() else { return };
+        // The search for affected moves stops once it has cost as much as deciding all later moves. Their times estimate their number.
+        let later = self.log.last_key_value().map_or(0, |(last, _)| last.time.saturating_sub(first.time));
+        let mut budget = later.min(self.log.len() as u64) * VISITS_PER_MOVE;
+        let mut undecided = None;
+        for (stamp, moved) in news {
+            self.log_move(*stamp, moved.clone());
+            if undecided.is_none() && self.fit_in(*stamp, &mut budget).is_err() {
+                undecided = Some(*stamp);
+            }
         }
-        again.into_iter().for_each(|(stamp, moved)| self.do_move(stamp, moved));
+        if let Some(first) = undecided {
+            let again = Vec::from_iter(self.log.range(first..).map(|(stamp, _)| *stamp));
+            again.into_iter().for_each(|stamp| self.decide(stamp));
+        }
     }
 
     fn latest_by(&self, replica: ProcessId) -> u64 {
-        let own = self.log.keys().rev().find(|stamp| stamp.process == replica);
-        own.map_or(0, |stamp| stamp.time)
+        self.latest.get(replica)
     }
 
     fn used_twice(&self, other: &Self) -> Option<Dot> {
-        let differs = |(stamp, theirs): &(&LamportStamp, &Logged<N, L>)| {
-            self.log.get(stamp).is_some_and(|ours| ours.moved != theirs.moved)
+        let differs = |(stamp, theirs): &(&LamportStamp, &Move<N, L>)| {
+            self.log.get(stamp).is_some_and(|ours| ours != *theirs)
         };
         let (stamp, _) = other.log.iter().find(differs)?;
         Some(Dot { process: stamp.process, counter: stamp.time })
@@ -185,13 +249,16 @@ impl<N: Clone + Ord, L: Clone + Eq> From<Vec<(LamportStamp, Move<N, L>)>> for Mo
         let mut tree = Self::default();
         // The map sorts the moves by their stamps, and keeps each only once.
         let moves: BTreeMap<_, _> = moves.into_iter().collect();
-        moves.into_iter().for_each(|(stamp, moved)| tree.do_move(stamp, moved));
+        for (stamp, moved) in moves {
+            tree.log_move(stamp, moved);
+            tree.decide(stamp);
+        }
         tree
     }
 }
 
 impl<N: Ord, L> From<MovableTree<N, L>> for Vec<(LamportStamp, Move<N, L>)> {
     fn from(tree: MovableTree<N, L>) -> Self {
-        tree.log.into_iter().map(|(stamp, logged)| (stamp, logged.moved)).collect()
+        tree.log.into_iter().collect()
     }
 }

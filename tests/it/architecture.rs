@@ -243,6 +243,8 @@ const IN_TESTS: &[(&str, &[&str])] = &[
     // One unit test needs the steps of some node.
     ("lab-core", &["raft"]),
     ("storage", &["storage-crash"]),
+    // Real nodes store CRDTs in this encoding, so the tests open samples of it.
+    ("crdt", &["protocol-codec"]),
     // The tests of spans need runs with faults.
     ("telemetry", &["simulator"]),
     // These tests need runs of real algorithms.

@@ -8,6 +8,7 @@ use proptest::prelude::*;
 use serde::{Deserialize, Serialize};
 use synod_crdt::{
     AddWinsSet, Causal, CausalContext, Dot, DotSet, DotStore, Lattice, MultiValueRegister, ObservedRemoveMap,
+    ProcessId, dot_store,
 };
 
 use crate::{
@@ -99,6 +100,64 @@ fn a_change_concerns_few_values() {
         assert!(ACCESSES.get() < per_page * 20, "{} questions for {per_page} values", ACCESSES.get());
     }
     assert!(anna == ben);
+}
+
+#[test]
+fn a_change_in_a_struct_concerns_few_values() {
+    #[derive(Clone, PartialEq, Eq)]
+    struct Page {
+        flags: Flags,
+        other: DotSet,
+    }
+    dot_store!(Page { flags, other });
+
+    let flip = |pages: &ObservedRemoveMap<u32, Page>, key, dot| {
+        pages.update(key % 2, |page| {
+            page.flags.update(key, |flag| enable(flag, dot)).in_field(|page: &mut Page| &mut page.flags)
+        })
+    };
+    let mut anna = Causal::default();
+    anna.update_all(ANNA, 0..SIZE, flip).expect("an update");
+    let mut ben = anna.clone();
+    for key in [SIZE, 7] {
+        assert_few_accesses([&mut anna, &mut ben], |pages, dot| flip(pages, key, dot));
+    }
+}
+
+/// A user's lattice may scan its whole state in `latest_by`.
+#[test]
+fn receiving_the_updates_of_others_asks_only_the_delta() {
+    #[derive(Clone, Default, PartialEq, Eq)]
+    struct Size(usize);
+
+    impl Lattice for Size {
+        fn join(&mut self, other: &Self) {
+            self.0 = self.0.max(other.0);
+        }
+        fn latest_by(&self, _: ProcessId) -> u64 {
+            ACCESSES.set(ACCESSES.get() + self.0);
+            0
+        }
+    }
+
+    ACCESSES.set(0);
+    Size(1_000).receive(BEN, &Size(1)).expect("Ben has made no update");
+    assert_eq!(ACCESSES.get(), 1);
+}
+
+/// The keys are purged long before their positions, because the large set makes the index expensive to rewrite.
+#[test]
+fn keys_come_and_go_beside_a_large_value() {
+    let mut sets: Causal<ObservedRemoveMap<u8, AddWinsSet<u8>>> = Causal::default();
+    sets.update_all(ANNA, 0..50, |sets, element, dot| sets.update(1, |set| set.add(element, dot)))
+        .expect("an update");
+    let before = sets.read().clone();
+    for key in [0, 2, 3].repeat(10) {
+        sets.update(ANNA, |sets, dot| sets.update(key, |set| set.add(7, dot))).expect("an update");
+        assert_eq!(sets.read().get(&key).map(AddWinsSet::len), Some(1));
+        sets.update(ANNA, |sets, _| sets.remove(&key)).expect("an update");
+        assert_eq!(*sets.read(), before);
+    }
 }
 
 /// Removed keys are purged in batches, which readers cannot observe.

@@ -3,6 +3,7 @@ mod at_once;
 mod bad_input;
 mod dialogues;
 mod discarded_delta_warns;
+mod formats;
 mod large;
 mod laws;
 mod news;
@@ -11,6 +12,8 @@ mod registers;
 mod replicas;
 mod saved;
 mod sequences;
+mod structs;
+mod trees;
 mod trial;
 mod used_twice;
 

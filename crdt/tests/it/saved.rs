@@ -1,5 +1,9 @@
 //! Files of earlier versions: they open, and are written again in the same form.
-use std::{collections::BTreeSet, fmt::Debug};
+use std::{
+    collections::BTreeSet,
+    fmt::Debug,
+    hash::{Hash, Hasher},
+};
 
 use serde::{Serialize, de::DeserializeOwned};
 use synod_crdt::{
@@ -7,6 +11,11 @@ use synod_crdt::{
     MultiValueRegister, ObservedRemoveMap, PnCounter, RemoveWinsSet, Rga, TwoPhaseSet, board::Board,
     replica::Document,
 };
+use synod_protocol::Digest;
+use synod_protocol_codec as codec;
+use synod_vector_clock::{DottedVersionVectorSet, MatrixClock};
+
+use crate::ANNA;
 
 /// One value of each type, in a line with its name.
 const SAVED: &str = include_str!("saved.tsv");
@@ -40,4 +49,47 @@ fn each_type_opens_as_it_was_saved() {
     assert_eq!(open::<MovableTree<char, u8>>("MovableTree").parent(&'a'), Some((&'b', &3)));
     let seen = open::<Board>("Board").read();
     assert_eq!((seen.votes, seen.text.as_str(), seen.topics), (3, "x", vec![(1, vec![2])]));
+}
+
+/// Each line has a name, and a value in postcard and in the compact encoding of real nodes, as hexadecimal digits.
+const SAVED_BYTES: &str = include_str!("saved_bytes.tsv");
+
+/// Reads both forms of the value of this name. Also returns whether its compact form is written as it was saved; that of postcard must be.
+fn open_bytes<T: Serialize + DeserializeOwned + PartialEq + Debug>(name: &str) -> (T, bool) {
+    let mut lines = SAVED_BYTES.lines().filter_map(|line| line.strip_prefix(name)?.strip_prefix('\t'));
+    let forms = lines.next().and_then(|forms| forms.split_once('\t')).expect("there is a sample");
+    let [in_postcard, compact] = [forms.0, forms.1].map(|digits| {
+        let byte = |at| u8::from_str_radix(&digits[at..at + 2], 16).expect("two digits");
+        Vec::from_iter((0..digits.len()).step_by(2).map(byte))
+    });
+    let value: T = postcard::from_bytes(&in_postcard).expect(name);
+    assert_eq!(postcard::to_allocvec(&value).expect(name), in_postcard);
+    assert_eq!(codec::read_compact::<T>(&compact).expect(name), value);
+    let mut written = Vec::new();
+    codec::write_compact(&mut written, &value);
+    (value, written == compact)
+}
+
+#[test]
+fn binary_forms_open_as_they_were_saved() {
+    assert_eq!(open_bytes::<Fugue<char>>("Fugue"), (open("Fugue"), true));
+    assert_eq!(open_bytes::<Board>("Board"), (open("Board"), true));
+    let (matrix, is_unchanged) = open_bytes::<MatrixClock>("MatrixClock");
+    assert!(matrix.own_row().get(ANNA) == 1 && is_unchanged);
+    let (siblings, is_unchanged) = open_bytes::<DottedVersionVectorSet<u8>>("DottedVersionVectorSet");
+    assert!(siblings.values().eq([&1, &2]) && is_unchanged);
+    // The compact form marks these elements, as JSON does.
+    let (list, _) = open_bytes::<Fugue<Option<Option<u8>>>>("Fugue of options");
+    assert!(list.iter().eq([&None, &Some(None), &Some(Some(7))]));
+}
+
+/// A replay compares the hash of a run with the recorded one, and that hash covers each message.
+#[test]
+fn hashes_are_those_of_recorded_runs() {
+    let mut digest = Digest::new(0);
+    open::<Board>("Board").hash(&mut digest);
+    open::<Fugue<char>>("Fugue").hash(&mut digest);
+    open::<MovableTree<char, u8>>("MovableTree").hash(&mut digest);
+    open::<Causal<AddWinsSet<String>>>("AddWinsSet").hash(&mut digest);
+    assert_eq!(digest.finish(), 10816323872856049751);
 }

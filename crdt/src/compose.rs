@@ -1,0 +1,149 @@
+//! Macros that make a CRDT of a struct of CRDTs, by joining it field by field.
+
+/// Implements [`DotStore`](crate::DotStore) and `Default` for a struct of dot stores. The struct can then be the value of an
+/// [`ObservedRemoveMap`](crate::ObservedRemoveMap), the store of a [`Causal`](crate::Causal), or a field of another such struct.
+///
+/// A field is an add-wins or remove-wins set, a flag, a map, a [`MultiValueRegister`](crate::MultiValueRegister), a
+/// [`LastWrite`](crate::LastWrite) or another such struct. Counters, sequences and trees have no dots: see [`lattice!`](crate::lattice!).
+/// [`in_field`](crate::Causal::in_field) turns the delta of a field into that of the struct.
+///
+/// ```
+/// use synod_crdt::{AddWinsSet, Causal, EnableWinsFlag, LastWrite, ObservedRemoveMap, ProcessId, dot_store};
+///
+/// #[derive(Clone, PartialEq, Eq)]
+/// struct Status {
+///     owner: LastWrite<String>,
+///     done: EnableWinsFlag,
+/// }
+/// dot_store!(Status { owner, done });
+///
+/// #[derive(Clone, PartialEq, Eq)]
+/// struct Task<T: Ord> {
+///     tags: AddWinsSet<T>,
+///     status: Status,
+/// }
+/// dot_store!(Task<T> { tags, status } where T: Clone + Ord);
+///
+/// let mut tasks: Causal<ObservedRemoveMap<u32, Task<char>>> = Causal::default();
+/// tasks.update(ProcessId(1), |tasks, dot| {
+///     tasks.update(7, |task| task.status.done.enable(dot).in_field(|task: &mut Task<_>| &mut task.status.done))
+/// })?;
+/// assert!(tasks.read().get(&7).is_some_and(|task| task.status.done.is_enabled()));
+/// # Ok::<(), synod_crdt::CrdtError>(())
+/// ```
+///
+/// Each addition needs its own dot. To change two fields, make two updates, and `join` their deltas if they must arrive together.
+///
+/// The fields of a tuple struct are numbers, as in `dot_store!(Pair { 0, 1 })`. The list must be complete:
+///
+/// ```compile_fail,E0063
+/// #[derive(Clone, PartialEq, Eq)]
+/// struct Pair(synod_crdt::EnableWinsFlag, synod_crdt::EnableWinsFlag);
+/// synod_crdt::dot_store!(Pair { 0 });
+/// ```
+#[macro_export]
+macro_rules! dot_store {
+    ($name:ident $(<$($parameter:tt),+>)? { $($field:tt),+ $(,)? } $(where $($bounds:tt)+)?) => {
+        $crate::__default_by_fields!($name $(<$($parameter),+>)? { $($field),+ } $(where $($bounds)+)?);
+
+        impl $(<$($parameter),+>)? $crate::DotStore for $name $(<$($parameter),+>)? $(where $($bounds)+)? {
+            fn dots(&self) -> $crate::__private::Vec<$crate::Dot> {
+                $crate::__private::concat([$($crate::DotStore::dots(&self.$field)),+])
+            }
+            fn join(&mut self, seen: &$crate::CausalContext, other: &Self, seen_by_other: &$crate::CausalContext) {
+                $($crate::DotStore::join(&mut self.$field, seen, &other.$field, seen_by_other);)+
+            }
+            fn is_empty(&self) -> bool {
+                $($crate::DotStore::is_empty(&self.$field))&&+
+            }
+            fn has(&self, dot: $crate::Dot) -> bool {
+                $($crate::DotStore::has(&self.$field, dot))||+
+            }
+            fn reads_as_new(&self) -> bool {
+                $($crate::DotStore::reads_as_new(&self.$field))&&+
+            }
+            fn used_twice(&self, other: &Self) -> ::core::option::Option<$crate::Dot> {
+                ::core::option::Option::None
+                    $(.or_else(|| $crate::__private::used_twice_in(self, &self.$field, &other.$field)))+
+            }
+        }
+    };
+}
+
+/// Implements [`Lattice`](crate::Lattice) and `Default` for a struct of lattices, such as a whole document. The syntax is that of
+/// [`dot_store!`]. The struct cannot be the value of a map.
+///
+/// A field is a counter, a sequence, a tree, a [`Causal`](crate::Causal) or any other lattice. A delta is a struct whose other fields
+/// are empty.
+///
+/// ```
+/// use synod_crdt::{Fugue, Lattice, PnCounter, ProcessId, lattice};
+///
+/// #[derive(Clone, PartialEq, Eq)]
+/// struct Post {
+///     text: Fugue<char>,
+///     likes: PnCounter,
+/// }
+/// lattice!(Post { text, likes });
+///
+/// let (anna, ben) = (ProcessId(1), ProcessId(2));
+/// let (mut at_anna, mut at_ben) = (Post::default(), Post::default());
+/// let delta = Post { likes: at_anna.likes.add(anna, 1)?, ..Post::default() };
+/// at_ben.receive(ben, &delta)?;
+/// assert_eq!(at_ben.likes.value(), 1);
+/// # Ok::<(), synod_crdt::CrdtError>(())
+/// ```
+#[macro_export]
+macro_rules! lattice {
+    ($name:ident $(<$($parameter:tt),+>)? { $($field:tt),+ $(,)? } $(where $($bounds:tt)+)?) => {
+        $crate::__default_by_fields!($name $(<$($parameter),+>)? { $($field),+ } $(where $($bounds)+)?);
+
+        impl $(<$($parameter),+>)? $crate::Lattice for $name $(<$($parameter),+>)? $(where $($bounds)+)? {
+            fn join(&mut self, other: &Self) {
+                $($crate::Lattice::join(&mut self.$field, &other.$field);)+
+            }
+            /// Returns the sum over all fields, which grows with each of them.
+            fn latest_by(&self, replica: $crate::ProcessId) -> u64 {
+                0_u64 $(.saturating_add($crate::Lattice::latest_by(&self.$field, replica)))+
+            }
+            fn used_twice(&self, other: &Self) -> ::core::option::Option<$crate::Dot> {
+                ::core::option::Option::None $(.or_else(|| $crate::Lattice::used_twice(&self.$field, &other.$field)))+
+            }
+        }
+    };
+}
+
+/// Implements `Default` without the derive's bounds on type parameters. The compiler refuses a list that lacks a field.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! __default_by_fields {
+    ($name:ident $(<$($parameter:tt),+>)? { $($field:tt),+ } $(where $($bounds:tt)+)?) => {
+        impl $(<$($parameter),+>)? ::core::default::Default for $name $(<$($parameter),+>)? $(where $($bounds)+)? {
+            fn default() -> Self {
+                Self { $($field: ::core::default::Default::default()),+ }
+            }
+        }
+    };
+}
+
+/// The items that the macros use in other crates.
+#[doc(hidden)]
+pub mod __private {
+    pub use alloc::vec::Vec;
+
+    use crate::{Dot, DotStore};
+
+    /// Appends the other lists to the first, so that a struct with one field copies nothing.
+    pub fn concat<const FIELDS: usize>(lists: [Vec<Dot>; FIELDS]) -> Vec<Dot> {
+        let mut lists = lists.into_iter();
+        let mut dots = lists.next().unwrap_or_default();
+        dots.extend(lists.flatten());
+        dots
+    }
+
+    /// Looks for a dot of `theirs` that has other data in `ours`, or is in another part of `whole`. A dot never moves between parts.
+    pub fn used_twice_in<S: DotStore>(whole: &impl DotStore, ours: &S, theirs: &S) -> Option<Dot> {
+        let is_elsewhere = |dot: &Dot| !ours.has(*dot) && whole.has(*dot);
+        theirs.dots().into_iter().find(is_elsewhere).or_else(|| ours.used_twice(theirs))
+    }
+}

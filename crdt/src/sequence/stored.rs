@@ -1,0 +1,86 @@
+//! The serialized form of an element.
+//!
+//! An element is its place and an optional value, which is `None` in a tombstone. JSON, CBOR and MessagePack write `Some(value)` as the
+//! bare value, so a value that is itself written as `null` would read back as a tombstone. Only such an element gets a third field:
+//!
+//! ```text
+//! {"place":…,"value":7}                    the value 7
+//! {"place":…,"value":null}                 a tombstone
+//! {"place":…,"value":null,"present":[]}    a value such as `None` or `()`
+//! ```
+//!
+//! The field is an empty tuple, because that takes no bytes in formats such as postcard. They cannot have an optional field, and need
+//! none, since they write each `Some`.
+use serde::{
+    Deserialize, Deserializer, Serialize, Serializer,
+    de::{Error, Visitor},
+    ser::SerializeStruct,
+};
+
+use super::{Element, Place, null};
+
+type Marker = [(); 0];
+
+impl<V: Serialize> Serialize for Element<V> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let is_null = |value| null::is_null(value, serializer.is_human_readable());
+        let needs_marker = self.value.as_ref().is_some_and(is_null);
+        let mut fields = serializer.serialize_struct("Element", 2 + usize::from(needs_marker))?;
+        fields.serialize_field("place", &self.place)?;
+        fields.serialize_field("value", &self.value)?;
+        if needs_marker {
+            fields.serialize_field("present", &Marker::default())?;
+        }
+        fields.end()
+    }
+}
+
+#[derive(Deserialize)]
+#[serde(rename = "Element", expecting = "struct Element")]
+struct Stored<V> {
+    place: Place,
+    value: Option<V>,
+    #[serde(default, deserialize_with = "read_marker")]
+    present: bool,
+}
+
+fn read_marker<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
+    Marker::deserialize(deserializer).map(|_| true)
+}
+
+impl<'de, V: Deserialize<'de>> Deserialize<'de> for Element<V> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let Stored { place, mut value, present } = Stored::deserialize(OptionalMarker(deserializer))?;
+        if present && value.is_none() {
+            let explain = |why| {
+                D::Error::custom(format_args!(
+                    "a list element was written as null, which its type cannot read ({why}): \
+                     JSON has no NaN or infinity, so send those in a binary format"
+                ))
+            };
+            value = Some(V::deserialize(null::Null).map_err(explain)?);
+        }
+        Ok(Element { place, value })
+    }
+}
+
+/// Announces only two fields to a binary format. Postcard reads as many fields as are announced, and would find an empty marker after
+/// every tombstone. A format that stores the number of fields still delivers the third.
+struct OptionalMarker<D>(D);
+
+impl<'de, D: Deserializer<'de>> Deserializer<'de> for OptionalMarker<D> {
+    type Error = D::Error;
+
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, D::Error> {
+        let fields: &[&str] = match self.0.is_human_readable() {
+            true => &["place", "value", "present"],
+            false => &["place", "value"],
+        };
+        self.0.deserialize_struct("Element", fields, visitor)
+    }
+
+    serde::forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 u8 u16 u32 u64 f32 f64 char str string bytes byte_buf option unit unit_struct
+        newtype_struct seq tuple tuple_struct map struct enum identifier ignored_any
+    }
+}
