@@ -159,6 +159,7 @@ fn a_counterexample_that_was_harmed_is_refused() {
         ("algorithm", replay_text.replacen("\"doomed\"", "\"raff\"", 1)),
         ("empty", String::new()),
         ("prose", "once upon a time\n".to_owned()),
+        ("report", "{\n  \"counterexample\": []\n}\n".to_owned()),
         ("seed", replay_text.replacen("\"seed\":", "\"seed\":1", 1)),
         ("half-header", replay_text[..lines[0].len() / 2].to_owned()),
         ("fewer-fields", replay_text.replacen("\"node_config\"", "\"node\"", 1)),
@@ -181,6 +182,7 @@ fn a_counterexample_that_was_harmed_is_refused() {
     error: algorithm: it is a run of raff, which this program does not know
     error: empty: line 1 is not the header of a replay file (EOF while parsing a value at line 1 column 0); give a file that `synod sweep` or `synod shrink` wrote
     error: prose: line 1 is not the header of a replay file (expected value at line 1 column 1); give a file that `synod sweep` or `synod shrink` wrote
+    error: report: line 1 is not the header of a replay file (it begins some other JSON, such as a report of --json); give a file that `synod sweep` or `synod shrink` wrote
     error: seed: line 1 does not match its checksum. To use it anyway, pass --edited
     error: half-header: the file ends after line 1 without an end marker: it was cut short. Copy it again, or sweep its seed again
     error: fewer-fields: line 1 names the format synod.replay/2 or its predecessor, but does not match it (missing field `node_config` at line 1 column 357): another version of synod wrote it, or it was edited. Sweep its seed again

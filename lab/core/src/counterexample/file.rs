@@ -201,14 +201,23 @@ fn header(line: &str) -> Result<Header, ReplayFileError> {
     struct Schema {
         schema: String,
     }
-    let no_header = |why: serde_json::Error| match why.is_eof() && !line.is_empty() {
-        true => ReplayFileError::CutShort { line: 1 },
+    // A header is one line that begins with its schema. Other JSON may be spread over several lines, and is not truncated.
+    let start = r#"{"schema":"synod."#;
+    let may_be_header = line.len() > 1 && (line.starts_with(start) || start.starts_with(line));
+    let no_header = |why: serde_json::Error| match why.is_eof() && !line.trim().is_empty() {
+        true if may_be_header => ReplayFileError::CutShort { line: 1 },
+        true => ReplayFileError::NoHeader {
+            why: "it begins some other JSON, such as a report of --json".to_owned(),
+        },
         false => ReplayFileError::NoHeader { why: why.to_string() },
     };
     // The version is checked first, because the header of another version may have other fields.
     let Schema { schema } = read(line).map_err(no_header)?;
     if schema == synod_telemetry::trace_file::SCHEMA {
         return Err(ReplayFileError::Trace);
+    }
+    if !schema.starts_with("synod.replay/") {
+        return Err(ReplayFileError::NoHeader { why: format!("its format is {schema}") });
     }
     if schema != SCHEMA && schema != SCHEMA_BEFORE {
         return Err(ReplayFileError::OtherSchema { found: schema });
