@@ -22,7 +22,6 @@ mod tests;
 
 use crate::{
     DataType, History,
-    function::Function,
     history::Packed,
     objects::Object,
     search::window::{Event, Interval, events_of},
@@ -58,7 +57,7 @@ impl<'a> Operations<'a> {
 
     /// Returns whether some write answers with the old value, which only the general search understands.
     pub(crate) fn has_get_and_set(self) -> bool {
-        self.iter().any(|(_, operation)| operation.class.function == Function::GetAndSet)
+        self.iter().any(|(_, operation)| operation.class.reveals_old_value())
     }
 
     pub(crate) fn get(self, local: u32) -> &'a Packed {

@@ -375,6 +375,12 @@ pub fn put(function: Function, arguments: [Symbol; 3]) -> Option<Symbol> {
 }
 
 impl Class {
+    /// Returns whether it is a write whose response says something about the old value.
+    pub fn reveals_old_value(self) -> bool {
+        self.function == Function::GetAndSet
+            || self.function == Function::Delete && matches!(self.answer, Answer::Value(Symbol(0 | 1)))
+    }
+
     /// Returns the value that it puts into its object, unless it did not do what was asked.
     #[inline]
     pub fn put(self) -> Option<Symbol> {

@@ -252,7 +252,8 @@ impl Cut<'_> {
         for &local in &self.kept {
             let class = self.get(local).class;
             let value = match (class.function, class.answer) {
-                (Function::Cas, Answer::Bool(false)) | (Function::GetAndSet, _) => return None,
+                (Function::Cas, Answer::Bool(false)) => return None,
+                _ if class.reveals_old_value() => return None,
                 (function, _) if function.counts() => continue,
                 (Function::Append, _) if is_seen(class.arguments[0]) => continue,
                 (Function::Write | Function::Put, _) if appends && is_seen(class.arguments[0]) => {

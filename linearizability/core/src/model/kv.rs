@@ -40,7 +40,10 @@ impl Object for KeyValue {
             let sums = [number(state.as_ref())?, number(after.as_ref())?];
             return is_valid_response(op, output, &answer, sums).then_some(after);
         }
-        output.is_none_or(|output| *output == answer).then_some(after)
+        let is_count = |output: &Output| {
+            *op == Op::Delete && *output == Output::Value(i64::from(state.is_some()).into())
+        };
+        output.is_none_or(|output| *output == answer || is_count(output)).then_some(after)
     }
 
     fn is_read_only(&self, op: &Op, output: Option<&Output>) -> bool {

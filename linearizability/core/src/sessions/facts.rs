@@ -249,6 +249,7 @@ impl Effect {
         let (reads, writes) = match (class.function, class.answer) {
             (Function::GetAndSet, Answer::Value(old)) => (Some(old), Some(first)),
             (Function::Write | Function::Put | Function::GetAndSet, _) => (None, Some(first)),
+            (Function::Delete, _) if class.reveals_old_value() => return Err(Unclear::FailedCas),
             (Function::Delete, _) => (None, Some(Symbol::NONE)),
             (Function::Cas, Answer::Bool(false)) => return Err(Unclear::FailedCas),
             (Function::Cas, _) => (Some(first), Some(second)),
@@ -287,7 +288,7 @@ impl<'a> FactsBuilder<'a> {
                 Ok(Effect { writes: Some(value), .. }) => {
                     writers.entry((key.0, value.0)).or_default().push(Some(number));
                 }
-                Err(why @ (Unclear::Appended | Unclear::Counted)) => {
+                Err(why) if !class.only_reads() => {
                     joint.insert(key.0, why);
                 }
                 _ => {}

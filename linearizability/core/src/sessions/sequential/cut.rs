@@ -99,7 +99,7 @@ fn value_of(class: Class) -> Option<Symbol> {
         (Function::Write | Function::Put | Function::Enq | Function::Push | Function::Insert, _) => {
             Some(class.arguments[0])
         }
-        (Function::Delete, _) => Some(Symbol::NONE),
+        (Function::Delete, _) if !class.reveals_old_value() => Some(Symbol::NONE),
         (Function::Read | Function::Get | Function::Deq | Function::Pop | Function::DeleteMin, answer) => {
             match answer {
                 Answer::Value(value) => Some(value),
