@@ -50,8 +50,8 @@ pub use synod_linearizability_core::{
 #[doc(hidden)]
 pub use synod_linearizability_histories::{Columns, KeyColumns, Suspicion, outcomes};
 pub use synod_linearizability_histories::{
-    DataType, Format, History, HistoryBuilder, HistoryError, Op, Operation, Output, ReadOptions, Recording,
-    Return, UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,
+    DataType, Format, History, HistoryBuilder, HistoryError, Legend, LegendError, Op, Operation, Output,
+    ReadOptions, Recording, Return, UnknownDataType, UnknownFormat, Value, Verdict, Violation, Why,
 };
 pub use synod_linearizability_isolation::{Consistency, check_consistency, consistency, transactions};
 

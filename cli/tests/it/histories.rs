@@ -10,7 +10,7 @@ use insta::assert_snapshot;
 use crate::{exits, folder, names_in, read_file, stderr, stdout, synod, write_file};
 
 /// Each case has a file of `tests/histories` with flags, and the exit code.
-const CASES: [(&str, i32); 95] = [
+const CASES: [(&str, i32); 96] = [
     // The initial balances of a bank are inferred, or given by a flag.
     ("bank-first-account-has-all.edn", 0),
     ("bank-first-account-has-all.edn --initial {0,100,1,0}", 0),
@@ -84,14 +84,15 @@ const CASES: [(&str, i32); 95] = [
     // One thing in several spellings.
     ("nothing-words.csv", 0),
     ("nothing-words.csv --initial (nil)", 0),
-    ("number-written-text-read.edn", 0),
+    ("number-written-text-read.edn", 2),
+    ("number-written-text-read.edn --loose-types true", 0),
     ("cas-key-old-new.edn", 0),
     // Fields that change the verdict.
     ("porcupine-refused-put-is-read.json", 1),
     ("porcupine-refused-put.json", 0),
     ("put-answers-old-value.csv", 1),
     ("put-answers-timeout.csv", 0),
-    ("enq-answers-false.csv", 2),
+    ("enq-answers-false.csv", 0),
     ("etcd-operations.json", 0),
     ("starts-with-0-written-later.txt", 1),
     ("starts-with-0-written-later.txt --initial 0", 0),
@@ -211,7 +212,7 @@ fn a_history_that_begins_in_the_middle_is_recognised() {
         messages.push(stdout(&synod(&dir, "lin a.csv")));
     }
     assert_snapshot!(messages.concat(), @r#"
-    a.csv: 2 operations on kv: ✗ not linearizable: line 2: client a [1, 2]: get of "x" returned 7, but no operation called by then explains that result; no operation wrote that value: does the history begin in the middle, or is a client's file missing?
+    a.csv: 2 operations on kv: ✗ not linearizable: line 2: client a [1, 2]: get of "x" returned 7, but no operation called by then explains that result; no operation wrote that value: does the history begin in the middle? If it stands for no value, pass --value 7=absent
       not even read-your-writes or monotonic-reads or monotonic-writes or writes-follow-reads:
         line 2: client a: get of "x" → 7 [1, 2] read a value that was never written
       2 calls: 2 succeeded (with a response), 0 failed, 0 unknown

@@ -73,20 +73,16 @@ fn a_guess_that_counts_is_reported() {
 }
 
 #[test]
-fn ignored_columns_and_interpreted_responses_are_named() {
+fn ignored_columns_are_named() {
     let dir = folder("lin-columns");
     let table = "client,op,key,value,start,end,region,status\n1,put,x,1,1,2,\"eu, west\",200\n";
     let rows = r#"[{"client":1,"op":"put","key":"x","value":1,"start":1,"end":2,"host":"a"}]"#;
-    let advice = "if one names the object of an operation, pass --key";
+    let advice = "if one matters, pass --key NAME or --column NAME=ROLE";
     for (file, text, ignored) in [("a.csv", table, "region"), ("a.json", rows, "host")] {
         write_file(&dir, file, text);
         let note = format!("note: {file}: these columns were ignored: {ignored}; {advice}\n");
         assert_eq!(stderr(&synod(&dir, &format!("lin {file}"))), note);
     }
-    // No operation wrote these responses literally, so the program reports how it interpreted them.
-    write_file(&dir, "a.csv", "client,op,key,value,start,end\n1,get,x,<nil>,1,2\n1,get,x,,3,4\n");
-    let note = "note: a.csv: line 2: \"<nil>\" counts as no value, because no operation wrote that text\n";
-    assert_eq!(stderr(&exits(&dir, "lin a.csv", 0)), note);
 }
 
 /// The numbers of a counter can mean several things. One that would explain them all is suggested.
@@ -100,8 +96,8 @@ fn a_counter_gets_a_hint() {
         labelled(&prints(&dir, "lin c.csv", 1), "c.csv:")
     };
     assert_snapshot!(verdict("output", [8, 9], 9), @"c.csv: 3 operations on counter: ✗ not linearizable: line 2: client a [1, 2]: inc(1) returned 8, but no operation called by then explains that result; if it starts at 7, pass --initial 7");
-    assert_snapshot!(verdict("output", [0, 1], 2), @"c.csv: 3 operations on counter: ✗ not linearizable: line 2: client a [1, 2]: inc(1) returned 0, but no operation called by then explains that result; if increments return the previous value, call them `fetch-add`");
-    assert_snapshot!(verdict("value", [1, 2], 2), @"c.csv: 3 operations on counter: ✗ not linearizable: line 4: client b [5, 6]: read returned 2, but every valid order of these 3 operations gives 3; if the numbers of the increments are their results, name their column `output`; still sequential");
+    assert_snapshot!(verdict("output", [0, 1], 2), @"c.csv: 3 operations on counter: ✗ not linearizable: line 2: client a [1, 2]: inc(1) returned 0, but no operation called by then explains that result; if increments return the previous value, pass --operation inc=fetch-add");
+    assert_snapshot!(verdict("value", [1, 2], 2), @"c.csv: 3 operations on counter: ✗ not linearizable: line 4: client b [5, 6]: read returned 2, but every valid order of these 3 operations gives 3; if the numbers of the increments are their results, pass --column value=output; still sequential");
     exits(&dir, "lin c.csv --initial 7", 1);
 }
 
@@ -137,9 +133,9 @@ fn what_is_no_history_is_refused() {
     assert_snapshot!(errors.concat(), @r#"
     error: syntax: line 1, column 12: EOF while parsing a value; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
     error: backwards: line 1: client 1 returns at 3, before its call at 9; check the clock that stamps calls and returns: it must be one monotonic clock
-    error: twice: line 2: client 1 calls at 5 while its operation of line 1 is open until 9; a client has one operation at a time: give concurrent operations different client ids
+    error: twice: line 2: client 1 calls at 5 while its operation of line 1 is open until 9; a client has one operation at a time: give concurrent operations different client ids, or pass --no-clients
     error: sheet: it is a spreadsheet; save it as CSV
-    error: unknown: line 1: unknown operation `frob`; use one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, and also set, del, compare-and-set, compare-and-swap, compare-and-exchange, compare-exchange, check-and-set, getset, get-and-put, exchange, enqueue, dequeue, drain, broadcast, increment, incr, incr-by, increment-and-get, add-and-get, decrement, decr, decr-by, decrement-and-get, fetch-and-add, get-and-add, get-and-increment, fetch-and-increment, extract-min, lock, try-lock, try-acquire, unlock, in upper or lower case
+    error: unknown: line 1: unknown operation `frob`; pass --operation frob=OPERATION, where OPERATION is ignore or one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, put-if-absent
     "#);
     assert_snapshot!(stderr_of(&dir, "lin nowhere", 10), @"error: nowhere: cannot be read: No such file or directory (os error 2); check that it exists and is a file");
     exits(&dir, "lin", 2);

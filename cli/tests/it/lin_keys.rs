@@ -55,10 +55,13 @@ fn check(dir: &Path, text: &str, flags: &str, code: i32) -> String {
 #[ignore = "slow"]
 fn a_column_that_changes_the_verdict_is_refused_in_every_format() {
     let dir = folder("lin-keys");
-    assert_snapshot!(check(&dir, &formats("path", &WRONG)[0], "", 2), @"error: h: the verdict depends on `path`, which is not read: the history is linearizable without it, and not linearizable with it in the key; pass --key path if it names the object of an operation, or --not-key path if it does not");
+    assert_snapshot!(check(&dir, &formats("path", &WRONG)[0], "", 2), @"
+    error: h: the verdict depends on `path`, which is not read: the history is linearizable without it, and not linearizable with it in the key; pass --key path if it names the object of an operation, or --not-key path if it does not
+      if it has outcomes or results, pass --column path=status or --column path=output instead
+    ");
     assert_snapshot!(check(&dir, &formats("path", &WRONG)[0], "--key pth", 2), @"
     error: h: line 1: no operation has a `pth` to take as its key; unused columns: path
-    note: h: these columns were ignored: path; if one names the object of an operation, pass --key
+    note: h: these columns were ignored: path; if one matters, pass --key NAME or --column NAME=ROLE
     ");
     // The numbers are the exit codes with and without `path` as the key.
     for (rows, with, without) in [(WRONG, 1, 0), (RIGHT, 0, 1)] {
@@ -151,7 +154,7 @@ fn a_key_may_have_several_columns() {
     check(&dir, &text.replace("file", "key"), "--key dir,key", 0);
     let joined = "client,op,dir,file,value,start,end\n1,write,a|b,c,1,0,1\n1,read,a,b|c,1,2,3\n";
     check(&dir, joined, "--key dir,file", 1);
-    has(&check(&dir, &text.replace("write", "put"), "", 2), "with --key");
+    has(&check(&dir, &text.replace("write", "put"), "", 2), "--column file=key");
 }
 
 #[test]
@@ -160,9 +163,12 @@ fn keys_are_found_in_other_places_too() {
     // Move `Path` from the top level of each operation into Porcupine's `Input`.
     let input =
         formats("Path", &WRONG)[3].replace("},\"Path\"", ",\"Path\"").replace(",\"Call\"", "},\"Call\"");
-    assert_snapshot!(check(&dir, &input, "", 2), @r#"error: h: line 1: `Path` of this `write` is "/a", which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it, or name it with --not-key; if it names the object of an operation, name it with --key"#);
+    assert_snapshot!(check(&dir, &input, "", 2), @r#"error: h: line 1: `Path` of this `write` is "/a", which may change the verdict; pass --key Path if it is a part of the key, or --column Path=output if it is the result; if it makes no difference, pass --column Path=ignore"#);
     check(&dir, &input, "--key Path", 1);
-    assert_snapshot!(check(&dir, &input.replace("Path", "Id"), "", 2), @"error: h: the verdict depends on `Id`, which is not read: the history is linearizable without it, and not linearizable with it in the key; pass --key Id if it names the object of an operation, or --not-key Id if it does not");
+    assert_snapshot!(check(&dir, &input.replace("Path", "Id"), "", 2), @"
+    error: h: the verdict depends on `Id`, which is not read: the history is linearizable without it, and not linearizable with it in the key; pass --key Id if it names the object of an operation, or --not-key Id if it does not
+      if it has outcomes or results, pass --column Id=status or --column Id=output instead
+    ");
     // The answers come in another order than the calls.
     let locks = "{:process 1 :type :invoke :f :acquire :value :a}\n{:process 2 :type :invoke :f :acquire :value :b}\n\
         {:process 2 :type :ok :f :acquire}\n{:process 1 :type :ok :f :acquire}\n\
@@ -173,5 +179,8 @@ fn keys_are_found_in_other_places_too() {
     let late = "{:process 1 :type :invoke :f :write :value 1 :path :a}\n{:process 2 :type :invoke :f :write :value 2 :path :b}\n\
         {:process 2 :type :ok :f :write :value 2}\n{:process 1 :type :ok :f :write :value 1}\n\
         {:process 1 :type :invoke :f :read :path :a}\n{:process 1 :type :ok :f :read :value 2}\n";
-    assert_snapshot!(check(&dir, late, "", 2), @"error: h: the verdict depends on `path`, which is not read: the history is linearizable without it, and not linearizable with it in the key; pass --key path if it names the object of an operation, or --not-key path if it does not");
+    assert_snapshot!(check(&dir, late, "", 2), @"
+    error: h: the verdict depends on `path`, which is not read: the history is linearizable without it, and not linearizable with it in the key; pass --key path if it names the object of an operation, or --not-key path if it does not
+      if it has outcomes or results, pass --column path=status or --column path=output instead
+    ");
 }

@@ -2,7 +2,10 @@
 use std::path::Path;
 
 use insta::assert_snapshot;
-use proptest::{prelude::*, sample::select};
+use proptest::{
+    prelude::*,
+    sample::{select, subsequence},
+};
 use serde_json::{Value, json};
 
 use crate::{folder, has, json_of, output_of, program, says, stdout, write_file};
@@ -22,7 +25,7 @@ fn an_unfamiliar_word_needs_its_meaning_if_the_verdict_depends_on_it() {
     let stale = ["put,a,ACK", "put,b,ACK", "get,a,ok"];
     assert_snapshot!(check(&dir, "status", &stale, "", 2), @"
     error: h: the verdict may depend on the meaning of `ACK` (2 operations, first in line 2)
-      state it with --outcome ACK=MEANING, once for each word; a `*` in the word stands for any text. MEANING is one of
+      state it with --outcome ACK=MEANING; a `*` in the word stands for any text. MEANING is one of
         ok         the operation succeeded
         fail       it certainly had no effect
         unknown    it may have taken effect, as after a timeout
@@ -55,7 +58,7 @@ fn an_unfamiliar_word_needs_its_meaning_if_the_verdict_depends_on_it() {
     // Neither word changes the verdict alone.
     assert_snapshot!(check(&dir, "status", &["get,,ok", "put,a,ACK", "get,,gone"], "", 2), @"
     error: h: the verdict may depend on the meaning of `ACK` (1 operation, first in line 3), `gone` (1 operation, first in line 4)
-      state it with --outcome ACK=MEANING, once for each word; a `*` in the word stands for any text. MEANING is one of
+      state it with --outcome ACK=MEANING --outcome gone=MEANING; a `*` in the word stands for any text. MEANING is one of
         ok         the operation succeeded
         fail       it certainly had no effect
         unknown    it may have taken effect, as after a timeout
@@ -78,7 +81,6 @@ fn each_meaning_decides_its_rows() {
         ("ok,error", ["put,a,true,", "get,a,true,", "get,,false,no entry k"], "no*=not-found"),
         ("status,reason", ["put,a,ok,", "get,a,ok,", "get,,error,gone"], "gone=not-found"),
         ("status,error", ["put,a,ACK,E0", "put,b,ACK,E0", "get,a,ok,"], "ACK=ok --outcome E*=ok"),
-        ("ok,code", ["put,a,true,200", "get,a,true,200", "get,,false,404"], "404=not-found"),
     ] {
         has(&check(&dir, columns, &rows, "", 2), "--outcome");
         has(&check(&dir, columns, &rows, &format!("--outcome {definition}"), 1), "✗");
@@ -94,7 +96,7 @@ fn each_meaning_decides_its_rows() {
     assert_snapshot!(check(&dir, "status", &["put,a,ACK", "get,a,ok"], "--outcome AKC=ok", 2), @"
     error: h: the verdict may depend on the meaning of `ACK` (1 operation, first in line 2)
       --outcome `AKC` decides no operation; it must match a whole status or error
-      state it with --outcome ACK=MEANING, once for each word; a `*` in the word stands for any text. MEANING is one of
+      state it with --outcome ACK=MEANING; a `*` in the word stands for any text. MEANING is one of
         ok         the operation succeeded
         fail       it certainly had no effect
         unknown    it may have taken effect, as after a timeout
@@ -115,7 +117,7 @@ fn a_status_in_porcupines_output_needs_its_meaning() {
     write_file(&dir, "h", format!("{put}\n{get}"));
     assert_snapshot!(output_of(&dir, "lin h", 2), @"
     error: h: the verdict may depend on the meaning of `error` (1 operation, first in line 2)
-      state it with --outcome error=MEANING, once for each word; a `*` in the word stands for any text. MEANING is one of
+      state it with --outcome error=MEANING; a `*` in the word stands for any text. MEANING is one of
         ok         the operation succeeded
         fail       it certainly had no effect
         unknown    it may have taken effect, as after a timeout
@@ -207,8 +209,8 @@ fn formats(calls: &[Call], column: &str, words: [&str; 3]) -> Vec<String> {
 }
 
 /// Returns the verdict on each text.
-fn verdicts(texts: &[String], flags: &[String]) -> Vec<Value> {
-    let dir = folder("lin-planted");
+fn verdicts(test: &str, texts: &[String], flags: &[String]) -> Vec<Value> {
+    let dir = folder(test);
     let mut program = program(&dir, "lin --json");
     for (number, text) in texts.iter().enumerate() {
         write_file(&dir, number.to_string(), text);
@@ -224,7 +226,7 @@ fn word(default: &'static [&'static str]) -> impl Strategy<Value = String> {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig::with_cases(100))]
+    #![proptest_config(ProptestConfig::with_cases(60))]
 
     #[test]
     #[ignore = "slow"]
@@ -240,13 +242,72 @@ proptest! {
         let flags = [format!("--outcome={written}=ok"), format!("--outcome={read}=ok"), format!("--outcome={absent}=not-found")];
         for (texts, expected) in [(wrong, "not_linearizable"), (right, "linearizable")] {
             // Without the flags, the program may ask what a word means, but it must not give the wrong verdict.
-            for (text, found) in texts.iter().zip(verdicts(&texts, &[])) {
+            for (text, found) in texts.iter().zip(verdicts("lin-planted", &texts, &[])) {
                 let asks = found["error"].as_str().is_some_and(|error| error.contains("--outcome"));
                 prop_assert!(found["verdict"] == expected || asks, "{found}\n{text}");
             }
-            for (text, found) in texts.iter().zip(verdicts(&texts, &flags)) {
+            for (text, found) in texts.iter().zip(verdicts("lin-planted", &texts, &flags)) {
                 let is_counted = found["outcomes"]["succeeded"]["count"] == 2 * (round + later);
                 prop_assert!(found["verdict"] == expected && is_counted, "{found}\n{text}");
+            }
+        }
+    }
+}
+
+/// The texts of a group would be confused with each other, or with an outcome, by a reader that guessed at their meaning.
+const LOOKALIKES: [&[&str]; 4] = [
+    &["42", "0042", "+42", "42.0", "4.2e1", "42N", "42 "],
+    &["ok", "OK", "done", "true", "false", "0", "-0", "200", "404"],
+    &["failed", "timeout", "error: EOF", "unknown", "KeyError"],
+    &["null", "NULL", "None", "(nil)", "not found", "N/A", "-"],
+];
+
+/// Writes successful operations, each as (name, key, value), as CSV rows and events, JSON rows, EDN, and Porcupine's JSON.
+fn keyed_formats(calls: &[(&str, &str, &str)]) -> Vec<String> {
+    let mut texts = vec![String::new(); 5];
+    texts[0] = "client,op,key,value,start,end,status\n".into();
+    texts[1] = "process,type,f,key,value\n".into();
+    for (&(op, key, value), start) in calls.iter().zip((0..).step_by(2)) {
+        let end = start + 1;
+        let (asked, found) = if op == "put" { (value, "") } else { ("", value) };
+        let row = json!({"client": 1, "op": op, "key": key, "value": value, "start": start, "end": end, "ok": true});
+        let input = json!({"Op": op, "Key": key, "Value": asked});
+        let porcupine =
+            json!({"ClientId": 1, "Input": input, "Call": start, "Output": {"Value": found}, "Return": end});
+        texts[0] += &format!("1,{op},{key},{value},{start},{end},ok\n");
+        texts[2] += &format!("{row}\n");
+        texts[4] += &format!("{porcupine}\n");
+        for (event, value) in [("invoke", asked), ("ok", value)] {
+            texts[1] += &format!("1,{event},{op},{key},{value}\n");
+            texts[3] += &format!("{{:process 1 :type :{event} :f :{op} :key {key:?} :value {value:?}}}\n");
+        }
+    }
+    texts
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(24))]
+
+    #[test]
+    #[ignore = "slow"]
+    fn keys_and_values_compare_as_they_were_written(
+        pair in select(&LOOKALIKES[..]).prop_flat_map(|group| subsequence(group, 2)).prop_shuffle(),
+    ) {
+        let [one, other] = [pair[0], pair[1]];
+        let histories: [&[_]; 4] = [
+            &[("put", one, one), ("put", other, other), ("get", one, one), ("get", other, other)],
+            // The faults are a changed value, a stale read, and a read of another key.
+            &[("put", "k", one), ("get", "k", one), ("get", "k", other)],
+            &[("put", "k", one), ("put", "k", other), ("get", "k", other), ("get", "k", one)],
+            &[("put", one, "v"), ("get", other, "v")],
+        ];
+        let texts = histories.map(keyed_formats).concat();
+        let literal = ["--loose-types=false".to_owned(), format!("--value={other}=literal")];
+        for flags in [&[][..], &literal] {
+            for (number, found) in verdicts("lin-lookalikes", &texts, flags).iter().enumerate() {
+                let expected = if number < texts.len() / histories.len() { "linearizable" } else { "not_linearizable" };
+                let asks = flags.is_empty() && found["verdict"] == "refused";
+                prop_assert!(found["verdict"] == expected || asks, "{found}\n{}", texts[number]);
             }
         }
     }

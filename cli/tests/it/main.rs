@@ -19,6 +19,7 @@ mod typed;
 mod options;
 mod lin;
 mod lin_keys;
+mod lin_logs;
 mod lin_outcomes;
 mod lin_jepsen;
 mod histories;

@@ -130,7 +130,7 @@ fn what_makes_no_sense_is_refused() {
     $ lin good --html page.html
     error: good: these are transactions, and --html shows single operations; leave it out
     $ lin good --model kv
-    error: good: line 1, column 38: unknown field `txn`, expected one of `client`, `call`, `return`, `op`, `output`; leave out lines that are not operations, for example with `grep '"op"'`; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
+    error: good: line 1, column 38: unknown field `txn`, expected one of `client`, `call`, `return`, `op`, `output`; if it makes no difference, pass --column txn=ignore; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
     $ lin good --consistency repeatable
     error: invalid value 'repeatable' for '--consistency <C>': unknown consistency model `repeatable`; choose one of linearizable, sequential, causal, read-your-writes, monotonic-reads, monotonic-writes, writes-follow-reads; and for transactions read-uncommitted, strong-session-read-uncommitted, strong-read-uncommitted, read-committed, strong-session-read-committed, strong-read-committed, snapshot-isolation, strong-session-snapshot-isolation, strong-snapshot-isolation, serializable, strong-session-serializable, strict-serializable
     "#);

@@ -9,6 +9,7 @@ mod input;
 mod keys;
 mod operations;
 mod outcomes;
+mod reading;
 mod refusal;
 mod responses;
 pub(crate) mod transactions;
@@ -20,6 +21,7 @@ use std::{
 
 use indicatif::ProgressBar;
 use serde_json::{Value, json};
+use synod_lab_core::styles;
 use synod_linearizability::{Format, Options, outcomes::Tally, transactions::TransactionHistory};
 
 use anstream::{eprintln, print, println};
@@ -44,6 +46,13 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
     if let Some(word) = outcomes::contradiction(&args.outcome) {
         return usage(format!("--outcome gives `{word}` two meanings; leave one of them out"));
     }
+    reading::legend(args).map_err(Failure::usage)?;
+    if args.no_clients && !consistency::has_page(args.consistency) {
+        return usage(
+            "weaker models need to know the clients; leave out --consistency, or leave out --no-clients"
+                .into(),
+        );
+    }
     let result = check_files(args);
     if args.json {
         println!("{:#}", json(&result));
@@ -57,12 +66,15 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
             first.path.display()
         );
     }
-    for FileResult { path, judgement, notes: Notes { unread_columns, .. } } in &result {
+    for FileResult { path, judgement, notes: Notes { unread_columns, skipped, .. } } in &result {
+        if *skipped > 0 {
+            eprintln!("note: {}: --skip left out {}", path.display(), styles::count(*skipped as u64, "line"));
+        }
         if !unread_columns.is_empty() && !matches!(judgement, Err(Refusal::MayBeKey(_))) {
             let path = path.display();
             let columns = unread_columns.join(", ");
             eprintln!(
-                "note: {path}: these columns were ignored: {columns}; if one names the object of an operation, pass --key"
+                "note: {path}: these columns were ignored: {columns}; if one matters, pass --key NAME or --column NAME=ROLE"
             );
         }
     }
@@ -98,6 +110,8 @@ struct Notes {
     is_guessed: bool,
     /// The columns of a table that were ignored.
     unread_columns: Vec<String>,
+    /// How many lines `--skip` left out.
+    skipped: usize,
 }
 
 /// The kind of history in a file, with its verdict.
@@ -150,17 +164,25 @@ fn check_file(
     options: &Options,
     notes: &mut Notes,
 ) -> Result<CheckedHistory, Refusal> {
-    let text = input::read(path)?;
+    let mut text = input::read(path)?;
+    notes.skipped = reading::skip(&mut text, &args.skip);
     // An etcd log looks like a log of an older Jepsen. In the first, a failed `cas` found another value; in the second, it says nothing
     // about the register.
     notes.is_guessed = args.format.is_none() && Format::of(&text) == Format::Etcd && has_failed_swap(&text);
     if let Some(what) = other_file(&text) {
         return Err(Refusal::Unsuitable(what));
     }
-    if may_be_transactions(args) && TransactionHistory::is_recognised(&text) {
-        check_transactions(&text, args, options).map(CheckedHistory::Transactions)
+    let reading = reading::options(args);
+    let events = reading.translated(&text);
+    if may_be_transactions(args) && TransactionHistory::is_recognised(&events) {
+        if events == text && !args.outcome.is_empty() {
+            return Err(Refusal::Unsuitable(
+                "these are transactions, whose formats define their outcomes; leave out --outcome",
+            ));
+        }
+        check_transactions(&events, args, options).map(CheckedHistory::Transactions)
     } else {
-        notes.unread_columns = Format::unread_columns(&text);
+        notes.unread_columns = reading.unread_columns(&text);
         let declared = keys::declared(args);
         notes.unread_columns.retain(|name| !declared.declares(name));
         operations::Judgement::of(path, &text, args, options).map(CheckedHistory::Operations)
@@ -219,12 +241,7 @@ fn check_transactions(
             "these are transactions, and --html shows single operations; leave it out",
         ));
     }
-    if !args.outcome.is_empty() {
-        return Err(Refusal::Unsuitable(
-            "these are transactions, whose formats define their outcomes; leave out --outcome",
-        ));
-    }
-    let initial = args.initial.as_deref().map(operations::initial);
+    let initial = reading::options(args).initial;
     transactions::Judgement::of(text, model, initial, keys::declared(args), options)
 }
 

@@ -1,7 +1,13 @@
 //! Errors in a history, with their location and remedy.
 use thiserror::Error;
 
-use crate::{DataType, Value, format::edn::brief, hash::FastMap, transactions::TransactionError};
+use crate::{
+    DataType, Value,
+    format::{edn::brief, legend::flag, outcomes::question},
+    function::Function,
+    hash::FastMap,
+    transactions::TransactionError,
+};
 
 /// An error in a malformed history.
 ///
@@ -76,7 +82,11 @@ pub enum HistoryError {
         client: u64,
     },
     /// An operation that no model has.
-    #[error("line {line}: unknown operation `{function}`; use one of {}", crate::function::names())]
+    #[error(
+        "line {line}: unknown operation `{function}`; pass {}, where OPERATION is ignore or one of {}",
+        flag("operation", function, "OPERATION"),
+        crate::function::names()
+    )]
     UnknownFunction {
         /// The line number.
         line: usize,
@@ -262,23 +272,10 @@ pub enum HistoryError {
     Transactions(Box<TransactionError>),
 }
 
-/// The remedy that errors name for a line that is not an operation.
-pub(crate) const LEAVE_OUT: &str = "leave out lines that are not operations, for example with";
-
-/// Stands between the field and the function in the error for a field that is not understood. `NoOperation` has room only for a text, so
-/// `possible_key` finds the field by this.
-const FIELD_OF_FUNCTION: &str = "` of this `";
-
 impl HistoryError {
     /// Reports a line of text among JSON objects.
     pub(crate) fn no_json(line: usize, text: &str) -> Self {
-        let reason = format!("`{}` is not JSON; {LEAVE_OUT} `grep '^{{'`", brief(text.trim()));
-        Self::NoOperation { line, reason }
-    }
-
-    /// Reports an incomplete operation. `name` is the column with the name of the operation.
-    pub(crate) fn part_of_operation(line: usize, lacks: &str, name: &str) -> Self {
-        let reason = format!("this line has {lacks}; complete it, or {LEAVE_OUT} `grep '\"{name}\"'`");
+        let reason = format!("`{}` is not JSON", brief(text.trim()));
         Self::NoOperation { line, reason }
     }
 
@@ -289,23 +286,31 @@ impl HistoryError {
         found: impl std::fmt::Display,
         function: &str,
     ) -> Self {
-        let remedy = crate::format::fields::remedy(field);
+        let remedy = crate::format::fields::remedy(field, function);
         let field = brief(field);
         let found = brief(found);
         let function = brief(function);
-        let reason = format!(
-            "`{field}{FIELD_OF_FUNCTION}{function}` is {found}, which may change the verdict and is not understood; {remedy}; if it \
-             makes no difference, remove it"
-        );
+        let reason =
+            format!("`{field}` of this `{function}` is {found}, which may change the verdict; {remedy}");
         Self::NoOperation { line, reason }
     }
 
-    /// Returns the field that was refused as not understood, unless its name rules it out as a key.
-    #[doc(hidden)]
-    pub fn possible_key(&self) -> Option<&str> {
-        let Self::NoOperation { reason, .. } = self else { return None };
-        let (field, _) = reason.strip_prefix('`')?.split_once(FIELD_OF_FUNCTION)?;
-        Some(field).filter(|field| crate::format::fields::may_be_key(field))
+    /// Asks what a response means that the operation's model does not have.
+    pub(crate) fn unclear_response(line: usize, function: Function, field: &str, text: &str) -> Self {
+        let name = function.name();
+        let status = question(&format!("{name}:{text}"));
+        let mut reason = format!(
+            "`{name}` returned `{}` in `{}`; if that is a status, {status}",
+            brief(text),
+            brief(field)
+        );
+        if matches!(function, Function::Write | Function::Put) {
+            reason += &format!("; if it is the old value, pass {}", flag("operation", name, "get-and-set"));
+        }
+        if function.is_silent() {
+            reason += "; if it makes no difference, pass --ignore-write-results";
+        }
+        Self::NoOperation { line, reason }
     }
 
     /// Creates an error about the client with this name.

@@ -20,22 +20,28 @@ pub(crate) mod json;
 mod jsonl;
 pub(crate) mod keys;
 mod latency;
+pub(crate) mod legend;
+mod nulls;
+mod objects;
 pub mod outcomes;
+mod pairs;
 mod porcupine;
 pub(crate) mod recorder;
 mod row;
+mod sheet;
 mod status;
 mod survey;
 mod table;
 pub(crate) mod times;
+mod translate;
 
-use std::{fmt, str::FromStr};
+use std::{borrow::Cow, fmt, str::FromStr};
 
 use self::{
     keys::{Columns, KeyColumns},
     outcomes::{Definition, Glossary},
 };
-use crate::{DataType, History, HistoryBuilder, HistoryError, Value, symbol::Symbol};
+use crate::{DataType, History, HistoryBuilder, HistoryError, Legend, Value, symbol::Symbol};
 
 /// The file format of a history.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -71,6 +77,10 @@ impl Format {
 
     /// Detects the format from the beginning of a text. The fallback is JSON lines, whose parser then reports the error.
     pub fn of(text: &str) -> Format {
+        Self::detect(text, &Legend::default())
+    }
+
+    fn detect(text: &str, legend: &Legend) -> Format {
         let text = text.trim_start_matches('\u{feff}');
         let start = text.trim_start();
         if events::is_table(text) {
@@ -78,13 +88,23 @@ impl Format {
         }
         if events::is_json(text) {
             return match () {
-                () if events::begins_with_event(text) => Format::Jepsen,
+                () if events::are_jepsens(text, legend) => Format::Jepsen,
                 () if porcupine::is_recognised(text) => Format::PorcupineKv,
                 () => Format::Jsonl,
             };
         }
-        if let Some(table) = csv::Csv::of(text).filter(|table| table.is_of_operations) {
-            return if event_rows::are_in(&table) { Format::Jepsen } else { Format::Jsonl };
+        if let Some(table) = csv::Csv::of(text, legend).filter(|table| table.is_of_operations) {
+            return if event_rows::are_in(&table, legend) { Format::Jepsen } else { Format::Jsonl };
+        }
+        // Maps of EDN may also be the rows of a table.
+        let is_map = start.trim_start_matches('[').starts_with("{:");
+        let first = || json::first_object(text);
+        if is_map
+            && !first().contains(":type :invoke")
+            && !events::are_jepsens(text, legend)
+            && table::is_recognised(text, legend)
+        {
+            return Format::Jsonl;
         }
         let is_event = |line: &&str| line.contains(":process") || line.contains(":client ");
         let first = start.lines().take(1_000).find(is_event).unwrap_or_default();
@@ -106,11 +126,7 @@ impl Format {
     /// assert_eq!(synod_linearizability::Format::unread_columns(table), ["region"]);
     /// ```
     pub fn unread_columns(text: &str) -> Vec<String> {
-        let text = text.trim_start_matches('\u{feff}');
-        match Format::of(text) {
-            Format::Jsonl if table::is_recognised(text) => table::unread_columns(text),
-            _ => Vec::new(),
-        }
+        ReadOptions::default().unread_columns(text)
     }
 }
 
@@ -148,6 +164,7 @@ pub struct ReadOptions {
     pub initial: Option<Value>,
     /// The user's meanings for status words, such as `ACK=ok`.
     glossary: Glossary,
+    legend: Legend,
 }
 
 impl ReadOptions {
@@ -176,14 +193,57 @@ impl ReadOptions {
         self
     }
 
+    /// Sets the meanings of the file's columns, operations and values.
+    pub fn legend(mut self, legend: Legend) -> Self {
+        self.legend = legend;
+        self
+    }
+
+    /// Returns the columns of a table that have neither a usual name nor a role in the legend.
+    #[doc(hidden)]
+    pub fn unread_columns(&self, text: &str) -> Vec<String> {
+        let text = text.trim_start_matches('\u{feff}');
+        if self.format_of(text) == Format::Jsonl {
+            table::unread_columns(text, &self.legend)
+        } else {
+            Vec::new()
+        }
+    }
+
+    /// Returns the members of the first events that have neither a usual name nor a role in the legend.
+    #[doc(hidden)]
+    pub fn unread_members(&self, text: &str) -> Vec<String> {
+        let rows = event_rows::of(text, &self.legend).ok().flatten();
+        jepsen::unread_members(&self.translated(rows.as_deref().unwrap_or(text)))
+    }
+
+    /// Applies the legend to Jepsen's events, for the reader of transactions. Other texts stay as they are, and so do malformed events.
+    #[doc(hidden)]
+    pub fn translated<'a>(&self, text: &'a str) -> Cow<'a, str> {
+        let events =
+            Some(text.trim_start_matches('\u{feff}')).filter(|text| self.format_of(text) != Format::Jsonl);
+        let translated =
+            events.and_then(|text| translate::events(text, &self.legend, &self.glossary).ok()?);
+        translated.map_or(Cow::Borrowed(text), Cow::Owned)
+    }
+
+    fn format_of(&self, text: &str) -> Format {
+        self.format.unwrap_or_else(|| Format::detect(text, &self.legend))
+    }
+
     fn builder(&self) -> HistoryBuilder {
         let mut builder = HistoryBuilder::default().of_file();
         builder.glossary = self.glossary.clone();
+        builder.legend = self.legend.clone();
         if let Some(data_type) = self.data_type {
             builder = builder.data_type(data_type);
         }
         if let Some(initial) = &self.initial {
             builder = builder.initial(initial.clone());
+            // An initial value such as `(nil)` is a value, as if somebody had written it.
+            if initial.characters().contains(char::is_alphabetic) {
+                builder.legend.values.push((initial.characters(), false));
+            }
         }
         builder
     }
@@ -226,15 +286,17 @@ impl History {
         options: &ReadOptions,
     ) -> Result<History, HistoryError> {
         let text = text.trim_start_matches('\u{feff}');
-        match options.format.unwrap_or_else(|| Format::of(text)) {
-            Format::Jsonl if table::is_recognised(text) => table::read(builder, text),
+        match options.format_of(text) {
+            Format::Jsonl if table::is_recognised(text, &options.legend) => table::read(builder, text),
             Format::Jsonl => jsonl::read_text(builder, text),
             Format::PorcupineKv | Format::Etcd if etcd::is_recognised(text) => etcd::read(builder, text),
             Format::PorcupineKv if porcupine::is_recognised(text) => porcupine::read(builder, text),
-            format => match event_rows::of(text)? {
-                Some(events) => jepsen::read(builder, &events, format),
-                None => jepsen::read(builder, text, format),
-            },
+            format => {
+                let rows = event_rows::of(text, &options.legend)?;
+                let text = rows.as_deref().unwrap_or(text);
+                let translated = translate::events(text, &options.legend, &options.glossary)?;
+                jepsen::read(builder, translated.as_deref().unwrap_or(text), format)
+            }
         }
     }
 }

@@ -50,7 +50,11 @@ fn is_same(one: &str, other: &str) -> bool {
 }
 
 /// Other names that files use for operations. Only names with one meaning belong here: `insert` and `update` have several.
-const SYNONYMS: [(&str, Function); 32] = [
+const SYNONYMS: [(&str, Function); 36] = [
+    ("r", Read),
+    ("w", Write),
+    ("put-if-absent", Cas),
+    ("setnx", Cas),
     // Stores have it with a key, registers without; a write may have either.
     ("set", Write),
     ("del", Delete),
@@ -146,6 +150,11 @@ impl Function {
         })
     }
 
+    /// Returns whether this is the name of a swap that expects a missing key, and so is given only the new value.
+    pub(crate) fn expects_no_value(name: &str) -> bool {
+        is_same(name, "put-if-absent") || is_same(name, "setnx")
+    }
+
     /// Returns the names and kinds of its arguments, in the order of [`Op::arguments`].
     pub fn arguments(self) -> &'static [(&'static str, Kind)] {
         match self {
@@ -192,7 +201,11 @@ impl Function {
     /// Checks that it may return this output. `Err` describes the expected output.
     pub fn admits(self, output: &Output) -> Result<(), &'static str> {
         let (is_right, expected) = match self {
-            Write | Put | Append | Delete | Enq | Push | Insert => (*output == Output::Null, "null"),
+            Write | Put | Append | Enq | Push | Insert => (*output == Output::Null, "null"),
+            Delete => (
+                matches!(output, Output::Null | Output::Value(Value::Number(0 | 1))),
+                "null, or how many keys it removed: 0 or 1",
+            ),
             Cas | Contains | Release | CasIfVersion => (matches!(output, Output::Bool(_)), "true or false"),
             Remove | Transfer => (
                 matches!(output, Output::Null | Output::Bool(_)),
@@ -428,7 +441,5 @@ impl Kind {
 
 /// Returns all names, for a message.
 pub(crate) fn names() -> String {
-    let own = Function::ALL.map(Function::name);
-    let synonyms = SYNONYMS.map(|(name, _)| name);
-    format!("{}, and also {}, in upper or lower case", own.join(", "), synonyms.join(", "))
+    Function::ALL.map(Function::name).join(", ") + ", put-if-absent"
 }

@@ -33,7 +33,10 @@ pub use format::keys::{Columns, KeyColumns, Suspicion};
 pub use format::outcomes;
 #[doc(hidden)]
 pub use format::times::Ticks;
-pub use format::{Format, ReadOptions, UnknownFormat};
+pub use format::{
+    Format, ReadOptions, UnknownFormat,
+    legend::{Legend, LegendError},
+};
 #[doc(inline)]
 pub use history::{History, HistoryBuilder};
 pub use operation::{Op, Operation, Output, Return};

@@ -35,7 +35,7 @@ pub enum Op {
     Put(Value),
     /// Appends to a log, or to the string under a key, where an absent key counts as the empty string.
     Append(Value),
-    /// Removes a key.
+    /// Removes a key. Returns null, or how many keys it removed: 0 or 1.
     Delete,
     /// Adds at the end of a queue.
     Enq(Value),

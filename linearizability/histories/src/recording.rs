@@ -29,11 +29,12 @@ impl Recording {
         // Data types, and the formats of Porcupine, are only for single operations.
         let may_be_transactions = options.data_type.is_none()
             && matches!(options.format, None | Some(Format::Jsonl | Format::Jepsen));
-        if !(may_be_transactions && TransactionHistory::is_recognised(text)) {
+        let events = options.translated(text);
+        if !(may_be_transactions && TransactionHistory::is_recognised(&events)) {
             return History::read(text, options).map(Recording::Operations);
         }
         let history =
-            TransactionHistory::read(text).map_err(|error| HistoryError::Transactions(Box::new(error)))?;
+            TransactionHistory::read(&events).map_err(|error| HistoryError::Transactions(Box::new(error)))?;
         Ok(Recording::Transactions(match &options.initial {
             Some(initial) => history.starting_with(initial.clone()),
             None => history,

@@ -91,10 +91,6 @@ impl Interner {
         node
     }
 
-    pub(crate) fn array_of(&mut self, symbols: &[Symbol]) -> u32 {
-        symbols.iter().fold(Arrays::EMPTY, |node, &last| self.arrays.push(node, last))
-    }
-
     pub(crate) fn array_values(&self, node: u32) -> Vec<Value> {
         self.arrays.symbols(node).into_iter().filter_map(|symbol| self.value(symbol)).collect()
     }

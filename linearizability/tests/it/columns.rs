@@ -181,7 +181,7 @@ fn a_file_has_one_kind_of_times() {
     assert_snapshot!(refused(&timed("a,write,1,soon,6")), @"line 2: `soon` is not a time: expected a non-negative number that fits 64 bits, in any unit, or a date such as 2024-05-01T12:00:00.000314Z");
     assert_eq!(
         refused("client;op;value;start;end\na;write;1;0,5;0,75"),
-        "line 2: `0,5` has a comma; write fractions with a point, as in 0.5"
+        "line 2: `0,5` has a comma; if a fraction follows it, pass --decimal-comma"
     );
     // The end time of an operation without a response is not parsed.
     let failed =

@@ -96,9 +96,13 @@ fn a_table_is_read_by_its_header() {
     assert_eq!(history.describe(2), "client c,3: get of \"x\" → ? [0.6, ∞)");
     assert_eq!(refuted(&history).stuck, 1);
     let swaps = "process;f;from;to;call;return;result\r\n1;cas;1;2;0;5;false\r\n1;write;;;6;7;ok\r\n";
-    assert_snapshot!(refused(swaps), @"line 3: `write` needs a value in the column `value`");
+    assert_snapshot!(refused(swaps), @"line 3: this `write` has no `value`; if another column has it, pass --column NAME=value; if it is another operation, pass --operation write=OPERATION");
     let without = refused("who,what,begin,end\n1,read,0,1\n");
-    assert_snapshot!(without, @"line 1: `who,what,begin,end` has none of the columns `client` (or `process`), `op` (or `f`); a table of operations has the columns client,op,key,value,start,end, and `output` if answers have a column of their own; in JSON these are the members of each operation; correct it, or name the format that it is in");
+    assert_snapshot!(without, @"
+    line 1: say which column has
+      the client: --column who=client; if there is none, --no-clients
+      the operation: --column what=op
+    ");
 }
 
 /// Programs write rows as JSON. A client that got no response continues under its name.
@@ -121,7 +125,10 @@ fn the_rows_of_a_table_may_be_objects() {
     assert_eq!(history.describe(3), "client 0: cas(1, 4) → true [5, 6]");
     assert!(crate::is_linearizable(&history));
     let without = refused(r#"[{"op":"read","start":0,"end":1}]"#);
-    assert_snapshot!(without, @r#"line 1: `{"op":"read","start":0,"end":1}` has no column `client` or `process`; a table of operations has the columns client,op,key,value,start,end, and `output` if answers have a column of their own; in JSON these are the members of each operation; correct it, or name the format that it is in"#);
+    assert_snapshot!(without, @"
+    line 1: say which column has
+      the client: --column NAME=client; if there is none, --no-clients
+    ");
 }
 
 #[test]

@@ -46,12 +46,11 @@ fn table_error(columns: &str, rows: &str) -> String {
 fn a_put_may_answer_the_old_value() {
     table("value,output", "put,4,; put,7,4; get,,7", "✓");
     table("value,output", "put,4,; put,7,4; put,8,4", "✗");
-    table("value,output", "put,4,(nil); put,7,4; put,8,", "✗");
-    table("value,output", "put,4,; put,7,4.0; put,8,4.0", "✗");
+    table("value,output", "put,4,; put,7,4; put,8,", "✗");
     table("value,output", "getset,4,; getset,7,9", "✗");
     // These may be revisions, or lengths.
-    assert_snapshot!(table_error("value,output", "put,4,; put,7,9"), @"line 3: `put` returned `9` in `output`, which is ambiguous; if it is the value that was there before, call the operation `get-and-set`; if it is a status, define it with `synod lin --outcome`; otherwise leave `output` empty for writes");
-    assert_snapshot!(table_error("value,result", "put,2,1; put,1,2"), @"line 2: `put` returned `1` in `result`, which is ambiguous; if it is the value that was there before, call the operation `get-and-set`; if it is a status, define it with `synod lin --outcome`; otherwise leave `result` empty for writes");
+    assert_snapshot!(table_error("value,output", "put,4,; put,7,9"), @"line 3: `put` returned `9` in `output`; if that is a status, pass --outcome put:9=MEANING, where MEANING is ok, fail, unknown, not-found or false; if it is the old value, pass --operation put=get-and-set; if it makes no difference, pass --ignore-write-results");
+    assert_snapshot!(table_error("value,result", "put,2,1; put,1,2"), @"line 2: `put` returned `1` in `result`; if that is a status, pass --outcome put:1=MEANING, where MEANING is ok, fail, unknown, not-found or false; if it is the old value, pass --operation put=get-and-set; if it makes no difference, pass --ignore-write-results");
     for [one, two] in [["4", "7"], ["OK", "OK"], ["true", ""], ["0", "0"], ["1", "1"], ["200", "200"]] {
         table("value,output", &format!("put,4,{one}; put,7,{two}; get,,7"), "✓");
         table("value,output", &format!("put,4,{one}; put,7,{two}; get,,4"), "✗");
@@ -66,11 +65,11 @@ fn an_answer_may_be_a_failure() {
     table("value,result", "put,1,OK; get,,TimeoutError", "✓");
     table("value,result", "put,timeout,OK; put,1,OK; get,,timeout", "✗");
     table("value,status", "put,1,not found; get,,ok", "✓");
-    assert_snapshot!(table_error("value,output", "enq,1,true; enq,2,false"), @r#"line 3: `output` of this `enq` is "false", which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it"#);
-    assert_snapshot!(table_error("value,output", "put,1,true; put,2,false"), @"line 3: `put` returned `false` in `output`, which is ambiguous; if it is the value that was there before, call the operation `get-and-set`; if it is a status, define it with `synod lin --outcome`; otherwise leave `output` empty for writes");
-    assert_snapshot!(table_error("value,output", "put,1,; delete,,0"), @"line 3: `output` of this `delete` is 0, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it");
-    assert_snapshot!(table_error("value,output", "append,a,; append,b,a"), @r#"line 3: `output` of this `append` is "a", which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it"#);
-    assert_snapshot!(table_error("value,code", "put,1,14; get,,0"), @"line 2: `code` of this `put` is 14, which may change the verdict and is not understood; put it into a table's column `status`, and define each word or number, as in `synod lin --outcome 2=fail`; if it makes no difference, remove it");
+    table("value,output", "enq,1,true; enq,2,false; deq,,1; deq,,", "✓");
+    table("value,output", "put,1,true; put,2,false; get,,1", "✓");
+    table("value,output", "put,1,; delete,,0; delete,,1", "✗");
+    assert_snapshot!(table_error("value,output", "append,a,; append,b,a"), @"line 3: `append` returned `a` in `output`; if that is a status, pass --outcome append:a=MEANING, where MEANING is ok, fail, unknown, not-found or false; if it makes no difference, pass --ignore-write-results");
+    assert_snapshot!(table_error("value,code", "put,1,14; get,,0"), @"line 2: `code` is 14, which is not an HTTP code; pass --outcome 14=MEANING, where MEANING is ok, fail, unknown, not-found or false");
 }
 
 #[test]
@@ -86,7 +85,7 @@ fn a_read_may_have_its_value_beside_a_column_for_answers() {
     table("value,from,to,result", "put,1,,,; cas,,1,2,true; get,1,,,ok", "✗");
     table("value,found", "get,0,false; put,1,; get,1,true", "✓");
     table("value,found", "put,1,; get,1,true; get,0,false", "✗");
-    assert_snapshot!(table_error("value,output", "put,1,; get,,1; get,2,"), @"line 4: this `get` has a `value` and no `output`, where other rows have what they found; write that into one column, and leave the other empty for reads");
+    assert_snapshot!(table_error("value,output", "put,1,; get,,1; get,2,"), @"line 4: `value` and `output` of this `get` differ; pass --column output=output if reads have their results in `output`, and otherwise --column output=status or --column output=ignore");
 }
 
 #[test]
@@ -95,24 +94,24 @@ fn a_column_that_may_matter_is_refused() {
         ("version", "0"),
         ("expected", "3"),
         ("ttl", "30"),
-        ("timed_out", "true"),
+        ("aborted", "true"),
         ("applied", "false"),
         ("type", "fail"),
         ("retval", "7"),
     ];
     let errors = columns.map(|(name, cell)| table_error(&format!("value,{name}"), &format!("put,1,{cell}")));
     assert_snapshot!(errors.join("\n"), @"
-    line 2: `version` of this `put` is 0, which may change the verdict and is not understood; versions are checked only for `put-if-version` and `get-versioned`, in a field `version`; if it makes no difference, remove it
-    line 2: `expected` of this `put` is 3, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it
-    line 2: `ttl` of this `put` is 30, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it
-    line 2: `timed_out` of this `put` is true, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it
-    line 2: `applied` of this `put` is false, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it
-    line 2: `type` of this `put` is fail, which may change the verdict and is not understood; put it into a table's column `status`, and define each word or number, as in `synod lin --outcome 2=fail`; if it makes no difference, remove it
-    line 2: `retval` of this `put` is 7, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it
+    line 2: `version` of this `put` is 0, which may change the verdict; pass --column version=version --operation put=put-if-version if it counts the earlier writes of its key; if it makes no difference, pass --column version=ignore
+    line 2: `expected` of this `put` is 3, which may change the verdict; pass --column expected=from if it is the value that a write expects, or --column expected=output if it is the result; if it makes no difference, pass --column expected=ignore
+    line 2: `ttl` of this `put` is 30, which may change the verdict; no model has keys that expire; if it makes no difference, pass --column ttl=ignore
+    line 2: `aborted` of this `put` is true, which may change the verdict; pass --column aborted=timed-out if it means that the outcome is unknown, or --column aborted=failed for a failure; if it makes no difference, pass --column aborted=ignore
+    line 2: `applied` of this `put` is false, which may change the verdict; pass --column applied=output if it is the result, or --column applied=status if it says how the operation ended; if it makes no difference, pass --column applied=ignore
+    line 2: `type` of this `put` is fail, which may change the verdict; pass --column type=output if it is the result, or --column type=status if it says how the operation ended; if it makes no difference, pass --column type=ignore
+    line 2: `retval` of this `put` is 7, which may change the verdict; pass --column retval=output if it is the result, or --column retval=status if it says how the operation ended; if it makes no difference, pass --column retval=ignore
     ");
-    assert_snapshot!(table_error("value,error,exception", "put,1,,Refused"), @"line 2: `exception` of this `put` is Refused, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it");
-    assert_snapshot!(table_error("value,bucket", "put,1,a; get,,b"), @"line 3: `bucket` of this `get` is b, which may change the verdict and is not understood; make it a part of the key; if it makes no difference, remove it");
-    assert_snapshot!(table_error("value", "put,1; delete,2"), @"line 3: `value` of this `delete` is 2, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
+    assert_snapshot!(table_error("value,error,exception", "put,1,OK,Refused"), @"line 2: `exception` of this `put` is Refused, which may change the verdict; pass --column exception=error if it says what went wrong, or --column exception=status if successes have it, too; if it makes no difference, pass --column exception=ignore");
+    assert_snapshot!(table_error("value,bucket", "put,1,a; get,,b"), @"line 3: `bucket` of this `get` is b, which may change the verdict; pass --key bucket if it is a part of the key; if it makes no difference, pass --column bucket=ignore");
+    assert_snapshot!(table_error("value", "put,1; delete,2"), @"line 3: `value` of this `delete` is 2, which may change the verdict; if it makes no difference, pass --ignore-write-results");
     table("value,version,ttl,timeout,bucket,host", "put,1,1.2.3,0,5000,a,b; get,2,1.2.3,0,5000,a,c", "✗");
 }
 
@@ -143,7 +142,7 @@ fn each_member_of_porcupine_is_judged_or_refused() {
     check(&[(a, "'Value':''"), (b, "'Value':'a'"), (a, "'Value':'a'")], "✗");
     // Go writes every struct field, so a flag that is never true is taken to belong to other operations.
     check(&[(a, "'Value':'','Ok':false"), (get, "'Value':'a','Ok':false")], "✓");
-    assert_snapshot!(refused(&porcupine(&[(a, "'Ok':true"), (b, "'Ok':false")])), @"line 2: `Ok` of this `put` is false, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it");
+    check(&[(a, "'Ok':true"), (b, "'Ok':false"), found_a], "✓");
     check(&[(get, "'Value':0,'Exists':false"), (a, ""), (get, "'Value':'a','Exists':true")], "✓");
     check(&[(a, "'Result':'ok'"), (get, "'Value':'a','Result':'ok'"), (get, "'Ok':'a'")], "✓");
     let swap = "'Op':'cas','Old':'a','New':'b'";
@@ -151,10 +150,10 @@ fn each_member_of_porcupine_is_judged_or_refused() {
     check(&[(a, ""), (swap, "'Value':'','Ok':false")], "✗");
     check(&[("'Op':'inc','Value':5", ""), ("'Op':'read'", "'Value':5")], "✓");
     check(&[("'Op':'put','Value':'a','Seq':7,'TTL':0", ""), found_a], "✓");
-    assert_snapshot!(refused(&porcupine(&[("'Op':'put','Value':'a','TTL':9", "")])), @"line 1: `TTL` of this `put` is 9, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
-    assert_snapshot!(refused(&porcupine(&[(a, ""), (get, "'Value':'a','Version':4")])), @"line 2: `Version` of this `get` is 4, which may change the verdict and is not understood; versions are checked only for `put-if-version` and `get-versioned`, in a field `version`; if it makes no difference, remove it");
-    assert_snapshot!(refused(&porcupine(&[(a, "'Err':'ErrVersion'")])), @r#"line 1: `Err` of this `put` is "ErrVersion", which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it"#);
-    assert_snapshot!(refused(&porcupine(&[("'Op':'append','Value':'a'", "'Value':'b'")])), @r#"line 1: `Value` of this `append` is "b", which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it"#);
+    assert_snapshot!(refused(&porcupine(&[("'Op':'put','Value':'a','TTL':9", "")])), @"line 1: `TTL` of this `put` is 9, which may change the verdict; no model has keys that expire; if it makes no difference, pass --column TTL=ignore");
+    assert_snapshot!(refused(&porcupine(&[(a, ""), (get, "'Value':'a','Version':4")])), @"line 2: `Version` of this `get` is 4, which may change the verdict; pass --column Version=version --operation get=get-versioned if it counts the earlier writes of its key; if it makes no difference, pass --column Version=ignore");
+    assert_snapshot!(refused(&porcupine(&[(a, "'Err':'ErrVersion'")])), @"line 1: the error is `ErrVersion`, but no input has a `Version`; pass --outcome ErrVersion=MEANING, where MEANING is ok, fail, unknown, not-found or false");
+    assert_snapshot!(refused(&porcupine(&[("'Op':'append','Value':'a'", "'Value':'b'")])), @"line 1: `append` returned `b` in `Value`; if that is a status, pass --outcome append:b=MEANING, where MEANING is ok, fail, unknown, not-found or false; if it makes no difference, pass --ignore-write-results");
     assert!(!TransactionHistory::is_recognised(&porcupine(&[("'Op':'put','Value':'txn'", "")])));
 }
 
@@ -171,14 +170,14 @@ fn each_member_of_an_event_is_judged_or_refused() {
     check(&[one, ("read", "nil", ":value 1, :result :ok")], "✓");
     check(&[one, ("cas", "[1 2]", ":value [1 2], :result false")], "✗");
     check(&[one, ("write", "2", ":value 2, :result 1"), ("write", "3", ":value 3, :result 1")], "✗");
-    assert_snapshot!(refused(&events(&[one, ("write", "2", ":value 1")])), @"line 4: the `value` of this `write` is 1, which line 1 writes, and not what it was called with; if that is the value that was there before, call the operation `get-and-set`; if it is what was written, write it in the call, too");
+    assert_snapshot!(refused(&events(&[one, ("write", "2", ":value 1")])), @"line 4: the `value` of this `write` is 1, which line 1 writes, and not what it was called with; if that is the value that was there before, pass --operation write=get-and-set; if it makes no difference, pass --ignore-write-results");
     check(&[("get-and-set", "1", ":value nil"), ("get-and-set", "2", ":value 1")], "✓");
-    assert_snapshot!(refused(&events(&[("enqueue", "1", ":value false")])), @"line 2: `value` of this `enqueue` is false, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
-    assert_snapshot!(refused(&events(&[("write", "1", ":value :timeout")])), @"line 2: `value` of this `write` is :timeout, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
-    assert_snapshot!(refused(&events(&[one, ("cas", "[1 2]", ":value {:swapped false}")])), @"line 4: `value` of this `cas` is {:swapped false}, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
-    assert_snapshot!(refused(&events(&[("cas", "{:from 1, :to 2, :create_if_not_exists true}", ":value nil")])), @"line 1: `create_if_not_exists` of this `cas` is true, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
-    assert_snapshot!(refused(&events(&[("write", "1", ":value 1, :version 3")])), @"line 2: `version` of this `write` is 3, which may change the verdict and is not understood; versions are checked only for `put-if-version` and `get-versioned`, in a field `version`; if it makes no difference, remove it");
-    assert_snapshot!(refused(&events(&[("write", "1", ":value 1, :success false")])), @"line 2: `success` of this `write` is false, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it");
+    assert_snapshot!(refused(&events(&[("enqueue", "1", ":value false")])), @"line 2: `enq` returned `false` in `value`; if that is a status, pass --outcome enq:false=MEANING, where MEANING is ok, fail, unknown, not-found or false; if it makes no difference, pass --ignore-write-results");
+    assert_snapshot!(refused(&events(&[("write", "1", ":value :timeout")])), @"line 2: `write` returned `timeout` in `value`; if that is a status, pass --outcome write:timeout=MEANING, where MEANING is ok, fail, unknown, not-found or false; if it is the old value, pass --operation write=get-and-set; if it makes no difference, pass --ignore-write-results");
+    assert_snapshot!(refused(&events(&[one, ("cas", "[1 2]", ":value {:swapped false}")])), @"line 4: `value.swapped` of this `cas` is false, which may change the verdict; pass --column value.swapped=output if it is the result, or --column value.swapped=status if it says how the operation ended; if it makes no difference, pass --column value.swapped=ignore");
+    assert_snapshot!(refused(&events(&[("cas", "{:from 1, :to 2, :create_if_not_exists true}", ":value nil")])), @"line 1: `value.create_if_not_exists` of this `cas` is true, which may change the verdict; pass --column value.create_if_not_exists=from if it is the value that a write expects, or --column value.create_if_not_exists=output if it is the result; if it makes no difference, pass --column value.create_if_not_exists=ignore");
+    assert_snapshot!(refused(&events(&[("write", "1", ":value 1, :version 3")])), @"line 2: `version` of this `write` is 3, which may change the verdict; pass --column version=version --operation write=put-if-version if it counts the earlier writes of its key; if it makes no difference, pass --column version=ignore");
+    assert_snapshot!(refused(&events(&[("write", "1", ":value 1, :success false")])), @"line 2: `success` of this `write` is false, which may change the verdict; pass --column success=output if it is the result, or --column success=status if it says how the operation ended; if it makes no difference, pass --column success=ignore");
     assert_snapshot!(refused(&events(&[("read", "[1 nil]", ":value [2 nil]")])), @"line 2: this answer has the key 2, and its call 1; write the same in both");
     let noted = History::read(&events(&[("write", "1", ":value 1, :node \"n1\"")]), &ReadOptions::default());
     assert_eq!(
@@ -190,7 +189,7 @@ fn each_member_of_an_event_is_judged_or_refused() {
     let rows = "client,type,op,value,output\n1,invoke,write,1,\n1,ok,write,1,\n1,invoke,write,2,\n1,ok,write,2,1\n1,invoke,read,,\n";
     expect(&format!("{rows}1,ok,read,,2"), "✓");
     expect(&format!("{rows}1,ok,read,,1"), "✗");
-    assert_snapshot!(refused("client,type,op,value,ttl\n1,invoke,write,1,30\n"), @"line 2: `ttl` of this `write` is 30, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
+    assert_snapshot!(refused("client,type,op,value,ttl\n1,invoke,write,1,30\n"), @"line 2: `ttl` of this `write` is 30, which may change the verdict; no model has keys that expire; if it makes no difference, pass --column ttl=ignore");
 }
 
 #[test]
@@ -216,8 +215,8 @@ fn a_stale_read_is_found_if_its_value_looks_like_a_failure() {
 #[test]
 fn a_write_that_may_have_failed_keeps_its_conditions() {
     table("value,error", "put,a,missing; get,,", "✓");
-    assert_snapshot!(table_error("value,error,ttl", "put,a,timeout,5; get,a,,; get,,,"), @"line 2: `ttl` of this `put` is 5, which may change the verdict and is not understood; a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`; if it makes no difference, remove it");
-    assert_snapshot!(table_error("value,error,bucket", "put,a,timeout,A; get,a,,B"), @"line 3: `bucket` of this `get` is B, which may change the verdict and is not understood; make it a part of the key; if it makes no difference, remove it");
+    assert_snapshot!(table_error("value,error,ttl", "put,a,timeout,5; get,a,,; get,,,"), @"line 2: `ttl` of this `put` is 5, which may change the verdict; no model has keys that expire; if it makes no difference, pass --column ttl=ignore");
+    assert_snapshot!(table_error("value,error,bucket", "put,a,timeout,A; get,a,,B"), @"line 3: `bucket` of this `get` is B, which may change the verdict; pass --key bucket if it is a part of the key; if it makes no difference, pass --column bucket=ignore");
 }
 
 #[test]
@@ -240,7 +239,7 @@ fn a_member_beside_the_value_of_a_read_does_not_replace_it() {
     for rest in [":value 1 :found true", ":value 1 :response {:status 200}", ":value nil :result 1"] {
         expect(&format!("{write}{}", read(rest)), "✓");
     }
-    assert_snapshot!(refused(&format!("{write}{}", read(":value 7 :result 1"))), @"line 4: `result` of this `read` is 1, which may change the verdict and is not understood; say in a field `error` that an operation may have failed, and leave out one that certainly had no effect; if it makes no difference, remove it");
+    assert_snapshot!(refused(&format!("{write}{}", read(":value 7 :result 1"))), @"line 4: `result` of this `read` is 1, which may change the verdict; pass --column result=output if it is the result, or --column result=status if it says how the operation ended; if it makes no difference, pass --column result=ignore");
 }
 
 #[test]

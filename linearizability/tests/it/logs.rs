@@ -60,16 +60,30 @@ fn an_unknown_operation_is_quoted_with_all_that_are_known() {
     let event = "{:process 0 :type :invoke :f :Frob :value nil}";
     let errors = [line, "client,op,value,start,end\na,Frob,1,0,1", event].map(refused);
     assert_snapshot!(errors.join("\n"), @"
-    line 1: unknown operation `Frob`; use one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, and also set, del, compare-and-set, compare-and-swap, compare-and-exchange, compare-exchange, check-and-set, getset, get-and-put, exchange, enqueue, dequeue, drain, broadcast, increment, incr, incr-by, increment-and-get, add-and-get, decrement, decr, decr-by, decrement-and-get, fetch-and-add, get-and-add, get-and-increment, fetch-and-increment, extract-min, lock, try-lock, try-acquire, unlock, in upper or lower case
-    line 2: unknown operation `Frob`; use one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, and also set, del, compare-and-set, compare-and-swap, compare-and-exchange, compare-exchange, check-and-set, getset, get-and-put, exchange, enqueue, dequeue, drain, broadcast, increment, incr, incr-by, increment-and-get, add-and-get, decrement, decr, decr-by, decrement-and-get, fetch-and-add, get-and-add, get-and-increment, fetch-and-increment, extract-min, lock, try-lock, try-acquire, unlock, in upper or lower case
-    line 1: unknown operation `Frob`; use one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, and also set, del, compare-and-set, compare-and-swap, compare-and-exchange, compare-exchange, check-and-set, getset, get-and-put, exchange, enqueue, dequeue, drain, broadcast, increment, incr, incr-by, increment-and-get, add-and-get, decrement, decr, decr-by, decrement-and-get, fetch-and-add, get-and-add, get-and-increment, fetch-and-increment, extract-min, lock, try-lock, try-acquire, unlock, in upper or lower case
+    line 1: unknown operation `Frob`; pass --operation Frob=OPERATION, where OPERATION is ignore or one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, put-if-absent
+    line 2: unknown operation `Frob`; pass --operation Frob=OPERATION, where OPERATION is ignore or one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, put-if-absent
+    line 1: unknown operation `Frob`; pass --operation Frob=OPERATION, where OPERATION is ignore or one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, put-if-absent
     ");
 }
 
 #[test]
 fn all_missing_columns_are_named_at_once() {
-    assert_snapshot!(refused("who,what,begin,result\n1,read,0,1\n"), @"line 1: `who,what,begin,result` has none of the columns `client` (or `process`), `op` (or `f`), `end` (or `return`, or `latency_ms`); a table of operations has the columns client,op,key,value,start,end, and `output` if answers have a column of their own; in JSON these are the members of each operation; correct it, or name the format that it is in");
-    assert_snapshot!(refused(r#"{"op":"read","value":1}"#), @r#"line 1: `{"op":"read","value":1}` has none of the columns `client` (or `process`), `start` (or `call`), `end` (or `return`, or `latency_ms`); a table of operations has the columns client,op,key,value,start,end, and `output` if answers have a column of their own; in JSON these are the members of each operation; correct it, or name the format that it is in"#);
+    assert_snapshot!(refused("who,what,begin,result\n1,read,0,1\n"), @"
+    line 1: say which column has
+      the client: --column who=client; if there is none, --no-clients
+      the operation: --column what=op
+      the end: --column who=end
+      the latency: --column who=latency
+      two of start, end and latency suffice; if calls and returns have rows of their own, pass --column NAME=type
+    ");
+    assert_snapshot!(refused(r#"{"op":"read","value":1}"#), @"
+    line 1: say which column has
+      the client: --column NAME=client; if there is none, --no-clients
+      the start: --column NAME=start
+      the end: --column NAME=end
+      the latency: --column NAME=latency
+      two of start, end and latency suffice; if calls and returns have rows of their own, pass --column NAME=type
+    ");
 }
 
 /// Returns a table with a put, and a get that finds nothing. It is linearizable only if the get may precede the put. `header` names the
@@ -123,8 +137,8 @@ fn a_start_without_a_unit_must_be_a_time_since_1970() {
         assert!(!crate::is_linearizable(&read(&text(begun))), "{begun:?}");
     }
     // Here are 15 ms, in nanoseconds since the machine started 17 days ago.
-    assert_snapshot!(refused(&text(["1500000000000000", "1500000015000000", "1500000009000000"])), @"line 1: the column `start` does not say its unit, so the end times are unknown; name the unit, as in `start_ms` (or _s, _us, _ns), or write the time of each `end`");
-    assert_snapshot!(refused(&text(["100", "115", "120"])), @"line 1: the column `start` does not say its unit, so the end times are unknown; name the unit, as in `start_ms` (or _s, _us, _ns), or write the time of each `end`");
+    assert_snapshot!(refused(&text(["1500000000000000", "1500000015000000", "1500000009000000"])), @"line 1: the column `start` does not say its unit; pass --column start=start_ms, or the same with _s, _us or _ns");
+    assert_snapshot!(refused(&text(["100", "115", "120"])), @"line 1: the column `start` does not say its unit; pass --column start=start_ms, or the same with _s, _us or _ns");
 }
 
 /// A start of 100 ms may be 100.9, and a latency of 10 ms may be 10.9.
@@ -144,11 +158,11 @@ fn a_rounded_latency_accuses_nobody() {
 fn a_latency_in_doubt_is_refused() {
     let error = |header: &str, row: &str| refused(&miss(header, row, row));
     let date = "2024-05-01T12:00:00Z";
-    assert_snapshot!(error("start,latency", &format!("{date},10")), @"line 1: the column `latency` does not say its unit, so the end times are unknown; name the unit, as in `latency_ms` (or _s, _us, _ns), or write the time of each `end`");
-    assert_snapshot!(error("start,latency_ms", "100,10"), @"line 1: the column `start` does not say its unit, so the end times are unknown; name the unit, as in `start_ms` (or _s, _us, _ns), or write the time of each `end`");
-    assert_snapshot!(error("start,latency", "100,10"), @"line 1: the columns `start` and `latency` do not say their units, so the end times are unknown; name the unit, as in `start_ms` (or _s, _us, _ns), or write the time of each `end`");
+    assert_snapshot!(error("start,latency", &format!("{date},10")), @"line 1: the column `latency` does not say its unit; pass --column latency=latency_ms, or the same with _s, _us or _ns");
+    assert_snapshot!(error("start,latency_ms", "100,10"), @"line 1: the column `start` does not say its unit; pass --column start=start_ms, or the same with _s, _us or _ns");
+    assert_snapshot!(error("start,latency", "100,10"), @"line 1: the columns `start` and `latency` do not say their units; pass --column start=start_ms --column latency=latency_ms, or the same with _s, _us or _ns");
     assert_snapshot!(error("start_ms,latency_ms", "100,fast"), @"line 2: `fast` is not a latency: expected a non-negative number; leave it empty if no answer came");
-    assert_snapshot!(error("start_ms,end_us", "100,110000"), @"line 1: the columns `start_ms` and `end_us` have different units; use the same unit for both");
+    assert_snapshot!(error("start_ms,end_us", "100,110000"), @"line 1: the columns `start_ms` and `end_us` have different units; use the same unit for both, or pass --column end_us=end if only the name is wrong");
     // An end counts more than a latency, whatever its unit.
     let history = read(&miss("start,end,latency", "100,110,10", "120,130,10"));
     assert_eq!(history.describe(0), "client a: put(1) of \"x\" → null [100, 110]");
@@ -184,16 +198,16 @@ fn lines_of_another_kind_are_left_out() {
 fn lines_that_may_be_operations_are_refused() {
     let whole = r#"{"client":"a","op":"put","key":"x","value":1,"start":1,"end":2}"#;
     let error = |line: &str| refused(&format!("{whole}\n{line}"));
-    assert_snapshot!(error(r#"{"client":"a","value":1,"end":3}"#), @r#"line 2: this line has no `op` and no `start`; complete it, or leave out lines that are not operations, for example with `grep '"op"'`"#);
-    assert_snapshot!(error(r#"{"op":"put","key":"x","value":1,"start":1}"#), @r#"line 2: this line has no `client`; complete it, or leave out lines that are not operations, for example with `grep '"op"'`"#);
-    assert_snapshot!(error("the server restarts"), @"line 2: `the server restarts` is not JSON; leave out lines that are not operations, for example with `grep '^{'`");
+    assert_snapshot!(error(r#"{"client":"a","value":1,"end":3}"#), @"line 2: this row has no `op` and no `start`; complete it");
+    assert_snapshot!(error(r#"{"op":"put","key":"x","value":1,"start":1}"#), @"line 2: this row has no `client`; complete it");
+    assert_snapshot!(error("the server restarts"), @"line 2: `the server restarts` is not JSON");
     let own = r#"{"client":1,"call":1,"return":2,"op":{"f":"write","value":1},"output":null}"#;
     let lines = [r#"{"client":1,"call":3,"msg":"retry"}"#, "the server restarts"];
     assert_snapshot!(lines.map(|line| refused(&format!("{own}\n{line}"))).join("\n"), @r#"
-    line 2, column 26: unknown field `msg`, expected one of `client`, `call`, `return`, `op`, `output`; leave out lines that are not operations, for example with `grep '"op"'`; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
-    line 2, column 2: expected ident; leave out lines that are not operations, for example with `grep '^{'`; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
+    line 2, column 26: unknown field `msg`, expected one of `client`, `call`, `return`, `op`, `output`; if it makes no difference, pass --column msg=ignore; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
+    line 2, column 2: expected ident; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
     "#);
-    assert_snapshot!(refused(&format!("the test begins\n{whole}")), @"line 1: `the test begins` is not JSON; leave out lines that are not operations, for example with `grep '^{'`");
+    assert_snapshot!(refused(&format!("the test begins\n{whole}")), @"line 1: `the test begins` is not JSON");
 }
 
 /// Returns the time scale of a history's HTML page (origin, ticks per unit, unit), and the return time of its last row.

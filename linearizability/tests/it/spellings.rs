@@ -3,7 +3,7 @@
 //! `read` parses a history in any format, and `refused` returns the parse error. `table` adds the header `client,op,key,value,start,end`.
 //! A *swap* is a compare-and-set.
 use insta::assert_snapshot;
-use synod_linearizability::{DataType, History, Options, Output, ReadOptions, Verdict, check};
+use synod_linearizability::{DataType, History, Legend, Options, Output, ReadOptions, Verdict, check};
 
 use crate::{event_pair, read, refused, table};
 
@@ -11,6 +11,33 @@ use crate::{event_pair, read, refused, table};
 #[track_caller]
 fn assert_verdict(text: &str, expected: bool) {
     assert_eq!(crate::is_linearizable(&read(text)), expected, "{text}");
+}
+
+/// Asserts that a history is refused with this flag, and has the expected verdict with the matching legend.
+#[track_caller]
+fn assert_asks(text: &str, flag: &str, legend: Legend, expected: bool) {
+    assert!(refused(text).contains(flag), "{}", refused(text));
+    let history = History::read(text, &ReadOptions::default().legend(legend)).expect(text);
+    assert_eq!(crate::is_linearizable(&history), expected, "{text}");
+}
+
+/// Asserts that a history is linearizable only if the user says that this word stands for no value.
+#[track_caller]
+fn assert_needs_absent(text: &str, word: &str) {
+    for (meaning, expected) in [("absent", true), ("literal", false)] {
+        let declaration = format!("{word}={meaning}");
+        assert_asks(text, &declaration, Legend::default().value(&declaration).unwrap(), expected);
+    }
+}
+
+/// Asserts that a history is linearizable only if the user says that types do not count.
+#[track_caller]
+fn assert_needs_loose_types(text: &str) {
+    for is_loose in [true, false] {
+        let mut legend = Legend::default();
+        legend.loose_types = Some(is_loose);
+        assert_asks(text, &format!("--loose-types {is_loose}"), legend, is_loose);
+    }
 }
 
 /// Returns Jepsen events of process 0 for successful operations, each given as (function, argument, result).
@@ -21,28 +48,24 @@ fn events(operations: &[(&str, &str, &str)]) -> String {
 
 #[test]
 fn an_absent_value_has_many_words() {
-    for nothing in ["(nil)", "<nil>", "NotFound", "none", "undefined", "key not found", "\"\"", "-", "NaN"] {
+    for nothing in ["(nil)", "<nil>", "None", "NULL", "\\N", "\"\""] {
         assert_verdict(&table(&format!("1,get,x,{nothing},1,2\n1,put,x,5,3,4\n1,get,x,5,5,6")), true);
         assert_verdict(&table(&format!("1,put,x,5,1,2\n1,get,x,{nothing},3,4")), false);
     }
-    assert_verdict(&table("1,enq,,5,1,2\n1,deq,,5,3,4\n1,deq,,empty,5,6"), true);
-    assert_verdict(&events(&[("read", "nil", ":not-found"), ("write", "1", "1")]), true);
-    assert_eq!(
-        read(&events(&[("add", "1", "1"), ("read", "nil", "[1 :none]")])).remarks_on_answers(),
-        [""; 0]
-    );
+    for word in ["NotFound", "undefined", "key not found", "-", "NaN", "empty"] {
+        assert_needs_absent(&table(&format!("1,get,x,{word},1,2")), word);
+    }
+    // A file has one notation for no value, so a second one may be a value.
+    assert_needs_absent(&table("1,get,x,,1,2\n1,get,x,null,3,4"), "null");
+    assert_needs_absent(&events(&[("read", "nil", ":not-found"), ("write", "1", "1")]), ":not-found");
     let line = r#"{"client":1,"call":1,"return":2,"op":{"f":"get","key":"x"},"output":"(nil)"}"#;
-    assert_verdict(line, true);
-    assert_eq!(
-        read(line).remarks_on_answers(),
-        ["line 1: \"(nil)\" counts as no value, because no operation wrote that text"]
-    );
+    assert_needs_absent(line, "(nil)");
     // The same line by itself is data of this project's format, where null is nothing.
     let written = History::read_jsonl(line.as_bytes()).expect("a history").operation(0);
     assert_eq!(written.returned.expect("an answer").output, Output::Value("(nil)".into()));
 }
 
-/// These logs have the empty text for an absent key. A client that writes another word means the same.
+/// These logs have the empty text for an absent key. A client that writes another word may mean the same.
 #[test]
 fn a_word_for_nothing_may_stand_beside_the_empty_text() {
     let read = |key: &str, found: &str| {
@@ -51,7 +74,7 @@ fn a_word_for_nothing_may_stand_beside_the_empty_text() {
         )
     };
     let put = "{:process 1, :type :invoke, :f :put, :key \"x\", :value \"a\"}\n";
-    assert_verdict(&(read("\"y\"", "\"\"") + put + &read("\"x\"", "\"(nil)\"")), true);
+    assert_needs_absent(&(read("\"y\"", "\"\"") + put + &read("\"x\"", "\"(nil)\"")), "(nil)");
 }
 
 /// No operation wrote this text as a whole, and the same number is another value.
@@ -71,7 +94,7 @@ fn a_word_for_nothing_that_was_written_is_a_value() {
     assert_verdict(&table("1,put,x,empty,1,2\n1,get,x,empty,3,4"), true);
     assert_verdict(&table("1,put,x,empty,1,2\n1,delete,x,,3,4\n1,get,x,empty,5,6"), false);
     // The word counts as a value only for the key to which it was written.
-    assert_verdict(&table("1,put,x,empty,1,2\n1,get,y,empty,3,4"), true);
+    assert_needs_absent(&table("1,put,x,empty,1,2\n1,get,y,empty,3,4"), "empty");
     let empty = r#"{"client":1,"op":"put","key":"x","value":"","start":1,"end":2}
 {"client":1,"op":"get","key":"x","value":null,"start":3,"end":4}"#;
     assert_verdict(empty, false);
@@ -79,19 +102,23 @@ fn a_word_for_nothing_that_was_written_is_a_value() {
 
 #[test]
 fn a_number_may_be_read_as_a_text() {
-    assert_verdict(&events(&[("write", "5", "5"), ("read", "nil", "\"5\"")]), true);
-    assert_verdict(&events(&[("write", "\"5\"", "\"5\""), ("read", "nil", "5")]), true);
-    assert_verdict(&events(&[("write", "5", "5"), ("write", "6", "6"), ("read", "nil", "\"5\"")]), false);
+    assert_needs_loose_types(&events(&[("write", "5", "5"), ("read", "nil", "\"5\"")]));
+    assert_needs_loose_types(&events(&[("write", "\"5\"", "\"5\""), ("read", "nil", "5")]));
+    assert_verdict(&events(&[("write", "5", "5"), ("read", "nil", "05")]), false);
     // If both were written, they are two values.
     let both = [("write", "5", "5"), ("write", "\"5\"", "\"5\""), ("read", "nil", "5")];
     assert_verdict(&events(&both), false);
-    assert_verdict(&events(&[("add", "1", "1"), ("add", "2", "2"), ("read", "nil", "#{\"1\" \"2\"}")]), true);
+    assert_needs_loose_types(&events(&[
+        ("add", "1", "1"),
+        ("add", "2", "2"),
+        ("read", "nil", "#{\"1\" \"2\"}"),
+    ]));
     // Sums and balances are numbers, however they are written.
     let counter = read(&events(&[("add", "1", "1"), ("add", "2", "2"), ("read", "nil", "\"3\"")]));
     assert_eq!(counter.data_type(), DataType::Counter);
     assert!(crate::is_linearizable(&counter));
     // A library wrote these, since other cells of the column are empty.
-    assert_verdict("client,op,value,output,start,end\n1,write,5,,1,2\n1,read,,5.0,3,4\n", true);
+    assert_needs_loose_types("client,op,value,output,start,end\n1,write,5,,1,2\n1,read,,5.0,3,4\n");
 }
 
 #[test]
@@ -137,7 +164,7 @@ fn a_swap_in_doubt_is_refused() {
     let error = refused(&events(&[("write", "1", "1"), ("read", "nil", "1"), ("cas", "[0 1 2]", "[0 1 2]")]));
     assert_snapshot!(error, @r#"line 5: `cas` has the value [0 1 2], and a swap has two: the expected value and the new one; write [1 2], or with a key ["k" [1 2]] here and ["k" nil] for a read"#);
     let error = refused(&table("1,cas,x,5,1,2"));
-    assert_snapshot!(error, @"line 2: `cas` has the value `5`, and a swap has two: write them into the columns `from` and `to`, or as `1 -> 2`");
+    assert_snapshot!(error, @"line 2: this `cas` has no `from`; if another column has it, pass --column NAME=from; if it is another operation, pass --operation cas=OPERATION");
 }
 
 #[test]
@@ -245,8 +272,8 @@ fn a_store_counts() {
 fn an_amount_that_may_be_an_answer_is_refused() {
     assert_eq!(
         refused(&table("1,incr,hits,8,1,2\n2,incr,hits,8,3,4")),
-        "line 2: it is unclear whether 8 is the amount that `incr` adds or the sum that it returned; name the column \
-         `amount`, or `output`"
+        "line 2: it is unclear whether 8 is the amount that `incr` adds or the sum that it returned; pass \
+         --column value=amount or --column value=output"
     );
     assert_verdict(&table("1,incr,hits,8,1,2\n2,incr,hits,8,3,4\n2,read,hits,16,5,6"), true);
 }
@@ -281,7 +308,7 @@ fn a_table_may_append_digits() {
 fn a_text_keeps_the_blanks_in_its_quotes() {
     assert_verdict(&table("1,put,x,\" a\",1,2\n1,get,x,\" a\",3,4"), true);
     assert_verdict(&table("1,put,x,\" a\",1,2\n1,get,x,a,3,4"), false);
-    assert_verdict(&table("1,put,x, a ,1,2\n1,get,x,a,3,4"), true);
+    assert_verdict(&table("1, put, x, a ,1,2\n1,get,x,a,3,4"), true);
 }
 
 #[test]

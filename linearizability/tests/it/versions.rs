@@ -51,7 +51,7 @@ fn the_put_of_the_labs_has_a_version() {
     check(&[put("a", 0, "ErrMaybe"), put("b", 0, "ErrMaybe"), get("a", 1, "OK")], "✓");
     check(&[put("a", 0, "ErrMaybe"), put("b", 0, "ErrMaybe"), get("b", 1, "OK")], "✗");
     check(&[put("a", 0, "ErrWrongLeader"), get("", 0, "ErrNoKey")], "✓");
-    assert_snapshot!(refused(&porcupine(&[("'Op':'put','Value':'a','Version':3", "")])), @"line 1: `Version` of this `put` is 3, which may change the verdict and is not understood; versions are checked only for `put-if-version` and `get-versioned`, in a field `version`; if it makes no difference, remove it");
+    assert_snapshot!(refused(&porcupine(&[("'Op':'put','Value':'a','Version':3", "")])), @"line 1: `Version` of this `put` is 3, which may change the verdict; pass --column Version=version --operation put=put-if-version if it counts the earlier writes of its key; if it makes no difference, pass --column Version=ignore");
 }
 
 #[test]

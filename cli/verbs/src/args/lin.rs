@@ -16,6 +16,8 @@ Examples:
   synod lin --consistency read-committed t.jsonl  transactions on lists or registers, as in Elle
   synod lin --initial 0 history.edn               registers that start at 0 instead of nil
   synod lin --key path h.csv                      the column `path` names the object
+  synod lin --column who=client h.csv             the column `who` names the client
+  synod lin --operation UPSERT=put h.csv          the operation `UPSERT` is a put
   synod lin --outcome ACK=ok h.csv                the status `ACK` means success
   synod lin --json *.jsonl                        print the results as JSON
   synod lin h.jsonl --html h.html                 an HTML timeline that shows where the search failed
@@ -65,9 +67,44 @@ pub(crate) struct LinArgs {
     #[arg(long, value_name = "COLUMN", value_delimiter = ',')]
     pub not_key: Vec<String>,
 
+    /// The role of a column or member: client, op, key, value, output, start, end, latency (times may end in _s, _ms,
+    /// _us or _ns), from, to, amount, owner, version, status, code, error, the flags ok, found, failed and timed-out,
+    /// type and time of an event, or ignore. NAME may be nested, as in request.key, or a position, as in column-3 if
+    /// that has no name
+    #[arg(long, value_name = "NAME=ROLE")]
+    pub column: Vec<String>,
+
+    /// The meaning of an operation's name, such as UPSERT=put or PING=ignore. A `*` stands for any text
+    #[arg(long, value_name = "NAME=OPERATION")]
+    pub operation: Vec<String>,
+
+    /// Whether a text stands for no value (TEXT=absent) or for itself (TEXT=literal)
+    #[arg(long, value_name = "TEXT=MEANING", allow_hyphen_values = true)]
+    pub value: Vec<String>,
+
+    /// Whether 5, 5.0 and "5" are the same key or value [default: refuse a history that mixes them]
+    #[arg(long, value_name = "BOOL")]
+    pub loose_types: Option<bool>,
+
+    /// Do not check what writes and deletes return, such as a revision or a length
+    #[arg(long)]
+    pub ignore_write_results: bool,
+
+    /// Give each row of a table its own client: for tables without clients, or whose clients overlap their calls
+    #[arg(long)]
+    pub no_clients: bool,
+
+    /// Read the time 1,5 in a table as 1.5
+    #[arg(long)]
+    pub decimal_comma: bool,
+
+    /// Leave out the lines that match, such as 'WARN*'. A `*` stands for any text
+    #[arg(long, value_name = "PATTERN", allow_hyphen_values = true)]
+    pub skip: Vec<String>,
+
     /// The meaning of a status or an error: ok, fail (no effect), unknown (may have taken effect), not-found (a read
     /// found no value), or false (a condition did not hold). Repeat it for each word. A WORD with `*` matches only
-    /// unfamiliar words, and '*=unknown' matches them all
+    /// unfamiliar words, and '*=unknown' matches them all. In get:false=not-found, the word is defined for one operation
     #[arg(long, value_name = "WORD=MEANING", allow_hyphen_values = true)]
     pub outcome: Vec<Definition>,
 

@@ -6,6 +6,7 @@ mod counter;
 
 use synod_linearizability::{
     DataType, History, HistoryBuilder, Op, Operation, Options, Output, Value, Verdict, Violation, check,
+    outcomes::flag,
 };
 
 /// Returns whether stores commonly begin with this value, without a write.
@@ -77,6 +78,14 @@ fn initial_value_hint(history: &History, violation: &Violation, options: &Option
             }
             false => format!("; if {found} is the initial value, pass --initial {shown}"),
         });
+    }
+    let other = HistoryBuilder::default().data_type(history.data_type()).initial(found.clone());
+    let text = found.characters();
+    if is_unwritten && text.len() <= 40 && explains_blamed(history, violation, other, options) == Some(true) {
+        let absent = flag("value", &text, "absent");
+        return Some(format!(
+            "; no operation wrote that value: does the history begin in the middle? If it stands for no value, pass {absent}"
+        ));
     }
     // The value itself may be long, and is in the explanation.
     is_unwritten.then(|| {

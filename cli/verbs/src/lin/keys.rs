@@ -5,7 +5,7 @@
 //!
 //! A column that looks like a mere label, such as a node's name, causes at most a note. `parts` has one number for each operation, which
 //! is equal where the tested columns are equal. `Exit` serves as the verdict.
-use synod_linearizability::{Columns, KeyColumns, Options, Suspicion};
+use synod_linearizability::{Columns, KeyColumns, Options, Suspicion, outcomes};
 
 use super::refusal::Refusal;
 use crate::{args::LinArgs, exit::Exit};
@@ -90,6 +90,8 @@ impl<'a> Splits<'a> {
             if let others @ [_, ..] = &others.map(|(other, ..)| other[0]).collect::<Vec<_>>()[..] {
                 reason += &format!("; the verdict also depends on `{}`", others.join("`, `"));
             }
+            let [status, output] = ["status", "output"].map(|role| outcomes::flag("column", names[0], role));
+            reason += &format!("\n  if it has outcomes or results, pass {status} or {output} instead");
             return Err(Refusal::MayBeKey(reason));
         }
         let labels = self.labels.iter().filter(|_| verdict == Exit::Violated).take(MAX_LABELS);
@@ -109,7 +111,5 @@ const MAX_LABELS: usize = 3;
 
 /// Quotes the names as one shell argument.
 pub(super) fn argument(names: &[&str]) -> String {
-    let list = names.join(",");
-    let is_plain = list.chars().all(|letter| letter.is_alphanumeric() || "_-./,=".contains(letter));
-    if is_plain { list } else { format!("'{}'", list.replace('\'', "'\\''")) }
+    outcomes::argument(&names.join(","))
 }

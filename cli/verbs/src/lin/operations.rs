@@ -8,15 +8,15 @@ use std::{fs, path::Path};
 use serde_json::{Value, json};
 use synod_lab_core::styles;
 use synod_linearizability::{
-    Checked, Consistency, DataType, History, Options, ReadOptions, Value as Datum, Verdict,
-    check_consistency, check_how_far, consistency as models, html, outcomes::Tally,
+    Checked, Consistency, DataType, History, Options, Verdict, check_consistency, check_how_far,
+    consistency as models, html, outcomes::Tally,
 };
 
 use super::{
     consistency::{self, RequestedModel, Weaker},
     details, hints,
     keys::{self, Splits},
-    outcomes,
+    outcomes, reading,
     refusal::Refusal,
     responses,
 };
@@ -63,7 +63,7 @@ impl Judgement {
                  and the like",
             ));
         }
-        let read = History::read_with_columns(text, &reading(args), keys::declared(args));
+        let read = History::read_with_columns(text, &reading::options(args), keys::declared(args));
         let (history, columns) = read.map_err(|error| {
             let is_absent =
                 |key: &&String| !text.to_lowercase().contains(&key.trim_start_matches(':').to_lowercase());
@@ -71,7 +71,7 @@ impl Judgement {
                 (synod_linearizability::HistoryError::MissingField { field: "key", .. }, Some(key)) => {
                     Refusal::MayBeKey(format!("--key {key}: the file has no such column; check its spelling"))
                 }
-                _ => Refusal::Malformed(error),
+                _ => Refusal::malformed(&error, text, &reading::options(args)),
             }
         })?;
         let tally = history.tally();
@@ -84,6 +84,8 @@ impl Judgement {
         let (mut finding, reached) = find(text, &history, args, options);
         let model =
             if let OperationsVerdict::Model(model, _) = finding { model } else { Consistency::Linearizable };
+        let check = |other: &History| find(text, other, args, &keys::trial(options, 0)).0.exit();
+        reading::refuse_hidden_roles(text, args, (&history, &columns), finding.exit(), check)?;
         let on_keys = splits.compare(finding.exit(), &model.to_string())?;
         let overdraft = match finding {
             OperationsVerdict::Linearizability(..) if finding.exit() != Exit::Violated => {
@@ -149,7 +151,7 @@ impl Judgement {
             return String::new();
         };
         let mut text = hints::of(&history, violation, args.initial.is_some(), options).unwrap_or_default();
-        if args.consistency.is_none() {
+        if args.consistency.is_none() && !args.no_clients {
             let weaker = weaker.insert(Weaker::of(&history, options));
             text += &weaker.kept();
             self.detail_lines.extend(weaker.lines());
@@ -235,16 +237,19 @@ fn refuse_unfamiliar_words(
     args: &LinArgs,
     options: &Options,
 ) -> Result<(), Refusal> {
-    let words = outcomes::unfamiliar(tally);
+    let words = tally.doubts();
     // This sets the smallest step limit of a trial check, with no allowance for the number of operations.
     let options = keys::trial(options, 0);
     let verdict = |history: &History| find(text, history, args, &options).0.exit();
     let passes = |definitions| {
-        let other =
-            History::read_with_columns(text, &reading(args).define(definitions), keys::declared(args));
+        let other = History::read_with_columns(
+            text,
+            &reading::options(args).define(definitions),
+            keys::declared(args),
+        );
         other.is_ok_and(|(other, _)| {
             // A row may have a second unfamiliar word behind the first.
-            outcomes::unfamiliar(&other.tally()).is_empty()
+            other.tally().doubts().is_empty()
                 && responses::nothing_to_check(&other) == responses::nothing_to_check(history)
                 && verdict(&other) == Exit::Holds
         })
@@ -283,19 +288,6 @@ fn remarks(
     };
     let on_answers = history.remarks_on_answers().iter().cloned();
     left_out.into_iter().chain(on_answers).chain(on_times).chain(on_owners).collect()
-}
-
-fn reading(args: &LinArgs) -> ReadOptions {
-    let mut reading = ReadOptions::default().define(args.outcome.clone());
-    reading.format = args.format;
-    reading.data_type = args.model;
-    reading.initial = args.initial.as_deref().map(initial);
-    reading
-}
-
-/// Parses the value of `--initial`, as a number if possible.
-pub(super) fn initial(text: &str) -> Datum {
-    text.parse::<i64>().map_or_else(|_| Datum::from(text), Datum::from)
 }
 
 /// An empty history is not checked, so that a broken recorder does not make a store look correct.

@@ -18,6 +18,8 @@ const MAX_LISTED_WORDS: usize = 5;
 /// Each combination of meanings needs a pass over the file. Beyond this many words, or this many operations in all passes together, the
 /// user is asked at once.
 const MAX_WORDS: usize = 4;
+/// Errors are tried together, but the reader looks each of them up in a list.
+const MAX_ERRORS: usize = 200;
 const MAX_OPERATIONS: usize = 1_000_000;
 
 fn total(words: &[&Count]) -> usize {
@@ -63,9 +65,11 @@ pub(super) fn unused(tally: &Tally, definitions: &[Definition]) -> Vec<String> {
     let words: Vec<&Count> = ENDINGS.iter().flat_map(|(ending, _)| tally.words(*ending)).collect();
     // The formats of Jepsen and Synod fix the meanings of their own words.
     let is_fixed = |word: &str| ["", ":ok", ":fail", ":info"].contains(&word);
+    // The words of events are translated before they are counted.
+    let has_events = words.iter().any(|count| count.word == ":ok");
     let is_used =
         |known: &Definition| words.iter().any(|count| !is_fixed(&count.word) && known.matches(&count.word));
-    let unused = definitions.iter().filter(|known| known.word != "*" && !is_used(known));
+    let unused = definitions.iter().filter(|known| known.word != "*" && !has_events && !is_used(known));
     unused
         .map(|known| {
             format!(
@@ -76,10 +80,6 @@ pub(super) fn unused(tally: &Tally, definitions: &[Definition]) -> Vec<String> {
         .collect()
 }
 
-pub(super) fn unfamiliar(tally: &Tally) -> Vec<&Count> {
-    tally.words(Ending::Unknown).into_iter().filter(|count| count.is_unfamiliar).collect()
-}
-
 /// Returns whether the history is known to pass under every meaning of these words.
 pub(super) fn always_passes(
     words: &[&Count],
@@ -87,6 +87,9 @@ pub(super) fn always_passes(
     passes: impl Fn(Vec<Definition>) -> bool,
 ) -> bool {
     const MEANINGS: [Meaning; 3] = [Meaning::Ok, Meaning::Fail, Meaning::NotFound];
+    // An error cannot mean success, and "not found" is the strictest of its other meanings: it implies that nothing changed.
+    let (words, errors): (Vec<&Count>, Vec<&Count>) = words.iter().partition(|count| count.may_succeed);
+    let strictest = |count: &&Count| Definition { word: count.word.clone(), meaning: Meaning::NotFound };
     // Each base-3 digit of `number` selects the meaning of one word.
     let combination = |mut number: usize| {
         let define = |count: &&Count| {
@@ -94,10 +97,11 @@ pub(super) fn always_passes(
             number /= MEANINGS.len();
             Definition { word: count.word.clone(), meaning }
         };
-        words.iter().map(define).collect()
+        words.iter().map(define).chain(errors.iter().map(strictest)).collect()
     };
     let combinations = MEANINGS.len().saturating_pow(words.len() as u32);
     words.len() <= MAX_WORDS
+        && errors.len() <= MAX_ERRORS
         && combinations * operations <= MAX_OPERATIONS
         && (0..combinations).map(combination).all(passes)
 }
@@ -112,17 +116,22 @@ pub(super) fn contradiction(definitions: &[Definition]) -> Option<&str> {
 
 /// Asks for the meanings of the unfamiliar words.
 pub(super) fn refusal(tally: &Tally, definitions: &[Definition]) -> Refusal {
-    let words = &unfamiliar(tally);
+    let words = &tally.doubts();
     let unused: String = unused(tally, definitions).iter().flat_map(|note| ["\n  ", note]).collect();
     let describe = |count: &Count| {
         let operations = styles::count(count.operations as u64, "operation");
         format!("{} ({operations}, first in line {})", quoted(&count.word), count.first_line)
     };
-    let example = argument(&[&format!("{}=MEANING", shortened(&words[0].word, "*"))]);
+    let flag = |count: &&Count| {
+        format!("--outcome {}", argument(&[&format!("{}=MEANING", shortened(&count.word, "*"))]))
+    };
+    let flags = words.iter().take(MAX_LISTED_WORDS).map(flag).collect::<Vec<_>>().join(" ");
+    let may_succeed = words.iter().any(|count| count.may_succeed || count.word.starts_with("delete:"));
+    let success = if may_succeed { "ok         the operation succeeded\n    " } else { "" };
     Refusal::Ambiguous(format!(
         "the verdict may depend on the meaning of {}{unused}\n  \
-         state it with --outcome {example}, once for each word; a `*` in the word stands for any text. MEANING is one of\n    \
-         ok         the operation succeeded\n    \
+         state it with {flags}; a `*` in the word stands for any text. MEANING is one of\n    \
+         {success}\
          fail       it certainly had no effect\n    \
          unknown    it may have taken effect, as after a timeout\n    \
          not-found  a read found no value\n    \

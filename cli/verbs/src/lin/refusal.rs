@@ -1,7 +1,11 @@
 //! Why a file was not checked, and which flag would help.
 use std::{io, path::PathBuf};
 
-use synod_linearizability::{HistoryError, transactions::TransactionError};
+use synod_linearizability::{
+    HistoryError, ReadOptions,
+    outcomes::{argument, flag},
+    transactions::TransactionError,
+};
 
 use crate::exit::Exit;
 
@@ -14,8 +18,8 @@ pub(crate) enum Refusal {
     #[error("{0}")]
     NoText(String),
     /// It is not a history.
-    #[error("{0}{flag}", flag = flag(.0))]
-    Malformed(HistoryError),
+    #[error("{0}")]
+    Malformed(String),
     /// It begins like a history of transactions, but is malformed.
     #[error("{0}")]
     MalformedTransactions(TransactionError),
@@ -33,20 +37,62 @@ pub(crate) enum Refusal {
 }
 
 /// Returns the flag that decides what the library leaves to its caller.
-fn flag(error: &HistoryError) -> &'static str {
-    match error {
-        HistoryError::Ambiguous { .. } | HistoryError::NotOfType { .. } => " with --model",
-        HistoryError::Initial { .. } | HistoryError::Start { .. } => " with --initial",
-        HistoryError::Log { .. } => " with --format",
-        HistoryError::MissingField { field: "key", .. } => ", or name the column that has it with --key",
-        _ if error.possible_key().is_some() => {
-            ", or name it with --not-key; if it names the object of an operation, name it with --key"
+fn remedy(error: &HistoryError, text: &str, options: &ReadOptions) -> String {
+    let columns = |role: &str| {
+        let mut names = options.unread_columns(text);
+        names.extend(options.unread_members(text));
+        if names.is_empty() {
+            names.push("NAME".to_owned());
         }
-        _ => "",
+        names.iter().take(8).map(|name| flag("column", name, role)).collect::<Vec<_>>().join(" or ")
+    };
+    match error {
+        HistoryError::Named { error, .. } | HistoryError::Dated { error, .. } => remedy(error, text, options),
+        HistoryError::Ambiguous { .. } | HistoryError::NotOfType { .. } => " with --model".to_owned(),
+        HistoryError::Initial { .. } | HistoryError::Start { .. } => " with --initial".to_owned(),
+        HistoryError::Log { line, .. } => format!(" with --format{}", skip(text, *line)),
+        HistoryError::MissingField { field: "key", function, .. } => format!(
+            ", or name the column that has it with {}; if there is only one object, pass {}",
+            columns("key"),
+            match *function {
+                "delete" => "--operation delete=write --value '=absent'",
+                _ => "--operation put=write --operation get=read",
+            }
+        ),
+        HistoryError::WrongOutput { .. } => {
+            ["output", "status", "error"].map(|role| format!("\n  if a column has the {role}, pass {}", columns(role))).concat()
+        }
+        HistoryError::MixedTypes { .. } => {
+            "; if a name means another operation, pass --operation NAME=OPERATION, such as --operation insert=put".to_owned()
+        }
+        HistoryError::Overlap { .. } | HistoryError::CallAfterGivingUp { .. } => ", or pass --no-clients".to_owned(),
+        HistoryError::NoOperation { line, reason } | HistoryError::Syntax { line, reason, .. } | HistoryError::Time { line, reason }
+            if !reason.contains("--") && !reason.starts_with("no operation has") =>
+        {
+            skip(text, *line)
+        }
+        _ => String::new(),
     }
 }
 
+/// Proposes to skip a line. A comment stands for all comments, and any other pattern is the whole line, so that it hides no operation.
+fn skip(text: &str, line: usize) -> String {
+    let content = text.lines().nth(line.saturating_sub(1)).unwrap_or_default().trim();
+    if content.is_empty() || content.len() > 200 || text.lines().nth(1).is_none() {
+        return String::new();
+    }
+    let pattern = if content.starts_with("# ") { "# *" } else { content };
+    format!(
+        "\n  if the line is not an operation, pass --skip {}; a `*` stands for any text",
+        argument(pattern)
+    )
+}
+
 impl Refusal {
+    pub(super) fn malformed(error: &HistoryError, text: &str, options: &ReadOptions) -> Self {
+        Refusal::Malformed(format!("{error}{}", remedy(error, text, options)))
+    }
+
     pub(super) fn exit(&self) -> Exit {
         match self {
             Refusal::Unreadable(_) | Refusal::NoPage(..) => Exit::Environment,

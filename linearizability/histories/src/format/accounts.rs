@@ -26,7 +26,7 @@ struct Name(Value);
 impl Name {
     fn of(form: &Edn) -> Name {
         match form.word().map(Value::from).or_else(|| form.value()).unwrap_or_else(|| "nil".into()) {
-            Value::Text(text) => Name(text.parse::<i64>().map_or(Value::Text(text), Value::Number)),
+            Value::Text(text) => Name(Value::parse(&text)),
             number => Name(number),
         }
     }

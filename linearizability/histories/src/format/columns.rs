@@ -1,5 +1,5 @@
 //! Recognises the columns of a table of operations, such as a CSV file, by their common names. Names of times may say their unit: `start_ms`.
-use super::edn::brief;
+use super::{edn::brief, legend::flag};
 use crate::HistoryError;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -22,10 +22,18 @@ pub(super) enum Column {
     Code,
     Error,
     Version,
+    /// A flag that says whether the key exists.
+    Found,
+    TimedOut,
+    Failed,
+    /// Whether the row is a call or a return, in a table of events.
+    Type,
+    /// When an event happened.
+    Time,
 }
 
 /// The usual names of each column. If a table has several, the first of them here counts.
-const COLUMNS: [(Column, &[&str]); 17] = [
+const COLUMNS: [(Column, &[&str]); 20] = [
     (
         Column::Client,
         &[
@@ -50,11 +58,36 @@ const COLUMNS: [(Column, &[&str]); 17] = [
             "proc",
             "pid",
             "tid",
+            "cid",
+            "conn",
+            "conn_id",
+            "goroutine",
+            "vu",
         ],
     ),
-    (Column::Op, &["op", "f", "operation", "function", "action", "command", "cmd"]),
+    (
+        Column::Op,
+        &[
+            "op",
+            "f",
+            "operation",
+            "function",
+            "action",
+            "command",
+            "cmd",
+            "op_type",
+            "op_name",
+            "operation_type",
+            "method",
+            "http_method",
+            "verb",
+        ],
+    ),
     (Column::Key, &["key", "k", "object", "register"]),
-    (Column::Value, &["value", "v", "val", "arg", "argument", "input"]),
+    (
+        Column::Value,
+        &["value", "v", "val", "arg", "argument", "input", "write_value", "written_value", "value_written"],
+    ),
     (Column::From, &["from", "expected", "old", "expect", "old_value", "expected_value", "previous"]),
     (Column::To, &["to", "new", "new_value", "desired"]),
     (Column::Amount, &["amount", "delta", "increment"]),
@@ -99,12 +132,18 @@ const COLUMNS: [(Column, &[&str]); 17] = [
         Column::Latency,
         &["latency", "duration", "elapsed", "elapsed_time", "response_time", "time_taken", "took"],
     ),
-    (Column::Output, &["output", "result", "response", "answer", "reply", "found", "return_value", "exists"]),
+    (
+        Column::Output,
+        &["output", "result", "response", "answer", "reply", "return_value", "read_value", "value_read"],
+    ),
     (Column::Ok, &["ok", "success"]),
     (Column::Status, &["status", "outcome"]),
-    (Column::Code, &["status_code", "http_status", "code"]),
-    (Column::Error, &["error", "err", "exception", "error_message"]),
+    (Column::Code, &["status_code", "http_status", "code", "http_code", "response_code"]),
+    (Column::Error, &["error", "err", "exception", "error_message", "error_msg", "err_msg"]),
     (Column::Version, &["version", "expected_version"]),
+    (Column::Found, &["found", "exists"]),
+    (Column::TimedOut, &["timed-out", "is_timeout"]),
+    (Column::Failed, &["failed", "is_error"]),
 ];
 
 /// The units that the name of a time may end with, in nanoseconds.
@@ -130,8 +169,6 @@ const UNITS: [(&str, u64); 18] = [
 ];
 
 impl Column {
-    pub(super) const COUNT: usize = COLUMNS.len();
-
     /// Returns the column of this name, in any case, with its words joined in any way.
     pub(super) fn named(name: &str) -> Option<Column> {
         Self::ranked(name).map(|(column, _)| column)
@@ -140,7 +177,7 @@ impl Column {
     /// Returns the column of this name, and the name's rank among its synonyms.
     fn ranked(name: &str) -> Option<(Column, usize)> {
         let name = letters(name);
-        let is_it = |known: &&str| known.bytes().filter(|letter| *letter != b'_').eq(name.bytes());
+        let is_it = |known: &&str| known.bytes().filter(u8::is_ascii_alphanumeric).eq(name.bytes());
         let index = |names: &[&str]| names.iter().position(is_it);
         let found = COLUMNS.iter().find_map(|(column, names)| Some((*column, index(names)?)));
         found.filter(|(column, _)| *column != Column::Latency)
@@ -152,12 +189,29 @@ impl Column {
         matches!(self, Key | Value | From | To | Owner | Output)
     }
 
+    /// Returns its name in a declaration.
+    pub(super) fn role(self) -> &'static str {
+        match self {
+            Column::Code => "code",
+            Column::Type => "type",
+            Column::Time => "time",
+            _ => self.names()[0],
+        }
+    }
+
     fn names(self) -> &'static [&'static str] {
         COLUMNS[self as usize].1
     }
 
-    fn is_needed(self) -> bool {
-        matches!(self, Column::Client | Column::Op | Column::Start | Column::End)
+    pub(super) fn is_time(self) -> bool {
+        matches!(self, Column::Start | Column::End | Column::Latency | Column::Time)
+    }
+
+    /// Returns whether this column shows that an object is an operation, or a part of one. Other lines of a log name clients and errors,
+    /// too, and say how long something took.
+    pub(super) fn is_of_operation(self) -> bool {
+        use Column::{End, From, Key, Op, Output, Start, To, Type, Value};
+        matches!(self, Op | Key | Value | From | To | Start | End | Output | Type)
     }
 }
 
@@ -172,15 +226,65 @@ pub(super) struct Meaning {
 }
 
 impl Meaning {
-    /// Interprets a name. An exact synonym ranks highest, then a time with a unit (2), then a latency without one (1).
+    const DECLARED: u8 = u8::MAX;
+
+    pub(super) fn guessed(column: Column) -> Meaning {
+        Meaning { column, unit: None, rank: 0 }
+    }
+
+    pub(super) fn is_declared(self) -> bool {
+        self.rank == Self::DECLARED
+    }
+
+    /// Interprets the role in a user's declaration.
+    pub(super) fn of_role(role: &str) -> Option<Meaning> {
+        let meaning = match role {
+            "type" => Meaning::guessed(Column::Type),
+            "time" => Meaning::guessed(Column::Time),
+            role => Meaning::of(role)?,
+        };
+        Some(Meaning { rank: Self::DECLARED, ..meaning })
+    }
+
+    /// Returns the names of all roles, for a message.
+    pub(super) fn roles() -> String {
+        COLUMNS.map(|(column, _)| column.role()).join(", ") + ", type, time"
+    }
+
+    /// Interprets a name. An exact synonym ranks highest, then a time with a unit (2), one without (1), and a nested member (0).
     pub(super) fn of(name: &str) -> Option<Meaning> {
-        if let Some((column, index)) = Column::ranked(name) {
-            return Some(Meaning { column, unit: None, rank: u8::MAX - index as u8 });
+        match Column::ranked(name) {
+            Some((column, index)) => {
+                Some(Meaning { column, unit: None, rank: Self::DECLARED - 1 - index as u8 })
+            }
+            None => Self::of_time(name).or_else(|| Self::of_nested(name)),
         }
+    }
+
+    /// Interprets a member of a request or a response, such as `request.key`.
+    fn of_nested(name: &str) -> Option<Meaning> {
+        let (group, member) = name.split_once('.')?;
+        let group = letters(group);
+        let is_request =
+            ["op", "operation", "req", "request", "input", "args", "params", "fields"].contains(&&*group);
+        let is_response = ["res", "resp", "response", "output", "result", "reply"].contains(&&*group);
+        let meaning = Some(member)
+            .filter(|member| (is_request || is_response) && !member.contains('.'))
+            .and_then(Self::of)?;
+        let column =
+            if is_response && meaning.column == Column::Value { Column::Output } else { meaning.column };
+        Some(Meaning { column, rank: 0, ..meaning })
+    }
+
+    fn of_time(name: &str) -> Option<Meaning> {
         let name = name.trim().to_lowercase();
         let letters = letters(&name);
         let time = |base: &str| {
-            let is_named = |column: &Column| column.names().iter().any(|name| self::letters(name) == base);
+            let stems = ["", "t", "ts", "time", "timestamp", "at", "unix", "epoch"]
+                .map(|affix| [base.strip_prefix(affix), base.strip_suffix(affix)]);
+            let is_named = |column: &Column| {
+                column.names().iter().any(|name| stems.as_flattened().contains(&Some(&self::letters(name))))
+            };
             [Column::Start, Column::End, Column::Latency].into_iter().find(is_named)
         };
         let with_unit = UNITS.iter().find_map(|&(unit, nanoseconds)| {
@@ -191,10 +295,9 @@ impl Meaning {
             let column = time(base).or_else(|| time(base.strip_suffix("in")?)).filter(|_| is_apart)?;
             Some(Meaning { column, unit: Some(nanoseconds), rank: 2 })
         });
-        with_unit.or_else(|| {
-            let is_latency = time(&letters) == Some(Column::Latency);
-            is_latency.then_some(Meaning { column: Column::Latency, unit: None, rank: 1 })
-        })
+        // JMeter has the whole time in `elapsed`, and the time to the first byte in `Latency`.
+        let rank = u8::from(letters != "latency");
+        with_unit.or_else(|| Some(Meaning { column: time(&letters)?, unit: None, rank }))
     }
 }
 
@@ -204,7 +307,7 @@ pub(super) fn letters(name: &str) -> String {
 }
 
 /// The header of a table: the name, field and unit of each column.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct Header {
     /// The header's line, or `None` if each row is an object with its own names.
     pub(super) line: Option<usize>,
@@ -213,29 +316,31 @@ pub(super) struct Header {
     pub(super) names: Vec<String>,
     /// The unit of each column in nanoseconds, where the column's name has one: `start_ms`.
     pub(super) units: Vec<Option<u64>>,
+    /// The columns that the user has named.
+    pub(super) declared: Vec<Column>,
 }
 
 impl Header {
-    pub(super) fn new(line: Option<usize>, names: Vec<String>) -> Header {
-        let meanings = names.iter().map(|name| Meaning::of(name)).collect::<Vec<_>>();
-        let is_best = |meaning: &Meaning| {
-            let others = meanings.iter().flatten().filter(|other| other.column == meaning.column);
-            others.into_iter().all(|other| other.rank <= meaning.rank)
-        };
-        let counts = |meaning: &Option<Meaning>| meaning.filter(is_best);
-        let mut header = Header {
-            line,
-            columns: meanings.iter().map(|meaning| counts(meaning).map(|meaning| meaning.column)).collect(),
-            units: meanings.iter().map(|meaning| counts(meaning).and_then(|meaning| meaning.unit)).collect(),
-            names,
-        };
-        header.prefer_end();
-        header
+    /// Returns the index of a column, which is added under this name if it is new.
+    pub(super) fn add(&mut self, meaning: Meaning, name: &str) -> usize {
+        if meaning.is_declared() && !self.declared.contains(&meaning.column) {
+            self.declared.push(meaning.column);
+        }
+        self.index_of(meaning.column).unwrap_or_else(|| {
+            self.columns.push(Some(meaning.column));
+            self.names.push(name.to_owned());
+            self.units.push(meaning.unit);
+            self.columns.len() - 1
+        })
     }
 
-    /// Ignores the latencies if the table has end times.
+    pub(super) fn has(&self, column: Column) -> bool {
+        self.index_of(column).is_some()
+    }
+
+    /// Ignores the latencies if the table has both start and end times.
     pub(super) fn prefer_end(&mut self) {
-        if self.columns.contains(&Some(Column::End)) {
+        if self.has(Column::Start) && self.has(Column::End) {
             let latencies = self.columns.iter_mut().filter(|column| **column == Some(Column::Latency));
             latencies.for_each(|column| *column = None);
         }
@@ -251,36 +356,8 @@ impl Header {
         self.index_of(column).map_or("", |index| &self.names[index])
     }
 
-    /// Refuses a table without the required columns, and one whose times have different units.
-    pub(super) fn check(&self, text: &str) -> Result<(), HistoryError> {
-        let has = |column: Column| self.columns.contains(&Some(column));
-        let is_missing = |column: &Column| {
-            column.is_needed() && !has(*column) && !(*column == Column::End && has(Column::Latency))
-        };
-        let missing = COLUMNS.iter().map(|(column, _)| *column).filter(is_missing).collect::<Vec<_>>();
-        let others = |column: Column| if column == Column::End { "`, or `latency_ms" } else { "" };
-        let lacks = match missing[..] {
-            [] => return self.check_units(),
-            [column] => {
-                format!("no column `{}` or `{}{}`", column.names()[0], column.names()[1], others(column))
-            }
-            _ => {
-                let one = |column: &Column| {
-                    let [name, other] = [column.names()[0], column.names()[1]];
-                    format!("`{name}` (or `{other}{}`)", others(*column))
-                };
-                format!("none of the columns {}", missing.iter().map(one).collect::<Vec<_>>().join(", "))
-            }
-        };
-        let reason = format!(
-            "`{}` has {lacks}; a table of operations has the columns client,op,key,value,start,end, and `output` if \
-             answers have a column of their own; in JSON these are the members of each operation",
-            brief(text.trim()),
-        );
-        Err(HistoryError::Log { line: self.line.unwrap_or(1), reason })
-    }
-
-    fn check_units(&self) -> Result<(), HistoryError> {
+    /// Refuses a table whose times have different units.
+    pub(super) fn check_units(&self) -> Result<(), HistoryError> {
         let [Some(start), Some(end)] = [Column::Start, Column::End].map(|column| self.index_of(column))
         else {
             return Ok(());
@@ -290,7 +367,8 @@ impl Header {
                 let start = brief(&self.names[start]);
                 let end = brief(&self.names[end]);
                 let reason = format!(
-                    "the columns `{start}` and `{end}` have different units; use the same unit for both"
+                    "the columns `{start}` and `{end}` have different units; use the same unit for both, or pass {} if only the name is wrong",
+                    flag("column", &end, "end")
                 );
                 Err(HistoryError::Time { line: self.line.unwrap_or(1), reason })
             }

@@ -1,33 +1,34 @@
-//! Parses tables as spreadsheets and scripts write them (RFC 4180), with commas, semicolons or tabs, or as databases and Markdown draw
+//! Parses tables as spreadsheets and scripts write them (RFC 4180), with commas, semicolons, tabs or blanks, or as databases and Markdown draw
 //! them, with bars.
 //!
 //! A title may stand above the header, columns may have no name, and rows may end with a separator: spreadsheets and libraries write all
 //! of that.
-use super::{columns::Column, edn::brief};
+use super::{columns::Column, edn::brief, legend::Legend, sheet::Cell};
 use crate::{HistoryError, function::Function};
 
 /// A table, from its header on.
 #[derive(Clone, Debug)]
 pub(super) struct Csv<'a> {
-    separator: char,
     /// The line of the header.
     pub(super) line: usize,
-    /// The names of the columns. Some may be empty.
+    /// The names of the columns. Some may be empty, and all are if the table has no header.
     pub(super) names: Vec<String>,
     /// Whether one column has clients, and one operations.
     pub(super) is_of_operations: bool,
-    rows: &'a str,
+    /// Whether blanks align the columns, and so are no part of the cells.
+    is_padded: bool,
+    rows: Reader<'a>,
 }
 
-/// A row, and the line in which it begins. A cell with nothing in it is `None`.
-pub(super) type Record = (usize, Vec<Option<String>>);
+/// The line in which a row begins, and its cells, which have no names yet.
+pub(super) type Record = (usize, Vec<Cell>);
 
 /// How many lines of a text are searched for the header.
 const LINES: usize = 20;
 
 impl<'a> Csv<'a> {
-    /// Parses a text as a table, if it has a header: the first line that names clients and operations, or else the first line.
-    pub(super) fn of(text: &'a str) -> Option<Csv<'a>> {
+    /// Parses a text as a table. Its header is the first line with several known names, or else the first line that is not a comment.
+    pub(super) fn of(text: &'a str, legend: &Legend) -> Option<Csv<'a>> {
         if text.trim_start().starts_with(['{', '[']) {
             return None;
         }
@@ -35,20 +36,51 @@ impl<'a> Csv<'a> {
         let mut is_blank_above = true;
         let mut rest = text;
         for line in 1..=LINES {
-            let (row, rows) = rest.split_once('\n').unwrap_or((rest, ""));
-            if let Some((separator, names)) = names(row) {
-                let has = |column| names.iter().any(|name| Column::named(name) == Some(column));
-                let is_of_operations = has(Column::Client) && has(Column::Op);
-                let csv = Csv { separator, line, names, is_of_operations, rows };
-                if is_of_operations {
+            let (row, below) = rest.split_once('\n').unwrap_or((rest, ""));
+            if let Some((separator, cells)) = split(row) {
+                let names: Vec<String> = cells.iter().map(|cell| trimmed(cell).to_owned()).collect();
+                let known: Vec<Column> =
+                    names.iter().filter_map(|name| Some(legend.meaning(name)?.column)).collect();
+                let is_data = names.iter().any(|name| name.starts_with(char::is_numeric));
+                let is_of_operations = known.contains(&Column::Client) && known.contains(&Column::Op);
+                let is_padded = cells.iter().any(is_padded);
+                let rows = Reader { rest: below, line: line + 1, separator };
+                let mut csv = Csv { line, names, is_of_operations, is_padded, rows };
+                let is_aligned =
+                    || split(below.lines().next().unwrap_or_default()).is_some_and(|(next, _)| next == ' ');
+                if (is_of_operations || known.len() > 2 && !is_data) && (separator != ' ' || is_aligned()) {
                     return Some(csv);
                 }
-                first = first.or(Some(csv).filter(|_| is_blank_above));
+                if is_data {
+                    csv.names.fill(String::new());
+                    csv.rows = Reader { rest, line, separator };
+                }
+                first = first
+                    .or(Some(csv).filter(|_| is_blank_above && separator != ' ' && !row.starts_with("# ")));
             }
-            is_blank_above &= row.trim().is_empty();
-            rest = rows;
+            is_blank_above &= row.trim().is_empty() || row.starts_with('#');
+            rest = below;
         }
         first
+    }
+
+    pub(super) fn first_row(&self) -> Vec<Cell> {
+        self.named(self.rows.clone().record().ok().flatten().unwrap_or_default().1)
+    }
+
+    /// Names the cells of a row, and strips the blanks that only align them. A column without a name is called `column-1`, and so on.
+    pub(super) fn named(&self, mut cells: Vec<Cell>) -> Vec<Cell> {
+        cells.resize(self.names.len(), Cell::default());
+        // A program that pads its cells also pads the name of the operation.
+        let is_padded = self.is_padded
+            || cells.iter().any(|cell| is_padded(cell) && Function::named(trimmed(cell)).is_some());
+        for ((cell, name), number) in cells.iter_mut().zip(&self.names).zip(1..) {
+            cell.name = if name.is_empty() { format!("column-{number}") } else { name.clone() };
+            if is_padded && !cell.is_quoted {
+                cell.text = Some(trimmed(cell).to_owned()).filter(|text| !text.is_empty());
+            }
+        }
+        cells
     }
 
     /// Returns how many lines stand above the header.
@@ -58,14 +90,11 @@ impl<'a> Csv<'a> {
 
     /// Returns all non-empty rows. It skips the repeated headers of concatenated files.
     pub(super) fn records(&mut self) -> Result<Vec<Record>, HistoryError> {
-        let mut reader = Reader { rest: self.rows, line: self.line + 1, separator: self.separator };
+        let mut reader = self.rows.clone();
         let mut records = Vec::new();
         while let Some((line, mut cells)) = reader.record()? {
-            while cells.pop_if(|last| last.is_none()).is_some() {}
-            let is_header = || {
-                let name = |cell: &Option<String>| cell.clone().unwrap_or_default();
-                cells.iter().map(name).eq(self.names.iter().take(cells.len()).cloned())
-            };
+            while cells.pop_if(|last| last.text.is_none()).is_some() {}
+            let is_header = || cells.iter().map(trimmed).eq(self.names.iter().take(cells.len()));
             if !cells.is_empty() && !is_header() && !is_decoration(&cells) {
                 records.push((line, cells));
             }
@@ -74,15 +103,18 @@ impl<'a> Csv<'a> {
         if self.lacks_first_name(&records) {
             self.names.insert(0, String::new());
         }
-        match records.iter().find(|(_, cells)| cells.len() > self.names.len()) {
+        match records
+            .iter()
+            .find(|(_, cells)| cells.iter().skip(self.names.len()).any(|cell| !is_null(trimmed(cell))))
+        {
             None => Ok(records),
             Some(&(line, ref cells)) => {
-                let last = brief(cells.last().and_then(Option::as_deref).unwrap_or_default());
+                let last = brief(cells.last().map(trimmed).unwrap_or_default());
                 let reason = format!(
                     "this row has {} cells and the header {width}, so `{last}` belongs to no column; put quotes around a \
                      value with a `{}` in it, or give the column a name",
                     cells.len(),
-                    self.separator
+                    self.rows.separator
                 );
                 Err(HistoryError::NoOperation { line, reason })
             }
@@ -91,8 +123,8 @@ impl<'a> Csv<'a> {
 
     /// Returns whether the header has no place for the first column. R writes the names of rows there.
     fn lacks_first_name(&self, records: &[Record]) -> bool {
-        let is_operation = |cells: &[Option<String>], index: usize| {
-            cells.get(index).and_then(Option::as_deref).is_some_and(|name| Function::named(name).is_some())
+        let is_operation = |cells: &[Cell], index: usize| {
+            cells.get(index).map(trimmed).is_some_and(|name| Function::named(name).is_some())
         };
         let Some(op) = self.names.iter().position(|name| Column::named(name) == Some(Column::Op)) else {
             return false;
@@ -102,33 +134,35 @@ impl<'a> Csv<'a> {
     }
 }
 
-/// Returns the separator and the names of a header.
-fn names(row: &str) -> Option<(char, Vec<String>)> {
-    let is_name = |name: &String| {
-        let is_letter = |letter: char| letter.is_alphanumeric() || "_- ().:#%/".contains(letter);
-        name.chars().all(is_letter) && !name.starts_with(':')
-    };
-    [',', ';', '\t', '|'].into_iter().find_map(|separator| {
-        if row.matches(separator).count() < 2 {
-            return None;
-        }
+/// Splits a line at the separator that gives the most cells. Blanks separate only if nothing else does.
+fn split(row: &str) -> Option<(char, Vec<Cell>)> {
+    let at = |separator| {
         let (_, cells) = Reader { rest: row, line: 1, separator }.record().ok()??;
-        let names = cells.into_iter().map(|name| name.unwrap_or_default().trim().to_owned());
-        let names = names.collect::<Vec<_>>();
-        let named = names.iter().filter(|name| !name.is_empty()).count();
-        (named > 1 && names.iter().all(is_name)).then_some((separator, names))
-    })
+        let is_event = cells.iter().any(|cell| trimmed(cell).starts_with(':'));
+        let filled = cells.iter().filter(|cell| !trimmed(cell).is_empty()).count();
+        (cells.len() > 2 && filled > 1 && !is_event && !row.contains('{')).then_some((separator, cells))
+    };
+    ['|', '\t', ';', ','].into_iter().filter_map(at).max_by_key(|(_, cells)| cells.len()).or_else(|| at(' '))
+}
+
+fn trimmed(cell: &Cell) -> &str {
+    cell.text.as_deref().unwrap_or_default().trim()
+}
+
+fn is_padded(cell: &Cell) -> bool {
+    !cell.is_quoted && cell.text.as_deref().is_some_and(|text| text != text.trim())
 }
 
 /// Returns whether a row is no data, but a line under the header, or the count of rows that a database writes below them.
-fn is_decoration(cells: &[Option<String>]) -> bool {
-    let is_line = |cell: &String| cell.chars().all(|letter| "-=+:".contains(letter));
+fn is_decoration(cells: &[Cell]) -> bool {
+    let is_line = |cell: &str| cell.chars().all(|letter| "-=+:".contains(letter));
     let is_count =
-        |cell: &String| cell.starts_with('(') && (cell.ends_with(" row)") || cell.ends_with(" rows)"));
-    cells.iter().flatten().all(is_line) || matches!(cells, [Some(cell)] if is_count(cell))
+        |cell: &str| cell.starts_with('(') && (cell.ends_with(" row)") || cell.ends_with(" rows)"));
+    cells.iter().map(trimmed).all(is_line) || matches!(cells, [cell] if is_count(trimmed(cell)))
 }
 
 /// Reads row after row. A cell in quotes may go over several lines.
+#[derive(Clone, Debug)]
 struct Reader<'a> {
     rest: &'a str,
     line: usize,
@@ -154,9 +188,12 @@ impl Reader<'_> {
         }
     }
 
-    /// Reads up to the next separator, and trims blanks outside quotes.
-    fn cell(&mut self) -> Result<Option<String>, HistoryError> {
+    /// Reads up to the next separator.
+    fn cell(&mut self) -> Result<Cell, HistoryError> {
         let separator = self.separator;
+        if separator == ' ' {
+            self.rest = self.rest.trim_start_matches(' ');
+        }
         let start = self.rest.trim_start_matches(|c: char| c.is_whitespace() && c != '\n' && c != separator);
         let mut text = None;
         if let Some(quoted) = start.strip_prefix('"') {
@@ -166,10 +203,12 @@ impl Reader<'_> {
         let end = self.rest.find([separator, '\n']).unwrap_or(self.rest.len());
         let (plain, rest) = self.rest.split_at(end);
         self.rest = rest;
-        Ok(match text {
+        let is_quoted = text.is_some();
+        let text = match text {
             Some(text) => Some(text + plain.trim()),
-            None => Some(plain.trim()).filter(|cell| !is_nothing(cell)).map(str::to_owned),
-        })
+            None => Some(plain.trim_end_matches('\r').to_owned()).filter(|text| !text.is_empty()),
+        };
+        Ok(Cell { name: String::new(), text, is_quoted })
     }
 
     /// Reads up to the next quote that is not doubled.
@@ -193,9 +232,11 @@ impl Reader<'_> {
     }
 }
 
-/// Returns whether a cell without quotes stands for no value.
-pub(super) fn is_nothing(cell: &str) -> bool {
-    ["", "null", "nil", "none"].iter().any(|nothing| cell.eq_ignore_ascii_case(nothing))
+/// Returns whether a cell is a null as programming languages and databases print it.
+pub(super) fn is_null(cell: &str) -> bool {
+    ["", "null", "nil", "none", "(nil)", "<nil>", "(null)", "\\N"]
+        .iter()
+        .any(|nothing| cell.eq_ignore_ascii_case(nothing))
 }
 
 #[cfg(test)]
@@ -204,11 +245,15 @@ mod tests {
 
     #[track_caller]
     fn check(text: &str, expected: &[(usize, &[&str])]) {
-        let mut table = Csv::of(text).unwrap_or_else(|| panic!("{text}: no table"));
+        let mut table = Csv::of(text, &Legend::default()).unwrap_or_else(|| panic!("{text}: no table"));
         let records = table.records().unwrap_or_else(|error| panic!("{text}: {error}"));
-        let cell = |cell: &Option<String>| cell.clone().unwrap_or("-".to_owned());
-        let rows: Vec<(usize, Vec<String>)> =
-            records.iter().map(|(line, cells)| (*line, cells.iter().map(cell).collect())).collect();
+        let cell = |cell: &Cell| cell.text.clone().unwrap_or("-".to_owned());
+        let rows: Vec<(usize, Vec<String>)> = records
+            .iter()
+            .map(|(line, cells)| {
+                (*line, table.named(cells.clone())[..cells.len()].iter().map(cell).collect())
+            })
+            .collect();
         let expected: Vec<(usize, Vec<String>)> = expected
             .iter()
             .map(|(line, cells)| (*line, cells.iter().map(ToString::to_string).collect()))
@@ -219,7 +264,10 @@ mod tests {
     #[test]
     fn a_row_has_its_cells() {
         check("client,op,value\n1, put ,x y\n\n2,get,\n", &[(2, &["1", "put", "x y"]), (4, &["2", "get"])]);
-        check("client;op;value\r\n1;;NULL\r\n2;get;\"null\"\r\n", &[(2, &["1"]), (3, &["2", "get", "null"])]);
+        check(
+            "client;op;value\r\n1;;NULL\r\n2;get;\"null\"\r\n",
+            &[(2, &["1", "-", "NULL"]), (3, &["2", "get", "null"])],
+        );
         check(
             "client,op,value\n1,put,\" a, \"\"b\"\"\n\"\n2, \"put\" ,\"\"",
             &[(2, &["1", "put", " a, \"b\"\n"]), (4, &["2", "put", ""])],
@@ -244,13 +292,15 @@ mod tests {
             &[(3, row)],
         );
         for text in ["{\"a\":1,\"b\":2}", "0\t:invoke\t:read\tnil", "a,b\n1,2\n", ""] {
-            assert!(Csv::of(text).is_none(), "{text}");
+            assert!(Csv::of(text, &Legend::default()).is_none(), "{text}");
         }
     }
 
     #[test]
     fn a_row_that_does_not_fit_is_refused() {
-        let refused = |text: &str| Csv::of(text).expect("a table").records().expect_err(text).to_string();
+        let refused = |text: &str| {
+            Csv::of(text, &Legend::default()).expect("a table").records().expect_err(text).to_string()
+        };
         assert_eq!(
             refused("client,op,value\n1,put,5\n1,put,6,7"),
             "line 3: this row has 4 cells and the header 3, so `7` belongs to no column; put quotes around a value with a `,` in \

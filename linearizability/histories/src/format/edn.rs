@@ -273,9 +273,9 @@ impl<'a> Reader<'a> {
             "false" => Edn::Bool(false),
             _ => {
                 let digits = token.strip_suffix('N').unwrap_or(token);
-                match digits.parse::<i64>() {
-                    Ok(number) => Edn::Scalar(Value::Number(number)),
-                    Err(_) => match token.strip_prefix(':') {
+                match digits.parse::<i64>().map(|_| Value::parse(digits)) {
+                    Ok(number @ Value::Number(_)) => Edn::Scalar(number),
+                    _ => match token.strip_prefix(':') {
                         Some(name) => Edn::Keyword(name.to_owned()),
                         None => Edn::Other(token.to_owned()),
                     },
@@ -332,7 +332,11 @@ fn instant(text: &str) -> String {
 }
 
 /// Returns the shortest way to write a number with a point or an exponent; any other text as it is.
-fn fraction(text: &str) -> Cow<'_, str> {
+pub(super) fn fraction(text: &str) -> Cow<'_, str> {
+    // With more digits, two different numbers may round to the same `f64`.
+    if text.trim_matches(['0', '.']).bytes().filter(u8::is_ascii_digit).count() > f64::DIGITS as usize {
+        return Cow::Borrowed(text);
+    }
     let is_fraction = text.starts_with(|first: char| first.is_ascii_digit() || "+-.".contains(first))
         && text.contains(['.', 'e', 'E']);
     let number = text.parse::<f64>().ok().filter(|number| is_fraction && number.is_finite());

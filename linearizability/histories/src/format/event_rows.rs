@@ -8,53 +8,72 @@
 //!
 //! This module rewrites them as Jepsen events on the same lines, for the Jepsen reader.
 use super::{
-    columns::{Column, Header, Meaning},
-    csv::Csv,
+    columns::Column,
+    csv::{Csv, is_null},
     edn::{Edn, Reader},
-    events::is_json,
+    events::{Kind, is_json},
+    legend::Legend,
+    row::Row,
 };
-use crate::{HistoryError, Value};
+use crate::{HistoryError, Value, function::Function, hash::FastSet};
 
-/// Returns whether a table has events, and not whole operations with their times.
-pub(super) fn are_in(table: &Csv<'_>) -> bool {
-    let is_start = |name: &String| Meaning::of(name).is_some_and(|meaning| meaning.column == Column::Start);
-    table.names.iter().any(|name| name.eq_ignore_ascii_case("type")) && !table.names.iter().any(is_start)
+/// Returns whether a table has events with Jepsen's types, and not whole operations with their times.
+pub(super) fn are_in(table: &Csv<'_>, legend: &Legend) -> bool {
+    let is_start =
+        |name: &String| legend.meaning(name).is_some_and(|meaning| meaning.column == Column::Start);
+    let Some(index) = table.names.iter().position(|name| name.eq_ignore_ascii_case("type")) else {
+        return false;
+    };
+    let is_kind = |word: &str| Kind::named(&word.trim().to_lowercase()).is_some();
+    let has_kinds = || {
+        let records = table.clone().records().unwrap_or_default();
+        records
+            .iter()
+            .all(|(_, cells)| cells.get(index).and_then(|cell| cell.text.as_deref()).is_some_and(is_kind))
+    };
+    table.is_of_operations && !table.names.iter().any(is_start) && has_kinds()
 }
 
 /// Returns the events of a table as EDN, or nothing if a text is no such table.
-pub(super) fn of(text: &str) -> Result<Option<String>, HistoryError> {
-    let table = Csv::of(text).filter(|table| table.is_of_operations && are_in(table));
-    let Some(mut table) = table else { return Ok(None) };
-    let records = table.records()?;
-    let header = Header::new(Some(table.line), table.names);
-    let index = |name: &str| header.names.iter().position(|known| known.eq_ignore_ascii_case(name));
-    let column = |column| header.index_of(column);
-    // These columns get Jepsen's names. The others keep their own.
-    let known = [
-        ("time", index("time")),
-        ("index", index("index")),
-        ("process", column(Column::Client)),
-        ("f", column(Column::Op)),
-        ("key", column(Column::Key)),
-        ("value", column(Column::Value)),
-    ];
-    let kind = index("type");
-    let name = |(index, name): (usize, &String)| match known.iter().find(|(_, known)| *known == Some(index)) {
-        Some((name, _)) => Some(Edn::Keyword((*name).to_owned())),
-        None => (!name.is_empty() && Some(index) != kind).then(|| Edn::Scalar(name.as_str().into())),
+pub(super) fn of(text: &str, legend: &Legend) -> Result<Option<String>, HistoryError> {
+    let Some(mut table) = Csv::of(text, legend).filter(|table| are_in(table, legend)) else {
+        return Ok(None);
     };
-    let names = header.names.iter().enumerate().map(name).collect::<Vec<_>>();
+    let records = table.records()?;
+    let columns: Vec<Option<Column>> =
+        table.names.iter().map(|name| Some(legend.meaning(name)?.column)).collect();
+    // A word such as `none` is a value from the moment at which somebody writes it.
+    let mut written = FastSet::default();
     let mut events = String::new();
     let mut lines = 1;
     for (line, cells) in records {
         (lines..line).for_each(|_| events.push('\n'));
         lines = line;
-        let cell = |index: Option<usize>| cells.get(index?)?.as_deref();
-        let kind = cell(kind).unwrap_or("nil").to_lowercase();
+        let cells = table.named(cells);
+        let cell = |column| cells[columns.iter().position(|it| *it == Some(column))?].text.as_deref();
+        let kind = cells
+            .iter()
+            .find(|cell| cell.name.eq_ignore_ascii_case("type"))
+            .and_then(|cell| cell.text.as_deref());
+        let kind = kind.unwrap_or_default().trim().to_lowercase();
+        let function = cell(Column::Op).and_then(|name| Function::named(legend.function(name)?));
+        if kind == "invoke" && function.is_some_and(Row::takes_value) {
+            written.extend(cell(Column::Value).filter(|text| is_null(text)).map(str::to_owned));
+        }
         events += &format!("{{:type :{kind}");
-        for (name, found) in names.iter().zip(&cells) {
-            if let (Some(name), Some(found)) = (name, found) {
-                events += &format!(" {name} {}", form(found));
+        for ((cell, column), name) in cells.iter().zip(&columns).zip(&table.names) {
+            let Some(text) = cell.text.as_deref() else { continue };
+            let is_literal = *column == Some(Column::Key)
+                || cell.is_quoted && !text.is_empty()
+                || written.contains(text)
+                || legend.is_absent(text).is_some();
+            match &*name.to_lowercase() {
+                "" | "type" => {}
+                _ if is_null(text) && !is_literal => {}
+                own @ ("time" | "index" | "process" | "f" | "key" | "value") => {
+                    events += &format!(" :{own} {}", form(text))
+                }
+                _ => events += &format!(" {} {}", Value::from(&**name), form(text)),
             }
         }
         events.push('}');
@@ -66,11 +85,11 @@ pub(super) fn of(text: &str) -> Result<Option<String>, HistoryError> {
 fn form(cell: &str) -> Edn {
     let mut reader = if is_json(cell) { Reader::json(cell) } else { Reader::new(cell) };
     match reader.next_form() {
-        Ok(Some(form @ (Edn::Scalar(Value::Number(_)) | Edn::Vector(_) | Edn::Map(_) | Edn::Bool(_))))
-            if reader.rest().trim().is_empty() =>
+        Ok(Some(form @ (Edn::Vector(_) | Edn::Map(_) | Edn::Bool(_))))
+            if reader.rest().trim().is_empty() && !is_null(cell) =>
         {
             form
         }
-        _ => Edn::Scalar(cell.into()),
+        _ => Edn::Scalar(Value::parse(cell)),
     }
 }

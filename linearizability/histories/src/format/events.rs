@@ -17,8 +17,11 @@ use super::{
     columns::Column,
     edn::{Edn, Reader, brief},
     fields::{Unread, is_acknowledgement, is_blank, is_failure, is_flag, is_no},
-    json::first_object,
+    json::Objects,
     keys::Columns,
+    legend::Legend,
+    outcomes::question,
+    times::moment,
 };
 use crate::{HistoryError, Value, function::Function, sort};
 
@@ -38,7 +41,7 @@ pub(crate) struct Event {
     /// The response of a write, if it has a member of its own, and the name of that.
     pub(crate) write_response: Option<Box<(String, Edn)>>,
     /// The members that may name the object: those that are not read, and those of declared keys.
-    others: Vec<(String, Edn)>,
+    pub(super) others: Vec<(String, Edn)>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -145,7 +148,7 @@ impl<'a> Events<'a> {
         Ok(self.next_form()?.map(|(line, form)| (at, line, form)))
     }
 
-    fn next_form(&mut self) -> Result<Option<(usize, Edn)>, HistoryError> {
+    pub(super) fn next_form(&mut self) -> Result<Option<(usize, Edn)>, HistoryError> {
         if let Syntax::Table { is_log } = self.syntax {
             return self.next_row(is_log);
         }
@@ -195,6 +198,7 @@ impl<'a> Events<'a> {
     /// Returns all events in the order of their indices, or else of their times, or none if lines have that order.
     fn sort(mut self) -> Result<Option<Vec<EventPosition<'a>>>, HistoryError> {
         let mut positions = Vec::new();
+        let mut stamps = Vec::new();
         loop {
             // Blanks before it do no harm, and in a table there are none.
             let rest = self.reader.rest();
@@ -204,12 +208,22 @@ impl<'a> Events<'a> {
                 Some(Edn::Scalar(Value::Number(number))) => Some(*number),
                 _ => None,
             };
+            let stamp = ["time", "timestamp", "ts"].into_iter().find_map(|name| form.get(name));
+            stamps.push(stamp.and_then(|stamp| moment(&stamp.text())));
             positions.push(EventPosition {
                 index: number("index"),
                 time: number("time"),
                 rest,
                 line: before,
             });
+        }
+        if positions.iter().any(|position| position.time.is_none()) && stamps.iter().all(Option::is_some) {
+            // Other tools write fractions or dates. Only their order matters, so each becomes its rank.
+            let mut sorted = stamps.clone();
+            sort::by(&mut sorted, Ord::cmp);
+            for (position, stamp) in positions.iter_mut().zip(&stamps) {
+                position.time = Some(sorted.partition_point(|earlier| earlier < stamp) as i64);
+            }
         }
         let is_in_order = |key: fn(&EventPosition<'a>) -> Option<i64>, may_be_equal: bool| {
             let keys = positions.iter().filter_map(key);
@@ -294,16 +308,17 @@ impl Event {
         function = or(function, Column::Op);
         key = or(key, Column::Key);
         value = or(value, Column::Value);
-        let output = take(Column::Output);
-        let process = process.ok_or_else(|| bad("the event has no :process".to_owned()))?;
+        let output = take(Column::Output).or_else(|| take(Column::Found));
+        let process = process.ok_or_else(|| lacks_member(line, "process", "client"))?;
         if process.word() == Some("nemesis") {
             return Ok(None);
         }
-        let kind = kind.ok_or_else(|| bad("the event has no :type".to_owned()))?;
-        let kind = kind
-            .word()
-            .and_then(Kind::named)
-            .ok_or_else(|| bad(format!("`:type {}` is none of :invoke, :ok, :fail, :info", brief(&kind))))?;
+        let kind = kind.ok_or_else(|| lacks_member(line, "type", "type"))?;
+        let kind = kind.word().and_then(Kind::named).ok_or_else(|| {
+            let reason =
+                format!("{} is none of :invoke, :ok, :fail, :info; {}", brief(&kind), question(&kind.text()));
+            HistoryError::NoOperation { line, reason }
+        })?;
         let function = match function {
             None | Some(Edn::Nil) => None,
             Some(function) => match function.word() {
@@ -343,20 +358,20 @@ impl Event {
                 // was read.
                 let is_unset = is_blank(&self.value.text());
                 let is_only_status =
-                    is_done && has_value && (output.word().is_some() || self.value != Edn::Nil)
+                    is_done && has_value && (output == Edn::Keyword("ok".into()) || self.value != Edn::Nil)
                         || matches!(output, Edn::Map(_)) && self.value != Edn::Nil;
                 if is_flag(&name) && is_no(&text) && is_unset {
                     self.value = Edn::Nil;
                 } else if !is_only_status && text != self.value.text() {
                     // The value of a `get-and-set` is what it wrote.
-                    if is_failure(&text) || !is_unset && function != Function::GetAndSet {
+                    if is_failure(&text) || is_done || !is_unset && function != Function::GetAndSet {
                         return Err(HistoryError::unsupported_field(self.line, &name, text, self.name()));
                     }
                     self.value = output;
                 }
             }
-            // A read without a value has found this word, even if it looks like an acknowledgement.
-            Some(function) if is_done && function.finds_values() => self.value = output,
+            // A read without a value has found this word, even if it looks like a status.
+            Some(function) if function.finds_values() => self.value = output,
             known if is_done && (known.is_none() || output.word().is_some()) => {}
             Some(_) if !is_failure(&text) => self.value = output,
             _ => return Err(HistoryError::unsupported_field(self.line, &name, text, self.name())),
@@ -367,6 +382,11 @@ impl Event {
     pub(super) fn name(&self) -> &str {
         self.function.as_deref().unwrap_or("nil")
     }
+}
+
+pub(super) fn lacks_member(line: usize, member: &str, role: &str) -> HistoryError {
+    let reason = format!("the event has no :{member}; if that has another name, pass --column NAME={role}");
+    HistoryError::NoOperation { line, reason }
 }
 
 /// A line of the table.
@@ -464,12 +484,19 @@ pub(crate) fn is_table(text: &str) -> bool {
     first_row(text).is_some()
 }
 
-/// Returns whether the first object of a text in JSON is an event. An operation with its start and its end may have a type, too.
-pub(crate) fn begins_with_event(text: &str) -> bool {
-    let Ok(Some(form)) = Reader::json(first_object(text)).next_form() else { return false };
-    let is_kind = form.get("type").and_then(Edn::word).is_some_and(|kind| Kind::named(kind).is_some());
-    let is_start = |name: &Edn| name.word().is_some_and(|name| Column::named(name) == Some(Column::Start));
-    is_kind && !matches!(&form, Edn::Map(entries) if entries.iter().any(|(name, _)| is_start(name)))
+/// Returns whether the objects of a text are events with Jepsen's types. An operation with its start and its end may have a type, too.
+pub(super) fn are_jepsens(text: &str, legend: &Legend) -> bool {
+    let reader = if is_json(text) { Reader::json } else { Reader::new };
+    let kind = |form: Edn| {
+        let column = |name: &Edn| Some(legend.meaning(&name.text())?.column);
+        let declared = form.entries().iter().find(|(name, _)| column(name) == Some(Column::Type));
+        let kind = Kind::named(declared.map(|(_, kind)| kind).or(form.get("type"))?.word()?);
+        kind.filter(|_| !form.entries().iter().any(|(name, _)| column(name) == Some(Column::Start)))
+    };
+    let mut kinds =
+        Objects::new(text).map_while(|(_, object)| reader(object).next_form().ok()?).map(kind).peekable();
+    // Other tools also begin with `invoke`, but go on with `return`.
+    kinds.peek().is_some() && kinds.find(|kind| *kind != Some(Kind::Invoke)) != Some(None)
 }
 
 /// Returns whether the first map of a text has strings for keys, as JSON has and no map of Jepsen's.
@@ -493,5 +520,10 @@ fn may_run_backwards(text: &str) -> bool {
     if indices.peek().is_some() {
         return !indices.is_sorted_by(|one, next| one < next);
     }
-    !numbers(name[1]).is_sorted()
+    let has_whole_times = text.match_indices(name[1]).all(|(index, name)| {
+        let rest = text[index + name.len()..].trim_start_matches(['"', ':', ' ']);
+        !rest.trim_start_matches(char::is_numeric).starts_with(['.', '-'])
+    });
+    let has_stamps = ["timestamp", "\"ts\"", ":ts "].iter().any(|name| text.contains(name));
+    !has_whole_times || has_stamps || !numbers(name[1]).is_sorted()
 }

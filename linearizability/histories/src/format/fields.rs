@@ -9,10 +9,13 @@ use super::{
     answers::is_nothing,
     columns::{Column, letters},
     doubts::is_answered,
+    edn::brief,
     http,
     keys::KeyColumns,
+    legend::{argument, flag},
+    outcomes::is_indefinite,
 };
-use crate::{HistoryError, hash::FastMap, sort};
+use crate::{HistoryError, function::Function, hash::FastMap, sort};
 
 /// Returns whether a field holds a zero value, which programs write for an unset field.
 pub(crate) fn is_zero(text: &str) -> bool {
@@ -32,6 +35,13 @@ pub(super) fn is_no(text: &str) -> bool {
     ["false", "no"].iter().any(|no| text.eq_ignore_ascii_case(no))
 }
 
+/// Parses the words for true and false that databases and spreadsheets use.
+pub(super) fn yes_or_no(text: &str) -> Option<bool> {
+    let is_among = |words: [&str; 6]| words.iter().any(|word| text.trim().eq_ignore_ascii_case(word));
+    let is_yes = is_among(["1", "1.0", "true", "yes", "t", "y"]);
+    (is_yes || is_among(["0", "0.0", "false", "no", "f", "n"])).then_some(is_yes)
+}
+
 /// Returns whether a text says that a key does not exist.
 pub(super) fn is_not_found(text: &str) -> bool {
     let word = letters(text);
@@ -42,7 +52,7 @@ pub(super) fn is_not_found(text: &str) -> bool {
 
 /// Returns whether a text says that something is lacking, such as `missing`, and is not merely a null.
 pub(super) fn is_lack(text: &str) -> bool {
-    is_nothing(text) && !["", "null", "nil", "none", "nan", "na", "undefined"].contains(&&*letters(text))
+    is_nothing(text) && !["", "null", "nil", "none", "nan", "na", "n", "undefined"].contains(&&*letters(text))
 }
 
 /// Returns whether a field of this name may say whether a read found something, and not what it found.
@@ -71,15 +81,17 @@ pub(super) fn is_failure(text: &str) -> bool {
     let word = letters(text);
     let is_named = ["fail", "failed", "failure", "info", "unknown", "unavailable", "errmaybe"]
         .contains(&&*word)
-        || ["error", "timeout", "timedout", "exception"]
+        || ["err", "error", "timeout", "timedout", "exception"]
             .iter()
             .any(|it| word.starts_with(it) || word.ends_with(it));
-    is_named && !is_nothing(text)
+    (is_named || is_indefinite(text)) && !is_nothing(text)
 }
 
-/// Returns whether a field for errors holds one.
+/// Returns whether a field for errors holds one. Any text does, except a null, a zero, `false` and `OK`.
 pub(super) fn is_error(text: &str) -> bool {
-    !is_acknowledgement(text) && !is_no(text) && text != "0" && !is_empty(text)
+    // Go writes most errors as `{}`.
+    let is_null = is_nothing(text) && !is_lack(text) && text != "{}";
+    !is_null && yes_or_no(text) != Some(false) && !text.eq_ignore_ascii_case("ok")
 }
 
 /// When a field that is not read may change the verdict.
@@ -90,8 +102,9 @@ enum Matters {
     IfNumber,
     /// A condition, or an expiry.
     IfSet,
-    /// A response, or an error.
+    /// A response.
     UnlessDone,
+    IfError,
     /// A flag for a failure.
     IfTrue,
     /// A flag for a success.
@@ -104,15 +117,16 @@ enum Matters {
 
 /// The names of fields that matter, apart from those of columns.
 #[rustfmt::skip]
-const NAMES: [(Matters, &[&str]); 7] = [
+const NAMES: [(Matters, &[&str]); 8] = [
     (Matters::IfNumber, &["ver", "rev", "revision", "modrevision", "ifversion", "prevversion", "newversion", "previndex", "fence"]),
     (Matters::IfSet, &[
         "ttl", "ttlms", "ttls", "expires", "expiry", "expiresat", "lease", "leaseid", "etag", "ifmatch", "ifnonematch", "ifabsent",
         "ifexists", "ifnotexists", "createifnotexists", "nx", "xx", "condition", "compare", "prev", "prevvalue", "previousvalue",
         "prevexist", "oldval", "priority",
     ]),
-    (Matters::UnlessDone, &["ret", "retval", "res", "resp", "out", "got", "observed", "readvalue", "valueread", "returnedvalue", "errmsg", "errorcode", "errno", "rc"]),
-    (Matters::IfTrue, &["failed", "timeout", "timedout", "unknown", "aborted", "cancelled", "indeterminate", "pending", "maybe"]),
+    (Matters::UnlessDone, &["ret", "retval", "res", "resp", "out", "got", "observed", "actual", "seen", "observedvalue", "returnedvalue"]),
+    (Matters::IfError, &["errorcode", "errortype", "errors", "errno", "rc", "failure", "failuremessage"]),
+    (Matters::IfTrue, &["timeout", "unknown", "aborted", "cancelled", "indeterminate", "pending", "maybe"]),
     (Matters::IfFalse, &["applied", "swapped", "succeeded", "successful", "committed", "acked", "acknowledged", "existed"]),
     (Matters::IfFailure, &["type", "kind", "state"]),
     (Matters::IfKeyHasSeveral, &["namespace", "bucket", "table", "collection", "queue", "topic", "lock"]),
@@ -120,10 +134,13 @@ const NAMES: [(Matters, &[&str]); 7] = [
 
 impl Matters {
     fn of(name: &str) -> Matters {
+        let name = name.rsplit('.').next().unwrap_or(name);
         match Column::named(name) {
             Some(Column::Version) => Matters::IfNumber,
             Some(Column::From | Column::To | Column::Amount | Column::Value) => Matters::IfSet,
-            Some(Column::Output | Column::Error) => Matters::UnlessDone,
+            Some(Column::Output | Column::Found) => Matters::UnlessDone,
+            Some(Column::Error) => Matters::IfError,
+            Some(Column::TimedOut | Column::Failed) => Matters::IfTrue,
             Some(Column::Ok) => Matters::IfFalse,
             Some(Column::Status | Column::Code) => Matters::IfFailure,
             Some(Column::Key) => Matters::IfKeyHasSeveral,
@@ -183,7 +200,8 @@ impl Unread {
             Matters::Never => false,
             Matters::IfNumber => text.parse::<u64>().is_ok(),
             Matters::IfSet => !is_blank(text),
-            Matters::UnlessDone => is_error(text),
+            Matters::UnlessDone => !is_empty(text) && !["ok", "true"].contains(&&*letters(text)),
+            Matters::IfError => is_error(text),
             Matters::IfTrue => ["true", "yes", "1"].contains(&&*text.to_lowercase()),
             Matters::IfFalse => is_no(text) || text == "0",
             Matters::IfFailure => is_failure(text) || is_no(text) || is_bad_code(),
@@ -208,26 +226,51 @@ impl Unread {
     }
 }
 
-/// Returns whether a field of this name has no known meaning besides that of a key.
-pub(crate) fn may_be_key(name: &str) -> bool {
-    matches!(Matters::of(name), Matters::Never | Matters::IfKeyHasSeveral)
-}
-
-/// Returns advice on how to record the possible meaning of this field.
-pub(crate) fn remedy(name: &str) -> &'static str {
-    match Matters::of(name) {
-        Matters::IfNumber => {
-            "versions are checked only for `put-if-version` and `get-versioned`, in a field `version`"
-        }
-        Matters::IfSet => {
-            "a write with a condition is a `cas`, and one that returns the old value is a `get-and-set`"
-        }
-        Matters::IfFailure => {
-            "put it into a table's column `status`, and define each word or number, as in `synod lin --outcome 2=fail`"
-        }
-        Matters::IfKeyHasSeveral => "make it a part of the key",
-        _ => {
-            "say in a field `error` that an operation may have failed, and leave out one that certainly had no effect"
-        }
+/// Returns the flags that say what a field of this operation means.
+pub(crate) fn remedy(name: &str, function: &str) -> String {
+    let column = |role| flag("column", name, role);
+    if Column::named(name) == Some(Column::Value)
+        && Function::named(function).is_some_and(Function::is_silent)
+    {
+        return "if it makes no difference, pass --ignore-write-results".to_owned();
     }
+    let is_expiry = ["ttl", "expir", "lease"].iter().any(|start| letters(name).starts_with(start));
+    let meanings = match Matters::of(name) {
+        Matters::IfSet if is_expiry => "no model has keys that expire".to_owned(),
+        Matters::IfSet => format!(
+            "pass {} if it is the value that a write expects, or {} if it is the result",
+            column("from"),
+            column("output")
+        ),
+        Matters::IfNumber => {
+            let is_read = Function::named(function).is_some_and(Function::is_read);
+            let operation =
+                flag("operation", function, if is_read { "get-versioned" } else { "put-if-version" });
+            format!("pass {} {operation} if it counts the earlier writes of its key", column("version"))
+        }
+        Matters::IfError => format!(
+            "pass {} if it says what went wrong, or {} if successes have it, too",
+            column("error"),
+            column("status")
+        ),
+        Matters::IfTrue => format!(
+            "pass {} if it means that the outcome is unknown, or {} for a failure",
+            column("timed-out"),
+            column("failed")
+        ),
+        Matters::IfKeyHasSeveral => {
+            format!("pass --key {} if it is a part of the key", argument(&brief(name)))
+        }
+        Matters::Never => format!(
+            "pass --key {} if it is a part of the key, or {} if it is the result",
+            argument(&brief(name)),
+            column("output")
+        ),
+        Matters::UnlessDone | Matters::IfFalse | Matters::IfFailure => format!(
+            "pass {} if it is the result, or {} if it says how the operation ended",
+            column("output"),
+            column("status")
+        ),
+    };
+    format!("{meanings}; if it makes no difference, pass {}", column("ignore"))
 }

@@ -44,11 +44,13 @@ pub(super) fn number(cell: &str) -> Option<u64> {
 }
 
 pub(super) fn outcome(code: u64, function: Function) -> Outcome {
-    use Function::{Cas, Contains, Delete, Get, Read};
+    use Function::{Cas, Contains, Delete, DeleteMin, Deq, Get, GetVersioned, Pop, Read};
     match (code, function) {
         (200..=299, _) => Outcome::Answered,
         // A delete that is sent again finds nothing because its first attempt took effect.
-        (404 | 410, Read | Get | Delete) => Outcome::AnsweredWith(Output::Null),
+        (404 | 410, Read | Get | GetVersioned | Deq | Pop | DeleteMin | Delete) => {
+            Outcome::AnsweredWith(Output::Null)
+        }
         (404 | 410, Contains) | (409 | 412, Cas) => Outcome::AnsweredWith(Output::Bool(false)),
         // The server, or a proxy before it, gave up, or its client did (499): the request may have gone through all the same.
         (408 | 429 | 499, _) => Outcome::Unknown,

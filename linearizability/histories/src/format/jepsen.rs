@@ -10,12 +10,14 @@ use std::ops::ControlFlow;
 
 use super::{
     accounts,
+    answers::NO_VALUE,
     columns::Column,
     drain,
     edn::{Edn, brief},
-    events::{Event, Events, Kind as EventKind},
+    events::{Event, Events, Kind as EventKind, lacks_member},
     fields::{Unread, is_acknowledgement, is_failure, is_no},
     http::Outcome,
+    legend::flag,
     outcomes::Evidence,
     recorder::{End, Recorder},
     row::Row,
@@ -34,7 +36,12 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
     if is_versioned && !checks_versions {
         builder.remark("versions are not checked, because the data type that was named has none".to_owned());
     }
-    let reader = Reader { survey, format, checks_versions };
+    let reader = Reader {
+        survey,
+        format,
+        checks_versions,
+        ignores_write_results: builder.legend.ignore_write_results,
+    };
     let mut events = Events::new(text)?;
     events.unread = Unread::new(builder.declared());
     let mut recorder = Recorder::new(builder);
@@ -106,18 +113,30 @@ pub(super) fn for_each_event(
     Ok(())
 }
 
+/// Returns the unread members of the first event that has some.
+pub(super) fn unread_members(text: &str) -> Vec<String> {
+    let mut names = Vec::new();
+    // A text that has no events has no such members.
+    let _ = for_each_event(text, |event| {
+        names.extend(event.others.into_iter().map(|(name, _)| name));
+        Ok(if names.is_empty() { ControlFlow::Continue(()) } else { ControlFlow::Break(()) })
+    });
+    names
+}
+
 /// Interprets the events of one history.
 struct Reader {
     survey: Survey,
     format: Format,
     checks_versions: bool,
+    ignores_write_results: bool,
 }
 
 impl Reader {
     fn function(&self, event: &Event) -> Result<Function, HistoryError> {
         let line = event.line;
         let Some(name) = &event.function else {
-            return Err(HistoryError::Log { line, reason: "the event has no :f".to_owned() });
+            return Err(lacks_member(line, "f", "op"));
         };
         Function::named(name).ok_or_else(|| HistoryError::UnknownFunction { line, function: brief(name) })
     }
@@ -170,8 +189,9 @@ impl Reader {
             });
         }
         let (own_key, answer) = self.key_and_value(ended);
-        let unsupported_field =
-            |field, found: &Edn| Err(HistoryError::unsupported_field(ended.line, field, found, ended.name()));
+        let unsupported_field = |field: &str, found: &Edn| {
+            Err(HistoryError::unsupported_field(ended.line, field, found, ended.name()))
+        };
         if let (Some(key), Some(other)) = (&key, &own_key)
             && key != other
         {
@@ -183,6 +203,13 @@ impl Reader {
             return Err(HistoryError::NoOperation { line: ended.line, reason });
         }
         let key = key.or(own_key);
+        let is_delete = function == Function::Delete;
+        let is_ignored =
+            self.ignores_write_results && function.is_silent() && (is_delete || argument_value != Edn::Nil);
+        let answer = if is_ignored { Edn::Nil } else { answer };
+        if is_delete && argument_value == Edn::Nil && matches!(answer, Edn::Scalar(Value::Number(0 | 1))) {
+            return Ok(End::Answered { key, op: Op::Delete, output: answer.value().into() });
+        }
         // The completion's value may be a boolean result, a sum, a bare acknowledgement, or a payload: what was read or written.
         let is_answer = matches!(answer, Edn::Bool(_)) && function.admits(&Output::Bool(true)).is_ok();
         if let Some(sum) = sum(function, &argument_value, &answer) {
@@ -195,13 +222,13 @@ impl Reader {
             && !Row::is_lookup(function)
             && function != Function::GetAndSet;
         let is_no_value = argument_value != Edn::Nil && (is_no(&answer.text()) || is_failure(&answer.text()));
-        let takes_none = function.counts() || function == Function::Delete;
+        let takes_none = function.counts() || is_delete;
         // Refuse an `:ok` whose value reads like a failure, and a payload for an operation that cannot have one.
         if differs_from_call
             && (is_no_value && !matches!(argument_value, Edn::Bool(_))
                 || takes_none && !is_acknowledgement(&answer.text()))
         {
-            return unsupported_field("value", &answer);
+            return Err(HistoryError::unclear_response(ended.line, function, "value", &answer.text()));
         }
         // A client may choose its arguments after the call, so those of the completion are preferred.
         let chooses = has_payload && !function.counts() && function != Function::GetAndSet;
@@ -209,7 +236,14 @@ impl Reader {
         let op = match (chosen, self.op(function, called, &argument_value)) {
             // A swap may be answered with what it wrote, or with what it found.
             (Some(Err(_)), Ok(op)) if op.arguments().contains(&answer.value()) => op,
-            (Some(Err(_)), Ok(_)) => return unsupported_field("value", &answer),
+            (Some(Err(_)), Ok(_)) => {
+                return match answer.entries().iter().find(|(_, member)| matches!(member, Edn::Bool(_))) {
+                    Some((name, member)) => unsupported_field(&format!("value.{}", name.text()), member),
+                    None => {
+                        Err(HistoryError::unclear_response(ended.line, function, "value", &answer.text()))
+                    }
+                };
+            }
             (chosen, argument_value) => chosen.unwrap_or(argument_value)?,
         };
         if function == Function::Read && answer == Edn::Nil && self.survey.is_collection() {
@@ -270,10 +304,11 @@ impl Reader {
             }
             let reason = format!(
                 "the `value` of this `{}` is {}, which line {} writes, and not what it was called with; if that is the value that \
-                 was there before, call the operation `get-and-set`; if it is what was written, write it in the call, too",
+                 was there before, pass {}; if it makes no difference, pass --ignore-write-results",
                 brief(ended.name()),
                 brief(argument_value),
-                other.line
+                other.line,
+                flag("operation", ended.name(), "get-and-set")
             );
             Err(HistoryError::NoOperation { line: ended.line, reason })
         })
@@ -328,6 +363,7 @@ impl Reader {
             // The client that the lock belongs to, unless it is the process itself.
             (value, [("owner", _)]) => vec![value.get("client").or(Some(&called.process))],
             (_, [_]) => vec![whole],
+            _ if Function::expects_no_value(called.name()) => vec![Some(&Edn::Nil), whole],
             (Edn::Vector(values), _) if function == Function::Cas && values.len() != 2 => {
                 let reason = format!(
                     "`{name}` has the value {}, and a swap has two: the expected value and the new one; write [1 2], or \
@@ -341,7 +377,12 @@ impl Reader {
                 let given = names.iter().map(|(name, _)| member(map, name)).collect::<Vec<_>>();
                 let is_read = |entry: &Edn| given.iter().flatten().any(|read| std::ptr::eq(*read, entry));
                 for (field, entry) in map.entries().iter().filter(|(_, entry)| !is_read(entry)) {
-                    Unread::default().check(line, [name, ""], &field.text(), &entry.text())?;
+                    Unread::default().check(
+                        line,
+                        [name, ""],
+                        &format!("value.{}", field.text()),
+                        &entry.text(),
+                    )?;
                 }
                 given
             }
@@ -353,6 +394,7 @@ impl Reader {
                 Some(account) if function == Function::Transfer && field != "amount" => {
                     self.survey.accounts.number(account).into()
                 }
+                Some(Edn::Nil) if function == Function::Cas && field == "from" => NO_VALUE.into(),
                 Some(form) => match form.value().filter(|value| fits(function, kind, form, value)) {
                     Some(value) => value,
                     None => {
@@ -364,10 +406,11 @@ impl Reader {
                 None if function.counts() => 1.into(),
                 None if whole.is_none() => {
                     let reason = format!(
-                        "this `{name}` has no `{field}` in its call or its response; give its \
-                         `:value`"
+                        "this `{name}` has no `{field}` in its call or its response; if another member has it, pass --column NAME={field}; \
+                         if it is another operation, pass {}",
+                        flag("operation", called.name(), "OPERATION")
                     );
-                    return Err(HistoryError::Log { line, reason });
+                    return Err(HistoryError::NoOperation { line, reason });
                 }
                 None => return Err(HistoryError::MissingField { line, function: name, field }),
             });

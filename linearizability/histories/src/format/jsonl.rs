@@ -17,11 +17,11 @@ use serde::{Deserialize, Deserializer};
 use super::{
     edn::brief,
     json::{Json, Natural, Who, array, complaint, records},
+    legend::flag,
     recorder::Clients,
 };
 use crate::{
     History, HistoryBuilder, HistoryError, Op, Operation, Output, Return, Value,
-    error::LEAVE_OUT,
     function::{Function, Kind},
 };
 
@@ -175,7 +175,7 @@ fn present<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Json>, D
 }
 
 fn parse(line: usize, text: &[u8], clients: &mut Clients) -> Result<Operation, HistoryError> {
-    let parsed: Line<'_> = serde_json::from_slice(text).map_err(|error| syntax(line, text, &error))?;
+    let parsed: Line<'_> = serde_json::from_slice(text).map_err(|error| syntax(line, &error))?;
     let Line { client, call, returned, op, output } = parsed;
     let client = clients.who(client);
     let (key, op) = op.typed(line, client)?;
@@ -236,12 +236,10 @@ impl Fields<'_> {
     }
 }
 
-fn syntax(line: usize, text: &[u8], error: &serde_json::Error) -> HistoryError {
+fn syntax(line: usize, error: &serde_json::Error) -> HistoryError {
     let mut reason = complaint(error);
-    let is_object = text.trim_ascii_start().starts_with(b"{");
-    if !is_object || error.is_data() && !text.windows(4).any(|word| word == b"\"op\"") {
-        let pattern = if is_object { "\"op\"" } else { "^{" };
-        reason += &format!("; {LEAVE_OUT} `grep '{pattern}'`");
+    if let Some((name, _)) = reason.strip_prefix("unknown field `").and_then(|rest| rest.split_once('`')) {
+        reason += &format!("; if it makes no difference, pass {}", flag("column", name, "ignore"));
     }
     HistoryError::Syntax { line, column: error.column(), reason }
 }

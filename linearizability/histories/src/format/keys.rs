@@ -10,6 +10,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use super::{
     columns::{Column, Meaning},
     edn::brief,
+    fields::yes_or_no,
 };
 use crate::{
     HistoryError, Value,
@@ -71,6 +72,8 @@ struct UnreadColumn {
     cells: Vec<(u32, u64)>,
     has_words: bool,
     has_fractions: bool,
+    /// Whether some cell is neither true nor false.
+    has_non_flags: bool,
 }
 
 /// How well a column would do as a key. A check cannot tell that: a split by `node` looks just like a split by `path`.
@@ -126,6 +129,7 @@ impl Columns {
         if column.cells.last().is_none_or(|(row, _)| *row != self.rows) {
             column.cells.push((self.rows, hash(text)));
             column.has_words = column.has_words || text.parse::<f64>().is_err();
+            column.has_non_flags |= yes_or_no(text).is_none();
             column.has_fractions |= text.contains('.');
         }
     }
@@ -179,6 +183,30 @@ impl Columns {
         // A file may have any number of rare members, and each suspect costs a pass over the history.
         let common = undeclared.filter(|column| 16 * column.cells.len() >= self.operations.len());
         common.filter_map(|column| Some((&*column.name, self.suspicion(column)?))).collect()
+    }
+
+    /// Returns the undeclared columns that may hold results or outcomes, each with the roles that could hide a violation.
+    pub fn unexplained(&self) -> Vec<(&str, &'static [&'static str])> {
+        let is_label = |word: &str| {
+            LABELS.contains(&word)
+                || SERIALS.contains(&word) && word != "column"
+                || ["final", "note", "comment"].contains(&word)
+        };
+        let open = self
+            .unread
+            .iter()
+            .filter(|it| !self.declared.declares(&it.name) && !is_label(&last_word(&it.name)));
+        let roles = |column: &UnreadColumn| -> &[_] {
+            let is_rare = 2 * column.cells.len() <= self.operations.len();
+            match column.has_non_flags {
+                // Libraries number the rows in a first column without a name.
+                _ if column.name == "column-1" => &[],
+                false => &["output", "ok"],
+                true if is_rare && column.has_words => &["error"],
+                true => &[],
+            }
+        };
+        open.map(|column| (&*column.name, roles(column))).collect()
     }
 
     fn suspicion(&self, column: &UnreadColumn) -> Option<Suspicion> {

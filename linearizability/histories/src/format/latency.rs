@@ -1,4 +1,4 @@
-//! Computes end times for a table that has latencies instead, by adding them to the starts.
+//! Computes end times for a table that has latencies instead, by adding them to the starts. Starts follow from ends in the same way.
 //!
 //! Both numbers are rounded. A start of 100 ms may be 100.9, and a latency of 10 ms may be 10.9, so that the operation ended at 111.8. If
 //! it were taken to have ended at 110, a correct store could be reported as faulty. So each end is later by one unit of the last digits,
@@ -6,10 +6,11 @@
 //!
 //! The pairs `units`, `digits` and `indices` are all `[start, latency]`: nanoseconds per unit, digits after the point, and column index.
 use super::{
-    columns::{Column, Header},
+    columns::{Column, Header, Meaning},
     date,
     edn::brief,
-    row::{Cells, cell},
+    legend::flag,
+    sheet::Record,
     times::{Decimal, decimal},
 };
 use crate::{HistoryError, sort};
@@ -33,26 +34,32 @@ struct Call {
     latency: Option<Decimal>,
 }
 
-/// Writes the end of each row into its column for latencies, which is the column for ends from then on.
-pub(super) fn add_ends(header: &mut Header, rows: &mut [(usize, Cells)]) -> Result<(), HistoryError> {
-    let [Some(client), Some(start), Some(latency)] =
-        [Column::Client, Column::Start, Column::Latency].map(|column| header.index_of(column))
-    else {
+/// Writes the missing time of each row into its column for latencies, which is the column for those times from then on.
+pub(super) fn add_times(
+    header: &mut Header,
+    rows: &mut [Record],
+    no_clients: bool,
+) -> Result<(), HistoryError> {
+    let is_backwards = !header.has(Column::Start);
+    let given = if is_backwards { Column::End } else { Column::Start };
+    let [Some(start), Some(latency)] = [given, Column::Latency].map(|column| header.index_of(column)) else {
         return Ok(());
     };
+    let client = header.index_of(Column::Client).filter(|_| !no_clients);
+    let finest = strip_units(header, rows, latency);
     let mut calls = Vec::with_capacity(rows.len());
-    for (number, (line, cells)) in rows.iter().enumerate() {
+    for (number, row) in rows.iter().enumerate() {
         // An invalid time is refused later, when it is read.
-        let Some(start) = cell(cells, start).and_then(parse) else { continue };
-        let latency = cell(cells, latency).map(|took| decimal(took).ok_or_else(|| no_latency(*line, took)));
-        let client = cell(cells, client).map(str::to_owned);
+        let Some(start) = row.get(start).and_then(parse) else { continue };
+        let latency = row.get(latency).map(|took| decimal(took).ok_or_else(|| no_latency(row.line, took)));
+        let client = client.and_then(|index| row.get(index)).map(str::to_owned);
         calls.push(Call { client, start, number, latency: latency.transpose()? });
     }
-    let digits = |index: usize| rows.iter().filter_map(|(_, cells)| cell(cells, index)).map(digits).max();
+    let digits = |index: usize| rows.iter().filter_map(|row| row.get(index)).map(digits).max();
     let digits = [start, latency].map(|index| digits(index).unwrap_or(0));
     sort::by(&mut calls, |one, next| (&one.client, one.start).cmp(&(&next.client, next.start)));
     let units = units(header, [start, latency], &calls, digits)?;
-    let slack = resolution(units[0], digits[0]) + resolution(units[1], digits[1]);
+    let slack = resolution(units[0], digits[0]) + resolution(units[1], digits[1]).max(finest);
 
     let has_offset = calls.first().and_then(|call| match call.start {
         Start::Date(date) => Some(date.has_offset),
@@ -60,26 +67,45 @@ pub(super) fn add_ends(header: &mut Header, rows: &mut [(usize, Cells)]) -> Resu
     });
     for (index, call) in calls.iter().enumerate() {
         let Some(took) = call.latency else { continue };
-        let next = calls.get(index + 1).filter(|next| next.client == call.client);
-        let next = next.and_then(|next| next.start.nanoseconds(units[0]));
-        let (line, cells) = &mut rows[call.number];
-        let end =
-            nanoseconds(took, units[1]).and_then(|took| call.start.nanoseconds(units[0])?.checked_add(took));
-        let end = end.ok_or_else(|| no_latency(*line, cell(cells, latency).unwrap_or_default()))?;
-        let end = match next {
+        let neighbour = calls.get(if is_backwards { index.wrapping_sub(1) } else { index + 1 });
+        let neighbour = neighbour.filter(|other| client.is_some() && other.client == call.client);
+        let row = &mut rows[call.number];
+        let times = call.start.nanoseconds(units[0]).zip(nanoseconds(took, units[1]));
+        let (time, took) = times
+            .filter(|(time, took)| time.checked_add(*took).is_some())
+            .ok_or_else(|| no_latency(row.line, row.get(latency).unwrap_or_default()))?;
+        let took = match neighbour.and_then(|other| Some(other.start.nanoseconds(units[0])?.abs_diff(time))) {
             // The client had two operations at a time, which is refused later.
-            Some(next) if next.saturating_add(slack) < end => end,
-            Some(next) => next.min(end.saturating_add(slack)),
-            None => end.saturating_add(slack),
+            Some(room) if room.saturating_add(slack) < took => took,
+            Some(room) => room.min(took.saturating_add(slack)),
+            None => took.saturating_add(slack),
         };
-        cells[latency] = Some(match has_offset {
-            Some(has_offset) => date::text(end, has_offset),
-            None => text(end, units[0]),
-        });
+        let time = if is_backwards { time.saturating_sub(took) } else { time.saturating_add(took) };
+        let time = has_offset.map_or_else(|| text(time, units[0]), |has_offset| date::text(time, has_offset));
+        row.set(latency, Some(&time), false);
     }
-    header.columns[latency] = Some(Column::End);
+    header.columns[latency] = Some(if is_backwards { Column::Start } else { Column::End });
+    header.units[latency] = has_offset.is_none().then_some(units[0]);
     header.units[start] = has_offset.is_none().then_some(units[0]);
     Ok(())
+}
+
+/// Converts latencies such as `1.5ms` to nanoseconds, if all have a unit. Returns how much the finest digit counts, or 0.
+fn strip_units(header: &mut Header, rows: &mut [Record], latency: usize) -> u64 {
+    let parse = |cell: &str| {
+        let (number, unit) = cell.split_at(cell.find(char::is_alphabetic)?);
+        let unit = Meaning::of(&format!("latency_{unit}"))?.unit?;
+        Some((nanoseconds(decimal(number.trim())?, unit)?, resolution(unit, digits(number))))
+    };
+    let filled = rows.iter_mut().filter(|row| row.get(latency).is_some());
+    let parsed: Option<Vec<_>> = filled.map(|row| Some((parse(row.get(latency)?)?, row))).collect();
+    let mut finest = None;
+    for ((took, resolution), row) in parsed.into_iter().flatten() {
+        row.set(latency, Some(&took.to_string()), false);
+        header.units[latency] = Some(1);
+        finest = Some(resolution.min(finest.unwrap_or(resolution)));
+    }
+    finest.unwrap_or(0)
 }
 
 fn no_latency(line: usize, text: &str) -> HistoryError {
@@ -113,16 +139,17 @@ fn units(
         return Ok([start, latency]);
     }
     let doubtful = indices.into_iter().zip([start_unit, latency_unit]).filter(|(_, unit)| unit.is_none());
+    let flags = doubtful.clone().map(|(index, _)| {
+        let role = header.columns[index].map_or("", Column::role);
+        flag("column", &header.names[index], &format!("{role}_ms"))
+    });
+    let flags = flags.collect::<Vec<_>>().join(" ");
     let names = doubtful.map(|(index, _)| brief(&header.names[index])).collect::<Vec<_>>();
     let what = match &names[..] {
         [name] => format!("the column `{name}` does not say its unit"),
         names => format!("the columns `{}` do not say their units", names.join("` and `")),
     };
-    let reason = format!(
-        "{what}, so the end times are unknown; name the unit, as in `{}_ms` (or _s, _us, _ns), or write the \
-         time of each `end`",
-        names[0]
-    );
+    let reason = format!("{what}; pass {flags}, or the same with _s, _us or _ns");
     Err(HistoryError::Time { line: header.line.unwrap_or(1), reason })
 }
 
@@ -145,7 +172,7 @@ fn unit_since_1970(calls: &[Call]) -> Option<u64> {
 /// latencies, it would have called long before its response in the smaller unit.
 fn is_certain(units: [u64; 2], calls: &[Call], digits: [u32; 2]) -> bool {
     let [start_resolution, latency_resolution] = [0, 1].map(|of| resolution(units[of], digits[of]));
-    calls.windows(2).filter(|pair| pair[0].client == pair[1].client).any(|pair| {
+    calls.windows(2).filter(|pair| pair[0].client.is_some() && pair[0].client == pair[1].client).any(|pair| {
         let starts = [&pair[0], &pair[1]].map(|call| call.start.nanoseconds(units[0]));
         let ([Some(start), Some(next)], Some(took)) = (starts, pair[0].latency) else { return false };
         let took = nanoseconds(took, units[1]).unwrap_or(0).saturating_sub(latency_resolution);

@@ -4,6 +4,7 @@
 //! such words, and `synod lin` tries their other meanings before it reports a pass.
 use std::str::FromStr;
 
+pub use super::legend::{argument, flag, matches};
 use super::{columns::letters, http::Outcome, row::Row};
 use crate::{Output, function::Function, hash::FastMap, sort};
 
@@ -22,11 +23,13 @@ pub enum Meaning {
 
 impl Meaning {
     pub(super) fn outcome(self, function: Function) -> Outcome {
-        let may_find_nothing =
-            Row::is_lookup(function) || matches!(function, Function::Delete | Function::GetAndSet);
+        let may_find_nothing = Row::is_lookup(function) || function == Function::GetAndSet;
         match self {
             Meaning::Ok => Outcome::Answered,
             Meaning::Unknown => Outcome::Unknown,
+            Meaning::NotFound if function == Function::Delete => {
+                Outcome::AnsweredWith(Output::Value(0.into()))
+            }
             Meaning::NotFound if may_find_nothing => Outcome::AnsweredWith(Output::Null),
             Meaning::NotFound if function.admits(&Output::Bool(false)).is_ok() => {
                 Outcome::AnsweredWith(Output::Bool(false))
@@ -39,7 +42,7 @@ impl Meaning {
 /// A word with the meaning that the user gives it, as in `ACK=ok`.
 #[derive(Clone, Debug)]
 pub struct Definition {
-    /// The status in the history, such as `ACK`.
+    /// The status in the history, such as `ACK`. In `get:false`, the word is defined for one operation only.
     pub word: String,
     /// What that status says about an operation.
     pub meaning: Meaning,
@@ -48,15 +51,22 @@ pub struct Definition {
 impl Definition {
     /// Returns whether it is about this word, in any case. A `*` stands for any text.
     pub fn matches(&self, word: &str) -> bool {
-        let pattern = self.word.to_ascii_lowercase();
-        let word = word.to_ascii_lowercase();
-        let Some((first, others)) = pattern.split_once('*') else { return pattern == word };
-        let (middle, last) = others.rsplit_once('*').unwrap_or(("", others));
-        let between = word.strip_prefix(first).and_then(|rest| rest.strip_suffix(last));
-        between.is_some_and(|between| {
-            middle.split('*').try_fold(between, |rest, part| Some(rest.split_once(part)?.1)).is_some()
-        })
+        matches(&self.word, word) || self.scope().is_some_and(|(_, own)| own.eq_ignore_ascii_case(word))
     }
+
+    /// Returns the operation and the word of a definition such as `get:false`.
+    fn scope(&self) -> Option<(Function, &str)> {
+        let (name, word) = self.word.split_once(':')?;
+        Some((Function::named(name)?, word))
+    }
+}
+
+/// Asks for the meaning of a status.
+pub(crate) fn question(word: &str) -> String {
+    format!(
+        "pass {}, where MEANING is ok, fail, unknown, not-found or false",
+        flag("outcome", word, "MEANING")
+    )
 }
 
 impl FromStr for Definition {
@@ -86,10 +96,24 @@ impl Glossary {
         self.0.iter().find(|known| known.word.eq_ignore_ascii_case(word)).map(|known| known.meaning)
     }
 
+    /// Looks up a word that the user has defined for this operation alone.
+    pub(super) fn scoped(&self, function: Function, word: &str) -> Option<Meaning> {
+        let is_it = |(scope, own): (Function, &str)| scope == function && own.eq_ignore_ascii_case(word);
+        self.0.iter().find(|known| known.scope().is_some_and(is_it)).map(|known| known.meaning)
+    }
+
+    /// Looks up a word that the user has spelled out, for this operation or for all.
+    pub(super) fn of(&self, function: Function, word: &str) -> Option<Meaning> {
+        self.scoped(function, word).or_else(|| self.exact(word))
+    }
+
+    pub(super) fn by_pattern(&self, word: &str) -> Option<Meaning> {
+        self.0.iter().find(|known| matches(&known.word, word)).map(|known| known.meaning)
+    }
+
     /// Decides the outcome of an operation by a word that the reader does not know.
     pub(super) fn unfamiliar<'a>(&self, word: &'a str, function: Function) -> (Outcome, Evidence<'a>) {
-        let by_pattern = || self.0.iter().find(|known| known.matches(word)).map(|known| known.meaning);
-        match self.exact(word).or_else(by_pattern) {
+        match self.of(function, word).or_else(|| self.by_pattern(word)) {
             Some(meaning) => (meaning.outcome(function), Evidence::Word(word)),
             None => (Outcome::Unknown, Evidence::Unfamiliar(word)),
         }
@@ -107,6 +131,9 @@ const AROUND: &str = "error err errno exception request context client socket se
 /// Returns whether a text says that the outcome is unknown, and nothing else. Any further word might change that, as in `ok after timeout`.
 pub(super) fn is_indefinite(text: &str) -> bool {
     let letters = letters(text).replace(char::is_numeric, "");
+    if letters.len() < "eof".len() {
+        return false;
+    }
     let mut rest = &*letters;
     let mut is_lost = false;
     let known = || LOST.split(' ').chain(AROUND.split(' '));
@@ -133,6 +160,10 @@ pub enum Evidence<'a> {
     Word(&'a str),
     /// A status word that is neither built in nor defined by the user.
     Unfamiliar(&'a str),
+    /// An unfamiliar error, which cannot mean success.
+    Error(&'a str),
+    /// A word such as `false`, which may say that this operation found nothing or was refused.
+    Unclear(Function, &'a str),
 }
 
 /// How an operation ended.
@@ -167,33 +198,63 @@ pub struct Count {
     pub first_line: usize,
     /// Whether the word is neither built in nor defined by the user.
     pub is_unfamiliar: bool,
+    /// Whether the word is unfamiliar, and may even mean success.
+    pub may_succeed: bool,
 }
 
 /// The endings of all operations of a file, including those that a history leaves out because they had no effect.
 #[derive(Clone, Debug, Default)]
-pub struct Tally([FastMap<String, Count>; 3]);
+pub struct Tally {
+    by_ending: [FastMap<String, Count>; 3],
+    /// The words whose meaning is in doubt, each as a definition would spell it.
+    doubts: FastMap<String, Count>,
+}
 
 impl Tally {
     /// Counts the operation on this line, under its ending and the word that decided it.
     pub fn add(&mut self, line: usize, ending: Ending, evidence: Evidence<'_>) {
         let (word, is_unfamiliar) = match evidence {
             Evidence::Response => ("", false),
-            Evidence::Word(word) => (word, false),
-            Evidence::Unfamiliar(word) => (word, true),
+            Evidence::Word(word) | Evidence::Unclear(_, word) => (word, false),
+            Evidence::Unfamiliar(word) | Evidence::Error(word) => (word, true),
         };
-        let counts = &mut self.0[ending as usize];
-        if let Some(count) = counts.get_mut(word) {
-            count.operations += 1;
-            count.is_unfamiliar |= is_unfamiliar;
-        } else {
-            let count = Count { word: word.to_owned(), operations: 1, first_line: line, is_unfamiliar };
-            counts.insert(word.to_owned(), count);
+        let may_succeed = matches!(evidence, Evidence::Unfamiliar(_));
+        let count = |counts: &mut FastMap<String, Count>, word: &str| {
+            if let Some(count) = counts.get_mut(word) {
+                count.operations += 1;
+                count.is_unfamiliar |= is_unfamiliar;
+                count.may_succeed |= may_succeed;
+            } else {
+                let count = Count {
+                    word: word.to_owned(),
+                    operations: 1,
+                    first_line: line,
+                    is_unfamiliar,
+                    may_succeed,
+                };
+                counts.insert(word.to_owned(), count);
+            }
+        };
+        count(&mut self.by_ending[ending as usize], word);
+        if let Evidence::Unclear(function, _) = evidence {
+            count(&mut self.doubts, &format!("{}:{word}", function.name()));
+        } else if is_unfamiliar {
+            count(&mut self.doubts, word);
         }
     }
 
     /// Returns the words that decided this ending, the most frequent first.
     pub fn words(&self, ending: Ending) -> Vec<&Count> {
-        let mut counts = self.0[ending as usize].values().collect::<Vec<_>>();
+        Self::sorted(&self.by_ending[ending as usize])
+    }
+
+    /// Returns the words that were given their most permissive meaning for lack of a definition, the most frequent first.
+    pub fn doubts(&self) -> Vec<&Count> {
+        Self::sorted(&self.doubts)
+    }
+
+    fn sorted(counts: &FastMap<String, Count>) -> Vec<&Count> {
+        let mut counts = counts.values().collect::<Vec<_>>();
         sort::by(&mut counts, |one, other| {
             (other.operations, one.first_line, &one.word).cmp(&(
                 one.operations,
@@ -206,7 +267,7 @@ impl Tally {
 
     /// Returns whether no operation was counted.
     pub fn is_empty(&self) -> bool {
-        self.0.iter().all(FastMap::is_empty)
+        self.by_ending.iter().all(FastMap::is_empty)
     }
 }
 

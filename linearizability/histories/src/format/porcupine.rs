@@ -23,18 +23,25 @@ use super::{
     json::{Objects, first_object},
     recorder::Clients,
 };
-use crate::{History, HistoryBuilder, HistoryError, Operation, Value, hash::FastMap, sort};
+use crate::{History, HistoryBuilder, HistoryError, Legend, Operation, Value, hash::FastMap, sort};
 
+/// Returns whether a text has the members of Porcupine. One that names its operations outside their input is a table.
 pub(super) fn is_recognised(text: &str) -> bool {
     let object = first_object(text);
     let has = |name: &str| object.contains(&format!("\"{name}\""));
-    has("ClientId") && (has("Input") || has("Kind")) || has("clientId") && (has("input") || has("kind"))
+    let is_flat = || {
+        let form = Reader::json(object).next_form().ok().flatten();
+        form.is_some_and(|form| any(&form, members::NAME).and_then(Edn::word).is_some())
+    };
+    (has("ClientId") && (has("Input") || has("Kind")) || has("clientId") && (has("input") || has("kind")))
+        && !is_flat()
 }
 
 pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, HistoryError> {
+    let legend = builder.legend.clone();
     let mut conventions = Conventions::default();
     if Conventions::may_be_in(text) {
-        for_each_call(text, Unread::lenient(), |call| {
+        for_each_call(text, &legend, Unread::lenient(), |call| {
             conventions.learn(&call);
             Ok(())
         })?;
@@ -43,7 +50,7 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
     // Porcupine does not need clients, so a file may have the same one everywhere.
     let mut first_client = None;
     let mut has_clients = false;
-    let has_events = for_each_call(text, Unread::new(builder.declared()), |call| {
+    let has_events = for_each_call(text, &legend, Unread::new(builder.declared()), |call| {
         if let Some(columns) = builder.columns() {
             columns.begin_row();
             call.others.iter().for_each(|(name, text)| columns.cell(name, text));
@@ -100,9 +107,35 @@ struct Call {
     others: Vec<(String, String)>,
 }
 
+impl Call {
+    /// Renames the members of the input and the output, and the operation. Returns `None` if the legend ignores the operation.
+    fn translated(mut self, legend: &Legend) -> Option<Call> {
+        for form in [&mut self.input, &mut self.output] {
+            let Edn::Map(entries) = form else { continue };
+            entries.retain(|(name, _)| legend.role(&name.text()) != Some(None));
+            for (name, _) in entries {
+                if let Some(Some(role)) = legend.role(&name.text()) {
+                    *name = Edn::Keyword(role.column.role().to_owned());
+                }
+            }
+        }
+        if let Edn::Map(entries) = &mut self.input {
+            for (_, name) in entries.iter_mut().filter(|(name, _)| members::NAME.contains(&&*name.text())) {
+                let text = name.text().into_owned();
+                let known = legend.function(&text)?;
+                if known != text {
+                    *name = Edn::Keyword(known.to_owned());
+                }
+            }
+        }
+        Some(self)
+    }
+}
+
 /// Visits each operation. Returns whether they were put together from events.
 fn for_each_call(
     text: &str,
+    legend: &Legend,
     mut unread: Unread,
     mut visit: impl FnMut(Call) -> Result<(), HistoryError>,
 ) -> Result<bool, HistoryError> {
@@ -110,10 +143,15 @@ fn for_each_call(
     // The events that are calls and did not return yet, by their `Id`s, and how many events there were.
     let mut open = FastMap::<String, Call>::default();
     let mut now = 0;
+    let mut visit = |call: Call| call.translated(legend).map_or(Ok(()), &mut visit);
     for (line, object) in Objects::new(text) {
         let form = Reader::json(object).moved_to(object, line).next_form()?.unwrap_or(Edn::Nil);
         let mut others = Vec::new();
-        for (name, entry) in form.entries().iter().filter(|(_, entry)| *entry != Edn::Nil) {
+        for (name, entry) in form
+            .entries()
+            .iter()
+            .filter(|(name, entry)| *entry != Edn::Nil && legend.role(&name.text()) != Some(None))
+        {
             if !MEMBERS.iter().any(|known| known.eq_ignore_ascii_case(&name.text())) {
                 unread.check(line, ["Operation", ""], &name.text(), &entry.text())?;
                 others.push((name.text().into_owned(), entry.text().into_owned()));

@@ -4,14 +4,17 @@
 //! unknown. `Unread` refuses unused cells that may change the verdict. A *swap* is a compare-and-set, and `function.counts()` is true for
 //! increments.
 use super::{
+    answers::NO_VALUE,
     columns::{Column, Header},
-    csv::is_nothing,
+    csv::is_null,
     edn::{Edn, brief},
-    fields::{self, Unread, is_acknowledgement, is_blank},
-    http::{self, Outcome},
+    fields::{self, Unread, is_acknowledgement, is_blank, yes_or_no},
+    http::Outcome,
     json::Json,
     keys::Columns,
+    legend::{Legend, flag},
     recorder::Clients,
+    sheet::Record,
     times::Times,
 };
 use crate::{
@@ -19,23 +22,15 @@ use crate::{
     function::{Arguments, Function, Kind},
 };
 
-/// The cells of a row. An empty cell is `None`.
-pub(super) type Cells = Vec<Option<String>>;
-
-/// Returns the trimmed text of a cell.
-pub(super) fn cell(cells: &Cells, index: usize) -> Option<&str> {
-    cells.get(index)?.as_deref().map(str::trim).filter(|cell| !is_nothing(cell))
-}
-
 pub(super) struct Row<'a> {
     pub(super) line: usize,
     pub(super) header: &'a Header,
-    pub(super) cells: Cells,
+    pub(super) legend: &'a Legend,
+    pub(super) record: Record,
+    pub(super) function: Function,
     pub(super) values: Values,
     /// The column with the results of reads.
     pub(super) found_in: Column,
-    /// The members of an object that are not columns, with their names.
-    pub(super) others: Vec<(String, String)>,
 }
 
 /// The kind of a table's values, inferred from all rows.
@@ -49,45 +44,90 @@ pub(super) enum Values {
     Listed,
 }
 
-impl Row<'_> {
+impl<'a> Row<'a> {
+    /// Returns the rows of a table, if each names a known operation and has the cells that all operations need.
+    pub(super) fn all(
+        header: &'a Header,
+        legend: &'a Legend,
+        records: Vec<Record>,
+    ) -> Result<Vec<Self>, HistoryError> {
+        let row = |record: Record| {
+            let line = record.line;
+            let mut row = Row {
+                line,
+                header,
+                legend,
+                record,
+                function: Function::Read,
+                values: Values::Whole,
+                found_in: Column::Output,
+            };
+            row.check_complete()?;
+            let unknown = || HistoryError::UnknownFunction { line, function: brief(row.known_name()) };
+            row.function = Function::named(row.known_name()).ok_or_else(unknown)?;
+            // An HTTP log has the same method for a write with a condition as for one without.
+            let has_condition = header.declared.contains(&Column::From)
+                && row.get(Column::From).is_some_and(|it| !is_null(it));
+            if has_condition && matches!(row.function, Function::Put | Function::Write) {
+                row.function = Function::Cas;
+            }
+            Ok(row)
+        };
+        records.into_iter().map(row).collect()
+    }
+
     /// Returns the cell of a column, or `None` if it is empty.
     pub(super) fn get(&self, column: Column) -> Option<&str> {
-        let index = self.header.index_of(column)?;
-        if column.is_text() { self.cells.get(index)?.as_deref() } else { cell(&self.cells, index) }
+        self.record.get(self.header.index_of(column)?)
     }
 
-    /// Converts a cell to a value.
-    fn parse_value(&self, text: &str) -> Value {
-        if self.values == Values::Texts { text.into() } else { value(text) }
-    }
-
-    /// Returns the operation, if its name is known.
-    pub(super) fn named(&self) -> Option<Function> {
-        self.get(Column::Op).and_then(Function::named)
-    }
-
-    pub(super) fn function(&self) -> Result<Function, HistoryError> {
-        let needed = [Column::Client, Column::Op, Column::Start];
-        let lacks = needed.into_iter().filter(|column| self.get(*column).is_none()).collect::<Vec<_>>();
-        if !lacks.is_empty() {
-            return Err(self.incomplete(&lacks));
+    pub(super) fn set(&mut self, column: Column, text: Option<&str>) {
+        if let Some(index) = self.header.index_of(column) {
+            self.record.set(index, text, false);
         }
-        let name = self.get(Column::Op).unwrap_or_default();
-        self.named().ok_or_else(|| HistoryError::UnknownFunction { line: self.line, function: brief(name) })
     }
 
-    fn incomplete(&self, lacks: &[Column]) -> HistoryError {
-        let name = |column: Column| brief(self.header.name(column));
-        let lacks = lacks.iter().map(|column| format!("no `{}`", name(*column))).collect::<Vec<_>>();
-        let line = self.line;
-        let lacks = lacks.join(" and ");
-        match self.header.line {
-            Some(_) => HistoryError::NoOperation {
-                line,
-                reason: format!("this row has {lacks}; complete it, or remove it"),
-            },
-            None => HistoryError::part_of_operation(line, &lacks, &name(Column::Op)),
+    pub(super) fn is_quoted(&self, column: Column) -> bool {
+        self.header.index_of(column).is_some_and(|index| self.record.is_quoted(index))
+    }
+
+    /// Returns a cell with its type. Quotes make a string in JSON, but not in CSV, where programs may quote every cell.
+    fn typed(&self, column: Column) -> Option<Value> {
+        let is_string = self.header.line.is_none() && self.is_quoted(column);
+        self.get(column).map(|text| if is_string { text.into() } else { Value::parse(text) })
+    }
+
+    /// Returns a cell as a value that is stored.
+    fn stored(&self, column: Column) -> Option<Value> {
+        match self.function {
+            _ if self.values == Values::Texts => self.get(column).map(Value::from),
+            // Priorities are compared as numbers.
+            Function::Insert | Function::DeleteMin => self.get(column).map(Value::parse),
+            _ => self.typed(column),
         }
+    }
+
+    /// Returns the name of the operation, as the legend translates it.
+    pub(super) fn known_name(&self) -> &str {
+        self.get(Column::Op).and_then(|name| self.legend.function(name)).unwrap_or_default()
+    }
+
+    fn check_complete(&self) -> Result<(), HistoryError> {
+        let needed =
+            [Column::Client, Column::Op, Column::Start].into_iter().skip(usize::from(self.legend.no_clients));
+        let lacks = needed.filter(|column| self.get(*column).is_none());
+        let lacks =
+            lacks.map(|column| format!("no `{}`", brief(self.header.name(column)))).collect::<Vec<_>>();
+        if lacks.is_empty() {
+            return Ok(());
+        }
+        let reason = format!("this row has {}; complete it", lacks.join(" and "));
+        Err(HistoryError::NoOperation { line: self.line, reason })
+    }
+
+    /// Returns whether an operation is given one value.
+    pub(super) fn takes_value(function: Function) -> bool {
+        function.arguments().iter().any(|(field, _)| *field == "value")
     }
 
     /// Returns whether an operation finds a value, and is given none.
@@ -95,36 +135,28 @@ impl Row<'_> {
         function.arguments().is_empty() && function != Function::Delete
     }
 
-    pub(super) fn unsupported_field(&self, column: Column) -> HistoryError {
-        let cell = |column| self.get(column).unwrap_or_default();
-        HistoryError::unsupported_field(self.line, self.header.name(column), cell(column), cell(Column::Op))
-    }
-
     /// Refuses a row in which something that may change the verdict would not be read.
-    pub(super) fn check_unread(
-        &self,
-        function: Function,
-        outcome: &Outcome,
-        unread: &mut Unread,
-    ) -> Result<(), HistoryError> {
+    pub(super) fn check_unread(&self, outcome: &Outcome, unread: &mut Unread) -> Result<(), HistoryError> {
+        let function = self.function;
         let is_taken = |column: Column| {
             function.arguments().iter().any(|(field, _)| Column::named(field) == Some(column))
+                || column == Column::To && Self::takes_value(function) && self.get(Column::Value).is_none()
                 || column == Column::Version && function == Function::GetVersioned
         };
         let is_read = |index: usize| match self.header.columns[index] {
             Some(column @ (Column::From | Column::To | Column::Amount | Column::Version)) => is_taken(column),
-            Some(Column::Value) if function == Function::Delete => false,
-            Some(column) => self.header.index_of(column) == Some(index),
-            None => self.header.names[index].is_empty(),
+            Some(Column::Value) if function == Function::Delete => self.legend.ignore_write_results,
+            _ => true,
         };
         // A field cannot cast more doubt on an operation of unknown outcome, and a failed read changed nothing.
         let is_irrelevant = |name: &str| {
             *outcome == Outcome::Unknown && (function.is_read() || !fields::qualifies_write(name))
         };
         let indices = (0..self.header.columns.len()).filter(|index| !is_read(*index));
-        let cells = indices.filter_map(|index| Some((&*self.header.names[index], cell(&self.cells, index)?)));
+        let cells = indices.filter_map(|index| Some((&*self.header.names[index], self.record.get(index)?)));
         let operation = [Column::Op, Column::Key].map(|column| self.get(column).unwrap_or_default());
-        for (name, text) in cells.chain(self.others.iter().map(|(name, text)| (&**name, &**text))) {
+        for (name, text) in cells.chain(self.record.others.iter().map(|(name, text)| (&**name, text.trim())))
+        {
             // A second column that only repeats the output or the value is harmless.
             let is_copy = |column| self.get(column) == Some(text) && Column::named(name) == Some(column);
             if !(is_irrelevant(name)
@@ -134,18 +166,17 @@ impl Row<'_> {
                 unread.check(self.line, operation, name, text)?;
             }
         }
-        let has_only_value =
-            self.get(Column::Output).is_none() && self.get(Column::Value).is_some_and(|it| !is_blank(it));
-        if Self::is_lookup(function)
-            && self.found_in == Column::Output
-            && has_only_value
-            && *outcome == Outcome::Answered
-        {
+        let has_other_value =
+            self.get(Column::Value).is_some_and(|it| !is_blank(it) && self.get(Column::Output) != Some(it));
+        let is_guessed = self.found_in == Column::Output && !self.header.declared.contains(&Column::Output);
+        if Self::is_lookup(function) && is_guessed && has_other_value && *outcome == Outcome::Answered {
             let [value, output] =
                 [Column::Value, Column::Output].map(|column| brief(self.header.name(column)));
+            let [result, status, ignore] =
+                ["output", "status", "ignore"].map(|role| flag("column", &output, role));
             let reason = format!(
-                "this `{}` has a `{value}` and no `{output}`, where other rows have what they found; write that into one column, \
-                 and leave the other empty for reads",
+                "`{value}` and `{output}` of this `{}` differ; pass {result} if reads have their results in `{output}`, and otherwise \
+                 {status} or {ignore}",
                 function.name()
             );
             return Err(HistoryError::NoOperation { line: self.line, reason });
@@ -154,51 +185,56 @@ impl Row<'_> {
     }
 
     /// Passes on the cells that may name the object: those that no operation reads, and those of declared keys.
-    pub(super) fn pass_unread(&self, function: Function, columns: &mut Columns) {
+    pub(super) fn pass_unread(&self, columns: &mut Columns) {
         columns.begin_row();
-        let is_of_lock = matches!(function, Function::Acquire | Function::Release);
+        let is_of_lock = matches!(self.function, Function::Acquire | Function::Release);
         for (index, (column, name)) in self.header.columns.iter().zip(&self.header.names).enumerate() {
-            let Some(text) = self.cells.get(index).and_then(Option::as_deref) else { continue };
-            let is_unread = match column.filter(|column| self.header.index_of(*column) == Some(index)) {
+            let Some(text) = self.record.get(index) else { continue };
+            let is_unread = match column {
                 Some(Column::Key) => continue,
                 Some(Column::Owner) => !is_of_lock,
                 Some(Column::Value) => is_of_lock && self.header.index_of(Column::Output).is_some(),
                 read => read.is_none(),
             };
-            if name.is_empty() && is_unread {
-                columns.cell(&format!("column-{}", index + 1), text);
-            } else if is_unread || columns.declared.is_key(name) {
+            if is_unread || columns.declared.is_key(name) {
                 columns.cell(name, text);
             }
         }
-        self.others.iter().for_each(|(name, text)| columns.cell(name, text));
+        for (name, text) in &self.record.others {
+            if !is_null(text) || columns.declared.is_key(name) {
+                columns.cell(name, text);
+            }
+        }
     }
 
     pub(super) fn operation(
         &self,
-        function: Function,
         outcome: Outcome,
         times: &mut Times,
         clients: &mut Clients,
     ) -> Result<Operation, HistoryError> {
         let line = self.line;
-        let who = self.get(Column::Client).unwrap_or_default();
-        let client = match value(who) {
+        let who = self.get(Column::Client).unwrap_or("?");
+        let client = match Value::parse(who) {
             Value::Number(number) => Edn::Scalar(number.into()),
             Value::Text(name) => Edn::Keyword(name.to_string()),
         };
         let end = self.end(&outcome);
-        let client = if end.is_some() { clients.of(&client) } else { clients.of_unanswered(&client) };
-        let op = Op::new(function, self.arguments(function, who)?);
+        let client = if end.is_some() && !self.legend.no_clients {
+            clients.of(&client)
+        } else {
+            clients.of_unanswered(&client)
+        };
+        let op = Op::new(self.function, self.arguments(who)?);
         let op = op.expect("all arguments are there, of the right kinds");
         let start = self.get(Column::Start).unwrap_or_default();
         let operation = Operation::called(client, times.read(line, start)?, op);
-        let operation = Operation { key: self.get(Column::Key).map(value), ..operation };
+        let operation = Operation { key: self.typed(Column::Key), ..operation };
         Ok(match end {
             Some(end) => {
                 let output = match outcome {
                     Outcome::AnsweredWith(output) => output,
-                    _ => self.output(function),
+                    _ => self.output(),
                 };
                 operation.returned(times.read(line, end)?, output)
             }
@@ -207,23 +243,31 @@ impl Row<'_> {
     }
 
     /// Reads each argument from its column, or else from a fallback. `who` is the client, which is a lock's default owner.
-    fn arguments(&self, function: Function, who: &str) -> Result<Arguments, HistoryError> {
+    fn arguments(&self, who: &str) -> Result<Arguments, HistoryError> {
+        let function = self.function;
         let mut arguments: Arguments = [None, None, None];
         for (argument, &(field, kind)) in arguments.iter_mut().zip(function.arguments()) {
             let column = Column::named(field).expect("every argument has a column");
-            let read = |text: &str| if kind == Kind::Scalar { self.parse_value(text) } else { value(text) };
-            let given = self.get(column).map(read).or_else(|| match function {
-                function if function.counts() => self.get(Column::Value).map(value).or(Some(1.into())),
-                Function::Acquire | Function::Release => Some(value(who)),
-                // Some tables have one column for the expected value, and one for the value that any operation writes.
-                Function::Cas if self.get(Column::From).is_some() => self.get(Column::Value).map(read),
-                Function::Cas => {
-                    let [from, to] = pair(self.get(Column::Value)?)?;
-                    Some(self.parse_value(if field == "to" { &to } else { &from }))
+            let read = |column| {
+                if kind == Kind::Scalar { self.stored(column) } else { self.get(column).map(number) }
+            };
+            let given = read(column).or_else(|| match function {
+                function if function.counts() => read(Column::Value).or(Some(1.into())),
+                Function::Acquire | Function::Release => Some(Value::parse(who)),
+                Function::Cas => self.swapped(column),
+                // The user has declared the only column of values to hold results, too.
+                _ if column == Column::Value
+                    && Column::named(self.header.name(Column::Output)) == Some(column) =>
+                {
+                    read(Column::Output)
+                }
+                // Some tables have one column for the value that any operation writes.
+                _ if column == Column::Value => {
+                    read(Column::To).or_else(|| self.legend.is_absent("").map(|_| "".into()))
                 }
                 _ => None,
             });
-            let given = given.ok_or_else(|| self.lacks_argument(function, column, field))?;
+            let given = given.ok_or_else(|| self.lacks_argument(column, field))?;
             if !kind.admits(&given) {
                 return Err(HistoryError::WrongType {
                     line: self.line,
@@ -238,19 +282,43 @@ impl Row<'_> {
         Ok(arguments)
     }
 
-    fn lacks_argument(&self, function: Function, column: Column, field: &str) -> HistoryError {
-        let name = function.name();
-        let reason = match self.get(Column::Value).filter(|_| function == Function::Cas) {
-            Some(found) => format!(
-                "`{name}` has the value `{}`, and a swap has two: write them into the columns `from` and `to`, or as `1 -> 2`",
-                brief(found)
-            ),
-            None if self.header.index_of(column).is_some() => format!(
-                "`{name}` needs a value in the column `{field}`; an empty text is written \"\", and a text such as null in \
-                 quotes, too"
-            ),
-            None => format!("`{name}` needs a value in the column `{field}`"),
-        };
+    /// Returns the expected or the new value of a swap, whose own cell is empty.
+    fn swapped(&self, column: Column) -> Option<Value> {
+        if self.header.has(Column::From) || Function::expects_no_value(self.known_name()) {
+            return if column == Column::From { Some(NO_VALUE.into()) } else { self.stored(Column::Value) };
+        }
+        if self.get(Column::To).is_some() && self.header.declared.contains(&Column::Value) {
+            return self.stored(Column::Value);
+        }
+        let [from, to] = pair(self.get(Column::Value)?)?;
+        let value = if column == Column::From { from } else { to };
+        Some(match self.header.line {
+            _ if self.values == Values::Texts => value.characters().into(),
+            Some(_) => Value::parse(&value.characters()),
+            None => value,
+        })
+    }
+
+    fn lacks_argument(&self, column: Column, field: &str) -> HistoryError {
+        let name = self.get(Column::Op).unwrap_or_default();
+        let mut flags: Vec<String> =
+            self.record.others.iter().take(8).map(|(other, _)| flag("column", other, field)).collect();
+        if self.function == Function::Cas && !self.header.has(Column::To) {
+            let role = if self.header.has(Column::Value) && column != Column::To { "to" } else { "value" };
+            flags.extend(self.record.others.iter().take(8).map(|(other, _)| flag("column", other, role)));
+        }
+        if flags.is_empty() {
+            flags.push(flag("column", "NAME", field));
+        }
+        let mut reason = format!(
+            "this `{}` has no `{field}`; if another column has it, pass {}; if it is another operation, pass {}",
+            brief(name),
+            flags.join(" or "),
+            flag("operation", name, if self.function == Function::Remove { "delete" } else { "OPERATION" })
+        );
+        if column == Column::Value && self.header.has(column) {
+            reason += "; if it writes the empty text, pass --value '=literal', and if it clears the key, --value '=absent'";
+        }
         HistoryError::NoOperation { line: self.line, reason }
     }
 
@@ -259,23 +327,35 @@ impl Row<'_> {
         self.get(Column::End).filter(|_| *outcome != Outcome::Unknown)
     }
 
-    /// Returns the response of an answered row.
-    fn output(&self, function: Function) -> Output {
-        let has_column = self.header.index_of(Column::Output).is_some();
-        let takes_value = function.arguments().iter().any(|(field, _)| *field == "value")
+    /// Returns the column with the response. The value column serves only if there is no output column, and no argument occupies it.
+    fn response_column(&self) -> Column {
+        let function = self.function;
+        let is_occupied = Self::takes_value(function)
             || function.counts()
-            || function == Function::Cas && self.get(Column::To).is_none();
-        // Choose the column with the response. The value column serves only if there is no output column, and no argument occupies it.
-        let answer = match () {
+            || function == Function::Cas
+                && !(self.header.has(Column::From) && self.get(Column::To).is_some());
+        match () {
             () if Self::is_lookup(function) => self.found_in,
-            () if has_column || takes_value || function == Function::Delete => Column::Output,
+            () if self.header.has(Column::Output) || is_occupied || function == Function::Delete => {
+                Column::Output
+            }
             () => Column::Value,
-        };
+        }
+    }
+
+    pub(super) fn response(&self) -> Option<&str> {
+        self.get(self.response_column())
+    }
+
+    /// Returns the response of an answered row.
+    fn output(&self) -> Output {
+        let function = self.function;
         // A swap succeeded if its row says only that it went well, and so did a call on a lock.
-        let succeeded = |cell| http::number(cell).is_some_and(|code| (200..=299).contains(&code));
         let has_success_status = || {
-            let word = self.get(Column::Ok).or(self.get(Column::Status));
-            word.or(self.get(Column::Code).filter(|cell| succeeded(cell))).is_some()
+            [Column::Ok, Column::Status, Column::Code, Column::Type]
+                .into_iter()
+                .any(|column| self.get(column).is_some())
+                || self.header.has(Column::Error)
         };
         let returns_bool = matches!(
             function,
@@ -286,22 +366,19 @@ impl Row<'_> {
                 | Function::PutIfVersion
         );
         let went_well = || (returns_bool && has_success_status()).then_some("true");
-        let answer = self.get(answer).or_else(went_well);
-        if function == Function::GetVersioned
-            && let Some(found) = answer
-        {
-            return Output::Array(
-                [Some(found), self.get(Column::Version)].into_iter().flatten().map(value).collect(),
-            );
+        let answer = self.response().or_else(went_well);
+        let found = self.stored(self.response_column());
+        if function == Function::GetVersioned && found.is_some() {
+            return Output::Array(found.into_iter().chain(self.get(Column::Version).map(number)).collect());
         }
         // The number of a lock is its fence, and that of an addition may be the sum.
         let has_number = matches!(function, Function::Acquire | Function::Add);
         let as_bool = |answer: &str| {
-            let returns_bool = function.admits(&Output::Bool(true)).is_ok();
-            let is_done = (function == Function::PutIfVersion && is_acknowledgement(answer)).then_some(true);
+            let admits_bool = function.admits(&Output::Bool(true)).is_ok();
+            let is_done = (returns_bool && is_acknowledgement(answer)).then_some(true);
             yes_or_no(answer)
                 .or(is_done)
-                .filter(|_| returns_bool && !(has_number && value(answer) != answer.into()))
+                .filter(|_| admits_bool && !(has_number && number(answer) != answer.into()))
         };
         let list = |answer: &str| {
             let is_list = function == Function::Read && self.values == Values::Listed;
@@ -311,34 +388,32 @@ impl Row<'_> {
             None => Output::Null,
             Some(answer) => match (as_bool(answer), list(answer)) {
                 (Some(flag), _) => Output::Bool(flag),
+                // The cells that were added have no types in CSV, so the elements have none either.
+                (_, Some(Json::Array(list))) if self.header.line.is_some() => {
+                    Output::Array(list.iter().map(|element| Value::parse(&element.characters())).collect())
+                }
                 (_, Some(list)) => Output::from(list),
-                _ if function.finds_values() => Output::Value(self.parse_value(answer)),
-                _ => Output::Value(value(answer)),
+                _ if function.finds_values() || matches!(function, Function::Put | Function::Write) => {
+                    Output::from(found)
+                }
+                _ => Output::Value(number(answer)),
             },
         }
     }
 }
 
-/// Parses a number if possible, and a string otherwise.
-fn value(text: &str) -> Value {
-    text.parse::<i64>().map_or_else(|_| text.into(), Value::Number)
-}
-
-/// Parses the words for true and false that databases and spreadsheets use.
-fn yes_or_no(answer: &str) -> Option<bool> {
-    match answer.trim().to_lowercase().as_str() {
-        "1" | "true" | "yes" | "t" | "y" => Some(true),
-        "0" | "false" | "no" | "f" | "n" => Some(false),
-        _ => None,
-    }
+/// Parses an amount, a sum or a version, which is a number however it is spelled. Any other text stays a text.
+fn number(text: &str) -> Value {
+    text.trim().trim_end_matches(".0").parse::<i64>().map_or_else(|_| text.into(), Value::Number)
 }
 
 /// Both values of a swap in one cell: `[1,2]`, `[1 2]`, `1 -> 2`, `1,2`.
-fn pair(cell: &str) -> Option<[String; 2]> {
+fn pair(cell: &str) -> Option<[Value; 2]> {
     let cell = cell.trim();
-    if let Ok(Json::Array(pair)) = serde_json::from_str(cell) {
-        let pair = pair.iter().map(Value::characters).collect::<Vec<_>>();
-        return pair.try_into().ok();
+    match serde_json::from_str::<[Json; 2]>(cell) {
+        Ok([Json::Scalar(from), Json::Scalar(to)]) => return Some([from, to]),
+        Ok([Json::Null, Json::Scalar(to)]) => return Some([NO_VALUE.into(), to]),
+        _ => {}
     }
     let within = |open, close| cell.strip_prefix(open).and_then(|cell| cell.strip_suffix(close));
     let bare = within('[', ']').or_else(|| within('(', ')')).unwrap_or(cell);
@@ -350,7 +425,7 @@ fn pair(cell: &str) -> Option<[String; 2]> {
     // A text may have blanks and commas.
     let is_pair =
         is_arrow(&separator) || bare != cell || parts.iter().all(|part| part.parse::<i64>().is_ok());
-    parts.try_into().ok().filter(|_| is_pair)
+    parts.iter().map(|part| Value::parse(part)).collect::<Vec<_>>().try_into().ok().filter(|_| is_pair)
 }
 
 #[cfg(test)]
@@ -359,7 +434,7 @@ mod tests {
 
     #[test]
     fn a_swap_may_stand_in_one_cell() {
-        let both = Some(["1".into(), "2".into()]);
+        let both = Some([1.into(), 2.into()]);
         for cell in ["[1,2]", "[1, 2]", "[1 2]", "1 -> 2", "1->2", "1=>2", "(1, 2)", "1,2", "1 2"] {
             assert_eq!(pair(cell), both, "{cell}");
         }

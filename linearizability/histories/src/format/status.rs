@@ -1,178 +1,303 @@
 //! Decides how the operation in a table's row ended, and which cell says so.
 //!
-//! Each decision is a pair: the `Outcome`, and as `Evidence` the word that decided it. The *glossary* has the meanings that the user
-//! gives to status words, such as `ACK=ok`. A *bare* failure, such as `error`, gives no cause, and an *indefinite* one is a timeout or a
-//! lost connection; both leave the outcome unknown. A *lack* is a word such as `missing`. A *lookup* takes no argument and returns a
-//! value, as `read` and `deq` do. A *silent* function, such as a put, normally returns nothing.
+//! Each cell that speaks of the outcome gives a `Signal`, and the signal of the first `Rank` decides. The *glossary* has the meanings
+//! that the user gives to status words, such as `ACK=ok`. A *lookup* takes no argument and returns a value, as `read` and `deq` do. A
+//! *silent* function, such as a put, normally returns nothing.
 use super::{
     columns::{Column, letters},
-    doubts::is_answered,
-    fields::{self, is_error, is_failure, is_no, is_not_found},
+    doubts::{self, is_answered},
+    fields::{is_acknowledgement, is_error, is_failure, is_lack, is_no, is_not_found, yes_or_no},
     http::{self, Outcome},
-    outcomes::{Evidence, Glossary, is_bare_failure, is_indefinite},
-    row::{Row, cell},
+    outcomes::{Evidence, Glossary, Meaning, is_bare_failure, is_indefinite},
+    row::Row,
 };
 use crate::{Output, function::Function, hash::FastSet};
 
 /// The columns for outcomes, the most specific first.
-const COLUMNS: [Column; 4] = [Column::Error, Column::Code, Column::Status, Column::Ok];
+const COLUMNS: [Column; 7] =
+    [Column::Error, Column::Code, Column::Status, Column::Type, Column::Ok, Column::Failed, Column::TimedOut];
+
+/// The kinds of signals, the most decisive first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    /// A flag says that the client gave up waiting.
+    TimedOut,
+    /// A word says that the key does not exist. Servers also send that with a code such as 500 or `UNKNOWN`.
+    Absent,
+    /// A word says that the response was lost, which no definite failure in another cell cancels.
+    Lost,
+    Defined,
+    Code,
+    /// The reader does not know the word.
+    Unfamiliar,
+    /// A word such as `false` gives no cause.
+    Bare,
+    /// A result says that nothing was found. Clients also write that as a default if the call fails.
+    Result,
+    Success,
+}
+
+type Signal<'r> = (Rank, Outcome, Evidence<'r>);
 
 /// The facts about a whole table that the outcome of a row depends on.
 pub(super) struct Statuses<'a> {
     /// The columns with HTTP codes.
     pub(super) codes: Vec<Column>,
-    /// The written values that look like failures.
-    pub(super) written: FastSet<&'a str>,
-    pub(super) glossary: &'a Glossary,
+    /// The texts that were written as values.
+    written: FastSet<&'a str>,
+    /// Whether each row has a text in the column of errors, so that one of the texts may stand for no error.
+    is_error_always_set: bool,
+    /// The functions whose success is spelled out in some row.
+    confirmed: FastSet<Function>,
+    /// The responses of deletes that read as true or false.
+    deleted: FastSet<bool>,
+    /// Whether some other silent function returns 1, which may then be a mere return code.
+    writes_return_one: bool,
+    glossary: &'a Glossary,
 }
 
-impl Statuses<'_> {
-    /// Returns a row's outcome. The user's definitions come first, and a row without an end time never counts as answered.
-    pub(super) fn of<'r>(&self, row: &'r Row<'_>, function: Function) -> (Outcome, Evidence<'r>) {
-        let (outcome, evidence) = self.defined(row, function).unwrap_or_else(|| self.inferred(row, function));
-        match outcome {
-            _ if row.get(Column::End).is_some() => (outcome, evidence),
-            Outcome::NoEffect | Outcome::Unknown => (outcome, evidence),
-            _ => (Outcome::Unknown, Evidence::Response),
+impl<'a> Statuses<'a> {
+    pub(super) fn new(rows: &'a [Row<'_>], glossary: &'a Glossary) -> Self {
+        let has_codes = |column: &Column| http::are_codes(rows.iter().filter_map(|row| row.get(*column)));
+        let silent = || rows.iter().filter(|row| row.function.is_silent());
+        let is_delete = |row: &&Row<'_>| row.function == Function::Delete;
+        let is_confirmed = |row: &&Row<'_>| {
+            let mut cells =
+                [Column::Ok, Column::Status, Column::Code].into_iter().filter_map(|column| row.get(column));
+            let says_true = !row.function.finds_values()
+                && !row.function.is_silent()
+                && row.get(Column::Output) == Some("true");
+            says_true
+                || cells.any(|cell| is_acknowledgement(cell) || matches!(http::number(cell), Some(200..=299)))
+        };
+        Statuses {
+            codes: [Column::Code, Column::Status].into_iter().filter(has_codes).collect(),
+            written: doubts::written(rows),
+            is_error_always_set: rows.iter().all(|row| row.get(Column::Error).is_some_and(is_error)),
+            confirmed: rows.iter().filter(is_confirmed).map(|row| row.function).collect(),
+            deleted: silent()
+                .filter(is_delete)
+                .filter_map(|row| yes_or_no(row.get(Column::Output)?))
+                .collect(),
+            writes_return_one: silent().any(|row| !is_delete(&row) && row.get(Column::Output) == Some("1")),
+            glossary,
         }
     }
 
-    /// Returns the outcome if the user has defined a word of this row.
-    fn defined<'r>(&self, row: &'r Row<'_>, function: Function) -> Option<(Outcome, Evidence<'r>)> {
-        // The definition of a status such as `1` or `false` is not about responses with that value.
-        let is_status = |cell: &&str| is_word(cell) && !is_no(cell) && !cell.eq_ignore_ascii_case("true");
-        let response = response(row, function).filter(is_status).filter(|cell| !self.written.contains(cell));
-        let cells = COLUMNS.into_iter().filter_map(|column| row.get(column));
-        let defined = cells
-            .chain(response)
-            .filter_map(|word| Some((word, self.glossary.exact(word)?.outcome(function))));
-        // A success in one column does not cancel a failure in another.
-        let (word, outcome) = defined.min_by_key(|(_, outcome)| *outcome == Outcome::Answered)?;
-        if outcome != Outcome::Answered {
-            // Nor does a definite failure cancel a timeout.
-            let lost =
-                failures(row).find(|other| self.glossary.exact(other).is_none() && is_indefinite(other));
-            return Some(
-                lost.map_or((outcome, Evidence::Word(word)), |lost| (Outcome::Unknown, Evidence::Word(lost))),
-            );
+    /// Returns a row's outcome. A row without an end time never counts as answered.
+    pub(super) fn of<'r>(&self, row: &'r Row<'_>) -> (Outcome, Evidence<'r>) {
+        let mut signals: Vec<Signal<'r>> =
+            COLUMNS.into_iter().filter_map(|column| self.status(row, column)).collect();
+        let has = |signals: &[Signal<'_>], rank| signals.iter().any(|signal| signal.0 == rank);
+        let is_confirmed = has(&signals, Rank::Success);
+        if signals.iter().map(|signal| signal.0).min() == Some(Rank::Bare) {
+            signals.extend(reason(row).map(|text| self.word(row.function, text, false)));
         }
-        let (outcome, evidence) = self.inferred(row, function);
-        Some(match outcome {
-            // The response cell holds the status word itself, so it must not be parsed as a result.
-            Outcome::Answered if response == Some(word) && !Row::is_lookup(function) => {
-                let has_none = function.admits(&Output::Null).is_ok();
-                (
-                    Outcome::AnsweredWith(if has_none { Output::Null } else { Output::Bool(true) }),
-                    Evidence::Word(word),
-                )
-            }
-            Outcome::Answered => (outcome, Evidence::Word(word)),
+        let is_denied = has(&signals, Rank::Bare);
+        signals.extend(self.response(row, is_confirmed));
+        signals.extend(self.found(row));
+        let lacks_status = self.confirmed.contains(&row.function) && row.response().is_none();
+        if signals.is_empty() && lacks_status {
+            signals.push(self.word(row.function, "(blank)", true));
+        }
+        let signal = signals.into_iter().min_by_key(|signal| signal.0);
+        let (rank, outcome, evidence) =
+            signal.unwrap_or((Rank::Success, Outcome::Answered, Evidence::Response));
+        let is_refused = rank == Rank::Defined && matches!(outcome, Outcome::NoEffect | Outcome::Unknown);
+        match evidence {
+            _ if row.get(Column::End).is_none() && !is_refused => (Outcome::Unknown, Evidence::Response),
+            Evidence::Unfamiliar(word) if is_denied => (outcome, Evidence::Error(word)),
+            // The row contradicts itself, and only the user knows which cell counts.
+            Evidence::Error(word) if is_confirmed && !is_denied => (outcome, Evidence::Unfamiliar(word)),
             _ => (outcome, evidence),
+        }
+    }
+
+    fn status<'r>(&self, row: &'r Row<'_>, column: Column) -> Option<Signal<'r>> {
+        let function = row.function;
+        let cell = row.get(column)?;
+        let success = (Rank::Success, Outcome::Answered, Evidence::Word(cell));
+        let code = http::number(cell).filter(|_| self.codes.contains(&column));
+        Some(match (column, yes_or_no(cell)) {
+            (Column::TimedOut | Column::Failed, Some(false)) => return None,
+            (Column::TimedOut, Some(true)) => {
+                (Rank::TimedOut, Outcome::Unknown, Evidence::Word(row.header.name(column)))
+            }
+            (Column::Failed, Some(true)) => self.word(function, "failed", false),
+            (Column::Error, _) if !is_error(cell) => return None,
+            _ if self.glossary.of(function, cell).is_some() => self.word(function, cell, true),
+            (Column::Error, Some(true)) => self.word(function, "error", false),
+            (Column::Error, _) => {
+                self.word(function, cell, self.is_error_always_set || is_acknowledgement(cell))
+            }
+            (Column::Ok, Some(true)) => success,
+            (Column::Ok, Some(false)) => self.bare(function, cell),
+            (Column::Ok, None) if matches!(http::number(cell), Some(200..=299)) => success,
+            _ => match code.map(|code| http::outcome(code, function)) {
+                Some(Outcome::Answered) => success,
+                Some(Outcome::AnsweredWith(_)) if function == Function::Delete => {
+                    missed_delete(Rank::Code, cell)
+                }
+                Some(outcome) => (Rank::Code, outcome, Evidence::Word(cell)),
+                // `refuse_other_codes` lets only those numbers through that mean success.
+                None if !is_word(cell)
+                    && self.codes.is_empty()
+                    && matches!(column, Column::Code | Column::Status) =>
+                {
+                    success
+                }
+                None if is_answered(&cell.to_lowercase()) && !is_not_found(cell) => success,
+                None => self.word(function, cell, true),
+            },
         })
     }
 
-    /// Returns the outcome by the words that the user has not spelled out.
-    fn inferred<'r>(&self, row: &'r Row<'_>, function: Function) -> (Outcome, Evidence<'r>) {
-        if row.get(Column::End).is_none() {
-            return (Outcome::Unknown, Evidence::Response);
-        }
-        let is_undefined = |word: &&str| self.glossary.exact(word).is_none();
-        let absence = absence(row, function).filter(is_undefined);
-        if let Some(word) = absence.filter(|_| Row::is_lookup(function)) {
-            return (Outcome::AnsweredWith(Output::Null), Evidence::Word(word));
-        }
-        let code = self.codes.iter().find_map(|column| {
-            let cell = row.get(*column).filter(is_undefined)?;
-            Some((http::outcome(http::number(cell)?, function), cell))
-        });
-        // Collect the words that speak against success. A missing key is one only for a write other than a delete.
-        let lack = absence.or(row.get(Column::Error).filter(|cell| fields::is_lack(cell)));
-        let lack = lack.filter(|_| function.is_silent() && function != Function::Delete);
-        let failed_response =
-            response(row, function).filter(|cell| is_failure(cell) && !self.written.contains(cell));
-        let denial = row.get(Column::Output).filter(|cell| output_is_status(row, function) && is_no(cell));
-        let words = failures(row).chain(failed_response).chain(denial).chain(lack).filter(is_undefined);
-        match (&words.collect::<Vec<_>>()[..], code) {
-            ([], Some((outcome, code))) | (_, Some((outcome @ Outcome::Unknown, code))) => {
-                (outcome, Evidence::Word(code))
+    /// Interprets a word that the reader does not know as a success. Unless it `may_succeed`, only the user can make it one.
+    fn word<'r>(&self, function: Function, word: &'r str, may_succeed: bool) -> Signal<'r> {
+        let signal = |rank, meaning: Meaning| {
+            let rank = if meaning == Meaning::Ok { Rank::Success } else { rank };
+            (rank, meaning.outcome(function), Evidence::Word(word))
+        };
+        let is_bare = is_bare_failure(word) || yes_or_no(word) == Some(false);
+        let is_absent =
+            is_not_found(word) || is_lack(word) && Row::is_lookup(function) && !function.is_read();
+        match self.glossary.of(function, word) {
+            Some(meaning)
+                if is_bare && (meaning == Meaning::NotFound || self.glossary.exact(word).is_none()) =>
+            {
+                signal(Rank::Bare, meaning)
             }
-            ([], None) => {
-                let word = COLUMNS.into_iter().rev().find_map(|column| row.get(column));
-                (Outcome::Answered, word.map_or(Evidence::Response, Evidence::Word))
-            }
-            (words, code) => {
-                let refusal = code.filter(|(outcome, _)| *outcome != Outcome::Answered);
-                self.failed(row, function, words, refusal.map(|(_, code)| code))
-            }
+            Some(meaning) => signal(Rank::Defined, meaning),
+            None if is_bare => self.bare(function, word),
+            None if is_absent && function == Function::Delete => missed_delete(Rank::Absent, word),
+            None if is_absent && !function.is_silent() => signal(Rank::Absent, Meaning::NotFound),
+            None if is_indefinite(word) => signal(Rank::Lost, Meaning::Unknown),
+            None => match self.glossary.by_pattern(word) {
+                Some(meaning) => signal(Rank::Unfamiliar, meaning),
+                None if may_succeed && !is_absent => {
+                    (Rank::Unfamiliar, Outcome::Unknown, Evidence::Unfamiliar(word))
+                }
+                None => (Rank::Unfamiliar, Outcome::Unknown, Evidence::Error(word)),
+            },
         }
     }
 
-    /// Decides a row with these words that do not say success. `refusal` is its HTTP code, if that has a definite meaning by itself.
-    fn failed<'r>(
-        &self,
-        row: &'r Row<'_>,
-        function: Function,
-        words: &[&'r str],
-        refusal: Option<&'r str>,
-    ) -> (Outcome, Evidence<'r>) {
-        let is_bare = |word: &&str| is_bare_failure(word) || *word == "1";
-        let reason = reason(row).filter(|_| words.iter().all(is_bare));
-        let specific =
-            || refusal.into_iter().chain(words.iter().copied()).chain(reason).filter(|word| !is_bare(word));
-        if let Some(word) = specific().find(|word| is_indefinite(word)) {
-            return (Outcome::Unknown, Evidence::Word(word));
-        }
-        let bare = words.iter().copied().find(is_bare).map(|word| (Outcome::Unknown, Evidence::Word(word)));
-        let meanings = specific().map(|word| self.glossary.unfamiliar(word, function)).chain(bare);
-        // The first word that does not mean success decides.
-        meanings.min_by_key(|(outcome, _)| *outcome == Outcome::Answered).expect("the row has such a word")
+    /// Programs write `false` and `fail` for a timeout, but also for a missing key, a false condition and a refusal.
+    fn bare<'r>(&self, function: Function, word: &'r str) -> Signal<'r> {
+        let may_be_definite = yes_or_no(word) == Some(false) || letters(word).starts_with("fail");
+        let is_unclear = may_be_definite && self.glossary.by_pattern(word) != Some(Meaning::Unknown);
+        (
+            Rank::Bare,
+            Outcome::Unknown,
+            if is_unclear { Evidence::Unclear(function, word) } else { Evidence::Word(word) },
+        )
     }
+
+    /// Returns the signal of a response that is a status, and not a result. `is_confirmed` says that the row has a status of success.
+    fn response<'r>(&self, row: &'r Row<'_>, is_confirmed: bool) -> Option<Signal<'r>> {
+        let function = row.function;
+        let cell = row.get(Column::Output).or(row.response())?;
+        let is_flag = yes_or_no(cell).is_some();
+        // The definition of a status such as `1` or `false` is about a response only if it names the operation.
+        let is_defined = self.glossary.scoped(function, cell).is_some() && !is_confirmed
+            || is_word(cell) && !is_flag && self.glossary.exact(cell).is_some();
+        let is_status = if Row::is_lookup(function)
+            && row.found_in == Column::Value
+            && row.get(Column::Output).is_some()
+        {
+            is_defined || is_failure(cell) || is_no(cell) || is_not_found(cell)
+        } else if function.finds_values() || function == Function::GetVersioned {
+            // A value never decides an outcome by its looks: it can only raise a question, and only in a row without a status.
+            let is_data = is_confirmed
+                || self.written.contains(cell)
+                || row.get(Column::Found).and_then(yes_or_no) == Some(true)
+                || row.legend.is_absent(cell).is_some();
+            return (!is_data && (is_defined || is_failure(cell))).then(|| {
+                let (outcome, evidence) = self.glossary.unfamiliar(cell, function);
+                (if outcome == Outcome::Answered { Rank::Success } else { Rank::Result }, outcome, evidence)
+            });
+        } else if function == Function::Delete && is_flag {
+            return self.deletion(row, cell);
+        } else if function.admits(&Output::Bool(true)).is_ok() {
+            is_word(cell) && !is_flag && (is_defined || !is_acknowledgement(cell))
+        } else {
+            let is_missing = function == Function::Delete && is_not_found(cell);
+            let is_failed = !is_confirmed && (is_failure(cell) || is_no(cell));
+            let is_old_value = self.written.contains(cell) && !is_flag;
+            self.glossary.scoped(function, cell).is_some()
+                || !is_old_value && (is_defined || is_missing || is_failed)
+        };
+        is_status.then(|| match self.word(function, cell, true) {
+            // The cell holds the status itself, so it must not be parsed as a result.
+            (_, Outcome::Answered, evidence) if !Row::is_lookup(function) => {
+                let has_none = function.admits(&Output::Null).is_ok();
+                (
+                    Rank::Result,
+                    Outcome::AnsweredWith(if has_none { Output::Null } else { Output::Bool(true) }),
+                    evidence,
+                )
+            }
+            signal => signal,
+        })
+    }
+
+    /// Interprets a delete's response of true, false, 1 or 0. If all deletes have the same, it may be a mere return code.
+    fn deletion<'r>(&self, row: &Row<'_>, cell: &'r str) -> Option<Signal<'r>> {
+        let has_removed = yes_or_no(cell)?;
+        let has_both = self.deleted.len() == 2;
+        let is_count = match cell {
+            "0" => has_both,
+            "1" => has_both || !self.writes_return_one,
+            _ => has_both && has_removed,
+        };
+        let outcome = match self.glossary.scoped(Function::Delete, cell) {
+            Some(Meaning::Ok) => Outcome::AnsweredWith(Output::Null),
+            Some(meaning) => meaning.outcome(Function::Delete),
+            None if is_count => Outcome::AnsweredWith(Output::Value(i64::from(has_removed).into())),
+            None if has_removed || row.legend.ignore_write_results => Outcome::AnsweredWith(Output::Null),
+            None if is_no(cell) => return Some(self.bare(Function::Delete, cell)),
+            None => return Some(missed_delete(Rank::Result, cell)),
+        };
+        Some((Rank::Result, outcome, Evidence::Word(cell)))
+    }
+
+    /// Returns the signal of a flag that says whether the key or the element exists.
+    fn found<'r>(&self, row: &'r Row<'_>) -> Option<Signal<'r>> {
+        let cell = row.get(Column::Found)?;
+        let function = row.function;
+        let output = match yes_or_no(cell) {
+            None => return Row::is_lookup(function).then(|| self.status(row, Column::Found))?,
+            Some(false) if Row::is_lookup(function) => Output::Null,
+            Some(is_found) if function == Function::Contains => Output::Bool(is_found),
+            Some(true) if function == Function::Delete => Output::Value(1.into()),
+            Some(false) if function == Function::Delete => match self.glossary.scoped(function, cell) {
+                Some(meaning) => {
+                    return Some((Rank::Result, meaning.outcome(function), Evidence::Word(cell)));
+                }
+                None => return Some(missed_delete(Rank::Result, cell)),
+            },
+            Some(_) => return None,
+        };
+        Some((Rank::Result, Outcome::AnsweredWith(output), Evidence::Word(cell)))
+    }
+}
+
+/// A delete that is sent again finds nothing because its first attempt took effect. So only the user knows whether the key was absent.
+fn missed_delete(rank: Rank, word: &str) -> Signal<'_> {
+    (rank, Outcome::AnsweredWith(Output::Null), Evidence::Unclear(Function::Delete, word))
 }
 
 /// Returns the text that explains a failure, from a column that rows of successes may use for anything.
 fn reason<'r>(row: &'r Row<'_>) -> Option<&'r str> {
-    let names = row.header.names.iter().enumerate();
-    let cells = names.filter_map(|(index, name)| Some((name, cell(&row.cells, index)?)));
-    let mut cells = cells.chain(row.others.iter().map(|(name, text)| (name, &**text)));
     let is_reason = |name: &str| {
         ["err", "exc", "message", "msg", "reason", "detail", "cause"].iter().any(|it| name.contains(it))
     };
-    cells
-        .find(|(name, text)| {
-            is_reason(&letters(name)) && is_word(text) && is_error(text) && !is_bare_failure(text)
-        })
-        .map(|(_, text)| text)
-}
-
-/// Returns the cells for outcomes that do not say success.
-pub(super) fn failures<'r>(row: &'r Row<'_>) -> impl Iterator<Item = &'r str> {
-    COLUMNS.into_iter().filter_map(|column| {
-        row.get(column).filter(|cell| match column {
-            Column::Error => is_error(cell),
-            _ if is_word(cell) => !is_answered(&cell.to_lowercase()),
-            _ => column == Column::Ok && !matches!(http::number(cell), Some(1 | 200..=299)),
-        })
-    })
+    let mut texts =
+        row.record.others.iter().filter(|(name, _)| is_reason(&letters(name))).map(|(_, text)| text.trim());
+    texts.find(|text| is_word(text) && is_error(text) && !is_bare_failure(text))
 }
 
 /// Returns whether a cell is neither a number nor an HTTP status such as `404 Not Found`.
 pub(super) fn is_word(cell: &str) -> bool {
     http::number(cell).is_none() && cell.parse::<f64>().is_err()
-}
-
-/// Returns whether the column for responses says what happened to a read, whose value is in another column.
-fn output_is_status(row: &Row<'_>, function: Function) -> bool {
-    Row::is_lookup(function) && row.found_in == Column::Value
-}
-
-fn response<'r>(row: &'r Row<'_>, function: Function) -> Option<&'r str> {
-    row.get(Column::Output).or(row.get(Column::Value).filter(|_| output_is_status(row, function)))
-}
-
-/// Returns the cell that says that the key does not exist.
-fn absence<'r>(row: &'r Row<'_>, function: Function) -> Option<&'r str> {
-    let is_flag = fields::is_flag(row.header.name(Column::Output));
-    let output = row.get(Column::Output).filter(|_| output_is_status(row, function));
-    let output = output.filter(|cell| is_not_found(cell) || is_flag && (is_no(cell) || *cell == "0"));
-    COLUMNS.into_iter().filter_map(|column| row.get(column)).find(|cell| is_not_found(cell)).or(output)
 }

@@ -12,7 +12,9 @@
 //! {"client":"c1","op":"put","key":"x","value":1,"start":0.001,"end":0.002}
 //! ```
 //!
-//! Columns are known by their usual names, in any order. In the row of a read, `value` is what it found, unless there is a column for
+//! Columns are known by their usual names or by the [`Legend`], in any order.
+//!
+//! In the row of a read, `value` is what it found, unless there is a column for
 //! responses. An empty end means that no response was ever seen; its client may go on. So does an error: a failed operation may still have
 //! taken effect. A column of HTTP codes says more: see [`http`]. Times are numbers or dates: see [`times`](super::times). Instead of ends
 //! there may be latencies: see [`latency`].
@@ -20,242 +22,121 @@
 //! Other lines may come between the JSON objects, such as those of a log. They are left out and counted if they have nothing that an
 //! operation needs, besides a client. Any other line may be an operation that was damaged, so it is refused.
 use super::{
-    columns::{Column, Header, Meaning},
+    columns::Column,
     csv::Csv,
-    doubts::{self, recognise_status, refuse_doubtful_sums},
-    drain,
-    edn::{self, brief},
+    doubts, drain,
     fields::Unread,
-    http::{self, Outcome},
-    json::Objects,
+    http::Outcome,
     latency,
+    legend::Legend,
+    nulls::Nulls,
+    objects::Source,
+    pairs,
     recorder::Clients,
-    row::{Cells, Row, Values},
+    row::Row,
+    sheet::{Cell, Sheet},
     status::Statuses,
     times::Times,
 };
-use crate::{History, HistoryBuilder, HistoryError, hash::FastMap};
+use crate::{History, HistoryBuilder, HistoryError};
 
 /// Returns whether a text is a table, known columns or not.
-pub(super) fn is_recognised(text: &str) -> bool {
-    first_operation(text).is_some() || Csv::of(text).is_some()
+pub(super) fn is_recognised(text: &str, legend: &Legend) -> bool {
+    first_row(text, legend).is_some()
+}
+
+fn first_row(text: &str, legend: &Legend) -> Option<Vec<Cell>> {
+    match Source::of(text, legend) {
+        Some(objects) => objects.first_operation(),
+        None => Csv::of(text, legend).map(|table| table.first_row()),
+    }
 }
 
 /// Returns the names of the ignored columns, which are unknown or redundant.
-pub(super) fn unread_columns(text: &str) -> Vec<String> {
-    let names = if let Some((_, object)) = first_operation(text) {
-        object.into_iter().map(|(name, _)| name).collect()
-    } else {
-        Csv::of(text).map_or_else(Vec::new, |table| table.names)
-    };
-    let Header { names, columns, .. } = Header::new(None, names);
-    let is_unread = |(name, column): &(String, Option<Column>)| column.is_none() && !name.is_empty();
-    names.into_iter().zip(columns).filter(is_unread).map(|(name, _)| name).collect()
+pub(super) fn unread_columns(text: &str, legend: &Legend) -> Vec<String> {
+    let first = first_row(text, legend).unwrap_or_default();
+    let mut sheet = Sheet::new(None, pairs::complete(legend, &first));
+    // The reader reports a malformed row.
+    if sheet.add(1, first.clone()).is_err() {
+        return Vec::new();
+    }
+    sheet.header.prefer_end();
+    sheet.unread(&first).map(|cell| cell.name.clone()).filter(|name| !name.starts_with("column-")).collect()
 }
 
-type Object = serde_json::Map<String, serde_json::Value>;
-
-/// Returns the first object with the cells of a row, and its text. In Synod's own format, the operation is an object of its own.
-fn first_operation(text: &str) -> Option<(&str, Object)> {
-    if !text.trim_start().starts_with(['{', '[']) {
-        return None;
-    }
-    for (_, text) in Objects::new(text).take(LINES) {
-        let Ok(object) = serde_json::from_str::<Object>(text) else { continue };
-        let columns = object.iter().map(|(name, value)| (Column::named(name), value)).collect::<Vec<_>>();
-        let mut names = columns.iter().filter(|(column, _)| *column == Some(Column::Op)).peekable();
-        // A line of a log may name an action, too.
-        let is_of_operation = |column: &Column| *column != Column::Op && OF_OPERATIONS.contains(column);
-        if names.peek().is_some()
-            && columns.iter().filter_map(|(column, _)| *column).any(|column| is_of_operation(&column))
-        {
-            return names.any(|(_, name)| name.is_string()).then_some((text, object));
+pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, HistoryError> {
+    let legend = builder.legend.clone();
+    let first = first_row(text, &legend).unwrap_or_default();
+    let table = Csv::of(text, &legend);
+    let mut sheet = Sheet::new(table.as_ref().map(|table| table.line), pairs::complete(&legend, &first));
+    let mut left_out = 0;
+    if let Some(mut table) = table {
+        // The header alone says which columns there are.
+        sheet.add(table.line, table.named(Vec::new()))?;
+        sheet.records.clear();
+        left_out = table.titles(text);
+        for (line, cells) in table.records()? {
+            left_out += usize::from(!sheet.add(line, table.named(cells))?);
+        }
+    } else if let Some(objects) = Source::of(text, &legend) {
+        for row in objects.rows() {
+            let (line, cells) = row?;
+            left_out += usize::from(!sheet.add(line, cells)?);
         }
     }
-    None
+    (0..left_out).for_each(|_| builder.leave_out());
+    sheet.check(&first)?;
+    pairs::join(&mut sheet)?;
+    sheet.header.prefer_end();
+    history(builder, sheet)
 }
 
-/// How many lines of a log are searched for the first operation.
-const LINES: usize = 1_000;
-
-pub(super) fn read(builder: HistoryBuilder, text: &str) -> Result<History, HistoryError> {
-    match first_operation(text) {
-        Some((first, _)) => read_objects(builder, text, first),
-        None => read_rows(builder, text),
-    }
-}
-
-fn read_objects(mut builder: HistoryBuilder, text: &str, first: &str) -> Result<History, HistoryError> {
-    // Each column has its place, whatever its name is in an object.
-    let mut header = Header {
-        line: None,
-        columns: vec![None; Column::COUNT],
-        names: vec![String::new(); Column::COUNT],
-        units: vec![None; Column::COUNT],
-    };
-    let mut meanings = FastMap::<String, Option<Meaning>>::default();
-    let mut rows = Vec::<(usize, Cells)>::new();
-    let mut all_others = Vec::new();
-    for (line, text) in Objects::new(text) {
-        let object = serde_json::from_str::<Object>(text).map_err(|error| no_object(line, text, &error))?;
-        let mut row = [const { None::<(Meaning, String, serde_json::Value)> }; Column::COUNT];
-        let mut others = Vec::new();
-        for (name, value) in object {
-            // Of several members for one column, the one whose name ranks highest takes it. The others join the unused members.
-            let other = match *meanings.entry(name.clone()).or_insert_with(|| Meaning::of(&name)) {
-                Some(meaning)
-                    if row[meaning.column as usize]
-                        .as_ref()
-                        .is_none_or(|(other, ..)| other.rank <= meaning.rank) =>
-                {
-                    row[meaning.column as usize]
-                        .replace((meaning, name, value))
-                        .map(|(_, name, value)| (name, value))
-                }
-                _ => Some((name, value)),
-            };
-            others.extend(other.and_then(|(name, value)| Some((name, text_of(value)?))));
-        }
-        let has = |column: &Column| row[*column as usize].is_some();
-        if !OF_OPERATIONS.iter().any(has) {
-            builder.leave_out();
-            continue;
-        }
-        let mut cells = vec![None; Column::COUNT];
-        for (index, cell) in row.into_iter().enumerate() {
-            let Some((Meaning { column, unit, .. }, name, value)) = cell else { continue };
-            if header.columns[index].replace(column).is_none() {
-                header.names[index] = name.clone();
-                header.units[index] = unit;
-            } else if header.units[index] != unit {
-                let other = brief(&header.names[index]);
-                let reason = format!(
-                    "`{}` has a different unit from the earlier `{other}`; use one unit for all",
-                    brief(&name)
-                );
-                return Err(HistoryError::Time { line, reason });
-            }
-            cells[index] = match value {
-                // A fraction was rounded to 64 bits when it was parsed, and may have lost digits.
-                time if matches!(column, Column::Start | Column::End | Column::Latency) && time.is_f64() => {
-                    Some(as_written(text, &name).unwrap_or_else(|| time.to_string()))
-                }
-                other => text_of(other),
-            };
-        }
-        rows.push((line, cells));
-        all_others.push(others);
-    }
-    header.prefer_end();
-    header.check(first)?;
-    history(builder, header, rows, all_others)
-}
-
-fn text_of(member: serde_json::Value) -> Option<String> {
-    match member {
-        serde_json::Value::String(text) => Some(text),
-        serde_json::Value::Null => None,
-        other => Some(other.to_string()),
-    }
-}
-
-/// The columns of which each is a sign that an object is an operation, or a part of one. Logs name clients and errors, too, and say
-/// how long something took.
-const OF_OPERATIONS: [Column; 8] = [
-    Column::Op,
-    Column::Key,
-    Column::Value,
-    Column::From,
-    Column::To,
-    Column::Start,
-    Column::End,
-    Column::Output,
-];
-
-fn no_object(line: usize, text: &str, error: &serde_json::Error) -> HistoryError {
-    if text.starts_with('{') {
-        HistoryError::Log { line, reason: brief(error) }
-    } else {
-        HistoryError::no_json(line, text)
-    }
-}
-
-/// Returns the characters of a number in an object.
-fn as_written(object: &str, name: &str) -> Option<String> {
-    let object = edn::Reader::json(object).next_form().ok()??;
-    object.get(name)?.word().map(str::to_owned)
-}
-
-fn read_rows(mut builder: HistoryBuilder, text: &str) -> Result<History, HistoryError> {
-    let Some(mut table) = Csv::of(text) else {
-        return Err(HistoryError::no_json(1, text.lines().next().unwrap_or_default()));
-    };
-    let first = text.lines().nth(table.line - 1).unwrap_or_default();
-    Header::new(Some(table.line), table.names.clone()).check(first)?;
-    (0..table.titles(text)).for_each(|_| builder.leave_out());
-    let rows = table.records()?;
-    history(builder, Header::new(Some(table.line), table.names), rows, Vec::new())
-}
-
-/// Builds the history in three passes: it infers what the columns mean, decides each row's outcome, and adds the operations. Each row
-/// comes with its line number. `others` has each row's JSON members that are not columns, as (name, text).
-fn history(
-    mut builder: HistoryBuilder,
-    mut header: Header,
-    mut rows: Vec<(usize, Cells)>,
-    others: Vec<Vec<(String, String)>>,
-) -> Result<History, HistoryError> {
-    latency::add_ends(&mut header, &mut rows)?;
+/// Builds the history in three passes: it infers what the columns mean, decides each row's outcome, and adds the operations.
+fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, HistoryError> {
+    let Sheet { legend, mut header, mut records, .. } = sheet;
     let glossary = builder.glossary.clone();
-    recognise_status(&mut header.columns, &rows, &glossary);
-    let mut others = others.into_iter();
-    let row = |(line, cells)| {
-        let others = others.next().unwrap_or_default();
-        Row { line, header: &header, cells, values: Values::Whole, found_in: Column::Output, others }
-    };
-    let mut rows = rows.into_iter().map(row).collect::<Vec<_>>();
+    latency::add_times(&mut header, &mut records, legend.no_clients)?;
+    doubts::recognise_found(&mut header, &records, &legend);
+    doubts::recognise_status(&mut header, &records, &legend, &glossary);
+    let mut rows = Row::all(&header, &legend, records)?;
+    let nulls = Nulls::take(&mut rows);
     // Only the whole table shows which kind of values it has, and which column has the results of reads.
     let values = doubts::values(&rows);
     let found_in = doubts::found_in(&rows);
     rows.iter_mut().for_each(|row| (row.values, row.found_in) = (values, found_in));
-    let has_codes = |column: &Column| http::are_codes(rows.iter().filter_map(|row| row.get(*column)));
-    let codes = [Column::Code, Column::Status].into_iter().filter(has_codes).collect::<Vec<_>>();
     let mut outcomes = Vec::with_capacity(rows.len());
-    let statuses = Statuses { codes, written: doubts::written_failures(&rows), glossary: &glossary };
+    let statuses = Statuses::new(&rows, &glossary);
     // `unread` refuses a cell that no operation uses but that may change the verdict, such as a `ttl`.
     let mut unread = Unread::new(builder.declared());
     for row in &rows {
-        let function = row.function()?;
-        let (outcome, evidence) = statuses.of(row, function);
+        let (outcome, evidence) = statuses.of(row);
         builder.count(row.line, outcome.ending(), evidence);
-        row.check_unread(function, &outcome, &mut unread)?;
-        outcomes.push((function, outcome));
+        row.check_unread(&outcome, &mut unread)?;
+        outcomes.push(outcome);
     }
     for column in [Column::Code, Column::Status].into_iter().filter(|_| statuses.codes.is_empty()) {
-        doubts::refuse_other_codes(&rows, column, &glossary)?;
+        doubts::refuse_other_codes(&rows, &outcomes, column, &glossary)?;
     }
+    nulls.restore(&mut rows, &outcomes);
+    doubts::keep_types_apart(&mut rows)?;
     // Tell the builder which column has the responses, so that it can interpret those of writes.
-    builder.answers_in(header.name(if header.index_of(Column::Output).is_some() {
-        Column::Output
-    } else {
-        Column::Value
-    }));
-    refuse_doubtful_sums(&rows)?;
-    let written = rows.iter().zip(&outcomes).flat_map(|(row, (_, outcome))| {
+    builder.answers_in(header.name(if header.has(Column::Output) { Column::Output } else { Column::Value }));
+    doubts::refuse_doubtful_sums(&rows)?;
+    let written = rows.iter().zip(&outcomes).flat_map(|(row, outcome)| {
         let times = [row.get(Column::Start), row.end(outcome)];
         times.into_iter().flatten().map(|time| (row.line, time))
     });
     let unit = header.index_of(Column::Start).and_then(|start| header.units[start]);
     let mut times = Times::of(written, unit);
     let mut clients = Clients::default();
-    for (row, (function, outcome)) in rows.iter().zip(outcomes) {
+    for (row, outcome) in rows.iter().zip(outcomes) {
         if let Some(columns) = builder.columns() {
             // Keep the unused cells, so that the caller can test whether one of their columns is really a key.
-            row.pass_unread(function, columns);
+            row.pass_unread(columns);
         }
         let has_effect = outcome != Outcome::NoEffect;
-        let operation = row.operation(function, outcome, &mut times, &mut clients)?;
-        if has_effect && row.get(Column::Op).is_some_and(drain::is_drain) {
+        let operation = row.operation(outcome, &mut times, &mut clients)?;
+        if has_effect && drain::is_drain(row.known_name()) {
             // A drain empties a queue, and is recorded as a series of dequeues.
             builder.push_drain(row.line, &operation, drain::taken_by(row.line, &operation)?, &mut clients)?;
         } else if has_effect {

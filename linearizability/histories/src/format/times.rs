@@ -94,9 +94,8 @@ impl Times {
                 return Err(bad(format!("`{}` is not a time: {reason}", brief(text))));
             }
             (None, None) if decimal(&text.replace(',', ".")).is_some() => {
-                let written = text.replace(',', ".");
                 return Err(bad(format!(
-                    "`{text}` has a comma; write fractions with a point, as in {written}"
+                    "`{text}` has a comma; if a fraction follows it, pass --decimal-comma"
                 )));
             }
             (None, None) => {
@@ -143,6 +142,11 @@ impl Kind {
             Kind::DateWithoutOffset => "a date without an offset",
         }
     }
+}
+
+/// Parses a number or a date, to compare it with others of its kind.
+pub(super) fn moment(text: &str) -> Option<Decimal> {
+    decimal(text).or_else(|| Some(Decimal { whole: date::parse(text)?.ok()?.nanoseconds, billionths: 0 }))
 }
 
 /// Returns how many digits stand after the point, without the zeros at the end.

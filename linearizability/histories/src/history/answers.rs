@@ -1,17 +1,20 @@
-//! Handles responses whose values were never written in that spelling, and the values of failed writes.
+//! Applies what the user says about values, asks where that is needed, and remembers the values of failed writes.
 //!
-//! For example, a read of `"5"` counts as the number 5 if only the number was written, and `(nil)` counts as no value. The function
-//! `meant` proposes such an interpretation. A `Symbol` is an interned value, and `Symbol::NONE` is null. A pair of symbols is (key,
-//! value).
+//! Values compare as they were written. If a read finds `"5"` where 5 was written, or an `N/A` that nobody wrote, either the store or the
+//! log has changed the value, and only the user knows which. A `Symbol` is an interned value, and `Symbol::NONE` is null.
 use std::sync::Arc;
 
 use super::{Answer, HistoryBuilder, Packed, put};
 use crate::{
-    DataType, History, Op, Value,
-    format::answers::{self, Meant, meant},
-    function::Function,
-    hash::{FastMap, FastSet},
-    symbol::{Interner, Symbol},
+    DataType, History, HistoryError, Op, Value,
+    format::{
+        answers::{self, NO_VALUE, is_nothing, mixed_types, twins},
+        edn::brief,
+        legend::flag,
+    },
+    function::{Function, Kind},
+    hash::FastSet,
+    symbol::Symbol,
 };
 
 /// An operation that would have put a value into an object, but did not take effect.
@@ -30,7 +33,7 @@ impl History {
         found.map(|failed| failed.line)
     }
 
-    /// Returns remarks on reinterpreted responses, for example that `(nil)` was read as no value.
+    /// Returns remarks on how responses were read, for example that writes return the old value.
     pub fn remarks_on_answers(&self) -> &[String] {
         &self.remarks
     }
@@ -54,130 +57,172 @@ impl HistoryBuilder {
         }
     }
 
-    /// Reinterprets the responses whose values were never written in that spelling.
-    pub(super) fn interpret_answers(&mut self) {
-        let interner = &self.history.interner;
-        if !self.is_from_file || !interner.texts().any(answers::is_doubtful) {
-            return;
+    /// Applies the legend to the keys and values of a file, and refuses those that it leaves in doubt.
+    pub(super) fn interpret_answers(&mut self) -> Result<(), HistoryError> {
+        let is_doubtful =
+            |text: &str| answers::number(text).is_some() || is_nothing(text) || text == NO_VALUE;
+        let has_work = self.history.interner.texts().any(is_doubtful)
+            || !self.legend.values.is_empty()
+            || self.absent.is_some();
+        if self.is_from_file && has_work {
+            self.respell();
+            self.refuse_doubtful_values()?;
+            self.name_absence()?;
         }
-        let functions = || self.history.operations.iter().map(|operation| operation.class.function);
-        let kind = match self.history.data_type {
-            DataType::Counter | DataType::Bank => Kind::Numbers,
-            _ if functions().any(Function::counts) => Kind::Numbers,
-            DataType::KeyValue if functions().any(|function| function == Function::Append) => Kind::Texts,
-            _ => Kind::Any,
-        };
-        let written = self
-            .history
-            .operations
-            .iter()
-            .filter_map(|operation| Some((operation.key, operation.class.put()?)));
-        let failed = self.history.failed.iter().map(|failed| (failed.key, failed.value));
-        let put = written.chain(failed).collect::<FastSet<(Symbol, Symbol)>>();
-        let initial = self.history.initial.as_ref().and_then(|initial| interner.known(initial));
-        // Where an absent key is read as the empty text, a word for nothing means that.
-        let absent = self.absent.as_ref().filter(|absent| self.history.initial.as_ref() == Some(absent));
-        let nothing = absent.and(initial).unwrap_or(Symbol::NONE);
-        let known = FastMap::default();
-        let mut answers = Answers { put, initial, nothing, kind, known, remarks: Vec::new() };
-        let interner = Arc::make_mut(&mut self.history.interner);
-        for operation in &mut self.history.operations {
-            if operation.class.function.finds_values() {
-                answers.reinterpret(interner, operation);
-            }
-        }
-        answers.remarks.into_iter().for_each(|remark| self.remark(remark));
+        Ok(())
     }
-}
 
-/// The kind of values that the objects hold.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Kind {
-    Any,
-    /// Sums, which no operation wrote.
-    Numbers,
-    /// Texts that several operations wrote together.
-    Texts,
-}
+    fn has(&self, is_it: fn(Function) -> bool) -> bool {
+        self.history.operations.iter().any(|operation| is_it(operation.class.function))
+    }
 
-/// The context for interpreting the values that were read.
-struct Answers {
-    /// The values that were written to each object.
-    put: FastSet<(Symbol, Symbol)>,
-    /// The initial value.
-    initial: Option<Symbol>,
-    /// The value that a read of an absent key finds.
-    nothing: Symbol,
-    kind: Kind,
-    /// The interpretation of each value that was never written to its object.
-    known: FastMap<(Symbol, Symbol), Symbol>,
-    remarks: Vec<String>,
-}
+    /// Returns whether appends join the values to longer texts.
+    fn has_texts(&self) -> bool {
+        self.history.data_type == DataType::KeyValue && self.has(|function| function == Function::Append)
+    }
 
-impl Answers {
-    fn reinterpret(&mut self, interner: &mut Interner, operation: &mut Packed) {
-        let Packed { key, line, .. } = *operation;
-        match operation.class.answer {
-            Answer::Value(found) if found != Symbol::NONE => {
-                operation.class.answer = Answer::Value(self.meant(interner, (key, found), line, true));
+    /// Gives one spelling to the values that the user has declared equal.
+    fn respell(&mut self) {
+        let is_loose = self.legend.loose_types == Some(true);
+        let has_texts = self.has_texts();
+        let is_numeric = matches!(self.history.data_type, DataType::Counter | DataType::Bank);
+        let History { operations, interner, initial, data_type, .. } = &mut self.history;
+        let counted: FastSet<Symbol> =
+            operations.iter().filter(|it| it.class.function.counts()).map(|it| it.key).collect();
+        let interner = Arc::make_mut(interner);
+        let untyped = |value: Value| match &value {
+            Value::Number(_) if has_texts => value.characters().into(),
+            Value::Text(text) if !has_texts => answers::number(text).map_or(value, Value::Number),
+            _ => value,
+        };
+        // Go's empty string for a missing value is the initial value of a register, and null elsewhere.
+        let absent = self.absent.as_ref().filter(|absent| initial.as_ref() == Some(absent));
+        let nothing = absent.map_or(Symbol::NONE, |absent| interner.symbol(absent));
+        let is_declared = |value: &Value| self.legend.is_absent(&value.characters()) == Some(true);
+        for Packed { key, class, .. } in operations {
+            // A sum is a number however it is spelled, because no operation wrote it.
+            let is_untyped = is_loose || is_numeric || counted.contains(key);
+            let respelled = |value| if is_untyped { untyped(value) } else { value };
+            if let Some(value) = interner.value(*key).filter(|_| is_loose) {
+                *key = interner.symbol(&untyped(value));
             }
-            Answer::Array(node) => {
-                let found = interner.arrays().symbols(node);
-                // A list element is never null.
-                let meant = found.iter().map(|&found| self.meant(interner, (key, found), line, false));
-                let meant = meant.collect::<Vec<_>>();
-                if meant != found {
-                    operation.class.answer = Answer::Array(interner.array_of(&meant));
+            for (argument, (_, kind)) in class.arguments.iter_mut().zip(class.function.arguments()) {
+                if let Some(value) = interner.value(*argument).filter(|_| *kind == Kind::Scalar) {
+                    let is_absent = data_type.is_register() && is_declared(&value);
+                    *argument = interner.symbol(&if is_absent { NO_VALUE.into() } else { respelled(value) });
                 }
             }
-            _ => {}
+            class.answer = match class.answer {
+                answer if !class.function.finds_values() => answer,
+                Answer::Value(found) => Answer::Value(match interner.value(found) {
+                    None => found,
+                    Some(value) if is_declared(&value) => nothing,
+                    Some(value) if !data_type.is_register() && self.absent.as_ref() == Some(&value) => {
+                        nothing
+                    }
+                    Some(value) => interner.symbol(&respelled(value)),
+                }),
+                Answer::Array(node) if is_untyped => {
+                    let elements: Vec<Value> = interner.array_values(node).into_iter().map(untyped).collect();
+                    Answer::Array(interner.array(&elements))
+                }
+                answer => answer,
+            };
         }
     }
 
-    /// Returns the value that `found` stands for, and remarks on a reinterpretation. It can become "no value" only if `may_be_nothing`.
-    fn meant(
-        &mut self,
-        interner: &mut Interner,
-        (key, found): (Symbol, Symbol),
-        line: u32,
-        may_be_nothing: bool,
-    ) -> Symbol {
-        if self.was_written(key, found) {
-            return found;
-        }
-        if let Some(&known) = self.known.get(&(key, found)) {
-            return known;
-        }
-        let value = interner.value(found).expect("it is a value");
-        let was_written = |value: &Value| {
-            let is_known = interner.known(value).is_some_and(|symbol| self.was_written(key, symbol));
-            is_known && self.kind != Kind::Texts
+    /// Refuses a value that was found but never written, if it may be the log's spelling of another value or of none.
+    fn refuse_doubtful_values(&mut self) -> Result<(), HistoryError> {
+        let asks_for_types = self.legend.loose_types.is_none() && !self.has_texts();
+        let History { operations, interner, failed, initial, .. } = &mut self.history;
+        // A command line cannot give the initial value a type, so it takes the one in which reads find it.
+        let is_found = |value: &Value| {
+            let answer = interner.known(value).map(Answer::Value);
+            operations.iter().any(|it| it.class.function.finds_values() && Some(it.class.answer) == answer)
         };
-        let kind = |value: &Value| if matches!(value, Value::Number(_)) { "number" } else { "text" };
-        let (symbol, meaning) = match meant(&value, self.kind == Kind::Numbers, was_written) {
-            Some(Meant::Nothing) if may_be_nothing => {
-                let is_usual = matches!(&value, Value::Text(text) if answers::is_usual(text));
-                (self.nothing, (!is_usual).then(|| "no value".to_owned()))
-            }
-            None | Some(Meant::Nothing) => (found, None),
-            Some(Meant::Value(meant)) => {
-                (interner.symbol(&meant), Some(format!("the {} {meant}", kind(&meant))))
-            }
-        };
-        if let Some(meaning) = meaning.filter(|_| self.remarks.len() < REMARKS) {
-            let kind = kind(&value);
-            self.remarks.push(format!(
-                "line {line}: {value} counts as {meaning}, because no operation wrote that {kind}"
-            ));
+        if let Some(initial) = initial.as_mut().filter(|initial| !is_found(initial)) {
+            *initial = twins(initial).into_iter().find(is_found).unwrap_or_else(|| initial.clone());
         }
-        self.known.insert((key, found), symbol);
-        symbol
+        let written = operations.iter().filter_map(|operation| Some((operation.key, operation.class.put()?)));
+        let written: FastSet<_> =
+            written.chain(failed.iter().map(|failed| (failed.key, failed.value))).collect();
+        let mut keys = FastSet::default();
+        for &Packed { key, class, line, .. } in operations.iter() {
+            let line = line as usize;
+            let refuse_twin = |value: &Value, occurs: &dyn Fn(Symbol) -> bool| {
+                let twin = twins(value)
+                    .into_iter()
+                    .find(|twin| asks_for_types && interner.known(twin).is_some_and(occurs));
+                twin.map_or(Ok(()), |twin| Err(mixed_types(line, value, &twin)))
+            };
+            if let Some(name) = interner.value(key).filter(|_| keys.insert(key)) {
+                refuse_twin(&name, &|twin| keys.contains(&twin))?;
+            }
+            let (found, may_be_absent) = match (class.function, class.answer) {
+                (Function::Cas, answer) => (vec![class.arguments[0]], answer == Answer::Bool(true)),
+                (Function::Contains | Function::Remove, _) => (vec![class.arguments[0]], false),
+                (function, Answer::Value(found)) if function.finds_values() => (vec![found], true),
+                (Function::Read, Answer::Array(node)) => (interner.arrays().symbols(node), false),
+                _ => continue,
+            };
+            let unwritten = found.into_iter().filter(|found| !written.contains(&(key, *found)));
+            for value in
+                unwritten.filter_map(|found| interner.value(found)).filter(|it| initial.as_ref() != Some(it))
+            {
+                refuse_twin(&value, &|twin| written.contains(&(key, twin)))?;
+                let text = value.characters();
+                if may_be_absent && is_nothing(&text) && self.legend.is_absent(&text).is_none() {
+                    let [absent, literal] =
+                        ["absent", "literal"].map(|meaning| flag("value", &text, meaning));
+                    let reason = format!(
+                        "this `{}` found {}, which no operation wrote there; pass {absent} if that stands for no value, or {literal} if \
+                         the store returned it",
+                        class.function.name(),
+                        brief(value)
+                    );
+                    return Err(HistoryError::NoOperation { line, reason });
+                }
+            }
+        }
+        Ok(())
     }
 
-    fn was_written(&self, key: Symbol, value: Symbol) -> bool {
-        self.initial == Some(value) || self.put.contains(&(key, value))
+    /// Gives a missing key a value of its own where the model's null does not serve: if a swap expects it, or reads find Go's empty string.
+    fn name_absence(&mut self) -> Result<(), HistoryError> {
+        let extends = self.has(|function| function.counts() || function == Function::Append);
+        let History { operations, interner, initial, data_type, .. } = &mut self.history;
+        let interner = Arc::make_mut(interner);
+        let placeholder = interner.known(&NO_VALUE.into());
+        let is_null =
+            |it: &Packed| it.class.function.finds_values() && it.class.answer == Answer::Value(Symbol::NONE);
+        let is_count = |it: &Packed, count| {
+            it.class.function == Function::Delete && it.class.answer == Answer::Value(Symbol(count))
+        };
+        let absent = match &self.absent {
+            _ if !data_type.is_register() => return Ok(()),
+            Some(absent) if placeholder.is_some() || !operations.iter().any(is_null) => absent.clone(),
+            // Appends and increments take the empty text for a missing key.
+            None if placeholder.is_some() => if extends { "" } else { NO_VALUE }.into(),
+            _ => return Ok(()),
+        };
+        if let Some(delete) = operations.iter().find(|it| is_count(it, 1)) {
+            let reason = "the result of a `delete` cannot be checked in a history that compares with missing keys; pass --ignore-write-results";
+            return Err(HistoryError::NoOperation { line: delete.line as usize, reason: reason.to_owned() });
+        }
+        let symbol = interner.symbol(&absent);
+        initial.get_or_insert(absent);
+        for operation in operations {
+            let finds_nothing = is_null(operation) || is_count(operation, 0);
+            let class = &mut operation.class;
+            if class.function == Function::Delete {
+                class.function = if finds_nothing { Function::GetAndSet } else { Function::Put };
+                class.arguments[0] = symbol;
+            }
+            if finds_nothing {
+                class.answer = Answer::Value(symbol);
+            }
+            class.arguments = class.arguments.map(|it| if Some(it) == placeholder { symbol } else { it });
+        }
+        Ok(())
     }
 }
-
-/// More remarks of this kind say nothing new.
-const REMARKS: usize = 3;

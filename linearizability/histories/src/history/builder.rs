@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use super::{Answer, Class, History, Packed, Start};
 use crate::{
-    DataType, HistoryError, Op, Operation, Output, Return, Value,
+    DataType, HistoryError, Legend, Op, Operation, Output, Return, Value,
     data_type::DataTypes,
     format::{
         answers,
@@ -45,6 +45,7 @@ pub struct HistoryBuilder {
     pub(super) answer_field: Option<String>,
     /// The user's meanings for status words, such as `ACK=ok`.
     pub(crate) glossary: Glossary,
+    pub(crate) legend: Legend,
 }
 
 impl Default for HistoryBuilder {
@@ -59,6 +60,7 @@ impl Default for HistoryBuilder {
             absent: None,
             answer_field: None,
             glossary: Glossary::default(),
+            legend: Legend::default(),
         }
     }
 }
@@ -273,8 +275,7 @@ impl HistoryBuilder {
             self.history.initial = self.history.initial.or_else(|| self.absent.clone());
         }
         self.check_initial()?;
-        // A read may spell a value differently from its write, such as `"5"` for 5.
-        self.interpret_answers();
+        self.interpret_answers()?;
         match self.history.data_type {
             DataType::Bank => {
                 self.history.accounts = self.count_accounts()?;

@@ -3,14 +3,14 @@
 //! One write alone does not tell these apart, so the responses of all writes are looked at together.
 //!
 //! A `Symbol` is an interned value, and `Symbol::NONE` is null. `class.put()` is the value that an operation stores. `is_acknowledgement`
-//! and `is_nothing` recognise words such as `ok` and `nil`, and `meant` finds another spelling of a written value, such as 5 for `"5"`.
+//! and `is_nothing` recognise words such as `ok` and `nil`, and `twins` lists the other spellings of a value, such as 5 for `"5"`.
 use std::sync::Arc;
 
 use super::{Answer, HistoryBuilder, Packed};
 use crate::{
     HistoryError, Output, Value,
     format::{
-        answers::{is_nothing, meant},
+        answers::{is_nothing, twins},
         edn::brief,
         fields::{is_acknowledgement, is_zero},
     },
@@ -35,6 +35,9 @@ impl HistoryBuilder {
         function: Function,
         output: &mut Output,
     ) -> Result<Option<Output>, HistoryError> {
+        if self.legend.ignore_write_results && function.is_silent() {
+            *output = Output::Null;
+        }
         let is_surplus = function.admits(output).is_err() && function.admits(&Output::Null).is_ok();
         let Some(field) = self.answer_field.as_ref().filter(|_| is_surplus) else { return Ok(None) };
         let reported = match std::mem::replace(output, Output::Null) {
@@ -46,7 +49,7 @@ impl HistoryBuilder {
         } else if !function.is_read() && is_acknowledgement(&reported.characters()) {
             Ok(None)
         } else {
-            Err(HistoryError::unsupported_field(line, field, &reported, function.name()))
+            Err(HistoryError::unclear_response(line, function, field, &reported.characters()))
         }
     }
 
@@ -72,24 +75,31 @@ impl HistoryBuilder {
         let is_echo = |write: &Packed, reported: Symbol| write.class.arguments[0] == reported;
         // Return codes, and counts of rows.
         let is_code = is_zero(&first_text) || ["1", "200", "201", "204"].contains(&&*first_text);
+        let written: FastSet<_> =
+            operations.iter().filter_map(|it| Some((it.key, it.class.put()?))).collect();
+        let is_constant = answers.clone().all(|(_, reported, _)| reported == first_response);
+        // A word such as `done` that somebody wrote may be an old value.
+        let may_be_old = |write: &Packed, reported| !is_constant && written.contains(&(write.key, reported));
         // The responses say nothing if all are acknowledgements, all echo the written value, or all are the same code.
-        let is_uninformative = reported().all(|(.., text)| is_acknowledgement(&text))
+        let is_uninformative = reported()
+            .all(|(write, reported, text)| is_acknowledgement(&text) && !may_be_old(write, reported))
             || answers.clone().all(|(write, reported, _)| is_echo(write, reported))
-            || is_code && answers.clone().all(|(_, reported, _)| reported == first_response);
+            || is_code && is_constant;
         let initial = self.history.initial.clone().or_else(|| self.absent.clone());
         if !is_uninformative {
             // The responses count as old values only if each is the initial value, or was written to its key.
-            let written = operations.iter().filter_map(|it| Some((it.key, it.class.put()?)));
-            let written = written.collect::<FastSet<_>>();
             let is_written = |key: Symbol, reported: Symbol| {
                 let is_put =
                     |value: &Value| interner.known(value).is_some_and(|it| written.contains(&(key, it)));
                 interner
                     .value(reported)
-                    .is_some_and(|reported| is_put(&reported) || meant(&reported, false, is_put).is_some())
+                    .is_some_and(|reported| is_put(&reported) || twins(&reported).iter().any(is_put))
             };
-            let is_start =
-                |text: &str| is_nothing(text) || initial.as_ref().is_some_and(|it| it.characters() == text);
+            let is_start = |text: &str| {
+                is_nothing(text)
+                    || self.legend.is_absent(text) == Some(true)
+                    || initial.as_ref().is_some_and(|it| it.characters() == text)
+            };
             let unexplained = reported()
                 .filter(|(write, reported, text)| !is_written(write.key, *reported) && !is_start(text));
             // For the error message, prefer a response that is not an acknowledgement.
@@ -100,14 +110,12 @@ impl HistoryBuilder {
             if let Some((write, _, text)) =
                 unexplained.or((!is_plausible).then_some((first, first_response, first_text)))
             {
-                let name = write.class.function.name();
-                let text = brief(text);
-                let reason = format!(
-                    "`{name}` returned `{text}` in `{field}`, which is ambiguous; if it is the value that was \
-                     there before, call the operation `get-and-set`; if it is a status, define it with `synod lin --outcome`; \
-                     otherwise leave `{field}` empty for writes"
-                );
-                return Err(HistoryError::NoOperation { line: write.line as usize, reason });
+                return Err(HistoryError::unclear_response(
+                    write.line as usize,
+                    write.class.function,
+                    &field,
+                    &text,
+                ));
             }
             self.remark(format!("`{field}` of a write counts as the value that was there before"));
         } else if is_code && initial.is_some_and(|it| it.characters() == first_text && !first_text.is_empty())

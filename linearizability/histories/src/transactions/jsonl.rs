@@ -53,7 +53,7 @@ pub(super) fn is_recognised(text: &str) -> bool {
     let first = first_object(text);
     // `"txn"` may also be a value, so it counts only before a colon. An object with `process` is an event of Jepsen.
     let has_member = first.split("\"txn\"").skip(1).any(|rest| rest.trim_start().starts_with(':'));
-    first.starts_with('{') && has_member && !first.contains("\"process\"")
+    crate::format::events::is_json(first) && has_member && !first.contains("\"process\"")
 }
 
 pub(super) fn read(text: &str) -> Result<TransactionHistory, TransactionError> {

@@ -146,10 +146,10 @@ fn malformed_events() {
     let call = "{:process 0 :type :invoke :f :txn :value [[:append :x 1]]}\n";
     let with = |rest: &str| format!("{call}{rest}");
     assert_snapshot!(error_of(&with("[1]")), @"line 2: [1] is not an event; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
-    assert_snapshot!(error_of(&with("{:type :ok}")), @"line 2: the event has no :process; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:type :ok}")), @"line 2: the event has no :process; if that has another name, pass --column NAME=client; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     assert_snapshot!(error_of(&with("{:process -1 :type :ok}")), @"line 2: process -1 has a response without a pending call; add the :invoke, or remove this");
-    assert_snapshot!(error_of(&with("{:process 0}")), @"line 2: the event has no :type; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
-    assert_snapshot!(error_of(&with("{:process 0 :type :okay}")), @"line 2: `:type :okay` is none of :invoke, :ok, :fail, :info; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:process 0}")), @"line 2: the event has no :type; if that has another name, pass --column NAME=type; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
+    assert_snapshot!(error_of(&with("{:process 0 :type :okay}")), @"line 2: :okay is none of :invoke, :ok, :fail, :info; pass --outcome okay=MEANING, where MEANING is ok, fail, unknown, not-found or false; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     assert_snapshot!(error_of(&with("{:process 0 :type :ok :f :add}")), @"line 2: `:f :add` is not :txn; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     assert_snapshot!(error_of(&with("{:process 0 :type :ok :value 3}")), @"line 2: `:value 3` is not a vector of operations; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");
     assert_snapshot!(error_of(&with("{:process 0 :type :ok")), @"line 2: a form is missing at the end; an event looks like {:process 0 :type :ok :f :txn :value [[:append :x 1] [:r :y [2]]]}");

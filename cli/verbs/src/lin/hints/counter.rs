@@ -17,10 +17,10 @@ pub(super) fn of(
     options: &Options,
 ) -> Option<String> {
     if holds(history, options, as_fetch_add) {
-        return Some("; if increments return the previous value, call them `fetch-add`".to_owned());
+        return Some("; if increments return the previous value, pass --operation inc=fetch-add".to_owned());
     }
     if holds(history, options, amount_as_result) {
-        let hint = "; if the numbers of the increments are their results, name their column `output`";
+        let hint = "; if the numbers of the increments are their results, pass --column value=output";
         return Some(hint.to_owned());
     }
     if has_initial { None } else { start(history, violation, options) }

@@ -17,7 +17,7 @@ use crate::{
         fields::{is_acknowledgement, is_blank, is_error, is_lack, is_not_found},
         http::Outcome,
         jepsen::member,
-        outcomes::{Ending, Evidence, Glossary, is_bare_failure, is_indefinite},
+        outcomes::{Ending, Evidence, Glossary, is_bare_failure, is_indefinite, question},
     },
     function::{Arguments, Function},
     hash::FastSet,
@@ -40,6 +40,8 @@ const LABELS: [&str; 10] =
 pub(super) struct Conventions {
     has_versions: bool,
     has_errors: bool,
+    /// Whether some output has no error. Otherwise one of the texts may stand for no error.
+    has_clean_output: bool,
     /// The flags that are true for some operation of this function, so that false says something, too.
     flags: FastSet<(Function, &'static str)>,
 }
@@ -47,12 +49,13 @@ pub(super) struct Conventions {
 impl Conventions {
     /// Returns whether there may be anything to learn from this text.
     pub(super) fn may_be_in(text: &str) -> bool {
-        ["true", "ersion\""].iter().any(|word| text.contains(word))
+        ["true", "ersion\"", "\"Err", "\"err"].iter().any(|word| text.contains(word))
     }
 
     pub(super) fn learn(&mut self, Call { input, output, .. }: &Call) {
         self.has_versions |= any(input, VERSION).is_some();
         self.has_errors |= any(output, ERROR).is_some();
+        self.has_clean_output |= any(output, ERROR).is_none_or(|error| !is_error(&error.text()));
         let Some(function) = any(input, NAME).and_then(Edn::word).and_then(Function::named) else { return };
         let is_set = |names: &&[&str]| any(output, names) == Some(&Edn::Bool(true));
         self.flags.extend([OK, FOUND].into_iter().filter(is_set).map(|names| (function, names[0])));
@@ -79,13 +82,21 @@ impl Conventions {
         }
         let mut output = Members { form: &call.output, read: Vec::new(), ..input };
         let error = output.take(ERROR).or_else(|| output.take(STATUS));
+        let is_status = |value: &&Edn| {
+            op.function().is_silent() && builder.glossary.scoped(op.function(), &value.text()).is_some()
+        };
+        let error = error.or_else(|| output.mark(any(&call.output, VALUE).filter(is_status)));
         let word = error.map(Edn::text).unwrap_or_default();
-        let is_defined = builder.glossary.exact(&word).is_some();
+        let is_defined = builder.glossary.of(op.function(), &word).is_some();
         let is_lab_error = is_mit_lab && !is_defined && LAB_ERRORS.contains(&&*word);
-        if let Some(error) = error.filter(|_| !is_lab_error && !is_defined && letters(&word) == "errversion")
-        {
-            return Err(output.unsupported_field(error));
+        if !is_lab_error && !is_defined && letters(&word) == "errversion" {
+            let reason = format!("the error is `{word}`, but no input has a `Version`; {}", question(&word));
+            return Err(HistoryError::NoOperation { line: call.line, reason });
         }
+        // An `Ok` of false may say that the key is missing, or that the call failed.
+        let is_denied = any(&call.output, OK) == Some(&Edn::Bool(false))
+            && self.flags.contains(&(op.function(), OK[0]))
+            && op.function().admits(&Output::Bool(false)).is_err();
         // A status may be `error` or `false` for a missing key, with the details in a member that is not read.
         let is_bare_status = any(&call.output, ERROR).is_none() && is_bare_failure(&word) && word != "0";
         // Go writes most errors as `{}`.
@@ -96,8 +107,18 @@ impl Conventions {
         let (outcome, mut evidence) = match (has_error || is_defined) && !is_lab_error {
             true if is_bare_status => builder.glossary.unfamiliar(&word, op.function()),
             true => of_error(&word, op.function(), &builder.glossary),
+            false if is_denied => match builder.glossary.of(op.function(), "false") {
+                Some(meaning) => (meaning.outcome(op.function()), Evidence::Word("false")),
+                None => (Outcome::Unknown, Evidence::Unclear(op.function(), "false")),
+            },
             false => (Outcome::Answered, Evidence::Word(&word)),
         };
+        if matches!(evidence, Evidence::Unfamiliar(_))
+            && any(&call.output, ERROR).is_some()
+            && self.has_clean_output
+        {
+            evidence = Evidence::Error(&word);
+        }
         let (op, outcome) = match outcome {
             Outcome::Answered if is_mit_lab => {
                 let (op, answer) = output.lab_response(op, if is_lab_error { &word } else { "OK" })?;
@@ -123,7 +144,7 @@ impl Conventions {
 }
 
 fn of_error<'a>(error: &'a str, function: Function, glossary: &Glossary) -> (Outcome, Evidence<'a>) {
-    let outcome = match glossary.exact(error) {
+    let outcome = match glossary.of(function, error) {
         Some(meaning) => meaning.outcome(function),
         None if is_not_found(error) && function.finds_values() => Outcome::AnsweredWith(Output::Null),
         None if is_indefinite(error) || is_bare_failure(error) => Outcome::Unknown,
@@ -189,17 +210,17 @@ impl<'a> Members<'a> {
         let word = match self.take(NAME) {
             Some(Edn::Scalar(Value::Number(0))) | None if is_mit_lab => Some("get"),
             Some(Edn::Scalar(Value::Number(1))) if is_mit_lab => Some("put"),
+            Some(Edn::Scalar(Value::Number(number))) => {
+                return Err(HistoryError::UnknownFunction { line, function: number.to_string() });
+            }
             name => name.and_then(Edn::word),
         };
         let word = word.ok_or_else(|| {
-            bad(format!(
-                "the input {} does not name its operation, and only the program that wrote it knows which one it is; write \
-                 `Op` as a word, such as \"put\"",
-                brief(input)
-            ))
+            let reason =
+                format!("the input {} does not name its operation; pass --column NAME=op", brief(input));
+            HistoryError::NoOperation { line, reason }
         })?;
-        let unknown =
-            || bad(format!("unknown operation `{}`; use one of {}", brief(word), crate::function::names()));
+        let unknown = || HistoryError::UnknownFunction { line, function: brief(word) };
         self.function = Function::named(word).ok_or_else(unknown)?;
         let function = match self.function {
             Function::Put | Function::Write if is_mit_lab => Function::PutIfVersion,
@@ -279,12 +300,8 @@ impl<'a> Members<'a> {
                 (.., is_done) => is_done.map_or(Output::Null, Output::Bool),
             });
         }
-        if let Some(flag) = denied {
-            if !function.finds_values() || word.is_some() {
-                return Err(self.unsupported_field(flag));
-            }
-            builder
-                .remark(format!("`{}` of false counts as no value, and not as a failure", self.name(flag)));
+        if let Some(flag) = denied.filter(|_| !function.finds_values() || word.is_some()) {
+            return Err(self.unsupported_field(flag));
         }
         if let Some(flag) = ok.filter(|flag| function.is_silent() && **flag == Edn::Bool(false)) {
             let flag = self.name(flag);
@@ -293,7 +310,14 @@ impl<'a> Members<'a> {
                 "`{flag}` is true for no `{function}`, so false does not count as a failure"
             ));
         }
-        let value = value.filter(|_| !is_absent && denied.is_none());
+        let is_status =
+            |value: &&Edn| function.is_silent() && builder.glossary.scoped(function, &value.text()).is_some();
+        let value = value.filter(|value| !is_absent && denied.is_none() && !is_status(value));
+        if function == Function::GetVersioned {
+            let version = self.take(VERSION).filter(|version| !is_blank(&version.text()));
+            let found = [value, version].into_iter().map(|member| member?.value()).collect::<Option<_>>();
+            return Ok(found.map_or(Output::Null, Output::Array));
+        }
         if let Some(value) = value {
             builder.answers_in(self.name(value));
         }

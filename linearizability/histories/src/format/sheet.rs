@@ -1,0 +1,225 @@
+//! Sorts the named cells of a table into columns, by the user's legend and by the usual names.
+//!
+//! The cells come from CSV or from objects. A `Meaning` is the role that a name has, with a rank that decides among several such names.
+use super::{
+    columns::{Column, Header, Meaning},
+    csv::is_null,
+    date,
+    edn::{brief, fraction},
+    legend::{Legend, flag},
+    times::decimal,
+};
+use crate::{HistoryError, function::Function, hash::FastMap};
+
+/// A cell as the file has it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cell {
+    pub(super) name: String,
+    /// An empty cell and a null have no text.
+    pub(super) text: Option<String>,
+    pub(super) is_quoted: bool,
+}
+
+/// A row whose cells are in the order of the `Header`.
+#[derive(Default)]
+pub(super) struct Record {
+    pub(super) line: usize,
+    cells: Vec<Option<(Box<str>, bool)>>,
+    /// The cells that belong to no column, as (name, text).
+    pub(super) others: Vec<(String, String)>,
+}
+
+impl Record {
+    pub(super) fn get(&self, index: usize) -> Option<&str> {
+        self.cells.get(index)?.as_ref().map(|(text, _)| &**text)
+    }
+
+    pub(super) fn is_quoted(&self, index: usize) -> bool {
+        matches!(self.cells.get(index), Some(Some((_, true))))
+    }
+
+    pub(super) fn set(&mut self, index: usize, text: Option<&str>, is_quoted: bool) {
+        self.cells.resize(self.cells.len().max(index + 1), None);
+        self.cells[index] = text.map(|text| (text.into(), is_quoted));
+    }
+}
+
+/// The rows of a table that were read so far.
+pub(super) struct Sheet {
+    pub(super) legend: Legend,
+    pub(super) header: Header,
+    pub(super) records: Vec<Record>,
+    meanings: FastMap<String, Option<Meaning>>,
+}
+
+impl Sheet {
+    /// `line` is that of the header, which a table of objects does not have.
+    pub(super) fn new(line: Option<usize>, legend: Legend) -> Self {
+        Sheet {
+            legend,
+            header: Header { line, ..Header::default() },
+            records: Vec::new(),
+            meanings: FastMap::default(),
+        }
+    }
+
+    /// Adds a row, and returns whether it counts: a line of a log does not, nor does an operation that the legend ignores.
+    pub(super) fn add(&mut self, line: usize, cells: Vec<Cell>) -> Result<bool, HistoryError> {
+        let mut record = Record { line, ..Record::default() };
+        let mut chosen = Vec::<(Meaning, Cell)>::new();
+        for mut cell in cells {
+            let meaning = self.meaning(&cell.name);
+            cell.text = self.tidy(meaning.map(|it| it.column), &cell);
+            let unused = match meaning {
+                Some(meaning) => choose(line, &mut chosen, (meaning, cell))?,
+                None => Some(cell).filter(|cell| self.legend.role(&cell.name).is_none()),
+            };
+            record.others.extend(unused.and_then(|cell| Some((cell.name, cell.text?))));
+        }
+        if !chosen.iter().any(|(meaning, _)| meaning.column.is_of_operation()) {
+            return Ok(false);
+        }
+        for (meaning, cell) in chosen {
+            let index = self.header.add(meaning, &cell.name);
+            if self.header.units[index] != meaning.unit {
+                let [name, other] = [&cell.name, &self.header.names[index]].map(brief);
+                let reason =
+                    format!("`{name}` has a different unit from the earlier `{other}`; use one unit for all");
+                return Err(HistoryError::Time { line, reason });
+            }
+            record.set(index, cell.text.as_deref(), cell.is_quoted);
+        }
+        let name = self.header.index_of(Column::Op).and_then(|index| record.get(index));
+        // Events are paired first, because a completion may lack the name of its operation.
+        let counts =
+            self.header.has(Column::Type) || name.is_none_or(|name| self.legend.function(name).is_some());
+        self.records.extend(counts.then_some(record));
+        Ok(counts)
+    }
+
+    fn meaning(&mut self, name: &str) -> Option<Meaning> {
+        match self.meanings.get(name) {
+            Some(known) => *known,
+            None => *self.meanings.entry(name.to_owned()).or_insert(self.legend.meaning(name)),
+        }
+    }
+
+    /// Returns the text of a cell. Keys and values stay as they are, and other cells lose their blanks and their words for null.
+    fn tidy(&self, column: Option<Column>, cell: &Cell) -> Option<String> {
+        let text = cell.text.as_deref()?;
+        let Some(column) = column else { return Some(text.to_owned()) };
+        if column.is_text() {
+            // In JSON, `1.50` and `1.5` are one number.
+            let may_be_number = self.header.line.is_none() && !cell.is_quoted;
+            return Some(if may_be_number { fraction(text).into_owned() } else { text.to_owned() });
+        }
+        let text = text.trim();
+        let is_never = matches!(column, Column::End | Column::Latency)
+            && ["-", "-1", "nan", "na", "n/a", "inf", "infinity"]
+                .iter()
+                .any(|it| text.eq_ignore_ascii_case(it));
+        let has_comma = self.legend.decimal_comma && column.is_time();
+        (!is_null(text) && !is_never)
+            .then(|| if has_comma { text.replace(',', ".") } else { text.to_owned() })
+    }
+
+    /// Returns the cells of a row that no column takes.
+    pub(super) fn unread<'c>(&self, cells: &'c [Cell]) -> impl Iterator<Item = &'c Cell> {
+        let is_read = |name: &String| {
+            self.header
+                .names
+                .iter()
+                .zip(&self.header.columns)
+                .any(|(it, column)| it == name && column.is_some())
+        };
+        cells.iter().filter(move |cell| self.legend.role(&cell.name).is_none() && !is_read(&cell.name))
+    }
+
+    /// Refuses a table that lacks a column. The error proposes those cells of the `first` row that would fit.
+    pub(super) fn check(&self, first: &[Cell]) -> Result<(), HistoryError> {
+        let line = self.header.line.unwrap_or(1);
+        let has = |column| self.header.has(column);
+        let is_seen = |name: &str| self.meanings.keys().any(|it| it.eq_ignore_ascii_case(name));
+        if let Some((name, _)) =
+            self.legend.columns.iter().find(|(name, role)| role.is_some() && !is_seen(name))
+        {
+            let names =
+                first.iter().map(|cell| brief(&cell.name)).take(MAX_NAMES).collect::<Vec<_>>().join(", ");
+            let reason =
+                format!("--column names `{}`, which the file does not have; it has {names}", brief(name));
+            return Err(HistoryError::NoOperation { line, reason });
+        }
+        let times = [Column::Start, Column::End, Column::Latency];
+        let has_times = has(Column::Type) || times.into_iter().filter(|it| has(*it)).count() > 1;
+        let has_text = |text: &str| !text.is_empty();
+        let is_time = |text: &str| decimal(&text.replace(',', ".")).is_some() || date::parse(text).is_some();
+        let is_operation = |text: &str| Function::named(text).is_some();
+        let flags = |role: &str, fits: &dyn Fn(&str) -> bool| {
+            let fitting = self.unread(first).filter(|cell| fits(cell.text.as_deref().unwrap_or_default()));
+            let flags: Vec<String> =
+                fitting.take(MAX_NAMES).map(|cell| flag("column", &cell.name, role)).collect();
+            (!flags.is_empty()).then(|| flags.join(" or "))
+        };
+        let ask = |role: &str, fits: &dyn Fn(&str) -> bool| {
+            flags(role, fits)
+                .or_else(|| flags(role, &has_text))
+                .unwrap_or_else(|| flag("column", "NAME", role))
+        };
+        let mut questions = Vec::new();
+        if !has(Column::Client) && !self.legend.no_clients {
+            questions.push(format!(
+                "the client: {}; if there is none, --no-clients",
+                ask("client", &|text| !is_operation(text))
+            ));
+        }
+        if !has(Column::Op) {
+            questions.push(format!("the operation: {}", ask("op", &is_operation)));
+        }
+        if !has_times {
+            let lacking =
+                times.into_iter().zip(["start", "end", "latency"]).filter(|(column, _)| !has(*column));
+            questions.extend(lacking.map(|(_, role)| format!("the {role}: {}", ask(role, &is_time))));
+            questions.push("two of start, end and latency suffice; if calls and returns have rows of their own, pass --column NAME=type".to_owned());
+        }
+        if questions.is_empty() {
+            return self.header.check_units();
+        }
+        Err(HistoryError::NoOperation {
+            line,
+            reason: format!("say which column has\n  {}", questions.join("\n  ")),
+        })
+    }
+}
+
+/// An error lists this many columns at most.
+const MAX_NAMES: usize = 12;
+
+/// Offers a cell for its column, and returns the cell that loses if the row has two for it.
+fn choose(
+    line: usize,
+    chosen: &mut Vec<(Meaning, Cell)>,
+    mut new: (Meaning, Cell),
+) -> Result<Option<Cell>, HistoryError> {
+    let column = new.0.column;
+    let Some(old) = chosen.iter_mut().find(|(meaning, _)| meaning.column == column) else {
+        chosen.push(new);
+        return Ok(None);
+    };
+    // Different operations may have their arguments, results or errors in different columns.
+    let is_shared =
+        column == Column::Error || column.is_text() && (old.0.is_declared() || new.0.is_declared());
+    let is_filled = |cell: &Cell| cell.text.as_deref().is_some_and(|text| !is_null(text));
+    let rank = |(meaning, cell): &(Meaning, Cell)| (is_shared && is_filled(cell), meaning.rank);
+    if rank(&new) > rank(old) {
+        std::mem::swap(old, &mut new);
+    }
+    if new.0.is_declared() && is_filled(&new.1) && new.1.text != old.1.text {
+        let [one, other] = [&old.1.name, &new.1.name].map(brief);
+        let reason = format!(
+            "`{one}` and `{other}` have the same role, but differ; pass {} instead, or --key for a part of the key",
+            flag("column", &other, "ignore")
+        );
+        return Err(HistoryError::NoOperation { line, reason });
+    }
+    Ok(Some(new.1).filter(|_| !new.0.is_declared()))
+}
