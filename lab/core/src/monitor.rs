@@ -21,6 +21,9 @@ pub(crate) struct Clients<N: Node> {
 /// How many steps the monitor may search after an answer.
 const STEPS: u64 = 20_000;
 
+/// An answer usually takes some dozen steps. This limit on the average keeps the monitor from dominating a long run.
+const AVERAGE_STEPS: u64 = 200;
+
 /// An abandoned call may take effect after any later response, so each one makes all later responses harder to check. Beyond this many, the
 /// monitor leaves the rest to the final check, which sees the whole history and is fast.
 const MAX_GIVEN_UP: u32 = 500;
@@ -37,7 +40,7 @@ impl<N: Node> Clients<N> {
         // `promise.1` lists the anomalies that the algorithm expects. A run must go on after those, so it gets no monitor.
         promise.1.is_empty().then(|| Clients {
             operation,
-            monitor: Monitor::new(data_type).steps(STEPS),
+            monitor: Monitor::new(data_type).steps(STEPS).average_steps(AVERAGE_STEPS),
             open: Vec::new(),
             given_up: 0,
         })

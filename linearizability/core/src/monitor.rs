@@ -36,6 +36,7 @@ pub struct Monitor {
     initial: Option<Value>,
     accounts: usize,
     steps: u64,
+    average_steps: u64,
     events: u64,
     /// The object and the call number of each client's open operation.
     open: FastMap<u64, (usize, u64)>,
@@ -44,6 +45,9 @@ pub struct Monitor {
     objects: Vec<Watched>,
     undecided: u64,
 }
+
+/// An object may run ahead of its average steps by the allowance of this many responses.
+const RESERVE: u64 = 1_000;
 
 /// A monitored object.
 #[derive(Debug)]
@@ -107,6 +111,7 @@ impl Monitor {
             initial: None,
             accounts: 0,
             steps: 200_000,
+            average_steps: u64::MAX,
             events: 0,
             open: FastMap::default(),
             object_indices: FastMap::default(),
@@ -134,6 +139,15 @@ impl Monitor {
     #[must_use]
     pub fn steps(mut self, steps: u64) -> Self {
         self.steps = steps;
+        self
+    }
+
+    /// Limits the average steps for each response (default: no limit), so that the total work is linear in the length of the history. Each
+    /// stored operation counts as a step too. Abandoned writes can make every later response dearer, without one reaching the limit of
+    /// [`steps`](Self::steps). An object that exceeds the average by the allowance of 1,000 responses becomes [undecided](Self::undecided).
+    #[must_use]
+    pub fn average_steps(mut self, steps: u64) -> Self {
+        self.average_steps = steps;
         self
     }
 
@@ -188,9 +202,11 @@ impl Monitor {
         self.open.remove(&client);
         let object = &mut self.objects[index];
         let (Some(op), Some(watch)) = (op, &mut object.watch) else { return Ok(None) };
-        match watch.returned(call, event, output.clone(), self.steps) {
-            Found::Order => Ok(None),
-            Found::Undecided => {
+        let found = watch.returned(call, event, output.clone(), self.steps);
+        watch.work = watch.work.saturating_sub(self.average_steps);
+        match found {
+            Found::Order if watch.work <= self.average_steps.saturating_mul(RESERVE) => Ok(None),
+            Found::Order | Found::Undecided => {
                 self.undecided += 1;
                 object.watch = None;
                 Ok(None)
@@ -214,7 +230,8 @@ impl Monitor {
         }
     }
 
-    /// Returns how many objects are not watched any longer because a response could not be checked within the [bound](Monitor::steps).
+    /// Returns how many objects are not watched any longer because they exceeded [`steps`](Self::steps) or
+    /// [`average_steps`](Self::average_steps).
     pub fn undecided(&self) -> u64 {
         self.undecided
     }

@@ -212,3 +212,72 @@ fn what_was_given_up_may_still_take_place() {
         assert_eq!(monitor.returned(2, Output::Value(seen.into())).unwrap().is_none(), is_quiet, "{seen}");
     }
 }
+
+/// Feeds one client's operations in turn, none of which may raise an alarm.
+fn feed(monitor: &mut Monitor, operations: impl IntoIterator<Item = (Op, Output)>) {
+    for (op, output) in operations {
+        monitor.call(1, None, op).unwrap();
+        assert_eq!(monitor.returned(1, output).unwrap(), None);
+    }
+}
+
+/// Returns a monitor of a key with ten abandoned appends, which can take effect in millions of orders.
+fn with_abandoned_appends() -> Monitor {
+    let mut monitor = Monitor::new(DataType::KeyValue).average_steps(80);
+    for number in 0..10 {
+        monitor.call(1, None, Op::Append(format!("<{number}>").into())).unwrap();
+        monitor.gave_up(1);
+    }
+    monitor
+}
+
+fn failed_swap(from: i64) -> (Op, Output) {
+    (Op::Cas { from: from.into(), to: (-1).into() }, Output::Bool(false))
+}
+
+#[test]
+fn abandoned_writes_that_nobody_saw_do_not_make_the_window_grow() {
+    let mut monitor = with_abandoned_appends();
+    for value in 0..100 {
+        let writes = [Op::Put(value.into()), Op::Append("x".into())].map(|op| (op, Output::Null));
+        feed(&mut monitor, writes.into_iter().chain([failed_swap(value)]));
+        assert!(
+            monitor.held() < 40 && monitor.undecided() == 0,
+            "round {value}: {} are held",
+            monitor.held()
+        );
+    }
+}
+
+#[test]
+fn an_object_that_stays_above_its_average_steps_is_left_undecided() {
+    let mut monitor = with_abandoned_appends();
+    // Any sequence of the appends explains this swap, so the window can never be cut after it.
+    feed(&mut monitor, [(Op::GetAndSet(0.into()), Output::Null), failed_swap(0)]);
+    assert_eq!(monitor.undecided(), 0);
+    feed(&mut monitor, (1..100).map(|value| (Op::Put(value.into()), Output::Null)));
+    assert_eq!((monitor.undecided(), monitor.held()), (1, 0));
+}
+
+/// The monitor skips the abandoned writes that cannot matter. A false alarm shows that it skipped one too many.
+#[test]
+fn abandoned_writes_among_appends_and_swaps_raise_no_false_alarm() {
+    let op = |nth: u64, random: &mut Random| {
+        let fresh = 100 + nth as i64;
+        match random.below(10) {
+            0..3 => Op::Put(fresh.into()),
+            3..5 => Op::Append(format!(".{fresh}").into()),
+            5..7 => Op::Cas { from: (fresh - 1 - random.below(3) as i64).into(), to: fresh.into() },
+            7 => Op::Delete,
+            _ => Op::Get,
+        }
+    };
+    let count = std::env::var("SYNOD_HISTORIES").map_or(60, |count| count.parse().expect("a number"));
+    for seed in 0..count {
+        let load =
+            Workload { clients: 1 + seed % 3, operations: 40, unanswered: 4, seed, ..Workload::default() };
+        let operations = Vec::from_iter(load.linearizable(DataType::KeyValue, op).operations());
+        let (alarm, held) = alarm(DataType::KeyValue, &operations);
+        assert!(alarm.is_none() && held.is_some(), "seed {seed}: {alarm:?}");
+    }
+}

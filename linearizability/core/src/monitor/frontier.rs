@@ -52,13 +52,14 @@ const STEPS: u64 = 50_000;
 
 /// Returns the object's possible positions at `until`; `None` if that would take too long to find out. No operation that was called before
 /// `until` may still be open. Of those that were given up, only the ones in `matters` are tried: the others can as well take effect
-/// afterwards.
+/// afterwards. The steps of the searches are added to `work`.
 pub(super) fn advanced(
     object: &AnyObject,
     window: &[Entry],
     positions: &[Position],
     until: u64,
     matters: &[u64],
+    work: &mut u64,
 ) -> Option<Vec<Position>> {
     let mut ends = Vec::<Position>::new();
     let mut left = STEPS;
@@ -67,7 +68,10 @@ pub(super) fn advanced(
         let task = Task::new(window, position, (until, matters));
         let mut search = task.search_until(&since, until);
         loop {
-            match search.run(left.saturating_sub(search.steps())) {
+            let before = search.steps();
+            let outcome = search.run(left.saturating_sub(before));
+            *work += search.steps() - before;
+            match outcome {
                 Outcome::Exhausted => break,
                 Outcome::OutOfSteps => return None,
                 Outcome::Found => {
@@ -135,7 +139,7 @@ pub(super) enum Difference {
 pub(super) fn may_matter(
     object: &AnyObject,
     window: &[Entry],
-    states: &[&AnyState],
+    positions: &[Position],
     to: Difference,
 ) -> Vec<u64> {
     let until = match to {
@@ -152,8 +156,8 @@ pub(super) fn may_matter(
     // Values can show which calls matter only where writes overwrite the state. In these cases, every unanswered call is kept.
     let is_any_needed = !object.is_overwritten()
         || before().any(counts)
-        || to != Difference::ToAnswers && appends()
-        || before().any(|entry| failed_despite_possible_match(object, window, states, entry));
+        || to != Difference::ToAnswers && may_end_with_append(window, until)
+        || before().any(|entry| failed_despite_possible_match(object, window, positions, entry));
     if is_any_needed {
         return unanswered.map(|entry| entry.call).collect();
     }
@@ -174,24 +178,53 @@ pub(super) fn may_matter(
     unanswered.filter(matters).map(|entry| entry.call).collect()
 }
 
+/// Returns whether the state at `until` may come from an answered append that no read has shown. That append may have extended the value
+/// of any unanswered write.
+pub(super) fn may_end_with_append(window: &[Entry], until: u64) -> bool {
+    let appends = window.iter().filter(|entry| entry.call < until && matches!(entry.op, Op::Append(_)));
+    let Some(last) = appends.filter_map(Entry::returned).max() else { return false };
+    let settles =
+        |entry: &Entry| matches!(entry.op, Op::Read | Op::Get | Op::Write(_) | Op::Put(_) | Op::Delete);
+    !between(window, last, until).any(settles)
+}
+
+/// Returns the operations that were called after `start` and returned before `end`.
+fn between(window: &[Entry], start: u64, end: u64) -> impl Iterator<Item = &Entry> {
+    window.iter().filter(move |entry| start < entry.call && entry.returned().is_some_and(|at| at < end))
+}
+
 /// Returns whether a swap failed although the value that it expected may have been there. Then another value was there, which perhaps no
 /// response shows.
 fn failed_despite_possible_match(
     object: &AnyObject,
     window: &[Entry],
-    states: &[&AnyState],
+    positions: &[Position],
     swap: &Entry,
 ) -> bool {
     let (Op::Cas { from, .. }, Some(Output::Bool(false))) = (&swap.op, swap.output()) else { return false };
-    let writes = |entry: &Entry| match &entry.op {
-        Op::Write(value) | Op::Put(value) | Op::Cas { to: value, .. } => is_grown_from(from, value),
+    let writes = |entry: &&Entry| match &entry.op {
+        Op::Cas { .. } if entry.output() == Some(&Output::Bool(false)) => false,
+        Op::Write(value) | Op::Put(value) | Op::GetAndSet(value) | Op::Cas { to: value, .. } => {
+            is_grown_from(from, value)
+        }
         Op::Append(value) => contains(from, value),
         _ => false,
     };
-    let finds = |state: &&AnyState| {
+    let finds = |state: &AnyState| {
         object.apply(state, &swap.op).is_some_and(|(_, answer)| answer == Output::Bool(true))
     };
-    states.iter().any(finds) || window.iter().any(writes)
+    let written_by = window.iter().filter(writes).map(|entry| entry.returned().unwrap_or(u64::MAX)).max();
+    let shows_another_value = |entry: &Entry| match entry.op {
+        Op::Write(_) | Op::Put(_) | Op::Append(_) | Op::Delete => true,
+        Op::Read | Op::Get => observed(entry) != Some(from),
+        _ => false,
+    };
+    // The expected value is certainly gone if another one shows after its last write and after the position, but before the swap.
+    let is_gone = |position: &Position| {
+        between(window, written_by.unwrap_or(0), swap.call)
+            .any(|entry| shows_another_value(entry) && !position.taken.contains(&entry.call))
+    };
+    positions.iter().any(|position| (written_by.is_some() || finds(&position.state)) && !is_gone(position))
 }
 
 /// Returns the value that a response shows the key to have held, or that a successful swap requires.

@@ -6,7 +6,7 @@
 //! whose effect may be observable.
 use super::{
     Found,
-    frontier::{Difference, Position, Since, advanced, may_matter},
+    frontier::{Difference, Position, Since, advanced, may_end_with_append, may_matter},
 };
 use crate::{
     DataType, HistoryBuilder, Op, Operation, Output,
@@ -49,7 +49,7 @@ impl Entry {
         }
     }
 
-    fn returned(&self) -> Option<u64> {
+    pub(super) fn returned(&self) -> Option<u64> {
         match self.end {
             End::Returned(at, _) => Some(at),
             End::Open | End::GivenUp => None,
@@ -67,6 +67,8 @@ pub(super) struct Watch {
     window: Vec<Entry>,
     /// The window is not cut before it has this many operations that ended.
     cut_threshold: usize,
+    /// The steps of the searches and the lengths of their windows, as far as the monitor's allowance has not covered them.
+    pub(super) work: u64,
 }
 
 /// A shorter window is not worth cutting.
@@ -81,7 +83,7 @@ const SEARCH_FIRST: u64 = 1_000;
 impl Watch {
     pub(super) fn new(data_type: DataType, object: AnyObject) -> Self {
         let positions = vec![Position { state: Object::initial(&object), taken: Vec::new() }];
-        Watch { data_type, object, positions, window: Vec::new(), cut_threshold: SHORT }
+        Watch { data_type, object, positions, window: Vec::new(), cut_threshold: SHORT, work: 0 }
     }
 
     fn index_of(&self, call: u64) -> Option<usize> {
@@ -96,7 +98,10 @@ impl Watch {
         let mut is_open = vec![false; self.positions.len()];
         let matters = self.may_matter(Difference::ToAnswers);
         for number in 0..self.positions.len() {
-            match self.check_window_from(&self.positions[number], &matters, &mut left, &mut states) {
+            let before = left;
+            let outcome = self.check_window_from(&self.positions[number], &matters, &mut left, &mut states);
+            self.work += self.window.len() as u64 + before.saturating_sub(left);
+            match outcome {
                 Outcome::Found => {
                     // The positions before this one are permanently refuted, unless their search ran out of steps.
                     let mut number_of = 0..;
@@ -148,8 +153,7 @@ impl Watch {
     }
 
     fn may_matter(&self, to: Difference) -> Vec<u64> {
-        let states = self.positions.iter().map(|position| &position.state).collect::<Vec<_>>();
-        may_matter(&self.object, &self.window, &states, to)
+        may_matter(&self.object, &self.window, &self.positions, to)
     }
 
     /// Checks the window by the polynomial path for containers, if there is one. The content of the position is put in by extra operations
@@ -195,7 +199,7 @@ impl Watch {
         }
         let until = self.quietest(limit);
         let matters = self.may_matter(Difference::ToPositionsAt(until));
-        let ends = advanced(&self.object, &self.window, &self.positions, until, &matters);
+        let ends = advanced(&self.object, &self.window, &self.positions, until, &matters, &mut self.work);
         let positions = ends.and_then(|ends| self.viable_positions(ends, until));
         let Some(positions) = positions else {
             // Too many paths lead there; later responses will refute some of them.
@@ -218,7 +222,7 @@ impl Watch {
     }
 
     /// Returns the call with the fewest open operations that is neither very early nor late, and not after `limit`. Fewer open operations
-    /// mean fewer possible positions.
+    /// mean fewer possible positions. An append that no read has shown multiplies them by the abandoned writes, so it is avoided first.
     fn quietest(&self, limit: u64) -> u64 {
         // An abandoned operation may have been called long ago.
         let calls = self.window.iter().filter(|entry| !matches!(entry.end, End::GivenUp));
@@ -229,22 +233,29 @@ impl Watch {
             self.window.iter().filter(is_open).count()
         };
         let middle = &calls[calls.len().min(SHORT) / 3..calls.len().min(2 * SHORT)];
-        let quietest = middle.iter().copied().min_by_key(|&call| (open_at(call), std::cmp::Reverse(call)));
-        quietest.unwrap_or(limit)
+        let is_any_abandoned = self.window.iter().any(|entry| matches!(entry.end, End::GivenUp));
+        let multiplies = |until| {
+            is_any_abandoned && self.object.is_overwritten() && may_end_with_append(&self.window, until)
+        };
+        let rank = |&call: &u64| (multiplies(call), open_at(call), std::cmp::Reverse(call));
+        middle.iter().copied().min_by_key(rank).unwrap_or(limit)
     }
 
     /// Returns the positions that may explain all responses since `until`, or `None` if there are too many.
-    fn viable_positions(&self, ends: Vec<Position>, until: u64) -> Option<Vec<Position>> {
+    fn viable_positions(&mut self, ends: Vec<Position>, until: u64) -> Option<Vec<Position>> {
         let rest = self.window.iter().filter(|entry| entry.returned().is_none_or(|at| at > until));
         let rest = rest.cloned().collect::<Vec<_>>();
         let mut kept = Vec::new();
         for position in ends {
             let since = Since { object: &self.object, initial: position.state.clone() };
-            let matters = may_matter(&self.object, &rest, &[&position.state], Difference::ToAnswers);
+            let matters =
+                may_matter(&self.object, &rest, std::slice::from_ref(&position), Difference::ToAnswers);
             let task = Task::new(&rest, &position, (u64::MAX, &matters));
-            if task.search(&since).run(LOOK_AHEAD) != Outcome::Exhausted {
+            let mut search = task.search(&since);
+            if search.run(LOOK_AHEAD) != Outcome::Exhausted {
                 kept.push(position);
             }
+            self.work += rest.len() as u64 + search.steps();
             if kept.len() > MAX_POSITIONS {
                 return None;
             }
