@@ -24,6 +24,9 @@
 //! # Ok::<(), synod_linearizability::HistoryError>(())
 //! ```
 //!
+//! For a data type of your own, implement [`Model`] and call [`check_model`], or [`Recorder::check_model`] in a test with threads. To learn
+//! how the search works, read [`wgl`]: the algorithm of Wing, Gong and Lowe (WGL) in one file.
+//!
 //! A history that is not linearizable may satisfy a weaker model: [`check_consistency`] checks sequential and causal consistency and the
 //! four session guarantees, which [`consistency`] defines.
 //!
@@ -45,7 +48,7 @@
 
 pub use synod_linearizability_core::{
     Alarm, Call, Checked, Model, Monitor, Options, OrderError, PendingCall, Recorder, Rejection, check,
-    check_how_far, check_model, generate, html, model, verify, verify_model,
+    check_how_far, check_model, generate, html, model, verify, verify_model, wgl,
 };
 #[doc(hidden)]
 pub use synod_linearizability_histories::{Columns, KeyColumns, Suspicion, outcomes};

@@ -9,14 +9,13 @@
 use std::{borrow::Cow, collections::BTreeMap};
 
 use crate::{
-    HistoryError, Model, Options, OrderError, Verdict, Violation, Why,
-    hash::FastMap,
+    HistoryError, Model, Options, OrderError, Verdict, Why,
+    hash::{FastMap, FastSet},
     history::{Clock, Span},
     objects::merged,
     refutation::Refutation,
     search::{
-        Outcome, Sequence,
-        pace::run_within,
+        Sequence,
         start::{Problem, searches},
         transitions::Transitions,
         turns::{self, AnySearch, Cases, Decision, Progress},
@@ -27,10 +26,12 @@ use crate::{
     ties::{self, Tied},
 };
 
+pub(crate) mod explain;
+
 /// One operation of one client on an object that a [`Model`] describes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Call<Op, Output> {
-    /// The client that called. It has one operation at a time.
+    /// The client that called. It has one operation at a time, so it needs a new id after a call without a response.
     pub client: u64,
     /// When it was called, in any unit.
     pub call: u64,
@@ -72,6 +73,10 @@ pub struct Call<Op, Output> {
 /// assert!(matches!(verdict, Verdict::NotLinearizable(violation) if violation.stuck == 1));
 /// # Ok::<(), synod_linearizability::HistoryError>(())
 /// ```
+///
+/// The reason of a violation names the wrong response, and the state that the other operations lead to. Its counterexample keeps every
+/// earlier operation on that object that is not [read-only](Model::is_read_only), because a correct response could look wrong without one.
+/// So print the reason and `calls[violation.stuck]`, or let a [`Recorder`](crate::Recorder) take the calls and print the nearest ones.
 ///
 /// # Errors
 /// Fails if an operation returns before its call, or a client has two operations at once. Errors call operation `i` line `i + 1`.
@@ -121,8 +126,8 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Tied fo
                 let call = |number: u32| calls[number as usize].call;
                 Verdict::Linearizable { order: merged(&custom.objects, &orders, call) }
             }
-            Decision::Refuted { object, refutation } => {
-                Verdict::NotLinearizable(Box::new(custom.violation(object, refutation, options)))
+            Decision::Refuted { object, refutation: (refutation, steps) } => {
+                Verdict::NotLinearizable(Box::new(custom.violation(object, &refutation, steps, options)))
             }
             Decision::Unknown { why, .. } => Verdict::Unknown { why, prefix: Vec::new() },
         }
@@ -191,6 +196,10 @@ pub fn verify_model<M: Model>(
         if after.is_empty() {
             return Err(OrderError::WrongAnswer(number));
         }
+        // Branches that meet again would otherwise double the states at each step.
+        if after.len() > 1 {
+            after = FastSet::from_iter(after).into_iter().collect();
+        }
         *before = after;
     }
     let missing = (0..calls.len()).find(|&number| !is_in_order[number] && calls[number].returned.is_some());
@@ -218,7 +227,7 @@ fn split<M: Model>(model: &M, calls: &[Call<M::Op, M::Output>]) -> Vec<Vec<u32>>
 }
 
 /// Checks the times of each client's operations. Returns whether some client called at the very time of its last response.
-fn well_formed<Op, Output>(calls: &[Call<Op, Output>]) -> Result<bool, HistoryError> {
+pub(crate) fn well_formed<Op, Output>(calls: &[Call<Op, Output>]) -> Result<bool, HistoryError> {
     let mut numbers = (0..calls.len()).collect::<Vec<_>>();
     sort::by_key(&mut numbers, |&number| (calls[number].client, calls[number].span().turn(number)));
     let mut has_ties = false;
@@ -247,10 +256,6 @@ fn well_formed<Op, Output>(calls: &[Call<Op, Output>]) -> Result<bool, HistoryEr
     Ok(has_ties)
 }
 
-/// The maximum number of checks that shorten a counterexample, and the most steps of each.
-const CHECKS: usize = 400;
-const STEPS: u64 = 100_000;
-
 /// The calls with their model. `objects` lists the indices of each object's calls.
 struct Custom<'a, M: Model> {
     model: &'a M,
@@ -278,45 +283,9 @@ impl<'a, M: Model<Op: Send, Output: Send, State: Send> + Sync> Custom<'a, M> {
         (intervals, classes)
     }
 
-    fn is_read(&self, number: u32) -> bool {
-        let Call { op, returned, .. } = &self.calls[number as usize];
-        self.model.is_read_only(op, returned.as_ref().map(|(_, output)| output))
-    }
-
     fn problem(&self, operations: &[u32]) -> Problem<'a> {
         let (intervals, classes) = self.task(operations);
         Problem::new(&intervals, Transitions::new(self.model, classes))
-    }
-
-    /// Returns the violation that a refutation shows, without the reads that it does not need. Reads can be removed one by one, because
-    /// they change nothing for the others.
-    fn violation(&self, object: usize, refutation: Refutation, options: &Options) -> Violation {
-        let operations = &self.objects[object];
-        let mut kept = refutation.core.iter().map(|&local| operations[local as usize]).collect::<Vec<_>>();
-        let mut found = (operations[refutation.stuck as usize], refutation.states);
-        let mut index = if options.explain { kept.len() } else { 0 };
-        while index > 0 && options.has_time() {
-            index -= 1;
-            if self.is_read(kept[index]) {
-                let mut rest = kept.clone();
-                rest.remove(index);
-                if let Some(refuted) = self.refute(&rest, options) {
-                    kept = rest;
-                    found = refuted;
-                }
-            }
-        }
-        let stuck = found.0 as usize;
-        let states = found.1.join(" or ");
-        let reason = match kept.len() {
-            1 => format!("operation {stuck} returned a result that the model does not allow"),
-            count => format!(
-                "operation {stuck} returned a wrong result: every valid order of these {count} operations gives \
-                 the state {states} before it"
-            ),
-        };
-        let counterexample = kept.into_iter().map(|number| number as usize).collect();
-        Violation::new(stuck, None, reason, counterexample)
     }
 
     /// Looks for an order that respects real time, and the order of each client even where its times are equal.
@@ -334,45 +303,12 @@ impl<'a, M: Model<Op: Send, Output: Send, State: Send> + Sync> Custom<'a, M> {
         let transitions = |object: u32| Transitions::new(self.model, classes[object as usize].clone());
         search_in_time(&asked, near, classes.len(), transitions, options)
     }
-
-    /// Returns the violation if `order_in_turn` finds no order, without the objects and reads that it does not need.
-    fn violation_in_turn(&self, options: &Options) -> Violation {
-        let reads = self.objects.iter().flatten().filter(|&&it| self.is_read(it)).map(|&read| vec![read]);
-        let groups = self.objects.iter().cloned().chain(reads).take(if options.explain { CHECKS } else { 0 });
-        let mut kept = self.objects.clone();
-        for group in groups.take_while(|_| options.has_time()) {
-            let without = |object: &Vec<u32>| {
-                object.iter().copied().filter(|number| !group.contains(number)).collect::<Vec<_>>()
-            };
-            let objects = kept.iter().map(without).collect::<Vec<_>>();
-            let rest = Custom { model: self.model, calls: self.calls, objects };
-            if matches!(rest.order_in_turn(&[], &options.clone().steps(STEPS)), Ok(None)) {
-                kept = rest.objects;
-            }
-        }
-        let mut counterexample = kept.into_iter().flatten().map(|number| number as usize).collect::<Vec<_>>();
-        sort::by_key(&mut counterexample, |&number| self.calls[number].span().turn(number));
-        let end = |&&number: &&usize| self.calls[number].returned.as_ref().map(|(at, _)| (*at, number));
-        let stuck = *counterexample.iter().max_by_key(end).expect("nothing at all is linearizable");
-        let reason = format!(
-            "no order of these {} operations, consistent with each client's order and with real time, explains the results",
-            counterexample.len()
-        );
-        Violation::new(stuck, None, reason, counterexample)
-    }
-
-    /// Returns the operation that no order of these can get past, and the states there, or `None` if they have an order, or the search
-    /// takes too long.
-    fn refute(&self, operations: &[u32], options: &Options) -> Option<(u32, Vec<String>)> {
-        let mut search = self.problem(operations).search(Sequence::EarliestReturn);
-        let is_refuted = run_within(&mut *search, STEPS, options) == Outcome::Exhausted;
-        let stuck = search.stuck().filter(|_| is_refuted)?;
-        Some((operations[stuck as usize], search.states_when_stuck()))
-    }
 }
 
 impl<'a, M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Cases<'a> for Custom<'a, M> {
-    type Refutation = Refutation;
+    /// The number counts the steps of the search.
+    type Refutation = (Refutation, u64);
+    const HAS_HEAD_START: bool = true;
 
     fn count(&self) -> usize {
         self.objects.len()
@@ -387,7 +323,7 @@ impl<'a, M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Cas
         self.calls.len() > 20_000
     }
 
-    fn begin(&'a self, object: usize) -> Progress<'a, Refutation> {
+    fn begin(&'a self, object: usize) -> Progress<'a, Self::Refutation> {
         Progress::Searching(searches(move || self.problem(&self.objects[object])))
     }
 
@@ -396,7 +332,7 @@ impl<'a, M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Cas
         self.problem(&self.objects[object]).search(Sequence::EarliestCall)
     }
 
-    fn refuted(&self, object: usize, search: &dyn AnySearch) -> Refutation {
+    fn refuted(&self, object: usize, search: &dyn AnySearch) -> Self::Refutation {
         let operations = &self.objects[object];
         let stuck = search.stuck().expect("an exhausted search stopped at a return");
         let call = |local: u32| &self.calls[operations[local as usize] as usize];
@@ -410,6 +346,6 @@ impl<'a, M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Cas
         };
         let called = (0..operations.len() as u32).take_while(|&local| call(local).call <= end);
         let core = called.filter(|local| !is_late_read(local)).collect();
-        Refutation { core, stuck, states: search.states_when_stuck() }
+        (Refutation { core, stuck, states: search.states_when_stuck() }, search.steps())
     }
 }

@@ -4,6 +4,9 @@ pub mod model;
 mod options;
 mod distinct;
 
+// The plain algorithm, which the stages below make fast.
+pub mod wgl;
+
 // The stages of a check.
 mod check;
 mod constant;

@@ -33,7 +33,8 @@ use crate::{Op, Output, Value};
 
 /// A sequential specification: the object as it would be with a single client.
 ///
-/// Steps are set-valued, so that a model may be nondeterministic.
+/// Steps are set-valued, so that a model may be nondeterministic. [`check_model`](crate::check_model) checks calls against a model, and has
+/// an example. A [`Recorder`](crate::Recorder) collects the calls of threads or tasks.
 pub trait Model {
     /// A request.
     type Op: Clone + Eq + Hash;

@@ -5,7 +5,8 @@ use std::{
 };
 
 use crate::{
-    Call, History, HistoryError, Model, Op, Operation, Options, Output, Return, Value, Verdict, html,
+    Call, History, HistoryError, Model, Op, Operation, Options, Output, Return, Value, Verdict, Violation,
+    custom::explain::abridged, html, sort,
 };
 
 /// Records the calls of threads or async tasks, and checks them for linearizability. Clones share one history.
@@ -41,7 +42,7 @@ use crate::{
 /// assert!(rejection.explanation.contains("read returned null, but"));
 /// ```
 ///
-/// For a store with keys, use [`call_on`](Self::call_on). For a data type of your own, record the `Op` and `Output` of your `synod::linearizability::Model`, and
+/// For a store with keys, use [`call_on`](Self::call_on). For a data type of your own, record the `Op` and `Output` of your [`Model`], and
 /// use [`check_model`](Self::check_model).
 ///
 /// Calls and responses take their times from one counter under a lock, so the history has their real order without a clock.
@@ -70,7 +71,8 @@ pub struct PendingCall<O = Op, R = Output>(Recorder<O, R>, usize);
 #[error("{explanation}")]
 #[non_exhaustive]
 pub struct Rejection {
-    /// The violation, or the reason why there is no verdict, as plain text.
+    /// The violation, or the reason why there is no verdict, as plain text. Of a long counterexample, it lists only the operations
+    /// nearest to the wrong response.
     pub explanation: String,
     /// The page of [`html::write`]. It is empty if the checker could not take the history.
     pub html: String,
@@ -111,7 +113,7 @@ impl<O, R> Recorder<O, R> {
         let mut verdict = crate::check_model(model, &calls, options).map_err(unchecked)?;
         if let Verdict::NotLinearizable(it) = &mut verdict {
             let name = format!("operation {}", it.stuck);
-            it.reason = it.reason.replacen(&name, &format!("{name} ({})", label(it.stuck).0), 1);
+            it.reason = it.reason.replacen(&name, &format!("{name} ({})", abridged(&label(it.stuck).0)), 1);
         }
         verdict_to_result(&times.map_err(unchecked)?, &verdict, &label)
     }
@@ -157,7 +159,11 @@ impl Recorder {
             }
             error => unchecked(without_lines(&error)),
         })?;
-        verdict_to_result(&history, &crate::check(&history, options), &|number| html::label(&history, number))
+        let mut verdict = crate::check(&history, options);
+        if let Verdict::NotLinearizable(it) = &mut verdict {
+            it.reason = without_lines(it);
+        }
+        verdict_to_result(&history, &verdict, &|number| html::label(&history, number))
     }
 }
 
@@ -190,17 +196,38 @@ fn without_lines(text: &impl ToString) -> String {
     })
 }
 
+/// An explanation lists this many operations at most, so that it fits a screen.
+const MAX_ROWS: usize = 12;
+
+/// Returns the operations of a counterexample that ended nearest to the wrong response, in call order.
+fn nearest(history: &History, violation: &Violation) -> Vec<usize> {
+    let last_event = |number: usize| {
+        let Operation { call, returned, .. } = history.operation(number);
+        returned.map_or(call, |end| end.at)
+    };
+    let end = last_event(violation.stuck);
+    let mut shown = violation.counterexample.clone();
+    sort::by_number(&mut shown, |&number| last_event(number).abs_diff(end));
+    shown.truncate(MAX_ROWS);
+    shown.sort_unstable();
+    shown
+}
+
 fn verdict_to_result(history: &History, verdict: &Verdict, label: html::Label<'_>) -> Result<(), Rejection> {
     let row = |&number: &usize| {
         let (text, name) = label(number);
         let Operation { call, returned, .. } = history.operation(number);
         let end = returned.map_or("∞)".into(), |end| format!("{}]", end.at));
-        format!("\n  operation {name}: {text} [{call}, {end}")
+        format!("\n  operation {name}: {} [{call}, {end}", abridged(&text))
     };
     let explanation = match verdict {
         Verdict::NotLinearizable(it) => {
-            let rows = String::from_iter(it.counterexample.iter().map(row));
-            format!("not linearizable: {}{rows}", without_lines(it))
+            let rows = String::from_iter(nearest(history, it).iter().map(row));
+            let heading = match it.counterexample.len() {
+                ..=MAX_ROWS => String::new(),
+                all => format!("\n  the nearest {MAX_ROWS} of the counterexample's {all} operations:"),
+            };
+            format!("not linearizable: {it}{heading}{rows}")
         }
         Verdict::Linearizable { .. } if history.operations().any(|it| it.returned.is_some()) => return Ok(()),
         Verdict::Unknown { why, .. } => {

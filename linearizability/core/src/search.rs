@@ -1,4 +1,5 @@
-//! The search of Wing & Gong (1993) with Lowe's memo (2017), over windowed configurations.
+//! The search of Wing & Gong (1993) with Lowe's memo (2017), over windowed configurations. [`wgl`](crate::wgl) is the plain
+//! version, to be read first.
 //!
 //! The search builds an order one operation at a time. A *configuration* sums up such a prefix by three things: the first return whose
 //! operation is not linearized yet (the *blocking* return), the set of operations that are open at that return and already linearized,

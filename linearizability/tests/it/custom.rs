@@ -1,4 +1,4 @@
-//! Compares custom models with the built-in ones, and nondeterministic models with brute force.
+//! Compares custom models with the built-in ones, and checks their objects, branches and malformed calls.
 //!
 //! `Model::step` pushes every state that can follow an operation with the given output. `Recipe` generates short random histories, some
 //! of them not linearizable; `unanswered: 5` leaves some calls without a response. The bounds on `linearizable` ensure that
@@ -120,39 +120,11 @@ impl Model for LossyCounter {
     }
 }
 
-/// Tries every order of the operations, with and without each unanswered one.
-fn has_an_order(calls: &[Call<bool, u64>], count: u64, left: &[usize]) -> bool {
-    let end = |number: &usize| calls[*number].returned.map_or(u64::MAX, |(at, _)| at);
-    if left.iter().all(|number| end(number) == u64::MAX) {
-        return true;
-    }
-    let earliest = left.iter().map(end).min().unwrap_or(u64::MAX);
-    left.iter().filter(|&&number| calls[number].call <= earliest).any(|&number| {
-        let mut next = Vec::new();
-        let output = calls[number].returned.map(|(_, output)| output);
-        LossyCounter.step(&count, &calls[number].op, output.as_ref(), &mut next);
-        let rest = left.iter().copied().filter(|other| *other != number).collect::<Vec<_>>();
-        next.into_iter().any(|count| has_an_order(calls, count, &rest))
-    })
-}
-
+/// These increments have 2^100 sequences of outcomes, but lead to only 101 states.
 #[test]
-fn steps_with_several_outcomes_agree_with_brute_force() {
-    let mut random = Random::new(4);
-    let mut linearizable = 0;
-    for _ in 0..2_000 {
-        let count = 1 + random.below(7);
-        let calls = (0..count).map(|client| {
-            let call = random.below(12);
-            let returned = (random.below(5) > 0).then(|| (call + random.below(5), random.below(3)));
-            Call { client, call, op: random.below(2) == 0, returned }
-        });
-        let calls = calls.collect::<Vec<_>>();
-        let expected = has_an_order(&calls, 0, &(0..calls.len()).collect::<Vec<_>>());
-        assert_eq!(verified_verdict(&LossyCounter, &calls), expected, "{calls:?}");
-        linearizable += u64::from(expected);
-    }
-    assert!((500..1_500).contains(&linearizable), "{linearizable}");
+fn an_order_with_many_branches_is_verified() {
+    let call = |nth: u64| Call { client: 0, call: 2 * nth, op: nth < 100, returned: Some((2 * nth + 1, 50)) };
+    assert!(verified_verdict(&LossyCounter, &Vec::from_iter((0..=100).map(call))));
 }
 
 /// Two independent counters: even operations go to one, and odd operations to the other.

@@ -2,48 +2,18 @@
 //!
 //! An operation is built as `Operation::called(client, time, op).returned(time, output)`. `weaker_models` returns a verdict for each
 //! model below linearizability: sequential consistency at index 0, and causal consistency at index 1.
-use std::{
-    sync::atomic::{AtomicUsize, Ordering},
-    time::Duration,
-};
+use std::time::Duration;
 
 use synod_linearizability::{
-    Call, Consistency, DataType, History, Model, Op, Operation, Options, Output, Verdict, Why, check,
+    Call, Consistency, DataType, History, Op, Operation, Options, Output, Verdict, Why, check,
     check_consistency, check_model,
     consistency::{Judgement, weaker_models},
     generate::{Workload, unique_operations},
 };
 
-/// A sum that counts its steps, and claims that each state is large. Adding 0 reads it.
-#[derive(Default)]
-struct Heavy {
-    steps: AtomicUsize,
-}
+use crate::cost::Sum;
 
 const STATE_BYTES: usize = 100_000;
-
-impl Model for Heavy {
-    type Op = u64;
-    type Output = u64;
-    type State = u64;
-
-    fn initial(&self) -> u64 {
-        0
-    }
-
-    fn step(&self, sum: &u64, amount: &u64, reported: Option<&u64>, next: &mut Vec<u64>) {
-        self.steps.fetch_add(1, Ordering::Relaxed);
-        next.extend(Some(sum + amount).filter(|sum| reported.is_none_or(|reported| reported == sum)));
-    }
-
-    fn is_read_only(&self, amount: &u64, _: Option<&u64>) -> bool {
-        *amount == 0
-    }
-
-    fn heap_bytes(&self, _: &u64) -> usize {
-        STATE_BYTES
-    }
-}
 
 /// One client adds these amounts and gets these sums.
 fn calls(reported: impl Iterator<Item = (u64, u64)>) -> Vec<Call<u64, u64>> {
@@ -55,13 +25,13 @@ fn calls(reported: impl Iterator<Item = (u64, u64)>) -> Vec<Call<u64, u64>> {
 #[test]
 fn a_search_with_large_states_stops_close_to_its_memory() {
     // A search holds each state twice.
-    let model = Heavy::default();
+    let model = Sum::with_state_bytes(STATE_BYTES);
     let memory = 200 * 2 * STATE_BYTES;
     let calls = calls((1..2_000).map(|sum| (1, sum)));
     let verdict = check_model(&model, &calls, &Options::default().memory(memory)).unwrap();
     assert!(matches!(verdict, Verdict::Unknown { why: Why::Memory(_), .. }));
     // The limit has room for 200 states, and each step adds one.
-    assert!((190..220).contains(&model.steps.into_inner()));
+    assert!((190..220).contains(&model.steps()));
 }
 
 #[test]
@@ -75,7 +45,7 @@ fn what_a_queue_holds_counts_as_memory() {
 #[test]
 fn a_violation_is_not_cut_down_when_the_time_is_over() {
     let calls = calls((0..20).map(|_| (0, 0)).chain([(0, 1)]));
-    let length = |options: Options| match check_model(&Heavy::default(), &calls, &options).unwrap() {
+    let length = |options: Options| match check_model(&Sum::default(), &calls, &options).unwrap() {
         Verdict::NotLinearizable(violation) => violation.counterexample.len(),
         other => panic!("{other:?}"),
     };

@@ -2,6 +2,7 @@
 mod blame;
 mod brute_force;
 mod columns;
+mod cost;
 mod custom;
 mod etcd;
 mod fields;
@@ -23,6 +24,7 @@ mod explanations;
 mod transactions;
 mod versions;
 mod weaker;
+mod wgl;
 
 use synod_linearizability::{
     DataType, History, HistoryBuilder, Op, Operation, Options, ReadOptions, Verdict, Violation, check, verify,

@@ -4,7 +4,7 @@
 //! `Eager` says which operations the search linearizes without branching; only read-only ones are safe. `Representative` says which of
 //! several equal open operations it tries; only the one that returns first is safe. `Exhausted` means that it found no linearization.
 use crate::{
-    DataType, History, Operation, Output,
+    Call, DataType, History, Op, Operation, Output,
     generate::{Random, Workload, operations},
     model::KeyValue,
     objects,
@@ -12,6 +12,7 @@ use crate::{
         Eager, Outcome, Representative, Search, Sequence, transitions::Transitions, turns::AnySearch,
         window::Window,
     },
+    wgl,
 };
 
 fn outcome(history: &History, sequence: Sequence, eager: Eager, representative: Representative) -> Outcome {
@@ -54,7 +55,7 @@ fn a_search_that_prefers_the_earliest_call_is_caught() {
     assert!(false_rejections(10, 200, Eager::Reads, Representative::EarliestCall) > 0);
 }
 
-/// The first search to end decides, so all must agree, even with lost or wrong responses.
+/// The first search to end decides, so each must agree with the plain algorithm, even with lost or wrong responses.
 #[test]
 fn no_sequence_knows_better() {
     let mut found = 0;
@@ -69,10 +70,22 @@ fn no_sequence_knows_better() {
             Some(Output::Bool(was_set)) => *was_set = !*was_set,
             _ => {}
         }
+        let call = |(client, operation): (u64, Operation)| Call {
+            client,
+            call: operation.call,
+            op: operation.op,
+            returned: operation.returned.map(|end| (end.at, end.output)),
+        };
+        let calls = Vec::from_iter((0..).zip(operations.clone()).map(call));
+        let expected = wgl::linearize(&KeyValue::default(), &calls).expect("each client calls once");
+        // Unanswered writes after the last response change no verdict, but this many make the search go through its stages.
+        let late_write = |client| Operation::called(client, 1_000_000, Op::Write(0.into()));
+        operations.extend((100..125).filter(|_| seed % 2 == 0).map(late_write));
         let history = History::new(operations).expect("only an answer was changed");
         let [one, other] = [Sequence::EarliestReturn, Sequence::EarliestCall]
             .map(|sequence| outcome(&history, sequence, Eager::Reads, Representative::EarliestReturn));
         assert_eq!(one, other, "seed {seed}");
+        assert_eq!(one == Outcome::Found, expected.is_some(), "seed {seed}");
         found += u32::from(one == Outcome::Found);
     }
     assert!((20..180).contains(&found), "{found} of 200 are linearizable");

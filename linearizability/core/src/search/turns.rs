@@ -67,6 +67,8 @@ pub(crate) enum Decision<R> {
 /// The objects to check, with methods to start a search and to explain an exhausted one.
 pub(crate) trait Cases<'a>: Sync {
     type Refutation: Send;
+    /// Whether the first of two searches runs alone while it is not yet lost. That saves work if the steps of the model are expensive.
+    const HAS_HEAD_START: bool = false;
 
     fn count(&self) -> usize;
     /// Returns how many operations this one has.
@@ -83,6 +85,8 @@ pub(crate) trait Cases<'a>: Sync {
 const FIRST_TURN: u64 = 5_000;
 /// Only a turn of more steps than this adds a second search, because a shorter one is over before a thread has started.
 const RIVALS_FROM: u64 = 20_000;
+/// A search that takes up to this many steps for each operation is not yet lost, and needs no rival.
+const STEPS_PER_OPERATION: u64 = 20;
 
 /// Returns the decision, and about how many steps the searches took.
 pub(crate) fn decide<'a, C: Cases<'a>>(cases: &'a C, options: &Options) -> (Decision<C::Refutation>, u64) {
@@ -188,8 +192,7 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
         let mut progress = self.objects[object].lock().expect(NOT_POISONED);
         let progress = progress.get_or_insert_with(|| self.cases.begin(object));
         if let Progress::Searching(searches) = progress {
-            // A search that takes up to 20 steps for each operation is not yet lost, and needs no rival.
-            let is_hard = turn.steps / 20 > self.cases.operations(object) as u64;
+            let is_hard = turn.steps / STEPS_PER_OPERATION > self.cases.operations(object) as u64;
             if turn.has_rivals && is_hard && searches.len() == 1 && !searches[0].runs_alone() {
                 searches.push(self.cases.rival(object));
             }
@@ -222,11 +225,23 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
         let is_decided = AtomicBool::new(false);
         let count = if searches[0].runs_alone() { 1 } else { searches.len() };
         let searches = &mut searches[..count];
+        // Under a limit on the steps, a head start could leave none for the second search.
+        if C::HAS_HEAD_START && count > 1 && self.options.steps.is_none() {
+            let lost_at = STEPS_PER_OPERATION * self.cases.operations(object) as u64;
+            let head_start = lost_at.saturating_sub(searches[0].steps());
+            let (outcome, steps) = self.advance(object, 0, &mut *searches[0], head_start, turn, &is_decided);
+            turn.used.fetch_add(steps, Ordering::Relaxed);
+            if let Some(outcome) = outcome? {
+                return Ok(Some((0, outcome)));
+            }
+        }
         match searches {
             [first, second] if turn.has_idle_cores => {
                 let ((one, steps), (other, others_steps)) = thread::scope(|scope| {
-                    let rival = scope.spawn(|| self.advance(object, 1, &mut **second, turn, &is_decided));
-                    let one = self.advance(object, 0, &mut **first, turn, &AtomicBool::new(false));
+                    let rival =
+                        scope.spawn(|| self.advance(object, 1, &mut **second, turn.steps, turn, &is_decided));
+                    let one =
+                        self.advance(object, 0, &mut **first, turn.steps, turn, &AtomicBool::new(false));
                     is_decided.store(matches!(one.0, Ok(Some(_))), Ordering::Relaxed);
                     (one, rival.join().expect("a search does not panic"))
                 });
@@ -240,7 +255,8 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
             }
             _ => {
                 for (index, search) in searches.iter_mut().enumerate() {
-                    let (outcome, steps) = self.advance(object, index, &mut **search, turn, &is_decided);
+                    let (outcome, steps) =
+                        self.advance(object, index, &mut **search, turn.steps, turn, &is_decided);
                     turn.used.fetch_add(steps, Ordering::Relaxed);
                     if let Some(outcome) = outcome? {
                         return Ok(Some((index, outcome)));
@@ -251,18 +267,19 @@ impl<'a, C: Cases<'a>> Scheduler<'a, '_, C> {
         }
     }
 
-    /// Continues one search for one turn at most. Returns its outcome, if it ended, and the steps that it took.
+    /// Continues one search for `steps` at most. Returns its outcome, if it ended, and the steps that it took.
     fn advance(
         &self,
         object: usize,
         index: usize,
         search: &mut dyn AnySearch,
+        steps: u64,
         turn: &Turn<'_>,
         is_decided: &AtomicBool,
     ) -> (Result<Option<Outcome>, Halt>, u64) {
         let since = search.steps();
         let mut bound = None;
-        let outcome = run_while(search, turn.steps, &mut |bytes| {
+        let outcome = run_while(search, steps, &mut |bytes| {
             bound = self.options.exceeded(self.record_bytes(&self.bytes[object][index], bytes));
             bound.is_none() && !turn.is_over(object) && !is_decided.load(Ordering::Relaxed)
         });
