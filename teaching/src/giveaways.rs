@@ -14,6 +14,7 @@ pub(crate) const FILE: &str = "teaching/giveaways.toml";
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(crate) struct Giveaways {
+    emptied: Vec<String>,
     solved_by: BTreeMap<String, Vec<String>>,
     #[serde(rename = "blank")]
     blanks: Vec<Blank>,
@@ -41,6 +42,12 @@ impl Giveaways {
     /// Returns the folders of the checkout that solve this lab.
     pub(crate) fn solved_by(&self, lab: &Lab) -> &[String] {
         self.solved_by.get(&lab.name).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the empty modules that replace whole files of the library.
+    pub(crate) fn empty_modules(&self) -> Files {
+        let module = "//! This module is left out, because it would solve a lab.\n";
+        self.emptied.iter().map(|path| (path.clone(), module.into())).collect()
     }
 
     /// Removes the listed bodies from these files, which have their paths in the checkout.

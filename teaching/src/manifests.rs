@@ -288,7 +288,9 @@ fn blanked(checkout: &Checkout) -> Result<Files> {
             files.insert(write.file.clone(), source::spliced(&text, vec![(function.body, body)]));
         }
     }
-    Giveaways::read(checkout)?.blank(&mut files)?;
+    let giveaways = Giveaways::read(checkout)?;
+    giveaways.blank(&mut files)?;
+    files.extend(giveaways.empty_modules());
     Ok(files)
 }
 

@@ -173,6 +173,7 @@ fn a_repository_has_no_solution_no_answer_no_path_and_hints_only_if_wanted() {
         ("paxos/src/single/proposer.rs", "flatten().max_by_key(|vote| vote.ballot);"),
         ("vector-clock/src/lamport.rs", "latest.time.max(time)"),
         ("teaching/open/open-raft/python/raft.py", "def on_ask_vote"),
+        ("linearizability/core/src/wgl.rs", "fn overtakes_its_client"),
         ("docs/course/answers.md", "## Week 9"),
     ] {
         let source = fs::read_to_string(checkout.root().join(path)).unwrap();

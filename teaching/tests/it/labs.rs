@@ -81,6 +81,15 @@ fn a_project_has_neither_the_cut_bodies_nor_their_comments() {
 }
 
 #[test]
+fn the_lab_that_asks_for_a_checker_gets_an_empty_wgl_module() {
+    let folder = tempfile::tempdir().unwrap();
+    let project = Project::cut(&checkout(), &checkout().lab("linearizability").unwrap()).unwrap();
+    project.write(folder.path()).unwrap();
+    let module = std::fs::read_to_string(folder.path().join("given/synod/linearizability/core/src/wgl.rs"));
+    assert_snapshot!(module.unwrap(), @"//! This module is left out, because it would solve a lab.");
+}
+
+#[test]
 fn later_parts_need_the_first_unless_the_lab_says_that_they_are_independent() {
     let needs = |key: &str| {
         let part = |name: &str, needs: &str| {
