@@ -91,7 +91,7 @@ fn steps_to_reject(length: u64, width: u64, unanswered: Unanswered, percent: u64
     let (violation, to_reject) = checked(&calls);
     assert_eq!(violation.unwrap().stuck, stale);
     // A rejection must also try each lost request at every later place.
-    let factor = if matches!(unanswered, Unanswered::Requests) { 12 } else { 4 };
+    let factor = if matches!(unanswered, Unanswered::Requests) { 5 } else { 2 };
     assert!(to_reject <= factor * to_accept, "{to_reject} steps reject, and {to_accept} accept");
     to_reject
 }

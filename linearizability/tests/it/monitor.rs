@@ -281,3 +281,13 @@ fn abandoned_writes_among_appends_and_swaps_raise_no_false_alarm() {
         assert!(alarm.is_none() && held.is_some(), "seed {seed}: {alarm:?}");
     }
 }
+
+#[test]
+fn a_late_read_may_show_an_abandoned_write_under_many_appends() {
+    let mut monitor = Monitor::new(DataType::KeyValue);
+    monitor.call(1, None, Op::Put("old".into())).unwrap();
+    monitor.gave_up(1);
+    feed(&mut monitor, vec![(Op::Append("x".into()), Output::Null); 30]);
+    feed(&mut monitor, [(Op::Get, Output::Value(format!("old{}", "x".repeat(30)).into()))]);
+    assert_eq!(monitor.undecided(), 0);
+}
