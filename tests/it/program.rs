@@ -87,7 +87,7 @@ fn an_answer_that_no_order_explains_ends_the_run() {
     let dir = folder("forgetful");
     let document = json(&dir, "run forgetful --seed 7 --files none", 1);
     let why = document["verdicts"]["invariants"]["why"].as_str().expect("a reason");
-    assert_snapshot!(why, @"Linearizability violated: client 3: get of 1 returned -1, but every valid order gives null");
+    assert_snapshot!(why, @"Linearizability violated: client 3: get of 1 returned -1, but no valid order gives that result; possible states include null");
     assert_eq!(document["verdicts"]["linearizability"]["holds"], false);
     assert!(document["end_ns"].as_u64() < Some(20_000_000_000), "it goes on until {}", document["end_ns"]);
     let (text, _) = synod(&dir, "run forgetful --seed 7 --files none", 1);

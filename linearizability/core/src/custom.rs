@@ -31,7 +31,7 @@ pub(crate) mod explain;
 /// One operation of one client on an object that a [`Model`] describes.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Call<Op, Output> {
-    /// The client that called. It has one operation at a time, so it needs a new id after a call without a response.
+    /// The client that called. A client has one operation at a time, so it needs a new id after a call without a response.
     pub client: u64,
     /// When it was called, in any unit.
     pub call: u64,
@@ -74,7 +74,7 @@ pub struct Call<Op, Output> {
 /// # Ok::<(), synod_linearizability::HistoryError>(())
 /// ```
 ///
-/// The reason of a violation names the wrong response, and the state that the other operations lead to. Its counterexample keeps every
+/// The reason of a violation names the wrong response, and the state that the other operations lead to. The counterexample keeps every
 /// earlier operation on that object that is not [read-only](Model::is_read_only), because a correct response could look wrong without one.
 /// So print the reason and `calls[violation.stuck]`, or let a [`Recorder`](crate::Recorder) take the calls and print the nearest ones.
 ///

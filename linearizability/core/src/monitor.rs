@@ -27,7 +27,7 @@ use watch::Watch;
 /// monitor.call(2, None, Op::Read)?;
 /// let alarm = monitor.returned(2, Output::Null)?.expect("once seen, a value is not lost");
 /// assert_eq!(alarm.event, 5);
-/// assert_eq!(alarm.to_string(), "event 5: client 2: read returned null, but every valid order gives 5");
+/// assert_eq!(alarm.to_string(), "event 5: client 2: read returned null, but no valid order gives that result; possible states include 5");
 /// # Ok::<(), synod_linearizability::HistoryError>(())
 /// ```
 #[derive(Debug)]
@@ -89,11 +89,14 @@ impl Alarm {
     pub fn explanation(&self) -> String {
         let Alarm { client, key, op, output, states, .. } = self;
         let key = key.as_ref().map(|key| format!(" of {key}")).unwrap_or_default();
-        let expected = match &states[..] {
-            [] => "no valid order gives that result".to_owned(),
-            states => format!("every valid order gives {}{}", states.join(" or "), before_it(op)),
+        // The states are only examples, because the search skips the unanswered writes that no response has shown.
+        let examples = match &states[..] {
+            [] => String::new(),
+            states => format!("; possible states{} include {}", before_it(op), states.join(", ")),
         };
-        format!("client {client}: {op}{key} returned {output}, but {expected}")
+        format!(
+            "client {client}: {op}{key} returned {output}, but no valid order gives that result{examples}"
+        )
     }
 }
 

@@ -291,3 +291,45 @@ fn a_late_read_may_show_an_abandoned_write_under_many_appends() {
     feed(&mut monitor, [(Op::Get, Output::Value(format!("old{}", "x".repeat(30)).into()))]);
     assert_eq!(monitor.undecided(), 0);
 }
+
+#[test]
+fn the_response_of_a_write_may_show_an_abandoned_one() {
+    let count = |keys: i64| Output::Value(keys.into());
+    for (answered, abandoned, witness) in [
+        (Op::Delete, Op::Put("a".into()), (Op::Delete, count(1))),
+        (Op::Delete, Op::Append("a".into()), (Op::Delete, count(1))),
+        (Op::Put("a".into()), Op::Delete, (Op::Delete, count(0))),
+        (Op::Put("a".into()), Op::Delete, (Op::GetAndSet("b".into()), Output::Null)),
+    ] {
+        let mut monitor = Monitor::new(DataType::KeyValue);
+        monitor.call(1, None, abandoned).unwrap();
+        monitor.gave_up(1);
+        feed(&mut monitor, [(answered.clone(), Output::Null), witness.clone(), (answered, Output::Null)]);
+        monitor.call(1, None, witness.0).unwrap();
+        assert!(monitor.returned(1, witness.1).unwrap().is_some(), "a write takes effect only once");
+    }
+}
+
+/// The read may also return 2, which the search never tries.
+#[test]
+fn an_alarm_does_not_claim_to_list_every_state() {
+    let mut monitor = Monitor::new(DataType::Register);
+    feed(&mut monitor, [(Op::Write(1.into()), Output::Null)]);
+    monitor.call(1, None, Op::Write(2.into())).unwrap();
+    monitor.call(2, None, Op::Read).unwrap();
+    assert_eq!(
+        monitor.returned(2, Output::Null).unwrap().unwrap().explanation(),
+        "client 2: read returned null, but no valid order gives that result; possible states include 1"
+    );
+}
+
+/// Without the swap, the search is stuck at the read.
+#[test]
+fn an_alarm_names_no_state_of_another_operation() {
+    let mut monitor = Monitor::new(DataType::CasRegister).initial(1.into());
+    monitor.call(2, None, Op::Cas { from: 1.into(), to: 2.into() }).unwrap();
+    feed(&mut monitor, [(Op::Write(3.into()), Output::Null)]);
+    monitor.call(3, None, Op::Write(1.into())).unwrap();
+    feed(&mut monitor, [(Op::Read, Output::Value(2.into()))]);
+    assert_eq!(monitor.returned(2, Output::Bool(false)).unwrap().unwrap().states, [""; 0]);
+}

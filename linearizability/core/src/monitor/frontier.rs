@@ -156,19 +156,15 @@ pub(super) fn may_matter(
     // Values can show which calls matter only where writes overwrite the state. In these cases, every unanswered call is kept.
     let is_any_needed = !object.is_overwritten()
         || before().any(counts)
+        || before().any(|entry| deleted(entry, 1))
         || to != Difference::ToAnswers && may_end_with_append(window, until)
         || before().any(|entry| failed_despite_possible_match(object, window, positions, entry));
     if is_any_needed {
         return unanswered.map(|entry| entry.call).collect();
     }
     let observed = before().filter_map(observed).collect::<Vec<_>>();
-    let is_read_empty = || {
-        before().any(|entry| {
-            matches!(entry.op, Op::Read | Op::Get) && matches!(entry.end, End::Returned(_, Output::Null))
-        })
-    };
     let matters = |entry: &&Entry| match &entry.op {
-        Op::Delete => is_read_empty() || appends(),
+        Op::Delete => before().any(found_nothing) || appends(),
         Op::Write(value) | Op::Put(value) | Op::Cas { to: value, .. } => {
             observed.iter().any(|observed| is_grown_from(observed, value))
         }
@@ -225,6 +221,19 @@ fn failed_despite_possible_match(
             .any(|entry| shows_another_value(entry) && !position.taken.contains(&entry.call))
     };
     positions.iter().any(|position| (written_by.is_some() || finds(&position.state)) && !is_gone(position))
+}
+
+/// Returns whether a response shows that the key had no value.
+fn found_nothing(entry: &Entry) -> bool {
+    match entry.op {
+        Op::Read | Op::Get | Op::GetAndSet(_) => entry.output() == Some(&Output::Null),
+        _ => deleted(entry, 0),
+    }
+}
+
+/// Returns whether a delete answered that it removed so many keys. A count of 1 shows that there was a value, but not which.
+fn deleted(entry: &Entry, count: i64) -> bool {
+    entry.op == Op::Delete && entry.output() == Some(&Output::Value(count.into()))
 }
 
 /// Returns the value that a response shows the key to have held, or that a successful swap requires.

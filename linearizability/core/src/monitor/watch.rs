@@ -145,7 +145,11 @@ impl Watch {
                 None => search.run(*left),
             };
         }
-        if outcome == Outcome::Exhausted {
+        // A search that is stuck at an earlier response knows only the states before another operation.
+        let is_latest = |stuck: u32| {
+            task.intervals[stuck as usize].returned == self.window.iter().filter_map(Entry::returned).max()
+        };
+        if outcome == Outcome::Exhausted && search.stuck().is_some_and(is_latest) {
             states.extend(search.states_when_stuck());
         }
         *left = left.saturating_sub(search.steps()).max(1);

@@ -67,7 +67,7 @@ pub(crate) enum Decision<R> {
 /// The objects to check, with methods to start a search and to explain an exhausted one.
 pub(crate) trait Cases<'a>: Sync {
     type Refutation: Send;
-    /// Whether the first of two searches runs alone while it is not yet lost. That saves work if the steps of the model are expensive.
+    /// A head start lets the first of two searches run alone for `STEPS_PER_OPERATION`, which saves work if the model is expensive.
     const HAS_HEAD_START: bool = false;
 
     fn count(&self) -> usize;
@@ -85,7 +85,7 @@ pub(crate) trait Cases<'a>: Sync {
 const FIRST_TURN: u64 = 5_000;
 /// Only a turn of more steps than this adds a second search, because a shorter one is over before a thread has started.
 const RIVALS_FROM: u64 = 20_000;
-/// A search that takes up to this many steps for each operation is not yet lost, and needs no rival.
+/// A search that takes up to this many steps for each operation is making progress, and needs no rival.
 const STEPS_PER_OPERATION: u64 = 20;
 
 /// Returns the decision, and about how many steps the searches took.
