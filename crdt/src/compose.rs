@@ -106,6 +106,11 @@ macro_rules! lattice {
             fn latest_by(&self, replica: $crate::ProcessId) -> u64 {
                 0_u64 $(.saturating_add($crate::Lattice::latest_by(&self.$field, replica)))+
             }
+            // A delta has only some fields, so its sum can be the smaller one although a field is ahead.
+            fn unknown_update_by(&self, own: $crate::ProcessId, other: &Self) -> ::core::option::Option<$crate::Dot> {
+                ::core::option::Option::None
+                    $(.or_else(|| $crate::Lattice::unknown_update_by(&self.$field, own, &other.$field)))+
+            }
             fn used_twice(&self, other: &Self) -> ::core::option::Option<$crate::Dot> {
                 ::core::option::Option::None $(.or_else(|| $crate::Lattice::used_twice(&self.$field, &other.$field)))+
             }

@@ -76,7 +76,7 @@ impl<K: Ord, S> DotMap<K, S> {
         }
     }
 
-    /// Closes the gaps between the stores. This rewrites the index, which may have far more dots than the map has keys.
+    /// Closes the gaps between the stores. Renumbering rewrites the index, which may have far more dots than the map has keys.
     fn renumber(&mut self) {
         let mut old = mem::take(&mut self.stores);
         // Maps each old position to the new one.

@@ -19,7 +19,7 @@ use crate::{CausalContext, dots::is_news};
 #[derive(Clone, Debug)]
 pub(crate) enum Dotted<V> {
     One((Dot, V)),
-    /// Any other number of entries, including none.
+    /// The map holds any other number of entries, including none.
     Several(BTreeMap<Dot, V>),
 }
 

@@ -33,6 +33,14 @@ pub trait Lattice: Clone + Default + Eq {
         None
     }
 
+    /// Looks for an update by `own` in `other` that is later than those here. `lattice!` overrides this to ask each field.
+    #[doc(hidden)]
+    fn unknown_update_by(&self, own: ProcessId, other: &Self) -> Option<Dot> {
+        let counter = other.latest_by(own);
+        // Most deltas have no update by this replica, and then this state, which may be large, need not be asked.
+        (counter > 0 && counter > self.latest_by(own)).then_some(Dot { process: own, counter })
+    }
+
     /// Joins a state from another replica. `own` is the ID of this replica.
     ///
     /// # Errors
@@ -45,10 +53,7 @@ pub trait Lattice: Clone + Default + Eq {
     ///
     /// A value that [its format has changed](crate#sending-your-own-types), as JSON does with `Some(None)`, also gives the second symptom.
     fn receive(&mut self, own: ProcessId, other: &Self) -> Result<(), CrdtError> {
-        let counter = other.latest_by(own);
-        // Most deltas have no update by this replica, and then this state, which may be large, need not be asked.
-        let unknown = (counter > 0 && counter > self.latest_by(own)).then_some(Dot { process: own, counter });
-        if let Some(dot) = unknown.or_else(|| self.used_twice(other)) {
+        if let Some(dot) = self.unknown_update_by(own, other).or_else(|| self.used_twice(other)) {
             return Err(ClockError::UsedTwice { dot }.into());
         }
         self.join(other);

@@ -9,8 +9,8 @@
 //! {"place":…,"value":null,"present":[]}    a value such as `None` or `()`
 //! ```
 //!
-//! The field is an empty tuple, because that takes no bytes in formats such as postcard. They cannot have an optional field, and need
-//! none, since they write each `Some`.
+//! The field is an empty tuple, because that takes no bytes in formats such as postcard. Those formats cannot have an optional field,
+//! and need none, since they write each `Some`.
 use serde::{
     Deserialize, Deserializer, Serialize, Serializer,
     de::{Error, Visitor},

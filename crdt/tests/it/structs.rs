@@ -1,6 +1,7 @@
-//! Structs of CRDTs as the values of a map.
+//! Structs of CRDTs as the values of a map, and as whole documents.
 use synod_crdt::{
-    AddWinsSet, Causal, ClockError, Dot, EnableWinsFlag, Lattice, ObservedRemoveMap, RemoveWinsSet, dot_store,
+    AddWinsSet, Causal, ClockError, Dot, EnableWinsFlag, Fugue, Lattice, ObservedRemoveMap, PnCounter,
+    RemoveWinsSet, dot_store, lattice,
 };
 
 use crate::{ANNA, BEN};
@@ -56,4 +57,22 @@ fn one_dot_in_two_fields_is_refused() {
     other.update(ANNA, finish).expect("an update");
     let dot = Dot { process: ANNA, counter: 1 };
     assert_eq!(one.receive(BEN, &other), Err(ClockError::UsedTwice { dot }.into()));
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Post {
+    likes: PnCounter,
+    text: Fugue<char>,
+}
+lattice!(Post { likes, text });
+
+#[test]
+fn one_field_does_not_hide_that_another_was_restored_from_an_older_file() {
+    let mut post = Post::default();
+    post.likes.add(ANNA, 100).expect("an update");
+    let mut restored = post.clone();
+    let delta = Post { text: post.text.insert(ANNA, 0, 'a').expect("an update"), ..Post::default() };
+    assert_eq!(post.receive(ANNA, &delta), Ok(()));
+    let dot = Dot { process: ANNA, counter: 1 };
+    assert_eq!(restored.receive(ANNA, &delta), Err(ClockError::UsedTwice { dot }.into()));
 }
