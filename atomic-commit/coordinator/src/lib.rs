@@ -44,7 +44,7 @@ use store::{Change, Store};
 const CLIENT: ClientId = ClientId(0);
 const HOME: NodeId = NodeId(0);
 
-/// Runs one transaction at a time across named resources. Its calls block, and it starts no thread.
+/// Runs one transaction at a time across named resources. A coordinator blocks in each call, and starts no thread.
 pub struct Coordinator<R: Resource> {
     /// Each resource has a name and a manager, whose id is its index.
     names: Vec<String>,
@@ -151,7 +151,8 @@ impl<R: Resource> Coordinator<R> {
     /// Returns the number and the outcome of the latest decided transaction, also from before a crash.
     ///
     /// To run a job exactly once, store [`next_number`](Self::next_number) with it before you execute it. After a crash, the job has
-    /// taken effect if and only if this returns that number and a commit.
+    /// taken effect if and only if this returns that number and a commit. Ask before you execute anything else, because the next
+    /// transaction replaces the outcome, and may get the number of one that the crash left undecided.
     pub fn latest(&self) -> Option<(u64, &OutcomeOf<R, String>)> {
         self.store.state.latest.as_ref().map(|(number, outcome)| (*number, outcome))
     }

@@ -11,7 +11,7 @@
 //!
 //! | property | what must hold |
 //! |---|---|
-//! | Promises Are Kept | `in_doubt` lists exactly the prepared transactions, and only `prepare` returns errors. |
+//! | Promises Are Kept | `in_doubt` lists exactly the prepared transactions, and only `prepare` returns errors. A failed `prepare` may have taken effect. |
 //! | Serializability | The resource gives the outputs of a copy that runs only the committed work, one transaction at a time, in the order of the commits. While nothing is prepared, it refuses only what that copy refuses. |
 //! | Workload Invariant | [`Workload::check`] passes whenever nothing is prepared. |
 //! | liveness, in sweeps | After the faults end, each call is answered and nothing stays prepared. |
@@ -46,7 +46,7 @@ pub trait Workload: Resource<Error: Debug> + Data {
     const RESOURCES: u32 = 2;
 
     /// Set this to `false` if aborted or concurrent transactions may change outputs, as with a sequence that has gaps, or if the resource
-    /// may refuse for reasons of its own. Serializability is then not checked.
+    /// may refuse or fail for reasons of its own. Serializability is then not checked.
     const IS_SERIALIZABLE: bool = true;
 
     /// Returns a node's resource before the first transaction.
@@ -127,7 +127,11 @@ fn validated<R: Workload>(work: BTreeMap<NodeId, R::Work>) -> BTreeMap<NodeId, R
 impl<P: CommitProtocol + ResourceProtocol, R: Workload> Algorithm for CommitOver<P, R> {
     type Node = Server<P, R>;
 
-    const NAME: &'static str = "own-resource";
+    // A saved failure has this name, and the other protocol must not try to replay it.
+    const NAME: &'static str = match P::NAME.as_bytes() {
+        b"2pc" => "own-resource-2pc",
+        _ => "own-resource-paxos-commit",
+    };
     const LEAST_NODES: u32 = R::RESOURCES;
 
     fn config(nodes: u32) -> Config {

@@ -9,6 +9,8 @@ use crate::TxnId;
 
 /// A manager's durable state. Start from `default()`, and [`apply`](Durable::apply) each record of the log. The result can also replace
 /// those records, as a checkpoint. Name the type as [`PersistentOf`].
+///
+/// A checkpoint needs a format such as postcard. JSON cannot write its maps, whose keys are [`TxnId`]s.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Persistent<D, V> {
     pub(super) protocol: D,

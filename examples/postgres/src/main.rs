@@ -16,7 +16,7 @@ use stepped::Stepped;
     after_help = "Example:\n  postgres-bank --log bank-log --east postgres://me@localhost:5432 --west postgres://me@localhost:5433 30 -10"
 )]
 struct Arguments {
-    /// The folder of the coordinator's log
+    /// The folder of the coordinator's log. Always use the same one: a second log would abort what the first has prepared
     #[arg(long)]
     log: PathBuf,
     /// The URL of a database with the table of schema.sql

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use synod_atomic_commit::{
     Decision, TxnId,
-    resource::{Vote, VoteOf},
+    resource::{Resource, Vote, VoteOf},
 };
 use synod_protocol::{ClientId, NodeId};
 
@@ -19,13 +19,18 @@ pub(super) enum Property {
     Serializability,
 }
 
+type Promise<R> = (<R as Resource>::Work, <R as Resource>::Output);
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub(super) struct Checked<R: Workload> {
     pub(super) resource: R,
     /// This copy runs only the committed work, one transaction at a time, and never crashes.
     serial: R,
-    prepared: BTreeMap<TxnId, (R::Work, R::Output)>,
+    /// A transaction has `None` if its `prepare` took effect and then failed.
+    prepared: BTreeMap<TxnId, Option<Promise<R>>>,
+    /// This transaction's `prepare` has failed, and the next `in_doubt` tells whether it took effect.
+    failed: Option<TxnId>,
     /// The highest id of each client that the resource has seen. A resource may refuse an id that comes again.
     highest: BTreeMap<ClientId, TxnId>,
     violation: Option<(Property, String)>,
@@ -36,9 +41,16 @@ impl<R: Workload> Checked<R> {
         // A node without a resource gets a copy of the last one, and no work for it.
         let resource = R::initial(node.min(NodeId(R::RESOURCES)));
         let mut serial = resource.clone();
-        // A resource may rely on this first call. Its result is checked for the other copy.
+        // A resource may rely on this first call. Only the result of the other copy is checked.
         let _ = serial.in_doubt();
-        Checked { resource, serial, prepared: BTreeMap::new(), highest: BTreeMap::new(), violation: None }
+        Checked {
+            resource,
+            serial,
+            prepared: BTreeMap::new(),
+            failed: None,
+            highest: BTreeMap::new(),
+            violation: None,
+        }
     }
 
     /// Returns `None` if the resource returns an error.
@@ -48,8 +60,9 @@ impl<R: Workload> Checked<R> {
             self.highest.insert(txn.client, txn);
         }
         let vote = self.resource.prepare(txn, work);
+        self.failed = vote.is_err().then_some(txn);
         if let Ok(Vote::Yes(output)) = &vote {
-            self.prepared.insert(txn, (work.clone(), output.clone()));
+            self.prepared.insert(txn, Some((work.clone(), output.clone())));
         } else if R::IS_SERIALIZABLE
             && is_new
             && self.prepared.is_empty()
@@ -64,7 +77,11 @@ impl<R: Workload> Checked<R> {
     }
 
     pub(super) fn finish(&mut self, txn: TxnId, decision: Decision) {
-        let (work, output) = self.prepared.remove(&txn).expect("a manager ends only prepared transactions");
+        let promise = self.prepared.remove(&txn).expect("a manager ends only prepared transactions");
+        // A resource that has lost the transaction may panic, and the panic would hide the cause.
+        if self.violation.is_some() {
+            return;
+        }
         let result = match decision {
             Decision::Commit => self.resource.commit(txn),
             Decision::Abort => self.resource.abort(txn),
@@ -76,6 +93,7 @@ impl<R: Workload> Checked<R> {
             );
         }
         if decision == Decision::Commit && R::IS_SERIALIZABLE {
+            let (work, output) = promise.expect("a commit needs a yes");
             self.run_serially(txn, &work, &output);
         }
     }
@@ -101,8 +119,13 @@ impl<R: Workload> Checked<R> {
 
     /// Returns the right list in any case, so that a wrong one is reported here and not by its consequences.
     pub(super) fn in_doubt(&mut self) -> Vec<TxnId> {
-        let expected = Vec::from_iter(self.prepared.keys().copied());
         let listed = self.resource.in_doubt();
+        if let Some(txn) = self.failed.take()
+            && listed.as_ref().is_ok_and(|listed| listed.contains(&txn))
+        {
+            self.prepared.insert(txn, None);
+        }
+        let expected = Vec::from_iter(self.prepared.keys().copied());
         if !listed.as_ref().is_ok_and(|listed| BTreeSet::from_iter(listed).into_iter().eq(&expected)) {
             let why =
                 format!("`in_doubt` returns {listed:?}, but the prepared transactions are {expected:?}");

@@ -19,7 +19,7 @@ use super::{Workload, checked::Checked};
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Server<P, R: Workload>(Manager<P, Faulty<R>>);
 
-/// Crashes of the resource are timers, so that every harness can schedule and shrink them. Each fires once after a boot.
+/// Crashes of the resource are timers, so that every harness can schedule and shrink them. Each timer fires once after a boot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Timer<T> {
     Manager(resource::Timer<T>),

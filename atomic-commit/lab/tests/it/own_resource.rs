@@ -9,6 +9,7 @@ use synod_atomic_commit::{
 use synod_atomic_commit_lab::own_resource::{
     Draws, NodeId, PaxosCommitOver, Sweep, TwoPhase, TwoPhaseOver, Workload, model_check,
 };
+use synod_protocol::Algorithm;
 
 /// The work chooses the bug, so that all cases share one type, which is compiled once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -29,6 +30,9 @@ struct Account {
     bug: Option<Bug>,
 }
 
+/// `prepare` of this change takes effect and then returns an error, as when a reply is lost.
+const FAILS_WHEN_PREPARED: i64 = 13;
+
 impl Resource for Account {
     type Work = (i64, Option<Bug>);
     type Output = u64;
@@ -42,7 +46,7 @@ impl Resource for Account {
         self.bug = bug;
         self.is_locked = bug != Some(Bug::NoLock);
         self.prepared.insert(txn, balance);
-        Ok(Vote::Yes(balance))
+        if change == FAILS_WHEN_PREPARED { Err(()) } else { Ok(Vote::Yes(balance)) }
     }
 
     fn commit(&mut self, txn: TxnId) -> Result<(), ()> {
@@ -53,7 +57,7 @@ impl Resource for Account {
     }
 
     fn abort(&mut self, txn: TxnId) -> Result<(), ()> {
-        self.prepared.remove(&txn);
+        self.prepared.remove(&txn).expect("only a prepared transaction aborts");
         self.is_locked = self.bug == Some(Bug::AbortKeepsLock);
         Ok(())
     }
@@ -100,6 +104,24 @@ fn the_lists_survive_faults_as_a_resource_of_paxos_commit() {
 #[test]
 fn a_correct_resource_survives_faults() {
     Sweep::new::<TwoPhaseOver<Account>>().check(0..3);
+}
+
+#[test]
+fn a_failed_prepare_may_have_taken_effect() {
+    let work = [(NodeId(1), (FAILS_WHEN_PREPARED, None))].into();
+    assert_eq!(model_check::<TwoPhase, Account>([work]).run(), Ok(None));
+}
+
+#[test]
+fn a_panic_does_not_hide_a_lost_promise() {
+    let work = BTreeMap::from([(NodeId(1), (0, Some(Bug::PromiseOnlyInMemory)))]);
+    let report = model_check::<TwoPhase, Account>([work.clone(), work]).run().unwrap_err();
+    assert!(report.contains("`in_doubt` returns Ok([])"), "{report}");
+}
+
+#[test]
+fn a_saved_failure_names_its_protocol() {
+    assert_ne!(TwoPhaseOver::<Account>::NAME, PaxosCommitOver::<Account>::NAME);
 }
 
 #[test]
