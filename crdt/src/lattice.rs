@@ -53,7 +53,8 @@ pub trait Lattice: Clone + Default + Eq {
     ///
     /// A value that [its format has changed](crate#sending-your-own-types), as JSON does with `Some(None)`, also gives the second symptom.
     fn receive(&mut self, own: ProcessId, other: &Self) -> Result<(), CrdtError> {
-        if let Some(dot) = self.unknown_update_by(own, other).or_else(|| self.used_twice(other)) {
+        let unknown = self.unknown_update_by(own, other);
+        if let Some(dot) = unknown.or_else(|| self.used_twice(other)) {
             return Err(ClockError::UsedTwice { dot }.into());
         }
         self.join(other);
