@@ -317,7 +317,12 @@ impl<N: Node, W: Observer<N> + Default> Cluster<N, W> {
         let Some(node) = &mut self.nodes[id.0 as usize - 1] else { panic!("{id} is down") };
         out.set_place(id);
         out.step(self.now, node, &input);
-        assert!(out.is_cut_clean(), "an action writes one record, before its outputs: {:?}", out.as_slice());
+        assert!(
+            out.is_cut_clean(),
+            "an action writes one record, before its outputs (rule 8 of `Node`): {:?}\n\
+             If the step has several actions, begin each by noting an event with `#[event(action = \"Name\")]`",
+            out.as_slice()
+        );
         self.clock_was_read |= out.clock_was_read();
         let what = StepKind::Handled {
             clock: self.now,

@@ -74,6 +74,9 @@ pub trait Conforms: Simulated {
     ///
     /// An action is an object with the spec action's name in `action`, and its arguments. The optional `m` is the handled message, as it
     /// appears in the spec's `msgs`. The caller adds `node` and `post`, and reports a boot as `Restart` before these actions.
+    ///
+    /// An action owns the first record from its index on, unless an output or another action comes first. A crash that loses this record
+    /// undoes the action. Other records need no action, so a spec may cover only a part of the state.
     fn actions(done: &Done<'_, Self::Node>) -> Vec<(usize, Json)>;
 
     /// Returns the state of a node after a step: an object whose fields the trace spec compares with its own. Null if there is nothing to

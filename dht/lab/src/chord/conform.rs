@@ -47,11 +47,6 @@ impl Conforms for Chord {
         for (at, effect) in done.effects.iter().enumerate() {
             let event = match effect {
                 Effect::Event(event) if event.action().is_some() => event,
-                // A leave or a join that changes nothing still writes a record, which must not count for the action before.
-                Effect::Persist(Record::Membership { .. }) if actions.is_empty() => {
-                    actions.push((at, json!({ "action": "Look" })));
-                    continue;
-                }
                 _ => continue,
             };
             let mut action = match (event, done.effects.get(at + 1), done.input) {

@@ -44,17 +44,29 @@ pub struct Actions<A: Conforms> {
 struct Incarnation<V> {
     is_up: bool,
     view: Option<V>,
-    /// Indexes into the list, and how many records the node had written when the action was done.
-    actions: Vec<(usize, u64)>,
+    actions: Vec<Taken>,
+    /// The latest output that has left the node, as the number of its step and its index among the effects.
+    last_sent: Option<(u64, usize)>,
     /// How many records the node has, including those from before it booted.
     records: u64,
     /// How many of them the spec knows to be durable.
     synced: u64,
 }
 
+/// An action that a crash may undo.
+#[derive(Debug)]
+struct Taken {
+    /// The index of the action in the list.
+    index: usize,
+    /// How many records the node had written when the action was done.
+    records: u64,
+    /// The action's step and the index of its effect, if the action is known to write no record.
+    in_memory_at: Option<(u64, usize)>,
+}
+
 impl<V> Default for Incarnation<V> {
     fn default() -> Self {
-        Incarnation { is_up: false, view: None, actions: Vec::new(), records: 0, synced: 0 }
+        Incarnation { is_up: false, view: None, actions: Vec::new(), last_sent: None, records: 0, synced: 0 }
     }
 }
 
@@ -141,6 +153,10 @@ impl<A: Conforms> Actions<A> {
                 self.push_step_actions(step.number, id, Some(&input), effects);
                 self.attach_post_state(step.number, id, view);
             }
+            StepKind::Sent { cause, effect, .. } => {
+                let last_sent = &mut self.nodes.entry(id).or_default().last_sent;
+                *last_sent = Some((*cause, *effect as usize)).max(*last_sent);
+            }
             StepKind::Synced { records } if A::TELLS_SYNCS => self.synced(step.number, id, *records),
             StepKind::Crashed { records } => self.went_down(step.number, id, *records),
             StepKind::Wiped => {
@@ -178,18 +194,21 @@ impl<A: Conforms> Actions<A> {
 
     /// Handles a crash in step `number`, after which the node has only its first `survived` records.
     fn went_down(&mut self, number: u64, id: NodeId, survived: u64) {
+        let restart = self.nodes.get(&id).and_then(|it| it.actions.first()).map(|taken| taken.index);
         if A::TELLS_SYNCS {
             self.synced(number, id, survived);
         } else {
             self.undo_lost_actions(id, survived);
         }
         self.nodes.entry(id).or_default().is_up = false;
-        if A::TELLS_CRASHES {
+        // If the crash has undone the restart, the node is still down in the spec.
+        if A::TELLS_CRASHES && restart.is_none_or(|index| self.list[index].is_some()) {
             self.list.push(Some((number, json!({ "action": "Crash", "node": id.to_string() }))));
         }
     }
 
-    /// Appends the actions of a step, and attributes each record to the action before it, so that a crash can undo that action.
+    /// Appends the actions of a step, and counts its records. An action owns at most one record, which it writes in its own step and
+    /// before its outputs (rule 8 of [`Node`]). Any other record is of state that the spec does not cover.
     fn push_step_actions(
         &mut self,
         number: u64,
@@ -199,32 +218,44 @@ impl<A: Conforms> Actions<A> {
     ) {
         let before = self.nodes.get(&id).and_then(|incarnation| incarnation.view.as_ref());
         let mut actions = A::actions(&Done { node: id, input, effects, before }).into_iter().peekable();
+        // A boot begins with the action `Restart`.
+        let mut may_own_record = input.is_none();
+        let mut has_written = false;
         for (at, effect) in effects.iter().enumerate() {
             while let Some((_, action)) = actions.next_if(|(reported, _)| *reported <= at) {
-                self.push(number, id, action);
+                // An event may report the record before it, but an action that begins with an output writes nothing.
+                let writes_nothing = !has_written || effect.is_output();
+                self.push(number, id, action).in_memory_at = writes_nothing.then_some((number, at));
+                may_own_record = true;
             }
             if let Effect::Persist(_) = effect {
-                self.count_record(id);
+                self.count_record(id, may_own_record);
+                may_own_record = false;
+                has_written = true;
+            } else if effect.is_output() {
+                may_own_record = false;
             }
         }
-        for (_, action) in actions {
-            self.push(number, id, action);
+        for (at, action) in actions {
+            self.push(number, id, action).in_memory_at = (!has_written).then_some((number, at));
         }
     }
 
-    fn push(&mut self, number: u64, id: NodeId, mut action: Json) {
+    fn push(&mut self, number: u64, id: NodeId, mut action: Json) -> &mut Taken {
         action["node"] = json!(id.to_string());
-        let incarnation = self.nodes.entry(id).or_default();
-        incarnation.actions.push((self.list.len(), incarnation.records));
+        let index = self.list.len();
         self.list.push(Some((number, action)));
+        let incarnation = self.nodes.entry(id).or_default();
+        incarnation.actions.push_mut(Taken { index, records: incarnation.records, in_memory_at: None })
     }
 
-    /// Counts a record that belongs to the last action.
-    fn count_record(&mut self, id: NodeId) {
+    /// Counts a record. `is_owned` says that the record belongs to the node's last action.
+    fn count_record(&mut self, id: NodeId, is_owned: bool) {
         let incarnation = self.nodes.entry(id).or_default();
         incarnation.records += 1;
-        if let Some(last) = incarnation.actions.last_mut() {
-            last.1 = incarnation.records;
+        if is_owned && let Some(last) = incarnation.actions.last_mut() {
+            last.records = incarnation.records;
+            last.in_memory_at = None;
         }
     }
 
@@ -237,11 +268,13 @@ impl<A: Conforms> Actions<A> {
         }
         let incarnation = self.nodes.entry(id).or_default();
         let before = incarnation.view.replace(view.clone());
-        let last = incarnation.actions.last().map(|(index, _)| *index);
+        let last = incarnation.actions.last().map(|taken| taken.index);
         match last.and_then(|index| self.list[index].as_mut()) {
             Some((of, action)) if *of == number => action["post"] = post,
             _ if before.is_some_and(|before| before == *view || A::post(&before) == post) => {}
-            _ => self.push(number, id, json!({ "action": "Look", "post": post })),
+            _ => {
+                self.push(number, id, json!({ "action": "Look", "post": post }));
+            }
         }
     }
 
@@ -255,11 +288,16 @@ impl<A: Conforms> Actions<A> {
         }
     }
 
-    /// Removes the actions whose records did not survive. They were never visible, because outputs wait for the records before them.
+    /// Removes the actions that own or follow a lost record. They were never visible, because outputs wait for the records before them.
+    /// An early send does not wait, so the actions that led to one stay, up to the first that may have written a lost record.
     fn undo_lost_actions(&mut self, id: NodeId, survived: u64) {
         let Some(incarnation) = self.nodes.get_mut(&id) else { return };
-        for (index, _) in incarnation.actions.iter().skip_while(|(_, records)| *records <= survived) {
-            self.list[*index] = None;
+        let is_revealed =
+            |taken: &Taken| taken.in_memory_at.is_some_and(|at| Some(at) <= incarnation.last_sent);
+        for lost in
+            incarnation.actions.iter().skip_while(|taken| taken.records <= survived || is_revealed(taken))
+        {
+            self.list[lost.index] = None;
         }
         *incarnation = Incarnation::default();
     }

@@ -229,7 +229,11 @@ impl<A: Conforms> Audit<A> {
                     (action, has_output) = (Some(event), false)
                 }
                 Effect::Persist(record) if has_output => {
-                    let why = format!("writes {} after an output of the same action", shown(record));
+                    let why = format!(
+                        "writes {} after an output of the same action; write first, or begin another action by noting an event with \
+                         `#[event(action = \"Name\")]`",
+                        shown(record)
+                    );
                     return Err(Breach::Contract(why));
                 }
                 Effect::Send(to, message) => drop(self.sent_digests.insert(digest(&(node, to, message)))),

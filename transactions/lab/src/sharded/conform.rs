@@ -40,8 +40,8 @@ impl Conforms for Sharded {
                 Some(action)
             }
             Effect::Event(Event::Controller(event)) => Some(action(event)),
-            // The validator assigns each record to the action before it, and drops that action if a crash loses the record. Raft's
-            // records do not belong to the spec's actions, so each gets a placeholder, which `arranged` removes.
+            // The validator assigns a record to the action just before it in its step, and drops that action if a crash loses the record.
+            // Raft's records do not belong to the spec's actions, so each gets a placeholder, which `arranged` removes.
             Effect::Persist(_) => Some(json!({ "action": "Log" })),
             _ => None,
         };
