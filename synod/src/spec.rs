@@ -2,7 +2,7 @@
 use std::{fmt::Write, ops::Range, path::Path};
 
 use synod_lab::conform::{Conforms, drawn::actions_of_seed};
-use synod_tla::{Followed, Module, SpecDir, Verdict, follow};
+use synod_tla::{Followed, Module, SpecDir, Verdict, follow_with_details};
 
 /// Checks a module with the cfg of its name, as `synod spec FILE` does.
 ///
@@ -44,22 +44,21 @@ pub fn validate<A: Conforms>(seeds: Range<u64>) {
         let (steps, events): (Vec<_>, Vec<_>) = run.actions.into_iter().unzip();
         has_actions |=
             events.iter().any(|event| !["Restart", "Crash", "Sync"].iter().any(|it| event["action"] == *it));
-        // `follow` validates the events against the spec, and `matched` is the index of the first one that it rejects. An event with the
+        // `matched` is the index of the first event that the spec rejects. An event with the
         // key `beyond` is outside what the spec covers.
-        let rejected = match follow(&specs, spec, &run.constants, &events) {
-            Ok(Followed::Rejected(rejected)) if events[rejected.matched]["beyond"].is_null() => rejected,
-            // A run may leave the spec after a fault that the algorithm is not made for.
-            Ok(_) => continue,
-            Err(error) => panic!("seed {seed}: {error}"),
-        };
+        let (rejected, details) =
+            match follow_with_details(&specs, spec, &run.constants, &events, &mut |_| ()) {
+                Ok((Followed::Rejected(rejected), details))
+                    if events[rejected.matched]["beyond"].is_null() =>
+                {
+                    (rejected, details)
+                }
+                // A run may leave the spec after a fault that the algorithm is not made for.
+                Ok(_) => continue,
+                Err(error) => panic!("seed {seed}: {error}"),
+            };
         let step = steps[rejected.matched];
-        let event = &events[rejected.matched];
-        let conjunct = rejected.conjunct.map_or(String::new(), |it| format!("\n  what fails is {it}"));
-        let why = rejected.why;
-        let state = lines(&rejected.state);
-        panic!(
-            "seed {seed}: {spec}.tla rejects step {step}: {why}{conjunct}\n  {event}\n  the spec is at{state}"
-        );
+        panic!("seed {seed}: {spec}.tla rejects step {step}: {}\n{}", rejected.why, details.join("\n"));
     }
     assert!(
         has_actions,

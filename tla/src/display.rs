@@ -18,7 +18,7 @@ pub(crate) fn display(expr: &Expr) -> String {
         Expr::Lit(Value::Str(text)) => format!("\"{text}\""),
         Expr::Lit(value) => format_value(value),
         Expr::Var(name) => as_written(name).into(),
-        Expr::Prime(name) => format!("{name}'"),
+        Expr::Prime(name) => format!("{}'", as_written(name)),
         Expr::OldValue => "@".into(),
         Expr::And(left, right) => two(left, "/\\", right),
         Expr::Or(left, right) => two(left, "\\/", right),
@@ -43,17 +43,21 @@ pub(crate) fn display(expr: &Expr) -> String {
         Expr::Concat(left, right) => two(left, "\\o", right),
         Expr::SetRange(left, right) => format!("{}..{}", inner(left), inner(right)),
         Expr::SetEnum(items) => format!("{{{}}}", list(items)),
-        Expr::SetFilter(name, set, body) => format!("{{{name} \\in {} : {}}}", display(set), display(body)),
-        Expr::SetMap(name, set, body) => format!("{{{} : {name} \\in {}}}", display(body), display(set)),
+        Expr::SetFilter(name, set, body) => {
+            format!("{{{} \\in {} : {}}}", as_written(name), display(set), display(body))
+        }
+        Expr::SetMap(name, set, body) => {
+            format!("{{{} : {} \\in {}}}", display(body), as_written(name), display(set))
+        }
         Expr::TupleLit(items) => format!("<<{}>>", list(items)),
         Expr::RecordLit(fields) => {
             let field = |(name, value): &(_, _)| format!("{name} |-> {}", display(value));
             format!("[{}]", fields.iter().map(field).collect::<Vec<_>>().join(", "))
         }
         Expr::RecordAccess(record, name) => format!("{}.{name}", inner(record)),
-        Expr::TupleAccess(tuple, index) => format!("{}[{index}]", inner(tuple)),
+        Expr::TupleAccess(tuple, index) => format!("{}[{}]", inner(tuple), index + 1),
         Expr::FnApp(function, argument) => format!("{}[{}]", inner(function), display(argument)),
-        Expr::FnCall(name, arguments) => format!("{name}({})", list(arguments)),
+        Expr::FnCall(name, arguments) => format!("{}({})", as_written(name), list(arguments)),
         Expr::Cardinality(set) => format!("Cardinality({})", display(set)),
         Expr::Len(sequence) => format!("Len({})", display(sequence)),
         Expr::Domain(function) => format!("DOMAIN {}", inner(function)),
@@ -69,6 +73,14 @@ pub(crate) fn display(expr: &Expr) -> String {
         Expr::LabeledAction(_, body) | Expr::Let(_, _, body) | Expr::TLCEval(body) => display(body),
         _ => "…".into(),
     }
+}
+
+/// Cuts a text after `max` characters.
+pub(crate) fn shortened(mut text: String, max: usize) -> String {
+    if let Some((end, _)) = text.char_indices().nth(max) {
+        text.replace_range(end.., "…");
+    }
+    text
 }
 
 /// Returns a bound name without the number that the translation gives it.

@@ -9,7 +9,13 @@ use tla_checker::{
     intern::primed_name,
 };
 
-use crate::display::display;
+use crate::{
+    display::{display, shortened},
+    translate::quote_in,
+};
+
+/// The text of a conjunct is cut after this many characters.
+const MAX_CONJUNCT: usize = 300;
 
 /// Returns the conjunct of a formula that is false for a step from `state` to `next`; `None` if none is. Without `next`,
 /// conjuncts about primed variables count as true.
@@ -27,7 +33,7 @@ pub(crate) fn failing_conjunct(
     for (variable, value) in spec.vars.iter().zip(next.iter().flat_map(|next| &next.values)) {
         env.insert(primed_name(variable), value.clone());
     }
-    let mut walk = Walk { definitions: &spec.definitions, within: Vec::new(), passed: 0 };
+    let mut walk = Walk { definitions: &spec.definitions, within: Vec::new(), quote: None, passed: 0 };
     walk.first_false(formula, &env).map(|failure| failure.text)
 }
 
@@ -35,6 +41,8 @@ struct Walk<'a> {
     definitions: &'a Definitions,
     /// The names of the definitions around the current expression, the outermost first.
     within: Vec<Arc<str>>,
+    /// The innermost label with source text around the current expression, and the expression that it quotes.
+    quote: Option<(&'a str, &'a Expr)>,
     /// How many conjuncts were true until now.
     passed: usize,
 }
@@ -45,11 +53,17 @@ struct Failure {
     passed: usize,
 }
 
-impl Walk<'_> {
-    fn first_false(&mut self, expr: &Expr, env: &Env) -> Option<Failure> {
+impl<'a> Walk<'a> {
+    fn first_false(&mut self, expr: &'a Expr, env: &Env) -> Option<Failure> {
         match expr {
             Expr::And(left, right) => self.first_false(left, env).or_else(|| self.first_false(right, env)),
             Expr::TLCEval(body) => self.first_false(body, env),
+            Expr::LabeledAction(label, body) if quote_in(label).is_some() => {
+                let outer = self.quote.replace((label, body));
+                let failure = self.first_false(body, env);
+                self.quote = outer;
+                failure
+            }
             Expr::LabeledAction(name, body) => {
                 // A translated spec has no definitions left, only their names as labels.
                 let is_inlined = !self.definitions.contains_key(name) && !name.starts_with("Trace");
@@ -118,7 +132,7 @@ impl Walk<'_> {
     }
 
     /// Searches one alternative, and then restores the counters, so that all alternatives are scored from the same start.
-    fn attempt(&mut self, expr: &Expr, env: &Env) -> Option<Failure> {
+    fn attempt(&mut self, expr: &'a Expr, env: &Env) -> Option<Failure> {
         let within = self.within.len();
         let passed = self.passed;
         let failure = self.first_false(expr, env);
@@ -142,15 +156,18 @@ impl Walk<'_> {
         }
         let value =
             |side: &Expr| eval(side, &mut env.clone(), self.definitions).ok().map(|it| format_value(&it));
-        let sides = match sides(expr) {
+        let sides = match sides(self.quote.map_or(expr, |(_, quoted)| quoted)) {
             Some((left, sign, right)) => value(left).zip(value(right)).map(|(a, b)| (a, sign, b)),
             None => None,
         };
-        let text = display(expr);
+        let quote = self.quote.and_then(|(label, _)| quote_in(label));
+        let text = shortened(quote.map_or_else(|| display(expr), |(text, _)| text.to_owned()), MAX_CONJUNCT);
         let values = sides.map(|(a, sign, b)| format!("{a} {sign} {b}")).filter(|it| *it != text);
         // A long value explains nothing, nor does the set of messages, from which validation drops those that it no longer needs.
         let values = values.filter(|values| values.len() <= 120 && !text.ends_with(" msgs"));
-        Some(self.failure(values.map_or(text.clone(), |values| format!("{text}, which is {values}"))))
+        let values = values.map(|values| format!(", which is {values}")).unwrap_or_default();
+        let place = quote.map(|(_, place)| format!(" ({place})")).unwrap_or_default();
+        Some(self.failure(format!("{text}{values}{place}")))
     }
 
     fn failure(&self, text: String) -> Failure {
@@ -181,6 +198,7 @@ fn alternatives(expr: &Expr) -> Vec<&Expr> {
 
 fn sides(expr: &Expr) -> Option<(&Expr, &'static str, &Expr)> {
     Some(match expr {
+        Expr::TLCEval(inner) => return sides(inner),
         Expr::Eq(left, right) => (left, "=", right),
         Expr::Neq(left, right) => (left, "#", right),
         Expr::Lt(left, right) => (left, "<", right),

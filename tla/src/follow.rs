@@ -11,7 +11,8 @@ use std::sync::{Mutex, PoisonError};
 use serde_json::{Value as Json, json};
 use tla_checker::{ast::State, checker::format_value};
 
-use crate::{SpecDir, TlaError};
+use crate::{SpecDir, TlaError, display::shortened};
+use details::{MAX_EVENT, details};
 use stepper::{Stepped, Stepper};
 
 mod stepper;
@@ -19,6 +20,7 @@ mod invariant;
 mod narrow;
 mod successors;
 mod values;
+mod details;
 mod export;
 pub use export::export_for_tlc;
 
@@ -71,6 +73,21 @@ pub fn follow_telling(
     events: &[Json],
     on_progress: &mut dyn FnMut(usize),
 ) -> Result<Followed, TlaError> {
+    follow_with_details(specs, spec, constants, events, on_progress).map(|(followed, _)| followed)
+}
+
+/// Works like [`follow_telling`], and also returns the lines that a report prints below the reason of a rejection. They fit on a screen.
+///
+/// # Errors
+/// There is no verdict.
+#[doc(hidden)]
+pub fn follow_with_details(
+    specs: &SpecDir,
+    spec: &str,
+    constants: &[(&str, Json)],
+    events: &[Json],
+    on_progress: &mut dyn FnMut(usize),
+) -> Result<(Followed, Vec<String>), TlaError> {
     let mut stepper = Stepper::new(specs, spec, constants)?;
     let first = stepper.begin(events)?;
     let mut passed = |matched: usize, _: &[State]| {
@@ -79,9 +96,13 @@ pub fn follow_telling(
         }
     };
     Ok(match stepper.run(first, 0, &mut passed)? {
-        End::Reached { states } => Followed::Accepted { states },
+        End::Reached { states } => (Followed::Accepted { states }, Vec::new()),
         End::Stuck { matched, before } => {
-            Followed::Rejected(Box::new(diagnose(&mut stepper, &before, matched, &events[matched])?))
+            let event = &events[matched];
+            let rejected = diagnose(&mut stepper, &before, matched, event)?;
+            let state = before.first().map_or(&[][..], |state| &state.values);
+            let details = details(rejected.conjunct.as_deref(), event, stepper.variables(), state);
+            (Followed::Rejected(Box::new(rejected)), details)
         }
     })
 }
@@ -172,7 +193,8 @@ fn diagnose(
         let receive = json!({"action": "Receive", "node": event["node"], "m": event["m"]});
         let next = stepper.try_instead(before, matched, &without_post)?;
         let why = if next.is_some() {
-            format!("{action} is enabled, but does not lead to the node's recorded state: {}", event["post"])
+            let post = shortened(event["post"].to_string(), MAX_EVENT);
+            format!("{action} is enabled, but does not lead to the node's recorded state: {post}")
         } else if !event["m"].is_null() && stepper.try_instead(before, matched, &receive)?.is_none() {
             format!("{action} handles a message that was never sent")
         } else {

@@ -71,7 +71,7 @@ mod checker;
 mod search;
 mod unvetted;
 mod follow;
-pub use follow::{Followed, Original, Rejected, export_for_tlc, follow, follow_telling};
+pub use follow::{Followed, Original, Rejected, export_for_tlc, follow, follow_telling, follow_with_details};
 mod explain;
 mod display;
 mod tlc;

@@ -33,6 +33,8 @@ pub(crate) use build::{call1, call2, in_32_bits};
 mod lower;
 mod actions;
 pub(crate) use actions::{Action, is_group};
+mod quotes;
+pub(crate) use quotes::quote_in;
 mod sets;
 mod operators;
 mod enabled;
@@ -54,6 +56,8 @@ pub(crate) enum Purpose<'a> {
         given: &'a [&'a str],
         /// Further actions to translate, if the module defines them.
         wanted: &'a [&'a str],
+        /// Whether conditions carry their source text. Such a translation only explains a rejection, and decides none.
+        has_quotes: bool,
     },
 }
 

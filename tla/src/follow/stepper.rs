@@ -36,6 +36,8 @@ use crate::{
 pub(super) struct Stepper {
     module: String,
     path: Option<PathBuf>,
+    /// The module and the cfg of a spec that was translated, and the names of the constants that the caller gave.
+    source: Option<(PathBuf, PathBuf, Vec<Arc<str>>)>,
     spec: Spec,
     next: Expr,
     /// The next-state relation for the events of each action.
@@ -88,12 +90,13 @@ impl Stepper {
         let module = format!("{spec}Trace");
         let bad = |why| bad_spec(&module, why);
         let file = |extension: &str| specs.folder().join(format!("{module}.{extension}"));
-        let mut values = vec![(Arc::from(TRACE), Value::tuple(Vec::new()))];
+        let mut values = vec![(Arc::<str>::from(TRACE), Value::tuple(Vec::new()))];
         for (name, json) in constants {
             values.push((Arc::from(*name), constant(json).ok_or_else(|| bad(format!("a null in {name}")))?));
         }
         let tla = file("tla");
         let cfg = file("follow.cfg");
+        let source = (tla.clone(), cfg.clone(), values.iter().map(|(name, _)| name.clone()).collect());
         // The parser of `tla-checker` can differ from TLC's without saying so. It reads only the bundled specs, and any other goes
         // through `translate`.
         let (spec, constants, path) = if specs.is_built_in(&format!("{module}.follow")) {
@@ -102,8 +105,11 @@ impl Stepper {
                 .map_err(bad)?
         } else {
             let given: Vec<&str> = values.iter().map(|(name, _)| &**name).collect();
-            let translated =
-                translate(&tla, &cfg, Purpose::Trace { given: &given, wanted: &[ONLY_RECEIVED, TIDY] });
+            let translated = translate(
+                &tla,
+                &cfg,
+                Purpose::Trace { given: &given, wanted: &[ONLY_RECEIVED, TIDY], has_quotes: false },
+            );
             let refused = |fault: SpecError| {
                 let what = format!("trace validation does not support {}", fault.what);
                 if fault.is_mistake { fault } else { fault.at.mistake(what) }.error(None)
@@ -139,6 +145,7 @@ impl Stepper {
             trace: Arc::default(),
             messages: spec.vars.iter().position(|name| **name == *"msgs").filter(|_| may_forget),
             last_handled: HashMap::new(),
+            source: path.is_none().then_some(source),
             path,
             module,
             spec,
@@ -242,12 +249,24 @@ impl Stepper {
     }
 
     pub(super) fn failing_in_step(&self, state: &State, next: Option<&State>) -> Option<String> {
-        failing_conjunct(&self.spec, &self.next, &self.constants, state, next)
+        let quoted = self.with_quotes();
+        let spec = quoted.as_ref().unwrap_or(&self.spec);
+        failing_conjunct(spec, spec.next.as_ref()?, &self.constants, state, next)
     }
 
     pub(super) fn failing_in_property(&self, property: &str, state: &State) -> Option<String> {
-        let invariant = self.invariants.iter().find(|invariant| *invariant.name == *property)?;
-        failing_conjunct(&self.spec, &invariant.body, &self.constants, state, None)
+        let quoted = self.with_quotes();
+        let spec = quoted.as_ref().unwrap_or(&self.spec);
+        let index = spec.invariant_names.iter().position(|name| name.as_deref() == Some(property))?;
+        failing_conjunct(spec, &spec.invariants[index], &self.constants, state, None)
+    }
+
+    /// Translates the spec again, with the source text of its conditions. A bundled spec keeps its definitions, and needs no quotes.
+    fn with_quotes(&self) -> Option<Spec> {
+        let (tla, cfg, given) = self.source.as_ref()?;
+        let given: Vec<&str> = given.iter().map(|name| &**name).collect();
+        let purpose = Purpose::Trace { given: &given, wanted: &[], has_quotes: true };
+        translate(tla, cfg, purpose).ok().map(|translated| translated.spec)
     }
 
     pub(super) fn variables(&self) -> &[Arc<str>] {

@@ -174,6 +174,7 @@ impl<'a> Lowering<'a> {
             Form::Unreadable(fault) => return Err(fault.clone()),
             Form::Lambda(..) => return Err(self.at.refuse("a LAMBDA where a value is needed")),
         };
+        let expr = self.quoted(node, expr, kind, cx);
         let level = self.level;
         self.is_in_action = was_in_action;
         self.level = level.max(outer.0);

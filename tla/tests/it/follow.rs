@@ -206,7 +206,7 @@ fn a_property_that_breaks_is_a_rejection() {
         (rejected.matched, &*rejected.why),
         (2, "Throw is enabled, but then the property NoSix is violated")
     );
-    assert_eq!(rejected.conjunct.as_deref(), Some("thrown # 6, which is 6 # 6"));
+    assert_eq!(rejected.conjunct.as_deref(), Some("thrown # 6, which is 6 # 6 (DiceTrace.tla:14)"));
 }
 
 /// Reads a module with its cfg as any spec is read, and finds the verdict as TLC does.

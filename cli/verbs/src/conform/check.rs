@@ -1,14 +1,14 @@
 //! Validates a recorded run, and reports where it departs from the spec.
 //!
-//! The trace is converted to spec actions, each a JSON event with the number of its step, and `follow_telling` replays them in the TLA+
+//! The trace is converted to spec actions, each a JSON event with the number of its step, and `follow_with_details` replays them in the TLA+
 //! spec. The converter marks an event with `beyond` if the run had a fault outside the algorithm's assumptions, which makes a rejection
-//! inconclusive. It marks one with `breach` if it found an error itself, so the spec's state is of no interest.
+//! inconclusive.
 use std::{fs::File, io::BufReader};
 
 use anstream::println;
 use anyhow::anyhow;
 use serde_json::Value as Json;
-use synod_tla::{Followed, SpecDir, export_for_tlc, follow_telling};
+use synod_tla::{Followed, SpecDir, export_for_tlc, follow_with_details};
 
 use synod_lab_core::{Spec, conform::recorded::Recorded};
 
@@ -44,15 +44,15 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
                 println!("for TLC, in {}: java -cp tla2tools.jar tlc2.TLC -deadlock Run", folder.display());
             });
         }
-        follow_telling(&specs, spec, &constants, &events, &mut on_progress)
+        follow_with_details(&specs, spec, &constants, &events, &mut on_progress)
     });
     bar.finish_and_clear();
     Ok(match validation {
-        Ok(Followed::Accepted { .. }) if events.is_empty() => {
+        Ok((Followed::Accepted { .. }, _)) if events.is_empty() => {
             println!("nothing to validate: the trace has no action of {spec}.tla");
             Exit::Inconclusive
         }
-        Ok(Followed::Accepted { .. }) => {
+        Ok((Followed::Accepted { .. }, _)) => {
             let count = events.len();
             println!("accepted: {count} actions of {nodes} nodes are a behaviour of {spec}.tla");
             if let Some(step) = left_out_from {
@@ -60,7 +60,7 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
             }
             Exit::Holds
         }
-        Ok(Followed::Rejected(rejected)) => {
+        Ok((Followed::Rejected(rejected), details)) => {
             let matched = rejected.matched;
             let event = &events[rejected.matched];
             if let Some(fault) = event["beyond"].as_str() {
@@ -72,17 +72,7 @@ pub(crate) fn conform(args: &ConformArgs) -> Result<Exit, Failure> {
                 return Ok(Exit::Inconclusive);
             }
             println!("REJECTED at step {}, after {matched} actions: {}", numbers[matched], rejected.why);
-            if event["breach"].is_string() {
-                return Ok(Exit::Violated);
-            }
-            if let Some(conjunct) = &rejected.conjunct {
-                println!("  failing condition: {conjunct}");
-            }
-            println!("  {event}");
-            println!("state of the spec:");
-            for (variable, value) in rejected.state.iter().filter(|(name, _)| name != "msgs") {
-                println!("  {variable} = {value}");
-            }
+            details.iter().for_each(|line| println!("{line}"));
             Exit::Violated
         }
         Err(error) => complain(&error),

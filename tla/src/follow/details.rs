@@ -1,0 +1,63 @@
+//! The lines below the reason of a rejection: the false condition, the event, and as much of the spec's state as fits on a screen.
+use std::sync::Arc;
+
+use serde_json::Value as Json;
+use tla_checker::{ast::Value, checker::format_value};
+
+use super::values::value;
+use crate::display::shortened;
+
+/// An event, or a part of one, is cut after this many characters.
+pub(super) const MAX_EVENT: usize = 300;
+
+/// The state has at most this many lines of this many characters.
+const MAX_LINES: usize = 20;
+const MAX_WIDTH: usize = 140;
+
+/// Describes a rejected event, and the state before it.
+pub(super) fn details(
+    conjunct: Option<&str>,
+    event: &Json,
+    variables: &[Arc<str>],
+    state: &[Value],
+) -> Vec<String> {
+    // The spec has no part in a breach.
+    if event["breach"].is_string() {
+        return Vec::new();
+    }
+    let mut lines = Vec::from_iter(conjunct.map(|conjunct| format!("  failing condition: {conjunct}")));
+    lines.push(format!("  {}", shortened(event.to_string(), MAX_EVENT)));
+    lines.push("state of the spec:".to_owned());
+    // Validation drops old messages from `msgs`, so its value would mislead.
+    let mut state: Vec<_> = variables.iter().zip(state).filter(|(name, _)| ***name != *"msgs").collect();
+    // The variables of the condition come first.
+    let words: Vec<&str> =
+        conjunct.unwrap_or_default().split(|c: char| !c.is_alphanumeric() && c != '_').collect();
+    state.sort_by_key(|(name, _)| !words.contains(&&***name));
+    let arguments: Vec<Value> =
+        event.as_object().into_iter().flatten().filter_map(|(_, it)| value(it)).collect();
+    let parts: Vec<String> =
+        state.iter().flat_map(|(name, value)| parts_of(name, value, &arguments)).collect();
+    lines.extend(parts.iter().take(MAX_LINES).map(|part| format!("  {part}")));
+    if parts.len() > MAX_LINES {
+        lines.push(format!("  … and {} more", parts.len() - MAX_LINES));
+    }
+    lines
+}
+
+/// Formats a value on one line. Of a function that is too long, this returns the entries whose keys are among the event's arguments.
+fn parts_of(name: &str, value: &Value, arguments: &[Value]) -> Vec<String> {
+    let whole = format!("{name} = {}", format_value(value));
+    let entries: Vec<(Value, &Value)> = match value {
+        _ if whole.chars().count() <= MAX_WIDTH => return vec![whole],
+        Value::Fn(entries) => entries.iter().map(|(key, value)| (key.clone(), value)).collect(),
+        Value::Record(fields) => fields.iter().map(|(key, value)| (Value::Str(key.clone()), value)).collect(),
+        Value::Tuple(items) => (1..).map(Value::Int).zip(items.iter()).collect(),
+        _ => Vec::new(),
+    };
+    let named = entries.iter().filter(|(key, _)| arguments.contains(key));
+    let parts: Vec<String> = named
+        .flat_map(|(key, value)| parts_of(&format!("{name}[{}]", format_value(key)), value, arguments))
+        .collect();
+    if parts.is_empty() { vec![shortened(whole, MAX_WIDTH)] } else { parts }
+}

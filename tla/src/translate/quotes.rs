@@ -1,0 +1,70 @@
+//! Labels conditions with their source text, so that a rejected trace is explained in the words of its spec.
+//!
+//! The translation inlines definitions and renames bound variables, so its own expressions mean little to the spec's author.
+use std::path::Path;
+
+use tla_checker::ast::Expr;
+
+use super::{
+    Purpose,
+    kinds::Kind,
+    lower::{Context, Level, Lowering, Role},
+    scope::Meaning,
+    syntax::{Form, Node},
+    tokens::{Token, TokenKind},
+};
+
+/// Separates the text from the place in a label. No name of a definition contains it.
+const SEPARATOR: char = '\n';
+
+/// A quote ends after this many tokens.
+const MAX_TOKENS: usize = 80;
+
+/// Returns the source text and the place that a label holds, if the label is a quote.
+pub(crate) fn quote_in(label: &str) -> Option<(&str, &str)> {
+    label.rsplit_once(SEPARATOR)
+}
+
+impl Lowering<'_> {
+    /// Labels a translated condition with its text, and with the name of the definition that it calls, if the purpose asks for that.
+    pub(super) fn quoted(&self, node: &Node, mut expr: Expr, kind: Kind, cx: Context) -> Expr {
+        if !matches!(self.purpose, Purpose::Trace { has_quotes: true, .. }) {
+            return expr;
+        }
+        // The translation looks into variables, temporal formulas and the operand of `ENABLED`, so labels must not hide those.
+        let is_atom = matches!(expr, Expr::Var(_) | Expr::Prime(_) | Expr::Lit(_));
+        let is_condition = cx.role == Role::Next || self.kinds.is(kind, Kind::BOOLEAN) && !is_atom;
+        if !is_condition || self.level == Level::Temporal || cx.enabling.is_some() || cx.is_primed {
+            return expr;
+        }
+        let module = self.names.modules.values().find(|module| module.at.file == node.at.file);
+        let Some(tokens @ [first, ..]) = module.and_then(|it| it.tokens.get(node.span.clone())) else {
+            return expr;
+        };
+        if let Form::Call(path, _) = &node.form
+            && let Ok(entry) = self.names.resolve(&node.at, cx.scope, path)
+            && matches!(self.names.entries[entry].meaning, Meaning::Defined { .. })
+        {
+            expr = Expr::LabeledAction(path.join("!").into(), expr.into());
+        }
+        let file = Path::new(&*node.at.file).file_name().unwrap_or_default().display();
+        Expr::LabeledAction(
+            format!("{}{SEPARATOR}{file}:{}", on_one_line(tokens), first.line).into(),
+            expr.into(),
+        )
+    }
+}
+
+fn on_one_line(tokens: &[Token]) -> String {
+    let mut text = String::new();
+    for (index, token) in tokens.iter().enumerate().take(MAX_TOKENS) {
+        if index > 0 && tokens[index - 1].bytes.end < token.bytes.start {
+            text.push(' ');
+        }
+        match token.sort {
+            TokenKind::Text => text += &format!("{:?}", token.text),
+            _ => text += &token.text,
+        }
+    }
+    if tokens.len() > MAX_TOKENS { text + " …" } else { text }
+}
