@@ -241,18 +241,8 @@ fn simpler_forms(actions: &[SymbolicAction], index: usize) -> Vec<SymbolicAction
             forms.extend((0..(*lose).min(4)).map(|lose| Action::Crash { node: *node, lose }));
         }
         Action::Request { via, request, .. } => {
-            let mut form =
-                Action::Request { client: first_client, via: *via, request: *request, arrives: true };
-            forms.push(form.clone());
-            // The same request everywhere is easier to read.
-            let first = actions.iter().find_map(|action| match action {
-                Action::Request { request, .. } => Some(request),
-                _ => None,
-            });
-            if let (Action::Request { request, .. }, Some(first)) = (&mut form, first) {
-                *request = *first;
-                forms.push(form);
-            }
+            // The request stays as it is, because a reader tells writes apart by their values.
+            forms.push(Action::Request { client: first_client, via: *via, request: *request, arrives: true });
         }
         _ => {}
     }
