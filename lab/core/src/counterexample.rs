@@ -3,13 +3,12 @@
 //! The path, or `Course`, is either a list of untimed actions or a timed simulation. A timed one lists its deviations: the faults, calls
 //! and unusual delays that the violation needs. A timed run ends with a liveness phase, which heals only as many nodes as the algorithm
 //! needs and cuts off the others. Liars are Byzantine nodes, and a `Subject` is a type-erased algorithm.
-use synod_model_check::ASSERTION;
 use synod_protocol::{NodeId, Violation, ViolationKind, majority};
 use synod_simulator::{Config, keyed::Deviation};
 
 pub use crate::data::{Counterexample, Course};
 use crate::{
-    confirmed_reads::CONFIRMED_READS,
+    diagram::Rows,
     styles::{BAD, count},
     subject::Subject,
 };
@@ -18,6 +17,7 @@ pub mod actions;
 pub mod file;
 pub mod limit;
 mod lies;
+mod lost_records;
 mod mixed;
 mod old_disk;
 pub mod recording;
@@ -53,6 +53,12 @@ pub struct Headline {
     pub causes: Vec<String>,
     /// Hints for the author of the algorithm or of its invariants.
     pub notes: Vec<String>,
+}
+
+impl Headline {
+    fn lines(self) -> Vec<String> {
+        [vec![self.violation, self.run], self.causes, self.notes].concat()
+    }
 }
 
 impl Counterexample {
@@ -101,13 +107,25 @@ impl Counterexample {
 
     /// Returns the first lines of a report: the violation, the length of the run, and its faults. `before` is the length before shrinking.
     pub fn headline(&self, before: Option<usize>) -> Vec<String> {
-        let Headline { violation, run, causes, notes } = self.headline_parts(before);
-        [vec![violation, run], causes, notes].concat()
+        self.headline_parts(before).lines()
+    }
+
+    /// Returns the [headline](Counterexample::headline) with the notes that need a replay: which messages have outlived a lost record.
+    #[doc(hidden)]
+    pub fn replayed_headline(&self, subject: &Subject, before: Option<usize>) -> Vec<String> {
+        let replayed = (subject.replay)(self, replay::Until::default()).ok();
+        // The replay of code that has changed says nothing about the recorded violation.
+        let rows = replayed.filter(|it| it.violation.is_some()).map(|it| it.rows);
+        self.describe(before, rows.as_ref()).lines()
     }
 
     /// Returns the [headline](Counterexample::headline) in parts, for a report that shows only some of them.
     #[doc(hidden)]
     pub fn headline_parts(&self, before: Option<usize>) -> Headline {
+        self.describe(before, None)
+    }
+
+    fn describe(&self, before: Option<usize>, rows: Option<&Rows>) -> Headline {
         let seed = self.seed.map(|seed| format!("seed {seed}: ")).unwrap_or_default();
         let Violation { property, story: message } = &self.violation;
         let violation = match self.is_violated() {
@@ -143,7 +161,7 @@ impl Counterexample {
             .chain(listed)
             .chain(rest);
         let notes = [
-            self.lost_record_note(),
+            self.lost_record_notes(rows),
             self.cut_off_note(),
             self.promise_note(),
             self.mixed_note(),
@@ -226,23 +244,6 @@ impl Counterexample {
     fn open_loop(&self) -> Option<String> {
         let Course::Timed(config) = &self.course else { return None };
         Some(format!("    · calls arrive at client.rate = {} for {:?}", config.rate()?, config.safety))
-    }
-
-    /// Explains that a crash may lose unsynced records, which authors of invariants often overlook. The note appears if the violation needs
-    /// a lost record and is not visible to clients.
-    fn lost_record_note(&self) -> Vec<String> {
-        let of_clients = ["Linearizability", "Serializability", "Clients", CONFIRMED_READS, ASSERTION];
-        let forgets = || self.actions().iter().find_map(actions::Line::loses_records);
-        if of_clients.contains(&&*self.violation.property) || !self.is_violated() {
-            return Vec::new();
-        }
-        let Some(node) = forgets() else { return Vec::new() };
-        vec![
-            format!(
-                "  note: the crash of {node} loses a record that was not yet fsynced. That is allowed: no message"
-            ),
-            format!("        depended on it. If your invariant remembers the past, it must allow for that."),
-        ]
     }
 
     /// Returns the last `max` rows of the diagram, and its total number of steps.

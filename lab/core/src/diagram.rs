@@ -13,12 +13,17 @@ use std::marker::PhantomData;
 use synod_film::text::truncated;
 use synod_protocol::{
     Answer, Caller, ClientId, Effect, Input, Message, NodeId, NodePanic, Nodes, Observer, Place, Step,
-    StepKind, Violation, fault::FaultEvent, verdicts::Verdicts,
+    StepKind, Violation,
+    fault::{FaultEvent, Phase},
+    verdicts::Verdicts,
 };
 
 use crate::{simulated::Simulated, styles::count, summary::without_down_nodes};
 
 mod layout;
+pub(crate) mod unsynced;
+
+use unsynced::{Output, Unsynced};
 
 /// A message may carry a whole log, so its text is cut after this many characters. The events that follow it are never cut.
 const MAX_INPUT: usize = 400;
@@ -50,6 +55,11 @@ pub struct Rows {
     /// Whether any client has received a response.
     is_answered: bool,
     rows: Vec<Row>,
+    pub(crate) unsynced: Unsynced,
+    /// The row in which the liveness phase began, and the nodes that it cut off. `None` once all nodes are healed.
+    liveness_phase: Option<(usize, Vec<NodeId>)>,
+    /// Whether the run fails because the healed nodes make no progress.
+    pub(crate) is_stalled: bool,
     /// The node whose old disk has the last lane.
     pub(crate) old_disk_of: Option<NodeId>,
     /// The verdicts on the replay that was drawn. They are kept here because a new field in the public `Replayed` would break its users.
@@ -93,6 +103,9 @@ impl<A: Simulated> Diagram<A> {
             handled: Vec::new(),
             is_answered: false,
             rows: Vec::new(),
+            unsynced: Unsynced::default(),
+            liveness_phase: None,
+            is_stalled: false,
             old_disk_of: None,
             verdicts: Verdicts::default(),
         };
@@ -139,6 +152,37 @@ impl<A: Simulated> Diagram<A> {
         };
         self.rows.node(id, step, records, &captions);
     }
+
+    /// Follows the outputs of a step that was just drawn. `row` is the step's row, if it has one.
+    fn follow_outputs(&mut self, step: &Step<'_, A::Node>, row: Option<usize>) {
+        let Rows { unsynced, written, .. } = &mut self.rows;
+        match (&step.what, row) {
+            (StepKind::Sent { packet, cause, effect, .. }, _) => unsynced.sent((*cause, *effect), *packet),
+            (StepKind::Duplicated { packet, twin }, _) => unsynced.duplicated(*packet, *twin),
+            (
+                StepKind::Handled { packet: Some(packet), .. } | StepKind::Returned { packet, .. },
+                Some(row),
+            ) => {
+                unsynced.arrived(*packet, row);
+            }
+            _ => {}
+        }
+        let Place::Node(from) = step.place else { return };
+        let Some(&records_after) = (from.0 as usize).checked_sub(1).and_then(|slot| written.get(slot)) else {
+            return;
+        };
+        let mut records_before = records_after;
+        for (index, effect) in step.what.effects().iter().enumerate().rev() {
+            records_before -= u64::from(matches!(effect, Effect::Persist(_)));
+            let (to, kind) = match effect {
+                Effect::Send(to, message) => (Place::Node(*to), message.kind()),
+                Effect::Reply(caller, Answer::Done(_)) => (Place::Client(caller.client), "a response"),
+                _ => continue,
+            };
+            let output = Output { from, to, kind, row, records_before, records_after };
+            unsynced.produced((step.number, index as u32), output);
+        }
+    }
 }
 
 /// The type-erased description of a node's step.
@@ -152,6 +196,7 @@ enum NodeStep<'a> {
 
 impl<A: Simulated> Observer<A::Node> for Diagram<A> {
     fn observe(&mut self, step: &Step<'_, A::Node>, nodes: Nodes<'_, A::Node>) -> Result<(), Violation> {
+        let row = self.rows.len();
         match (step.place, &step.what) {
             (Place::Node(id), what) => self.node(id, what),
             (Place::Client(client), StepKind::Returned { caller, answer, .. }) => {
@@ -164,6 +209,7 @@ impl<A: Simulated> Observer<A::Node> for Diagram<A> {
             _ if let Some(event) = step.fault_event(nodes) => self.rows.fault(&event),
             _ => {}
         }
+        self.follow_outputs(step, (self.rows.len() > row).then_some(row));
         Ok(())
     }
 }
@@ -183,9 +229,16 @@ impl Rows {
         self.rows.is_empty()
     }
 
-    /// Returns the node whose lane has the last mark.
+    /// Returns the node whose lane has the last mark, apart from [bystanders](Rows::is_bystander).
     pub(crate) fn last_node(&self) -> Option<NodeId> {
-        self.rows.iter().rev().find_map(|row| row.at)
+        let mut marks = self.rows.iter().enumerate().rev();
+        marks.find_map(|(index, row)| row.at.filter(|_| !self.is_bystander(row.at, index)))
+    }
+
+    /// Returns whether this node was cut off in this row, and so has no part in the others' failure to make progress.
+    pub(crate) fn is_bystander(&self, node: Option<NodeId>, row: usize) -> bool {
+        let (Some(node), Some((began, cut_off))) = (node, &self.liveness_phase) else { return false };
+        self.is_stalled && row > *began && cut_off.contains(&node)
     }
 
     /// Returns whether the request is a retry. A client without a response retries, perhaps at another node.
@@ -225,6 +278,12 @@ impl Rows {
     }
 
     fn fault(&mut self, event: &FaultEvent) {
+        if let FaultEvent::Phase(phase) = event {
+            self.liveness_phase = match phase {
+                Phase::Liveness { cut_off, .. } => Some((self.len(), cut_off.clone())),
+                _ => None,
+            };
+        }
         let is_up = |id: NodeId| (1..).zip(&self.is_up).any(|(node, is_up)| node == id.0 && *is_up);
         let text = match without_down_nodes(event, &is_up) {
             // Without the name of the phase there is room for all nodes.
@@ -284,6 +343,7 @@ impl Rows {
                 }
             }
             NodeStep::Crash { records: kept } => {
+                self.unsynced.crashed(id, kept, self.rows.len());
                 let lost = self.written[slot].saturating_sub(kept);
                 let lost =
                     if lost > 0 { format!(", loses {}", count(lost, "record")) } else { String::new() };

@@ -31,6 +31,7 @@ pub mod coverage;
 pub mod hunt;
 mod mixed;
 pub mod plan;
+mod progress_log;
 mod repeated;
 mod searches;
 pub mod tally;
@@ -39,6 +40,8 @@ mod untimed;
 use coverage::Coverage;
 use hunt::hunt;
 use plan::{Seeds, Shard};
+#[doc(hidden)]
+pub use progress_log::ProgressLog;
 #[doc(hidden)]
 pub use searches::SearchMonitor;
 use tally::{Run, Tally, Violated};
@@ -309,7 +312,7 @@ impl Report {
         let path = |ending: &str| {
             commands::word(&folder.join(format!("{name}{ending}")).display().to_string()).into_owned()
         };
-        let mut lines = counterexample.headline(*before);
+        let mut lines = counterexample.replayed_headline(subject, *before);
         lines.extend(effort.note());
         let knobs = if is_timed {
             format!("{config}{}", node_knobs::listed(&node))

@@ -31,7 +31,7 @@ pub use swept::Sweep;
 /// beside `Cargo.toml`, and tried first from then on: commit it, as a regression test.
 ///
 /// A violation is printed at once, and then shrunk for at most 60 seconds, or `SYNOD_SHRINK_SECONDS`. With `SYNOD_KEEP_GOING=1`, all seeds
-/// run, and the report counts the failures by property and by the source line of a panic.
+/// run, and the report counts the failures by property and by the source line of a panic. A long sweep prints its progress to stderr.
 ///
 /// Each step is a `tracing` event at the level `debug`, with the target `synod::step` and the fields `seed`, `run`, `step`, `at` (the
 /// virtual time), `node` and `what`. The events go to the subscriber of the calling thread. If there is none, `RUST_LOG=debug` prints them

@@ -40,6 +40,12 @@ impl<N: Node, O: Observer<N>> World<N, O> {
         }
     }
 
+    /// Returns the id of the packet at this address, if the packet has left its sender.
+    #[doc(hidden)]
+    pub fn packet_at(&self, address: &Address) -> Option<synod_protocol::PacketId> {
+        self.flights().find(address)?.packet
+    }
+
     /// Returns all packets in flight, in the order of their sending. Each has a number that it keeps until it arrives.
     #[doc(hidden)]
     pub fn in_flight(&self) -> Vec<(u64, Address)> {

@@ -113,7 +113,7 @@ pub(crate) fn replay(args: ReplayArgs) -> Result<Exit, Failure> {
         true => replayed.rows.telling(MOST_ROWS),
         false => replayed.rows.end(MOST_ROWS),
     };
-    let mut headline = found.headline(None);
+    let mut headline = found.replayed_headline(subject, None);
     if replayed.violation.is_none() && !replayed.stopped && found.is_violated() {
         let Violation { property, story: message } = &found.violation;
         headline[0] =

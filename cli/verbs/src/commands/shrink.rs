@@ -148,7 +148,11 @@ fn print(entry: &Entry, found: Option<&Found>, files: &[PathBuf]) {
     let Some(Found { counterexample, before, effort }) = found else {
         return println!("nothing is violated: there is nothing to shrink");
     };
-    let lines = counterexample.headline(*before).into_iter().chain(effort.note()).chain([String::new()]);
+    let lines = counterexample
+        .replayed_headline(&entry.subject, *before)
+        .into_iter()
+        .chain(effort.note())
+        .chain([String::new()]);
     let diagram = counterexample.diagram(&entry.subject, MOST_ROWS).0;
     lines.chain(diagram).for_each(|line| println!("{line}"));
     println!();

@@ -23,7 +23,7 @@ use synod_lab_core::{
     draw::{Overrides, try_draw},
     node_knobs, settings,
     sweep::{
-        self, Options, Progress, Report, SearchMonitor, Shrinking,
+        self, Options, Progress, ProgressLog, Report, SearchMonitor, Shrinking,
         coverage::Coverage,
         tally::{SCHEMA, Tally, Violated},
         usual_folder,
@@ -134,10 +134,15 @@ fn execute(
     let folder = out.map(Folder::open).transpose().map_err(Failure::environment)?;
     check(entry, options)?;
     options.notes(subject).iter().for_each(|note| eprintln!("note: {note}"));
-    let mut bar = Bar(progress("sweeping", options.seeds.count(options.shard)), interrupted.clone());
+    let seeds = options.seeds.count(options.shard);
+    let mut bar = Bar(progress("sweeping", seeds), interrupted.clone());
+    let progress: &mut dyn Progress = match bar.0.is_hidden() {
+        true => &mut ProgressLog::new(&mut bar, seeds, |line| eprintln!("progress: {line}")),
+        false => &mut bar,
+    };
     let began = Instant::now();
     let (sweep::Swept { tally, refused }, coverage) =
-        sweep::sweep_with_coverage(subject, options, interrupted, &mut bar);
+        sweep::sweep_with_coverage(subject, options, interrupted, progress);
     let seeds_per_second = tally.runs as f64 / began.elapsed().as_secs_f64().max(1e-9);
     bar.0.finish_and_clear();
     if let Some((seed, error)) = refused {

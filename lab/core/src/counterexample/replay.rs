@@ -50,6 +50,7 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
         }
         let rows = observers.borrow().0.rows.len();
         let content = content::<A, _>(&world, action);
+        let packet = if let Action::Deliver(address) = action { world.packet_at(address) } else { None };
         if !scheduled.execute(&mut world) {
             skipped.get_or_insert((number, line.text.clone()));
             continue;
@@ -59,6 +60,10 @@ fn untimed<A: Simulated>(found: &Counterexample, lines: &[actions::Line], until:
         let drawn = &mut observers.borrow_mut().0.rows;
         if drawn.len() == rows {
             drawn.add_extra(extra_row, is_bad);
+            // A message that makes its receiver panic has arrived, although no step reports that.
+            if is_bad && let Some(packet) = packet {
+                drawn.unsynced.arrived(packet, rows);
+            }
         }
     }
     let state = until.state.map(|id| describe(world.nodes(), id));
@@ -153,7 +158,7 @@ fn timed<A: Simulated>(
         should_continue = simulation.step();
     }
     let stopped = should_continue || observers.borrow().0.rows.len() > rows.len();
-    let unfinished = unfinished::<A>(simulation.nodes());
+    let mut unfinished = unfinished::<A>(simulation.nodes());
     let violation = if stopped {
         None
     } else if found.violation.property == DETERMINISM {
@@ -167,6 +172,9 @@ fn timed<A: Simulated>(
         let (Ended { violation, .. }, verdicts) =
             Ended::of::<A>(config, &properties, &outcome, &why_not_checked);
         rows.verdicts = verdicts;
+        rows.is_stalled =
+            violation.as_ref().is_some_and(|it| matches!(it.kind(), ViolationKind::Stalled { .. }));
+        unfinished.retain(|row| !rows.is_bystander(row.at, rows.len()));
         if rows.len() < max {
             match &violation {
                 Some(violation) if let ViolationKind::Panic(panic) = violation.kind() => rows.panic(panic),

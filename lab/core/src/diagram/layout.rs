@@ -35,11 +35,14 @@ impl Rows {
     /// Returns the last `max` rows, and the events, faults and answers before them, among which the cause may be. A long sequence of timers
     /// without records or events is folded to its first and last.
     pub fn end(&self, max: usize) -> Vec<String> {
-        let is_tick = |row: &Row| row.is_quiet && row.is_timer;
+        let pinned = self.pinned();
+        let is_tick = |index: &usize| {
+            self.rows[*index].is_quiet && self.rows[*index].is_timer && !pinned.contains(index)
+        };
         // Each line stands for a range of rows.
         let mut ranges = Vec::new();
         let mut start = 0;
-        for run in self.rows.chunk_by(|one, next| is_tick(one) && is_tick(next)) {
+        for run in Vec::from_iter(0..self.len()).chunk_by(|one, next| is_tick(one) && is_tick(next)) {
             let end = start + run.len();
             match run.len() >= FOLDED_FROM {
                 true => ranges.extend([start..start + 1, start + 1..end - 1, end - 1..end]),
@@ -48,13 +51,20 @@ impl Rows {
             start = end;
         }
         let last = ranges.split_off(ranges.len().saturating_sub(max));
-        ranges.retain(|rows| self.rows[rows.start].has_event || self.rows[rows.start].mark != STEP);
-        let earlier = &ranges[ranges.len().saturating_sub(MAX_EARLIER_EVENTS)..];
+        let is_event = |index: usize| self.rows[index].has_event || self.rows[index].mark != STEP;
+        ranges.retain(|rows| is_event(rows.start) || pinned.contains(&rows.start));
+        let earlier = ranges.split_off(ranges.len().saturating_sub(MAX_EARLIER_EVENTS));
+        ranges.retain(|rows| pinned.contains(&rows.start));
         let mut lines = vec![self.header()];
         let mut next = 0;
-        for &Range { start, end } in earlier.iter().chain(&last) {
+        for &Range { start, end } in ranges.iter().chain(&earlier).chain(&last) {
             if start > next {
-                lines.push(gap(start - next, if next == 0 { "before" } else { "without an event" }));
+                let which = match (next, (next..start).any(is_event)) {
+                    (0, _) => "before",
+                    (_, false) => "without an event",
+                    (_, true) => "that are left out",
+                };
+                lines.push(gap(start - next, which));
             }
             match end - start {
                 1 => lines.extend(self.row_lines(start)),
@@ -67,30 +77,56 @@ impl Rows {
 
     /// Returns the last `max` rows that have a record, an event or a request, or that end the run. The many heartbeats of a timed run are
     /// only counted. If no client ever got a response, the cause is at the beginning, so this returns the first rows and a few of the last.
+    ///
+    /// If the healed nodes made no progress, the steps of the nodes that are cut off are only counted too.
     pub fn telling(&self, max: usize) -> Vec<String> {
         let last = self.rows.len().saturating_sub(1);
-        let mut kept: Vec<usize> =
-            (0..self.rows.len()).filter(|&index| index == last || !self.rows[index].is_quiet).collect();
+        let is_cut_off = |index: usize| self.is_bystander(self.rows[index].at, index);
+        let is_telling = |index: usize| !is_cut_off(index) && (index == last || !self.rows[index].is_quiet);
+        let mut kept: Vec<usize> = (0..self.rows.len()).filter(|&index| is_telling(index)).collect();
         let surplus = kept.len().saturating_sub(max);
         let at_the_end = if self.is_answered { max } else { (max / 4).max(1) };
         let end = kept.len().saturating_sub(at_the_end);
         kept.drain(end - surplus..end);
+        kept.extend(self.pinned());
+        kept.sort_unstable();
+        kept.dedup();
+        let skipped = |rows: Range<usize>| {
+            let cut_off = rows.clone().filter(|&index| is_cut_off(index)).count();
+            let which = match cut_off {
+                _ if rows.start == 0 => "before",
+                _ if rows.clone().any(is_telling) => "that are left out",
+                0 => "of routine traffic",
+                _ if cut_off == rows.len() => "of nodes that are cut off",
+                _ => "of routine traffic, or of nodes that are cut off",
+            };
+            (!rows.is_empty()).then(|| gap(rows.len(), which))
+        };
         let mut lines = vec![self.header()];
         let mut next = 0;
         for index in kept {
-            if index > next {
-                let is_quiet = self.rows[next..index].iter().all(|row| row.is_quiet);
-                let which = match (next, is_quiet) {
-                    (0, _) => "before",
-                    (_, true) => "of routine traffic",
-                    (_, false) => "that are left out",
-                };
-                lines.push(gap(index - next, which));
-            }
+            lines.extend(skipped(next..index));
             lines.extend(self.row_lines(index));
             next = index + 1;
         }
+        lines.extend(skipped(next..self.len()));
         lines
+    }
+
+    /// Returns the rows that even a shortened diagram shows, because the notes above it refer to them.
+    fn pinned(&self) -> Vec<usize> {
+        let mut rows = Vec::new();
+        for revealed in self.unsynced.examples() {
+            rows.extend(revealed.output.row);
+            rows.extend([revealed.crash_row, revealed.arrival_row]);
+        }
+        if self.is_stalled
+            && let Some((began, cut_off)) = &self.liveness_phase
+            && !cut_off.is_empty()
+        {
+            rows.push(*began);
+        }
+        rows
     }
 
     /// Returns the width of a lane.
@@ -120,8 +156,9 @@ impl Rows {
         let further =
             format!("{} {}", " ".repeat(number.len()), String::from_iter(empty_lanes(is_up_after, lane)));
         let lanes = std::iter::once(&first).chain(std::iter::repeat(&further));
+        let text = format!("{}{}", row.text, self.unsynced.remarks(index));
         lanes
-            .zip(wrapped(&row.text, room))
+            .zip(wrapped(&text, room))
             .map(|(lanes, text)| format!("{lanes} {style}{text}{style:#}"))
             .collect()
     }

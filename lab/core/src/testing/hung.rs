@@ -19,11 +19,14 @@ use tracing::dispatcher::with_default;
 
 use super::{
     kept::Test,
+    say,
     steps::{CollectSteps, Line},
 };
 use crate::{
     Subject, context, step_log,
-    sweep::{self, Options, Progress, SearchMonitor, Swept, coverage::Coverage, tally::Violated},
+    sweep::{
+        self, Options, Progress, ProgressLog, SearchMonitor, Swept, coverage::Coverage, tally::Violated,
+    },
 };
 
 /// The interval between two polls for progress. Counting polls means that a suspended process misses only one.
@@ -46,7 +49,7 @@ impl Progress for Beat {
     }
 }
 
-/// Sweeps on other threads.
+/// Sweeps on other threads, and prints the progress of a long sweep.
 ///
 /// # Errors
 /// Returns the seed whose run hangs.
@@ -61,8 +64,13 @@ pub(super) fn sweep(
     let name = thread::current().name().unwrap_or("main").to_owned();
     let subscriber = step_log::subscriber();
     let context = context::current();
-    let sweep =
-        move || sweep::sweep_with_coverage(subject, &options, &AtomicBool::new(false), &mut Beat(beat));
+    let prefix = format!("progress: {name}");
+    let sweep = move || {
+        let mut beat = Beat(beat);
+        let print = move |line: &str| say(&format!("{prefix}: {line}"));
+        let mut progress = ProgressLog::new(&mut beat, options.seeds.count(options.shard), print);
+        sweep::sweep_with_coverage(subject, &options, &AtomicBool::new(false), &mut progress)
+    };
     let sweeping = thread::Builder::new()
         .name(name)
         .spawn(move || with_default(&subscriber, || context::with(context, sweep)))

@@ -21,7 +21,7 @@ pub(super) fn report(
     file: Option<(&Path, io::Result<()>)>,
 ) -> String {
     let mut lines = vec![String::new()];
-    lines.extend(found.headline(before));
+    lines.extend(found.replayed_headline(subject, before));
     lines.extend(note);
     lines.push(String::new());
     lines.extend(found.diagram(subject, MOST_ROWS).0);

@@ -1,0 +1,54 @@
+//! The notes of a report about records that a crash has lost before their fsync.
+//!
+//! Every algorithm loses such records, which authors of invariants often overlook. But the loss is a bug if a message has promised the
+//! record, and only a replay shows whether one may have.
+use synod_model_check::ASSERTION;
+
+use super::{Counterexample, actions::Line};
+use crate::{
+    confirmed_reads::CONFIRMED_READS,
+    diagram::{Rows, unsynced::Revealed},
+    verdict::is_of_time,
+};
+
+impl Counterexample {
+    /// Returns the notes on lost records. Without the rows of a replay, they say nothing about messages.
+    pub(super) fn lost_record_notes(&self, rows: Option<&Rows>) -> Vec<String> {
+        if !self.is_violated() {
+            return Vec::new();
+        }
+        let revealed = rows.map(|rows| rows.unsynced.examples()).unwrap_or_default();
+        if !revealed.is_empty() {
+            return revealed.into_iter().flat_map(revealed_note).collect();
+        }
+        let built_in = ["Linearizability", "Serializability", "Clients", CONFIRMED_READS, ASSERTION];
+        if built_in.contains(&&*self.violation.property) || is_of_time(&self.violation) {
+            return Vec::new();
+        }
+        let Some(node) = self.actions().iter().find_map(Line::loses_records) else { return Vec::new() };
+        let mut note = vec![format!("  note: the crash of {node} loses a record that was not yet fsynced.")];
+        if rows.is_some() {
+            note.push(format!("        Nothing arrived that {node} sent between that write and the crash."));
+            note.push(
+                "        If your invariant remembers the past, it must allow for such a loss.".to_owned(),
+            );
+        }
+        note
+    }
+}
+
+fn revealed_note(Revealed { output, is_early, crash_row, arrival_row }: Revealed<'_>) -> [String; 3] {
+    let (how, remedy) = match is_early {
+        true => ("without waiting for the fsync of a record", "use `send` instead of `send_early`"),
+        false => ("and writes a record only afterwards", "write the record first"),
+    };
+    [
+        format!("  note: {} sends {} {}, {how}.", output.from, output.with_receiver(), output.when()),
+        format!(
+            "        The message arrives in step {}, and the crash in step {} loses the record.",
+            arrival_row + 1,
+            crash_row + 1
+        ),
+        format!("        If the message relies on that record, {remedy}."),
+    ]
+}

@@ -1,0 +1,125 @@
+//! Finds the messages and responses that arrived although a crash lost a record that they may rely on.
+//!
+//! An output waits only for the records before it. So it can outlive a record in two ways: it is an early send, which does not wait at all,
+//! or its step writes the record after it.
+use std::collections::BTreeMap;
+
+use synod_protocol::{NodeId, PacketId, Place};
+
+/// The number of the step that produced an output, and the index of the output among its effects.
+type OutputId = (u64, u32);
+
+/// A message or a response.
+#[derive(Clone, Debug)]
+pub(crate) struct Output {
+    pub(crate) from: NodeId,
+    pub(crate) to: Place,
+    pub(crate) kind: &'static str,
+    /// The row of the step that produced the output. A node's first boot has none.
+    pub(crate) row: Option<usize>,
+    /// How many records the sender had written before the output, and at the end of the step.
+    pub(super) records_before: u64,
+    pub(super) records_after: u64,
+}
+
+/// An output that arrived, and whose sender lost a record of that step or an earlier one.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Revealed<'a> {
+    pub(crate) output: &'a Output,
+    /// Whether the output did not wait for a lost record. Otherwise the record was written after it.
+    pub(crate) is_early: bool,
+    pub(crate) crash_row: usize,
+    pub(crate) arrival_row: usize,
+}
+
+/// Follows the outputs of a run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Unsynced {
+    /// The outputs of each node since its last crash.
+    recent: BTreeMap<NodeId, Vec<(OutputId, Output)>>,
+    /// The outputs that have outlived a record, each with the row of the crash and the number of records that survived.
+    outliving: BTreeMap<OutputId, (Output, usize, u64)>,
+    packets: BTreeMap<PacketId, OutputId>,
+    /// The row in which each output first arrived.
+    arrivals: BTreeMap<OutputId, usize>,
+}
+
+impl Unsynced {
+    pub(super) fn produced(&mut self, id: OutputId, output: Output) {
+        self.recent.entry(output.from).or_default().push((id, output));
+    }
+
+    pub(super) fn sent(&mut self, id: OutputId, packet: PacketId) {
+        self.packets.insert(packet, id);
+    }
+
+    pub(super) fn duplicated(&mut self, packet: PacketId, twin: PacketId) {
+        if let Some(&id) = self.packets.get(&packet) {
+            self.sent(id, twin);
+        }
+    }
+
+    pub(crate) fn arrived(&mut self, packet: PacketId, row: usize) {
+        if let Some(&id) = self.packets.get(&packet) {
+            self.arrivals.entry(id).or_insert(row);
+        }
+    }
+
+    pub(super) fn crashed(&mut self, node: NodeId, survived: u64, row: usize) {
+        for (id, output) in self.recent.remove(&node).unwrap_or_default() {
+            if output.records_after > survived {
+                self.outliving.insert(id, (output, row, survived));
+            }
+        }
+    }
+
+    /// Returns the outputs that have outlived a record and arrived, in the order of their steps.
+    pub(super) fn revealed(&self) -> impl Iterator<Item = Revealed<'_>> {
+        self.outliving.iter().filter_map(|(id, (output, crash_row, survived))| {
+            let is_early = output.records_before > *survived;
+            Some(Revealed { output, is_early, crash_row: *crash_row, arrival_row: *self.arrivals.get(id)? })
+        })
+    }
+
+    /// Returns the first revealed output of each of a few kinds. The very first one may be a harmless heartbeat.
+    pub(crate) fn examples(&self) -> Vec<Revealed<'_>> {
+        const MAX_KINDS: usize = 3;
+        let mut examples: Vec<Revealed<'_>> = Vec::new();
+        for revealed in self.revealed() {
+            if examples.iter().all(|other| other.output.kind != revealed.output.kind) {
+                examples.push(revealed);
+            }
+        }
+        examples.truncate(MAX_KINDS);
+        examples
+    }
+
+    /// Returns what a row adds to its text about the revealed outputs that leave or arrive in it.
+    pub(super) fn remarks(&self, row: usize) -> String {
+        let mut remarks = String::new();
+        for Revealed { output, arrival_row, .. } in self.revealed() {
+            if output.row == Some(row) {
+                remarks += &format!("; sends {} before the fsync", output.with_receiver());
+            } else if arrival_row == row {
+                remarks += &format!("; {} sent this {}", output.from, output.when());
+            }
+        }
+        remarks
+    }
+}
+
+impl Output {
+    /// Returns a phrase such as `Commit to n2`.
+    pub(crate) fn with_receiver(&self) -> String {
+        match self.to {
+            Place::Node(id) => format!("{} to {id}", self.kind),
+            Place::Client(id) => format!("{} to {id}", self.kind),
+            Place::Network => self.kind.to_owned(),
+        }
+    }
+
+    /// Returns a phrase such as `in step 4`.
+    pub(crate) fn when(&self) -> String {
+        self.row.map_or_else(|| "at its first boot".to_owned(), |row| format!("in step {}", row + 1))
+    }
+}
