@@ -31,6 +31,7 @@ mod diagrams;
 mod endless;
 mod explored;
 mod fault_model;
+mod journal;
 mod kept;
 mod late;
 mod lock;
