@@ -36,6 +36,7 @@ mod world;
 pub use world::World;
 
 mod flights;
+mod links;
 
 mod pins;
 pub use pins::Chance;
@@ -61,6 +62,10 @@ mod late_replies;
 #[doc(hidden)]
 pub use late_replies::old_disk::with_old_disk;
 pub use late_replies::{LostDisks, with_late_replies};
+
+mod race;
+#[doc(hidden)]
+pub use race::with_race;
 
 mod liveness_phase;
 #[doc(hidden)]

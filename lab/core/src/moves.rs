@@ -1,5 +1,5 @@
-//! The untimed runs of each seed of a sweep: a few random walks, one run with late replies, and sometimes a guided search or a run in
-//! which a replaced disk boots again.
+//! The untimed runs of each seed of a sweep: a few random walks, one run with late replies, one race, and sometimes a guided search or a
+//! run in which a replaced disk boots again.
 //!
 //! An untimed run is a list of actions on a `World`, in which any message may be delayed without bound. Single faults rarely lead to two
 //! leaders, or to a reply that comes a term or a disk too late; these schedules do within thousands of seeds. Liars are Byzantine nodes,
@@ -50,13 +50,15 @@ fn first_failure<A: Simulated>(config: &Config) -> Option<Failing<A>> {
         .or_else(|| late_replies::<A>(config))
         .or_else(|| guided::search::<A>(config))
         .or_else(|| old_disk::<A>(config))
+        .or_else(|| race::<A>(config))
 }
 
-/// The keys of the draws for the run with late replies, the walks, the guided search, and the old disk. `draw.rs` has the other keys.
+/// The keys of the draws for the run with late replies, the walks, the guided search, the old disk and the race. `draw.rs` has the others.
 const LATE: u64 = 1_006;
 const WALKS: u64 = 1_009;
 const SEARCH: u64 = 1_010;
 const OLD_DISK: u64 = 1_020;
+const RACE: u64 = 1_021;
 
 /// The default of `old_disk.share`.
 const OLD_DISK_SHARE: f64 = 0.25;
@@ -91,6 +93,15 @@ fn late_replies<A: Simulated>(run: &Config) -> Option<Failing<A>> {
     let mut world = setup.world(&watch);
     let actions = setup.with_late_replies(&mut world, run.seed);
     setup.check(&mut world, actions, true)
+}
+
+fn race<A: Simulated>(run: &Config) -> Option<Failing<A>> {
+    let setup = Setup::<A>::for_walks(run, &mut Draws::new(run.seed, Site::Swarm, RACE, 0));
+    let watch = RefCell::new(setup.judge.watch());
+    let mut world = setup.world(&watch);
+    let actions = setup.with_race(&mut world, run.seed);
+    // A race must stay cheap, so it has no fault-free phase.
+    setup.check(&mut world, actions, false)
 }
 
 fn old_disk<A: Simulated>(run: &Config) -> Option<Failing<A>> {

@@ -1,4 +1,5 @@
-//! A world as the schedules of `walk.rs` and `late_replies.rs` see it. They know no type of an algorithm, so they are compiled only once.
+//! A world as the schedules of `walk.rs`, `late_replies.rs` and `race.rs` see it. They know no type of an algorithm, so they are compiled
+//! only once.
 //!
 //! A `World` is a cluster that is driven by explicit actions (deliver, fire a timer, crash) instead of a clock. A schedule generates such
 //! actions at random. Packets get ascending tickets when they are sent. Some nodes count ticks: they have a periodic tick timer from
@@ -36,7 +37,6 @@ pub(super) trait Cluster {
     fn has_joined(&self, node: NodeId) -> bool;
     fn may_wipe(&self, node: NodeId) -> bool;
     fn has_failed(&self) -> bool;
-    fn counts_ticks(&self) -> bool;
     /// Returns whether a delivery can leave a copy in flight.
     fn can_duplicate(&self) -> bool;
     fn timers(&self, node: NodeId) -> Vec<Timer>;
@@ -166,10 +166,6 @@ impl<N: Node, O: Observer<N>> Cluster for Recording<'_, N, O> {
 
     fn has_failed(&self) -> bool {
         self.world.violation().is_some()
-    }
-
-    fn counts_ticks(&self) -> bool {
-        self.world.tick_and_flush.is_some()
     }
 
     fn can_duplicate(&self) -> bool {

@@ -3,12 +3,12 @@
 //! A flight is a message, request or answer that has not arrived. It gets its packet id only when it leaves its node, after the disk
 //! records before it are durable. An early send leaves at once. An `Address` names a packet in flight by its link, its kind, and either
 //! its content's digest or its age: how many such packets are newer.
-use std::cmp::Ordering;
 use std::hash::Hash;
 
 use synod_protocol::{Answer, Caller, Input, Node, NodeId, PacketId, Place};
 
 use super::Address;
+use super::links::Links;
 use crate::hash::TraceHash;
 use crate::sorted_map::SortedMap;
 
@@ -26,38 +26,13 @@ pub(super) struct Flights<N: Node> {
 /// The flights of each link, in the order of their sending.
 #[derive(Clone, Default)]
 pub(super) struct List {
-    links: SortedMap<LinkKey, Vec<Flight>>,
+    links: Links<Vec<Flight>>,
     /// The ticket of the flight that is added next.
     pub(super) next_ticket: u64,
 }
 
 /// The sender and the receiver.
 pub(super) type Link = (Place, Place);
-
-/// A link that is compared as one number, in the order of its places. Comparing the enums would take a twelfth of a sweep.
-#[derive(Clone, Copy, PartialEq, Eq)]
-struct LinkKey(u128, Link);
-
-fn key(link: Link) -> LinkKey {
-    let number = |place| match place {
-        Place::Node(id) => u128::from(id.0),
-        Place::Client(id) => 1 << 32 | u128::from(id.0),
-        Place::Network => 2 << 32,
-    };
-    LinkKey(number(link.0) << 64 | number(link.1), link)
-}
-
-impl Ord for LinkKey {
-    fn cmp(&self, other: &Self) -> Ordering {
-        self.0.cmp(&other.0)
-    }
-}
-
-impl PartialOrd for LinkKey {
-    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
-        Some(self.cmp(other))
-    }
-}
 
 #[derive(Clone, Copy)]
 pub(super) struct Flight {
@@ -149,7 +124,7 @@ impl<N: Node> Flights<N> {
 impl List {
     /// Returns the flights of a link, oldest first.
     pub(super) fn on(&self, link: Link) -> &[Flight] {
-        self.links.get(&key(link)).map_or(&[], Vec::as_slice)
+        self.links.get(link).map_or(&[], Vec::as_slice)
     }
 
     /// Returns the address of the oldest flight of a link, by its age.
@@ -165,15 +140,11 @@ impl List {
         self.find(address).map_or(0, |named| flights.partition_point(|flight| flight.ticket < named.ticket))
     }
 
-    fn iter(&self) -> impl Iterator<Item = (&Link, &Vec<Flight>)> {
-        self.links.iter().map(|(LinkKey(_, link), flights)| (link, flights))
-    }
-
     /// Returns the ticket of the flight.
     fn add(&mut self, link: Link, flight: Flight) -> u64 {
         let ticket = self.next_ticket;
         self.next_ticket += 1;
-        self.links.get_or_default(key(link)).push(Flight { ticket, ..flight });
+        self.links.get_or_default(link).push(Flight { ticket, ..flight });
         ticket
     }
 
@@ -205,7 +176,7 @@ impl List {
     }
 
     fn to(&self, node: NodeId) -> Vec<(Address, Flight)> {
-        let links = self.iter().filter(|((_, to), _)| *to == Place::Node(node));
+        let links = self.links.iter().filter(|((_, to), _)| *to == Place::Node(node));
         let flights = links
             .flat_map(|(link, flights)| flights.iter().rev().map(|flight| (flight.address(*link), *flight)));
         flights.collect()
@@ -213,9 +184,13 @@ impl List {
 
     /// Returns the flights of the selected links from this ticket on, in the order of their sending.
     pub(super) fn since(&self, ticket: u64, is_selected: &dyn Fn(Link) -> bool) -> Vec<Address> {
+        // Schedules ask after every step, and many steps send nothing.
+        if ticket >= self.next_ticket {
+            return Vec::new();
+        }
         let mut all = Vec::new();
         for (link, flights) in
-            self.iter().filter(|(link, flights)| !flights.is_empty() && is_selected(**link))
+            self.links.iter().filter(|(link, flights)| !flights.is_empty() && is_selected(*link))
         {
             let newer = flights.iter().rev().take_while(|flight| flight.ticket >= ticket);
             all.extend(newer.map(|flight| (flight.ticket, *link, flight)));
@@ -227,7 +202,7 @@ impl List {
     /// Returns every flight's ticket, and its address by age.
     pub(super) fn by_age(&self) -> Vec<(u64, Address)> {
         let mut all = Vec::new();
-        for ((from, to), flights) in self.iter() {
+        for ((from, to), flights) in self.links.iter() {
             let mut newer = SortedMap::<&str, u32>::default();
             for flight in flights.iter().rev() {
                 let older = newer.get_or_default(flight.kind);
@@ -240,13 +215,13 @@ impl List {
     }
 
     pub(super) fn get_mut(&mut self, link: Link, ticket: u64) -> Option<&mut Flight> {
-        let flights = self.links.get_mut(&key(link))?;
+        let flights = self.links.get_mut(link)?;
         let index = flights.binary_search_by_key(&ticket, |flight| flight.ticket).ok()?;
         Some(&mut flights[index])
     }
 
     fn take(&mut self, link: Link, ticket: u64) -> Option<Flight> {
-        let flights = self.links.get_mut(&key(link))?;
+        let flights = self.links.get_mut(link)?;
         let index = flights.binary_search_by_key(&ticket, |flight| flight.ticket).ok()?;
         Some(flights.remove(index))
     }

@@ -24,7 +24,6 @@ use super::cluster::{Cluster, Recording};
 use super::{Action, Address, Moves, World};
 use crate::{Draws, Repeat, Site};
 
-mod split_vote;
 pub(super) mod old_disk;
 
 /// Says when a node may lose its disk.
@@ -61,10 +60,6 @@ fn run(cluster: &mut dyn Cluster, seed: u64) {
     let episodes = [1, 1, 2, 3][draws.below(4) as usize];
     let mut schedule = Schedule { cluster, draws, all, client, sent: Vec::new(), held: Vec::new() };
     schedule.collect();
-    // For nodes that derive their timeouts from a periodic tick, the run may begin with a split vote.
-    if schedule.cluster.counts_ticks() && schedule.one_of(&[false, true, false]) {
-        schedule.split_vote();
-    }
     for _ in 0..episodes {
         // Some stimuli make an algorithm send nothing, or fewer rounds than were drawn.
         let _ = (0..4).any(|_| schedule.cluster.has_failed() || schedule.episode());

@@ -1,15 +1,16 @@
-//! The walks and the guided search find deep bugs without code from the user, and keep to the declared fault model.
+//! The walks, the races and the guided search find deep bugs without code from the user, and keep to the declared fault model.
 use std::{ops::Range, sync::atomic::AtomicBool};
 
 use insta::assert_snapshot;
 use synod::{
     Subject,
     prelude::*,
+    simulator::untimed::{Moves, World, with_race},
     sweep::{Options, plan::Seeds, tally::Tally},
 };
 
 use crate::{
-    planted::{caspaxos::CasPaxos, variant::with_bug, vr::Vr, zab::Zab},
+    planted::{caspaxos::CasPaxos, epaxos::EPaxos, variant::with_bug, vr::Vr, zab::Zab},
     test,
 };
 
@@ -248,6 +249,36 @@ fn the_published_recovery_bug_is_found() {
 #[ignore = "slow"]
 fn a_stale_acknowledgement_is_found() {
     assert!(sweep::<Vr>("any-view-ack", 0..1000).is_err());
+}
+
+/// Returns the property that the first failing one of these races of EPaxos violates.
+fn raced(bug: &'static str, nodes: u32, spared: &[u32], mut seeds: Range<u64>) -> Option<String> {
+    let config = with_bug(bug, || EPaxos::config(nodes));
+    let spared = &spared.iter().copied().map(NodeId).collect();
+    let moves = Moves { clients: 3, spared, request: &EPaxos::request, is_favourite: &EPaxos::is_favourite };
+    seeds.find_map(|seed| {
+        let mut world = World::new(nodes, config.clone(), EPaxos::invariants());
+        with_race(&mut world, seed, &moves, None);
+        world.violation().map(|violation| violation.property.to_string())
+    })
+}
+
+#[test]
+fn a_race_restarts_a_voter_between_two_coordinators_unless_it_is_spared() {
+    assert_eq!(raced("promise-not-stored", 3, &[], 0..250).as_deref(), Some("Agreement"));
+    assert_eq!(raced("promise-not-stored", 3, &[1, 2, 3], 0..250), None);
+}
+
+#[test]
+fn a_race_commits_a_command_between_two_phases_of_a_recovery() {
+    assert_eq!(raced("validate-forgets", 5, &[], 0..250).as_deref(), Some("Visibility"));
+}
+
+#[test]
+fn races_pass_a_correct_algorithm_of_any_size() {
+    for nodes in 1..=7 {
+        assert_eq!(raced("none", nodes, &[], 0..20), None, "{nodes} nodes");
+    }
 }
 
 #[test]

@@ -7,6 +7,7 @@ use synod_simulator::{
     Config, Draws, DynObserver, Fault, Tolerance,
     untimed::{
         self, Action, Chance, Judge as _, Leg, LostDisks, Moves, Walker, with_late_replies, with_old_disk,
+        with_race,
     },
 };
 
@@ -124,6 +125,10 @@ impl<A: Simulated> Setup<A> {
 
     pub(super) fn with_old_disk(&self, world: &mut World<'_, A::Node>, seed: u64) -> Vec<Action<A::Node>> {
         self.with_faults(&mut |moves, lost_disks| with_old_disk(world, seed, moves, A::repeats(), lost_disks))
+    }
+
+    pub(super) fn with_race(&self, world: &mut World<'_, A::Node>, seed: u64) -> Vec<Action<A::Node>> {
+        self.with_faults(&mut |moves, _| with_race(world, seed, moves, A::repeats()))
     }
 
     /// Runs a schedule with the workload, and with the faults that the algorithm tolerates.

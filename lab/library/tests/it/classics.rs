@@ -32,7 +32,7 @@ fn a_lease_that_never_ends_is_found_in_100_seeds() {
 fn a_forgotten_vote_is_found_and_shrunk_in_the_chosen_size() {
     let report =
         swept(cluster("vote-not-persisted").nodes([4, 5]).setting("batch_inputs", [0]), 100).unwrap_err();
-    assert_snapshot!(headline(&report), @"✗ seed 2: Election Safety violated: n2 and n1 both lead term 1");
+    assert_snapshot!(headline(&report), @"✗ seed 2: Election Safety violated: n1 and n4 both lead term 1");
     assert!(!report.contains("in a cluster of 3"), "{report}");
 }
 

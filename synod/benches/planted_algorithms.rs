@@ -4,12 +4,17 @@ use std::{env, process::ExitCode, time::Duration};
 
 use synod::{Sweep, sweep::plan::Seeds, testing::Test};
 
-#[allow(unused_imports, reason = "only the tests need some of the names")]
+#[allow(dead_code, unused_imports, reason = "only the tests need the scripts and some of the names")]
 #[path = "../tests/it/planted/mod.rs"]
 mod planted;
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = env::args().skip(1).collect();
+    // `cargo bench` and `cargo test --all-targets` also start this program, and name no bug.
+    if arguments.last().is_none_or(|last| last == "--bench") {
+        println!("scripts/bench-detection runs this benchmark");
+        return ExitCode::SUCCESS;
+    }
     let [algorithm, bug, seeds, folder, settings @ ..] = &arguments[..] else {
         panic!("usage: planted_algorithms ALGORITHM BUG FROM..TO FOLDER [NAME=VALUE]…")
     };
@@ -18,6 +23,7 @@ fn main() -> ExitCode {
         "vr" => Sweep::of::<planted::vr::Vr>(test),
         "caspaxos" => Sweep::of::<planted::caspaxos::CasPaxos>(test),
         "zab" => Sweep::of::<planted::zab::Zab>(test),
+        "epaxos" => Sweep::of::<planted::epaxos::EPaxos>(test),
         _ => panic!("there is no algorithm {algorithm}"),
     };
     for setting in settings {
