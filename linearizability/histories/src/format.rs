@@ -4,6 +4,7 @@
 //! know.
 pub(crate) mod accounts;
 pub(crate) mod answers;
+mod clocks;
 mod columns;
 mod csv;
 mod date;
@@ -26,6 +27,7 @@ mod objects;
 pub mod outcomes;
 mod pairs;
 mod porcupine;
+mod quotes;
 pub(crate) mod recorder;
 mod row;
 mod sheet;
@@ -240,7 +242,7 @@ impl ReadOptions {
         }
         if let Some(initial) = &self.initial {
             builder = builder.initial(initial.clone());
-            // An initial value such as `(nil)` is a value, as if somebody had written it.
+            // An initial value such as `(nil)` is a value, as if an operation had written it.
             if initial.characters().contains(char::is_alphabetic) {
                 builder.legend.values.push((initial.characters(), false));
             }
@@ -295,7 +297,10 @@ impl History {
                 let rows = event_rows::of(text, &options.legend)?;
                 let text = rows.as_deref().unwrap_or(text);
                 let translated = translate::events(text, &options.legend, &options.glossary)?;
-                jepsen::read(builder, translated.as_deref().unwrap_or(text), format)
+                let text = translated.as_deref().unwrap_or(text);
+                // The cells of a table have no types.
+                let loose_types = if rows.is_some() { Some(true) } else { options.legend.loose_types };
+                jepsen::read(builder, text, format, quotes::Quotes::new(text, loose_types)?)
             }
         }
     }

@@ -375,7 +375,7 @@ pub fn put(function: Function, arguments: [Symbol; 3]) -> Option<Symbol> {
 }
 
 impl Class {
-    /// Returns whether it is a write whose response says something about the old value.
+    /// Returns whether the operation is a write whose response says something about the old value.
     pub fn reveals_old_value(self) -> bool {
         self.function == Function::GetAndSet
             || self.function == Function::Delete && matches!(self.answer, Answer::Value(Symbol(0 | 1)))

@@ -162,7 +162,6 @@ fn a_latency_in_doubt_is_refused() {
     assert_snapshot!(error("start,latency_ms", "100,10"), @"line 1: the column `start` does not say its unit; pass --column start=start_ms, or the same with _s, _us or _ns");
     assert_snapshot!(error("start,latency", "100,10"), @"line 1: the columns `start` and `latency` do not say their units; pass --column start=start_ms --column latency=latency_ms, or the same with _s, _us or _ns");
     assert_snapshot!(error("start_ms,latency_ms", "100,fast"), @"line 2: `fast` is not a latency: expected a non-negative number; leave it empty if no answer came");
-    assert_snapshot!(error("start_ms,end_us", "100,110000"), @"line 1: the columns `start_ms` and `end_us` have different units; use the same unit for both, or pass --column end_us=end if only the name is wrong");
     // An end counts more than a latency, whatever its unit.
     let history = read(&miss("start,end,latency", "100,110,10", "120,130,10"));
     assert_eq!(history.describe(0), "client a: put(1) of \"x\" → null [100, 110]");
@@ -291,4 +290,12 @@ fn checks_may_share_their_time() {
     assert_eq!(left.steps, Some(7));
     assert_eq!(options.left_since(since(11)).timeout, Some(Duration::ZERO));
     assert_eq!(Options::default().left_since(since(1)).timeout, None);
+}
+
+#[test]
+fn times_of_day_are_quoted_as_written_and_span_half_a_day_at_most() {
+    let history = read(&miss("start,end", "23:59:59.5,00:00:01", "00:00:02,00:00:03"));
+    assert_eq!(history.describe(0), "client a: put(1) of \"x\" → null [23:59:59.5, 00:00:01]");
+    let error = refused(&miss("start,end", "01:00:00,09:00:00", "17:00:00,17:00:01"));
+    assert!(error.contains("their order is unclear"), "{error}");
 }

@@ -70,7 +70,7 @@ pub(crate) struct LinArgs {
     /// The role of a column or member: client, op, key, value, output, start, end, latency (times may end in _s, _ms,
     /// _us or _ns), from, to, amount, owner, version, status, code, error, the flags ok, found, failed and timed-out,
     /// type and time of an event, or ignore. NAME may be nested, as in request.key, or a position, as in column-3 if
-    /// that has no name
+    /// that has no name. command.0 is the first word of a cell such as `SET k v`
     #[arg(long, value_name = "NAME=ROLE")]
     pub column: Vec<String>,
 
@@ -89,6 +89,10 @@ pub(crate) struct LinArgs {
     /// Do not check what writes and deletes return, such as a revision or a length
     #[arg(long)]
     pub ignore_write_results: bool,
+
+    /// In a table, read a delete's 1, 0, true or false as whether it removed the key, even if that could be a return code
+    #[arg(long, conflicts_with = "ignore_write_results")]
+    pub delete_counts: bool,
 
     /// Give each row of a table its own client: for tables without clients, or whose clients overlap their calls
     #[arg(long)]

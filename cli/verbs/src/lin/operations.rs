@@ -84,9 +84,14 @@ impl Judgement {
         let (mut finding, reached) = find(text, &history, args, options);
         let model =
             if let OperationsVerdict::Model(model, _) = finding { model } else { Consistency::Linearizable };
-        let check = |other: &History| find(text, other, args, &keys::trial(options, 0)).0.exit();
+        let check = |other: &History| find(text, other, args, &keys::trial(options, other.len())).0.exit();
         reading::refuse_hidden_roles(text, args, (&history, &columns), finding.exit(), check)?;
         let on_keys = splits.compare(finding.exit(), &model.to_string())?;
+        match finding.exit() {
+            Exit::Violated => reading::refuse_hidden_statuses(text, args, &columns, check)?,
+            Exit::Holds => reading::refuse_hidden_counts(text, args, &history, check)?,
+            _ => {}
+        }
         let overdraft = match finding {
             OperationsVerdict::Linearizability(..) if finding.exit() != Exit::Violated => {
                 responses::negative_balance(&history, args.negative_balances)?

@@ -126,7 +126,13 @@ pub(super) fn refusal(tally: &Tally, definitions: &[Definition]) -> Refusal {
         format!("--outcome {}", argument(&[&format!("{}=MEANING", shortened(&count.word, "*"))]))
     };
     let flags = words.iter().take(MAX_LISTED_WORDS).map(flag).collect::<Vec<_>>().join(" ");
-    let may_succeed = words.iter().any(|count| count.may_succeed || count.word.starts_with("delete:"));
+    let has_delete = words.iter().any(|count| count.word.starts_with("delete:"));
+    let on_delete = if has_delete {
+        "\n  if a `delete` reports a missing key, choose not-found; ok leaves that report unchecked"
+    } else {
+        ""
+    };
+    let may_succeed = has_delete || words.iter().any(|count| count.may_succeed);
     let success = if may_succeed { "ok         the operation succeeded\n    " } else { "" };
     Refusal::Ambiguous(format!(
         "the verdict may depend on the meaning of {}{unused}\n  \
@@ -135,7 +141,7 @@ pub(super) fn refusal(tally: &Tally, definitions: &[Definition]) -> Refusal {
          fail       it certainly had no effect\n    \
          unknown    it may have taken effect, as after a timeout\n    \
          not-found  a read found no value\n    \
-         false      its condition did not hold, as for a `cas` that found another value",
+         false      its condition did not hold, as for a `cas` that found another value{on_delete}",
         list(words, describe)
     ))
 }

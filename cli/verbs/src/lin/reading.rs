@@ -2,8 +2,8 @@
 use std::collections::HashSet;
 
 use synod_linearizability::{
-    Columns, History, Legend, LegendError, Output, ReadOptions, Value,
-    outcomes::{Definition, Meaning, flag, matches},
+    Columns, History, Legend, LegendError, Op, Output, ReadOptions, Value,
+    outcomes::{Definition, Ending, Meaning, flag, matches},
 };
 
 use super::{keys, refusal::Refusal, responses};
@@ -13,6 +13,7 @@ pub(super) fn legend(args: &LinArgs) -> Result<Legend, LegendError> {
     let mut legend = Legend::default();
     legend.loose_types = args.loose_types;
     legend.ignore_write_results = args.ignore_write_results;
+    legend.delete_counts = args.delete_counts;
     legend.no_clients = args.no_clients;
     legend.decimal_comma = args.decimal_comma;
     let legend = args.column.iter().try_fold(legend, |legend, it| legend.column(it))?;
@@ -66,8 +67,7 @@ pub(super) fn refuse_hidden_roles(
             // A failure speaks against a pass only if it is definite.
             let failures = ["*", "false", "0"].into_iter().filter(|_| verdict == Exit::Holds);
             let failures = failures.map(|word| Definition { word: word.to_owned(), meaning: Meaning::Fail });
-            let options = options(args).legend(legend).define(failures.collect());
-            let (other, _) = History::read_with_columns(text, &options, keys::declared(args)).ok()?;
+            let other = reread(text, args, legend, failures.collect())?;
             responses::nothing_to_check(&other).is_none().then_some(other)
         };
         let matters =
@@ -77,6 +77,64 @@ pub(super) fn refuse_hidden_roles(
         }
     }
     Ok(())
+}
+
+/// A column with more different words is not taken for a status.
+const MAX_STATUSES: usize = 8;
+
+/// Refuses a violation that disappears if an ignored column has statuses, of which an unfamiliar one means success.
+pub(super) fn refuse_hidden_statuses(
+    text: &str,
+    args: &LinArgs,
+    columns: &Columns,
+    check: impl Fn(&History) -> Exit,
+) -> Result<(), Refusal> {
+    for (name, _) in columns.unexplained().into_iter().take(MAX_COLUMNS) {
+        let Ok(legend) = legend(args).and_then(|it| it.column(&format!("{name}=status"))) else { continue };
+        let Some(tally) = reread(text, args, legend.clone(), Vec::new()).map(|it| it.tally()) else {
+            continue;
+        };
+        let passes_with = |success: &str| {
+            let definition = Definition { word: success.to_owned(), meaning: Meaning::Ok };
+            reread(text, args, legend.clone(), vec![definition])
+                .is_some_and(|other| check(&other) == Exit::Holds)
+        };
+        let words = tally.doubts();
+        // A word for success repeats, which an id does not.
+        let mut repeated = words.iter().filter(|count| count.may_succeed && count.operations > 1);
+        if words.len() <= MAX_STATUSES && repeated.any(|count| passes_with(&count.word)) {
+            return Err(ask_for_role(name, false));
+        }
+    }
+    Ok(())
+}
+
+/// Refuses a pass that depends on reading the 1 of each delete as a return code.
+pub(super) fn refuse_hidden_counts(
+    text: &str,
+    args: &LinArgs,
+    history: &History,
+    check: impl Fn(&History) -> Exit,
+) -> Result<(), Refusal> {
+    let may_have_counts = history.tally().words(Ending::Succeeded).iter().any(|count| count.word == "1")
+        && history
+            .operations()
+            .any(|it| it.op == Op::Delete && it.returned.is_some_and(|end| end.output == Output::Null));
+    let Some(mut legend) = legend(args).ok().filter(|_| may_have_counts) else { return Ok(()) };
+    legend.delete_counts = true;
+    if reread(text, args, legend, Vec::new()).is_none_or(|other| check(&other) == Exit::Holds) {
+        return Ok(());
+    }
+    Err(Refusal::Ambiguous(
+        "the verdict may depend on the 1 that each `delete` returns; pass --delete-counts if it counts the removed keys, or \
+         --ignore-write-results if it is a return code".to_owned(),
+    ))
+}
+
+/// Reads the file with another legend and further definitions, unless these do not fit it.
+fn reread(text: &str, args: &LinArgs, legend: Legend, definitions: Vec<Definition>) -> Option<History> {
+    let options = options(args).legend(legend).define(definitions);
+    History::read_with_columns(text, &options, keys::declared(args)).ok().map(|(history, _)| history)
 }
 
 /// Returns the values that reads found.

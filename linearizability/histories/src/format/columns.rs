@@ -1,6 +1,4 @@
 //! Recognises the columns of a table of operations, such as a CSV file, by their common names. Names of times may say their unit: `start_ms`.
-use super::{edn::brief, legend::flag};
-use crate::HistoryError;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Column {
@@ -26,9 +24,9 @@ pub(super) enum Column {
     Found,
     TimedOut,
     Failed,
-    /// Whether the row is a call or a return, in a table of events.
+    /// This column says whether the row is a call or a return, in a table of events.
     Type,
-    /// When an event happened.
+    /// This column says when an event happened.
     Time,
 }
 
@@ -189,7 +187,7 @@ impl Column {
         matches!(self, Key | Value | From | To | Owner | Output)
     }
 
-    /// Returns its name in a declaration.
+    /// Returns the column's name in a declaration.
     pub(super) fn role(self) -> &'static str {
         match self {
             Column::Code => "code",
@@ -354,25 +352,5 @@ impl Header {
     /// Returns a column's name in the file, or an empty string if it is absent.
     pub(super) fn name(&self, column: Column) -> &str {
         self.index_of(column).map_or("", |index| &self.names[index])
-    }
-
-    /// Refuses a table whose times have different units.
-    pub(super) fn check_units(&self) -> Result<(), HistoryError> {
-        let [Some(start), Some(end)] = [Column::Start, Column::End].map(|column| self.index_of(column))
-        else {
-            return Ok(());
-        };
-        match (self.units[start], self.units[end]) {
-            (Some(one), Some(other)) if one != other => {
-                let start = brief(&self.names[start]);
-                let end = brief(&self.names[end]);
-                let reason = format!(
-                    "the columns `{start}` and `{end}` have different units; use the same unit for both, or pass {} if only the name is wrong",
-                    flag("column", &end, "end")
-                );
-                Err(HistoryError::Time { line: self.line.unwrap_or(1), reason })
-            }
-            _ => Ok(()),
-        }
     }
 }

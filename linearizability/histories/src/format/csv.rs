@@ -15,7 +15,7 @@ pub(super) struct Csv<'a> {
     pub(super) names: Vec<String>,
     /// Whether one column has clients, and one operations.
     pub(super) is_of_operations: bool,
-    /// Whether blanks align the columns, and so are no part of the cells.
+    /// This flag says whether blanks align the columns, and so are no part of the cells.
     is_padded: bool,
     rows: Reader<'a>,
 }
@@ -143,6 +143,16 @@ fn split(row: &str) -> Option<(char, Vec<Cell>)> {
         (cells.len() > 2 && filled > 1 && !is_event && !row.contains('{')).then_some((separator, cells))
     };
     ['|', '\t', ';', ','].into_iter().filter_map(at).max_by_key(|(_, cells)| cells.len()).or_else(|| at(' '))
+}
+
+/// Splits a cell of this line at the blanks that are not within double quotes.
+pub(super) fn words(line: usize, text: &str) -> Result<Vec<Cell>, HistoryError> {
+    let mut reader = Reader { rest: text.trim(), line, separator: ' ' };
+    let mut words = Vec::new();
+    while let Some((_, cells)) = reader.record()? {
+        words.extend(cells);
+    }
+    Ok(words)
 }
 
 fn trimmed(cell: &Cell) -> &str {

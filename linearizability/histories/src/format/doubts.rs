@@ -94,7 +94,7 @@ pub(super) fn recognise_status(header: &mut Header, rows: &[Record], legend: &Le
     if values(true).next().is_none() {
         return;
     }
-    // If reads have written values in the other column, a word that nobody wrote is a status, even an unfamiliar one.
+    // If reads have written values in the other column, a word that no operation wrote is a status, even an unfamiliar one.
     let written = values(false).collect::<FastSet<_>>();
     let are_values_read = values(true).any(|value| !is_blank(&value) && written.contains(&value))
         && !rows.iter().any(|cells| matches!(function(cells), Some(Function::Append | Function::Contains)));

@@ -42,7 +42,7 @@ pub(super) fn of(text: &str, legend: &Legend) -> Result<Option<String>, HistoryE
     let records = table.records()?;
     let columns: Vec<Option<Column>> =
         table.names.iter().map(|name| Some(legend.meaning(name)?.column)).collect();
-    // A word such as `none` is a value from the moment at which somebody writes it.
+    // A word such as `none` is a value from the moment at which an operation writes it.
     let mut written = FastSet::default();
     let mut events = String::new();
     let mut lines = 1;

@@ -19,6 +19,7 @@ use super::{
     http::Outcome,
     legend::flag,
     outcomes::Evidence,
+    quotes::Quotes,
     recorder::{End, Recorder},
     row::Row,
     survey::{Shape, Survey},
@@ -28,7 +29,12 @@ use crate::{
     function::{Arguments, Function, Kind},
 };
 
-pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Result<History, HistoryError> {
+pub(super) fn read(
+    builder: HistoryBuilder,
+    text: &str,
+    format: Format,
+    mut quotes: Quotes,
+) -> Result<History, HistoryError> {
     let survey = Survey::of(text, builder.chosen)?;
     let mut builder = survey.start(builder, format)?;
     let is_versioned = survey.shape == Shape::Versioned;
@@ -49,7 +55,8 @@ pub(super) fn read(builder: HistoryBuilder, text: &str, format: Format) -> Resul
     let mut is_choice_known = false;
     // The output of reading an empty collection, computed when it is first needed.
     let mut empty = None;
-    while let Some(event) = events.next_event()? {
+    while let Some(mut event) = events.next_event()? {
+        quotes.apply(&mut event)?;
         if event.kind == EventKind::Invoke {
             reader.function(&event)?;
             recorder.call(event)?;

@@ -72,7 +72,7 @@ struct UnreadColumn {
     cells: Vec<(u32, u64)>,
     has_words: bool,
     has_fractions: bool,
-    /// Whether some cell is neither true nor false.
+    /// This flag says whether some cell is neither true nor false.
     has_non_flags: bool,
 }
 

@@ -181,7 +181,7 @@ fn is_certain(units: [u64; 2], calls: &[Call], digits: [u32; 2]) -> bool {
 }
 
 /// Returns how much the last digit counts, in nanoseconds.
-fn resolution(unit: u64, digits: u32) -> u64 {
+pub(super) fn resolution(unit: u64, digits: u32) -> u64 {
     (unit / 10_u64.pow(digits)).max(1)
 }
 
@@ -199,12 +199,12 @@ fn parse(text: &str) -> Option<Start> {
     decimal(text).map(Start::Number).or_else(date)
 }
 
-fn nanoseconds(Decimal { whole, billionths }: Decimal, unit: u64) -> Option<u64> {
+pub(super) fn nanoseconds(Decimal { whole, billionths }: Decimal, unit: u64) -> Option<u64> {
     whole.checked_mul(unit)?.checked_add(billionths * unit / SECOND)
 }
 
 /// Returns how many digits are written after the point, of a number or of the seconds of a date. Zeros count: they were measured.
-fn digits(text: &str) -> u32 {
+pub(super) fn digits(text: &str) -> u32 {
     let after = text.split_once(['.', ',']).map_or("", |(_, after)| after);
     let digits = after.bytes().take_while(u8::is_ascii_digit).count() as i64;
     let exponent = text.split_once(['e', 'E']).and_then(|(_, exponent)| exponent.parse::<i64>().ok());
@@ -212,7 +212,7 @@ fn digits(text: &str) -> u32 {
 }
 
 /// Returns a time as a number of this unit.
-fn text(nanoseconds: u64, unit: u64) -> String {
+pub(super) fn text(nanoseconds: u64, unit: u64) -> String {
     let whole = nanoseconds / unit;
     let rest = nanoseconds % unit;
     if rest == 0 {

@@ -1,4 +1,4 @@
-//! What the user says that the names and values of a file mean, and the flags with which errors ask for that.
+//! A legend holds the user's meanings for the names and values of a file. Errors ask for these meanings by their flags.
 use super::{columns::Meaning, edn::brief};
 use crate::function::{self, Function};
 
@@ -24,13 +24,15 @@ pub struct Legend {
     pub(super) operations: Vec<(String, String)>,
     /// Each text comes with whether it stands for no value.
     pub(crate) values: Vec<(String, bool)>,
-    /// Whether `5`, `5.0` and `"5"` are one value. If this is unset, a file that mixes them is refused.
+    /// This flag says whether `5`, `5.0` and `"5"` are one value. If this is unset, a file that mixes them is refused.
     pub loose_types: Option<bool>,
-    /// Whether writes and deletes return something that is not to be checked, such as a revision.
+    /// This flag says whether writes and deletes return something that is not to be checked, such as a revision.
     pub ignore_write_results: bool,
-    /// Whether each row of a table counts as a client of its own.
+    /// This flag says that the result of a delete in a table tells whether the key existed, and is no return code.
+    pub delete_counts: bool,
+    /// This flag says whether each row of a table counts as a client of its own.
     pub no_clients: bool,
-    /// Whether the times of a table have a comma before their fraction.
+    /// This flag says whether the times of a table have a comma before their fraction.
     pub decimal_comma: bool,
 }
 
@@ -67,6 +69,13 @@ impl Legend {
     /// Returns the declared meaning of a column, which is `Some(None)` if the column is ignored.
     pub(super) fn role(&self, name: &str) -> Option<Option<Meaning>> {
         self.columns.iter().find(|(known, _)| known.eq_ignore_ascii_case(name)).map(|(_, role)| *role)
+    }
+
+    /// Returns how many words of a column the declarations reach, as `command.2=value` reaches three.
+    pub(super) fn words(&self, name: &str) -> Option<usize> {
+        let parts = self.columns.iter().filter_map(|(known, _)| known.rsplit_once('.'));
+        let own = parts.filter(|(column, _)| column.eq_ignore_ascii_case(name));
+        own.filter_map(|(_, index)| index.parse::<u8>().ok()).max().map(|last| usize::from(last) + 1)
     }
 
     /// Returns the declared meaning of a column, or else the one that its name suggests.

@@ -20,7 +20,7 @@ const MAX_ARGUMENTS: usize = 8;
 pub(super) struct Source<'a> {
     text: &'a str,
     legend: &'a Legend,
-    /// Whether some written value is an object. A response that is an object is then a value, too.
+    /// This flag says whether some written value is an object. A response that is an object is then a value, too.
     has_documents: OnceCell<bool>,
 }
 

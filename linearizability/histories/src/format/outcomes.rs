@@ -198,7 +198,7 @@ pub struct Count {
     pub first_line: usize,
     /// Whether the word is neither built in nor defined by the user.
     pub is_unfamiliar: bool,
-    /// Whether the word is unfamiliar, and may even mean success.
+    /// This flag says whether the word is unfamiliar, and may even mean success.
     pub may_succeed: bool,
 }
 

@@ -63,8 +63,7 @@ impl<'a> Row<'a> {
                 found_in: Column::Output,
             };
             row.check_complete()?;
-            let unknown = || HistoryError::UnknownFunction { line, function: brief(row.known_name()) };
-            row.function = Function::named(row.known_name()).ok_or_else(unknown)?;
+            row.function = Function::named(row.known_name()).ok_or_else(|| row.unknown_function())?;
             // An HTTP log has the same method for a write with a condition as for one without.
             let has_condition = header.declared.contains(&Column::From)
                 && row.get(Column::From).is_some_and(|it| !is_null(it));
@@ -110,6 +109,23 @@ impl<'a> Row<'a> {
     /// Returns the name of the operation, as the legend translates it.
     pub(super) fn known_name(&self) -> &str {
         self.get(Column::Op).and_then(|name| self.legend.function(name)).unwrap_or_default()
+    }
+
+    fn unknown_function(&self) -> HistoryError {
+        let line = self.line;
+        let function = brief(self.known_name());
+        if !function.contains(' ') || self.header.has(Column::Key) {
+            return HistoryError::UnknownFunction { line, function };
+        }
+        let column = self.header.name(Column::Op);
+        let words = [(0, "op"), (1, "key"), (2, "value")]
+            .map(|(index, role)| flag("column", &format!("{column}.{index}"), role));
+        let reason = format!(
+            "unknown operation `{function}`; if the cell also has arguments, give its words their roles, as in {}; otherwise pass {}",
+            words.join(" "),
+            flag("operation", &function, "OPERATION")
+        );
+        HistoryError::NoOperation { line, reason }
     }
 
     fn check_complete(&self) -> Result<(), HistoryError> {

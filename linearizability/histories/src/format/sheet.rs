@@ -2,8 +2,9 @@
 //!
 //! The cells come from CSV or from objects. A `Meaning` is the role that a name has, with a rank that decides among several such names.
 use super::{
+    clocks,
     columns::{Column, Header, Meaning},
-    csv::is_null,
+    csv::{self, is_null},
     date,
     edn::{brief, fraction},
     legend::{Legend, flag},
@@ -67,7 +68,7 @@ impl Sheet {
     pub(super) fn add(&mut self, line: usize, cells: Vec<Cell>) -> Result<bool, HistoryError> {
         let mut record = Record { line, ..Record::default() };
         let mut chosen = Vec::<(Meaning, Cell)>::new();
-        for mut cell in cells {
+        for mut cell in self.split(line, cells)? {
             let meaning = self.meaning(&cell.name);
             cell.text = self.tidy(meaning.map(|it| it.column), &cell);
             let unused = match meaning {
@@ -95,6 +96,37 @@ impl Sheet {
             self.header.has(Column::Type) || name.is_none_or(|name| self.legend.function(name).is_some());
         self.records.extend(counts.then_some(record));
         Ok(counts)
+    }
+
+    /// Replaces a cell such as `SET k v` by its words, if the legend gives them roles.
+    fn split(&self, line: usize, cells: Vec<Cell>) -> Result<Vec<Cell>, HistoryError> {
+        let mut split = Vec::with_capacity(cells.len());
+        for cell in cells {
+            let Some(count) = self.legend.words(&cell.name) else {
+                split.push(cell);
+                continue;
+            };
+            let name = |index: usize| format!("{}.{index}", cell.name);
+            let mut words = csv::words(line, cell.text.as_deref().unwrap_or_default())?;
+            // A further word, such as `NX`, may change what the operation does.
+            if let Some(surplus) = words.get(count) {
+                let word = brief(surplus.text.as_deref().unwrap_or_default());
+                let [role, ignore] = ["ROLE", "ignore"].map(|role| flag("column", &name(count), role));
+                let reason = format!(
+                    "the word `{word}` has no role; pass {role}, or {ignore} if it makes no difference"
+                );
+                return Err(HistoryError::NoOperation { line, reason });
+            }
+            words.resize(count, Cell::default());
+            for (index, word) in words.into_iter().enumerate() {
+                split.push(Cell {
+                    name: name(index),
+                    text: word.text,
+                    is_quoted: word.is_quoted || cell.is_quoted,
+                });
+            }
+        }
+        Ok(split)
     }
 
     fn meaning(&mut self, name: &str) -> Option<Meaning> {
@@ -132,7 +164,11 @@ impl Sheet {
                 .zip(&self.header.columns)
                 .any(|(it, column)| it == name && column.is_some())
         };
-        cells.iter().filter(move |cell| self.legend.role(&cell.name).is_none() && !is_read(&cell.name))
+        cells.iter().filter(move |cell| {
+            self.legend.role(&cell.name).is_none()
+                && self.legend.words(&cell.name).is_none()
+                && !is_read(&cell.name)
+        })
     }
 
     /// Refuses a table that lacks a column. The error proposes those cells of the `first` row that would fit.
@@ -152,7 +188,11 @@ impl Sheet {
         let times = [Column::Start, Column::End, Column::Latency];
         let has_times = has(Column::Type) || times.into_iter().filter(|it| has(*it)).count() > 1;
         let has_text = |text: &str| !text.is_empty();
-        let is_time = |text: &str| decimal(&text.replace(',', ".")).is_some() || date::parse(text).is_some();
+        let is_time = |text: &str| {
+            decimal(&text.replace(',', ".")).is_some()
+                || date::parse(text).is_some()
+                || clocks::hour(text).is_some()
+        };
         let is_operation = |text: &str| Function::named(text).is_some();
         let flags = |role: &str, fits: &dyn Fn(&str) -> bool| {
             let fitting = self.unread(first).filter(|cell| fits(cell.text.as_deref().unwrap_or_default()));
@@ -182,7 +222,7 @@ impl Sheet {
             questions.push("two of start, end and latency suffice; if calls and returns have rows of their own, pass --column NAME=type".to_owned());
         }
         if questions.is_empty() {
-            return self.header.check_units();
+            return Ok(());
         }
         Err(HistoryError::NoOperation {
             line,

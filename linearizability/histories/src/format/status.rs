@@ -45,13 +45,13 @@ pub(super) struct Statuses<'a> {
     pub(super) codes: Vec<Column>,
     /// The texts that were written as values.
     written: FastSet<&'a str>,
-    /// Whether each row has a text in the column of errors, so that one of the texts may stand for no error.
+    /// This flag says whether each row has a text in the column of errors, so that one of the texts may stand for no error.
     is_error_always_set: bool,
     /// The functions whose success is spelled out in some row.
     confirmed: FastSet<Function>,
     /// The responses of deletes that read as true or false.
     deleted: FastSet<bool>,
-    /// Whether some other silent function returns 1, which may then be a mere return code.
+    /// This flag says whether some other silent function returns 1, which may then be a mere return code.
     writes_return_one: bool,
     glossary: &'a Glossary,
 }
@@ -246,6 +246,7 @@ impl<'a> Statuses<'a> {
         let has_removed = yes_or_no(cell)?;
         let has_both = self.deleted.len() == 2;
         let is_count = match cell {
+            _ if row.legend.delete_counts => true,
             "0" => has_both,
             "1" => has_both || !self.writes_return_one,
             _ => has_both && has_removed,

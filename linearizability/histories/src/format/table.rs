@@ -22,6 +22,7 @@
 //! Other lines may come between the JSON objects, such as those of a log. They are left out and counted if they have nothing that an
 //! operation needs, besides a client. Any other line may be an operation that was damaged, so it is refused.
 use super::{
+    clocks,
     columns::Column,
     csv::Csv,
     doubts, drain,
@@ -95,6 +96,8 @@ pub(super) fn read(mut builder: HistoryBuilder, text: &str) -> Result<History, H
 fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, HistoryError> {
     let Sheet { legend, mut header, mut records, .. } = sheet;
     let glossary = builder.glossary.clone();
+    clocks::unify_units(&mut header, &mut records);
+    let lacks_dates = clocks::add_dates(&header, &mut records)?;
     latency::add_times(&mut header, &mut records, legend.no_clients)?;
     doubts::recognise_found(&mut header, &records, &legend);
     doubts::recognise_status(&mut header, &records, &legend, &glossary);
@@ -147,6 +150,9 @@ fn history(mut builder: HistoryBuilder, sheet: Sheet) -> Result<History, History
         }
     }
     builder.name_clients(&clients);
+    if lacks_dates {
+        times.written.values_mut().for_each(clocks::remove_date);
+    }
     builder.name_times(times);
     builder.finish()
 }

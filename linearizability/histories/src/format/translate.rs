@@ -76,7 +76,7 @@ impl Members {
         let role = |name: &str| Some(legend.role(name)??.column);
         let mut declared: Vec<(Column, Edn)> =
             self.0.iter().filter_map(|(name, it)| Some((role(name)?, it.clone()))).collect();
-        // This puts the name of the operation before its result, and the result before the outcome.
+        // The sort puts the name of the operation before its result, and the result before the outcome.
         crate::sort::by_key(&mut declared, |(column, member)| (*column as u8, *member != Edn::Nil));
         self.0.retain(|(name, _)| role(name).is_none());
         for (column, member) in declared.iter().filter(|(_, member)| *member != Edn::Nil).cloned() {

@@ -1,7 +1,7 @@
 //! Applies what the user says about values, asks where that is needed, and remembers the values of failed writes.
 //!
-//! Values compare as they were written. If a read finds `"5"` where 5 was written, or an `N/A` that nobody wrote, either the store or the
-//! log has changed the value, and only the user knows which. A `Symbol` is an interned value, and `Symbol::NONE` is null.
+//! Values compare as they were written. If a read finds `"5"` where 5 was written, or an `N/A` that no client wrote, either the store or
+//! the log has changed the value, and only the user knows which. A `Symbol` is an interned value, and `Symbol::NONE` is null.
 use std::sync::Arc;
 
 use super::{Answer, HistoryBuilder, Packed, put};

@@ -78,7 +78,7 @@ impl HistoryBuilder {
         let written: FastSet<_> =
             operations.iter().filter_map(|it| Some((it.key, it.class.put()?))).collect();
         let is_constant = answers.clone().all(|(_, reported, _)| reported == first_response);
-        // A word such as `done` that somebody wrote may be an old value.
+        // A word such as `done` that an operation wrote may be an old value.
         let may_be_old = |write: &Packed, reported| !is_constant && written.contains(&(write.key, reported));
         // The responses say nothing if all are acknowledgements, all echo the written value, or all are the same code.
         let is_uninformative = reported()

@@ -40,7 +40,7 @@ const LABELS: [&str; 10] =
 pub(super) struct Conventions {
     has_versions: bool,
     has_errors: bool,
-    /// Whether some output has no error. Otherwise one of the texts may stand for no error.
+    /// This flag says whether some output has no error. Otherwise one of the texts may stand for no error.
     has_clean_output: bool,
     /// The flags that are true for some operation of this function, so that false says something, too.
     flags: FastSet<(Function, &'static str)>,
