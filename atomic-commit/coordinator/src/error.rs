@@ -17,7 +17,7 @@ pub enum Error<E> {
     /// The caller has named the wrong resources. Nothing was done.
     #[error("{0}")]
     Names(String),
-    /// The log cannot be read or written. A transaction under way may have committed: open the coordinator again, and ask
+    /// The log cannot be read or written. A transaction under way may have committed: drop the coordinator, open it again, and ask
     /// [`latest`](crate::Coordinator::latest).
     #[error("{}: {why}", path.display())]
     #[non_exhaustive]

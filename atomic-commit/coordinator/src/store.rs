@@ -119,7 +119,7 @@ impl<O: Data, F: Data> Store<O, F> {
 fn explain<E>(folder: &Path, error: LogError) -> Error<E> {
     let (path, why) = match error {
         LogError::Disk { path, source } if source.kind() == io::ErrorKind::WouldBlock => {
-            (path, "another coordinator has this folder open; stop it first".to_owned())
+            (path, "another coordinator has this folder open; stop or drop it first".to_owned())
         }
         LogError::Disk { path, source } => {
             (path, format!("{source}; the log needs a writable folder with free space"))

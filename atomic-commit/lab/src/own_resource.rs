@@ -12,21 +12,28 @@
 //! | property | what must hold |
 //! |---|---|
 //! | Promises Are Kept | `in_doubt` lists exactly the prepared transactions, and only `prepare` returns errors. A failed `prepare` may have taken effect. |
-//! | Serializability | The resource gives the outputs of a copy that runs only the committed work, one transaction at a time, in the order of the commits. While nothing is prepared, it refuses only what that copy refuses. |
+//! | Serializability | The resource has the outputs and the [data](Workload::data) of a copy that runs only the committed work, one transaction at a time, in the order of the commits. While nothing is prepared, it refuses only what that copy refuses. |
 //! | Workload Invariant | [`Workload::check`] passes whenever nothing is prepared. |
 //! | liveness, in sweeps | After the faults end, each call is answered and nothing stays prepared. |
 use std::{collections::BTreeMap, fmt::Debug, marker::PhantomData, time::Duration};
 
 use synod_atomic_commit::{
     CommitEvent, Config, Decision, Key, MicroOp,
-    resource::{Lists, MessageOf, Resource, ResourceProtocol},
+    resource::{Lists, MessageOf, ResourceProtocol},
 };
 #[doc(no_inline)]
-pub use synod_atomic_commit::{paxos_commit::PaxosCommit, two_phase::TwoPhase};
+pub use synod_atomic_commit::{
+    TxnId,
+    paxos_commit::PaxosCommit,
+    resource::{Resource, Vote},
+    two_phase::TwoPhase,
+};
 #[doc(no_inline)]
 pub use synod_lab_core::prelude::{Budget, Draws, ModelCheck, NodeId, Sweep};
 use synod_model_check::{Opening, Scope};
-use synod_protocol::{Algorithm, ClientId, Data, Effect, Nodes, Note, Step, StepKind, note};
+use synod_protocol::{
+    Algorithm, ClientId, Data, Effect, Nodes, Note, Observer, Step, StepKind, Violation, note,
+};
 use synod_simulator::{Sometimes, Tally, Tolerance};
 
 use crate::{
@@ -55,6 +62,10 @@ pub trait Workload: Resource<Error: Debug> + Data {
     /// Draws a transaction, with the work of each participant. Use few keys, so that transactions conflict.
     fn draw(draws: &mut Draws) -> BTreeMap<NodeId, Self::Work>;
 
+    /// Returns the committed data, without locks, caches or ids of transactions. Whenever nothing is prepared, this must be the same as
+    /// after a serial run of the committed work.
+    fn data(&self) -> impl PartialEq + Debug;
+
     /// Drops what a crash would lose, such as a lock table. The next call is [`in_doubt`](Resource::in_doubt). By default, all survives.
     fn crash(&mut self) {}
 
@@ -71,6 +82,10 @@ pub trait Workload: Resource<Error: Debug> + Data {
 impl Workload for Lists {
     fn initial(_: NodeId) -> Lists {
         Lists::default()
+    }
+
+    fn data(&self) -> impl PartialEq + Debug {
+        [0, 1, 2].map(|key| self.list(Key(key)))
     }
 
     fn draw(draws: &mut Draws) -> BTreeMap<NodeId, Vec<MicroOp>> {
@@ -160,8 +175,7 @@ impl<P: CommitProtocol + ResourceProtocol, R: Workload> Simulated for CommitOver
 
     fn invariants() -> Box<dyn Invariants<Self::Node>> {
         let promises = invariant(PROMISES, |nodes| check_each(nodes, Property::Promises));
-        let serializability =
-            invariant(SERIALIZABILITY, |nodes| check_each(nodes, Property::Serializability));
+        let serializability = Serializability { has_seen_commit: false };
         Box::new((promises, (serializability, invariant(WORKLOAD, check_together))))
     }
 
@@ -206,6 +220,37 @@ fn check_each<P: ResourceProtocol, R: Workload>(
     })
 }
 
+/// A resource that never commits is trivially serializable, so this observer says when it had nothing to check.
+#[derive(Clone)]
+struct Serializability {
+    has_seen_commit: bool,
+}
+
+impl<P: ResourceProtocol, R: Workload> Observer<Server<P, R>> for Serializability {
+    fn observe(
+        &mut self,
+        step: &Step<'_, Server<P, R>>,
+        nodes: Nodes<'_, Server<P, R>>,
+    ) -> Result<(), Violation> {
+        self.has_seen_commit |= learned_in(step) == Some(Decision::Commit);
+        check_each(nodes, Property::Serializability).map_err(|why| Violation::new(SERIALIZABILITY, why))
+    }
+
+    fn not_checked(&self, property: &str) -> Option<String> {
+        (property == SERIALIZABILITY && !self.has_seen_commit)
+            .then(|| "no transaction has committed".to_owned())
+    }
+}
+
+/// Returns the decision that a prepared participant has learned in this step.
+fn learned_in<P: ResourceProtocol, R: Workload>(step: &Step<'_, Server<P, R>>) -> Option<Decision> {
+    let StepKind::Handled { effects, .. } = &step.what else { return None };
+    effects.iter().find_map(|effect| match effect {
+        Effect::Event(ServerEvent::Protocol(CommitEvent::Learned { decision, .. })) => Some(*decision),
+        _ => None,
+    })
+}
+
 fn check_together<P: ResourceProtocol, R: Workload>(nodes: Nodes<'_, Server<P, R>>) -> Result<(), String> {
     let idle = (1..=R::RESOURCES).map(|id| nodes.get(NodeId(id))?.idle_resource());
     idle.collect::<Option<Vec<&R>>>().map_or(Ok(()), |resources| R::check(&resources))
@@ -223,11 +268,8 @@ impl<P: ResourceProtocol, R: Workload> Sometimes<Server<P, R>> for Goals {
     }
 
     fn watch(&mut self, step: &Step<'_, Server<P, R>>, _: Nodes<'_, Server<P, R>>, tally: &mut Tally) {
-        let StepKind::Handled { effects, .. } = &step.what else { return };
-        for effect in effects.iter() {
-            if let Effect::Event(ServerEvent::Protocol(CommitEvent::Learned { decision, .. })) = effect {
-                tally.reach(if *decision == Decision::Commit { COMMITTED } else { ABORTED });
-            }
+        if let Some(decision) = learned_in(step) {
+            tally.reach(if decision == Decision::Commit { COMMITTED } else { ABORTED });
         }
     }
 }

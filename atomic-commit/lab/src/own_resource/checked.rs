@@ -96,6 +96,19 @@ impl<R: Workload> Checked<R> {
             let (work, output) = promise.expect("a commit needs a yes");
             self.run_serially(txn, &work, &output);
         }
+        self.compare_data();
+    }
+
+    /// Outputs alone would not show a lost update of work that reads nothing.
+    fn compare_data(&mut self) {
+        if R::IS_SERIALIZABLE && self.prepared.is_empty() && self.resource.data() != self.serial.data() {
+            let why = format!(
+                "the data is {:?}, but a copy that ran the committed work one by one has {:?}",
+                self.resource.data(),
+                self.serial.data()
+            );
+            self.violate(Property::Serializability, why);
+        }
     }
 
     fn run_serially(&mut self, txn: TxnId, work: &R::Work, output: &R::Output) {
@@ -131,6 +144,7 @@ impl<R: Workload> Checked<R> {
                 format!("`in_doubt` returns {listed:?}, but the prepared transactions are {expected:?}");
             self.violate(Property::Promises, why);
         }
+        self.compare_data();
         expected
     }
 

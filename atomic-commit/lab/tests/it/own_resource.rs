@@ -1,5 +1,5 @@
 //! Sweeps and model checks pass a correct resource, and find the usual mistakes.
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt::Debug};
 
 use serde::{Deserialize, Serialize};
 use synod_atomic_commit::{
@@ -18,6 +18,7 @@ enum Bug {
     LockNotRecovered,
     AbortKeepsLock,
     PromiseOnlyInMemory,
+    AbortApplies,
     CommitFails,
     CommitLosesMoney,
 }
@@ -57,7 +58,10 @@ impl Resource for Account {
     }
 
     fn abort(&mut self, txn: TxnId) -> Result<(), ()> {
-        self.prepared.remove(&txn).expect("only a prepared transaction aborts");
+        let balance = self.prepared.remove(&txn).expect("only a prepared transaction aborts");
+        if self.bug == Some(Bug::AbortApplies) {
+            self.balance = balance;
+        }
         self.is_locked = self.bug == Some(Bug::AbortKeepsLock);
         Ok(())
     }
@@ -75,6 +79,10 @@ impl Workload for Account {
 
     fn draw(draws: &mut Draws) -> BTreeMap<NodeId, Self::Work> {
         transfer(draws.below(161) as i64 - 80, None)
+    }
+
+    fn data(&self) -> impl PartialEq + Debug {
+        self.balance
     }
 
     fn crash(&mut self) {
@@ -109,7 +117,8 @@ fn a_correct_resource_survives_faults() {
 #[test]
 fn a_failed_prepare_may_have_taken_effect() {
     let work = [(NodeId(1), (FAILS_WHEN_PREPARED, None))].into();
-    assert_eq!(model_check::<TwoPhase, Account>([work]).run(), Ok(None));
+    let unchecked = model_check::<TwoPhase, Account>([work]).run().unwrap();
+    assert!(unchecked.is_some_and(|note| note.contains("no transaction has committed")));
 }
 
 #[test]
@@ -138,6 +147,7 @@ fn each_mistake_is_found_and_named() {
         (Bug::LockNotRecovered, "a copy that ran the committed work one by one"),
         (Bug::AbortKeepsLock, "while nothing is prepared"),
         (Bug::PromiseOnlyInMemory, "`in_doubt` returns Ok([])"),
+        (Bug::AbortApplies, "the data is"),
         (Bug::CommitFails, "`commit` fails"),
         (Bug::CommitLosesMoney, "the accounts hold 199"),
     ] {
