@@ -37,7 +37,8 @@ impl Options {
         self
     }
 
-    /// Bounds the memory, in bytes.
+    /// Bounds the memory, in bytes. The heap of your own model's states counts only if you implement
+    /// [`Model::heap_bytes`](crate::Model::heap_bytes).
     pub fn memory(mut self, bytes: usize) -> Self {
         self.memory = Some(bytes);
         self

@@ -192,3 +192,37 @@ fn hard_histories_have_one_answer() {
         assert!(!matches!(verdict, Verdict::NotLinearizable(_)), "it is linearizable by construction");
     }
 }
+
+#[test]
+fn a_reason_names_the_method_that_breaks_its_contract() {
+    /// This counter marks the addition of 1 as a read, and has no step for an unanswered call.
+    struct Faulty;
+
+    impl Model for Faulty {
+        type Op = u8;
+        type Output = u8;
+        type State = u8;
+
+        fn initial(&self) -> u8 {
+            0
+        }
+        fn step(&self, sum: &u8, add: &u8, seen: Option<&u8>, next: &mut Vec<u8>) {
+            next.extend(seen.filter(|seen| **seen == sum + add));
+        }
+        fn is_read_only(&self, add: &u8, _: Option<&u8>) -> bool {
+            *add == 1
+        }
+    }
+
+    for (add, fault) in [(1, "`is_read_only` is true"), (2, "but not with `None`")] {
+        let call = |at, sum: Option<u8>| Call {
+            client: at,
+            call: at,
+            op: add,
+            returned: sum.map(|sum| (at + 1, sum)),
+        };
+        let calls = [call(0, Some(add)), call(2, None), call(4, Some(3 * add))];
+        let verdict = check_model(&Faulty, &calls, &Options::default()).unwrap();
+        assert!(format!("{verdict:?}").contains(fault), "{verdict:?}");
+    }
+}

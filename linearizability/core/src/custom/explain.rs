@@ -19,6 +19,8 @@ const BASE_BUDGET: u64 = 20_000;
 const STEPS_IN_TURN: u64 = 100_000;
 /// The reads that a violation needs are usually among this many latest ones.
 const RECENT: usize = 8;
+/// A model's contracts are tested on this many operations.
+const REPLAYED: usize = 20;
 /// A reason names this many states at most. The search keeps more, so a list that is not cut here is complete.
 const MAX_STATES: usize = 4;
 /// The most characters that an explanation prints of one state, request or response.
@@ -49,8 +51,43 @@ impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<
                 alternatives(&refutation.states)
             ),
         };
+        let reason = match self.fault_of_model(operations) {
+            Some(fault) => format!("{reason}; but the model may be at fault: {fault}"),
+            None => reason,
+        };
         let counterexample = kept.into_iter().map(|number| number as usize).collect();
         Violation::new(stuck as usize, None, reason, counterexample)
+    }
+
+    /// Replays the first operations, and names a method of the model that breaks its contract. The search relies on these
+    /// contracts, so the violation may then be false.
+    fn fault_of_model(&self, operations: &[u32]) -> Option<String> {
+        let has_unanswered = operations.iter().any(|&number| self.calls[number as usize].returned.is_none());
+        let mut state = self.model.initial();
+        for &number in operations.iter().take(REPLAYED) {
+            let call = &self.calls[number as usize];
+            let output = call.returned.as_ref().map(|(_, output)| output);
+            let after = |output| {
+                let mut next = Vec::new();
+                self.model.step(&state, &call.op, output, &mut next);
+                next
+            };
+            let next = match after(output).pop() {
+                Some(next) => next,
+                None if output.is_none() => continue,
+                None => return None,
+            };
+            if next != state && self.model.is_read_only(&call.op, output) {
+                return Some(format!("operation {number} changes the state, but `is_read_only` is true"));
+            }
+            if next != state && has_unanswered && !after(None).contains(&next) {
+                return Some(format!(
+                    "`step` allows operation {number} with its response, but not with `None`"
+                ));
+            }
+            state = next;
+        }
+        None
     }
 
     /// Returns the violation if `order_in_turn` finds no order, without the objects and reads that it does not need.
