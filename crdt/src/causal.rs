@@ -172,7 +172,8 @@ impl<S: DotStore> Causal<S> {
     }
 
     /// Turns the delta of a field into the delta of its struct. `field` selects the field that the delta was made from, which may be
-    /// nested. [`dot_store!`](crate::dot_store) has an example.
+    /// nested. With another field, the delta would remove data from the first and add it to the other.
+    /// [`dot_store!`](crate::dot_store) has an example.
     #[must_use = "this only returns a delta: call it inside `Causal::update`, or `join` the delta"]
     pub fn in_field<T: DotStore>(self, field: impl FnOnce(&mut T) -> &mut S) -> Causal<T> {
         self.within(|store| {
