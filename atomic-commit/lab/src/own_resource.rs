@@ -64,7 +64,7 @@ pub trait Workload: Resource<Error: Debug> + Data {
 
     /// Returns the committed data, without locks, caches or ids of transactions. Whenever nothing is prepared, this must be the same as
     /// after a serial run of the committed work.
-    fn data(&self) -> impl PartialEq + Debug;
+    fn data(&self) -> impl Eq + Debug;
 
     /// Drops what a crash would lose, such as a lock table. The next call is [`in_doubt`](Resource::in_doubt). By default, all survives.
     fn crash(&mut self) {}
@@ -84,7 +84,7 @@ impl Workload for Lists {
         Lists::default()
     }
 
-    fn data(&self) -> impl PartialEq + Debug {
+    fn data(&self) -> impl Eq + Debug {
         [0, 1, 2].map(|key| self.list(Key(key)))
     }
 

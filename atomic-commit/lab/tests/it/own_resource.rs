@@ -81,7 +81,7 @@ impl Workload for Account {
         transfer(draws.below(161) as i64 - 80, None)
     }
 
-    fn data(&self) -> impl PartialEq + Debug {
+    fn data(&self) -> impl Eq + Debug {
         self.balance
     }
 
