@@ -212,7 +212,7 @@ fn a_history_that_begins_in_the_middle_is_recognised() {
         messages.push(stdout(&synod(&dir, "lin a.csv")));
     }
     assert_snapshot!(messages.concat(), @r#"
-    a.csv: 2 operations on kv: ✗ not linearizable: line 2: client a [1, 2]: get of "x" returned 7, but no operation called by then explains that result; no operation wrote that value: does the history begin in the middle? If it stands for no value, pass --value 7=absent
+    a.csv: 2 operations on kv: ✗ not linearizable: line 2: client a [1, 2]: get of "x" returned 7, but no operation called by then explains that result; no operation wrote that value: does the history begin in the middle? If it is the initial value, pass --initial 7; if it stands for no value, pass --value 7=absent
       not even read-your-writes or monotonic-reads or monotonic-writes or writes-follow-reads:
         line 2: client a: get of "x" → 7 [1, 2] read a value that was never written
       2 calls: 2 succeeded (with a response), 0 failed, 0 unknown

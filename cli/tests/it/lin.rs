@@ -133,7 +133,8 @@ fn what_is_no_history_is_refused() {
     assert_snapshot!(errors.concat(), @r#"
     error: syntax: line 1, column 12: EOF while parsing a value; write one operation a line, like {"client":2,"call":79,"return":2067,"op":{"f":"cas","key":1,"from":3,"to":4},"output":false}
     error: backwards: line 1: client 1 returns at 3, before its call at 9; check the clock that stamps calls and returns: it must be one monotonic clock
-    error: twice: line 2: client 1 calls at 5 while its operation of line 1 is open until 9; a client has one operation at a time: give concurrent operations different client ids, or pass --no-clients
+    error: twice: line 2: client 1 calls at 5 while its operation of line 1 is open until 9; a client has one operation at a time: give concurrent operations different client ids
+      first check that the right columns are read as times, and in the right units, as in --column NAME=latency_us; if the calls do overlap, pass --no-clients
     error: sheet: it is a spreadsheet; save it as CSV
     error: unknown: line 1: unknown operation `frob`; pass --operation frob=OPERATION, where OPERATION is ignore or one of read, write, cas, get, put, append, delete, enq, deq, push, pop, add, remove, contains, insert, delete-min, inc, dec, fetch-add, transfer, acquire, release, get-and-set, get-versioned, put-if-version, cas-if-version, put-if-absent
     "#);

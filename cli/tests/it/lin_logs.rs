@@ -3,7 +3,7 @@
 //! In `lin_logs.txt`, a log has a title, the flags that describe it, and its lines. Each `«right¦wrong»` is the place of one fault.
 use insta::assert_snapshot;
 
-use crate::{folder, output_of, stderr, stdout, synod, usage_errors, write_file};
+use crate::{exits, folder, output_of, says, stderr, stdout, synod, usage_errors, write_file};
 
 /// Returns a log with its fault of this number, counted from 1, or without any for 0.
 fn with_fault(log: &str, fault: usize) -> String {
@@ -66,7 +66,7 @@ fn false_is_asked_about_for_each_operation() {
         not-found  a read found no value
         false      its condition did not hold, as for a `cas` that found another value
     ");
-    crate::says(&dir, "lin h --outcome get:false=not-found", 1, "not linearizable: line 5");
+    says(&dir, "lin h --outcome get:false=not-found", 1, "not linearizable: line 5");
 }
 
 #[test]
@@ -82,10 +82,50 @@ fn a_key_is_deleted_once() {
       line 2: client 1: put("a") of "k" → null [1, 2]
       line 3: client 1: delete of "k" → 1 [3, 6]
       line 4: client 2: delete of "k" → 1 [4, 5]
+      the 1 that each `delete` returns is read as a count of removed keys; if it is a return code, pass --ignore-write-results
       not even sequential:
         no order of these 3 operations, consistent with each client's order, explains the results
       3 calls: 3 succeeded (2 `1`, 1 with a response), 0 failed, 0 unknown
     "#);
+}
+
+#[test]
+fn an_initial_nil_is_no_value_unless_it_is_found_as_a_text() {
+    let dir = folder("lin-initial-nil");
+    write_file(&dir, "null", "client,op,key,value,start,end\n1,get,x,null,1,2\n1,put,x,a,3,4\n");
+    write_file(&dir, "text", r#"{"client":1,"op":"get","key":"x","value":"nil","start":1,"end":2}"#);
+    write_file(
+        &dir,
+        "txn",
+        r#"{"client":1,"call":0,"return":5,"txn":[["r","x",null],["w","x",1]],"ok":true}"#,
+    );
+    exits(&dir, "lin null text txn --initial nil", 0);
+    exits(&dir, "lin null txn --initial null", 0);
+    exits(&dir, "lin null --initial nil --value nil=literal", 1);
+}
+
+#[test]
+fn a_pass_that_says_little_gets_a_note() {
+    let dir = folder("lin-weak-pass");
+    write_file(&dir, "h", "client,op,value,start,end\n1,write,a,1,2\n2,write,b,3,4\n3,read,a,5,6\n");
+    says(&dir, "lin h --column start=start_us --column end=end_ms", 0, "every call overlaps every other");
+    for client in ["a", "b"] {
+        write_file(
+            &dir,
+            client,
+            format!("client,op,value,start,end\n{client},write,v,1,2\n{client},read,v,3,4\n"),
+        );
+    }
+    says(&dir, "lin a b", 0, "files are checked separately");
+    assert_eq!(stderr(&exits(&dir, "lin a a", 0)), "");
+}
+
+#[test]
+fn an_undecided_search_names_the_flag_that_ignores_counted_deletes() {
+    let dir = folder("lin-undecided-deletes");
+    let rows = (0..20).map(|n| format!("p{n},put,k,{n},,1,2\nd{n},del,k,,1,1,2\n")).collect::<String>();
+    write_file(&dir, "h", format!("client,op,key,value,output,start,end\n{rows}last,del,k,,1,3,4\n"));
+    says(&dir, "lin h --memory 1KB", 3, "or try --ignore-write-results");
 }
 
 #[test]

@@ -220,35 +220,71 @@ fn verdicts(test: &str, texts: &[String], flags: &[String]) -> Vec<Value> {
     json_of(&program.output())["files"].as_array().expect("a verdict for each file").clone()
 }
 
-/// Generates a status word: usually one of `default`, and otherwise a made-up one.
-fn word(default: &'static [&'static str]) -> impl Strategy<Value = String> {
-    prop_oneof![3 => select(default).prop_map(str::to_owned), 1 => "[A-Z][a-z]{5,8}(Error|_OK| 7)?"]
-}
-
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(60))]
-
-    #[test]
-    #[ignore = "slow"]
-    fn a_planted_fault_never_passes(
-        (fault, round, later) in (0..3_usize, 1..5_u32, 1..3_u32),
-        column in select(&["status", "outcome", "ok", "error", "code", "result"][..]),
-        written in word(&["ok", "ACK", "applied", "STORED", "+OK", "committed", "NoError", "retried after timeout", "✓"]),
-        read in word(&["ok", "hit", "VALUE", "served", "SUCCESS", "S_OK"]),
-        absent in word(&["not_found", "KeyError", "ENOENT", "miss", "rpc error: code = NotFound", "unknown key", "no such key: timeout"]),
-    ) {
-        let words = [&*written, &read, &absent];
+#[test]
+#[ignore = "slow"]
+fn a_planted_fault_never_passes() {
+    // These cases put each fault with each column, and use each word. The last words of each list are made up.
+    for case in 0..30_u32 {
+        let pick = |words: &[&'static str]| words[case as usize % words.len()];
+        let (fault, round, later) = (case as usize / 6 % 3, 1 + case % 4, 1 + case / 4 % 2);
+        let column = pick(&["status", "outcome", "ok", "error", "code", "result"]);
+        let written = pick(&[
+            "ok",
+            "ACK",
+            "applied",
+            "STORED",
+            "+OK",
+            "committed",
+            "NoError",
+            "retried after timeout",
+            "✓",
+            "Blorft",
+            "BlorftError",
+            "Blorft_OK",
+            "Blorft 7",
+        ]);
+        let read = pick(&[
+            "ok",
+            "hit",
+            "VALUE",
+            "served",
+            "SUCCESS",
+            "S_OK",
+            "Quenzy",
+            "QuenzyError",
+            "Quenzy_OK",
+            "Quenzy 7",
+        ]);
+        let absent = pick(&[
+            "not_found",
+            "KeyError",
+            "ENOENT",
+            "miss",
+            "rpc error: code = NotFound",
+            "unknown key",
+            "no such key: timeout",
+            "Vandle",
+            "Zimbrel",
+            "VandleError",
+            "Vandle_OK",
+            "Vandle 7",
+        ]);
+        let words = [written, read, absent];
         let [right, wrong] = planted(fault, round + later, round).map(|calls| formats(&calls, column, words));
-        let flags = [format!("--outcome={written}=ok"), format!("--outcome={read}=ok"), format!("--outcome={absent}=not-found")];
+        let flags = [
+            format!("--outcome={written}=ok"),
+            format!("--outcome={read}=ok"),
+            format!("--outcome={absent}=not-found"),
+        ];
         for (texts, expected) in [(wrong, "not_linearizable"), (right, "linearizable")] {
             // Without the flags, the program may ask what a word means, but it must not give the wrong verdict.
             for (text, found) in texts.iter().zip(verdicts("lin-planted", &texts, &[])) {
                 let asks = found["error"].as_str().is_some_and(|error| error.contains("--outcome"));
-                prop_assert!(found["verdict"] == expected || asks, "{found}\n{text}");
+                assert!(found["verdict"] == expected || asks, "{found}\n{text}");
             }
             for (text, found) in texts.iter().zip(verdicts("lin-planted", &texts, &flags)) {
                 let is_counted = found["outcomes"]["succeeded"]["count"] == 2 * (round + later);
-                prop_assert!(found["verdict"] == expected && is_counted, "{found}\n{text}");
+                assert!(found["verdict"] == expected && is_counted, "{found}\n{text}");
             }
         }
     }

@@ -15,6 +15,7 @@ mod responses;
 pub(crate) mod transactions;
 
 use std::{
+    collections::HashSet,
     io::{Write, stdout},
     path::{Path, PathBuf},
 };
@@ -86,6 +87,12 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
         };
         remarks.iter().for_each(|remark| eprintln!("note: {}: {remark}", path.display()));
     }
+    if is_one_file_per_client(&result) {
+        eprintln!(
+            "note: each file has a single, different client, and files are checked separately; if the clients shared a store, join \
+             the files into one"
+        );
+    }
     if let (Some(page), [FileResult { judgement: Ok(CheckedHistory::Operations(found)), .. }]) =
         (&args.html, &result[..])
         && found.has_page()
@@ -93,6 +100,15 @@ pub(crate) fn lin(args: &LinArgs) -> Result<Exit, Failure> {
         eprintln!("wrote {}", page.display());
     }
     Ok(exit(&result))
+}
+
+/// Returns whether the files look like the parts of one history, each written by one client.
+fn is_one_file_per_client(results: &[FileResult]) -> bool {
+    let clients = results.iter().filter_map(|result| match &result.judgement {
+        Ok(CheckedHistory::Operations(found)) => found.only_client.as_ref(),
+        _ => None,
+    });
+    results.len() > 1 && clients.collect::<HashSet<_>>().len() == results.len()
 }
 
 /// One file and its result.
@@ -241,7 +257,9 @@ fn check_transactions(
             "these are transactions, and --html shows single operations; leave it out",
         ));
     }
-    let initial = reading::options(args).initial;
+    // The nulls of EDN and JSON name the default, unless the file has them as strings.
+    let is_null = |word: &str| ["nil", "null"].contains(&word) && !text.contains(&format!("\"{word}\""));
+    let initial = reading::options(args).initial.filter(|initial| !is_null(&initial.characters()));
     transactions::Judgement::of(text, model, initial, keys::declared(args), options)
 }
 

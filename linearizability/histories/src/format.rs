@@ -6,7 +6,7 @@ pub(crate) mod accounts;
 pub(crate) mod answers;
 mod clocks;
 mod columns;
-mod csv;
+pub(crate) mod csv;
 mod date;
 mod doubts;
 mod drain;
@@ -242,8 +242,8 @@ impl ReadOptions {
         }
         if let Some(initial) = &self.initial {
             builder = builder.initial(initial.clone());
-            // An initial value such as `(nil)` is a value, as if an operation had written it.
-            if initial.characters().contains(char::is_alphabetic) {
+            // An initial value such as `unset` is a value, as if an operation had written it. `interpret_initial` decides about `nil`.
+            if initial.characters().contains(char::is_alphabetic) && !csv::is_null(&initial.characters()) {
                 builder.legend.values.push((initial.characters(), false));
             }
         }

@@ -1,5 +1,5 @@
 //! The lines below a verdict: the operations of a counterexample, or where an undecided search stood and what may help it.
-use synod_linearizability::{History, Why};
+use synod_linearizability::{History, Op, Operation, Output, Why};
 
 /// The number of operations that are listed at most.
 const FEW: usize = 12;
@@ -51,5 +51,25 @@ pub(super) fn undecided(history: &History, why: Why, reached: Option<usize>) -> 
              that overlap or have no answer ({count} here)"
         ),
     };
-    position.into_iter().chain([advice]).collect()
+    let on_deletes = history.operations().find_map(delete_count).map(|_| {
+        "  or try --ignore-write-results: the counts that deletes return slow the search, and a violation found without \
+         them stands".to_owned()
+    });
+    position.into_iter().chain([advice]).chain(on_deletes).collect()
+}
+
+/// Warns that a counterexample has a delete whose 1 may be a return code, because no delete returns anything else.
+pub(super) fn on_return_codes(history: &History, counterexample: &[usize]) -> Option<String> {
+    let has_count = counterexample.iter().any(|&number| delete_count(history.operation(number)).is_some());
+    let mut counts = history.operations().filter_map(delete_count);
+    (has_count && counts.all(|count| count == Output::Value(1.into()))).then(|| {
+        "  the 1 that each `delete` returns is read as a count of removed keys; if it is a return code, pass \
+         --ignore-write-results"
+            .to_owned()
+    })
+}
+
+/// Returns how many keys an operation removed, if it is a delete that says so.
+fn delete_count(operation: Operation) -> Option<Output> {
+    Some(operation.returned?.output).filter(|output| operation.op == Op::Delete && *output != Output::Null)
 }

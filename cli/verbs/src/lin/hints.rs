@@ -6,7 +6,7 @@ mod counter;
 
 use synod_linearizability::{
     DataType, History, HistoryBuilder, Op, Operation, Options, Output, Value, Verdict, Violation, check,
-    outcomes::flag,
+    outcomes::{argument, flag},
 };
 
 /// Returns whether stores commonly begin with this value, without a write.
@@ -83,8 +83,12 @@ fn initial_value_hint(history: &History, violation: &Violation, options: &Option
     let text = found.characters();
     if is_unwritten && text.len() <= 40 && explains_blamed(history, violation, other, options) == Some(true) {
         let absent = flag("value", &text, "absent");
+        // A separate word that begins with a hyphen would be taken for a flag.
+        let initial =
+            format!("--initial{}{}", if text.starts_with('-') { '=' } else { ' ' }, argument(&text));
         return Some(format!(
-            "; no operation wrote that value: does the history begin in the middle? If it stands for no value, pass {absent}"
+            "; no operation wrote that value: does the history begin in the middle? If it is the initial value, pass {initial}; \
+             if it stands for no value, pass {absent}"
         ));
     }
     // The value itself may be long, and is in the explanation.
@@ -126,6 +130,16 @@ pub(super) fn on_owners(history: &History, options: &Options) -> Option<String> 
     (is_lock && is_broken()).then(|| {
         "a client released the lock without holding it, which `lock` allows; --model fenced-lock does not"
             .to_owned()
+    })
+}
+
+/// Notes that the times order no two operations, as happens if ends are read in a larger unit than starts.
+pub(super) fn on_overlap(history: &History) -> Option<String> {
+    let ends = || history.operations().filter_map(|operation| Some(operation.returned?.at));
+    let first_end = ends().min()?;
+    // Two calls often overlap by design.
+    (history.operations().all(|operation| operation.call <= first_end) && ends().count() > 2).then(|| {
+        "every call overlaps every other, which may hide a violation; check the time columns and their units".to_owned()
     })
 }
 

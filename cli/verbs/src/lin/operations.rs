@@ -31,6 +31,8 @@ pub(crate) struct Judgement {
     history: Option<History>,
     finding: OperationsVerdict,
     pub(super) tally: Tally,
+    /// The name of the client, if there is only one.
+    pub(super) only_client: Option<String>,
     /// The lines below the verdict: the counterexample and the weaker models, or what to do about an undecided history.
     pub(super) detail_lines: Vec<String>,
     /// The lines of the operations of a violation.
@@ -121,7 +123,7 @@ impl Judgement {
             }
             _ => &[],
         };
-        let detail_lines = match &finding {
+        let mut detail_lines = match &finding {
             OperationsVerdict::Linearizability(Verdict::NotLinearizable(violation), _) => {
                 details::counterexample(&history, numbers, Some(violation.stuck))
             }
@@ -130,6 +132,9 @@ impl Judgement {
             }
             _ => details::counterexample(&history, numbers, None),
         };
+        if !args.delete_counts {
+            detail_lines.extend(details::on_return_codes(&history, numbers));
+        }
         let lines = numbers.iter().map(|&number| history.line(number)).collect();
         let mut remarks = remarks(&history, &finding, args.model.is_some(), options);
         remarks.extend(on_keys);
@@ -137,6 +142,7 @@ impl Judgement {
         Ok(Judgement {
             data_type: history.data_type(),
             operations: history.len(),
+            only_client: only_client(&history),
             history: wants_hints.then_some(history),
             tally,
             finding,
@@ -270,6 +276,14 @@ fn refuse_unfamiliar_words(
     Err(outcomes::refusal(tally, &args.outcome))
 }
 
+/// Returns the client that got all responses. Unanswered calls do not count, since a reader may give them clients of their own.
+fn only_client(history: &History) -> Option<String> {
+    let answered = history.operations().filter(|operation| operation.returned.is_some());
+    let mut names = answered.map(|operation| history.client_name(operation.client));
+    let first = names.next()?;
+    names.all(|name| name == first).then_some(first)
+}
+
 fn remarks(
     history: &History,
     finding: &OperationsVerdict,
@@ -282,6 +296,9 @@ fn remarks(
         count => Some(format!("{count} lines were left out, because they are not operations")),
     };
     let on_times = match finding {
+        OperationsVerdict::Linearizability(verdict @ Verdict::Linearizable { .. }, _) => {
+            history.remark_on_times(verdict).or_else(|| hints::on_overlap(history))
+        }
         OperationsVerdict::Linearizability(verdict, _) => history.remark_on_times(verdict),
         _ => None,
     };

@@ -132,6 +132,8 @@ pub(super) fn refusal(tally: &Tally, definitions: &[Definition]) -> Refusal {
     } else {
         ""
     };
+    let has_zero = words.iter().any(|count| count.word == "0" && count.may_succeed);
+    let on_zero = if has_zero { "\n  if 0 means no error, as with errno, pass --outcome 0=ok" } else { "" };
     let may_succeed = has_delete || words.iter().any(|count| count.may_succeed);
     let success = if may_succeed { "ok         the operation succeeded\n    " } else { "" };
     Refusal::Ambiguous(format!(
@@ -141,7 +143,7 @@ pub(super) fn refusal(tally: &Tally, definitions: &[Definition]) -> Refusal {
          fail       it certainly had no effect\n    \
          unknown    it may have taken effect, as after a timeout\n    \
          not-found  a read found no value\n    \
-         false      its condition did not hold, as for a `cas` that found another value{on_delete}",
+         false      its condition did not hold, as for a `cas` that found another value{on_delete}{on_zero}",
         list(words, describe)
     ))
 }

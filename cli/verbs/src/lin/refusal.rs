@@ -65,7 +65,11 @@ fn remedy(error: &HistoryError, text: &str, options: &ReadOptions) -> String {
         HistoryError::MixedTypes { .. } => {
             "; if a name means another operation, pass --operation NAME=OPERATION, such as --operation insert=put".to_owned()
         }
-        HistoryError::Overlap { .. } | HistoryError::CallAfterGivingUp { .. } => ", or pass --no-clients".to_owned(),
+        HistoryError::Overlap { .. } => {
+            "\n  first check that the right columns are read as times, and in the right units, as in --column NAME=latency_us; if the \
+             calls do overlap, pass --no-clients".to_owned()
+        }
+        HistoryError::CallAfterGivingUp { .. } => ", or pass --no-clients".to_owned(),
         HistoryError::NoOperation { line, reason } | HistoryError::Syntax { line, reason, .. } | HistoryError::Time { line, reason }
             if !reason.contains("--") && !reason.starts_with("no operation has") =>
         {

@@ -243,7 +243,7 @@ impl Reader<'_> {
 }
 
 /// Returns whether a cell is a null as programming languages and databases print it.
-pub(super) fn is_null(cell: &str) -> bool {
+pub(crate) fn is_null(cell: &str) -> bool {
     ["", "null", "nil", "none", "(nil)", "<nil>", "(null)", "\\N"]
         .iter()
         .any(|nothing| cell.eq_ignore_ascii_case(nothing))

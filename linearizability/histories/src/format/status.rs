@@ -43,6 +43,8 @@ type Signal<'r> = (Rank, Outcome, Evidence<'r>);
 pub(super) struct Statuses<'a> {
     /// The columns with HTTP codes.
     pub(super) codes: Vec<Column>,
+    /// This flag says whether some row has a code 2xx. Otherwise the codes may be values of `errno`, where 0 is a success.
+    has_http_success: bool,
     /// The texts that were written as values.
     written: FastSet<&'a str>,
     /// This flag says whether each row has a text in the column of errors, so that one of the texts may stand for no error.
@@ -70,8 +72,13 @@ impl<'a> Statuses<'a> {
             says_true
                 || cells.any(|cell| is_acknowledgement(cell) || matches!(http::number(cell), Some(200..=299)))
         };
+        let codes: Vec<Column> = [Column::Code, Column::Status].into_iter().filter(has_codes).collect();
+        let has_http_success = codes.iter().any(|column| {
+            rows.iter().any(|row| matches!(row.get(*column).and_then(http::number), Some(200..=299)))
+        });
         Statuses {
-            codes: [Column::Code, Column::Status].into_iter().filter(has_codes).collect(),
+            codes,
+            has_http_success,
             written: doubts::written(rows),
             is_error_always_set: rows.iter().all(|row| row.get(Column::Error).is_some_and(is_error)),
             confirmed: rows.iter().filter(is_confirmed).map(|row| row.function).collect(),
@@ -133,6 +140,10 @@ impl<'a> Statuses<'a> {
             (Column::Ok, Some(true)) => success,
             (Column::Ok, Some(false)) => self.bare(function, cell),
             (Column::Ok, None) if matches!(http::number(cell), Some(200..=299)) => success,
+            _ if code == Some(0) && !self.has_http_success => {
+                let (outcome, evidence) = self.glossary.unfamiliar(cell, function);
+                (Rank::Code, outcome, evidence)
+            }
             _ => match code.map(|code| http::outcome(code, function)) {
                 Some(Outcome::Answered) => success,
                 Some(Outcome::AnsweredWith(_)) if function == Function::Delete => {

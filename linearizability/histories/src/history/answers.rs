@@ -9,6 +9,7 @@ use crate::{
     DataType, History, HistoryError, Op, Value,
     format::{
         answers::{self, NO_VALUE, is_nothing, mixed_types, twins},
+        csv::is_null,
         edn::brief,
         legend::flag,
     },
@@ -54,6 +55,24 @@ impl HistoryBuilder {
         if let Some(value) = put(op.function(), arguments) {
             let failed = Failed { key: symbol(key.as_ref()), value, line: line as u32 };
             Arc::make_mut(&mut self.history.failed).push(failed);
+        }
+    }
+
+    /// Drops an initial value that stands for no value. A word such as `nil` does, unless the user calls it literal, or operations find
+    /// that text and never a null.
+    pub(super) fn interpret_initial(&mut self) {
+        let History { operations, interner, initial, .. } = &mut self.history;
+        let Some(value) = initial.as_ref().filter(|_| self.is_from_file) else { return };
+        let is_found = |symbol| {
+            operations.iter().any(|Packed { class, .. }| match class.function {
+                Function::Cas => class.arguments[0] == symbol,
+                function => function.finds_values() && class.answer == Answer::Value(symbol),
+            })
+        };
+        let is_text = || interner.known(value).is_some_and(is_found) && !is_found(Symbol::NONE);
+        let word = value.characters();
+        if self.legend.is_absent(&word).unwrap_or_else(|| !word.is_empty() && is_null(&word) && !is_text()) {
+            *initial = None;
         }
     }
 

@@ -272,6 +272,7 @@ impl HistoryBuilder {
             None => self.guess()?,
         };
         if self.history.data_type.is_register() {
+            self.interpret_initial();
             self.history.initial = self.history.initial.or_else(|| self.absent.clone());
         }
         self.check_initial()?;
