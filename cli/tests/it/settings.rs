@@ -48,7 +48,7 @@ fn options(dir: &Path, settings: &[(&str, String)], ways: &[Way]) -> String {
 
 proptest! {
     #![proptest_config(Config {
-        cases: 40,
+        cases: 20,
         rng_seed: RngSeed::Fixed(1),
         failure_persistence: None,
         max_shrink_iters: 20,

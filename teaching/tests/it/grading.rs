@@ -116,8 +116,19 @@ fn a_bad_submission_gets_the_reason_and_the_others_are_graded() {
 
 #[test]
 #[ignore = "slow"]
-fn a_submission_gets_the_same_bytes_in_every_build_and_on_any_number_of_cores() {
-    let dir = folder("same");
+fn a_submission_gets_the_same_bytes_on_any_number_of_cores() {
+    assert_same_grade("same", &["--jobs 1", "--jobs 7"]);
+}
+
+/// This test builds the library a second time, in the release profile.
+#[test]
+#[cfg(feature = "grading-tests")]
+fn a_submission_gets_the_same_bytes_in_a_release_build() {
+    assert_same_grade("same-release", &["--jobs 2 --release"]);
+}
+
+fn assert_same_grade(name: &str, options: &[&str]) {
+    let dir = folder(name);
     // Only the sweep has four calls at one server. The subtraction overflows, which a plain release build would let pass.
     hand_in(&dir, "a", &solution("core::hint::black_box(3 - server.waiting.len());"));
     let first = grade(&dir, "a --secret one --jobs 1");
@@ -125,8 +136,8 @@ fn a_submission_gets_the_same_bytes_in_every_build_and_on_any_number_of_cores() 
         first.contains("\"points\": 75,") && first.contains("attempt to subtract with overflow"),
         "{first}"
     );
-    for line in ["a --secret one --jobs 1", "a --secret one --jobs 7", "a --secret one --jobs 2 --release"] {
-        assert_eq!(grade(&dir, line), first, "{line}");
+    for line in options {
+        assert_eq!(grade(&dir, &format!("a --secret one {line}")), first, "{line}");
     }
 }
 
