@@ -272,9 +272,13 @@ impl fmt::Display for Draw {
                 incarnation(f)
             }
             // Draw 1 of a crash counts the surviving records, and the others count outputs.
+            Site::Crash if k == 1 && value == 1 => {
+                write!(f, "1 unsynced record survives the {} crash of n{a}", Nth(b))
+            }
             Site::Crash if k == 1 => {
                 write!(f, "{value} unsynced records survive the {} crash of n{a}", Nth(b))
             }
+            Site::Crash if value == 1 => write!(f, "1 output leaves n{a} before its {} crash", Nth(b)),
             Site::Crash => write!(f, "{value} outputs leave n{a} before its {} crash", Nth(b)),
             Site::Clock if b == 0 => {
                 let how = if value < 0 { "slow" } else { "fast" };

@@ -101,7 +101,13 @@ pub fn follow_with_details(
             let event = &events[matched];
             let rejected = diagnose(&mut stepper, &before, matched, event)?;
             let state = before.first().map_or(&[][..], |state| &state.values);
-            let details = details(rejected.conjunct.as_deref(), event, stepper.variables(), state);
+            let details = details(
+                rejected.conjunct.as_deref(),
+                event,
+                stepper.variables(),
+                state,
+                stepper.drops_messages(),
+            );
             (Followed::Rejected(Box::new(rejected)), details)
         }
     })

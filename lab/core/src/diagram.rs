@@ -56,6 +56,8 @@ pub struct Rows {
     is_answered: bool,
     rows: Vec<Row>,
     pub(crate) unsynced: Unsynced,
+    /// The node of the first crash that lost a record.
+    pub(crate) first_to_lose_records: Option<NodeId>,
     /// The row in which the liveness phase began, and the nodes that it cut off. `None` once all nodes are healed.
     liveness_phase: Option<(usize, Vec<NodeId>)>,
     /// Whether the run fails because the healed nodes make no progress.
@@ -104,6 +106,7 @@ impl<A: Simulated> Diagram<A> {
             is_answered: false,
             rows: Vec::new(),
             unsynced: Unsynced::default(),
+            first_to_lose_records: None,
             liveness_phase: None,
             is_stalled: false,
             old_disk_of: None,
@@ -345,6 +348,9 @@ impl Rows {
             NodeStep::Crash { records: kept } => {
                 self.unsynced.crashed(id, kept, self.rows.len());
                 let lost = self.written[slot].saturating_sub(kept);
+                if lost > 0 {
+                    self.first_to_lose_records.get_or_insert(id);
+                }
                 let lost =
                     if lost > 0 { format!(", loses {}", count(lost, "record")) } else { String::new() };
                 self.row(Some(id), None, CRASH, format!("CRASHES{lost}"));

@@ -4,14 +4,12 @@
 //! none (`FENCED`, `NONE`): `ASSERTS` panics on a `Copied` message, and `MUTE` never answers. A `Subject` is a table of type-erased
 //! functions for one algorithm. A counterexample's `Course` is either a list of actions or a timed configuration, and `rows.telling(n)`
 //! renders a diagram shortened to about n rows, after a header line.
-use insta::assert_snapshot;
 use synod::{
     Counterexample, Simulated, Subject,
     counterexample::{Course, MOST_ROWS, nothing, replay::Until},
     draw::{Overrides, draw},
     testing::Sweep,
 };
-use synod_tests_child::labelled;
 
 use crate::{
     fenced::{FENCED, Fenced, NO_FENCE, NO_LEASE, READS_DO_NOT_FENCE},
@@ -25,7 +23,7 @@ fn read<A: Simulated>(text: &str) -> Counterexample {
 /// The headline and the diagram, without colours.
 fn render<A: Simulated>(found: &Counterexample) -> String {
     let (rows, _) = found.diagram(&Subject::of::<A>(), MOST_ROWS);
-    let lines = found.headline(None).into_iter().chain(rows);
+    let lines = found.replayed_headline(&Subject::of::<A>(), None).into_iter().chain(rows);
     lines.map(|line| anstream::adapter::strip_str(&line).to_string() + "\n").collect()
 }
 
@@ -99,12 +97,13 @@ fn a_cluster_that_never_served_is_shown_from_its_beginning() {
     assert!(served.trim().starts_with('…'), "{served}");
 }
 
-/// Even a correct algorithm loses unsynced records in a crash. The report points that out, because the invariant may be at fault.
+/// The note on a lost record is for the author of an invariant. `Fenced` lacks the invariant of the first file, and the second file
+/// violates a built-in property.
 #[test]
-fn a_node_that_loses_an_unsynced_record_is_named() {
+fn a_lost_record_has_no_note_unless_the_replay_violates_an_invariant() {
     let found = read::<Fenced<FENCED>>(include_str!("fenced/falling_fence.replay.jsonl"));
     let text = render::<Fenced<FENCED>>(&found);
-    assert_snapshot!(labelled(&text, "note:").split('.').next().expect("it has a sentence"), @"note: the crash of n2 loses a record that was not yet fsynced");
+    assert!(text.contains("loses 1 record") && !text.contains("note: "), "{text}");
     let of_clients = read::<Fenced<NO_FENCE>>(include_str!("fenced/no_fence.replay.jsonl"));
     assert!(!render::<Fenced<NO_FENCE>>(&of_clients).contains("note: "));
 }

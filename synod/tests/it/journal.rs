@@ -74,8 +74,12 @@ impl Node for Journal {
         out.reply(from, ());
     }
 
-    fn on_message(&mut self, _: NodeId, Told(count): &Told, _: &mut Effects<Self>) {
+    fn on_message(&mut self, _: NodeId, Told(count): &Told, out: &mut Effects<Self>) {
         assert!(*count > 0, "counts are positive");
+        if *count == PING {
+            self.execute(&[Do::Log], out);
+            out.send_early(N1, Told(1));
+        }
     }
 
     fn on_timer(&mut self, (): (), out: &mut Effects<Self>) {
@@ -140,6 +144,9 @@ impl Observer<Journal> for CountsOnce {
 
 const N1: NodeId = NodeId(1);
 const N2: NodeId = NodeId(2);
+
+/// The value that its receiver logs, and answers with an early send.
+const PING: u32 = 7;
 
 /// n1 crashes, and loses its last record.
 const CRASH: Action<Journal> = Action::Crash { node: N1, lose: 1 };

@@ -20,6 +20,7 @@ pub(super) fn details(
     event: &Json,
     variables: &[Arc<str>],
     state: &[Value],
+    drops_messages: bool,
 ) -> Vec<String> {
     // The spec has no part in a breach.
     if event["breach"].is_string() {
@@ -27,9 +28,16 @@ pub(super) fn details(
     }
     let mut lines = Vec::from_iter(conjunct.map(|conjunct| format!("  failing condition: {conjunct}")));
     lines.push(format!("  {}", shortened(event.to_string(), MAX_EVENT)));
+    if event["after_lost_record"] == true {
+        lines.extend([
+            "  note: a crash lost a record before an early send, and the actions of that record are omitted.".to_owned(),
+            "        If the message relies on them, use `send`, or model fsyncs with `Conforms::TELLS_SYNCS`.".to_owned(),
+        ]);
+    }
     lines.push("state of the spec:".to_owned());
-    // Validation drops old messages from `msgs`, so its value would mislead.
-    let mut state: Vec<_> = variables.iter().zip(state).filter(|(name, _)| ***name != *"msgs").collect();
+    // If validation drops old messages from `msgs`, its value would mislead.
+    let mut state: Vec<_> =
+        variables.iter().zip(state).filter(|(name, _)| !drops_messages || ***name != *"msgs").collect();
     // The variables of the condition come first.
     let words: Vec<&str> =
         conjunct.unwrap_or_default().split(|c: char| !c.is_alphanumeric() && c != '_').collect();

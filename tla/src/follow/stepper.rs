@@ -273,6 +273,10 @@ impl Stepper {
         &self.spec.vars
     }
 
+    pub(super) fn drops_messages(&self) -> bool {
+        self.messages.is_some()
+    }
+
     pub(super) fn last_handled(&self) -> &LastHandled {
         &self.last_handled
     }

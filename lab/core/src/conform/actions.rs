@@ -3,7 +3,10 @@
 //! A trace spec is the TLA+ module that validates a run. A record is a write to a node's disk, and an early send is a message that does
 //! not wait for the fsync. `TELLS_SYNCS` and `TELLS_CRASHES` say whether the spec has the actions `Sync` and `Crash`. Liars are Byzantine
 //! nodes, whose steps the spec does not see.
-use std::{borrow::Cow, collections::BTreeMap};
+use std::{
+    borrow::Cow,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use serde_json::{Value as Json, json};
 use synod_protocol::{
@@ -45,8 +48,8 @@ struct Incarnation<V> {
     is_up: bool,
     view: Option<V>,
     actions: Vec<Taken>,
-    /// The latest output that has left the node, as the number of its step and its index among the effects.
-    last_sent: Option<(u64, usize)>,
+    /// The outputs that have left the node, each as the number of its step and its index among the effects.
+    sent: BTreeSet<(u64, usize)>,
     /// How many records the node has, including those from before it booted.
     records: u64,
     /// How many of them the spec knows to be durable.
@@ -66,7 +69,14 @@ struct Taken {
 
 impl<V> Default for Incarnation<V> {
     fn default() -> Self {
-        Incarnation { is_up: false, view: None, actions: Vec::new(), last_sent: None, records: 0, synced: 0 }
+        Incarnation {
+            is_up: false,
+            view: None,
+            actions: Vec::new(),
+            sent: BTreeSet::new(),
+            records: 0,
+            synced: 0,
+        }
     }
 }
 
@@ -154,8 +164,7 @@ impl<A: Conforms> Actions<A> {
                 self.attach_post_state(step.number, id, view);
             }
             StepKind::Sent { cause, effect, .. } => {
-                let last_sent = &mut self.nodes.entry(id).or_default().last_sent;
-                *last_sent = Some((*cause, *effect as usize)).max(*last_sent);
+                self.nodes.entry(id).or_default().sent.insert((*cause, *effect as usize));
             }
             StepKind::Synced { records } if A::TELLS_SYNCS => self.synced(step.number, id, *records),
             StepKind::Crashed { records } => self.went_down(step.number, id, *records),
@@ -290,15 +299,35 @@ impl<A: Conforms> Actions<A> {
 
     /// Removes the actions that own or follow a lost record. They were never visible, because outputs wait for the records before them.
     /// An early send does not wait, so the actions that led to one stay, up to the first that may have written a lost record.
+    ///
+    /// From there on, only the early sends themselves stay, marked with `after_lost_record`. The spec judges them in the state without
+    /// the lost actions, which allows a heartbeat but no acknowledgement of a lost record.
     fn undo_lost_actions(&mut self, id: NodeId, survived: u64) {
-        let Some(incarnation) = self.nodes.get_mut(&id) else { return };
-        let is_revealed =
-            |taken: &Taken| taken.in_memory_at.is_some_and(|at| Some(at) <= incarnation.last_sent);
-        for lost in
-            incarnation.actions.iter().skip_while(|taken| taken.records <= survived || is_revealed(taken))
+        let Some(Incarnation { actions, sent, .. }) = self.nodes.get_mut(&id).map(std::mem::take) else {
+            return;
+        };
+        let has_left = |taken: &Taken| taken.in_memory_at.is_some_and(|at| sent.contains(&at));
+        let is_revealed = |taken: &Taken| taken.in_memory_at.is_some_and(|at| Some(&at) <= sent.last());
+        let mut has_undone = false;
+        for (position, taken) in actions
+            .iter()
+            .enumerate()
+            .skip_while(|(_, taken)| taken.records <= survived || is_revealed(taken))
         {
-            self.list[lost.index] = None;
+            let stays = match position {
+                // The first action is `Restart`, without which the node could not send.
+                0 => actions.iter().any(has_left),
+                _ if has_undone => has_left(taken),
+                _ => is_revealed(taken),
+            };
+            if !stays {
+                self.list[taken.index] = None;
+                has_undone = true;
+            } else if let Some((_, Json::Object(action))) = &mut self.list[taken.index] {
+                // The recorded state includes what the crash has lost.
+                action.remove("post");
+                action.insert("after_lost_record".to_owned(), json!(true));
+            }
         }
-        *incarnation = Incarnation::default();
     }
 }

@@ -5,9 +5,9 @@
 //! An action of the debugger also has a time, as its last field: `{"crash":{"node":1,"at_us":400000}}`.
 use std::time::Duration;
 
-use serde::{Deserialize, de::Error as _};
+use serde::de::Error as _;
 use serde_json::Value as Json;
-use synod_protocol::{Node, NodeId, Observer, Time};
+use synod_protocol::{Node, Observer, Time};
 use synod_protocol_codec as codec;
 use synod_simulator::{
     from_json,
@@ -65,22 +65,6 @@ impl Line {
             }
             _ => self,
         }
-    }
-
-    /// Returns the crashed node, if this action is a crash that loses records.
-    pub(super) fn loses_records(&self) -> Option<NodeId> {
-        #[derive(Deserialize)]
-        struct Line {
-            crash: Crash,
-        }
-        #[derive(Deserialize)]
-        struct Crash {
-            node: NodeId,
-            #[serde(default)]
-            lose: u64,
-        }
-        let Line { crash } = serde_json::from_str(&self.json).ok()?;
-        (crash.lose > 0).then_some(crash.node)
     }
 }
 

@@ -4,7 +4,7 @@
 //! record, and only a replay shows whether one may have.
 use synod_model_check::ASSERTION;
 
-use super::{Counterexample, actions::Line};
+use super::{Counterexample, Course};
 use crate::{
     confirmed_reads::CONFIRMED_READS,
     diagram::{Rows, unsynced::Revealed},
@@ -12,12 +12,10 @@ use crate::{
 };
 
 impl Counterexample {
-    /// Returns the notes on lost records. Without the rows of a replay, they say nothing about messages.
+    /// Returns the notes on lost records. Only the rows of a replay show a loss, since a crash may find no record to lose.
     pub(super) fn lost_record_notes(&self, rows: Option<&Rows>) -> Vec<String> {
-        if !self.is_violated() {
-            return Vec::new();
-        }
-        let revealed = rows.map(|rows| rows.unsynced.examples()).unwrap_or_default();
+        let Some(rows) = rows.filter(|_| self.is_violated()) else { return Vec::new() };
+        let revealed = rows.unsynced.examples();
         if !revealed.is_empty() {
             return revealed.into_iter().flat_map(revealed_note).collect();
         }
@@ -25,15 +23,15 @@ impl Counterexample {
         if built_in.contains(&&*self.violation.property) || is_of_time(&self.violation) {
             return Vec::new();
         }
-        let Some(node) = self.actions().iter().find_map(Line::loses_records) else { return Vec::new() };
-        let mut note = vec![format!("  note: the crash of {node} loses a record that was not yet fsynced.")];
-        if rows.is_some() {
-            note.push(format!("        Nothing arrived that {node} sent between that write and the crash."));
-            note.push(
-                "        If your invariant remembers the past, it must allow for such a loss.".to_owned(),
-            );
-        }
-        note
+        // A timed run may have many crashes that play no part in the violation.
+        let (Course::Actions(_), Some(node)) = (&self.course, rows.first_to_lose_records) else {
+            return Vec::new();
+        };
+        vec![
+            format!("  note: the crash of {node} loses a record that was not yet fsynced."),
+            format!("        Nothing arrived that {node} sent between that write and the crash."),
+            "        If your invariant remembers the past, it must allow for such a loss.".to_owned(),
+        ]
     }
 }
 

@@ -1,7 +1,10 @@
 //! Selects the rows of a diagram that a report shows, and lays them out for a terminal.
 //!
 //! A quiet row is routine, like a heartbeat: it has no record or event, and its node has handled this kind of input before.
-use std::ops::Range;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 
 use anstyle::Style;
 use synod_protocol::NodeId;
@@ -78,12 +81,15 @@ impl Rows {
     /// Returns the last `max` rows that have a record, an event or a request, or that end the run. The many heartbeats of a timed run are
     /// only counted. If no client ever got a response, the cause is at the beginning, so this returns the first rows and a few of the last.
     ///
-    /// If the healed nodes made no progress, the steps of the nodes that are cut off are only counted too.
+    /// If the healed nodes made no progress, repeated steps and the steps of the nodes that are cut off are only counted too.
     pub fn telling(&self, max: usize) -> Vec<String> {
         let last = self.rows.len().saturating_sub(1);
         let is_cut_off = |index: usize| self.is_bystander(self.rows[index].at, index);
         let is_telling = |index: usize| !is_cut_off(index) && (index == last || !self.rows[index].is_quiet);
         let mut kept: Vec<usize> = (0..self.rows.len()).filter(|&index| is_telling(index)).collect();
+        if self.is_stalled {
+            kept = self.without_repeats(&kept);
+        }
         let surplus = kept.len().saturating_sub(max);
         let at_the_end = if self.is_answered { max } else { (max / 4).max(1) };
         let end = kept.len().saturating_sub(at_the_end);
@@ -111,6 +117,20 @@ impl Rows {
         }
         lines.extend(skipped(next..self.len()));
         lines
+    }
+
+    /// Keeps only the first and the last of the steps with the same node and text. Endless retries would otherwise fill the diagram.
+    fn without_repeats(&self, indices: &[usize]) -> Vec<usize> {
+        let mut kept = BTreeSet::new();
+        let mut latest = BTreeMap::new();
+        for &index in indices {
+            let row = &self.rows[index];
+            if row.mark != STEP || latest.insert((row.at, row.from, &row.text), index).is_none() {
+                kept.insert(index);
+            }
+        }
+        kept.extend(latest.into_values());
+        kept.into_iter().collect()
     }
 
     /// Returns the rows that even a shortened diagram shows, because the notes above it refer to them.

@@ -96,15 +96,20 @@ impl Unsynced {
 
     /// Returns what a row adds to its text about the revealed outputs that leave or arrive in it.
     pub(super) fn remarks(&self, row: usize) -> String {
-        let mut remarks = String::new();
+        let mut remarks = Vec::new();
         for Revealed { output, arrival_row, .. } in self.revealed() {
-            if output.row == Some(row) {
-                remarks += &format!("; sends {} before the fsync", output.with_receiver());
+            let remark = if output.row == Some(row) {
+                format!("; sends {} before the fsync", output.with_receiver())
             } else if arrival_row == row {
-                remarks += &format!("; {} sent this {}", output.from, output.when());
+                format!("; {} sent this {}", output.from, output.when())
+            } else {
+                continue;
+            };
+            if !remarks.contains(&remark) {
+                remarks.push(remark);
             }
         }
-        remarks
+        remarks.concat()
     }
 }
 

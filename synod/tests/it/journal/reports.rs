@@ -4,7 +4,7 @@ use serde_json::json;
 use synod::{
     Counterexample, Subject,
     counterexample::{Course, actions::Line, nothing, replay::Until},
-    simulator::Config,
+    simulator::{Config, Site, keyed::Draw},
 };
 
 use super::{Do::*, *};
@@ -71,7 +71,7 @@ fn an_early_send_that_reveals_no_lost_record_is_not_blamed() {
     let never_arrives = [ask(1, &[Log, TellEarly(1)]), CRASH];
     let record_survives = [ask(1, &[Log, TellEarly(1)]), ask(2, &[Log]), deliver(), CRASH];
     for report in [report(&never_arrives), report(&record_survives)] {
-        assert_says(&report, &["Nothing arrived that n1 sent"]);
+        assert_says(&report, &["the crash of n1 loses a record", "Nothing arrived that n1 sent"]);
         assert!(!report.contains("before the fsync"), "{report}");
     }
 }
@@ -85,10 +85,10 @@ fn a_liveness_diagram_shows_the_nodes_that_should_have_made_progress() {
              n1          n2          n3
         … 122 steps before
     123      │           │           │       n1 n3 healed, n2 cut off
-        … 56 steps that are left out
-    180      │           │           ●       () fires
-        … 1 step of nodes that are cut off
-    182      ●           │           │       () fires
+        … 19 steps that are left out
+    143      ◀           │           │       c4 receives: ()
+    144      │           │           ◀       c5 receives: ()
+        … 38 steps that are left out
     183      │           │           ●       () fires
     184      ●           │           │       () fires
         … 1 step of nodes that are cut off
@@ -103,4 +103,31 @@ fn shrinking_keeps_different_writes_different() {
     let shrunk = (SUBJECT.shrink_actions)(&found).expect("the run fails").counterexample;
     assert_eq!(shrunk.len(), 2);
     assert_says(&render(&shrunk, 9), &["Count(7)", "Count(8)"]);
+}
+
+#[test]
+fn a_crash_that_finds_no_record_to_lose_has_no_note() {
+    let report = report(&[CRASH]);
+    assert!(!report.contains("loses"), "{report}");
+}
+
+#[test]
+fn a_row_names_equal_early_sends_once() {
+    let report = report(&[ask(1, &[Log, TellEarly(1), TellEarly(2)]), deliver(), deliver(), CRASH]);
+    assert_eq!(report.matches("before the fsync").count(), 1, "{report}");
+}
+
+#[test]
+fn a_liveness_diagram_shows_a_repeated_step_twice_for_each_node() {
+    let config = Config { nodes: 3, deviations: Some(Vec::new()), ..Config::new(0) };
+    let report = render(&failure(3, &[Spin], Course::Timed(Box::new(config))), 60);
+    assert_eq!(report.matches("() fires").count(), 6, "{report}");
+}
+
+#[test]
+fn one_output_or_record_of_a_crash_is_in_the_singular() {
+    let text = |k, value| Draw { site: Site::Crash, a: 1, b: 1, k, value }.to_string();
+    assert_says(&text(0, 1), &["1 output leaves"]);
+    assert_says(&text(0, 2), &["2 outputs leave"]);
+    assert_says(&text(1, 1), &["1 unsynced record survives"]);
 }

@@ -16,15 +16,16 @@ impl Conforms for Journal {
     const TELLS_CRASHES: bool = true;
 
     fn actions(done: &Done<'_, Journal>) -> Vec<(usize, Json)> {
-        if let Some(Input::Message(_, Told(n))) = done.input {
-            return vec![(0, json!({ "action": "Hear", "n": n }))];
-        }
+        let heard = match done.input {
+            Some(Input::Message(_, Told(n))) => Some((0, json!({ "action": "Hear", "n": n }))),
+            _ => None,
+        };
         let action = |(index, effect): (usize, &Effect<Journal>)| match effect {
             Effect::Persist(Count(n)) => Some((index, json!({ "action": "Count", "n": n }))),
             Effect::Send(_, Told(n)) => Some((index, json!({ "action": "Tell", "n": n }))),
             _ => None,
         };
-        done.effects.iter().enumerate().filter_map(action).collect()
+        heard.into_iter().chain(done.effects.iter().enumerate().filter_map(action)).collect()
     }
 
     fn post(count: &u32) -> Json {
@@ -77,7 +78,23 @@ fn a_wrong_action_is_rejected_in_the_words_of_the_spec_although_a_later_record_i
       reached["n1"][5] = false
       l = 3
       up = {"n1", "n2"}
-      told = {}
+      msgs = {}
       count = [n1 |-> 0, n2 |-> 0]
     "#);
+}
+
+#[test]
+fn an_early_heartbeat_outlives_the_lost_actions_before_it() {
+    assert_eq!(rejection(&[], &[ask(1, &[Count(1), TellEarly(9)]), CRASH, deliver(), BOOT]), None);
+    assert_eq!(rejection(&[Log], &[ask(1, &[TellEarly(9)]), CRASH, deliver(), BOOT]), None);
+    let answer = Action::Deliver(Address::new(Place::Node(N2), Place::Node(N1), "Told"));
+    let crash = Action::Crash { node: N2, lose: 1 };
+    assert_eq!(rejection(&[], &[ask(1, &[Tell(PING)]), deliver(), crash, answer]), None);
+}
+
+#[test]
+fn an_acknowledgement_of_a_lost_record_is_rejected_only_if_it_left() {
+    let report = rejection(&[], &[ask(1, &[Count(1), TellEarly(101)]), CRASH, deliver()]);
+    crate::assert_says(&report.expect("the count is lost"), &["Tell is not enabled", "TELLS_SYNCS"]);
+    assert_eq!(rejection(&[], &[ask(1, &[Count(1), Tell(101), TellEarly(9)]), CRASH, deliver()]), None);
 }
