@@ -95,9 +95,7 @@ impl Docs {
     }
 
     fn add_impl(&self, block: &Value, is_derived: bool, to: &mut BTreeSet<(String, String)>) {
-        // The `where` clause of a derived trait names the types of private fields.
-        let bounds: Vec<_> = list(&block["generics"]["where_predicates"]).filter(|_| !is_derived).collect();
-        let header = json!([block["generics"]["params"], bounds, block["trait"], block["for"]]);
+        let header = json!([self.bounds(&block["generics"], is_derived), block["trait"], block["for"]]);
         let members = list(&block["items"]).map(|id| self.item(id));
         // A trait or type of another crate has no item here. rustdoc also lists `impl Trait<Public> for Private` under `Public`.
         let is_public = |id: &Value| self.item(id).is_null() || self.item(id)["visibility"] == "public";
@@ -112,6 +110,27 @@ impl Docs {
             let types = members.filter(|it| !it["inner"]["assoc_type"].is_null());
             types.for_each(|it| self.add_member(it, &name, &header, to));
         }
+    }
+
+    /// Lists what an `impl` demands. The order of bounds does not matter, nor whether they stand in a `where` clause.
+    fn bounds(&self, generics: &Value, is_derived: bool) -> BTreeSet<String> {
+        let mut all = Vec::new();
+        for parameter in list(&generics["params"]) {
+            match parameter["kind"].get("type") {
+                Some(it) => all.extend(list(&it["bounds"]).map(|bound| json!([parameter["name"], bound]))),
+                None => all.push(parameter.clone()),
+            }
+        }
+        for predicate in list(&generics["where_predicates"]) {
+            let bounded = &predicate["bound_predicate"];
+            match bounded["type"].get("generic") {
+                Some(name) => all.extend(list(&bounded["bounds"]).map(|bound| json!([name, bound]))),
+                // The `where` clause of a derived trait names the types of private fields.
+                None if is_derived => {}
+                None => all.push(predicate.clone()),
+            }
+        }
+        all.iter().map(|bound| self.normalised(bound).to_string()).collect()
     }
 
     fn item(&self, id: &Value) -> &Value {
@@ -156,5 +175,24 @@ fn current_name(name: &str) -> &str {
         "NodeTeller" => "NodeSpans",
         "Judged" => "CheckedRun",
         other => other,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_bound_may_move_but_not_change() {
+        let bounds = |inline: &[&str], in_clause: &[&str]| {
+            let generics = json!({
+                "params": [{ "name": "T", "kind": { "type": { "bounds": inline } } }],
+                "where_predicates": [{ "bound_predicate": { "type": { "generic": "T" }, "bounds": in_clause } }],
+            });
+            Docs(Value::Null).bounds(&generics, true)
+        };
+        assert_eq!(bounds(&["Clone", "Ord"], &[]), bounds(&["Ord"], &["Clone"]));
+        assert_ne!(bounds(&["Ord"], &[]), bounds(&["Ord"], &["Clone"]));
+        assert_ne!(bounds(&["Ord"], &[]), bounds(&["Ord", "Clone"], &[]));
     }
 }
