@@ -174,7 +174,7 @@ impl<R: Resource> Coordinator<R> {
     /// Delivers messages until none is left.
     ///
     /// The managers crash together, so their messages need not wait for fsync. Only a `Commit` does, because a resource cannot undo it.
-    /// What a resource has prepared or aborted without a record, recovery presumes aborted.
+    /// Recovery presumes an abort for any transaction that has no record.
     fn deliver_all(&mut self) -> Result<(), Error<R::Error>> {
         while let Some((from, to, message)) = self.messages.pop_front() {
             let is_decision = |change: &Change<_, _>| matches!(change, Change::Decided(..));

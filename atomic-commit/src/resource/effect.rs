@@ -1,4 +1,4 @@
-//! What a manager asks of the program around it.
+//! A manager's effects, timers and messages.
 use alloc::collections::BTreeMap;
 use core::{fmt, ops::Range, time::Duration};
 

@@ -81,7 +81,7 @@ pub fn linearize<M: Model>(
                 let Some((call, before)) = stack.pop() else { return Ok(None) };
                 current = before;
                 history.extend(events(calls, call.operation));
-                // The same call may have another outcome. The memo rules out those that were tried.
+                // The undone call may have another outcome. The memo rules out those that were tried.
                 cursor = Some(call);
             }
         }

@@ -52,7 +52,7 @@ struct Journal {
 }
 
 impl Node for Journal {
-    /// What each node does when it boots.
+    /// Each node performs these effects when it boots.
     type Config = Vec<Do>;
     type Message = Told;
     type Timer = ();

@@ -27,7 +27,7 @@ const MAX_STATES: usize = 4;
 const MAX_CHARS: usize = 120;
 
 impl<M: Model<Op: Send + Sync, Output: Send + Sync, State: Send> + Sync> Custom<'_, M> {
-    /// Returns the violation that a search of so many `steps` found, without the reads that it does not need.
+    /// Returns the violation that a search found in `steps` steps, without the reads that it does not need.
     pub(super) fn violation(
         &self,
         object: usize,

@@ -231,7 +231,7 @@ fn found_nothing(entry: &Entry) -> bool {
     }
 }
 
-/// Returns whether a delete answered that it removed so many keys. A count of 1 shows that there was a value, but not which.
+/// Returns whether a delete answered that it removed this number of keys. A count of 1 shows that there was a value, but not which.
 fn deleted(entry: &Entry, count: i64) -> bool {
     entry.op == Op::Delete && entry.output() == Some(&Output::Value(count.into()))
 }
