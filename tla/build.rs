@@ -39,5 +39,9 @@ fn specs_in(folder: &Path) -> Vec<String> {
             .iter()
             .any(|end| path.to_string_lossy().ends_with(end))
     };
-    paths.filter(|path| is_spec(path)).map(|path| path.display().to_string()).collect()
+    // TLC leaves a module `…_TTrace_…` beside a spec after each violation.
+    paths
+        .filter(|path| is_spec(path) && !path.to_string_lossy().contains("_TTrace_"))
+        .map(|path| path.display().to_string())
+        .collect()
 }

@@ -1,6 +1,6 @@
 ---- MODULE PaxosCommitTraceExample ----
 \* These are the first actions of a run of `synod run paxos-commit --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock PaxosCommitTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock PaxosCommitTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS PaxosCommitTrace, Integers
 

@@ -1,6 +1,6 @@
 ---- MODULE PresumedAbortTraceExample ----
 \* These are the first actions of a run of `synod run 2pc --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock PresumedAbortTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock PresumedAbortTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS PresumedAbortTrace, Integers
 

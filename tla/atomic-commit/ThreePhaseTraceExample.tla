@@ -1,6 +1,6 @@
 ---- MODULE ThreePhaseTraceExample ----
 \* These are the first actions of a run of `synod run 3pc --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock ThreePhaseTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock ThreePhaseTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS ThreePhaseTrace, Integers
 

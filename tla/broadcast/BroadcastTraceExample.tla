@@ -1,6 +1,6 @@
 ---- MODULE BroadcastTraceExample ----
 \* These are the first actions of a run of `synod run broadcast --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock BroadcastTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock BroadcastTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS BroadcastTrace, Integers
 

@@ -1,6 +1,6 @@
 ---- MODULE ChainReplicationTraceExample ----
 \* These are the first actions of a run of `synod run chain --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock ChainReplicationTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock ChainReplicationTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS ChainReplicationTrace, Integers
 

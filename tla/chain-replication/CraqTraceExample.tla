@@ -1,6 +1,6 @@
 ---- MODULE CraqTraceExample ----
 \* These are the first actions of a run of `synod run craq --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock CraqTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock CraqTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS CraqTrace, Integers
 

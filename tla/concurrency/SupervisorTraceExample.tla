@@ -1,6 +1,6 @@
 ---- MODULE SupervisorTraceExample ----
 \* These are the actions of a run in which the only worker crashes once.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock SupervisorTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock SupervisorTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS SupervisorTrace, Integers
 

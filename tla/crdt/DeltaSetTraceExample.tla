@@ -1,6 +1,6 @@
 ---- MODULE DeltaSetTraceExample ----
 \* These are the first actions of a run of `synod run crdt --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock DeltaSetTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock DeltaSetTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS DeltaSetTrace, Integers
 

@@ -1,6 +1,6 @@
 ---- MODULE ChordTraceExample ----
 \* These are the first actions of a run of `synod run chord --nodes 3`: n3 joins, and gets a key.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock ChordTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock ChordTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS ChordTrace, Integers
 

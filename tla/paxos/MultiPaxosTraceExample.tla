@@ -1,6 +1,6 @@
 ---- MODULE MultiPaxosTraceExample ----
 \* These are the first actions of a run of `synod run multipaxos --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock MultiPaxosTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock MultiPaxosTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS MultiPaxosTrace, Integers
 

@@ -1,6 +1,6 @@
 ---- MODULE PaxosTraceExample ----
 \* These are the first actions of a run of `synod run paxos --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock PaxosTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock PaxosTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS PaxosTrace, Integers
 

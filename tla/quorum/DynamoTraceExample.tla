@@ -1,6 +1,6 @@
 ---- MODULE DynamoTraceExample ----
 \* These are the first actions of a run of `synod run dynamo --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock DynamoTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock DynamoTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS DynamoTrace, Integers
 

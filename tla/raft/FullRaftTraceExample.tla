@@ -1,6 +1,6 @@
 ---- MODULE FullRaftTraceExample ----
 \* These are the first actions of a run of `synod run raft --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock FullRaftTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock FullRaftTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS FullRaftTrace, Integers
 

@@ -1,6 +1,6 @@
 ---- MODULE RaftTraceExample ----
 \* In this run n1 wins an election with the vote of n2. Without any one of its records but the last, it is rejected.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock RaftTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock RaftTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS RaftTrace
 

@@ -1,6 +1,6 @@
 ---- MODULE ChandyLamportTraceExample ----
 \* These are the first actions of a run of `synod run snapshot --nodes 3`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock ChandyLamportTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock ChandyLamportTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS ChandyLamportTrace, Integers
 

@@ -1,6 +1,6 @@
 ---- MODULE StreamTraceExample ----
 \* These are the first actions of a run of `synod run stream --nodes 5`.
-\* In this folder: java -cp tla2tools.jar tlc2.TLC -deadlock StreamTraceExample
+\* In this folder: java -cp "$TLA2TOOLS_JAR" tlc2.TLC -deadlock StreamTraceExample
 \* The run is accepted if TLC finds the invariant TraceNotAccepted violated.
 EXTENDS StreamTrace, Integers
 

@@ -4,6 +4,9 @@
 //! specs their models cover.
 use synod_tla::{Edit, Engine, Model, Module, Reach, SpecDir, TlaError, Verdict};
 
+/// The command of a folder's README, up to the name of the module.
+const COMMAND: &str = r#"java -cp "$TLA2TOOLS_JAR" tlc2.TLC "#;
+
 #[derive(Clone, Copy)]
 pub(crate) enum Check<'a> {
     /// The model's result matches `expected.toml`.
@@ -51,8 +54,8 @@ impl Check<'_> {
             },
             Check::Readme(folder) => {
                 let readme = specs.read(&self.name())?;
-                let Some((_, module)) = readme.lines().find_map(|line| line.split_once("tlc2.TLC ")) else {
-                    return Ok(Err("it has no command for TLC".into()));
+                let Some(module) = readme.lines().find_map(|line| line.strip_prefix(COMMAND)) else {
+                    return Ok(Err(format!("it has no line `{COMMAND}MODULE`")));
                 };
                 holds(specs, &format!("{folder}/{module}.tla"))?
             }

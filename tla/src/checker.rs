@@ -1,36 +1,29 @@
 //! Checks a model with the built-in engine, and falls back to TLC if that gives no verdict.
 //!
 //! The built-in engine is this crate's own parser (`translate`) and `search`. It ends as `Unfinished` at a limit, at a mistake in the
-//! spec, or at a construct that it does not support. There is a third path, `unvetted`: the external crate `tla-checker` with its own
-//! parser, which is trusted only for specs whose results are known. Work is a deterministic count of evaluation steps.
-use std::time::Duration;
+//! spec, or at a construct that it does not support.
+use std::thread;
 
 use crate::{
     Engine, Model, Module, Options, Report, SpecDir, TlaError,
-    search::{Limits, Unfinished, search},
+    eval::Limits,
+    search::{Unfinished, search},
     tlc,
     translate::{Purpose, Translated, translate, with_a_deep_stack},
-    unvetted,
 };
 
-/// TLC keeps its states on disk, builds large sets lazily, and checks liveness during the search. If it is installed, it takes over after
-/// this much work, which takes two to three times as long as TLC needs for a small model.
-const WORK_BEFORE_TLC: u64 = 30_000_000;
+/// TLC uses `SYMMETRY` and `VIEW`, and checks liveness during the search, so it may need far fewer states for a model with one of these.
+/// If it is installed, it takes such a model over at this size. Any other model goes to it only at the memory limit.
+const STATES_BEFORE_TLC: usize = 1_000_000;
 
 /// Checks a model from a spec directory.
 pub(crate) fn of_spec_dir(specs: &SpecDir, model: &Model, options: &Options) -> Result<Report, TlaError> {
     let by_tlc = || Ok(Report::new(Engine::Tlc, tlc::run(specs, model)?));
-    let by_unvetted = || Ok(Report::new(Engine::TlaChecker, unvetted::run(specs, model)?));
-    match options.engine {
-        Some(Engine::Tlc) => return by_tlc(),
-        _ if specs.is_unvetted() => return by_unvetted(),
-        _ => {}
+    if options.engine == Some(Engine::Tlc) {
+        return by_tlc();
     }
-    match built_in(&specs.module(model), specs.checks_deadlock(model), options) {
-        // TLC has confirmed the results of this crate's specs, also where the translation is too cautious for them.
-        Err(Unfinished::SpecError(_)) if specs.is_built_in(&model.cfg) => by_unvetted(),
-        found => found.or_else(|why| fall_back_to_tlc(why, &model.cfg, options, by_tlc)),
-    }
+    built_in(&specs.module(model), specs.checks_deadlock(model), options)
+        .or_else(|why| fall_back_to_tlc(why, &model.cfg, options, by_tlc))
 }
 
 /// Checks any module.
@@ -52,10 +45,12 @@ fn built_in(module: &Module, checks_deadlock: bool, options: &Options) -> Result
     let progress = options.progress.map(|(after, on_progress)| {
         (after, on_progress, module.cfg.file_name().unwrap_or_default().to_string_lossy().into())
     });
-    let work = if has_tlc { WORK_BEFORE_TLC } else { u64::MAX };
-    let limits = Limits { memory: options.memory, work, time: Duration::MAX, progress };
+    let threads = options.threads.or(thread::available_parallelism().ok()).map_or(1, usize::from);
     with_a_deep_stack(&module.tla, || {
         let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
+        let suits_tlc = model.has_reduction || !model.spec.liveness.is_empty();
+        let states = if has_tlc && suits_tlc { STATES_BEFORE_TLC } else { usize::MAX };
+        let limits = Limits { states, threads, progress, ..Limits::of_memory(options.memory) };
         let mut report = search(&model, checks_deadlock, limits)?;
         report.warnings.extend(warnings(&model));
         Ok(Report { notes: model.notes, ..report })
@@ -64,8 +59,8 @@ fn built_in(module: &Module, checks_deadlock: bool, options: &Options) -> Result
 
 /// Returns the warnings that the built-in engine finds before it searches.
 pub(crate) fn warnings(model: &Translated) -> Vec<String> {
-    let is_cut = !model.spec.liveness_properties.is_empty()
-        && model.constraints.len() + model.action_constraints.len() > 0;
+    let is_cut =
+        !model.spec.liveness.is_empty() && model.constraints.len() + model.action_constraints.len() > 0;
     let cut = "a constraint cuts behaviours short, so a violation of liveness may go unnoticed";
     model.warnings.iter().cloned().chain(is_cut.then(|| cut.into())).collect()
 }
@@ -101,8 +96,11 @@ fn fall_back_to_tlc(
     };
     Err(match why {
         Unfinished::SpecError(fault) => fault.error(no_tlc),
-        Unfinished::Limit(limit, distinct, _) => {
-            TlaError::LimitReached { engine: Engine::TlaChecker, cfg: cfg.into(), limit, distinct }
-        }
+        Unfinished::Limit(limit, distinct, _) => TlaError::LimitReached {
+            engine: Engine::TlaChecker,
+            cfg: cfg.into(),
+            limit: limit.name(),
+            distinct,
+        },
     })
 }

@@ -73,7 +73,7 @@ impl Edit {
                 self.file
             )));
         }
-        let copy = specs.copy(model.algorithm())?.unvetted();
+        let copy = specs.copy(model.algorithm())?;
         copy.write(&self.file, &text.replace(&self.replace, &self.by))?;
         let cfg_file = format!("{}.cfg", model.cfg);
         let whole = specs.read(&cfg_file)?;

@@ -9,7 +9,7 @@ use crate::{Model, Options, Outcome, SpecDir, TlaError, checker};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Engine {
-    /// The built-in, in-process engine. It is named after the crate whose values and liveness checker it uses.
+    /// The built-in, in-process engine. On the command line, its name is `tla-checker`.
     TlaChecker,
     /// TLC, Lamport's own model checker, from `tla2tools.jar`.
     Tlc,

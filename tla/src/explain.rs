@@ -1,48 +1,34 @@
 //! Explains why an action is not enabled, or does not lead to the observed state. It reports the first false conjunct, the definitions that
 //! enclose it, and the values of its operands.
-use std::sync::Arc;
-
-use tla_checker::{
-    ast::{Env, Expr, Spec, State, Value},
-    checker::{format_eval_error, format_value},
-    eval::{Definitions, eval},
-    intern::primed_name,
-};
-
 use crate::{
-    display::{display, shortened},
-    translate::quote_in,
+    eval::{Evaluator, State},
+    expr::{Expr, Quote},
+    value::View,
 };
 
 /// The text of a conjunct is cut after this many characters.
 const MAX_CONJUNCT: usize = 300;
 
 /// Returns the conjunct of a formula that is false for a step from `state` to `next`; `None` if none is. Without `next`,
-/// conjuncts about primed variables count as true.
+/// conjuncts about primed variables count as true. The formula must come from a translation with quotes.
 pub(crate) fn failing_conjunct(
-    spec: &Spec,
+    evaluator: &mut Evaluator<'_>,
     formula: &Expr,
-    constants: &Env,
     state: &State,
     next: Option<&State>,
 ) -> Option<String> {
-    let mut env = constants.clone();
-    for (variable, value) in spec.vars.iter().zip(&state.values) {
-        env.insert(variable.clone(), value.clone());
-    }
-    for (variable, value) in spec.vars.iter().zip(next.iter().flat_map(|next| &next.values)) {
-        env.insert(primed_name(variable), value.clone());
-    }
-    let mut walk = Walk { definitions: &spec.definitions, within: Vec::new(), quote: None, passed: 0 };
-    walk.first_false(formula, &env).map(|failure| failure.text)
+    evaluator.machine.load(state);
+    evaluator.machine.load_next(next.map(Vec::as_slice));
+    let mut walk = Walk { evaluator, within: Vec::new(), quote: None, passed: 0 };
+    walk.first_false(formula).map(|failure| failure.text)
 }
 
-struct Walk<'a> {
-    definitions: &'a Definitions,
+struct Walk<'a, 'm> {
+    evaluator: &'a mut Evaluator<'m>,
     /// The names of the definitions around the current expression, the outermost first.
-    within: Vec<Arc<str>>,
-    /// The innermost label with source text around the current expression, and the expression that it quotes.
-    quote: Option<(&'a str, &'a Expr)>,
+    within: Vec<&'a str>,
+    /// The innermost source text around the current expression, and the expression that it quotes.
+    quote: Option<(&'a Quote, &'a Expr)>,
     /// How many conjuncts were true until now.
     passed: usize,
 }
@@ -53,134 +39,89 @@ struct Failure {
     passed: usize,
 }
 
-impl<'a> Walk<'a> {
-    fn first_false(&mut self, expr: &'a Expr, env: &Env) -> Option<Failure> {
+impl<'a> Walk<'a, '_> {
+    fn first_false(&mut self, expr: &'a Expr) -> Option<Failure> {
         match expr {
-            Expr::And(left, right) => self.first_false(left, env).or_else(|| self.first_false(right, env)),
-            Expr::TLCEval(body) => self.first_false(body, env),
-            Expr::LabeledAction(label, body) if quote_in(label).is_some() => {
-                let outer = self.quote.replace((label, body));
-                let failure = self.first_false(body, env);
+            Expr::And(left, right) => self.first_false(left).or_else(|| self.first_false(right)),
+            Expr::Opaque(body) | Expr::Action(_, body) | Expr::Scope(_, body) => self.first_false(body),
+            Expr::Shared(_, body) => self.first_false(body),
+            Expr::Quoted(quote, body) => {
+                let outer = self.quote.replace((quote, body));
+                let depth = self.within.len();
+                self.within.extend(quote.definition.as_deref().filter(|name| !is_of_trace_spec(name)));
+                let failure = self.first_false(body);
+                self.within.truncate(depth);
                 self.quote = outer;
                 failure
             }
-            Expr::LabeledAction(name, body) => {
-                // A translated spec has no definitions left, only their names as labels.
-                let is_inlined = !self.definitions.contains_key(name) && !name.starts_with("Trace");
-                self.within.extend(is_inlined.then(|| name.clone()));
-                let failure = self.first_false(body, env);
-                self.within.truncate(self.within.len() - usize::from(is_inlined));
-                failure
-            }
-            Expr::Or(..) => {
-                let failures: Vec<_> =
-                    alternatives(expr).into_iter().map(|expr| self.attempt(expr, env)).collect();
-                furthest(failures)
-            }
-            Expr::Implies(when, then) => match self.truth(when, env) {
+            Expr::Or(..) => furthest(alternatives(expr).into_iter().map(|it| self.attempt(it)).collect()),
+            Expr::Implies(when, then) => match self.truth(when) {
                 Some(false) => None,
-                _ => self.first_false(then, env),
+                _ => self.first_false(then),
             },
             Expr::If(condition, then, otherwise) => {
-                let holds = self.truth(condition, env)?;
-                self.first_false(if holds { then } else { otherwise }, env)
+                let holds = self.truth(condition)?;
+                self.first_false(if holds { then } else { otherwise })
             }
-            Expr::Let(name, value, body) => {
-                let mut inner = env.clone();
-                match eval(value, &mut inner, self.definitions) {
-                    Ok(value) => drop(inner.insert(name.clone(), value)),
-                    Err(_) => return self.leaf(expr, env),
-                }
-                self.first_false(body, &inner)
+            Expr::Case(arms) => {
+                let (guard, arm) = arms.iter().find(|(guard, _)| self.truth(guard) != Some(false))?;
+                self.truth(guard).and_then(|_| self.first_false(arm))
             }
             Expr::Exists(name, set, body) => {
-                let Ok(Value::Set(values)) = eval(set, &mut env.clone(), self.definitions) else {
-                    return self.leaf(expr, env);
+                let set = self.evaluator.value(set).ok();
+                let Some(View::Set(values @ [_, ..])) = set.as_ref().map(|it| it.view()) else {
+                    return self.leaf(expr);
                 };
                 // With several candidates, no single one is to blame. So the quantifier is judged as a whole, if it can be evaluated.
-                if values.len() != 1 && self.truth(expr, env).is_some() {
-                    return self.leaf(expr, env);
+                if values.len() != 1 && self.truth(expr).is_some() {
+                    return self.leaf(expr);
                 }
                 let failures = values.iter().map(|value| {
-                    let mut inner = env.clone();
-                    inner.insert(name.clone(), value.clone());
-                    self.attempt(body, &inner)
+                    self.evaluator.define(name, value.clone());
+                    self.attempt(body)
                 });
-                let failures = failures.collect::<Vec<_>>();
-                if failures.is_empty() { self.leaf(expr, env) } else { furthest(failures) }
+                furthest(failures.collect())
             }
-            Expr::FnCall(name, arguments) => self.definition(name, arguments, expr, env),
-            Expr::Var(name) => self.definition(name, &[], expr, env),
-            _ => self.leaf(expr, env),
+            _ => self.leaf(expr),
         }
     }
 
-    /// Looks for the false conjunct in the body of a definition: the call alone would explain little.
-    fn definition(&mut self, name: &Arc<str>, arguments: &[Expr], expr: &Expr, env: &Env) -> Option<Failure> {
-        let Some((parameters, body)) = self.definitions.get(name) else { return self.leaf(expr, env) };
-        let mut inner = env.clone();
-        for (parameter, argument) in parameters.iter().zip(arguments) {
-            match eval(argument, &mut env.clone(), self.definitions) {
-                Ok(value) => drop(inner.insert(parameter.clone(), value)),
-                Err(error) => return Some(self.failure(format!("{}: {}", display(argument), short(&error)))),
-            }
-        }
-        self.within.push(name.clone());
-        let failure = self.first_false(body, &inner);
-        self.within.pop();
-        failure
-    }
-
-    /// Searches one alternative, and then restores the counters, so that all alternatives are scored from the same start.
-    fn attempt(&mut self, expr: &'a Expr, env: &Env) -> Option<Failure> {
-        let within = self.within.len();
+    /// Searches one alternative, and then restores the counter, so that all alternatives are scored from the same start.
+    fn attempt(&mut self, expr: &'a Expr) -> Option<Failure> {
         let passed = self.passed;
-        let failure = self.first_false(expr, env);
-        self.within.truncate(within);
+        let failure = self.first_false(expr);
         self.passed = passed;
         failure
     }
 
-    fn truth(&self, expr: &Expr, env: &Env) -> Option<bool> {
-        match eval(expr, &mut env.clone(), self.definitions) {
-            Ok(Value::Bool(truth)) => Some(truth),
-            _ => None,
-        }
+    fn truth(&mut self, expr: &Expr) -> Option<bool> {
+        self.evaluator.holds(expr).ok()
     }
 
     /// Evaluates a conjunct as a whole. If that fails, the conjunct refers to a next state that is not given, and counts as true.
-    fn leaf(&mut self, expr: &Expr, env: &Env) -> Option<Failure> {
-        if self.truth(expr, env) != Some(false) {
+    fn leaf(&mut self, expr: &Expr) -> Option<Failure> {
+        if self.truth(expr) != Some(false) {
             self.passed += 1;
             return None;
         }
-        let value =
-            |side: &Expr| eval(side, &mut env.clone(), self.definitions).ok().map(|it| format_value(&it));
-        let sides = match sides(self.quote.map_or(expr, |(_, quoted)| quoted)) {
-            Some((left, sign, right)) => value(left).zip(value(right)).map(|(a, b)| (a, sign, b)),
-            None => None,
-        };
-        let quote = self.quote.and_then(|(label, _)| quote_in(label));
-        let text = shortened(quote.map_or_else(|| display(expr), |(text, _)| text.to_owned()), MAX_CONJUNCT);
-        let values = sides.map(|(a, sign, b)| format!("{a} {sign} {b}")).filter(|it| *it != text);
+        let (Quote { text, place, .. }, quoted) = self.quote?;
+        let text = shortened(text.clone(), MAX_CONJUNCT);
+        let mut value = |side: &Expr| self.evaluator.value(side).ok();
+        let values =
+            sides(quoted).and_then(|(a, sign, b)| Some(format!("{} {sign} {}", value(a)?, value(b)?)));
         // A long value explains nothing, nor does the set of messages, from which validation drops those that it no longer needs.
-        let values = values.filter(|values| values.len() <= 120 && !text.ends_with(" msgs"));
+        let values =
+            values.filter(|values| *values != text && values.len() <= 120 && !text.ends_with(" msgs"));
         let values = values.map(|values| format!(", which is {values}")).unwrap_or_default();
-        let place = quote.map(|(_, place)| format!(" ({place})")).unwrap_or_default();
-        Some(self.failure(format!("{text}{values}{place}")))
+        let within =
+            if self.within.is_empty() { String::new() } else { format!("in {}: ", self.within.join(", ")) };
+        Some(Failure { text: format!("{within}{text}{values} ({place})"), passed: self.passed })
     }
+}
 
-    fn failure(&self, text: String) -> Failure {
-        // `Act` and `FullAct` belong to our trace specs, and say nothing about the algorithm.
-        let within: Vec<&str> = self
-            .within
-            .iter()
-            .map(|name| &**name)
-            .filter(|name| !["Act", "FullAct"].contains(name))
-            .collect();
-        let text = if within.is_empty() { text } else { format!("in {}: {text}", within.join(", ")) };
-        Failure { text, passed: self.passed }
-    }
+/// These definitions belong to trace specs, and say nothing about the algorithm.
+fn is_of_trace_spec(name: &str) -> bool {
+    name.starts_with("Trace") || ["Act", "FullAct"].contains(&name)
 }
 
 /// Picks one of the alternatives if all fail: the one with the most true conjuncts is most likely the one that was meant.
@@ -198,7 +139,7 @@ fn alternatives(expr: &Expr) -> Vec<&Expr> {
 
 fn sides(expr: &Expr) -> Option<(&Expr, &'static str, &Expr)> {
     Some(match expr {
-        Expr::TLCEval(inner) => return sides(inner),
+        Expr::Opaque(inner) => return sides(inner),
         Expr::Eq(left, right) => (left, "=", right),
         Expr::Neq(left, right) => (left, "#", right),
         Expr::Lt(left, right) => (left, "<", right),
@@ -206,11 +147,16 @@ fn sides(expr: &Expr) -> Option<(&Expr, &'static str, &Expr)> {
         Expr::Gt(left, right) => (left, ">", right),
         Expr::Ge(left, right) => (left, ">=", right),
         Expr::In(left, right) => (left, "\\in", right),
-        Expr::NotIn(left, right) => (left, "\\notin", right),
+        Expr::Subset(left, right) => (left, "\\subseteq", right),
+        Expr::Not(inner) if let Expr::In(left, right) = &**inner => (left, "\\notin", right),
         _ => return None,
     })
 }
 
-fn short(error: &tla_checker::eval::EvalError) -> String {
-    format_eval_error(error).lines().next().unwrap_or_default().to_owned()
+/// Cuts a text after `max` characters.
+pub(crate) fn shortened(mut text: String, max: usize) -> String {
+    if let Some((end, _)) = text.char_indices().nth(max) {
+        text.replace_range(end.., "…");
+    }
+    text
 }

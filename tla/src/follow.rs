@@ -1,24 +1,29 @@
 //! Trace validation: is a recorded run a behaviour of the spec?
 //!
 //! A trace spec takes one event of the trace in each step. The states that fit the events so far are stepped event by event, and the
-//! trace is accepted if a state is left at its end. No state is kept or hashed. TLC comes to the same verdict by negated
+//! trace is accepted if a state is left at its end. No earlier state is kept. TLC comes to the same verdict by negated
 //! reachability: the invariant `TraceNotAccepted` is violated exactly if the trace is accepted.
 //!
 //! To follow a trace means to validate it. An event is a JSON object with an `action` and a `node`, and optionally the message `m` that
 //! it handles and the node's recorded state `post`. The pseudo-action `Receive` only checks that `m` was sent.
-use std::sync::{Mutex, PoisonError};
+use std::{collections::HashMap, sync::mpsc::channel, thread};
 
 use serde_json::{Value as Json, json};
-use tla_checker::{ast::State, checker::format_value};
 
-use crate::{SpecDir, TlaError, display::shortened};
+use crate::{
+    SpecDir, TlaError,
+    eval::{EvalResult, State},
+    explain::shortened,
+    store::{Codec, Store},
+    translate::{Translated, with_a_deep_stack},
+};
 use details::{MAX_EVENT, details};
 use stepper::{Stepped, Stepper};
+use trace_spec::{TraceSpec, refused};
 
+mod trace_spec;
 mod stepper;
-mod invariant;
 mod narrow;
-mod successors;
 mod values;
 mod details;
 mod export;
@@ -88,8 +93,32 @@ pub fn follow_with_details(
     events: &[Json],
     on_progress: &mut dyn FnMut(usize),
 ) -> Result<(Followed, Vec<String>), TlaError> {
-    let mut stepper = Stepper::new(specs, spec, constants)?;
-    let first = stepper.begin(events)?;
+    let spec = &TraceSpec::new(specs, spec, constants);
+    // The callback stays in the caller's thread, and the evaluator needs one with a deep stack.
+    let (progress, reports) = channel();
+    thread::scope(|scope| {
+        let report = move |matched| progress.send(matched).unwrap_or(());
+        let validation = scope.spawn(move || evaluating(spec, || validate(spec, events, &report)));
+        reports.into_iter().for_each(on_progress);
+        validation.join().expect("a panic of the evaluator becomes an error")
+    })
+}
+
+fn evaluating<T: Send>(
+    spec: &TraceSpec<'_>,
+    work: impl FnOnce() -> Result<T, TlaError> + Send,
+) -> Result<T, TlaError> {
+    with_a_deep_stack(&spec.tla, || Ok(work())).map_err(refused)?
+}
+
+fn validate(
+    spec: &TraceSpec<'_>,
+    events: &[Json],
+    on_progress: &dyn Fn(usize),
+) -> Result<(Followed, Vec<String>), TlaError> {
+    let model = spec.translate(false)?;
+    let mut stepper = Stepper::new(spec, &model, events)?;
+    let first = stepper.initial_states()?;
     let mut passed = |matched: usize, _: &[State]| {
         if matched.is_multiple_of(PROGRESS_EVERY) {
             on_progress(matched);
@@ -100,7 +129,7 @@ pub fn follow_with_details(
         End::Stuck { matched, before } => {
             let event = &events[matched];
             let rejected = diagnose(&mut stepper, &before, matched, event)?;
-            let state = before.first().map_or(&[][..], |state| &state.values);
+            let state = before.first().map_or(&[][..], Vec::as_slice);
             let details = details(
                 rejected.conjunct.as_deref(),
                 event,
@@ -118,12 +147,14 @@ const PROGRESS_EVERY: usize = 250;
 /// A trace that the spec accepts. Corrupted copies of it are checked quickly, because validation starts where a copy first differs.
 /// Anything that the trace spec derives from the whole trace at the start must therefore be equal in both.
 pub struct Original<'a> {
-    /// Copies are validated one at a time.
-    stepper: Mutex<Stepper>,
+    spec: TraceSpec<'a>,
+    model: Translated,
     events: &'a [Json],
-    /// The states before each event, and after the last one.
-    states: Vec<Vec<State>>,
-    last_handled: stepper::LastHandled,
+    store: Store,
+    /// The rows of the states before each event, and after the last one.
+    states: Vec<Vec<Vec<u32>>>,
+    /// The index of the last event that handles each message, by the number of the message in the store.
+    last_handled: HashMap<u32, usize>,
 }
 
 impl<'a> Original<'a> {
@@ -137,13 +168,27 @@ impl<'a> Original<'a> {
         constants: &'a [(&'a str, Json)],
         events: &'a [Json],
     ) -> Result<Option<Self>, TlaError> {
-        let mut stepper = Stepper::new(specs, spec, constants)?;
-        let first = stepper.begin(events)?;
-        let mut states = Vec::new();
-        let end = stepper.run(first, 0, &mut |_, fitting| states.push(fitting.to_vec()))?;
-        let last_handled = stepper.last_handled().clone();
-        let original = Self { stepper: Mutex::new(stepper), events, states, last_handled };
-        Ok(matches!(end, End::Reached { .. }).then_some(original))
+        let spec = TraceSpec::new(specs, spec, constants);
+        let model = spec.translate(false)?;
+        let store = Store::new();
+        let accepted = evaluating(&spec, || {
+            let mut stepper = Stepper::new(&spec, &model, events)?;
+            let mut codec = Codec::new(&store, &stepper.evaluator.compiler.literals, usize::MAX);
+            let first = stepper.initial_states()?;
+            let mut states: Vec<EvalResult<Vec<Vec<u32>>>> = Vec::new();
+            let end = stepper.run(first, 0, &mut |_, fitting| {
+                states.push(fitting.iter().map(|state| codec.encode_row(state)).collect());
+            })?;
+            let handled =
+                stepper.last_handled.iter().map(|(message, last)| Ok((codec.encode(message)?, *last)));
+            match (states.into_iter().collect(), handled.collect::<EvalResult<_>>()) {
+                (Ok(states), Ok(handled)) => {
+                    Ok(matches!(end, End::Reached { .. }).then_some((states, handled)))
+                }
+                _ => Err(spec.bad("the trace has too many values to keep")),
+            }
+        })?;
+        Ok(accepted.map(|(states, last_handled)| Self { spec, model, events, store, states, last_handled }))
     }
 
     /// Returns whether the spec also accepts this modified copy.
@@ -152,15 +197,18 @@ impl<'a> Original<'a> {
     /// There is no verdict.
     pub fn accepts_copy(&self, copy: &[Json]) -> Result<bool, TlaError> {
         let same = self.events.iter().zip(copy).take_while(|(event, copied)| event == copied).count();
-        let mut stepper = self.stepper.lock().unwrap_or_else(PoisonError::into_inner);
-        stepper.begin(copy)?;
-        // A saved state may lack each message that the original had handled for the last time. If the copy handles such a message later,
-        // it must resume from before that last use.
-        let needed = stepper.last_handled().iter().filter(|(_, last)| **last >= same);
-        let from = needed
-            .map(|(message, _)| self.last_handled.get(message).copied().unwrap_or(0))
-            .fold(same, usize::min);
-        Ok(matches!(stepper.run(self.states[from].clone(), from, &mut |_, _| ())?, End::Reached { .. }))
+        evaluating(&self.spec, || {
+            let mut stepper = Stepper::new(&self.spec, &self.model, copy)?;
+            let mut codec = Codec::new(&self.store, &stepper.evaluator.compiler.literals, usize::MAX);
+            // A saved state may lack each message that the original had handled for the last time. If the copy handles such a message
+            // later, it must resume from before that last use.
+            let needed = stepper.last_handled.iter().filter(|(_, last)| **last >= same);
+            let last_uses =
+                needed.map(|(message, _)| self.last_handled.get(&codec.encode(message).ok()?).copied());
+            let from = last_uses.map(|last| last.unwrap_or(0)).fold(same, usize::min);
+            let states = self.states[from].iter().map(|row| codec.decode_row(row)).collect();
+            Ok(matches!(stepper.run(states, from, &mut |_, _| ())?, End::Reached { .. }))
+        })
     }
 }
 
@@ -178,7 +226,7 @@ enum End {
 
 /// Says why the spec does not allow this event, which comes after `matched` others.
 fn diagnose(
-    stepper: &mut Stepper,
+    stepper: &mut Stepper<'_>,
     before: &[State],
     matched: usize,
     event: &Json,
@@ -209,8 +257,8 @@ fn diagnose(
         let (state, next) = next.map_or((before.first(), None), |(state, next)| (Some(state), Some(next)));
         (why, state.and_then(|state| stepper.failing_in_step(state, next.as_ref())))
     };
-    let values = before.first().into_iter().flat_map(|state| &state.values);
+    let values = before.first().into_iter().flatten();
     let state =
-        stepper.variables().iter().zip(values).map(|(name, value)| (name.to_string(), format_value(value)));
+        stepper.variables().iter().zip(values).map(|(name, value)| (name.to_string(), value.to_string()));
     Ok(Rejected { matched, why, conjunct, state: state.collect() })
 }

@@ -68,10 +68,16 @@ mod cfg;
 mod engine;
 pub use engine::Engine;
 mod checker;
+mod expr;
+mod value;
+mod eval;
+mod store;
 mod search;
-mod unvetted;
+mod liveness;
 mod follow;
 pub use follow::{Followed, Original, Rejected, export_for_tlc, follow, follow_telling, follow_with_details};
 mod explain;
-mod display;
 mod tlc;
+
+#[cfg(test)]
+mod constants;

@@ -1,13 +1,15 @@
 //! Checks a user's module with its cfg, as TLC would.
 use std::{
     fs,
+    num::NonZeroUsize,
     path::{Path, PathBuf},
     time::Duration,
 };
 
 use crate::{
-    Engine, Partial, Report, Status, TlaError, Verdict, Violation, cfg, checker, pluscal, report,
-    search::LIVENESS_MEMORY,
+    Engine, Partial, Report, Status, TlaError, Verdict, Violation, cfg, checker,
+    eval::Limit,
+    pluscal, report,
     translate::{Purpose, translate},
 };
 
@@ -26,6 +28,7 @@ pub struct Options {
     pub engine: Option<Engine>,
     /// The built-in engine stops when it estimates that its states take more bytes than this. The default is 1 GiB.
     pub memory: usize,
+    pub(crate) threads: Option<NonZeroUsize>,
     pub(crate) progress: Option<(Duration, Progress)>,
 }
 
@@ -33,7 +36,7 @@ pub(crate) type Progress = fn(&str);
 
 impl Default for Options {
     fn default() -> Self {
-        Options { engine: None, memory: 1 << 30, progress: None }
+        Options { engine: None, memory: 1 << 30, threads: None, progress: None }
     }
 }
 
@@ -46,6 +49,12 @@ impl Options {
     #[must_use]
     pub fn memory(self, bytes: usize) -> Self {
         Options { memory: bytes, ..self }
+    }
+
+    /// Sets the number of threads of the built-in engine, which changes no result. The default, also for 0, is the number of cores.
+    #[must_use]
+    pub fn threads(self, count: usize) -> Self {
+        Options { threads: NonZeroUsize::new(count), ..self }
     }
 
     /// The built-in engine calls `on_progress` with a progress line after this time, and then at growing intervals of up to a minute.
@@ -142,9 +151,9 @@ impl Module {
             return Partial { verdicts, ..Partial::default() };
         };
         // Liveness is checked only after all states have proved safe. So if that check ran out of memory, the safety properties hold.
-        for verdict in verdicts.iter_mut().filter(|_| *limit == LIVENESS_MEMORY) {
+        for verdict in verdicts.iter_mut().filter(|_| *limit == Limit::LivenessMemory.name()) {
             verdict.status = match &*verdict.property {
-                name if model.spec.liveness_properties.iter().any(|it| *it.name == *name) => {
+                name if model.spec.liveness.iter().any(|(it, _)| **it == *name) => {
                     Status::NotChecked(format!(
                         "all {distinct} states were searched, and only the check of liveness ran out of memory"
                     ))

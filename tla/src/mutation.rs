@@ -10,12 +10,12 @@ use std::{
 };
 
 use serde::Deserialize;
-use tla_checker::ast::{SafetyProperty, Spec};
 
 use crate::{
     Module, Mutant, Options, Report, SpecDir, TlaError, Verdict, cfg,
+    eval::{Limit, Limits},
     module::folder_of,
-    search::{Limits, Unfinished, search},
+    search::{Unfinished, search},
     translate::{Parsed, SpecError, Translated, with_a_deep_stack},
 };
 
@@ -62,17 +62,12 @@ impl Original {
     fn with_steps_of(&self, mut mutant: Translated) -> Translated {
         let spec = &mut mutant.spec;
         let original = &self.translated;
-        let stays = |name: &Arc<str>| !original.about_actions.contains(name);
+        let stays = |(name, _): &(Arc<str>, _)| !original.about_actions.contains(name);
         spec.init.clone_from(&original.spec.init);
-        let named =
-            |spec: &Spec| spec.invariant_names.clone().into_iter().zip(spec.invariants.clone()).collect();
-        let mut invariants: Vec<_> = named(spec);
-        restore(&mut invariants, &named(&original.spec), |(name, _)| name.iter().all(stays));
-        (spec.invariant_names, spec.invariants) = invariants.into_iter().unzip();
-        restore(&mut spec.safety_properties, &original.spec.safety_properties, |it| match it {
-            SafetyProperty::Init { name, .. } | SafetyProperty::Action { name, .. } => stays(name),
-        });
-        restore(&mut spec.liveness_properties, &original.spec.liveness_properties, |it| stays(&it.name));
+        restore(&mut spec.invariants, &original.spec.invariants, stays);
+        restore(&mut spec.of_initial_states, &original.spec.of_initial_states, stays);
+        restore(&mut spec.of_steps, &original.spec.of_steps, stays);
+        restore(&mut spec.liveness, &original.spec.liveness, stays);
         mutant.constraints.clone_from(&original.constraints);
         mutant.action_constraints.clone_from(&original.action_constraints);
         mutant.assumptions.clear();
@@ -120,7 +115,7 @@ impl Mutation {
             }
             let checks_deadlock = cfg::checks_deadlock(&text).unwrap_or(deadlocks);
             let progress = options.progress.map(|(after, on_progress)| (after, on_progress, name));
-            let limits = Limits { memory, work: u64::MAX, time: Duration::MAX, progress };
+            let limits = Limits { progress, ..Limits::of_memory(memory) };
             let checked = with_a_deep_stack(&module.tla, || {
                 let translated = parsed.read(module).and_then(|()| parsed.translate(module))?;
                 search(&translated, checks_deadlock, limits).map(|report| (translated, report))
@@ -131,7 +126,7 @@ impl Mutation {
                     refuse(format!("only the built-in engine checks mutants. {}", it.refusal()))
                 }
                 Unfinished::Limit(limit, ..) => {
-                    refuse(format!("it reaches the limit of {limit}; mutants need a smaller model"))
+                    refuse(format!("it reaches the limit of {}; mutants need a smaller model", limit.name()))
                 }
             })?;
             let is_witness = module.cfg.file_stem().is_some_and(|it| it.to_string_lossy().contains(".wit_"));
@@ -198,7 +193,7 @@ impl Mutation {
             // equally.
             let sharers = if work == u64::MAX { queue.len() as u32 + 1 } else { 1 };
             let time = time.saturating_sub(began.elapsed()) / sharers;
-            let limits = Limits { memory: self.memory, work, time, progress: None };
+            let limits = Limits { work, time, ..Limits::of_memory(self.memory) };
             let report = match parsed.translate(&model.module) {
                 // The edit does not change this model's next-state relation.
                 Ok(it) if it.spec.next == model.translated.spec.next => continue,
@@ -217,9 +212,9 @@ impl Mutation {
                         changes.push((outcome.distinct, steps).cmp(&before));
                     }
                 },
-                Err(Unfinished::Limit("work", ..)) => queue.push((model, u64::MAX)),
+                Err(Unfinished::Limit(Limit::Work, ..)) => queue.push((model, u64::MAX)),
                 Err(Unfinished::Limit(it, ..)) => {
-                    limit = limit.or(Some(format!("{name} reached the limit of {it}")))
+                    limit = limit.or(Some(format!("{name} reached the limit of {}", it.name())))
                 }
                 Err(Unfinished::SpecError(it)) => error = error.or(Some(format!("{name}: {}", it.what))),
             }

@@ -21,7 +21,7 @@ pub enum Verdict {
 /// A violated property and its counterexample.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// The invariant or property. `None` if TLC found a temporal property violated, and the model has several.
+    /// The invariant or property. `None` if an older TLC found a temporal property violated, and the model has several.
     pub property: Option<String>,
     /// The counterexample, from an initial state to the violating one. For a liveness property, its end repeats forever.
     pub story: Vec<Moment>,

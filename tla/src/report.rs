@@ -12,13 +12,16 @@ pub struct Report {
     pub checks_deadlock: bool,
     /// If a liveness property is violated, the counterexample repeats for ever from the state with this number. The first has 1.
     pub repeats_from: Option<usize>,
+    /// For each state of the counterexample, the arguments of the action that led to it, in TLA+ syntax. An entry is `None` or missing
+    /// if the engine does not know them.
+    pub arguments: Vec<Option<Vec<String>>>,
     /// Warnings about the model, such as TLC's.
     pub warnings: Vec<String>,
     /// A verdict for each invariant and property of the cfg and for deadlock freedom, and for an `ASSUME` or `Assert` that failed.
     pub verdicts: Vec<PropertyVerdict>,
     /// The actions that are never enabled in a reachable state. `None` if TLC checked the model, or the search stopped early.
     pub never_fired: Option<Vec<String>>,
-    /// Notes on what the built-in engine ignored without affecting the verdict, such as a `SYMMETRY`.
+    /// Notes on what the built-in engine ignored without affecting the verdict, such as a `SYMMETRY`, or TLC's advice.
     pub notes: Vec<String>,
     /// The first hundred different values that `Print` and `PrintT` were given in the built-in engine.
     pub printed: Vec<String>,
@@ -87,6 +90,7 @@ impl Report {
             refusal: None,
             checks_deadlock: false,
             repeats_from: None,
+            arguments: Vec::new(),
             warnings: Vec::new(),
             verdicts: Vec::new(),
             never_fired: None,
@@ -99,7 +103,7 @@ impl Report {
     }
 
     /// Assigns a verdict to each property of the cfg, and warns if the check was vacuous. On entry, `verdicts` has only the properties that
-    /// the engine left undecided.
+    /// the engine left undecided, or found violated besides the first.
     pub(crate) fn assign_verdicts(&mut self, cfg: &str) {
         // `undecided` is the reason why the properties that are not violated have no verdict, if that is so.
         let (violated, undecided) = match (&self.outcome.verdict, &self.all_violated) {
@@ -131,6 +135,9 @@ impl Report {
             _ if violated.iter().any(|it| it == name) => Status::Violated,
             _ if name == Violation::DEADLOCK && !self.checks_deadlock => {
                 Status::NotChecked(DEADLOCK_IS_OFF.into())
+            }
+            _ if open.iter().any(|it| it.property == name && it.status == Status::Violated) => {
+                Status::Violated
             }
             Some(reason) => Status::NotChecked(reason.clone()),
             None => open.iter().find(|it| it.property == name).map_or(Status::Holds, |it| it.status.clone()),

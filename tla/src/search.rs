@@ -1,59 +1,51 @@
-//! Explores the states of a translated model breadth first, within a limit of memory.
+//! Explores the states of a translated model breadth first, on all cores and within a limit of memory.
 //!
-//! The checks run in TLC's order: first the invariants of a newly generated state, and then the action properties of the step to it. A
-//! state outside a `CONSTRAINT` is checked too, but has no successors.
+//! States are numbered in the order of their discovery, so their table is also the queue. The search takes a batch from it in three phases:
 //!
-//! The model's formulas are compiled to closures (`Code`) that run on a `Machine`, which holds the values of the variables.
-//! `machine.load(false, ..)` sets the current state, and `load(true, ..)` the next. The `Store` interns values, so a state is a `Row` of
-//! their indices. A site is one occurrence of an action in `Next`. Work is a deterministic count of evaluation steps.
-use std::{sync::Arc, time::Duration};
-
-use tla_checker::{
-    ast::{Expr, SafetyProperty, Value},
-    checker::format_value,
+//! 1. All threads generate the successors of the batch, and only read the table.
+//! 2. One thread adds the new states, in the order of their predecessors.
+//! 3. All threads check the invariants of the new states.
+//!
+//! So each state has the number and the predecessor that it would have on one thread, and the first violation is the same one.
+use std::{
+    iter,
+    path::Path,
+    sync::{
+        Arc, OnceLock, PoisonError, RwLock, RwLockReadGuard,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+    thread,
 };
 
 use crate::{
     Engine, Moment, Outcome, Report, Verdict, Violation,
-    module::Progress,
+    eval::{Budget, Call, EvalResult, Limit, Limits, State, Stop, mistake, never_fired, note_printed},
+    expr::Name,
+    liveness::Graph,
     report::not_checked,
-    translate::{Action, Location, SpecError, Translated},
+    store::{Rows, Store, row_bytes},
+    translate::{Location, SpecError, Translated},
+    value::Value,
 };
-use compile::Compiler;
-use machine::{Code, EvalResult, Machine, Stop};
-use relation::{Position, Relation};
-use store::{Edge, Row, Store};
+use pool::Pool;
+use worker::{Cause, Failure, Piece, Target, Worker};
 
-mod meter;
-mod machine;
-mod values;
-mod order;
-mod compile;
-mod collections;
-mod relation;
-mod actions;
-mod store;
-mod liveness;
+mod worker;
+mod pool;
+mod temporal;
 
-/// The limit that is reached when all states are known and safe, and the check of liveness does not fit.
-pub(crate) const LIVENESS_MEMORY: &str = "memory for liveness";
+/// A batch has a quarter of the states so far, within these bounds. So little work is wasted beyond a violation.
+const MIN_BATCH: usize = 16;
+const MAX_BATCH: usize = 16_384;
 
-/// The work for each variable of a successor, apart from that for the parts of a new value.
-const VARIABLE_WORK: usize = 2;
-
-pub(crate) struct Limits {
-    pub(crate) memory: usize,
-    pub(crate) work: u64,
-    pub(crate) time: Duration,
-    /// The delay before the first progress line, the callback, and the model's name.
-    pub(crate) progress: Option<(Duration, Progress, String)>,
-}
+/// States have numbers of 32 bits.
+const MAX_STATES: usize = 1 << 31;
 
 /// Why the search has no verdict.
 pub(crate) enum Unfinished {
     SpecError(SpecError),
     /// The resource that ran out, the number of states by then, and the place of the specification.
-    Limit(&'static str, u64, Location),
+    Limit(Limit, u64, Location),
 }
 
 impl From<SpecError> for Unfinished {
@@ -62,35 +54,44 @@ impl From<SpecError> for Unfinished {
     }
 }
 
-/// Formulas with the names under which the cfg lists them.
-type Checks = Vec<(Option<Arc<str>>, Code<bool>)>;
-
-/// The compiled formulas of a model.
-struct Formulas {
-    init: Relation,
-    next: Relation,
-    constraints: Checks,
-    action_constraints: Checks,
-    invariants: Checks,
-    of_initial_states: Checks,
-    of_steps: Checks,
+/// The data of a search that all its threads use.
+struct Shared<'a> {
+    model: &'a Translated,
+    checks_deadlock: bool,
+    budget: Arc<Budget>,
+    store: Store,
+    states: RwLock<Rows>,
+    /// For each site of an action, whether a step has passed through it.
+    has_fired: OnceLock<Vec<AtomicBool>>,
 }
 
-struct Search {
-    actions: Vec<Action>,
-    compiler: Compiler,
-    machine: Machine,
-    store: Store,
-    /// The edges from each state to other states. Only liveness needs them.
-    edges: Vec<Vec<Edge>>,
+impl Shared<'_> {
+    fn states(&self) -> RwLockReadGuard<'_, Rows> {
+        self.states.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Estimates the memory for a state with its predecessor.
+    fn state_bytes(&self) -> usize {
+        row_bytes(self.model.spec.vars.len() + 1)
+    }
+
+    fn take_memory(&self, bytes: usize) -> EvalResult<()> {
+        self.budget.taken.fetch_add(bytes, Relaxed);
+        self.budget.fits(0)
+    }
+}
+
+struct Search<'s, 'a> {
+    shared: &'a Shared<'a>,
+    pool: Pool<'s, 'a>,
+    /// The predecessor of each state on a shortest path. An initial state has its own number.
+    parents: Vec<u32>,
+    /// The edges, which only liveness needs.
+    graph: Graph,
     steps: usize,
     /// The constraints that have excluded an initial state.
-    excluding: Vec<Arc<str>>,
-    /// The state whose successors are being generated, and the successor that is being checked. They end a counterexample.
-    current: Option<usize>,
-    successor: Option<(Row, Option<u32>)>,
-    /// The invariant or property that is being evaluated.
-    within: Option<Arc<str>>,
+    excluding: Vec<Name>,
+    printed: Vec<String>,
 }
 
 pub(crate) fn search(
@@ -98,347 +99,240 @@ pub(crate) fn search(
     checks_deadlock: bool,
     limits: Limits,
 ) -> Result<Report, Unfinished> {
-    let variables = &model.spec.vars;
-    let (store, edges, excluding, current, successor, within) = Default::default();
-    let compiler = Compiler::new(variables);
-    let machine = Machine::new(model, limits);
-    let actions = model.actions.clone();
-    let mut search =
-        Search { actions, compiler, machine, store, edges, steps: 0, excluding, current, successor, within };
-    let mut at = &model.at;
-    let violated = match search.assume(model, &mut at).transpose() {
-        None => search.explore(model, checks_deadlock).transpose(),
-        other => other,
+    let shared = &Shared {
+        model,
+        checks_deadlock,
+        budget: Budget::new(limits),
+        store: Store::new(),
+        states: RwLock::default(),
+        has_fired: OnceLock::new(),
     };
-    let mut report = match violated {
-        None => search.finished(model).map_err(|stop| search.unfinished(*stop, model, at))?,
-        Some(Ok(property)) => search.report(Some(property), search.counterexample()),
-        Some(Err(stop)) => match *stop {
-            Stop::Assertion(message) => {
-                search.report(Some(format!("the Assert {message}")), search.counterexample())
-            }
-            stop => return Err(search.unfinished(stop, model, at)),
-        },
-    };
-    report.steps = search.steps;
-    report.work = search.machine.meter.work;
-    report.printed = search.machine.printed;
-    Ok(report)
+    thread::scope(|scope| {
+        let mut search = Search {
+            shared,
+            pool: Pool::new(scope, shared),
+            parents: Vec::new(),
+            graph: Graph { initial: 0, starts: vec![0], targets: Vec::new() },
+            steps: 0,
+            excluding: Vec::new(),
+            printed: Vec::new(),
+        };
+        let report = search.run()?;
+        let work = search.pool.own.evaluator.machine.meter.work;
+        Ok(Report { steps: search.steps, work, printed: search.printed, ..report })
+    })
 }
 
-impl Search {
-    /// Returns the name of the first false assumption. After an error, `at` is the place of its assumption.
-    fn assume<'a>(&mut self, model: &'a Translated, at: &mut &'a Location) -> EvalResult<Option<String>> {
-        for (place, assumption) in &model.assumptions {
-            *at = place;
-            let test = self.compiler.test(assumption);
-            self.compiler.prepare(&mut self.machine);
-            if !test(&mut self.machine)? {
-                let module = std::path::Path::new(&*place.file).file_stem().unwrap_or_default();
-                return Ok(Some(format!(
-                    "the ASSUME in line {} of {}",
-                    place.line,
-                    module.to_string_lossy()
-                )));
-            }
+impl<C: Into<Cause>> From<C> for Failure {
+    fn from(cause: C) -> Self {
+        Failure { cause: cause.into(), state: None, successor: None }
+    }
+}
+
+impl Search<'_, '_> {
+    fn run(&mut self) -> Result<Report, Unfinished> {
+        let model = self.shared.model;
+        for (at, assumption) in &model.assumptions {
+            let holds = self.pool.own.evaluator.holds(assumption);
+            self.printed.clone_from(&self.pool.own.evaluator.machine.printed);
+            let module = Path::new(&*at.file).file_stem().unwrap_or_default().display();
+            let cause = match holds {
+                Ok(true) => continue,
+                Ok(false) => Cause::Violated(format!("the ASSUME in line {} of {module}", at.line).into()),
+                Err(stop) => stop.into(),
+            };
+            return self.failed(cause.into(), at);
         }
-        *at = &model.at;
-        Ok(None)
+        self.explore().and_then(|()| Ok(self.finished()?)).or_else(|failure| self.failed(failure, &model.at))
     }
 
-    fn compile(&mut self, model: &Translated) -> Option<Formulas> {
-        let spec = &model.spec;
-        let compiler = &mut self.compiler;
-        let init = compiler.relation(spec.init.as_ref()?, Position::Init);
-        let next = compiler.relation(spec.next.as_ref()?, Position::Top);
-        let mut check = |name: Option<&Arc<str>>, expr: &Expr| (name.cloned(), compiler.test(expr));
-        let mut of_initial_states = Vec::new();
-        let mut of_steps = Vec::new();
-        for property in &spec.safety_properties {
-            match property {
-                SafetyProperty::Init { name, predicate } => {
-                    of_initial_states.push(check(Some(name), predicate))
-                }
-                SafetyProperty::Action { name, formula } => of_steps.push(check(Some(name), formula)),
-            }
+    fn explore(&mut self) -> Result<(), Failure> {
+        let Shared { model, budget, .. } = self.shared;
+        let initial = self.pool.own.expand(iter::once(None));
+        self.admit(vec![initial])?;
+        self.graph.initial = self.parents.len();
+        // The Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
+        if self.parents.is_empty() && !(model.spec.invariants.is_empty() && model.spec.has_only_invariants())
+        {
+            let why = self.exclusion().unwrap_or("no state satisfies the initial predicate".into());
+            return Ok(mistake(format!("{why}, so no property can be checked"))?);
         }
-        let invariants = spec.invariant_names.iter().zip(&spec.invariants);
-        let invariants = invariants.map(|(name, it)| check(name.as_ref(), it)).collect();
-        let constraints = model.constraints.iter().map(|(name, it)| check(Some(name), it)).collect();
-        let action_constraints =
-            model.action_constraints.iter().map(|(name, it)| check(Some(name), it)).collect();
-        compiler.prepare(&mut self.machine);
-        Some(Formulas {
-            init,
-            next,
-            constraints,
-            action_constraints,
-            invariants,
-            of_initial_states,
-            of_steps,
-        })
+        let mut next = 0;
+        while next < self.parents.len() {
+            let states = self.parents.len();
+            budget.set_progress(states, Some(states - next));
+            if states > budget.limits.states.min(MAX_STATES) {
+                return Err(Box::new(Stop::Limit(Limit::States)).into());
+            }
+            let batch = next..states.min(next + (next / 4).clamp(MIN_BATCH, MAX_BATCH));
+            next = batch.end;
+            let pieces = self.pool.map(batch, |worker, piece| worker.expand(piece.map(Some)), has_failed);
+            self.admit(pieces)?;
+        }
+        Ok(())
     }
 
-    /// Returns the name of the first safety property that is violated.
-    fn explore(&mut self, model: &Translated, checks_deadlock: bool) -> EvalResult<Option<String>> {
-        let Some(formulas) = self.compile(model) else { return Ok(None) };
-        let keeps_edges = !model.spec.liveness_properties.is_empty();
-        loop {
-            let successors =
-                self.generate(if self.current.is_some() { &formulas.next } else { &formulas.init })?;
-            if successors.is_empty() && self.current.is_some() && checks_deadlock {
-                return Ok(Some(Violation::DEADLOCK.into()));
+    /// Adds the new states of a batch, and checks their invariants. Only the last piece may have failed, and its states precede that failure.
+    fn admit(&mut self, mut pieces: Vec<Piece>) -> Result<(), Failure> {
+        let first = self.parents.len();
+        let failure = pieces.last_mut().and_then(|it| it.failure.take());
+        // The piece in which the memory runs out depends on timing, so no state of such a batch counts.
+        match &failure {
+            Some(Failure { cause: Cause::Stopped(_, stop), .. }) if matches!(**stop, Stop::Limit(_)) => {
+                pieces.clear()
             }
-            let mut edges = Vec::new();
-            for (row, action) in successors {
-                self.successor = Some((row.clone(), action));
-                match self.admit(&formulas, row, action)? {
-                    Err(property) => return Ok(Some(property.to_string())),
-                    Ok(Some(to)) if Some(to) != self.current => edges.push((to, action)),
-                    Ok(_) => {}
-                }
-            }
-            edges.sort_by_key(|(to, _)| *to);
-            edges.dedup_by_key(|(to, _)| *to);
-            self.steps += edges.len();
-            if keeps_edges && self.current.is_some() {
-                self.take_memory(size_of::<Edge>() * (4 + edges.capacity()))?;
-                self.compare_successors(&edges)?;
-                self.edges.push(edges);
-            }
-            // The Toolbox evaluates expressions with a model that has neither a state nor a property. With a property, it is a mistake.
-            let has_properties =
-                keeps_edges || !model.spec.invariants.is_empty() || !model.spec.safety_properties.is_empty();
-            if self.store.states.is_empty() && has_properties {
-                let why = self.exclusion().unwrap_or("no state satisfies the initial predicate".into());
-                return machine::mistake(format!("{why}, so no property can be checked"));
-            }
-            // States are numbered in the order of discovery, so the store is also the queue of the search.
-            let next = self.current.map_or(0, |current| current + 1);
-            let states = self.store.states.len();
-            self.machine.meter.states = states;
-            self.machine.meter.open = Some(states - next);
-            if next == states {
-                return Ok(None);
-            }
-            self.current = Some(next);
-            self.successor = None;
+            Some(_) => {}
+            None => self.shared.budget.fits(0)?,
         }
+        pieces.into_iter().for_each(|piece| self.add(piece));
+        let has_invariants = !self.shared.model.spec.invariants.is_empty();
+        let new = first..if has_invariants { self.parents.len() } else { first };
+        for piece in self.pool.map(new, Worker::check_invariants, has_failed) {
+            piece.printed.into_iter().for_each(|text| note_printed(&mut self.printed, text));
+            if let Some(failure) = piece.failure {
+                self.parents.truncate(failure.state.map_or(0, |last| last + 1));
+                return Err(failure);
+            }
+        }
+        failure.map_or(Ok(()), Err)
     }
 
-    /// Fails if a variable has values of incomparable types in the current state and its successors. For liveness, TLC puts these states
-    /// into a hash table, where any two may collide and be compared.
-    fn compare_successors(&mut self, edges: &[Edge]) -> EvalResult<()> {
-        let states =
-            edges.iter().map(|(to, _)| *to).chain(self.current).map(|state| &self.store.states[state].0);
-        (0..self.machine.variables).try_for_each(|variable| {
-            self.machine.comparable(states.clone().map(|row| self.store.value(row[variable])))
-        })
+    fn add(&mut self, piece: Piece) {
+        let mut states = self.shared.states.write().unwrap_or_else(PoisonError::into_inner);
+        let expected = states.len() + piece.new.len();
+        let number = |(index, (hash, parent)): (usize, (u32, Option<u32>))| {
+            let row = piece.new.get(index);
+            states.find(row, hash).unwrap_or_else(|| {
+                self.parents.push(parent.unwrap_or(states.len() as u32));
+                states.add(row, hash)
+            })
+        };
+        let numbers: Vec<_> = piece.origins.into_iter().enumerate().map(number).collect();
+        // The worker has counted the memory of all its new states, also of those that an earlier piece had too.
+        self.shared.budget.taken.fetch_sub((expected - states.len()) * self.shared.state_bytes(), Relaxed);
+        for targets in piece.edges {
+            self.shared.budget.taken.fetch_add(2 * (targets.len() + 3) * size_of::<u32>(), Relaxed);
+            // Every state may stutter.
+            self.graph.targets.push(self.graph.starts.len() as u32 - 1);
+            self.graph.targets.extend(targets.into_iter().map(|target| match target {
+                Target::Known(number) => number,
+                Target::New(index) => numbers[index as usize] as u32,
+            }));
+            self.graph.starts.push(self.graph.targets.len());
+        }
+        self.steps += piece.steps;
+        self.excluding.extend(piece.excluding);
+        piece.printed.into_iter().for_each(|text| note_printed(&mut self.printed, text));
     }
 
     /// Says why a model has no state, if `Init` is not the cause.
     fn exclusion(&self) -> Option<String> {
-        let is_cause = self.store.states.is_empty() && !self.excluding.is_empty();
+        let is_cause = self.parents.is_empty() && !self.excluding.is_empty();
         is_cause
             .then(|| format!("the CONSTRAINT {} excludes every initial state", self.excluding.join(" or ")))
     }
 
-    /// Returns the successors of the current state, or the initial states if there is none.
-    fn generate(&mut self, relation: &Relation) -> EvalResult<Vec<(Row, Option<u32>)>> {
-        let Search { machine, store, actions, compiler, .. } = self;
-        let from = self.current.map(|current| store.states[current].0.clone());
-        machine.forget_next();
-        machine.load(false, store.values(from.as_deref().unwrap_or_default()));
-        // `Init` assigns the slots of the variables. `Next` assigns those of the primed variables, which follow them.
-        let first = if from.is_some() { machine.variables } else { 0 };
-        let mut all = Vec::new();
-        machine.target = Some(first);
-        relation.run(machine, &mut |m| {
-            let mut row = Vec::with_capacity(m.variables);
-            let mut work = VARIABLE_WORK * m.variables;
-            for (index, value) in m.slots[first..first + m.variables].iter().enumerate() {
-                row.push(match (value, &from) {
-                    (Some(value), Some(from)) if store.value(from[index]) == value => from[index],
-                    (Some(value), _) => {
-                        work += store::parts(value);
-                        store.number_of_value(value)
-                    }
-                    (None, _) => return Err(unassigned(&compiler.variables[index], from.is_some())),
-                });
-            }
-            m.actions.iter().for_each(|site| compiler.sites[*site].has_fired = true);
-            all.push((
-                row.into(),
-                actions::of_step(&m.actions, &compiler.sites, actions).map(|it| it as u32),
-            ));
-            m.meter.spend(work)?;
-            m.fits(store.bytes + all.len() * (100 + 4 * m.variables))
-        })?;
-        machine.target = None;
-        Ok(all)
-    }
-
-    /// Checks a generated state and the step to it. Returns its number if it is within the constraints, or a property that it violates.
-    fn admit(
-        &mut self,
-        formulas: &Formulas,
-        row: Row,
-        action: Option<u32>,
-    ) -> EvalResult<Result<Option<usize>, Arc<str>>> {
-        let mut number = self.store.find(&row);
-        let mut violated = None;
-        let mut outside = None;
-        if number.is_none() {
-            self.machine.load(false, self.store.values(&row));
-            outside = self.first_false(&formulas.constraints)?;
-        }
-        // TLC evaluates the constraints on a step only if its state is within the others.
-        let is_allowed = outside.is_none() && self.step_breaks(&formulas.action_constraints, &row)?.is_none();
-        self.excluding.extend(outside.filter(|it| self.current.is_none() && !self.excluding.contains(it)));
-        if number.is_none() {
-            // Checking the step has loaded the previous state, but the invariants are about the new one.
-            if !formulas.action_constraints.is_empty() {
-                self.machine.load(false, self.store.values(&row));
-            }
-            if is_allowed {
-                number = Some(self.store.add(row.clone(), self.current.map(|current| (current, action))));
-                // The store has counted the new state itself, so this only checks the limit.
-                self.take_memory(0)?;
-            }
-            violated = self.first_false(&formulas.invariants)?;
-            if violated.is_none() && self.current.is_none() {
-                violated = self.first_false(&formulas.of_initial_states)?;
-            }
-        }
-        if violated.is_none() {
-            violated = self.step_breaks(&formulas.of_steps, &row)?;
-        }
-        Ok(violated.map_or(Ok(number.filter(|_| is_allowed)), Err))
-    }
-
-    /// Returns the name of the first check that is false for the step from the current state to `to`.
-    fn step_breaks(&mut self, checks: &Checks, to: &[u32]) -> EvalResult<Option<Arc<str>>> {
-        let Some(current) = self.current.filter(|_| !checks.is_empty()) else { return Ok(None) };
-        self.machine.load(false, self.store.values(&self.store.states[current].0));
-        self.machine.load(true, self.store.values(to));
-        self.first_false(checks)
-    }
-
-    fn first_false(&mut self, checks: &Checks) -> EvalResult<Option<Arc<str>>> {
-        for (name, test) in checks {
-            let holds = test(&mut self.machine).inspect_err(|_| self.within.clone_from(name))?;
-            if !holds {
-                return Ok(Some(name.clone().unwrap_or_default()));
-            }
-        }
-        Ok(None)
-    }
-
-    fn take_memory(&mut self, bytes: usize) -> EvalResult<()> {
-        self.store.bytes += bytes;
-        self.machine.taken = self.store.bytes;
-        self.machine.fits(self.store.bytes)
-    }
-
     /// Checks liveness when all states are known and safe.
-    fn finished(&mut self, model: &Translated) -> EvalResult<Report> {
+    fn finished(&mut self) -> Result<Report, Cause> {
+        let model = self.shared.model;
         let mut violated = Vec::new();
-        let mut open = Vec::new();
-        let result = if self.edges.is_empty() { Ok(()) } else { self.liveness(&model.spec, &mut violated) };
-        match result.map_err(|stop| *stop) {
-            Err(Stop::Limit(limit)) if !violated.is_empty() => {
-                let names = model.spec.liveness_properties.iter().map(|it| &*it.name);
-                let undecided = names.skip_while(|name| Some(*name) != self.within.as_deref());
-                open = not_checked(undecided, &format!("the check of liveness reached its {limit} limit"));
+        let open = match self.liveness(&mut violated) {
+            Err(Cause::InCheck(ref name, ref stop))
+                if let (Stop::Limit(limit), false) = (&**stop, violated.is_empty()) =>
+            {
+                let undecided =
+                    model.spec.liveness.iter().map(|(it, _)| &**it).skip_while(|it| **it != **name);
+                not_checked(undecided, &format!("the check of liveness reached its {} limit", limit.name()))
             }
-            Err(Stop::Limit("memory")) => return Err(Stop::Limit(LIVENESS_MEMORY).into()),
-            other => other?,
-        }
+            Err(Cause::InCheck(_, stop) | Cause::Stopped(_, stop))
+                if matches!(*stop, Stop::Limit(Limit::Memory)) =>
+            {
+                return Err(Box::new(Stop::Limit(Limit::LivenessMemory)).into());
+            }
+            other => other.map(|()| Vec::new())?,
+        };
         let mut report = match violated.first() {
-            None => self.report(None, Vec::new()),
-            Some((property, lasso)) => {
-                let states: Vec<usize> =
-                    lasso.prefix.iter().chain(lasso.cycle.iter().skip(1)).copied().collect();
-                let moment = |(index, state): (usize, &usize)| {
-                    let edges = index.checked_sub(1).map_or(&[][..], |before| &self.edges[states[before]]);
-                    let action = edges.iter().find(|(to, _)| to == state).and_then(|(_, action)| *action);
-                    self.moment(&self.store.states[*state].0, action)
-                };
-                let report =
-                    self.report(Some(property.to_string()), states.iter().enumerate().map(moment).collect());
-                Report { repeats_from: Some(lasso.prefix.len()), ..report }
-            }
+            None => self.report(Verdict::Holds, self.path(self.parents.len().checked_sub(1)).len()),
+            Some((property, lasso)) => Report {
+                repeats_from: Some(lasso.repeats_from + 1),
+                ..self.violation(property, &lasso.states, None)
+            },
         };
         report.all_violated = Some(violated.iter().map(|(name, _)| name.to_string()).collect());
         report.verdicts = open;
         report.warnings.extend(self.exclusion());
-        let has_states = !self.store.states.is_empty();
-        report.never_fired = has_states.then(|| actions::never_fired(&self.compiler.sites, &self.actions));
+        let has_fired: Vec<_> =
+            self.shared.has_fired.get().into_iter().flatten().map(|it| it.load(Relaxed)).collect();
+        let sites = &self.pool.own.evaluator.compiler.sites;
+        report.never_fired =
+            (!self.parents.is_empty()).then(|| never_fired(sites, &has_fired, &model.actions));
         Ok(report)
     }
 
-    fn report(&self, property: Option<String>, states: Vec<Moment>) -> Report {
-        let distinct = self.store.states.len();
-        let (depth, verdict) = match property {
-            None => (self.path(distinct.checked_sub(1)).count(), Verdict::Holds),
-            property => (states.len(), Verdict::Violated(Violation { property, story: states })),
+    /// Reports a violation, or returns the error with the name of the property or action in which it arose.
+    fn failed(&mut self, failure: Failure, at: &Location) -> Result<Report, Unfinished> {
+        let model = self.shared.model;
+        let path = self.path(failure.state);
+        let (stop, name, at) = match failure.cause {
+            Cause::Violated(property) => return Ok(self.violation(&property, &path, failure.successor)),
+            Cause::InCheck(name, stop) => {
+                (stop, Some(name.to_string()), model.places.get(&name).unwrap_or(at))
+            }
+            Cause::Stopped(Some(action), stop) => {
+                (stop, model.actions[action].title(), &model.actions[action].at)
+            }
+            Cause::Stopped(None, stop) => (stop, None, at),
         };
-        Report::new(Engine::TlaChecker, Outcome { verdict, distinct: distinct as u64, depth: depth as u64 })
-    }
-
-    /// Returns the states from this one back to an initial one.
-    fn path(&self, last: Option<usize>) -> impl Iterator<Item = &(Row, Option<Edge>)> {
-        let state = |number: usize| &self.store.states[number];
-        std::iter::successors(last.map(state), move |(_, from)| from.map(|(parent, _)| state(parent)))
-    }
-
-    /// Returns the counterexample: the path from an initial state to the one that is being checked.
-    fn counterexample(&self) -> Vec<Moment> {
-        let path = self.path(self.current).map(|(row, from)| (row, from.and_then(|(_, action)| action)));
-        let last = self.successor.iter().map(|(row, action)| (row, *action));
-        let mut states: Vec<_> = last.chain(path).map(|(row, action)| self.moment(row, action)).collect();
-        states.reverse();
-        states
-    }
-
-    fn moment(&self, row: &[u32], action: Option<u32>) -> Moment {
-        let variable = |(name, value): (&Arc<str>, &Value)| (name.to_string(), format_value(value));
-        Moment {
-            action: action.and_then(|number| self.actions[number as usize].name.clone()),
-            state: self.compiler.variables.iter().zip(self.store.values(row)).map(variable).collect(),
+        if let Stop::Assertion(message) = *stop {
+            return Ok(self.violation(&format!("the Assert {message}"), &path, failure.successor));
         }
+        Err(match stop.in_definition(name.as_deref(), at) {
+            Ok(fault) => fault.into(),
+            Err(limit) => Unfinished::Limit(limit, self.parents.len() as u64, model.at.clone()),
+        })
     }
 
-    /// Converts an early stop to its error, which names the property or action being evaluated. An evaluation error gives no verdict,
-    /// since TLC may be able to evaluate the expression.
-    fn unfinished(&self, stop: Stop, model: &Translated, at: &Location) -> Unfinished {
-        let action = actions::of_step(&self.machine.actions, &self.compiler.sites, &self.actions);
-        let (name, at) = match (&self.within, action.map(|number| &self.actions[number])) {
-            (Some(name), _) => (Some(name.to_string()), model.places.get(name).unwrap_or(at)),
-            (None, Some(action)) => (action.title(), &action.at),
-            (None, None) => (None, at),
+    /// Returns a shortest path from an initial state to this one.
+    fn path(&self, last: Option<usize>) -> Vec<usize> {
+        let parent = |state: &usize| Some(self.parents[*state] as usize).filter(|it| it != state);
+        let mut path: Vec<_> = iter::successors(last, parent).collect();
+        path.reverse();
+        path
+    }
+
+    fn report(&self, verdict: Verdict, depth: usize) -> Report {
+        Report::new(
+            Engine::TlaChecker,
+            Outcome { verdict, distinct: self.parents.len() as u64, depth: depth as u64 },
+        )
+    }
+
+    /// Reports a counterexample. The search keeps no actions, so each step is generated again to find its action and arguments.
+    fn violation(&mut self, property: &str, path: &[usize], last: Option<Vec<u32>>) -> Report {
+        let model = self.shared.model;
+        let Worker { evaluator, codec, formulas, .. } = &mut self.pool.own;
+        let table = self.shared.states();
+        let rows = path.iter().map(|it| table.get(*it)).chain(last.as_deref());
+        let states: Vec<State> = rows.map(|row| codec.decode_row(row)).collect();
+        let call = |index: usize| {
+            let steps = evaluator.steps(&formulas.next, &states[index.checked_sub(1)?]).ok()?;
+            steps.iter().find(|it| it.state == states[index])?.call().cloned()
         };
-        let within = name.map_or(String::new(), |name| format!("in {name}, "));
-        Unfinished::SpecError(match stop {
-            Stop::Limit(limit) => {
-                return Unfinished::Limit(limit, self.store.states.len() as u64, model.at.clone());
-            }
-            Stop::Refused(fault) => fault,
-            Stop::Mistake(why) => at.mistake(format!("{within}{why}")),
-            Stop::Undefined(why) | Stop::Assertion(why) => {
-                at.refuse(format!("a formula that it cannot evaluate: {within}{why}"))
-            }
-            Stop::Enabled => unreachable!("`ENABLED` catches it"),
-        })
+        let calls: Vec<Option<Call>> = (0..states.len()).map(call).collect();
+        let moment = |(state, call): (&State, &Option<Call>)| Moment {
+            action: call.as_ref().and_then(|it| model.actions[it.action].name.clone()),
+            state: iter::zip(&model.spec.vars, state)
+                .map(|(name, it)| (name.to_string(), it.to_string()))
+                .collect(),
+        };
+        let story = iter::zip(&states, &calls).map(moment).collect();
+        let arguments =
+            calls.into_iter().map(|it| Some(it?.arguments?.iter().map(Value::to_string).collect()));
+        let verdict = Verdict::Violated(Violation { property: Some(property.into()), story });
+        Report { arguments: arguments.collect(), ..self.report(verdict, states.len()) }
     }
 }
 
-fn unassigned(variable: &str, is_step: bool) -> Box<Stop> {
-    Stop::Mistake(match is_step {
-        true => {
-            format!("a step gives {variable}' no value; write `{variable}' = …` or `UNCHANGED {variable}`")
-        }
-        false => format!("the initial predicate gives {variable} no value; write `{variable} = …`"),
-    })
-    .into()
+fn has_failed(piece: &Piece) -> bool {
+    piece.failure.is_some()
 }

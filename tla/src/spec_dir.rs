@@ -25,7 +25,6 @@ pub struct SpecDir {
     expected: Expected,
     /// Deletes the folder when it is dropped, if the folder is temporary.
     _temporary: Option<TempDir>,
-    is_unvetted: bool,
 }
 
 impl SpecDir {
@@ -53,12 +52,7 @@ impl SpecDir {
 
     /// Opens a folder without expectations, such as a project with a trace spec of its own.
     pub fn at(folder: &Path) -> SpecDir {
-        SpecDir {
-            folder: folder.to_owned(),
-            expected: Expected { models: Vec::new() },
-            _temporary: None,
-            is_unvetted: false,
-        }
+        SpecDir { folder: folder.to_owned(), expected: Expected { models: Vec::new() }, _temporary: None }
     }
 
     /// Unpacks the bundled specs into a temporary folder, which is deleted when the result is dropped.
@@ -98,22 +92,16 @@ impl SpecDir {
         Ok(copy)
     }
 
-    /// Makes the `tla-checker` crate parse and check the models itself. Its parser silently differs from TLC's, so use this only for edits
-    /// whose result is known beforehand.
+    /// Returns the same directory. Earlier releases had a second parser, which this selected.
     #[must_use]
-    pub fn unvetted(mut self) -> SpecDir {
-        self.is_unvetted = true;
+    pub fn unvetted(self) -> SpecDir {
         self
-    }
-
-    pub(crate) fn is_unvetted(&self) -> bool {
-        self.is_unvetted
     }
 
     fn temporary(expected: Expected) -> Result<SpecDir, TlaError> {
         let temporary = temporary_folder("synod-tla-")?;
         let folder = temporary.path().to_owned();
-        Ok(SpecDir { folder, expected, _temporary: Some(temporary), is_unvetted: false })
+        Ok(SpecDir { folder, expected, _temporary: Some(temporary) })
     }
 
     /// Returns the text of a file, such as `raft/Raft.tla`. The name `raft/MCRaft.small.cfg` also finds that file in `raft/models`.
@@ -248,12 +236,13 @@ impl SpecDir {
     }
 }
 
-/// Returns whether this line of a file also occurs in the bundled spec of the same folder and name.
-pub(crate) fn is_packed_line(file: &Path, line: usize) -> bool {
+/// Returns for each line of a file whether it also occurs in the bundled spec of the same folder and name.
+pub(crate) fn packed_lines(file: &Path) -> Vec<bool> {
     let whole = std::path::absolute(file).unwrap_or_default();
-    let Some((_, packed)) = PACKED.iter().find(|(name, _)| whole.ends_with(name)) else { return false };
-    let text = fs::read_to_string(file).unwrap_or_default();
-    text.lines().nth(line - 1).is_some_and(|line| packed.lines().any(|same| same == line))
+    let is_it = |name: &str| name.ends_with(".tla") && whole.ends_with(name);
+    let Some((_, packed)) = PACKED.iter().find(|(name, _)| is_it(name)) else { return Vec::new() };
+    let packed: BTreeSet<&str> = packed.lines().collect();
+    fs::read_to_string(file).unwrap_or_default().lines().map(|line| packed.contains(line)).collect()
 }
 
 /// Creates a folder with a new name, which is deleted when the result is dropped.

@@ -8,13 +8,14 @@ use std::{
 };
 
 use crate::{
-    Engine, Model, Module, Outcome, Report, SpecDir, TlaError, cfg, module::folder_of,
+    Engine, Model, Module, Outcome, Report, SpecDir, TlaError, Verdict, cfg, module::folder_of,
     spec_dir::temporary_folder,
 };
 
 mod output;
 use output::read;
 mod property;
+mod state;
 
 /// The environment variable that says where the jar is.
 const JAR: &str = "TLA2TOOLS_JAR";
@@ -31,10 +32,16 @@ pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Outcome
     let attempt =
         || once(&specs.module(model), specs.checks_deadlock(model), model.name().starts_with("large"));
     let bad = |why| TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why };
-    let (report, printed) = match attempt()? {
+    let (mut report, printed) = match attempt()? {
         Ok(found) => found,
         Err(_) => attempt()?.map_err(bad)?,
     };
+    // One counterexample may violate several temporal properties, and the expected one need not be the first.
+    if let Verdict::Violated(violation) = &mut report.outcome.verdict
+        && report.verdicts.iter().any(|it| Some(&it.property) == model.breaks.as_ref())
+    {
+        violation.property.clone_from(&model.breaks);
+    }
     // The report has only those warnings of TLC that invalidate a verdict.
     match report.warnings.first() {
         Some(warning) => Err(bad(format!("{warning}; so its verdict does not count"))),
@@ -85,7 +92,8 @@ fn once(
         .arg(temp_folder(scratch))
         .arg("-cp")
         .arg(class_path)
-        // One worker searches strictly breadth first, so that counterexamples are shortest.
+        // One worker searches strictly breadth first, so that counterexamples are shortest. With `-tool`, TLC writes no `_TTrace` files
+        // beside the spec.
         .args(["tlc2.TLC", "-tool", "-workers", "1", "-checkpoint", "0"])
         // `-deadlock` turns the deadlock check off.
         .args((!checks_deadlock).then_some("-deadlock"))

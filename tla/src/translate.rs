@@ -1,15 +1,13 @@
-//! Reads a module and its cfg, and translates them into the expressions of the crate `tla-checker`.
+//! Reads a module and its cfg, and translates them into the expressions of `expr`.
 //!
-//! That crate's own reader silently differs from TLC: in precedence, in the scope of names, in `Nat`, and in what it skips. This reader
-//! accepts a list of constructs, and refuses everything else with its place. Where the evaluator is more lenient than TLC, the translation
-//! adds a guard that ends the check. So the engine finds TLC's verdict or none.
+//! The reader accepts a list of constructs, and refuses everything else with its place. Where the evaluator is more lenient than TLC, the
+//! translation adds a guard that ends the check. So the engine finds TLC's verdict or none.
 //!
 //! `mistake` makes an error that TLC reports too, and `refuse` one for a construct that this engine leaves to TLC. A kind is an inferred
 //! type.
 use std::{collections::BTreeMap, fs, path::Path, sync::Arc, thread};
 
-use tla_checker::ast::{Expr, Spec};
-
+use crate::expr::{Expr, Name};
 use syntax::{Module, Parser, UnitKind};
 
 mod fault;
@@ -29,13 +27,14 @@ mod kinds;
 mod ranks;
 pub(crate) use ranks::Ranks;
 mod build;
-pub(crate) use build::{call1, call2, in_32_bits};
 mod lower;
+mod sharing;
+mod recursion;
 mod actions;
 pub(crate) use actions::{Action, is_group};
 mod quotes;
-pub(crate) use quotes::quote_in;
 mod sets;
+mod membership;
 mod operators;
 mod enabled;
 mod behaviour;
@@ -54,7 +53,7 @@ pub(crate) enum Purpose<'a> {
     Trace {
         /// The constants whose values the caller puts into the engine's environment.
         given: &'a [&'a str],
-        /// Further actions to translate, if the module defines them.
+        /// Further definitions to translate, if the module defines them.
         wanted: &'a [&'a str],
         /// Whether conditions carry their source text. Such a translation only explains a rejection, and decides none.
         has_quotes: bool,
@@ -67,11 +66,39 @@ impl Purpose<'_> {
     }
 }
 
+/// Formulas with the names under which the cfg lists them.
+pub(crate) type Named = Vec<(Name, Expr)>;
+
+/// The behaviours of a model, and its properties.
+#[derive(Default)]
+pub(crate) struct Spec {
+    pub(crate) vars: Vec<Name>,
+    pub(crate) init: Option<Expr>,
+    pub(crate) next: Option<Expr>,
+    /// `WF` and `SF` conditions, which `\A` and `/\` may combine.
+    pub(crate) fairness: Vec<Expr>,
+    pub(crate) invariants: Named,
+    pub(crate) of_initial_states: Named,
+    pub(crate) of_steps: Named,
+    pub(crate) liveness: Named,
+}
+
+impl Spec {
+    pub(crate) fn has_only_invariants(&self) -> bool {
+        self.of_initial_states.is_empty() && self.of_steps.is_empty() && self.liveness.is_empty()
+    }
+}
+
 pub(crate) struct Translated {
     pub(crate) spec: Spec,
+    pub(crate) is_model: bool,
+    /// The definitions that [`Purpose::Trace`] asked for.
+    pub(crate) wanted: BTreeMap<Name, Expr>,
+    /// Whether the cfg has a `SYMMETRY` or a `VIEW`, with which TLC explores fewer states.
+    pub(crate) has_reduction: bool,
     pub(crate) assumptions: Vec<(Location, Expr)>,
-    pub(crate) constraints: Vec<(Arc<str>, Expr)>,
-    pub(crate) action_constraints: Vec<(Arc<str>, Expr)>,
+    pub(crate) constraints: Named,
+    pub(crate) action_constraints: Named,
     /// Notes on what the translation ignored.
     pub(crate) notes: Vec<String>,
     /// Problems with the cfg, which apply to both engines.
@@ -92,28 +119,12 @@ pub(crate) struct Translated {
 }
 
 impl Translated {
-    fn empty(vars: Vec<Arc<str>>, at: &Location) -> Translated {
-        let spec = Spec {
-            vars,
-            constants: Vec::new(),
-            extends: Vec::new(),
-            definitions: BTreeMap::new(),
-            assumes: Vec::new(),
-            instances: Vec::new(),
-            init: None,
-            next: None,
-            invariants: Vec::new(),
-            invariant_names: Vec::new(),
-            fairness: Vec::new(),
-            quantified_fairness: Vec::new(),
-            liveness_properties: Vec::new(),
-            safety_properties: Vec::new(),
-            temporal_assumptions: Vec::new(),
-            constant_substitutions: Vec::new(),
-            operator_overrides: BTreeMap::new(),
-        };
+    fn empty(vars: Vec<Name>, purpose: Purpose<'_>, at: &Location) -> Translated {
         Translated {
-            spec,
+            spec: Spec { vars, ..Spec::default() },
+            is_model: purpose.is_model(),
+            wanted: BTreeMap::new(),
+            has_reduction: false,
             assumptions: Vec::new(),
             constraints: Vec::new(),
             action_constraints: Vec::new(),
@@ -140,13 +151,16 @@ pub(crate) fn translate(module: &Path, cfg: &Path, purpose: Purpose<'_>) -> Resu
     })
 }
 
+/// The size of the stack of each thread that translates or evaluates.
+pub(crate) const STACK_BYTES: usize = 1 << 28;
+
 /// Runs recursive work on a thread of its own. A panic in it gives no verdict, and so leaves the module to TLC.
 pub(crate) fn with_a_deep_stack<T: Send, E: Send + From<SpecError>>(
     module: &Path,
     work: impl FnOnce() -> Result<T, E> + Send,
 ) -> Result<T, E> {
     let done = thread::scope(|scope| {
-        thread::Builder::new().stack_size(1 << 28).spawn_scoped(scope, work).ok()?.join().ok()
+        thread::Builder::new().stack_size(STACK_BYTES).spawn_scoped(scope, work).ok()?.join().ok()
     });
     done.unwrap_or_else(|| Err(head_of(module).refuse("this module: the engine failed on it").into()))
 }
@@ -205,4 +219,20 @@ fn read_module(
     within.pop();
     modules.insert(name.clone(), module.into());
     Ok(name)
+}
+
+/// Returns the constants that a module declares, and the modules that it extends.
+#[cfg(test)]
+pub(crate) fn declarations(text: &str) -> Result<(Vec<String>, Vec<String>), SpecError> {
+    let file = Arc::from("");
+    let mut constants = Vec::new();
+    let mut extended = Vec::new();
+    for unit in Parser::new(&file, &tokens::of_module(&file, text)?).module()?.units {
+        match unit.what {
+            UnitKind::Constant(it) => constants.push(it.name),
+            UnitKind::Extends(name) => extended.push(name),
+            _ => {}
+        }
+    }
+    Ok((constants, extended))
 }

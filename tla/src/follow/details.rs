@@ -2,10 +2,9 @@
 use std::sync::Arc;
 
 use serde_json::Value as Json;
-use tla_checker::{ast::Value, checker::format_value};
 
 use super::values::value;
-use crate::display::shortened;
+use crate::{explain::shortened, value::Value};
 
 /// An event, or a part of one, is cut after this many characters.
 pub(super) const MAX_EVENT: usize = 300;
@@ -55,17 +54,12 @@ pub(super) fn details(
 
 /// Formats a value on one line. Of a function that is too long, this returns the entries whose keys are among the event's arguments.
 fn parts_of(name: &str, value: &Value, arguments: &[Value]) -> Vec<String> {
-    let whole = format!("{name} = {}", format_value(value));
-    let entries: Vec<(Value, &Value)> = match value {
-        _ if whole.chars().count() <= MAX_WIDTH => return vec![whole],
-        Value::Fn(entries) => entries.iter().map(|(key, value)| (key.clone(), value)).collect(),
-        Value::Record(fields) => fields.iter().map(|(key, value)| (Value::Str(key.clone()), value)).collect(),
-        Value::Tuple(items) => (1..).map(Value::Int).zip(items.iter()).collect(),
-        _ => Vec::new(),
-    };
-    let named = entries.iter().filter(|(key, _)| arguments.contains(key));
-    let parts: Vec<String> = named
-        .flat_map(|(key, value)| parts_of(&format!("{name}[{}]", format_value(key)), value, arguments))
-        .collect();
+    let whole = format!("{name} = {value}");
+    if whole.chars().count() <= MAX_WIDTH {
+        return vec![whole];
+    }
+    let named = value.pairs().filter(|(key, _)| arguments.contains(key));
+    let parts: Vec<String> =
+        named.flat_map(|(key, value)| parts_of(&format!("{name}[{key}]"), value, arguments)).collect();
     if parts.is_empty() { vec![shortened(whole, MAX_WIDTH)] } else { parts }
 }

@@ -5,13 +5,12 @@
 use std::{fmt::Write, fs, path::Path};
 
 use serde_json::Value as Json;
-use tla_checker::ast::{Value, quote_string};
 
 use super::{
-    stepper::{TRACE, bad_spec},
-    values::{constant, value},
+    trace_spec::{TRACE, bad_spec},
+    values::{Reader, value},
 };
-use crate::{Engine, SpecDir, TlaError};
+use crate::{Engine, SpecDir, TlaError, value::Value};
 
 /// Writes the trace spec, the modules that it needs, and the trace as `Run.tla` and `Run.cfg` into a folder. The arguments are those of
 /// [`follow`](crate::follow()). `java -cp tla2tools.jar tlc2.TLC -deadlock Run` accepts the trace by finding the invariant
@@ -31,7 +30,7 @@ pub fn export_for_tlc(
     let source = specs.folder().join(algorithm);
     let text_of = |value: Option<Value>| {
         let value = value.ok_or_else(|| bad_spec(&name, "a null in the trace".into()))?;
-        literal(&value).ok_or_else(|| TlaError::LimitReached {
+        has_32_bits(&value).then(|| value.to_string()).ok_or_else(|| TlaError::LimitReached {
             engine: Engine::Tlc,
             cfg: format!("{name}.follow"),
             limit: "its numbers have 32 bits, and the trace has a larger one",
@@ -45,7 +44,7 @@ pub fn export_for_tlc(
     );
     run += "\\* TLC evaluates a definition once, but the replacement of a constant at each use.\n";
     let mut cfg = read(&source.join(format!("{module}.follow.cfg")))? + "CONSTANTS\n";
-    let given = constants.iter().map(|(name, json)| Ok((*name, text_of(constant(json))?)));
+    let given = constants.iter().map(|(name, json)| Ok((*name, text_of(Reader::default().constant(json))?)));
     for given in [Ok((TRACE, "Records".to_owned()))].into_iter().chain(given) {
         let (constant, text): (&str, String) = given?;
         let _ = writeln!(run, "Recorded{constant} == {text}");
@@ -66,23 +65,8 @@ fn copy_specs(from: &Path, to: &Path) -> Result<(), TlaError> {
     names.filter(is_spec).try_for_each(|name| write(&to.join(&name), &read(&from.join(&name))?))
 }
 
-/// Formats a value as TLA+. Returns `None` if it contains a number that is too large for TLC.
-fn literal(value: &Value) -> Option<String> {
-    let list =
-        |items: &mut dyn Iterator<Item = Option<String>>| Some(items.collect::<Option<Vec<_>>>()?.join(", "));
-    Some(match value {
-        Value::Bool(truth) => truth.to_string().to_uppercase(),
-        Value::Int(number) => i32::try_from(*number).ok()?.to_string(),
-        Value::Str(text) => quote_string(text),
-        Value::Set(elements) => format!("{{{}}}", list(&mut elements.iter().map(literal))?),
-        Value::Tuple(elements) => format!("<<{}>>", list(&mut elements.iter().map(literal))?),
-        Value::Record(fields) => {
-            let mut fields =
-                fields.iter().map(|(name, value)| Some(format!("{name} |-> {}", literal(value)?)));
-            format!("[{}]", list(&mut fields)?)
-        }
-        Value::Model(_) | Value::Fn(_) | Value::IntSet(_) => return None,
-    })
+fn has_32_bits(value: &Value) -> bool {
+    value.as_int().is_none_or(|it| i32::try_from(it).is_ok()) && value.items().iter().all(has_32_bits)
 }
 
 fn read(path: &Path) -> Result<String, TlaError> {

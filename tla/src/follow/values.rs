@@ -1,39 +1,54 @@
 //! The JSON of traces and constants as values of TLA+.
-use std::{collections::BTreeMap, sync::Arc};
+use std::collections::HashMap;
 
 use serde_json::Value as Json;
-use tla_checker::{ast::Value, intern::intern};
 
-/// Converts JSON to a TLA+ value, with arrays as sets.
-pub(super) fn constant(json: &Json) -> Option<Value> {
-    match json {
-        Json::Array(elements) => Some(Value::set(elements.iter().map(constant).collect::<Option<_>>()?)),
-        _ => value(json),
+use crate::value::Value;
+
+/// Converts JSON to values. Equal strings, and the keys of records with equal fields, share one node.
+#[derive(Default)]
+pub(super) struct Reader<'a> {
+    strings: HashMap<&'a str, Value>,
+    keys: HashMap<Vec<&'a str>, Value>,
+}
+
+impl<'a> Reader<'a> {
+    /// Converts a constant, whose arrays are sets.
+    pub(super) fn constant(&mut self, json: &'a Json) -> Option<Value> {
+        match json {
+            Json::Array(all) => all.iter().map(|it| self.constant(it)).collect::<Option<_>>().map(Value::set),
+            _ => self.value(json),
+        }
+    }
+
+    /// Arrays become sequences, objects records, and `{"$set": […]}` a set. Null gives `None`.
+    pub(super) fn value(&mut self, json: &'a Json) -> Option<Value> {
+        Some(match json {
+            Json::Null => return None,
+            Json::Bool(truth) => Value::bool(*truth),
+            Json::Number(number) => Value::checked_int(number.as_i64()?)?,
+            Json::String(text) => self.strings.entry(text).or_insert_with(|| Value::string(text)).clone(),
+            Json::Object(fields) if fields.len() == 1 && fields.contains_key("$set") => {
+                Value::set(self.values(fields["$set"].as_array()?)?)
+            }
+            Json::Array(items) => Value::tuple(self.values(items)?),
+            Json::Object(fields) => {
+                let mut fields: Vec<_> = fields.iter().collect();
+                fields.sort_by_key(|(name, _)| *name);
+                let values = self.values(fields.iter().map(|(_, it)| *it))?;
+                let keys = self.keys.entry(fields.iter().map(|(name, _)| name.as_str()).collect());
+                let set =
+                    |names: &Vec<&str>| Value::sorted_set(names.iter().copied().map(Value::string).collect());
+                Value::function(keys.or_insert_with_key(set), values)
+            }
+        })
+    }
+
+    pub(super) fn values(&mut self, all: impl IntoIterator<Item = &'a Json>) -> Option<Vec<Value>> {
+        all.into_iter().map(|it| self.value(it)).collect()
     }
 }
 
-/// Converts JSON to a TLA+ value: arrays become sequences, objects records, and `{"$set": […]}` a set. Null gives `None`.
 pub(super) fn value(json: &Json) -> Option<Value> {
-    Some(match json {
-        Json::Null => return None,
-        Json::Bool(truth) => Value::Bool(*truth),
-        Json::Number(number) => Value::Int(number.as_i64()?),
-        Json::String(text) => Value::Str(Arc::from(&**text)),
-        Json::Object(fields) if fields.len() == 1 && fields.contains_key("$set") => {
-            let elements = fields["$set"].as_array()?;
-            Value::set(elements.iter().map(value).collect::<Option<_>>()?)
-        }
-        Json::Array(elements) => Value::tuple(elements.iter().map(value).collect::<Option<_>>()?),
-        Json::Object(fields) => {
-            let field = |(name, json): (&String, &Json)| Some((intern(name), value(json)?));
-            Value::record(fields.iter().map(field).collect::<Option<BTreeMap<_, _>>>()?)
-        }
-    })
-}
-
-pub(super) fn field<'a>(record: &'a Value, name: &str) -> Option<&'a Value> {
-    match record {
-        Value::Record(fields) => fields.get(name),
-        _ => None,
-    }
+    Reader::default().value(json)
 }

@@ -1,11 +1,14 @@
 //! Reads the verdict and the counterexample from the output that TLC has for tools (`-tool`).
-use crate::{Engine, Moment, Outcome, Report, Verdict, Violation};
+use super::state;
+use crate::{Engine, Outcome, PropertyVerdict, Report, Status, Verdict, Violation};
 
 /// A message of TLC: code, class, text.
 struct Message<'a> {
     code: u32,
     class: u32,
     text: &'a str,
+    /// Whether the next message starts inside this one, as its cause.
+    has_cause: bool,
 }
 
 const ERROR: u32 = 1;
@@ -20,6 +23,7 @@ const STUTTERING: u32 = 2218;
 const BACK_TO_STATE: u32 = 2122;
 const DEADLOCK: u32 = 2114;
 const ASSUMPTION_FALSE: u32 = 2104;
+const POSTCONDITION_FALSE: u32 = 2404;
 const ASSERTION_FAILED: u32 = 2132;
 /// The message after this one says what the exception was.
 const EXCEPTION: u32 = 1000;
@@ -30,9 +34,14 @@ const NESTED_EXPRESSIONS: u32 = 2103;
 /// Messages that announce the counterexample. They are not verdicts themselves.
 const BEHAVIOUR_FOLLOWS: [u32; 2] = [2121, 2264];
 const INVARIANT_VIOLATED: [u32; 2] = [2107, 2110];
-const PROPERTY_VIOLATED: [u32; 3] = [2108, 2112, 2116];
+const PROPERTY_VIOLATED: [u32; 2] = [2108, 2112];
+const TEMPORAL_PROPERTIES_VIOLATED: u32 = 2116;
 
-/// The warnings that invalidate a verdict, each with the reason. TLC's other warnings are harmless: they concern the garbage collector, a
+/// These warnings become notes, because the verdict is right but the model may not say what its author meant: a property is about the
+/// initial state only (2255) or repeats the fairness of the spec (2258), or a counterexample stutters for lack of fairness (2257, 2259).
+const EXPLAINS_THE_VERDICT: [u32; 4] = [2255, 2257, 2258, 2259];
+
+/// The warnings that invalidate a verdict, each with the reason. TLC's other warnings are harmless: they concern the JVM, a
 /// symmetry set that is too small to help, or, in newer versions, an invariant without variables (2149).
 const SPOILS_THE_VERDICT: &[(u32, &str)] = &[
     (2139, "the next-state relation may leave out a variable"),
@@ -41,9 +50,7 @@ const SPOILS_THE_VERDICT: &[(u32, &str)] = &[
     (2142, "an EXCEPT changes nothing"),
     (2143, "an action changes what it calls UNCHANGED, and was left out"),
     (2144, "an EXCEPT changes nothing"),
-    (2156, "TLC does not support part of it"),
     (2166, "a state may have been mistaken for another one"),
-    (2257, "properties were not checked"),
     (2279, "symmetry is not sound for its properties"),
     (2284, "constraints are not sound for its properties"),
     (2301, "a temporal quantifier was ignored"),
@@ -53,6 +60,8 @@ const SPOILS_THE_VERDICT: &[(u32, &str)] = &[
 
 /// Parses TLC's output. Anything but a clear verdict is an error, with TLC's message. `name` maps TLC's description of a property that is
 /// not an invariant to its name.
+///
+/// If the counterexample violates several temporal properties, the outcome names the first, and `verdicts` has all of them.
 pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) -> Result<Report, String> {
     let messages = messages(output);
     // `Some(None)` is a violation of a property whose name is unknown.
@@ -62,20 +71,35 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
     let mut depth = None;
     let mut success = false;
     let mut warnings = Vec::new();
+    let mut notes = Vec::new();
+    let mut verdicts = Vec::new();
     let mut repeats_from = None;
     let has_failed_assertion = messages.iter().any(|message| message.code == ASSERTION_FAILED);
     for (index, message) in messages.iter().enumerate() {
         // If an initial state is the counterexample, it is part of the message.
-        if let Some((_, state)) = message.text.split_once(" by the initial state:") {
-            states.push(moment(state));
+        if let Some((_, text)) =
+            message.text.split_once(" by the initial state:").filter(|_| message.class == ERROR)
+        {
+            states.push(state::read(text));
         }
         match message.code {
             code if INVARIANT_VIOLATED.contains(&code) => {
                 violated = Some(subject(message.text, "Invariant ").map(str::to_owned))
             }
             code if PROPERTY_VIOLATED.contains(&code) => {
-                // "Property … is violated by the initial state", "Action property … is violated", "Temporal properties were violated".
+                // "Property … is violated by the initial state" or "Action property … is violated".
                 violated = Some(name(subject(message.text, "roperty ")))
+            }
+            TEMPORAL_PROPERTIES_VIOLATED => {
+                let names = temporal_properties(message.text);
+                violated = Some(name(names.first().copied()));
+                let verdict = |property| PropertyVerdict { property, status: Status::Violated };
+                verdicts = names.into_iter().filter_map(|it| name(Some(it))).map(verdict).collect();
+            }
+            // TLC evaluates postconditions after a violation too, and the counterexample belongs to that violation.
+            POSTCONDITION_FALSE => {
+                let name = message.text.split(' ').nth(1).unwrap_or_default();
+                violated.get_or_insert(Some(format!("the POSTCONDITION {name}")));
             }
             DEADLOCK => violated = Some(Some(Violation::DEADLOCK.into())),
             ASSUMPTION_FALSE => {
@@ -99,17 +123,19 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
                     message.text.split(|c: char| !c.is_ascii_digit()).find_map(|it| it.parse().ok())
             }
             code if BEHAVIOUR_FOLLOWS.contains(&code) => {}
-            STATE => states.push(moment(message.text)),
+            STATE => states.push(state::read(message.text)),
             SUCCESS => success = true,
             STATISTICS => distinct = number_before(message.text, " distinct states"),
             DEPTH => depth = number_before(message.text, "."),
             _ if [ERROR, BUG].contains(&message.class) => {
-                let is_wrapped = message.code == EXCEPTION && message.text.trim_end().ends_with(':');
-                let cause = messages.get(index + 1).filter(|_| is_wrapped);
+                let causes = messages[index..].windows(2).take_while(|it| it[0].has_cause).map(|it| &it[1]);
                 let places = messages[index + 1..].iter().filter(|it| it.code == NESTED_EXPRESSIONS).take(1);
                 let texts: Vec<_> =
-                    [message].into_iter().chain(cause).chain(places).map(|it| it.text.trim()).collect();
+                    [message].into_iter().chain(causes).chain(places).map(|it| it.text.trim()).collect();
                 return Err(format!("{} {}", texts.join("\n"), complaints(output)).trim().to_owned());
+            }
+            code if EXPLAINS_THE_VERDICT.contains(&code) => {
+                notes.push(message.text.trim().replace('\n', " "))
             }
             code if message.class == WARNING => {
                 if let Some((_, why)) = SPOILS_THE_VERDICT.iter().find(|(spoils, _)| *spoils == code) {
@@ -118,6 +144,10 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
             }
             _ => {}
         }
+    }
+    let (states, mut arguments): (Vec<_>, Vec<_>) = states.into_iter().unzip();
+    if arguments.iter().all(Option::is_none) {
+        arguments.clear();
     }
     let outcome = match (violated, success, distinct) {
         (Some(property), false, _) => Outcome {
@@ -134,13 +164,13 @@ pub(super) fn read(output: &str, name: &dyn Fn(Option<&str>) -> Option<String>) 
                 .map_or(String::new(), |last| format!("it ended with: {}", last.text.trim())));
         }
     };
-    Ok(Report { warnings, repeats_from, ..Report::new(Engine::Tlc, outcome) })
+    Ok(Report { warnings, notes, verdicts, repeats_from, arguments, ..Report::new(Engine::Tlc, outcome) })
 }
 
 /// Returns the mistakes that the parser found. It writes them between the messages, and once for every module that
 /// extends the one with the mistake.
 fn complaints(output: &str) -> String {
-    const PROGRESS: [&str; 2] = ["Parsing file ", "Semantic processing of module "];
+    const PROGRESS: [&str; 3] = ["Parsing file ", "Semantic processing of module ", "Linting of module "];
     let beside = output.split("@!@!@ENDMSG ").skip(1);
     let beside =
         beside.flat_map(|part| part.split("@!@!@STARTMSG ").next().into_iter().flat_map(str::lines).skip(1));
@@ -163,25 +193,19 @@ fn messages(output: &str) -> Vec<Message<'_>> {
     let message = |part| {
         let (code, class) = parse(part)?;
         let text = part.split_once('\n')?.1;
-        Some(Message { code, class, text: text.split("@!@!@ENDMSG").next()? })
+        let closed = text.split_once("@!@!@ENDMSG").map(|(text, _)| text);
+        Some(Message { code, class, text: closed.unwrap_or(text), has_cause: closed.is_none() })
     };
     parts.filter_map(message).collect()
 }
 
-/// Parses a state: `3: <Action line 1, col 1 … of module M>`, then a conjunct for each variable.
-fn moment(text: &str) -> Moment {
-    let (head, conjuncts) = text.split_once('\n').unwrap_or((text, ""));
-    let action = head.split_once('<').and_then(|(_, rest)| rest.split([' ', '>']).next());
-    // The state of a spec with one variable has no `/\`.
-    let conjuncts = format!("\n/\\ {}", conjuncts.trim_start_matches("/\\ "));
-    let variable = |conjunct: &str| {
-        let (name, value) = conjunct.split_once('=')?;
-        let value = value.split_whitespace().collect::<Vec<_>>().join(" ");
-        Some((name.trim().to_owned(), value))
-    };
-    Moment {
-        action: action.filter(|name| *name != "Initial").map(str::to_owned),
-        state: conjuncts.split("\n/\\ ").skip(1).filter_map(variable).collect(),
+/// Returns the names in `Temporal property A was violated` or `Temporal properties A, B, and C were violated`. TLC 2.15 gives none.
+fn temporal_properties(text: &str) -> Vec<&str> {
+    let words: Vec<_> = text.split_whitespace().map(|word| word.trim_end_matches(',')).collect();
+    match &words[..] {
+        ["Temporal", "property", name, "was", "violated."] => vec![name],
+        ["Temporal", "properties", names @ .., "and", last, "were", "violated."] => [names, &[last]].concat(),
+        _ => Vec::new(),
     }
 }
 
@@ -252,6 +276,8 @@ mod tests {
             (2112, "Action property GrowsOnly is violated.", Some("GrowsOnly")),
             (2112, &format!("Action property {place} is violated."), Some(place)),
             (2116, "Temporal properties were violated.", None),
+            (2116, "Temporal property Arrives was violated.\n", Some("Arrives")),
+            (2404, &format!("Postcondition Done at {place} is false."), Some("the POSTCONDITION Done")),
         ] {
             let output = message(code, ERROR, text)
                 + &message(2217, 4, "1: <Initial predicate>\n/\\ x = 1")
@@ -263,6 +289,45 @@ mod tests {
             let Verdict::Violated(violation) = found else { panic!("{text}: {found:?}") };
             assert_eq!(violation.property.as_deref(), expected, "{text}");
         }
+    }
+
+    #[test]
+    fn a_lasso_has_its_properties_its_arguments_and_its_loop() {
+        let step = "<Jump(<<1, 2>>) line 5, col 12 to line 5, col 51 of module Hop>";
+        for (listed, names, end, repeats_from) in [
+            ("A and B", &["A", "B"][..], message(STUTTERING, 4, "3: Stuttering"), 2),
+            (
+                "A, B, and C",
+                &["A", "B", "C"],
+                message(BACK_TO_STATE, 4, &format!("1: Back to state: {step}")),
+                1,
+            ),
+        ] {
+            let output = message(2116, ERROR, &format!("Temporal properties {listed} were violated.\n"))
+                + &message(STATE, 4, "1: <Initial predicate>\nx = 0")
+                + &message(STATE, 4, &format!("2: {step}\nx = 1"))
+                + &end
+                + &message(POSTCONDITION_FALSE, ERROR, "Postcondition Done at line 1 is false.");
+            let report = read(&output, &|name| name.map(str::to_owned)).expect("it is a verdict");
+            assert!(matches!(report.outcome.verdict, Verdict::Violated(it) if it.to_string() == "A"));
+            assert_eq!(report.verdicts.iter().map(|it| &it.property).collect::<Vec<_>>(), names);
+            assert_eq!(report.arguments, [None, Some(vec!["<<1, 2>>".into()])]);
+            assert_eq!(report.repeats_from, Some(repeats_from));
+        }
+    }
+
+    #[test]
+    fn advice_on_a_property_is_a_note() {
+        let report =
+            read(&with_a_warning(2257, "TLC permits\nstuttering."), &unknown).expect("it is a verdict");
+        assert_eq!((report.notes, report.warnings), (vec!["TLC permits stuttering.".into()], vec![]));
+    }
+
+    #[test]
+    fn a_failed_evaluation_is_reported_with_its_cause() {
+        let text = format!("Evaluating invariant Inv failed.\n{}", message(2178, 0, "Overflow"));
+        let output = message(2111, ERROR, &text) + &message(2186, 0, "Finished");
+        assert_eq!(read(&output, &unknown).unwrap_err(), "Evaluating invariant Inv failed.\nOverflow");
     }
 
     #[test]
@@ -287,7 +352,7 @@ mod tests {
     fn a_mistake_in_a_spec_is_told_with_its_place_and_once() {
         let mistake = "Semantic errors:\n\nline 116, col 9 to line 116, col 11 of module Raft\n\nUnknown operator: `Foo'.\n";
         let output = format!(
-            "@!@!@STARTMSG 2220:0 @!@!@\nStarting SANY...\n@!@!@ENDMSG 2220 @!@!@\nParsing file Raft.tla\n\
+            "@!@!@STARTMSG 2220:0 @!@!@\nStarting SANY...\n@!@!@ENDMSG 2220 @!@!@\nParsing file Raft.tla\nLinting of module Log\n\
              Semantic processing of module Raft\n{mistake}Semantic processing of module MCRaft\n{mistake}\
              @!@!@STARTMSG 3002:1 @!@!@\nParsing or semantic analysis failed.\n@!@!@ENDMSG 3002 @!@!@\n"
         );

@@ -1,7 +1,8 @@
 //! Identifies the property that TLC found violated.
 //!
 //! TLC names a violated invariant. It names an action property only if its definition is a single `[][A]_v`. For a definition with several
-//! parts, such as `Refines == A!Init /\ [][A!Next]_v`, it gives the part's location. It does not say which temporal property failed.
+//! parts, such as `Refines == A!Init /\ [][A!Next]_v`, it gives the part's location. TLC 2.15 does not say which temporal property
+//! failed, and current versions do.
 use std::{fs, path::Path};
 
 /// Returns the name of the violated property, as far as it can be known.

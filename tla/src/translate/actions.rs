@@ -1,9 +1,8 @@
 //! The labels of the parts of a model's next-state relation. Each is the number of an [`Action`].
 //!
 //! The search uses the labels to name the steps of a counterexample, and to list the actions that never fire.
-use tla_checker::ast::Expr;
-
 use super::{Location, lower::Lowering, scope::Scope, syntax::Node};
+use crate::expr::{Expr, Label};
 
 /// A definition or an unnamed disjunct, within one instance of its module.
 #[derive(Clone)]
@@ -22,20 +21,23 @@ impl Action {
     }
 }
 
-/// The prefix of the label of a named definition. `+3` still parses as the number 3.
-const NAMED: &str = "+";
-
 impl Lowering<'_> {
     /// Wraps a translated action in its label. The same syntax node in the same `INSTANCE` always gets the same number.
-    pub(super) fn label(&mut self, name: Option<&str>, node: &Node, scope: Scope, action: Expr) -> Expr {
+    pub(super) fn label(
+        &mut self,
+        name: Option<&str>,
+        arguments: Option<Vec<Expr>>,
+        node: &Node,
+        scope: Scope,
+        action: Expr,
+    ) -> Expr {
         let key = (std::ptr::from_ref(node).addr(), self.names.instance_at(scope));
         let number = self.actions.iter().position(|it| it.key == key).unwrap_or_else(|| {
             let prefix = self.names.prefix(key.1);
             self.actions.push(Action { name: name.map(Into::into), at: node.at.clone(), prefix, key });
             self.actions.len() - 1
         });
-        let mark = if name.is_some() { NAMED } else { "" };
-        Expr::LabeledAction(format!("{mark}{number}").into(), action.into())
+        Expr::Action(Label { action: number, is_named: name.is_some(), arguments }, action.into())
     }
 }
 
@@ -43,8 +45,8 @@ impl Lowering<'_> {
 pub(crate) fn is_group(action: &Expr) -> bool {
     match action {
         Expr::Or(one, other) => is_group(one) && is_group(other),
-        Expr::Exists(_, _, body) => is_group(body),
-        Expr::LabeledAction(label, _) => label.starts_with(NAMED),
+        Expr::Exists(_, _, body) | Expr::Scope(_, body) | Expr::Quoted(_, body) => is_group(body),
+        Expr::Action(label, _) => label.is_named,
         _ => false,
     }
 }

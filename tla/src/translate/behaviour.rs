@@ -5,13 +5,8 @@
 //! `mistake` makes an error that TLC reports too, and `refuse` one for a construct that this engine leaves to TLC.
 use std::{mem, sync::Arc};
 
-use tla_checker::{
-    ast::{Expr, FairnessConstraint, LivenessProperty, SafetyProperty, Spec},
-    intern::intern,
-};
-
 use super::{
-    Modules, Purpose, Ranks, SpecError, Translated,
+    Modules, Purpose, Ranks, Spec, SpecError, Translated,
     build::and,
     config::{Config, Replacement, name_of},
     did_you_mean,
@@ -19,6 +14,7 @@ use super::{
     scope::{Meaning, Names, Scope},
     syntax::{Form, Module, Node, UnitKind},
 };
+use crate::expr::{Expr, Name};
 
 pub(super) fn translate(
     modules: &Modules,
@@ -53,8 +49,11 @@ fn with_kinds(
     lowering.mixes_kinds = are_mixed;
     lowering.ranks = Ranks::of(modules, &root.name, &config.words);
     let cx = Context { scope, is_primed: false, role: Role::Value, enabling: None };
-    let mut model =
-        Translated::empty(lowering.names.variables.iter().map(|name| intern(name)).collect(), &root.at);
+    let mut model = Translated::empty(
+        lowering.names.variables.iter().map(|name| Name::from(*name)).collect(),
+        purpose,
+        &root.at,
+    );
     for (node, scope) in lowering.names.assumptions.clone() {
         model.assumptions.push((node.at.clone(), lowering.up_to(Level::Constant, node, cx.within(scope))?));
     }
@@ -90,8 +89,7 @@ fn with_kinds(
                 "{name} is a temporal formula, not an invariant; write `PROPERTY {name}`"
             )));
         }
-        model.spec.invariants.push(invariant?);
-        model.spec.invariant_names.push(Some(name_of(node).into()));
+        model.spec.invariants.push((name.into(), invariant?));
     }
     for node in &config.constraints {
         model.constraints.push((name_of(node).into(), lowering.up_to(Level::State, node, cx)?));
@@ -101,6 +99,7 @@ fn with_kinds(
     }
     for (section, node) in &config.ignored {
         lowering.names.find(&node.at, scope, name_of(node))?;
+        model.has_reduction |= *section != "ALIAS";
         model.notes.push(match *section {
             "ALIAS" => "ALIAS is ignored: a counterexample shows the variables".into(),
             _ => format!("{section} is ignored: all states are explored, so TLC may count fewer"),
@@ -125,7 +124,7 @@ fn with_kinds(
         for name in wanted {
             let Some(entry) = lowering.names.lookup(scope, name) else { continue };
             let (body, _) = lowering.call(entry, &[], cx.with(Role::Next))?;
-            model.spec.definitions.insert((*name).into(), (Vec::new(), body.into()));
+            model.wanted.insert((*name).into(), body);
         }
     }
     let skipped = modules.values().flat_map(|it| &it.units).filter_map(|unit| match &unit.what {
@@ -235,16 +234,8 @@ fn specify(spec: &mut Spec, formula: Expr) -> Option<()> {
         match part {
             _ if !is_temporal(&part) => init.push(part),
             Expr::And(one, other) => parts.extend([*other, *one]),
-            Expr::BoxAction(next, _) if spec.next.is_none() => spec.next = Some(*next),
-            Expr::WeakFairness(subscript, action) => {
-                spec.fairness.push(FairnessConstraint::Weak(*subscript, *action))
-            }
-            Expr::StrongFairness(subscript, action) => {
-                spec.fairness.push(FairnessConstraint::Strong(*subscript, *action))
-            }
-            Expr::Forall(name, set, body) if is_fairness(&body) => {
-                spec.quantified_fairness.push((name, *set, *body))
-            }
+            Expr::BoxAction(parts) if spec.next.is_none() => spec.next = (*parts).into_iter().next(),
+            _ if is_fairness(&part) => spec.fairness.push(part),
             _ => return None,
         }
     }
@@ -255,18 +246,15 @@ fn specify(spec: &mut Spec, formula: Expr) -> Option<()> {
 /// Sorts the conjuncts of a property as TLC does. Only those that are not safety properties need the whole graph.
 fn add_property(spec: &mut Spec, name: Arc<str>, formula: Expr) {
     if let Some(predicate) = as_invariant(&formula) {
-        spec.invariants.push(predicate);
-        return spec.invariant_names.push(Some(name));
+        return spec.invariants.push((name, predicate));
     }
     match formula {
-        predicate if !is_temporal(&predicate) => {
-            spec.safety_properties.push(SafetyProperty::Init { name, predicate })
-        }
+        predicate if !is_temporal(&predicate) => spec.of_initial_states.push((name, predicate)),
         Expr::And(one, other) => {
             [one, other].into_iter().for_each(|it| add_property(spec, name.clone(), *it))
         }
-        Expr::BoxAction(..) => spec.safety_properties.push(SafetyProperty::Action { name, formula }),
-        _ => spec.liveness_properties.push(LivenessProperty { name, formula, from_specification: false }),
+        Expr::BoxAction(..) => spec.of_steps.push((name, formula)),
+        _ => spec.liveness.push((name, formula)),
     }
 }
 

@@ -4,8 +4,6 @@
 //! leaves to TLC.
 use std::{collections::BTreeSet, sync::Arc};
 
-use tla_checker::ast::Value;
-
 use super::{
     Location, SpecError,
     syntax::{Form, Node, Parser},
@@ -13,6 +11,7 @@ use super::{
     unknown::no_keyword,
 };
 use crate::cfg::SECTIONS;
+use crate::expr::Literal;
 
 /// A parsed cfg. Each definition that it names is stored as a syntax node that calls the definition.
 #[derive(Default)]
@@ -33,7 +32,7 @@ pub(super) struct Config {
 
 pub(super) enum Replacement {
     /// `N = 3`
-    Value(Value),
+    Value(Literal),
     /// `Nat <- SmallNat`
     Definition(String),
 }
@@ -131,27 +130,27 @@ pub(super) fn name_of(node: &Node) -> &str {
     }
 }
 
-fn value(parser: &mut Parser<'_>) -> Result<Value, SpecError> {
+fn value(parser: &mut Parser<'_>) -> Result<Literal, SpecError> {
     if parser.take("{") {
         if parser.take("}") {
-            return Ok(Value::set(BTreeSet::new()));
+            return Ok(Literal::Set(BTreeSet::new()));
         }
         let elements = parser.list(value)?;
         parser.expect("}")?;
-        return Ok(Value::set(elements.into_iter().collect()));
+        return Ok(Literal::Set(elements.into_iter().collect()));
     }
     let token = parser.ahead(0);
     let value = match (token.sort, &*token.text) {
         (TokenKind::Number, digits) => {
-            Value::Int(digits.parse::<i32>().map_err(|_| parser.unexpected("a 32-bit number"))?.into())
+            Literal::Int(digits.parse::<i32>().map_err(|_| parser.unexpected("a 32-bit number"))?.into())
         }
-        (TokenKind::Text, text) => Value::Str(text.into()),
-        (TokenKind::Name, truth @ ("TRUE" | "FALSE")) => Value::Bool(truth == "TRUE"),
+        (TokenKind::Text, text) => Literal::Str(text.into()),
+        (TokenKind::Name, truth @ ("TRUE" | "FALSE")) => Literal::Bool(truth == "TRUE"),
         // TLC gives a name such as `p_1` the type `p`, and refuses to compare it with values of other types.
         (TokenKind::Name, name) if name.len() > 2 && name.as_bytes()[1] == b'_' => {
             return Err(parser.place().refuse(format!("the typed model value {name}")));
         }
-        (TokenKind::Name, name) => Value::Model(name.into()),
+        (TokenKind::Name, name) => Literal::Model(name.into()),
         (TokenKind::Sign, "-") => return Err(parser.place().refuse("a negative number in a cfg")),
         _ => return Err(parser.unexpected("a number, a string, a model value or a set of these")),
     };

@@ -6,8 +6,6 @@
 //! An entry is an index into the symbol table `Names`; those from `declared` on are arguments, bound names and `LET` definitions. An
 //! instance `keeps_variables` if each of its variables stands for the root module's variable of the same name. `refuse` leaves a case to
 //! TLC.
-use tla_checker::{ast::Expr, intern::intern};
-
 use super::{
     SpecError,
     build::{and, call1, call2},
@@ -15,9 +13,10 @@ use super::{
     scope::Substitution,
     syntax::Node,
 };
+use crate::expr::{Expr, Name};
 
 /// The innermost `ENABLED` around an expression.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(super) struct Enabling {
     /// The instance whose module it is written in. `None`: the root module, or one that this extends.
     instance: Option<usize>,
@@ -36,11 +35,6 @@ impl<'a> Lowering<'a> {
         cx: Context,
     ) -> Result<Expr, SpecError> {
         let instance = self.names.instance_at(cx.scope);
-        // The evaluator of traces knows only the root module's variables, so it cannot bind those of an instance. With a subscript, this
-        // is part of a fairness condition, which a trace never evaluates.
-        if !self.purpose.is_model() && subscript.is_none() && !self.names.keeps_variables(instance) {
-            return Err(self.at.refuse("ENABLED in an INSTANCE that substitutes for a variable"));
-        }
         let enabling = Enabling { instance, first_entry: self.names.entries.len(), is_from_outside: false };
         let cx = Context { enabling: Some(enabling), ..cx };
         let mut conjuncts = vec![self.formula(action, cx.with(Role::Next))?];
@@ -48,7 +42,7 @@ impl<'a> Lowering<'a> {
             conjuncts.push(call1(Expr::Not, self.unchanged(subscript, cx.with(Role::Value))?));
         }
         self.level = Level::State;
-        Ok(call1(Expr::EnabledOp, and(conjuncts)))
+        Ok(call1(Expr::Enabled, and(conjuncts)))
     }
 
     /// Translates `WF_v(A)` or `SF_v(A)`. The two operands of the result are `ENABLED <<A>>_v` and `<<A>>_v`.
@@ -60,12 +54,19 @@ impl<'a> Lowering<'a> {
         cx: Context,
     ) -> Result<Expr, SpecError> {
         let enabled = self.enabled(action, Some(subscript), cx)?;
-        let step = call2(
-            Expr::DiamondAction,
-            self.formula(action, cx.with(Role::Value))?,
-            self.any(subscript, cx)?.0,
-        );
+        let step = Expr::DiamondAction(self.subscripted(action, subscript, cx.with(Role::Value))?);
         Ok(call2(if is_weak { Expr::WeakFairness } else { Expr::StrongFairness }, enabled, step))
+    }
+
+    /// Translates `A`, `v` and `v'` of `[A]_v` or `<<A>>_v`.
+    pub(super) fn subscripted(
+        &mut self,
+        action: &'a Node,
+        subscript: &'a Node,
+        cx: Context,
+    ) -> Result<Box<[Expr; 3]>, SpecError> {
+        let action = self.formula(action, cx)?;
+        Ok([action, self.any(subscript, cx)?.0, self.primed(subscript, cx)?.0].into())
     }
 
     /// Notes that an argument or a `LET` definition from outside the innermost `ENABLED` is being expanded.
@@ -90,7 +91,7 @@ impl<'a> Lowering<'a> {
         // This `ENABLED` binds the primed variable, so it gets a name of its own. The substitute is translated only for its type.
         let (_, kind) = self.call(value, &[], Context { is_primed: false, ..cx })?;
         self.level = Level::Action;
-        Ok((Expr::Prime(intern(&format!("{name}${entry}"))), kind))
+        Ok((Expr::Prime(Name::from(format!("{name}${entry}"))), kind))
     }
 
     /// Refuses a primed variable of the root module within the `ENABLED` of an instance that substitutes for a variable. It can get there

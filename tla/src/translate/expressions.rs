@@ -6,7 +6,7 @@ use std::mem;
 
 use super::{
     SpecError,
-    syntax::{Binder, Form, Node, Parser, UnitKind},
+    syntax::{Binder, Form, Node, Parameter, Parser, UnitKind},
     tokens::TokenKind,
 };
 
@@ -243,7 +243,7 @@ impl Parser<'_> {
             let path = self.path()?;
             let mut arguments = Vec::new();
             if self.take("(") {
-                arguments = self.list(Self::expression)?;
+                arguments = self.list(Self::argument)?;
                 self.expect(")")?;
             }
             return Ok(Node::new(at, Form::Call(path, arguments)));
@@ -285,6 +285,27 @@ impl Parser<'_> {
             }
         };
         Ok(Node::new(at, form))
+    }
+
+    /// Reads an argument, which may be a bare operator such as `+`. That stands for `LAMBDA a, b : a + b`.
+    fn argument(&mut self) -> Result<Node, SpecError> {
+        let is_bare = self.is_ahead(1, ",") || self.is_ahead(1, ")");
+        let tables = [(BUILTIN_INFIX, 2, true), (DEFINABLE_INFIX, 2, false), (PREFIX, 1, true)];
+        let found = tables
+            .into_iter()
+            .filter(|_| is_bare)
+            .find_map(|(table, arity, is_builtin)| Some((self.operator(table)?.sign, arity, is_builtin)));
+        let Some((sign, arity, is_builtin)) = found else { return self.expression() };
+        let at = self.place();
+        self.next += 1;
+        // No name of TLA+ begins with `$`, so these hide none.
+        let names = || ["$left", "$right"].into_iter().take(arity).map(String::from);
+        let operands =
+            names().map(|name| Node::new(at.clone(), Form::Call(vec![name], Vec::new()))).collect();
+        let body =
+            if is_builtin { Form::Builtin(sign, operands) } else { Form::Call(vec![sign.into()], operands) };
+        let parameters = names().map(|name| Parameter { name, arity: 0 }).collect();
+        Ok(Node::new(at.clone(), Form::Lambda(parameters, Node::new(at, body).into())))
     }
 
     fn path(&mut self) -> Result<Vec<String>, SpecError> {

@@ -4,9 +4,8 @@
 //! its kind stays unknown. Where the inference fails, the search checks each comparison instead, which is slower.
 use std::{collections::BTreeMap, mem};
 
-use tla_checker::ast::Value;
-
 use super::{SpecError, lower::Lowering};
+use crate::expr::Literal;
 
 /// A type variable: an index into the union-find table `Kinds`.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -28,7 +27,7 @@ enum Shape {
     Function {
         key: Kind,
         any: Option<Kind>,
-        fields: BTreeMap<Value, Kind>,
+        fields: BTreeMap<Literal, Kind>,
     },
 }
 
@@ -51,14 +50,14 @@ impl Kinds {
         self.add(Shape::Function { key, any: Some(value), fields: BTreeMap::new() })
     }
 
-    pub(super) fn fields(&mut self, key: Kind, fields: impl IntoIterator<Item = (Value, Kind)>) -> Kind {
+    pub(super) fn fields(&mut self, key: Kind, fields: impl IntoIterator<Item = (Literal, Kind)>) -> Kind {
         self.add(Shape::Function { key, any: None, fields: fields.into_iter().collect() })
     }
 
     pub(super) fn tuple(&mut self, items: &[Kind]) -> Kind {
         // `<<>>` is also the empty function of any domain.
         let key = if items.is_empty() { self.unknown() } else { Kind::NUMBER };
-        self.fields(key, (1..).map(Value::Int).zip(items.iter().copied()))
+        self.fields(key, (1..).map(Literal::Int).zip(items.iter().copied()))
     }
 
     /// Unifies two kinds. Returns false if they conflict.
@@ -117,12 +116,12 @@ impl Kinds {
 
 impl Lowering<'_> {
     /// Returns the kind of a value in the cfg.
-    pub(super) fn kind_of(&mut self, value: &Value) -> Result<Kind, SpecError> {
+    pub(super) fn kind_of(&mut self, value: &Literal) -> Result<Kind, SpecError> {
         Ok(match value {
-            Value::Bool(_) => Kind::BOOLEAN,
-            Value::Int(_) => Kind::NUMBER,
-            Value::Str(_) => Kind::TEXT,
-            Value::Set(elements) => {
+            Literal::Bool(_) => Kind::BOOLEAN,
+            Literal::Int(_) => Kind::NUMBER,
+            Literal::Str(_) => Kind::TEXT,
+            Literal::Set(elements) => {
                 let all = self.kinds.unknown();
                 for element in elements.iter() {
                     let kind = self.kind_of(element)?;
@@ -140,7 +139,7 @@ impl Lowering<'_> {
     /// specs, which TLC is known to accept.
     pub(super) fn unify(&mut self, one: Kind, other: Kind) {
         if !self.kinds.unify(one, other) && self.purpose.is_model() && !self.mixes_kinds {
-            self.mixes_kinds = !self.at.is_bundled_line();
+            self.mixes_kinds = !self.is_bundled_line();
         }
     }
 }

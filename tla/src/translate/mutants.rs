@@ -138,6 +138,8 @@ impl<'a> Finder<'a, '_> {
 
     fn visit(&mut self, node: &'a Node) {
         match &node.form {
+            // An operator that is passed by its sign has no text for its operands.
+            Form::Lambda(_, body) if body.span.is_empty() => return,
             Form::Builtin(r"/\", conjuncts) => {
                 for it in conjuncts {
                     let is_list = matches!(it.form, Form::Builtin(r"/\", _));
@@ -204,6 +206,9 @@ impl<'a> Finder<'a, '_> {
 
     /// Adds the mutant that replaces the tokens `replaced` with `by`. Its name quotes the enclosing tokens `shown`.
     fn add(&mut self, shown: &Range<usize>, replaced: Range<usize>, by: &str) {
+        if replaced.is_empty() {
+            return;
+        }
         let left = self.written(shown.start..replaced.start);
         let right = self.written(replaced.end..shown.end);
         let space = |is_tight: bool| if is_tight { "" } else { " " };

@@ -2,22 +2,21 @@
 //!
 //! `Lowering` turns syntax nodes into the evaluator's `Expr`, and infers their `Kind` (type) on the way. `value` lowers a node of a given
 //! kind, `any` one of any kind, and `set` a set, with the kind of its elements. The `Role` says whether a formula generates states
-//! (`Init`, `Next`) or is only evaluated (`Value`). `sized` limits the size of a set.
+//! (`Init`, `Next`) or is only evaluated (`Value`).
 //!
 //! `or_fail(condition, value, error)` adds a run-time check, `after(parts, test)` forces the evaluation of `parts`, and `opaque` keeps
 //! the evaluator from treating an expression specially, for example as an assignment. `purpose.is_model()` distinguishes model checking,
 //! which must fail wherever TLC does, from trace validation.
-use tla_checker::ast::{Expr, IntDomain, Value};
-
 use super::{
     SpecError,
     actions::is_group,
-    build::{after, and, call1, call2, if_else, int, opaque, or_fail, truth},
+    build::{after, and, applied, call1, call2, if_else, int, opaque, or_fail, truth},
     kinds::Kind,
     lower::{Context, Level, Lowered, Lowering, Role, Term},
     scope::Meaning,
     syntax::Node,
 };
+use crate::expr::{Expr, ImplicitSet, Literal, Shape};
 
 type Binary = fn(Box<Expr>, Box<Expr>) -> Expr;
 
@@ -70,14 +69,8 @@ impl<'a> Lowering<'a> {
                     self.unify(term.kind, kind);
                     arms.push((guard, term.expr));
                 }
-                arms.push((
-                    truth(true),
-                    or_fail(
-                        truth(false),
-                        truth(false),
-                        &self.at.mistake("this CASE has no true arm; add one, or `OTHER -> …`"),
-                    ),
-                ));
+                let no_arm = self.at.mistake("this CASE has no true arm; add one, or `OTHER -> …`");
+                arms.push((truth(true), Expr::Fail(no_arm.into())));
                 Ok((Expr::Case(arms), kind))
             }
             ("{", _) => {
@@ -94,13 +87,13 @@ impl<'a> Lowering<'a> {
                 let (sets, kinds): (_, Vec<_>) =
                     operands.iter().map(|it| self.set(it, cx)).collect::<Result<_, _>>()?;
                 let tuple = self.kinds.tuple(&kinds);
-                Ok((self.sized(Expr::Cartesian(sets)), self.kinds.set(tuple)))
+                Ok((self.implicit(ImplicitSet::Tuples(sets)), self.kinds.set(tuple)))
             }
             ("->", [keys, values]) => {
                 let (keys, key) = self.set(keys, cx)?;
                 let (values, value) = self.set(values, cx)?;
                 let function = self.kinds.function(key, value);
-                Ok((self.sized(call2(Expr::FunctionSet, keys, values)), self.kinds.set(function)))
+                Ok((self.implicit(ImplicitSet::Functions(keys, values)), self.kinds.set(function)))
             }
             (r"\cup" | r"\cap" | r"\", [one, other]) => {
                 let operator: Binary = match sign {
@@ -115,7 +108,7 @@ impl<'a> Lowering<'a> {
             ("SUBSET", [base]) => {
                 let (base, element) = self.set(base, cx)?;
                 let subset = self.kinds.set(element);
-                Ok((self.sized(call1(Expr::Powerset, base)), self.kinds.set(subset)))
+                Ok((self.implicit(ImplicitSet::Subsets(base)), self.kinds.set(subset)))
             }
             ("UNION", [sets]) => {
                 let (sets, set) = self.set(sets, cx)?;
@@ -137,15 +130,11 @@ impl<'a> Lowering<'a> {
             ("apply" | ".", [function, key]) => {
                 if let Some(entry) = self.recursive_function(function, cx.scope) {
                     let key = self.any(key, cx)?;
-                    return self.recurse(entry, vec![key], cx);
+                    return self.apply_recursive(entry, key, cx);
                 }
                 let (function, kind) = self.any(function, cx)?;
-                Ok(match self.key(kind, key, cx)? {
-                    (Expr::Lit(Value::Str(field)), kind) if sign == "." => {
-                        (Expr::RecordAccess(function.into(), field), kind)
-                    }
-                    (key, kind) => (call2(Expr::FnApp, function, key), kind),
-                })
+                let (key, kind) = self.key(kind, key, cx)?;
+                Ok((applied(function, key), kind))
             }
             _ => Ok((self.logic(sign, operands, cx)?, Kind::BOOLEAN)),
         }
@@ -162,16 +151,12 @@ impl<'a> Lowering<'a> {
                     let is_unnamed = has_labels
                         && level == Level::Action
                         && !is_group(&expr)
-                        && !matches!(expr, Expr::Or(..));
-                    items.push(if is_unnamed { self.label(None, node, cx.scope, expr) } else { expr });
+                        && !matches!(expr.unshared(), Expr::Or(..));
+                    items.push(if is_unnamed { self.label(None, None, node, cx.scope, expr) } else { expr });
                 }
                 match sign {
                     r"/\" => and(items),
-                    // `TRUE \in <<a, b>>` encodes a disjunction that must not short-circuit. No spec can mean anything else by it,
-                    // because a tuple is not a set.
-                    _ if self.evaluates_all_disjuncts(cx) => {
-                        call2(Expr::In, truth(true), Expr::TupleLit(items))
-                    }
+                    _ if self.evaluates_all_disjuncts(cx) => Expr::Branches(items),
                     _ => items
                         .into_iter()
                         .reduce(|all, next| call2(Expr::Or, all, next))
@@ -202,7 +187,10 @@ impl<'a> Lowering<'a> {
                 };
                 let test = match sign {
                     "=" if assigns => return Ok(call2(Expr::Eq, left, opaque(right))),
-                    r"\in" if assigns => return Ok(call2(Expr::In, left, right)),
+                    r"\in" if assigns => {
+                        let test = self.membership(left.clone(), right.clone());
+                        return Ok(Expr::Pick([left, right, test].into()));
+                    }
                     "=" => call2(Expr::Eq, left, right),
                     "#" => call2(Expr::Neq, left, right),
                     r"\in" => self.membership(left, right),
@@ -235,21 +223,17 @@ impl<'a> Lowering<'a> {
     }
 
     fn temporal(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, SpecError> {
-        let mut step = |make: Binary, action, subscript, role| {
-            Ok::<_, SpecError>(call2(make, self.formula(action, cx.with(role))?, self.any(subscript, cx)?.0))
-        };
         let inner = operands.first().and_then(Node::as_builtin);
         match (sign, operands, inner) {
             ("WF_" | "SF_", [action, subscript], _) => self.fairness(sign == "WF_", action, subscript, cx),
             // Only a SPECIFICATION has the role `Init`, and its `[][A]_v` is the next-state relation.
-            ("[]", _, Some(("[A]_v", [action, subscript]))) => step(
-                Expr::BoxAction,
-                action,
-                subscript,
-                if cx.role == Role::Init { Role::Next } else { Role::Value },
-            ),
+            ("[]", _, Some(("[A]_v", [action, subscript]))) => {
+                let role = if cx.role == Role::Init { Role::Next } else { Role::Value };
+                Ok(Expr::BoxAction(self.subscripted(action, subscript, cx.with(role))?))
+            }
             ("<>", _, Some(("<<A>>_v", [action, subscript]))) => {
-                Ok(call1(Expr::Eventually, step(Expr::DiamondAction, action, subscript, Role::Value)?))
+                let parts = self.subscripted(action, subscript, cx.with(Role::Value))?;
+                Ok(call1(Expr::Eventually, Expr::DiamondAction(parts)))
             }
             ("[]", [inner], _) => Ok(call1(Expr::Always, self.no_action(inner, cx)?)),
             ("<>", [inner], _) => Ok(call1(Expr::Eventually, self.no_action(inner, cx)?)),
@@ -318,7 +302,7 @@ impl<'a> Lowering<'a> {
         }
         // `Assert(FALSE, …)` has no value, so it may stand for one of any kind.
         if name == "Assert" && values[0] == truth(false) {
-            return Ok((self.applied(name, values), key));
+            return Ok((self.of_standard(name, values), key));
         }
         // `\o` joins two sequences or two strings.
         if name == r"\o" && !self.kinds.is(key, Kind::TEXT) {
@@ -328,36 +312,38 @@ impl<'a> Lowering<'a> {
             let bound = self.fresh("item");
             let term = Term { expr: Expr::Var(bound.clone()), kind: item, level: Level::Constant };
             let item = self.names.entry(Meaning::Bound(term, Some(cx.is_primed)), Vec::new());
-            values.push(Expr::Lambda(vec![bound], self.call(arguments[1], &[item], cx)?.0.into()));
+            let (test, _) = self.call(arguments[1], &[item], cx)?;
+            return Ok((Expr::SelectSeq(bound, values.remove(0).into(), test.into()), result));
         }
-        Ok((self.applied(name, values), result))
+        Ok((self.of_standard(name, values), result))
     }
 
     /// Builds the expression for a standard operator from its translated arguments. The last two arms are for `Assert`.
-    fn applied(&self, name: &str, values: Vec<Expr>) -> Expr {
+    fn of_standard(&self, name: &str, values: Vec<Expr>) -> Expr {
         let mut values = values.into_iter();
-        let mut next = || values.next().unwrap_or(Expr::Any);
+        let mut next = || values.next().unwrap_or(truth(false));
         let a = next();
         let b = next();
         let c = next();
-        let infinite = |domain| self.sized(Expr::Lit(Value::IntSet(domain)));
-        let is_positive = |it: &Expr| matches!(it, Expr::Lit(Value::Int(1..)));
+        let infinite = |shape| self.implicit(ImplicitSet::All(shape));
+        let is_positive = |it: &Expr| matches!(it, Expr::Lit(Literal::Int(1..)));
         match name {
-            "Nat" => infinite(IntDomain::Nat),
-            "Int" => infinite(IntDomain::Int),
-            "STRING" => infinite(IntDomain::String),
-            "Seq" => self.sized(call1(Expr::SeqSet, a)),
-            ".." => self.sized(call2(Expr::SetRange, a, b)),
-            "-." => self.in_range(call1(Expr::Neg, a)),
-            "+" => self.in_range(call2(Expr::Add, a, b)),
-            "-" => self.in_range(call2(Expr::Sub, a, b)),
-            "*" => self.in_range(call2(Expr::Mul, a, b)),
-            r"\div" => self.in_range(call2(Expr::Div, a, b)),
+            "Nat" => infinite(Shape::Nat),
+            "Int" => infinite(Shape::Int),
+            "STRING" => infinite(Shape::String),
+            "Seq" => self.implicit(ImplicitSet::Sequences(a)),
+            ".." => self.implicit(ImplicitSet::Range(a, b)),
+            "-." if let Expr::Lit(Literal::Int(number)) = a => int(-number),
+            "-." => call2(Expr::Sub, int(0), a),
+            "+" => call2(Expr::Add, a, b),
+            "-" => call2(Expr::Sub, a, b),
+            "*" => call2(Expr::Mul, a, b),
+            r"\div" => call2(Expr::Div, a, b),
             "^" => {
                 // `{a, b} # {0}` is false only for `0^0`.
                 let is_defined =
                     call2(Expr::Neq, Expr::SetEnum(vec![a.clone(), b.clone()]), Expr::SetEnum(vec![int(0)]));
-                or_fail(is_defined, self.in_range(call2(Expr::Exp, a, b)), &self.at.refuse("0^0"))
+                or_fail(is_defined, call2(Expr::Exp, a, b), &self.at.refuse("0^0"))
             }
             "%" if is_positive(&b) => call2(Expr::Mod, a, b),
             "%" => {
@@ -376,7 +362,6 @@ impl<'a> Lowering<'a> {
             "Append" => call2(Expr::Append, a, b),
             r"\o" => call2(Expr::Concat, a, b),
             "SubSeq" => Expr::SubSeq(a.into(), b.into(), c.into()),
-            "SelectSeq" => call2(Expr::SelectSeq, a, b),
             "Cardinality" => call1(Expr::Cardinality, a),
             "IsFiniteSet" => call1(Expr::IsFiniteSet, a),
             ":>" => call2(Expr::SingleFn, a, b),
@@ -384,15 +369,8 @@ impl<'a> Lowering<'a> {
             "TLCEval" => opaque(a),
             "Print" => call2(Expr::Print, a, b),
             "PrintT" => call2(Expr::Print, a, truth(true)),
-            "ToString" => call1(Expr::TLCToString, a),
-            _ if self.purpose.is_model() => {
-                let refusal = self.at.refuse("an Assert that fails where TLC may not evaluate it");
-                call2(
-                    Expr::Assert,
-                    a,
-                    Expr::TupleLit(vec![Expr::Lit(Value::Str(refusal.encoded().into())), b]),
-                )
-            }
+            "ToString" => call1(Expr::ToString, a),
+            _ if self.purpose.is_model() => Expr::Assert(self.at.clone(), a.into(), b.into()),
             _ => or_fail(a, truth(true), &self.at.refuse("an Assert that fails")),
         }
     }

@@ -3,8 +3,6 @@
 //! The translation inlines definitions and renames bound variables, so its own expressions mean little to the spec's author.
 use std::path::Path;
 
-use tla_checker::ast::Expr;
-
 use super::{
     Purpose,
     kinds::Kind,
@@ -13,21 +11,14 @@ use super::{
     syntax::{Form, Node},
     tokens::{Token, TokenKind},
 };
-
-/// Separates the text from the place in a label. No name of a definition contains it.
-const SEPARATOR: char = '\n';
+use crate::expr::{Expr, Quote};
 
 /// A quote ends after this many tokens.
 const MAX_TOKENS: usize = 80;
 
-/// Returns the source text and the place that a label holds, if the label is a quote.
-pub(crate) fn quote_in(label: &str) -> Option<(&str, &str)> {
-    label.rsplit_once(SEPARATOR)
-}
-
 impl Lowering<'_> {
     /// Labels a translated condition with its text, and with the name of the definition that it calls, if the purpose asks for that.
-    pub(super) fn quoted(&self, node: &Node, mut expr: Expr, kind: Kind, cx: Context) -> Expr {
+    pub(super) fn quoted(&self, node: &Node, expr: Expr, kind: Kind, cx: Context) -> Expr {
         if !matches!(self.purpose, Purpose::Trace { has_quotes: true, .. }) {
             return expr;
         }
@@ -41,17 +32,16 @@ impl Lowering<'_> {
         let Some(tokens @ [first, ..]) = module.and_then(|it| it.tokens.get(node.span.clone())) else {
             return expr;
         };
-        if let Form::Call(path, _) = &node.form
-            && let Ok(entry) = self.names.resolve(&node.at, cx.scope, path)
-            && matches!(self.names.entries[entry].meaning, Meaning::Defined { .. })
-        {
-            expr = Expr::LabeledAction(path.join("!").into(), expr.into());
-        }
+        let is_defined = |entry: usize| matches!(self.names.entries[entry].meaning, Meaning::Defined { .. });
+        let definition = match &node.form {
+            Form::Call(path, _) if self.names.resolve(&node.at, cx.scope, path).is_ok_and(is_defined) => {
+                Some(path.join("!"))
+            }
+            _ => None,
+        };
         let file = Path::new(&*node.at.file).file_name().unwrap_or_default().display();
-        Expr::LabeledAction(
-            format!("{}{SEPARATOR}{file}:{}", on_one_line(tokens), first.line).into(),
-            expr.into(),
-        )
+        let quote = Quote { text: on_one_line(tokens), place: format!("{file}:{}", first.line), definition };
+        Expr::Quoted(quote.into(), expr.into())
     }
 }
 

@@ -10,11 +10,7 @@ use std::{
 
 use insta::assert_snapshot;
 use serde_json::{Value, json};
-use synod_tla::{Followed, Original, SpecDir, TlaError, export_for_tlc, follow};
-use tla_checker::{
-    checker::{CheckResult, CheckerConfig, check},
-    load::prepare_from_path,
-};
+use synod_tla::{Engine, Followed, Module, Original, SpecDir, TlaError, Verdict, export_for_tlc, follow};
 
 /// Returns a pre-vote request, and a reply that grants it.
 fn a_pre_vote() -> Vec<Value> {
@@ -211,15 +207,12 @@ fn a_property_that_breaks_is_a_rejection() {
 
 /// Reads a module with its cfg as any spec is read, and finds the verdict as TLC does.
 fn reaches_its_end(module: &Path) -> bool {
-    let run = prepare_from_path(module, Some(&module.with_extension("cfg")), &[]).expect("a spec");
-    let config = CheckerConfig { allow_deadlock: true, quiet: true, ..run.checker_config };
-    match check(&run.spec, &run.domains, &config) {
-        CheckResult::InvariantViolation(states, _) => {
-            run.spec.invariant_names[states.violated_invariant].as_deref() == Some("TraceNotAccepted")
-        }
-        CheckResult::Ok(_) => false,
-        other => panic!("{}: {other:?}", module.display()),
-    }
+    let cfg = fs::read_to_string(module.with_extension("cfg")).expect("a cfg") + "\nCHECK_DEADLOCK FALSE";
+    let scratch = crate::modules::scratch();
+    let model =
+        Module { tla: module.into(), cfg: scratch.write("Run.cfg", &cfg).expect("it can be written") };
+    let report = model.check(Some(Engine::TlaChecker)).unwrap_or_else(|error| panic!("{error}"));
+    matches!(report.outcome.verdict, Verdict::Violated(it) if it.to_string() == "TraceNotAccepted")
 }
 
 #[test]

@@ -6,7 +6,6 @@ mod reports;
 mod typos;
 mod instances;
 mod edits;
-mod constants;
 mod follow;
 
 // Runs of the real code are behaviours of their specs, and corrupted copies of them are not.

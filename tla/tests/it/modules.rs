@@ -337,7 +337,7 @@ fn a_missing_cfg_is_reported_with_those_that_are_there() {
     assert_snapshot!(redacted(&error_of("Nowhere.tla", None)), @"[dir]/Nowhere.tla: there is no such file");
 }
 
-/// The engine's own reader would compute `(-n)^2`, and end `Nat` at 100.
+/// `-n^2` is not `(-n)^2`, and `Nat` has no end.
 #[test]
 fn a_trace_spec_of_ones_own_is_read_as_tlc_reads_it() {
     let specs = scratch();
@@ -350,22 +350,4 @@ fn a_trace_spec_of_ones_own_is_read_as_tlc_reads_it() {
     };
     assert!(matches!(followed(-40_000), Ok(Followed::Accepted { .. })), "{:?}", followed(-40_000));
     assert!(matches!(followed(40_000), Ok(Followed::Rejected(_))), "{:?}", followed(40_000));
-}
-
-/// The checks of wrong edits skip the translation, so both readers have to agree.
-#[test]
-#[ignore = "slow"]
-fn an_edited_copy_of_a_spec_has_the_same_states() {
-    let specs = SpecDir::unpack().expect("a temporary folder");
-    let unvetted = SpecDir::unpack().expect("a temporary folder").unvetted();
-    for cfg in ["atomic-commit/MCTwoPhase.small", "paxos/MCConsensus.live", "paxos/MCVoting.small"] {
-        let model = specs.model(cfg).expect("it is on the list");
-        let file = format!("{cfg}.cfg");
-        assert!(specs.is_built_in(cfg));
-        specs.write(&file, &(specs.read(&file).expect("it is there") + "\n")).expect("it can be written");
-        assert!(!specs.is_built_in(cfg));
-        for specs in [&specs, &unvetted] {
-            assert_eq!(model.compare(&Engine::TlaChecker.run(specs, model).expect(cfg)), Ok(()));
-        }
-    }
 }

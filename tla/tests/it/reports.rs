@@ -166,12 +166,3 @@ fn each_way_to_fill_the_memory_ends_at_the_limit() {
         );
     }
 }
-
-/// A model that the translation refuses is left to a reader that is ten times as slow, and that has no memory limit.
-#[test]
-fn the_large_model_of_the_set_is_translated() {
-    let specs = SpecDir::unpack().expect("a temporary folder");
-    let model = specs.model("crdt/MCDeltaSet.large").expect("it is on the list");
-    let checked = specs.check(model, &Options::default().engine(Some(Engine::TlaChecker)).memory(1 << 18));
-    assert!(matches!(checked, Err(TlaError::LimitReached { limit: "memory", .. })), "{checked:?}");
-}

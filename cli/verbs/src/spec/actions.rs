@@ -33,7 +33,7 @@ pub(super) fn recover_labels(
     model: &Model,
     states: &[Moment],
 ) -> Option<Vec<(String, Vec<Value>)>> {
-    let specs = specs.copy(model.algorithm()).ok()?.unvetted();
+    let specs = specs.copy(model.algorithm()).ok()?;
     let modules = modules(&specs, model)?;
     let cfg = fs::read_to_string(specs.module(model).cfg).ok()?;
     let definitions = Definitions::new(states);

@@ -11,12 +11,17 @@ use std::{
 };
 
 use serde::Deserialize;
-use synod_tla::{Model, SpecDir, When};
-use tla_checker::{
-    ast::Value, checker::prepare_spec, config::parse_cfg, load::prepare_from_path, parser::parse,
+
+use crate::{
+    Model, SpecDir, When,
+    eval::{Budget, Evaluator, Limits},
+    translate::{Purpose, declarations, translate},
+    value::{Value, View},
 };
 
-use crate::models::checkout_specs;
+fn checkout_specs() -> SpecDir {
+    SpecDir::open(env!("CARGO_MANIFEST_DIR").as_ref()).expect("the specs of this checkout")
+}
 
 /// The key of `tla/x/exceptions.toml` that this test reads.
 #[derive(Default, Deserialize)]
@@ -88,9 +93,8 @@ fn too_small(specs: &SpecDir, folder: &str) -> Vec<String> {
         |model: &&Model| model.algorithm() == folder && model.breaks.is_none() && model.when != When::Asked;
     for model in specs.models().iter().filter(counts) {
         let read = specs.modules(model).expect("a spec can be read");
-        let is_wanted =
-            |name: &str| open.keys().any(|(module, it)| *it == name && read.contains_key(*module));
-        let values = constants_of(specs, model, is_wanted);
+        let wanted = open.keys().filter(|(module, _)| read.contains_key(*module)).map(|(_, it)| it.as_str());
+        let values = constants_of(specs, model, &wanted.collect::<Vec<_>>());
         open.retain(|(module, constant), (modes, seen)| {
             seen.extend(values.get(*constant).filter(|_| read.contains_key(*module)).cloned());
             !is_enough(constant, modes, seen, &node_names)
@@ -103,36 +107,33 @@ fn too_small(specs: &SpecDir, folder: &str) -> Vec<String> {
 
 /// Returns whether the values that the models give to a constant are enough. `modes` are the strings that it may be.
 fn is_enough(constant: &str, modes: &[Value], seen: &BTreeSet<Value>, node_names: &[String]) -> bool {
-    seen.iter().any(|value| match value {
-        Value::Int(bound) => *bound >= 2,
-        Value::Set(elements) => elements.len() >= 2,
-        Value::Tuple(elements) => are_two(elements.iter()),
-        Value::Fn(table) => are_two(table.values()),
-        Value::Record(fields) => are_two(fields.values()),
-        Value::Bool(is_set) => seen.contains(&Value::Bool(!is_set)),
-        Value::Str(_) => modes.len() >= 2 && modes.iter().all(|mode| seen.contains(mode)),
-        Value::Model(name) => **name == *constant || node_names.iter().any(|it| it == constant),
-        Value::IntSet(_) => true,
+    seen.iter().any(|value| match value.view() {
+        View::Int(bound) => bound >= 2,
+        View::Set(elements) => elements.len() >= 2,
+        // If the values of a function are numbers, such as balances, one of them must be two as well.
+        View::Tuple(values) | View::Function(_, values) => {
+            values.len() >= 2 && values.iter().any(|it| !matches!(it.view(), View::Int(..2)))
+        }
+        View::Bool(is_set) => seen.contains(&Value::bool(!is_set)),
+        View::Str(_) => modes.len() >= 2 && modes.iter().all(|mode| seen.contains(mode)),
+        View::Model(name) => name == constant || node_names.iter().any(|it| it == constant),
     })
 }
 
-/// A function needs two arguments. If its values are numbers, such as balances, one of them must be two as well.
-fn are_two<'a>(mut values: impl ExactSizeIterator<Item = &'a Value>) -> bool {
-    values.len() >= 2 && values.any(|value| !matches!(value, Value::Int(..2)))
-}
-
-/// A cfg may give a constant as a definition (`Start <- TwoEach`). The built-in engine must load the whole spec to evaluate one, so it
-/// does that only if such a constant is wanted.
-fn constants_of(specs: &SpecDir, model: &Model, is_wanted: impl Fn(&str) -> bool) -> BTreeMap<String, Value> {
-    let file = format!("{}.cfg", model.cfg);
-    let cfg = parse_cfg(&specs.read(&file).expect("a cfg can be read")).expect(&file);
-    if !cfg.substitutions.iter().any(|(name, _)| is_wanted(name)) {
-        return cfg.constants.into_iter().map(|(name, value)| (name.to_string(), value)).collect();
+/// A cfg may give a constant as a definition (`Start <- TwoEach`), so the whole model is translated.
+fn constants_of(specs: &SpecDir, model: &Model, wanted: &[&str]) -> BTreeMap<String, Value> {
+    if wanted.is_empty() {
+        return BTreeMap::new();
     }
-    let module = specs.folder().join(model.algorithm()).join(format!("{}.tla", model.module()));
-    let prepared = prepare_from_path(&module, Some(&specs.module(model).cfg), &[]).expect(&file);
-    let (values, _) = prepare_spec(&prepared.spec, &prepared.domains, Some(&module), true).expect(&file);
-    values.iter().map(|(name, value)| (name.to_string(), value.clone())).collect()
+    let files = specs.module(model);
+    let purpose = Purpose::Trace { given: &[], wanted, has_quotes: false };
+    let translated = translate(&files.tla, &files.cfg, purpose).expect(&model.cfg);
+    let mut evaluator = Evaluator::new(&translated, Budget::new(Limits::of_memory(usize::MAX)));
+    translated
+        .wanted
+        .iter()
+        .filter_map(|(name, it)| Some((name.to_string(), evaluator.value(it).ok()?)))
+        .collect()
 }
 
 struct Module {
@@ -151,9 +152,7 @@ impl Module {
             let is_trace = |name: &&str| name.ends_with("Trace") || name.ends_with("TraceExample");
             let Some(name) = file.strip_suffix(".tla").filter(|name| !is_trace(name)) else { continue };
             let text = specs.read(&format!("{folder}/{file}")).expect("a spec can be read");
-            let spec = parse(&text).expect(&file);
-            let constants = spec.constants.iter().map(ToString::to_string).collect();
-            let extends = spec.extends.iter().map(ToString::to_string).collect();
+            let (constants, extends) = declarations(&text).expect(&file);
             modules.insert(name.to_owned(), Module { text, constants, extends });
         }
         modules
@@ -169,6 +168,6 @@ impl Module {
         let mut comments = self.text.lines().filter_map(|line| line.split_once("\\*"));
         let declaration = comments.find(|(code, _)| code.trim().trim_end_matches(',') == constant);
         let quoted = declaration.into_iter().flat_map(|(_, comment)| comment.split('"').skip(1).step_by(2));
-        quoted.map(|mode| Value::Str(mode.into())).collect()
+        quoted.map(Value::string).collect()
     }
 }

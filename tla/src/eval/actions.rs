@@ -2,10 +2,14 @@
 //!
 //! `entered` lists the sites that the evaluation of a step passed through, the outermost first. An `Action` has the name and location of
 //! a definition or disjunct, and may occur at several sites.
-use crate::translate::Action;
+use super::{
+    Machine,
+    compile::{Code, run_all},
+};
+use crate::{translate::Action, value::Value};
 
 /// One use of a definition or an unnamed disjunct in the next-state relation.
-pub(super) struct Site {
+pub(crate) struct Site {
     /// Its index in the list of the translation's actions.
     pub(super) action: usize,
     pub(super) parent: Option<usize>,
@@ -15,18 +19,41 @@ pub(super) struct Site {
     pub(super) is_alternative: bool,
     /// Whether it gives a variable its next value.
     pub(super) assigns: bool,
-    pub(super) has_fired: bool,
+    pub(super) is_named: bool,
+    pub(super) arguments: Option<Vec<Code>>,
 }
 
-/// TLC names a step after the innermost definition that contains all of it.
-pub(super) fn of_step(entered: &[usize], sites: &[Site], actions: &[Action]) -> Option<usize> {
-    let named = || entered.iter().map(|it| &sites[*it]).filter(|it| actions[it.action].name.is_some());
+/// A named action that a step satisfies.
+#[derive(Clone)]
+pub(crate) struct Call {
+    /// The index in the list of the translation's actions.
+    pub(crate) action: usize,
+    /// `None` if an argument has no value that the engine can compute, such as an operator or an infinite set.
+    pub(crate) arguments: Option<Vec<Value>>,
+    /// Whether only disjunctions, `\E` and definitions enclose the action.
+    pub(crate) is_top: bool,
+}
+
+/// Returns the calls of the step that the machine has just generated. Its bound names still have their values then.
+pub(super) fn calls(sites: &[Site], m: &mut Machine) -> Vec<Call> {
+    let named = m.entered.clone().into_iter().map(|it| &sites[it]).filter(|it| it.is_named);
+    let call = |site: &Site| {
+        let arguments = site.arguments.as_ref().and_then(|all| run_all(all, m).ok());
+        Call { action: site.action, arguments, is_top: site.is_top }
+    };
+    named.map(call).collect()
+}
+
+/// Returns the action after which TLC would name a step through these sites.
+pub(super) fn innermost(entered: &[usize], sites: &[Site]) -> Option<usize> {
+    let named = || entered.iter().map(|it| &sites[*it]).filter(|it| it.is_named);
     named().rfind(|it| it.is_top).or_else(|| named().next()).map(|it| it.action)
 }
 
 /// Returns the names of the alternatives that produced no step at any of their sites.
-pub(super) fn never_fired(sites: &[Site], actions: &[Action]) -> Vec<String> {
-    let is_dead = |site: &Site| !sites.iter().any(|it| it.action == site.action && it.has_fired);
+pub(crate) fn never_fired(sites: &[Site], has_fired: &[bool], actions: &[Action]) -> Vec<String> {
+    let is_dead =
+        |site: &Site| !sites.iter().zip(has_fired).any(|(it, fired)| it.action == site.action && *fired);
     let title = |site: &Site| actions[site.action].title();
     let mut all = Vec::new();
     for (number, site) in sites.iter().enumerate() {

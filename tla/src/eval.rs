@@ -1,0 +1,133 @@
+//! The evaluator of model checks, trace validation and mutation.
+//!
+//! The `Compiler` turns an `Expr` into closures, which run on a `Machine`. That keeps each variable and bound name in a numbered slot. A
+//! `Code` computes a value, a `Test` a Boolean, and a `Relation` enumerates the states or steps that satisfy a formula.
+//!
+//! A model check must fail wherever TLC does. So an evaluation may stop with a `mistake`, which TLC reports too, or as `undefined`, which
+//! leaves the verdict to TLC.
+use std::sync::Arc;
+
+use crate::{
+    expr::Expr,
+    translate::{Location, SpecError, Translated},
+    value::Value,
+};
+
+mod meter;
+pub(crate) use meter::{Budget, Limit, Limits};
+mod machine;
+pub(crate) use machine::{EvalResult, Machine, Stop, mistake, note_printed, undefined};
+mod values;
+mod order;
+mod compile;
+pub(crate) use compile::{Compiler, Test};
+mod memo;
+mod logic;
+mod calls;
+mod collections;
+mod functions;
+mod relation;
+pub(crate) use relation::{Position, Relation};
+mod actions;
+pub(crate) use actions::{Call, never_fired};
+
+/// The value of each variable.
+pub(crate) type State = Vec<Value>;
+
+/// A successor, and the named actions that led to it.
+pub(crate) struct Step {
+    pub(crate) state: State,
+    /// The definitions that the step satisfies, in the order in which they were entered.
+    pub(crate) calls: Vec<Call>,
+}
+
+impl Step {
+    /// TLC names a step after the innermost definition that contains all of it.
+    pub(crate) fn call(&self) -> Option<&Call> {
+        self.calls.iter().rfind(|it| it.is_top).or(self.calls.first())
+    }
+}
+
+/// A compiler and a machine for one model, in one thread.
+pub(crate) struct Evaluator<'a> {
+    pub(crate) model: &'a Translated,
+    pub(crate) compiler: Compiler,
+    pub(crate) machine: Machine,
+}
+
+impl<'a> Evaluator<'a> {
+    pub(crate) fn new(model: &'a Translated, budget: Arc<Budget>) -> Self {
+        let mut evaluator =
+            Evaluator { model, compiler: Compiler::new(model), machine: Machine::new(model, budget) };
+        evaluator.compile(|_| ());
+        evaluator
+    }
+
+    /// Runs the compiler, and gives the machine the slots that the new code needs.
+    pub(crate) fn compile<T>(&mut self, compile: impl FnOnce(&mut Compiler) -> T) -> T {
+        let code = compile(&mut self.compiler);
+        self.machine.slots.resize(self.compiler.slots, None);
+        code
+    }
+
+    /// Gives a name a value for all code that is compiled from now on. Returns its slot.
+    pub(crate) fn define(&mut self, name: &str, value: Value) -> usize {
+        let slot = self.compile(|it| it.declare(name));
+        self.machine.slots[slot] = Some(value);
+        slot
+    }
+
+    /// Compiles an expression, and evaluates it once.
+    pub(crate) fn value(&mut self, expr: &Expr) -> EvalResult<Value> {
+        self.compile(|it| it.value(expr)).run(&mut self.machine)
+    }
+
+    pub(crate) fn holds(&mut self, formula: &Expr) -> EvalResult<bool> {
+        self.compile(|it| it.test(formula))(&mut self.machine)
+    }
+
+    /// Returns the successors of a state, or without one the initial states.
+    pub(crate) fn states(&mut self, relation: &Relation, from: Option<&[Value]>) -> EvalResult<Vec<State>> {
+        let mut all = Vec::new();
+        self.machine.generate(relation, from, &mut |m| {
+            all.push(m.kept_state()?);
+            Ok(())
+        })?;
+        Ok(all)
+    }
+
+    /// Works like [`states`](Self::states), and also finds the actions and their arguments.
+    pub(crate) fn steps(&mut self, relation: &Relation, from: &[Value]) -> EvalResult<Vec<Step>> {
+        let mut all = Vec::new();
+        let sites = &self.compiler.sites;
+        self.machine.generate(relation, Some(from), &mut |m| {
+            all.push(Step { state: m.kept_state()?, calls: actions::calls(sites, m) });
+            Ok(())
+        })?;
+        Ok(all)
+    }
+
+    /// Returns the index of the action in which the last evaluation stopped.
+    pub(crate) fn failed_action(&self) -> Option<usize> {
+        actions::innermost(&self.machine.entered, &self.compiler.sites)
+    }
+}
+
+impl Stop {
+    /// Converts an evaluation error in the definition of this name and place. Only a mistake blames the spec.
+    pub(crate) fn in_definition(self, name: Option<&str>, at: &Location) -> Result<SpecError, Limit> {
+        let within = name.map_or(String::new(), |name| format!("in {name}, "));
+        Ok(match self {
+            Stop::Limit(limit) => return Err(limit),
+            Stop::Failed(fault) => fault,
+            Stop::Mistake(why) => at.mistake(format!("{within}{why}")),
+            Stop::Unassigned(variable) => at.mistake(format!(
+                "{within}{variable} is read before it has a value; an earlier conjunct must have `{variable} = …`"
+            )),
+            Stop::Undefined(why) | Stop::Assertion(why) => {
+                at.refuse(format!("a formula that it cannot evaluate: {within}{why}"))
+            }
+            Stop::Enabled => unreachable!("`ENABLED` catches it"),
+        })
+    }
+}

@@ -1,0 +1,218 @@
+//! Compiles arguments and `LET` definitions, which are computed at their first use, and calls of recursive operators.
+use std::{
+    cell::OnceCell,
+    collections::BTreeMap,
+    ops::Range,
+    rc::{Rc, Weak},
+};
+
+use super::{
+    compile::{Code, Compiler, Input, Mode},
+    machine::{EvalResult, Machine, Stop, fail},
+    relation::{Position, Relation, Then},
+};
+use crate::{
+    expr::{Expr, Name, Operator},
+    translate::Location,
+    value::Value,
+};
+
+/// The stack would grow until the memory is full, so recursion stops at this depth.
+const MAX_CALLS: usize = 1_000;
+
+/// The shared expressions and recursive operators that the current expression may use.
+#[derive(Default)]
+pub(super) struct Definitions {
+    shared: BTreeMap<usize, Shared>,
+    /// The compiler owns the operators. Calls hold them weakly, since an operator calls itself.
+    operators: Vec<(Name, Rc<OnceCell<Compiled>>)>,
+}
+
+struct Shared {
+    /// The slot for the value. The next slot has the machine's `version` at the time when that was computed.
+    slot: usize,
+    code: BTreeMap<Mode, (Rc<Code>, Vec<Input>)>,
+}
+
+struct Compiled {
+    at: Location,
+    /// The slots of the parameters, followed by those of all names that the body binds.
+    frame: Range<usize>,
+    body: Body,
+}
+
+enum Body {
+    Value(Code),
+    Action(Relation),
+}
+
+pub(crate) struct RecursiveCall {
+    operator: Weak<OnceCell<Compiled>>,
+    arguments: Vec<Code>,
+}
+
+impl Compiler {
+    /// Compiles the body of an [`Expr::Scope`]. Returns the slots that must be empty when it begins.
+    pub(super) fn scope<T>(
+        &mut self,
+        numbers: &[usize],
+        body: impl FnOnce(&mut Self) -> T,
+    ) -> (Range<usize>, T) {
+        let first = self.slots;
+        for number in numbers {
+            self.definitions.shared.insert(*number, Shared { slot: self.slots, code: BTreeMap::new() });
+            self.slots += 2;
+        }
+        let slots = first..self.slots;
+        let code = body(self);
+        for number in numbers {
+            self.definitions.shared.remove(number);
+        }
+        (slots, code)
+    }
+
+    pub(super) fn shared(&mut self, number: usize, expr: &Expr) -> Code {
+        let Some(mut shared) = self.definitions.shared.remove(&number) else { return self.value(expr) };
+        let compiled = shared.code.entry(self.mode);
+        let (code, inputs) =
+            compiled.or_insert_with(|| self.with_inputs(|it| Rc::new(it.value(expr)))).clone();
+        let slot = shared.slot;
+        self.definitions.shared.insert(number, shared);
+        // An action may backtrack, and give a variable another value within the same scope.
+        let may_change = self.mode.is_initial || inputs.iter().any(|it| self.is_primed(*it));
+        self.inputs.extend(inputs);
+        Code::new(move |m| match &m.slots[slot] {
+            Some(value) if !may_change || m.slots[slot + 1] == Some(Value::int(m.version)) => {
+                Ok(value.clone())
+            }
+            _ => {
+                let value = code.run(m)?;
+                m.slots[slot] = Some(value.clone());
+                m.slots[slot + 1] = Some(Value::int(m.version));
+                Ok(value)
+            }
+        })
+    }
+
+    /// Compiles a call of a recursive operator. With a position, the operator is an action.
+    pub(super) fn call(&mut self, expr: &Expr, at: Option<Position>) -> RecursiveCall {
+        let (index, arguments) = match expr {
+            Expr::Recursive(operator, arguments) => (self.operator(operator, at), arguments),
+            Expr::Call(name, arguments) => {
+                let index = self.definitions.operators.iter().rposition(|(other, _)| other == name);
+                self.inputs.extend(index.map(Input::Operator));
+                (index.expect("a call is within its operator"), arguments)
+            }
+            _ => unreachable!("the caller has matched a call"),
+        };
+        let operator = Rc::downgrade(&self.definitions.operators[index].1);
+        RecursiveCall { operator, arguments: self.inexact(|it| it.each(arguments)) }
+    }
+
+    fn operator(&mut self, operator: &Operator, at: Option<Position>) -> usize {
+        let index = self.definitions.operators.len();
+        let cell = Rc::new(OnceCell::new());
+        self.definitions.operators.push((operator.name.clone(), cell.clone()));
+        let first = self.slots;
+        let mut own: Vec<_> = operator.parameters.iter().map(|it| Input::Slot(self.declare(it))).collect();
+        own.push(Input::Operator(index));
+        let (body, inputs) = self.with_inputs(|it| {
+            it.inexact(|it| match at {
+                Some(at) => Body::Action(it.relation(&operator.body, at)),
+                None => Body::Value(it.value(&operator.body)),
+            })
+        });
+        self.inputs.extend(inputs.into_iter().filter(|it| !own.contains(it)));
+        cell.get_or_init(|| Compiled { at: operator.at.clone(), frame: first..self.slots, body });
+        index
+    }
+}
+
+impl RecursiveCall {
+    pub(super) fn value(&self, m: &mut Machine) -> EvalResult<Value> {
+        self.enter(m, |operator, m| match &operator.body {
+            Body::Value(code) => code.run(m),
+            Body::Action(_) => fail(operator.at.refuse("a recursive action in the place of a value")),
+        })
+    }
+
+    pub(super) fn run(&self, m: &mut Machine, then: Then<'_>) -> EvalResult<()> {
+        let cell = self.cell();
+        let Some(Compiled { frame, body: Body::Action(body), .. }) = cell.get() else {
+            unreachable!("an action calls only actions in this position")
+        };
+        // The conjuncts after the call run before it returns, and must see the caller's names.
+        let mut callers = m.slots[frame.clone()].to_vec();
+        self.enter(m, |_, m| {
+            body.run(m, &mut |m| {
+                m.exchange(frame.start, &mut callers);
+                let result = then(m);
+                m.exchange(frame.start, &mut callers);
+                result
+            })
+        })
+    }
+
+    fn cell(&self) -> Rc<OnceCell<Compiled>> {
+        self.operator.upgrade().expect("the compiler outlives its code")
+    }
+
+    /// Runs `body` with the parameters bound.
+    fn enter<T>(
+        &self,
+        m: &mut Machine,
+        body: impl FnOnce(&Compiled, &mut Machine) -> EvalResult<T>,
+    ) -> EvalResult<T> {
+        let cell = self.cell();
+        let operator = cell.get().expect("the operator is compiled");
+        if m.depth >= MAX_CALLS {
+            return fail(operator.at.refuse(format!("a recursion more than {MAX_CALLS} deep")));
+        }
+        m.meter.spend(2 + self.arguments.len())?;
+        let parameters = operator.frame.start..operator.frame.start + self.arguments.len();
+        let mut values = Vec::with_capacity(parameters.len());
+        for (slot, argument) in parameters.clone().zip(&self.arguments) {
+            values.push(argument.run(m).map(Some).or_else(|stop| m.defer(slot, *stop).map(|()| None))?);
+        }
+        m.slots[parameters.clone()].swap_with_slice(&mut values);
+        m.depth += 1;
+        let result = body(operator, m);
+        m.depth -= 1;
+        m.slots[parameters].swap_with_slice(&mut values);
+        result
+    }
+}
+
+impl Machine {
+    /// Runs `body` with these slots empty. They have values only if a recursion or a `\A` enters the same scope again.
+    #[inline]
+    pub(super) fn with_empty<T>(&mut self, slots: Range<usize>, body: impl FnOnce(&mut Self) -> T) -> T {
+        let is_in_use = self.slots[slots.clone()].iter().any(Option::is_some);
+        let outer =
+            is_in_use.then(|| self.slots[slots.clone()].iter_mut().map(Option::take).collect::<Vec<_>>());
+        let result = body(self);
+        match outer {
+            Some(mut outer) => self.slots[slots].swap_with_slice(&mut outer),
+            None => self.slots[slots].fill(None),
+        }
+        result
+    }
+
+    /// Exchanges the slots from `first` on with these values, except the primed names that an `ENABLED` has assigned among them.
+    fn exchange(&mut self, first: usize, values: &mut [Option<Value>]) {
+        for (slot, value) in (first..).zip(values).filter(|(slot, _)| !self.assigned.contains(slot)) {
+            std::mem::swap(&mut self.slots[slot], value);
+        }
+    }
+
+    /// TLC evaluates an argument only where it is used, so a mistake in one is kept until its parameter is read.
+    fn defer(&mut self, slot: usize, stop: Stop) -> EvalResult<()> {
+        match stop {
+            Stop::Mistake(_) | Stop::Undefined(_) => {}
+            Stop::Failed(ref fault) if fault.is_mistake => {}
+            _ => return Err(stop.uncertain().into()),
+        }
+        self.deferred.insert(slot, stop);
+        Ok(())
+    }
+}

@@ -1,0 +1,282 @@
+//! Compiles the operators that build or enumerate sets.
+use super::{
+    compile::{Code, Compiler, Test, run_all},
+    machine::{EvalResult, Machine, fail},
+    values::{self, elements},
+};
+use crate::{
+    expr::{Expr, ImplicitSet, Literal, Name},
+    translate::Location,
+    value::{Value, View},
+};
+
+/// The engine builds a set in memory to enumerate it, unless it is a range. TLC enumerates larger ones without that.
+const MAX_ELEMENTS: usize = 1_000_000;
+
+/// The estimated size in bytes of one element of a set or function that is being built, and that of a node without its items.
+pub(super) const ELEMENT_BYTES: usize = 2 * size_of::<Value>();
+const NODE_BYTES: usize = 128;
+
+/// The values that a bound name takes.
+#[derive(Clone)]
+pub(super) enum Elements {
+    /// The first number, and how many there are.
+    Range(i64, usize),
+    /// The items of a set, or of a tuple if they have another order.
+    Listed(Value),
+}
+
+impl Elements {
+    #[inline(always)]
+    pub(super) fn len(&self) -> usize {
+        match self {
+            Elements::Range(_, count) => *count,
+            Elements::Listed(all) => all.items().len(),
+        }
+    }
+
+    #[inline(always)]
+    pub(super) fn get(&self, index: usize) -> Value {
+        match self {
+            Elements::Range(first, _) => Value::int(first + index as i64),
+            Elements::Listed(all) => all.items()[index].clone(),
+        }
+    }
+
+    pub(super) fn contains(&self, value: &Value) -> bool {
+        match self {
+            Elements::Range(first, count) => {
+                value.as_int().is_some_and(|it| it >= *first && it.abs_diff(*first) < *count as u64)
+            }
+            Elements::Listed(all) => value.position_in(all.items()).is_some(),
+        }
+    }
+
+    pub(super) fn into_set(self) -> Value {
+        match self {
+            Elements::Listed(set) => set,
+            Elements::Range(..) => Value::sorted_set((0..self.len()).map(|index| self.get(index)).collect()),
+        }
+    }
+
+    /// Returns the elements for which the test is true.
+    pub(super) fn filtered(&self, slot: usize, test: &Test, m: &mut Machine) -> EvalResult<Vec<Value>> {
+        m.building(|m| {
+            let mut kept = Vec::new();
+            for index in 0..self.len() {
+                if m.with(slot, self.get(index), test)? {
+                    m.hold(ELEMENT_BYTES)?;
+                    kept.push(self.get(index));
+                }
+            }
+            Ok(kept)
+        })
+    }
+
+    /// Returns the value of the body for each element.
+    pub(super) fn mapped(&self, slot: usize, body: &Code, m: &mut Machine) -> EvalResult<Vec<Value>> {
+        m.building(|m| {
+            m.hold(self.len().min(usize::MAX >> 8) * ELEMENT_BYTES)?;
+            let mut all = Vec::with_capacity(self.len());
+            for index in 0..self.len() {
+                let value = m.with(slot, self.get(index), |m| body.run(m))?;
+                m.hold(value.own_bytes())?;
+                all.push(value);
+            }
+            Ok(all)
+        })
+    }
+}
+
+/// A compiled set of a bound name. A range, and the domain of a sequence, are never built.
+pub(crate) enum Bounds {
+    Range(Code, Code),
+    Domain(Code),
+    Set(Code),
+}
+
+impl Bounds {
+    pub(super) fn run(&self, m: &mut Machine) -> EvalResult<Elements> {
+        Ok(match self {
+            Bounds::Range(low, high) => {
+                let low = low.number(m)?;
+                Elements::Range(low, high.number(m)?.saturating_sub(low).saturating_add(1).max(0) as usize)
+            }
+            Bounds::Domain(function) => {
+                let function = function.run(m)?;
+                match function.view() {
+                    View::Tuple(items) => Elements::Range(1, items.len()),
+                    _ => Elements::Listed(values::domain(&function)?),
+                }
+            }
+            Bounds::Set(set) => {
+                let set = set.run(m)?;
+                elements(&set)?;
+                Elements::Listed(set)
+            }
+        })
+    }
+}
+
+impl Compiler {
+    pub(super) fn elements(&mut self, set: &Expr) -> Bounds {
+        match set {
+            Expr::Implicit(_, implicit) if let ImplicitSet::Range(low, high) = &**implicit => {
+                Bounds::Range(self.value(low), self.value(high))
+            }
+            Expr::Domain(function) if !matches!(function.unshared(), Expr::FnDef(..)) => {
+                Bounds::Domain(self.value(function))
+            }
+            _ => Bounds::Set(self.value(set)),
+        }
+    }
+
+    /// Compiles `name \in set : body`. Returns the code of the set, the slot of the name, and the code of the body.
+    pub(super) fn over(&mut self, name: &Name, set: &Expr, body: &Expr) -> (Bounds, usize, Code) {
+        let set = self.elements(set);
+        let (slot, body) = self.binding(name, |it| it.inexact(|it| it.value(body)));
+        (set, slot, body)
+    }
+
+    /// Returns the set of keys that all records with these fields share.
+    pub(super) fn field_names<'a>(&mut self, names: impl Iterator<Item = &'a Name>) -> Value {
+        self.literal(&Literal::Set(names.cloned().map(Literal::Str).collect()))
+    }
+
+    /// Returns the keys of a record or a set of records, and the code of its fields in their order.
+    pub(super) fn fields(&mut self, fields: &[(Name, Expr)]) -> (Value, Vec<Code>) {
+        let mut sorted: Vec<_> = fields.iter().collect();
+        sorted.sort_by_key(|(name, _)| name);
+        let keys = self.field_names(fields.iter().map(|(name, _)| name));
+        (keys, sorted.into_iter().map(|(_, it)| self.value(it)).collect())
+    }
+
+    fn of_sets(&mut self, a: &Expr, b: &Expr, of: fn(&Value, &Value) -> Value) -> Code {
+        self.binary(a, b, move |a, b, m| {
+            m.order.comparable_across(elements(&a)?, elements(&b)?)?;
+            Ok(of(&a, &b))
+        })
+    }
+
+    pub(super) fn collection(&mut self, expr: &Expr) -> Code {
+        match expr {
+            Expr::SetEnum(items) => {
+                let items = self.each(items);
+                Code::new(move |m| set_of(run_all(&items, m)?, m))
+            }
+            Expr::SetFilter(name, base, test) => {
+                let base = self.elements(base);
+                let (slot, test) = self.binding(name, |it| it.inexact(|it| it.test(test)));
+                Code::new(move |m| Ok(Value::sorted_set(base.run(m)?.filtered(slot, &test, m)?)))
+            }
+            Expr::SetMap(name, base, body) => {
+                let (base, slot, body) = self.over(name, base, body);
+                Code::new(move |m| set_of(base.run(m)?.mapped(slot, &body, m)?, m))
+            }
+            Expr::BigUnion(sets) => match &**sets {
+                Expr::SetMap(name, base, body) => {
+                    let (base, slot, body) = self.over(name, base, body);
+                    Code::new(move |m| union_of(&base.run(m)?.mapped(slot, &body, m)?, m))
+                }
+                _ => {
+                    let sets = self.value(sets);
+                    Code::new(move |m| union_of(elements(&sets.run(m)?)?, m))
+                }
+            },
+            Expr::Union(a, b) => self.of_sets(a, b, values::union),
+            Expr::Intersect(a, b) => self.of_sets(a, b, |a, b| values::by_membership(a, b, true)),
+            Expr::SetMinus(a, b) => self.of_sets(a, b, |a, b| values::by_membership(a, b, false)),
+            Expr::Implicit(at, set) => self.implicit(at.clone(), set),
+            Expr::Cardinality(set) => {
+                let set = self.elements(set);
+                Code::new(move |m| Ok(Value::int(set.run(m)?.len() as i64)))
+            }
+            Expr::IsFiniteSet(set) => self.unary(set, |it| elements(it).map(|_| Value::bool(true))),
+            Expr::Choose(choice) => self.choice(choice),
+            _ => self.function(expr),
+        }
+    }
+
+    fn implicit(&mut self, at: Location, set: &ImplicitSet) -> Code {
+        match set {
+            ImplicitSet::All(_) | ImplicitSet::Sequences(_) => {
+                Code::new(move |_| fail(at.refuse("enumerating a set of infinitely many elements")))
+            }
+            ImplicitSet::Range(low, high) => {
+                let range = Bounds::Range(self.value(low), self.value(high));
+                Code::new(move |m| {
+                    let range = range.run(m)?;
+                    afford(&at, range.len(), ELEMENT_BYTES, m)?;
+                    Ok(range.into_set())
+                })
+            }
+            ImplicitSet::Subsets(base) => {
+                let base = self.value(base);
+                Code::new(move |m| {
+                    let base = base.run(m)?;
+                    let count = elements(&base)?.len();
+                    afford(&at, 2_usize.saturating_pow(count as u32), row_bytes(count / 2), m)?;
+                    Ok(values::subsets(base.items()))
+                })
+            }
+            ImplicitSet::Functions(keys, range) => self.binary(keys, range, move |keys, range, m| {
+                elements(&range)?;
+                product(&at, &vec![range; elements(&keys)?.len()], &|row| Value::function(&keys, row), m)
+            }),
+            ImplicitSet::Tuples(sets) => {
+                let sets = self.each(sets);
+                Code::new(move |m| product(&at, &run_all(&sets, m)?, &Value::tuple, m))
+            }
+            ImplicitSet::Records(fields) => {
+                let (keys, sets) = self.fields(fields);
+                Code::new(move |m| product(&at, &run_all(&sets, m)?, &|row| Value::function(&keys, row), m))
+            }
+        }
+    }
+}
+
+fn set_of(elements: Vec<Value>, m: &Machine) -> EvalResult<Value> {
+    let set = Value::set(elements);
+    m.order.comparable(set.items())?;
+    Ok(set)
+}
+
+fn union_of(sets: &[Value], m: &mut Machine) -> EvalResult<Value> {
+    let sets = sets.iter().map(elements).collect::<EvalResult<Vec<_>>>()?;
+    m.afford(sets.iter().map(|set| set.len() * ELEMENT_BYTES).sum())?;
+    set_of(sets.concat(), m)
+}
+
+fn row_bytes(width: usize) -> usize {
+    NODE_BYTES + width * size_of::<Value>()
+}
+
+/// Accounts for a set of `count` elements with `bytes` each, before it is built.
+fn afford(at: &Location, count: usize, bytes: usize, m: &mut Machine) -> EvalResult<()> {
+    if count > MAX_ELEMENTS {
+        return fail(at.refuse(format!("enumerating a set of more than {MAX_ELEMENTS} elements")));
+    }
+    m.afford(count.saturating_mul(bytes))
+}
+
+/// Returns the Cartesian product of the sets. `make` turns each combination into a value, and keeps their order.
+fn product(
+    at: &Location,
+    sets: &[Value],
+    make: &dyn Fn(Vec<Value>) -> Value,
+    m: &mut Machine,
+) -> EvalResult<Value> {
+    let sets = sets.iter().map(elements).collect::<EvalResult<Vec<_>>>()?;
+    let count = sets.iter().fold(1, |count, set| set.len().saturating_mul(count));
+    afford(at, count, row_bytes(sets.len()), m)?;
+    // The digits of a combination's number, in the mixed base of the sizes, select its elements.
+    let combination = |number: usize| {
+        let mut weight = count;
+        let element = |set: &&[Value]| {
+            weight /= set.len();
+            set[number / weight % set.len()].clone()
+        };
+        make(sets.iter().map(element).collect())
+    };
+    Ok(Value::sorted_set((0..count).map(combination).collect()))
+}

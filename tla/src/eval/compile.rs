@@ -1,0 +1,368 @@
+//! Compiles expressions into closures: names, arithmetic and conditionals here, and the other operators in the neighbouring files.
+//!
+//! Each name becomes the number of a slot. The compiler also finds the slots that each expression reads, by which `memo` caches its value.
+use std::{
+    collections::{BTreeMap, HashMap, HashSet},
+    mem,
+};
+
+use super::{
+    actions::Site,
+    calls::Definitions,
+    machine::{
+        EvalResult, Machine, Stop, UNCERTAIN_ASSERT, fail, mismatch, mistake, note_printed, undefined,
+    },
+    values,
+};
+use crate::{
+    expr::{Expr, Literal, Name},
+    translate::{Location, Translated},
+    value::{Value, View},
+};
+
+pub(super) type Closure<T> = Box<dyn Fn(&mut Machine) -> EvalResult<T>>;
+
+/// A compiled formula.
+pub(crate) type Test = Closure<bool>;
+
+/// A compiled expression. Most operands are literals or names, and those need no call.
+pub(crate) enum Code {
+    Constant(Value),
+    /// A slot, and its name for an error.
+    Slot(usize, Name),
+    Computed(Closure<Value>),
+}
+
+impl Code {
+    pub(super) fn new(compute: impl Fn(&mut Machine) -> EvalResult<Value> + 'static) -> Code {
+        Code::Computed(Box::new(compute))
+    }
+
+    #[inline]
+    pub(crate) fn run(&self, m: &mut Machine) -> EvalResult<Value> {
+        match self {
+            Code::Computed(compute) => compute(m),
+            _ => self.read(m).cloned(),
+        }
+    }
+
+    pub(super) fn is_computed(&self) -> bool {
+        matches!(self, Code::Computed(_))
+    }
+
+    /// Borrows the value of code that is not computed.
+    #[inline(always)]
+    pub(super) fn read<'a>(&'a self, m: &'a Machine) -> EvalResult<&'a Value> {
+        match self {
+            Code::Constant(value) => Ok(value),
+            Code::Slot(slot, name) => match &m.slots[*slot] {
+                Some(value) => Ok(value),
+                None => Err(without_value(*slot, name, m)),
+            },
+            Code::Computed(_) => unreachable!("the caller has asked `is_computed`"),
+        }
+    }
+
+    #[inline]
+    pub(super) fn number(&self, m: &mut Machine) -> EvalResult<i64> {
+        let value = self.run(m)?;
+        value.as_int().map_or_else(|| mismatch("a number", &value), Ok)
+    }
+}
+
+#[cold]
+fn without_value(slot: usize, name: &Name, m: &Machine) -> Box<Stop> {
+    m.deferred.get(&slot).cloned().unwrap_or_else(|| Stop::Unassigned(name.clone())).into()
+}
+
+/// The things that the value of an expression depends on.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Input {
+    Slot(usize),
+    /// The recursive operator with this index, whose own inputs are not known before its body is compiled.
+    Operator(usize),
+    /// The expression prints, so it must run each time.
+    Effect,
+}
+
+pub(crate) struct Compiler {
+    pub(super) variables: Vec<Name>,
+    pub(crate) sites: Vec<Site>,
+    /// The innermost site around the current expression.
+    pub(super) site: Option<usize>,
+    /// The slot of each primed name.
+    pub(super) primed: BTreeMap<Name, usize>,
+    names: HashMap<Name, usize>,
+    /// The number of slots so far.
+    pub(super) slots: usize,
+    /// The inputs of the expressions so far, without the names that they bind themselves.
+    pub(super) inputs: Vec<Input>,
+    pub(super) definitions: Definitions,
+    /// One copy of each literal, so that equal ones are compared by their addresses.
+    pub(crate) literals: HashSet<Value>,
+    /// Whether this is a model check. In a trace, numbers have 64 bits, and few values recur.
+    pub(super) is_model: bool,
+    pub(super) mode: Mode,
+}
+
+/// The circumstances of the current expression that bear on its code.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Mode {
+    /// Whether TLC evaluates the expression whenever this engine does. Only then is a failed `Assert` a verdict.
+    is_exact: bool,
+    /// Whether the value is only shown to the user.
+    is_message: bool,
+    /// Whether the expression is part of the initial predicate, which assigns unprimed variables.
+    pub(super) is_initial: bool,
+}
+
+impl Compiler {
+    pub(super) fn new(model: &Translated) -> Compiler {
+        let variables = &model.spec.vars;
+        Compiler {
+            variables: variables.clone(),
+            sites: Vec::new(),
+            site: None,
+            primed: variables.iter().cloned().zip(variables.len()..).collect(),
+            names: variables.iter().cloned().zip(0..).collect(),
+            slots: 2 * variables.len(),
+            inputs: Vec::new(),
+            definitions: Definitions::default(),
+            literals: HashSet::new(),
+            is_model: model.is_model,
+            mode: Mode { is_exact: true, is_message: false, is_initial: false },
+        }
+    }
+
+    /// Gives a name a new slot.
+    pub(super) fn declare(&mut self, name: &str) -> usize {
+        self.names.insert(name.into(), self.slots);
+        self.slots += 1;
+        self.slots - 1
+    }
+
+    pub(super) fn slot(&mut self, name: &str) -> usize {
+        let slot = self.names.get(name).copied().unwrap_or_else(|| self.declare(name));
+        self.inputs.push(Input::Slot(slot));
+        slot
+    }
+
+    pub(super) fn next_slot(&mut self, name: &Name) -> usize {
+        let slot = *self.primed.entry(name.clone()).or_insert(self.slots);
+        self.slots = self.slots.max(slot + 1);
+        self.inputs.push(Input::Slot(slot));
+        slot
+    }
+
+    pub(super) fn is_primed(&self, input: Input) -> bool {
+        self.primed.values().any(|slot| input == Input::Slot(*slot))
+    }
+
+    /// Returns compiled code with its inputs. The caller adds those that the enclosing expression has too.
+    pub(super) fn with_inputs<T>(&mut self, body: impl FnOnce(&mut Self) -> T) -> (T, Vec<Input>) {
+        let first = self.inputs.len();
+        let code = body(self);
+        let mut inputs = self.inputs.split_off(first);
+        inputs.sort_unstable();
+        inputs.dedup();
+        (code, inputs)
+    }
+
+    /// Compiles what is in the scope of a bound name, and returns the slot of the name too.
+    pub(super) fn binding<T>(&mut self, name: &Name, body: impl FnOnce(&mut Self) -> T) -> (usize, T) {
+        let outer = self.names.get(name).copied();
+        let slot = self.declare(name);
+        let (code, inputs) = self.with_inputs(body);
+        self.inputs.extend(inputs.into_iter().filter(|it| *it != Input::Slot(slot)));
+        self.names.extend(outer.map(|slot| (name.clone(), slot)));
+        (slot, code)
+    }
+
+    pub(super) fn in_mode<T>(&mut self, mode: Mode, body: impl FnOnce(&mut Self) -> T) -> T {
+        let outer = mem::replace(&mut self.mode, mode);
+        let code = body(self);
+        self.mode = outer;
+        code
+    }
+
+    /// Compiles what TLC may evaluate in another order, or not at all.
+    pub(crate) fn inexact<T>(&mut self, body: impl FnOnce(&mut Self) -> T) -> T {
+        self.in_mode(Mode { is_exact: false, ..self.mode }, body)
+    }
+
+    pub(super) fn literal(&mut self, literal: &Literal) -> Value {
+        let value = match literal {
+            Literal::Bool(truth) => return Value::bool(*truth),
+            Literal::Int(number) => return Value::int(*number),
+            Literal::Str(text) => Value::string(text),
+            Literal::Model(name) => Value::model(name),
+            Literal::Set(elements) => Value::set(elements.iter().map(|it| self.literal(it)).collect()),
+        };
+        self.literals.get(&value).cloned().unwrap_or_else(|| {
+            self.literals.insert(value.clone());
+            value
+        })
+    }
+
+    pub(crate) fn value(&mut self, expr: &Expr) -> Code {
+        match expr {
+            Expr::Lit(literal) => Code::Constant(self.literal(literal)),
+            Expr::Var(name) => Code::Slot(self.slot(name), name.clone()),
+            Expr::Prime(name) => {
+                let written = name.split('$').next().unwrap_or(name);
+                Code::Slot(self.next_slot(name), format!("{written}'").into())
+            }
+            Expr::Opaque(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) => self.value(inner),
+            Expr::Shared(number, inner) => self.shared(*number, inner),
+            _ => {
+                let (code, inputs) = self.with_inputs(|it| match it.connective(expr) {
+                    Some(test) => Code::new(move |m| Ok(Value::bool(test(m)?))),
+                    None => it.computed(expr),
+                });
+                self.inputs.extend(&inputs);
+                self.cached(expr, code, &inputs)
+            }
+        }
+    }
+
+    pub(super) fn each(&mut self, exprs: &[Expr]) -> Vec<Code> {
+        exprs.iter().map(|it| self.value(it)).collect()
+    }
+
+    /// Compiles an expression that is not a Boolean connective.
+    fn computed(&mut self, expr: &Expr) -> Code {
+        match expr {
+            Expr::Add(a, b) => self.arithmetic(a, "+", b, i64::checked_add),
+            Expr::Sub(a, b) => self.arithmetic(a, "-", b, i64::checked_sub),
+            Expr::Mul(a, b) => self.arithmetic(a, "*", b, i64::checked_mul),
+            Expr::Div(a, b) => self.arithmetic(a, r"\div", b, values::quotient),
+            Expr::Mod(a, b) => self.arithmetic(a, "%", b, i64::checked_rem_euclid),
+            Expr::Exp(a, b) => self.arithmetic(a, "^", b, |a, b| a.checked_pow(b.try_into().ok()?)),
+            Expr::If(condition, then, otherwise) => {
+                let condition = self.test(condition);
+                let then = self.value(then);
+                let otherwise = self.value(otherwise);
+                Code::new(move |m| if condition(m)? { &then } else { &otherwise }.run(m))
+            }
+            Expr::Case(arms) => {
+                let arms: Vec<_> =
+                    arms.iter().map(|(guard, it)| (self.test(guard), self.value(it))).collect();
+                Code::new(move |m| first_true(&arms, m)?.run(m))
+            }
+            Expr::Let(name, value, body) => {
+                let value = self.value(value);
+                let (slot, body) = self.binding(name, |it| it.value(body));
+                Code::new(move |m| {
+                    let value = value.run(m)?;
+                    m.with(slot, value, |m| body.run(m))
+                })
+            }
+            Expr::Scope(numbers, body) => {
+                let (slots, body) = self.scope(numbers, |it| it.value(body));
+                Code::new(move |m| m.with_empty(slots.clone(), |m| body.run(m)))
+            }
+            Expr::Recursive(..) | Expr::Call(..) => {
+                let call = self.call(expr, None);
+                Code::new(move |m| call.value(m))
+            }
+            Expr::Fail(fault) => {
+                let fault = (**fault).clone();
+                Code::new(move |_| fail(fault.clone()))
+            }
+            Expr::Assert(at, condition, message) => self.assertion(at.clone(), condition, message),
+            Expr::Print(shown, result) => {
+                self.inputs.push(Input::Effect);
+                let shown = self.message(shown);
+                let result = self.value(result);
+                Code::new(move |m| {
+                    let shown = shown.run(m)?;
+                    let result = result.run(m)?;
+                    note_printed(&mut m.printed, shown.to_string());
+                    Ok(result)
+                })
+            }
+            Expr::ToString(value) => {
+                let is_message = self.mode.is_message;
+                self.unary(value, move |it| {
+                    if is_message || matches!(it.view(), View::Int(_) | View::Model(_)) {
+                        return Ok(Value::string(&it.to_string()));
+                    }
+                    mismatch("a number or a model value, as ToString needs here", it)
+                })
+            }
+            _ => self.collection(expr),
+        }
+    }
+
+    pub(super) fn unary(&mut self, a: &Expr, of: impl Fn(&Value) -> EvalResult<Value> + 'static) -> Code {
+        let a = self.value(a);
+        Code::new(move |m| of(&a.run(m)?))
+    }
+
+    pub(super) fn binary(
+        &mut self,
+        a: &Expr,
+        b: &Expr,
+        of: impl Fn(Value, Value, &mut Machine) -> EvalResult<Value> + 'static,
+    ) -> Code {
+        let a = self.value(a);
+        let b = self.value(b);
+        Code::new(move |m| of(a.run(m)?, b.run(m)?, m))
+    }
+
+    fn arithmetic(
+        &mut self,
+        a: &Expr,
+        sign: &'static str,
+        b: &Expr,
+        of: fn(i64, i64) -> Option<i64>,
+    ) -> Code {
+        let a = self.value(a);
+        let b = self.value(b);
+        let has_32_bits = self.is_model;
+        Code::new(move |m| {
+            let a = a.number(m)?;
+            let b = b.number(m)?;
+            match of(a, b) {
+                Some(it) if has_32_bits && i32::try_from(it).is_err() => {
+                    undefined(format!("a 32-bit overflow: {it}"))
+                }
+                None if b == 0 => mistake(format!("{a} {sign} 0 is undefined; guard it with `… # 0`")),
+                result => result
+                    .and_then(Value::checked_int)
+                    .map_or_else(|| undefined(format!("{a} {sign} {b} is undefined or an overflow")), Ok),
+            }
+        })
+    }
+
+    fn assertion(&mut self, at: Location, condition: &Expr, message: &Expr) -> Code {
+        let message = self.mode.is_exact.then(|| self.message(message));
+        let condition = self.test(condition);
+        Code::new(move |m| match &message {
+            _ if condition(m)? => Ok(Value::bool(true)),
+            Some(message) => Err(Stop::Assertion(message.run(m)?.to_string()).into()),
+            None => fail(at.refuse(UNCERTAIN_ASSERT)),
+        })
+    }
+
+    fn message(&mut self, expr: &Expr) -> Code {
+        self.in_mode(Mode { is_message: true, ..self.mode }, |it| it.value(expr))
+    }
+}
+
+pub(super) fn run_all(codes: &[Code], m: &mut Machine) -> EvalResult<Vec<Value>> {
+    let mut values = Vec::with_capacity(codes.len());
+    for code in codes {
+        values.push(code.run(m)?);
+    }
+    Ok(values)
+}
+
+pub(super) fn first_true<'a, T>(arms: &'a [(Test, T)], m: &mut Machine) -> EvalResult<&'a T> {
+    for (guard, arm) in arms {
+        if guard(m)? {
+            return Ok(arm);
+        }
+    }
+    unreachable!("the last guard of a CASE is true")
+}

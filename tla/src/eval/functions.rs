@@ -1,0 +1,137 @@
+//! Compiles the operators on functions, records and sequences.
+use super::{
+    collections::Elements,
+    compile::{Code, Compiler, run_all},
+    machine::{EvalResult, Machine, mistake, undefined},
+    values::{self, apply, sequence},
+};
+use crate::{
+    expr::{Expr, Update},
+    value::{Value, View},
+};
+
+impl Compiler {
+    pub(super) fn function(&mut self, expr: &Expr) -> Code {
+        match expr {
+            Expr::FnDef(name, keys, body) => {
+                let (keys, slot, body) = self.over(name, keys, body);
+                Code::new(move |m| {
+                    let keys = keys.run(m)?;
+                    let values = keys.mapped(slot, &body, m)?;
+                    Ok(match keys {
+                        Elements::Range(1, _) => Value::tuple(values),
+                        _ => Value::function(&keys.into_set(), values),
+                    })
+                })
+            }
+            Expr::FnApp(function, key) => self.application(function, key),
+            Expr::Domain(function) => match function.unshared() {
+                Expr::FnDef(_, keys, _) => self.value(keys),
+                _ => self.unary(function, values::domain),
+            },
+            Expr::Except(function, updates) => {
+                let function = self.value(function);
+                let update = |Update { path, old, new }: &Update| {
+                    (self.each(path), self.binding(old, |it| it.inexact(|it| it.value(new))))
+                };
+                let updates: Vec<_> = updates.iter().map(update).collect();
+                Code::new(move |m| {
+                    let mut whole = function.run(m)?;
+                    for (path, (slot, new)) in &updates {
+                        whole = updated(&whole, path, *slot, new, m)?;
+                    }
+                    Ok(whole)
+                })
+            }
+            Expr::RecordLit(fields) => {
+                let (keys, values) = self.fields(fields);
+                Code::new(move |m| Ok(Value::function(&keys, run_all(&values, m)?)))
+            }
+            Expr::SingleFn(key, value) => self.binary(key, value, |key, value, _| {
+                Ok(Value::function(&Value::sorted_set(vec![key]), vec![value]))
+            }),
+            Expr::FnMerge(a, b) => self.binary(a, b, |a, b, m| {
+                let merged = values::merge(&a, &b)?;
+                if let View::Function(keys, _) = merged.view() {
+                    m.order.comparable(keys.items())?;
+                }
+                Ok(merged)
+            }),
+            _ => self.sequence(expr),
+        }
+    }
+
+    fn application(&mut self, function: &Expr, key: &Expr) -> Code {
+        let key = self.value(key);
+        // As in TLC, only the value for this key is computed.
+        if let Expr::FnDef(name, keys, body) = function {
+            let (keys, slot, body) = self.over(name, keys, body);
+            return Code::new(move |m| match (key.run(m)?, keys.run(m)?) {
+                (key, keys) if keys.contains(&key) => m.with(slot, key, |m| body.run(m)),
+                (key, _) => values::no_key(&key, "the function", false),
+            });
+        }
+        let function = self.value(function);
+        match (function.is_computed(), key.is_computed()) {
+            (false, false) => Code::new(move |m| apply(function.read(m)?, key.read(m)?).cloned()),
+            (true, false) => Code::new(move |m| apply(&function.run(m)?, key.read(m)?).cloned()),
+            _ => Code::new(move |m| apply(&function.run(m)?, &key.run(m)?).cloned()),
+        }
+    }
+
+    fn sequence(&mut self, expr: &Expr) -> Code {
+        match expr {
+            Expr::TupleLit(items) => {
+                let items = self.each(items);
+                Code::new(move |m| run_all(&items, m).map(Value::tuple))
+            }
+            Expr::Len(a) => self.unary(a, |it| Ok(Value::int(sequence(it)?.len() as i64))),
+            Expr::Head(a) => {
+                self.unary(a, |it| sequence(it)?.first().cloned().map_or_else(|| of_empty("Head"), Ok))
+            }
+            Expr::Tail(a) => self.unary(a, |it| match sequence(it)?.get(1..) {
+                Some(tail) => Ok(Value::tuple(tail.to_vec())),
+                None => of_empty("Tail"),
+            }),
+            Expr::Append(a, b) => {
+                self.binary(a, b, |a, b, _| Ok(Value::tuple([sequence(&a)?, &[b]].concat())))
+            }
+            Expr::Concat(a, b) => self.binary(a, b, |a, b, m| {
+                // A recursion can double a sequence in each call.
+                m.afford(2 * (a.node_bytes() + b.node_bytes()))?;
+                values::concatenate(&a, &b)
+            }),
+            Expr::SubSeq(items, first, last) => {
+                let [items, first, last] = [items, first, last].map(|it| self.value(it));
+                Code::new(move |m| {
+                    values::subsequence(sequence(&items.run(m)?)?, first.number(m)?, last.number(m)?)
+                })
+            }
+            Expr::SelectSeq(name, items, test) => {
+                let items = self.value(items);
+                let (slot, test) = self.binding(name, |it| it.test(test));
+                Code::new(move |m| {
+                    let items = items.run(m)?;
+                    sequence(&items)?;
+                    Elements::Listed(items).filtered(slot, &test, m).map(Value::tuple)
+                })
+            }
+            _ => Code::new(|_| undefined("a temporal formula in the place of a value".into())),
+        }
+    }
+}
+
+fn of_empty<T>(operator: &str) -> EvalResult<T> {
+    mistake(format!("{operator} is applied to <<>>; guard it with `… # <<>>`"))
+}
+
+/// Returns `whole` with a new value at the end of the path. The old value is in `slot` while the new one is computed.
+fn updated(whole: &Value, path: &[Code], slot: usize, new: &Code, m: &mut Machine) -> EvalResult<Value> {
+    let [key, rest @ ..] = path else { return m.with(slot, whole.clone(), |m| new.run(m)) };
+    let key = key.run(m)?;
+    // TLC only warns about this, so it is not reported as a mistake.
+    let Some(index) = whole.index_of(&key) else {
+        return undefined(format!("an EXCEPT of the key {key}, which is not in the domain"));
+    };
+    Ok(whole.with_item(index, updated(&whole.items()[index], rest, slot, new, m)?))
+}

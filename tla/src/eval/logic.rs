@@ -1,0 +1,277 @@
+//! Compiles the operators whose value is a Boolean, and `CHOOSE`.
+use super::{
+    collections::Elements,
+    compile::{Code, Compiler, Test},
+    machine::{EvalResult, Machine, Stop, fail, mismatch},
+    memo::is_loop,
+    values::{self, elements},
+};
+use crate::{
+    expr::{Choice, Expr, Literal, Shape, Visits},
+    value::View,
+};
+
+impl Compiler {
+    pub(crate) fn test(&mut self, expr: &Expr) -> Test {
+        if let Expr::Opaque(inner) | Expr::Action(_, inner) | Expr::Quoted(_, inner) = expr {
+            return self.test(inner);
+        }
+        // A loop is compiled as a value, which gives it a cache.
+        if !is_loop(expr)
+            && let Some(test) = self.connective(expr)
+        {
+            return test;
+        }
+        let code = self.value(expr);
+        Box::new(move |m| {
+            let value = code.run(m)?;
+            if let View::Bool(truth) = value.view() { Ok(truth) } else { mismatch("a Boolean", &value) }
+        })
+    }
+
+    /// Compiles an operator whose value is a Boolean. `None`: the expression is of another form.
+    pub(super) fn connective(&mut self, expr: &Expr) -> Option<Test> {
+        Some(match expr {
+            Expr::Lt(a, b) => self.comparison(a, b, i64::lt),
+            Expr::Le(a, b) => self.comparison(a, b, i64::le),
+            Expr::Gt(a, b) => self.comparison(a, b, i64::gt),
+            Expr::Ge(a, b) => self.comparison(a, b, i64::ge),
+            Expr::And(a, b) | Expr::Or(a, b) | Expr::Implies(a, b) | Expr::Equiv(a, b) => {
+                let a = self.test(a);
+                let b = self.test(b);
+                match expr {
+                    Expr::And(..) => Box::new(move |m| Ok(a(m)? && b(m)?)),
+                    Expr::Or(..) => Box::new(move |m| Ok(a(m)? || b(m)?)),
+                    Expr::Implies(..) => Box::new(move |m| Ok(!a(m)? || b(m)?)),
+                    _ => Box::new(move |m| Ok(a(m)? == b(m)?)),
+                }
+            }
+            Expr::Branches(parts) => {
+                let parts: Vec<_> = parts.iter().map(|it| self.test(it)).collect();
+                Box::new(move |m| {
+                    parts
+                        .iter()
+                        .try_fold(false, |any, part| Ok(any && m.has_assigned_all() || any | part(m)?))
+                })
+            }
+            Expr::Not(a) => {
+                let a = self.test(a);
+                Box::new(move |m| Ok(!a(m)?))
+            }
+            Expr::Defined(parts) => {
+                let parts = self.each(parts);
+                Box::new(move |m| parts.iter().try_fold(true, |_, part| part.run(m).map(|_| true)))
+            }
+            Expr::Eq(a, b) => self.equality(a, b, true),
+            Expr::Neq(a, b) => self.equality(a, b, false),
+            Expr::In(element, set) => self.membership(element, set),
+            Expr::Pick(parts) => self.test(&parts[2]),
+            Expr::HasShape(value, shape) => self.shape(value, shape),
+            Expr::Subset(part, whole) => {
+                let part = self.value(part);
+                let whole = self.value(whole);
+                Box::new(move |m| {
+                    let part = part.run(m)?;
+                    let whole = whole.run(m)?;
+                    m.meter.spend(part.items().len())?;
+                    elements(&part)?.iter().try_fold(true, |all, it| Ok(m.order.contains(&whole, it)? && all))
+                })
+            }
+            Expr::Exists(..) | Expr::Forall(..) => self.quantifier(expr, None),
+            Expr::Thorough(visits, quantifier) => self.quantifier(quantifier, Some(*visits)),
+            Expr::Enabled(action) => self.inexact(|it| it.enabled(action)),
+            Expr::BoxAction(parts) => self.subscripted(parts, true),
+            Expr::DiamondAction(parts) => self.subscripted(parts, false),
+            _ => return None,
+        })
+    }
+
+    fn comparison(&mut self, a: &Expr, b: &Expr, holds: impl Fn(&i64, &i64) -> bool + 'static) -> Test {
+        let a = self.value(a);
+        let b = self.value(b);
+        Box::new(move |m| Ok(holds(&a.number(m)?, &b.number(m)?)))
+    }
+
+    fn equality(&mut self, a: &Expr, b: &Expr, is_equal: bool) -> Test {
+        let is_atom = |it: &Expr| matches!(it, Expr::Lit(_) | Expr::Var(_) | Expr::Prime(_));
+        // Most guards have the form `pc[self] = "label"` or `m.type = "1a"`, which needs no copy of any value.
+        if let Expr::FnApp(function, key) = a
+            && [function, key, b].into_iter().all(is_atom)
+        {
+            let [function, key, b] = [function, key, b].map(|it| self.value(it));
+            return Box::new(move |m| {
+                Ok(m.order.equal(values::apply(function.read(m)?, key.read(m)?)?, b.read(m)?)? == is_equal)
+            });
+        }
+        let a = self.value(a);
+        let b = self.value(b);
+        Box::new(move |m| {
+            let a = a.run(m)?;
+            let b = b.run(m)?;
+            Ok(m.order.equal(&a, &b)? == is_equal)
+        })
+    }
+
+    fn membership(&mut self, element: &Expr, set: &Expr) -> Test {
+        let element = self.value(element);
+        if let Expr::Domain(function) = set
+            && !matches!(function.unshared(), Expr::FnDef(..))
+        {
+            let function = self.value(function);
+            return Box::new(move |m| match (element.run(m)?, function.run(m)?) {
+                (key, function) if function.get(&key).is_some() => Ok(true),
+                (_, function) if function.is_function() && !m.order.mixes_kinds => Ok(false),
+                (key, function) => m.order.contains(&values::domain(&function)?, &key),
+            });
+        }
+        let set = self.value(set);
+        Box::new(move |m| {
+            let element = element.run(m)?;
+            let set = set.run(m)?;
+            m.order.contains(&set, &element)
+        })
+    }
+
+    fn shape(&mut self, value: &Expr, shape: &Shape) -> Test {
+        let value = self.value(value);
+        let keys = match shape {
+            Shape::Function(keys) => self.value(keys),
+            Shape::Record(names) => Code::Constant(self.field_names(names.iter())),
+            _ => Code::Constant(self.literal(&Literal::Set([].into()))),
+        };
+        let shape = shape.clone();
+        Box::new(move |m| {
+            let value = value.run(m)?;
+            let others = match (&shape, value.view()) {
+                (Shape::Nat, View::Int(number)) => return Ok(number >= 0),
+                (Shape::Int, View::Int(_)) | (Shape::String, View::Str(_)) => return Ok(true),
+                (Shape::Nat | Shape::Int | Shape::String, _) => "the elements of a set of numbers or strings",
+                (Shape::Model, view) => return Ok(matches!(view, View::Model(_))),
+                (Shape::Set, view) => return Ok(matches!(view, View::Set(_))),
+                (Shape::Sequence, view) => return Ok(matches!(view, View::Tuple(_))),
+                (Shape::Tuple(length), View::Tuple(items)) => return Ok(items.len() == *length),
+                (Shape::Tuple(_), _) => "a tuple",
+                (Shape::Function(_), View::Function(..) | View::Tuple(_)) => {
+                    let keys = keys.run(m)?;
+                    return Ok(values::has_domain(&value, elements(&keys)?)
+                        || m.order.equal(&values::domain(&value)?, &keys)?);
+                }
+                (Shape::Function(_), _) => "a function",
+                (Shape::AnyRecord, view) => return Ok(value.is_record() || matches!(view, View::Tuple([]))),
+                (Shape::Record(_), View::Function(own, _)) => return Ok(own == keys.read(m)?),
+                (Shape::Record(_), _) => return Ok(false),
+            };
+            m.order.has_other_kind(&value, others).map(|()| false)
+        })
+    }
+
+    /// Compiles `[A]_v` if the step may stutter, and otherwise `<<A>>_v`.
+    fn subscripted(&mut self, [action, before, after]: &[Expr; 3], may_stutter: bool) -> Test {
+        let action = self.test(action);
+        let before = self.value(before);
+        let after = self.value(after);
+        Box::new(move |m| {
+            let before = before.run(m)?;
+            let after = after.run(m)?;
+            if before == after {
+                return Ok(may_stutter);
+            }
+            // TLC evaluates the action first, and does not look at the subscript of a true `[A]_v`.
+            let holds = action(m)?;
+            if !(holds && may_stutter) {
+                m.order.equal(&before, &after)?;
+            }
+            Ok(holds)
+        })
+    }
+
+    fn quantifier(&mut self, expr: &Expr, visits: Option<Visits>) -> Test {
+        let (Expr::Exists(name, set, body) | Expr::Forall(name, set, body)) = expr else {
+            unreachable!("only a quantifier is thorough")
+        };
+        let set = self.elements(set);
+        let (slot, body) = self.binding(name, |it| match visits {
+            Some(_) => it.inexact(|it| it.test(body)),
+            None => it.test(body),
+        });
+        let search = Search { slot, body, sought: matches!(expr, Expr::Exists(..)) };
+        Box::new(move |m| {
+            let set = set.run(m)?;
+            let is_found = if visits == Some(Visits::AllBranches) && !m.has_assigned_all() {
+                search.any_from(0, &set, m)?
+            } else if visits.is_some() || m.order.mixes_kinds {
+                search.any_as_in_tlc(&set, m)?
+            } else {
+                search.first(&set, m)?.is_some()
+            };
+            Ok(is_found == search.sought)
+        })
+    }
+
+    /// TLC takes the first candidate in its order, and does not look at the later ones.
+    pub(super) fn choice(&mut self, choice: &Choice) -> Code {
+        let set = self.elements(&choice.set);
+        let (slot, body) = self.binding(&choice.name, |it| it.inexact(|it| it.test(&choice.condition)));
+        let search = Search { slot, body, sought: true };
+        let at = choice.at.clone();
+        let is_free = choice.is_free;
+        Code::new(move |m| {
+            let set = set.run(m)?;
+            let chosen = match if is_free { Some(set.clone()) } else { m.order.sorted(&set) } {
+                Some(sorted) => search.first(&sorted, m)?.map(|index| sorted.get(index)),
+                None => match &set.filtered(slot, &search.body, m).map_err(|stop| stop.uncertain())?[..] {
+                    [] => None,
+                    all => Some(m.order.least(all).map_or_else(|| fail(at.refuse(UNCERTAIN_CHOICE)), Ok)?),
+                },
+            };
+            chosen.map_or_else(|| fail(at.mistake(NO_CHOICE)), Ok)
+        })
+    }
+}
+
+const UNCERTAIN_CHOICE: &str =
+    "a CHOOSE among values whose order in TLC is uncertain, such as computed strings";
+const NO_CHOICE: &str = r"no value satisfies this CHOOSE; guard it with an `\E` of the same condition";
+
+/// Looks for an element for which the body has the value `sought`.
+struct Search {
+    slot: usize,
+    body: Test,
+    sought: bool,
+}
+
+impl Search {
+    fn first(&self, set: &Elements, m: &mut Machine) -> EvalResult<Option<usize>> {
+        for index in 0..set.len() {
+            if m.with(self.slot, set.get(index), &self.body)? == self.sought {
+                return Ok(Some(index));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Evaluates the body for all elements from this index on.
+    fn any_from(&self, first: usize, set: &Elements, m: &mut Machine) -> EvalResult<bool> {
+        let mut is_found = false;
+        for index in first..set.len() {
+            is_found |= m.with(self.slot, set.get(index), &self.body)? == self.sought;
+        }
+        Ok(is_found)
+    }
+
+    /// Fails only if TLC meets an error before the deciding element. Sorting is slow, so TLC's order is used only after an error.
+    fn any_as_in_tlc(&self, set: &Elements, m: &mut Machine) -> EvalResult<bool> {
+        let result = self.first(set, m).and_then(|found| match found {
+            Some(index) if !m.order.is_sorted(set) => self.any_from(index + 1, set, m).map(|_| true),
+            _ => Ok(found.is_some()),
+        });
+        match result {
+            Err(stop) if !matches!(*stop, Stop::Limit(_)) && !m.order.is_sorted(set) => {
+                // Within a recursion, a second try at each level would take exponential time.
+                let sorted = m.order.sorted(set).filter(|_| m.depth == 0).ok_or_else(|| stop.uncertain())?;
+                Ok(self.first(&sorted, m)?.is_some())
+            }
+            other => other,
+        }
+    }
+}

@@ -1,0 +1,239 @@
+//! The memory that compiled formulas run on, and the reasons why they stop.
+use std::{collections::BTreeMap, sync::Arc};
+
+use super::{Budget, Limit, Relation, State, meter::Meter, order::Order, relation::Then};
+use crate::{
+    expr::Name,
+    translate::{SpecError, Translated},
+    value::Value,
+};
+
+/// Why a formula has no value, or the search ends early.
+#[derive(Clone)]
+pub(crate) enum Stop {
+    /// A construct failed that knows its own place.
+    Failed(SpecError),
+    /// An operator got a value that it is not defined for in this engine.
+    Undefined(String),
+    /// An operator got a value that TLC rejects too.
+    Mistake(String),
+    /// The variable of this name was read before it had a value.
+    Unassigned(Name),
+    /// An `Assert` of the spec failed with this message.
+    Assertion(String),
+    Limit(Limit),
+    /// The action of an `ENABLED` has a step, so no further one is needed.
+    Enabled,
+}
+
+impl Stop {
+    /// Turns an error that blames the spec into a refusal, because TLC may not evaluate the expression at all.
+    pub(super) fn uncertain(self) -> Stop {
+        match self {
+            Stop::Mistake(why) => Stop::Undefined(why),
+            Stop::Failed(fault) if fault.is_mistake => Stop::Undefined(fault.what),
+            Stop::Unassigned(variable) => Stop::Undefined(format!("{variable} has no value yet")),
+            Stop::Assertion(_) => Stop::Undefined(UNCERTAIN_ASSERT.into()),
+            other => other,
+        }
+    }
+}
+
+pub(super) const UNCERTAIN_ASSERT: &str = "an Assert that fails where TLC may not evaluate it";
+
+/// The error is boxed to keep the result of each small formula small.
+pub(crate) type EvalResult<T> = Result<T, Box<Stop>>;
+
+#[cold]
+pub(crate) fn undefined<T>(why: String) -> EvalResult<T> {
+    Err(Stop::Undefined(why).into())
+}
+
+#[cold]
+pub(crate) fn mistake<T>(why: String) -> EvalResult<T> {
+    Err(Stop::Mistake(why).into())
+}
+
+#[cold]
+pub(super) fn fail<T>(fault: SpecError) -> EvalResult<T> {
+    Err(Stop::Failed(fault).into())
+}
+
+#[cold]
+pub(super) fn mismatch<T>(expected: &str, found: &Value) -> EvalResult<T> {
+    undefined(format!("{found} is not {expected}"))
+}
+
+/// The maximum number of different values of `Print` and `PrintT` in a report.
+const MAX_PRINTED: usize = 100;
+
+/// Formulas are evaluated more or less often than by TLC, so each printed value is noted once.
+pub(crate) fn note_printed(printed: &mut Vec<String>, text: String) {
+    if printed.len() < MAX_PRINTED && !printed.contains(&text) {
+        printed.push(text);
+    }
+}
+
+/// The number of bytes of new values that counts as one unit of work. Building them takes about as long as binding a name.
+const BYTES_PER_WORK: usize = 64;
+
+pub(crate) struct Machine {
+    /// The variables, then their next values, then all bound names.
+    pub(crate) slots: Vec<Option<Value>>,
+    variables: Vec<Name>,
+    /// The slots that the conjuncts so far have assigned.
+    pub(super) assigned: Vec<usize>,
+    /// A number that changes with each assignment, and when one is undone.
+    pub(super) version: i64,
+    /// The first slot of the state that is being generated. `ENABLED` has none, because TLC never treats its state as complete.
+    pub(super) target: Option<usize>,
+    /// The sites of the actions that enclose the conjuncts so far, the outermost first.
+    pub(crate) entered: Vec<usize>,
+    /// The number of recursive calls under way.
+    pub(super) depth: usize,
+    /// The errors of arguments, by the slots of their parameters. Such an error counts only if the parameter is read.
+    pub(super) deferred: BTreeMap<usize, Stop>,
+    pub(crate) printed: Vec<String>,
+    pub(crate) meter: Meter,
+    pub(super) order: Order,
+    /// The bytes that the caches of expressions may still take.
+    pub(super) cache_room: usize,
+    /// The bytes of the unfinished values of the formula that is being evaluated.
+    held: usize,
+}
+
+impl Machine {
+    pub(super) fn new(model: &Translated, budget: Arc<Budget>) -> Machine {
+        Machine {
+            slots: Vec::new(),
+            variables: model.spec.vars.clone(),
+            assigned: Vec::new(),
+            version: 0,
+            target: None,
+            entered: Vec::new(),
+            depth: 0,
+            deferred: BTreeMap::new(),
+            printed: Vec::new(),
+            order: Order::new(model),
+            cache_room: (budget.limits.memory / 8 / budget.limits.threads).min(64 << 20),
+            meter: Meter::new(budget),
+            held: 0,
+        }
+    }
+
+    /// Sets the variables.
+    pub(crate) fn load(&mut self, state: &[Value]) {
+        self.slots.iter_mut().zip(state).for_each(|(slot, value)| *slot = Some(value.clone()));
+    }
+
+    /// Sets the next values of the variables, or with `None` removes them.
+    pub(crate) fn load_next(&mut self, state: Option<&[Value]>) {
+        let count = self.variables.len();
+        for (index, slot) in self.slots[count..2 * count].iter_mut().enumerate() {
+            *slot = state.map(|state| state[index].clone());
+        }
+    }
+
+    /// Calls `then` for each successor of a state, or without one for each initial state.
+    pub(crate) fn generate(
+        &mut self,
+        relation: &Relation,
+        from: Option<&[Value]>,
+        then: Then<'_>,
+    ) -> EvalResult<()> {
+        self.load_next(None);
+        match from {
+            Some(state) => self.load(state),
+            None => self.slots[..self.variables.len()].fill(None),
+        }
+        self.entered.clear();
+        self.assigned.clear();
+        self.target = Some(from.map_or(0, <[Value]>::len));
+        let result = self.building(|m| {
+            relation.run(m, &mut |m| if m.has_assigned_all() { then(m) } else { m.incomplete() })
+        });
+        self.target = None;
+        result
+    }
+
+    /// Returns the values of the state that [`generate`](Self::generate) has just found.
+    pub(crate) fn generated(&self) -> impl Iterator<Item = &Value> {
+        self.slots[self.target.unwrap_or(0)..][..self.variables.len()].iter().flatten()
+    }
+
+    /// Copies the generated state, and counts its memory until the generation ends.
+    pub(super) fn kept_state(&mut self) -> EvalResult<State> {
+        self.hold(self.generated().map(|it| 4 * size_of::<Value>() + it.own_bytes()).sum())?;
+        Ok(self.generated().cloned().collect())
+    }
+
+    #[cold]
+    fn incomplete(&self) -> EvalResult<()> {
+        let first = self.target.unwrap_or(0);
+        let name = &self.variables[self.slots[first..].iter().take_while(|it| it.is_some()).count()];
+        mistake(match first {
+            0 => format!("the initial predicate gives {name} no value; write `{name} = …`"),
+            _ => format!("a step gives {name}' no value; write `{name}' = …` or `UNCHANGED {name}`"),
+        })
+    }
+
+    /// TLC branches at each disjunct while a variable has no value. After that it evaluates formulas, and stops at a true disjunct.
+    #[inline(always)]
+    pub(super) fn has_assigned_all(&self) -> bool {
+        self.assigned.len() == self.variables.len() && self.target.is_some()
+    }
+
+    #[inline(always)]
+    pub(super) fn assign(&mut self, slot: usize, value: Value) {
+        self.slots[slot] = Some(value);
+        self.assigned.push(slot);
+        self.version += 1;
+    }
+
+    /// Undoes all assignments but the first `kept`.
+    #[inline(always)]
+    pub(super) fn undo(&mut self, kept: usize) {
+        while self.assigned.len() > kept
+            && let Some(slot) = self.assigned.pop()
+        {
+            self.slots[slot] = None;
+            self.version += 1;
+        }
+    }
+
+    /// Runs `body` with a slot set to this value. The old value comes back, because a recursion binds the same slot again.
+    #[inline(always)]
+    pub(super) fn with<T>(
+        &mut self,
+        slot: usize,
+        value: Value,
+        body: impl FnOnce(&mut Self) -> EvalResult<T>,
+    ) -> EvalResult<T> {
+        self.meter.spend(1)?;
+        let old = self.slots[slot].replace(value);
+        let result = body(self);
+        self.slots[slot] = old;
+        result
+    }
+
+    /// Accounts for a value before it is built.
+    pub(super) fn afford(&mut self, bytes: usize) -> EvalResult<()> {
+        self.meter.budget.fits(self.held.saturating_add(bytes))?;
+        self.meter.spend(bytes / BYTES_PER_WORK)
+    }
+
+    /// Accounts for a part of a value that `building` is putting together.
+    pub(crate) fn hold(&mut self, bytes: usize) -> EvalResult<()> {
+        self.held += bytes;
+        self.meter.budget.fits(self.held)
+    }
+
+    /// Runs `build`, and then releases the bytes that it charged with `hold`. An enclosing value that keeps the result charges them
+    /// again.
+    pub(super) fn building<T>(&mut self, build: impl FnOnce(&mut Self) -> EvalResult<T>) -> EvalResult<T> {
+        let before = self.held;
+        let result = build(self);
+        self.held = before;
+        result
+    }
+}

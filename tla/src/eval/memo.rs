@@ -1,0 +1,211 @@
+//! Caches the value of an expression by the values of the names that it reads.
+//!
+//! A model has far more states than any few of its variables have values, and most conjuncts of an invariant or a guard read only a few.
+//! A cache never changes a result, since it compares its keys in full. One that costs more work than it saves is bypassed.
+use std::cell::{Cell, OnceCell, RefCell};
+
+use super::{
+    compile::{Code, Compiler, Input, Test},
+    machine::{EvalResult, Machine},
+};
+use crate::{
+    expr::Expr,
+    value::{Value, mix},
+};
+
+const MAX_ROWS: usize = 1 << 14;
+
+/// The work of a lookup and of storing a row, which a cache has to earn back.
+const HIT_WORK: i64 = 1;
+const MISS_WORK: i64 = 4;
+
+/// A cache may lose this much work before it is bypassed for `BYPASSED_CALLS`. After those it is tried again.
+const CREDIT: i64 = 8_000;
+const BYPASSED_CALLS: u32 = 200_000;
+
+/// Returns whether the time for an expression grows with the size of a set.
+pub(super) fn is_loop(expr: &Expr) -> bool {
+    use Expr::*;
+    matches!(
+        expr,
+        Exists(..)
+            | Forall(..)
+            | Thorough(..)
+            | Subset(..)
+            | SetFilter(..)
+            | SetMap(..)
+            | BigUnion(_)
+            | Implicit(..)
+            | Choose(_)
+            | FnDef(..)
+            | SelectSeq(..)
+            | Recursive(..)
+            | Enabled(_)
+    )
+}
+
+/// Returns whether an expression allocates a node.
+fn is_constructor(expr: &Expr) -> bool {
+    use Expr::*;
+    matches!(
+        expr,
+        SetEnum(_) | RecordLit(_) | Except(..) | Union(..) | Intersect(..) | SetMinus(..) | FnMerge(..)
+    )
+}
+
+impl Compiler {
+    pub(super) fn cached(&self, expr: &Expr, code: Code, inputs: &[Input]) -> Code {
+        if inputs.is_empty() && !depends_on_assignments(expr) {
+            let known = OnceCell::<Value>::new();
+            return Code::new(move |m| match known.get() {
+                Some(value) => Ok(value.clone()),
+                None => code.run(m).map(|value| known.get_or_init(|| value).clone()),
+            });
+        }
+        if is_loop(expr) || self.is_model && is_constructor(expr) {
+            self.memo(expr, code, inputs)
+        } else {
+            code
+        }
+    }
+
+    /// Compiles a formula that is evaluated again only when a variable that it reads has changed.
+    pub(crate) fn cached_test(&mut self, formula: &Expr) -> Test {
+        let (test, inputs) = self.with_inputs(|it| it.test(formula));
+        let code = self.memo(formula, Code::new(move |m| test(m).map(Value::bool)), &inputs);
+        Box::new(move |m| Ok(code.run(m)? == Value::bool(true)))
+    }
+
+    fn memo(&self, expr: &Expr, code: Code, inputs: &[Input]) -> Code {
+        let slot = |input: &Input| if let Input::Slot(slot) = input { Some(*slot) } else { None };
+        let Some(slots) = inputs.iter().map(slot).collect::<Option<Vec<_>>>() else {
+            return code;
+        };
+        let memo = Memo {
+            code,
+            slots,
+            // A trace never returns to an old state, so only the last value is worth keeping.
+            max_rows: if self.is_model { MAX_ROWS } else { 1 },
+            depends_on_assignments: depends_on_assignments(expr),
+            table: RefCell::default(),
+            credit: Cell::new(CREDIT),
+            bypassed: Cell::new(0),
+        };
+        Code::new(move |m| memo.run(m))
+    }
+}
+
+/// A guard skips some of its parts once all variables have a value, and so may hide an error that it would otherwise have.
+fn depends_on_assignments(expr: &Expr) -> bool {
+    matches!(expr, Expr::Thorough(..) | Expr::Branches(_))
+}
+
+struct Memo {
+    code: Code,
+    slots: Vec<usize>,
+    max_rows: usize,
+    depends_on_assignments: bool,
+    table: RefCell<Table>,
+    credit: Cell<i64>,
+    /// The number of calls that still bypass the cache.
+    bypassed: Cell<u32>,
+}
+
+/// A direct-mapped cache: the hash of the keys selects one row.
+#[derive(Default)]
+struct Table {
+    rows: Vec<Option<Row>>,
+    /// The keys of all rows, one after another.
+    keys: Vec<Value>,
+    misses: usize,
+}
+
+#[derive(Clone)]
+struct Row {
+    hash: u64,
+    value: Value,
+    work: u32,
+    /// An upper estimate of the memory that the row keeps alive.
+    bytes: u32,
+}
+
+impl Memo {
+    #[inline]
+    fn run(&self, m: &mut Machine) -> EvalResult<Value> {
+        if self.bypassed.get() > 0 {
+            self.bypassed.set(self.bypassed.get() - 1);
+            return self.code.run(m);
+        }
+        let mut hash = u64::from(self.depends_on_assignments && m.has_assigned_all());
+        for slot in &self.slots {
+            let Some(value) = &m.slots[*slot] else { return self.code.run(m) };
+            hash = mix(hash, value.digest());
+        }
+        self.look_up(hash, m).map_or_else(|| self.compute(hash, m), Ok)
+    }
+
+    #[inline]
+    fn look_up(&self, hash: u64, m: &mut Machine) -> Option<Value> {
+        let table = self.table.borrow();
+        let index = hash as usize & table.rows.len().checked_sub(1)?;
+        let row = table.rows[index].as_ref().filter(|row| row.hash == hash)?;
+        let keys = &table.keys[index * self.slots.len()..];
+        if !self.slots.iter().zip(keys).all(|(slot, key)| m.slots[*slot].as_ref() == Some(key)) {
+            return None;
+        }
+        m.meter.work += HIT_WORK as u64;
+        self.credit.set(CREDIT.min(self.credit.get() + i64::from(row.work) - HIT_WORK));
+        Some(row.value.clone())
+    }
+
+    #[inline(never)]
+    fn compute(&self, hash: u64, m: &mut Machine) -> EvalResult<Value> {
+        let before = m.meter.work;
+        let value = self.code.run(m)?;
+        // A value that was built has cost an allocation, and a step for each few items.
+        let built = if value.items().is_empty() { 1 } else { 5 + value.items().len() / 4 };
+        let work = u32::try_from(m.meter.work - before + built as u64).unwrap_or(u32::MAX);
+        let mut table = self.table.borrow_mut();
+        self.credit.set(self.credit.get() - MISS_WORK);
+        if self.credit.get() < 0 && self.max_rows > 1 {
+            self.credit.set(CREDIT);
+            self.bypassed.set(BYPASSED_CALLS);
+            self.resize(&mut table, 1, m);
+            return Ok(value);
+        }
+        table.misses += 1;
+        if table.misses > table.rows.len() && table.rows.len() < self.max_rows {
+            let rows = (4 * table.rows.len()).max(1);
+            self.resize(&mut table, rows, m);
+        }
+        self.store(&mut table, Row { hash, value: value.clone(), work, bytes: 0 }, m);
+        Ok(value)
+    }
+
+    fn store(&self, table: &mut Table, mut row: Row, m: &mut Machine) {
+        let index = row.hash as usize & (table.rows.len() - 1);
+        let keys = || self.slots.iter().filter_map(|slot| m.slots[*slot].as_ref());
+        if self.max_rows > 1 {
+            let parts = keys().map(Value::parts).fold(row.value.parts(), u32::saturating_add);
+            row.bytes = parts.saturating_mul(size_of::<Value>() as u32);
+        }
+        let freed = table.rows[index].as_ref().map_or(0, |old| old.bytes as usize);
+        let Some(room) = (m.cache_room + freed).checked_sub(row.bytes as usize) else { return };
+        table.keys[index * self.slots.len()..].iter_mut().zip(keys()).for_each(|(key, it)| *key = it.clone());
+        table.rows[index] = Some(row);
+        m.cache_room = room;
+    }
+
+    /// Replaces the table with an empty one of this size, if there is room. A single row is always allowed.
+    fn resize(&self, table: &mut Table, rows: usize, m: &mut Machine) {
+        let row_bytes = size_of::<Option<Row>>() + self.slots.len() * size_of::<Value>();
+        let kept: usize = table.rows.iter().flatten().map(|row| row.bytes as usize).sum();
+        let freed = kept + table.rows.len().saturating_sub(1) * row_bytes;
+        table.misses = 0;
+        if let Some(room) = (m.cache_room + freed).checked_sub((rows - 1) * row_bytes) {
+            m.cache_room = room;
+            table.rows = vec![None; rows];
+            table.keys = vec![Value::int(0); rows * self.slots.len()];
+        }
+    }
+}

@@ -1,0 +1,280 @@
+//! Compares values as TLC does, to find the value of a `CHOOSE`, and the comparisons at which TLC stops with an error.
+//!
+//! TLC compares sets and functions by their sizes, and then part by part up to the first difference. It fails if that is a difference in
+//! kind, unless one side is a model value. So `{[tag |-> "a", to |-> 1], [tag |-> "b", to |-> TRUE]}` is a set if `tag` precedes `to`.
+//!
+//! A kind is a type, such as number or set. TLC orders strings and model values by when it first read them. `Ranks` has that position, or
+//! `None` if it is uncertain. If `mixes_kinds` is false, the model needs no checks of kinds.
+use std::{
+    cell::{Cell, RefCell},
+    iter,
+};
+
+use super::{
+    Machine,
+    collections::Elements,
+    machine::{EvalResult, mismatch, undefined},
+};
+use crate::{
+    translate::{Ranks, Translated},
+    value::{Value, View, mix},
+};
+
+/// A value in a form whose derived order is that of TLC, wherever [`doubt`] has no objection.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Key<'a> {
+    Model(Option<u32>, &'a str),
+    Bool(bool),
+    Int(i64),
+    Str(Option<u32>, &'a str),
+    Set(usize, Vec<Key<'a>>),
+    /// `<<>>`, which is at once the empty sequence, record and function.
+    Empty,
+    Record(usize, Vec<(Key<'a>, Key<'a>)>),
+    Function(usize, Vec<(Key<'a>, Key<'a>)>),
+}
+
+/// Why the order of two keys may not be that of TLC. The worse reason is the greater.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Doubt {
+    Order,
+    Kinds,
+}
+
+impl<'a> Key<'a> {
+    fn of(value: &'a Value, ranks: &Ranks) -> Key<'a> {
+        let key = |value| Key::of(value, ranks);
+        let mut pairs: Vec<_> = match value.view() {
+            View::Bool(truth) => return Key::Bool(truth),
+            View::Int(number) => return Key::Int(number),
+            View::Str(text) => return Key::Str(rank(value, ranks), text),
+            View::Model(name) => return Key::Model(rank(value, ranks), name),
+            View::Set(elements) => {
+                let mut keys: Vec<_> = elements.iter().map(key).collect();
+                keys.sort_unstable();
+                return Key::Set(keys.len(), keys);
+            }
+            View::Tuple([]) => return Key::Empty,
+            View::Tuple(items) => iter::zip((1..).map(Key::Int), items.iter().map(key)).collect(),
+            View::Function(keys, values) => {
+                keys.items().iter().map(key).zip(values.iter().map(key)).collect()
+            }
+        };
+        pairs.sort_unstable();
+        if value.is_record() { Key::Record(pairs.len(), pairs) } else { Key::Function(pairs.len(), pairs) }
+    }
+}
+
+fn rank(value: &Value, ranks: &Ranks) -> Option<u32> {
+    value.rank(|text| ranks.get(text).map(|rank| rank as u32))
+}
+
+/// Returns why TLC may not order two keys as we do: their order is uncertain, or their kinds differ. `None` means that it agrees.
+fn doubt(one: &Key<'_>, other: &Key<'_>) -> Option<Doubt> {
+    use Key::{Bool, Empty, Function, Int, Model, Record, Set, Str};
+    match (one, other) {
+        _ if one == other => None,
+        (Model(a, _), Model(b, _)) | (Str(a, _), Str(b, _)) => a.and(*b).is_none().then_some(Doubt::Order),
+        (Model(..), _) | (_, Model(..)) | (Bool(_), Bool(_)) | (Int(_), Int(_)) => None,
+        (Empty, Record(..) | Function(..)) | (Record(..) | Function(..), Empty) => None,
+        (Set(a, _), Set(b, _)) | (Record(a, _), Record(b, _)) | (Function(a, _), Function(b, _))
+            if a != b =>
+        {
+            None
+        }
+        (Set(_, a), Set(_, b)) => {
+            in_parts(iter::zip(a, b).collect(), is_sorted(a.iter()) && is_sorted(b.iter()))
+        }
+        (Record(_, a), Record(_, b)) | (Function(_, a), Function(_, b)) => {
+            let [own, others] = [a, b].map(|pairs| pairs.iter().map(|(from, _)| from));
+            let are_sorted = is_sorted(own.clone()) && is_sorted(others.clone());
+            let parts = iter::zip(a, b).flat_map(|(a, b)| [(&a.0, &b.0), (&a.1, &b.1)]);
+            // TLC 2.15 compares each key with its value, and later versions compare all keys first.
+            let versions_differ = own.clone().cmp(others.clone()) == one.cmp(other).reverse();
+            let by_keys = in_parts(iter::zip(own, others).collect(), true);
+            in_parts(parts.collect(), are_sorted).max(by_keys).max(versions_differ.then_some(Doubt::Order))
+        }
+        _ => Some(Doubt::Kinds),
+    }
+}
+
+/// The first pair that differs decides. If TLC may have the parts in another order, any pair may be that one.
+fn in_parts(mut pairs: Vec<(&Key<'_>, &Key<'_>)>, are_sorted: bool) -> Option<Doubt> {
+    pairs.retain(|(one, other)| one != other);
+    let mut doubts = pairs.into_iter().map(|(one, other)| doubt(one, other));
+    if are_sorted { doubts.next()? } else { doubts.max()?.or(Some(Doubt::Order)) }
+}
+
+/// Returns whether TLC is certain to have these sorted keys in the same order.
+fn is_sorted<'a>(keys: impl Iterator<Item = &'a Key<'a>> + Clone) -> bool {
+    iter::zip(keys.clone(), keys.skip(1)).all(|(one, next)| doubt(one, next).is_none())
+}
+
+/// The numbers of entries in the two caches of an [`Order`].
+const COMPARED_PAIRS: usize = 1 << 16;
+const SORTED_SETS: usize = 1 << 8;
+
+/// Up to this many pairs of values are compared one by one. More values are sorted.
+const MAX_PAIRS: usize = 1_000;
+
+pub(super) struct Order {
+    ranks: Ranks,
+    /// Whether values of different kinds may meet, so that each comparison has to be checked.
+    pub(super) mixes_kinds: bool,
+    /// The hashes of pairs that TLC can compare.
+    compared: Vec<Cell<u64>>,
+    /// Small sets, each with the result of [`Order::sorted`].
+    sorted: RefCell<Vec<Option<(Value, Option<Elements>)>>>,
+}
+
+impl Order {
+    pub(super) fn new(model: &Translated) -> Order {
+        Order {
+            ranks: model.ranks.clone(),
+            mixes_kinds: model.mixes_kinds,
+            compared: vec![Cell::new(0); if model.mixes_kinds { COMPARED_PAIRS } else { 0 }],
+            sorted: vec![None; SORTED_SETS].into(),
+        }
+    }
+
+    fn keys<'a>(&self, values: impl IntoIterator<Item = &'a Value>) -> Vec<(Key<'a>, &'a Value)> {
+        let mut keys: Vec<_> = values.into_iter().map(|it| (Key::of(it, &self.ranks), it)).collect();
+        keys.sort_unstable();
+        keys
+    }
+
+    /// Returns whether a quick look shows that TLC enumerates this set in our order.
+    pub(super) fn is_sorted(&self, set: &Elements) -> bool {
+        let Elements::Listed(set) = set else { return true };
+        let all @ [first, .., last] = set.items() else { return true };
+        match (first.view(), last.view()) {
+            (View::Int(_), View::Int(_)) | (View::Bool(_), View::Bool(_)) => true,
+            (View::Str(_), View::Str(_)) | (View::Model(_), View::Model(_)) => {
+                rank(first, &self.ranks).is_some() && all.iter().map(|it| rank(it, &self.ranks)).is_sorted()
+            }
+            _ => false,
+        }
+    }
+
+    /// Returns the elements in TLC's order, or `None` if that is not certain.
+    pub(super) fn sorted(&self, elements: &Elements) -> Option<Elements> {
+        let set = match elements {
+            Elements::Listed(set) if !self.is_sorted(elements) => set,
+            _ => return Some(elements.clone()),
+        };
+        let known = &mut self.sorted.borrow_mut()[set.digest() as usize % SORTED_SETS];
+        if let Some((_, sorted)) = known.as_ref().filter(|(other, _)| other == set) {
+            return sorted.clone();
+        }
+        let keys = self.keys(set.items());
+        let sorted = is_sorted(keys.iter().map(|(key, _)| key))
+            .then(|| Elements::Listed(Value::tuple(keys.iter().map(|(_, it)| (*it).clone()).collect())));
+        *known = (set.parts() < 10_000).then(|| (set.clone(), sorted.clone()));
+        sorted
+    }
+
+    /// Returns the value that TLC chooses among these, or `None` if that is not certain.
+    pub(super) fn least(&self, candidates: &[Value]) -> Option<Value> {
+        let keys = self.keys(candidates);
+        let (min, value) = keys.first()?;
+        keys.iter().all(|(other, _)| doubt(min, other).is_none()).then(|| (*value).clone())
+    }
+
+    /// Fails if TLC may be unable to compare two of these values.
+    #[inline]
+    pub(super) fn comparable(&self, values: &[Value]) -> EvalResult<()> {
+        self.comparable_across(values, values)
+    }
+
+    /// Fails if TLC may be unable to compare one of `some` with one of `others`.
+    #[inline]
+    pub(super) fn comparable_across(&self, some: &[Value], others: &[Value]) -> EvalResult<()> {
+        if !self.mixes_kinds {
+            return Ok(());
+        }
+        if some.len().min(others.len()) > 1 && some.len().saturating_mul(others.len()) > MAX_PAIRS {
+            return self.compare_all(&mut some.iter().chain(others));
+        }
+        some.iter().try_for_each(|one| others.iter().try_for_each(|other| self.compare(one, other)))
+    }
+
+    fn compare(&self, one: &Value, other: &Value) -> EvalResult<()> {
+        if one.as_int().is_some() && other.as_int().is_some() {
+            return Ok(());
+        }
+        let hash = mix(mix(0, one.digest()), other.digest());
+        let known = &self.compared[hash as usize % COMPARED_PAIRS];
+        if known.get() != hash && !has_same_kinds(one, other) {
+            self.compare_all(&mut [one, other].into_iter())?;
+        }
+        known.set(hash);
+        Ok(())
+    }
+
+    /// The order is lexicographic, so if any two values differ in kind, two neighbours do.
+    fn compare_all(&self, values: &mut dyn Iterator<Item = &Value>) -> EvalResult<()> {
+        match self.keys(values).windows(2).find(|pair| doubt(&pair[0].0, &pair[1].0) == Some(Doubt::Kinds)) {
+            Some(pair) => incomparable(pair[0].1, &pair[1].1.to_string()),
+            None => Ok(()),
+        }
+    }
+
+    #[inline(always)]
+    pub(super) fn equal(&self, one: &Value, other: &Value) -> EvalResult<bool> {
+        let is_equal = one == other;
+        if self.mixes_kinds && !is_equal {
+            self.compare(one, other)?;
+        }
+        Ok(is_equal)
+    }
+
+    #[inline]
+    pub(super) fn contains(&self, set: &Value, element: &Value) -> EvalResult<bool> {
+        let View::Set(elements) = set.view() else { return mismatch("a set", set) };
+        // The elements of a set were compared when it was built.
+        if element.position_in(elements).is_some() {
+            return Ok(true);
+        }
+        self.comparable_across(std::slice::from_ref(element), elements).map(|()| false)
+    }
+
+    /// Fails unless TLC can tell that a value is none of these `others`, which are of another kind.
+    pub(super) fn has_other_kind(&self, value: &Value, others: &str) -> EvalResult<()> {
+        if self.mixes_kinds && !matches!(value.view(), View::Model(_)) {
+            incomparable(value, others)
+        } else {
+            Ok(())
+        }
+    }
+}
+
+impl Machine {
+    /// Fails if TLC may be unable to compare two of these values.
+    pub(crate) fn comparable(&self, values: &[Value]) -> EvalResult<()> {
+        self.order.comparable(values)
+    }
+}
+
+/// Returns true for most pairs that TLC can compare in any order of their parts, without building their keys.
+fn has_same_kinds(one: &Value, other: &Value) -> bool {
+    let all = |a: &[Value], b: &[Value]| iter::zip(a, b).all(|(a, b)| has_same_kinds(a, b));
+    match (one.view(), other.view()) {
+        (View::Model(_), _) | (_, View::Model(_)) => true,
+        (View::Bool(_), View::Bool(_)) | (View::Int(_), View::Int(_)) | (View::Str(_), View::Str(_)) => true,
+        _ if one == other => true,
+        (View::Set(a), View::Set(b)) => a.len() != b.len(),
+        (View::Tuple(a), View::Tuple(b)) => a.len() != b.len() || all(a, b),
+        (View::Function(keys, a), View::Function(others, b)) if keys == others => all(a, b),
+        (View::Function(_, a), View::Function(_, b)) => {
+            a.len() != b.len() && one.is_record() == other.is_record()
+        }
+        _ => false,
+    }
+}
+
+#[cold]
+fn incomparable(value: &Value, other: &str) -> EvalResult<()> {
+    undefined(format!(
+        "TLC may refuse to compare {value} with {other}, because their kinds differ; only a model value compares with every kind"
+    ))
+}

@@ -1,0 +1,343 @@
+//! Generates the states that satisfy `Init`, or the steps that satisfy an action.
+//!
+//! As in TLC, conjuncts are taken in order, the first `x' = e` or `x' \in S` assigns `x'`, and each disjunct and each element of an `\E`
+//! is a branch until all variables have a value.
+use std::{ops::Range, slice};
+
+use super::{
+    actions::Site,
+    calls::RecursiveCall,
+    collections::{Bounds, Elements},
+    compile::{Code, Compiler, Input, Test, first_true},
+    machine::{EvalResult, Machine, Stop},
+};
+use crate::{
+    expr::{Expr, Label},
+    translate::is_group,
+    value::Value,
+};
+
+pub(crate) enum Relation {
+    Test(Test),
+    /// A formula with branches that assigns nothing. The conjuncts after it run once, however many branches are true.
+    Guard(Box<Relation>),
+    /// `x' = e`, with the slot of `x'`. If that has a value already, this is a test.
+    Assign(usize, Code),
+    /// `x' \in S`, with the test for the case that `x'` has a value already.
+    Pick(usize, Bounds, Test),
+    And(Vec<Relation>),
+    Or(Vec<Relation>),
+    Exists(usize, Bounds, Box<Relation>),
+    Forall(usize, Bounds, Box<Relation>),
+    Case(Vec<(Test, Relation)>),
+    /// A formula with the slots of its arguments and `LET` definitions.
+    Scope(Range<usize>, Box<Relation>),
+    Call(RecursiveCall),
+    /// A labelled action, with the index of its site.
+    Action(usize, Box<Relation>),
+}
+
+/// The continuation, which runs for each assignment that satisfies a formula.
+pub(super) type Then<'a> = &'a mut dyn FnMut(&mut Machine) -> EvalResult<()>;
+
+/// The position of a formula in the next-state relation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Position {
+    Init,
+    /// The next-state relation itself, or an alternative that only disjunctions, `\E` and definitions enclose.
+    Top,
+    /// Any other alternative.
+    Alternative,
+    Conjunct,
+    Enabled,
+}
+
+impl Position {
+    fn becomes(self, other: Position) -> Position {
+        if matches!(self, Position::Init | Position::Enabled) { self } else { other }
+    }
+}
+
+impl Compiler {
+    pub(crate) fn relation(&mut self, expr: &Expr, at: Position) -> Relation {
+        if at == Position::Init && !self.mode.is_initial {
+            let mut mode = self.mode;
+            mode.is_initial = true;
+            return self.in_mode(mode, |it| it.relation(expr, at));
+        }
+        let alternative = if at == Position::Top { at } else { at.becomes(Position::Alternative) };
+        let ends_top = matches!(expr, Expr::Forall(..) | Expr::If(..) | Expr::Case(_));
+        let at = if at == Position::Top && ends_top { Position::Alternative } else { at };
+        let relation = match expr {
+            Expr::And(one, other) => {
+                let at = at.becomes(Position::Conjunct);
+                let parts = [one, other].map(|it| match self.relation(it, at) {
+                    Relation::And(parts) => parts,
+                    part => vec![part],
+                });
+                return Relation::And(parts.into_iter().flatten().collect());
+            }
+            Expr::Or(one, other) => {
+                let parts = [one, other].map(|it| match self.relation(it, alternative) {
+                    Relation::Or(parts) => parts,
+                    part => vec![part],
+                });
+                Relation::Or(parts.into_iter().flatten().collect())
+            }
+            Expr::Exists(name, set, body) => {
+                let set = self.elements(set);
+                let (slot, body) = self.binding(name, |it| it.relation(body, at));
+                Relation::Exists(slot, set, body.into())
+            }
+            Expr::Forall(name, set, body) => {
+                let set = self.elements(set);
+                let (slot, body) = self.binding(name, |it| it.inexact(|it| it.relation(body, at)));
+                Relation::Forall(slot, set, body.into())
+            }
+            Expr::Scope(numbers, body) => {
+                let (slots, body) = self.scope(numbers, |it| it.relation(body, at));
+                Relation::Scope(slots, body.into())
+            }
+            Expr::Recursive(..) | Expr::Call(..) => {
+                return Relation::Call(self.call(expr, Some(at.becomes(Position::Conjunct))));
+            }
+            Expr::If(condition, then, otherwise) => {
+                let first = (self.test(condition), self.relation(then, at));
+                return Relation::Case(vec![first, (Box::new(|_| Ok(true)), self.relation(otherwise, at))]);
+            }
+            Expr::Case(arms) => {
+                return Relation::Case(
+                    arms.iter().map(|(guard, it)| (self.test(guard), self.relation(it, at))).collect(),
+                );
+            }
+            Expr::Action(label, body) if at != Position::Enabled => return self.action(label, body, at),
+            Expr::Action(_, body) | Expr::Quoted(_, body) => return self.relation(body, at),
+            Expr::Eq(left, right) if let Some(slot) = self.assignable(left, at) => {
+                return Relation::Assign(slot, self.value(right));
+            }
+            Expr::Pick(parts) if let Some(slot) = self.assignable(&parts[0], at) => {
+                return Relation::Pick(slot, self.elements(&parts[1]), self.test(&parts[2]));
+            }
+            _ => return Relation::Test(self.test(expr)),
+        };
+        if relation.assigns() { relation } else { Relation::Guard(relation.into()) }
+    }
+
+    /// Returns the slot of a variable that a formula in this position may assign.
+    fn assignable(&mut self, variable: &Expr, at: Position) -> Option<usize> {
+        match variable {
+            Expr::Var(name) if at == Position::Init && self.variables.contains(name) => Some(self.slot(name)),
+            Expr::Prime(name) => Some(self.next_slot(name)),
+            _ => None,
+        }
+    }
+
+    fn action(&mut self, label: &Label, body: &Expr, at: Position) -> Relation {
+        let number = self.sites.len();
+        let parent = self.site;
+        let arguments = label.arguments.as_ref().map(|all| self.each(all));
+        self.sites.push(Site {
+            action: label.action,
+            parent,
+            is_top: at == Position::Top,
+            is_alternative: at != Position::Conjunct && !is_group(body),
+            assigns: false,
+            is_named: label.is_named,
+            arguments,
+        });
+        self.site = Some(number);
+        let body = self.relation(body, at);
+        self.site = parent;
+        self.sites[number].assigns = body.assigns();
+        Relation::Action(number, body.into())
+    }
+
+    /// `ENABLED` rebinds all primed names, even within an action that has assigned some.
+    pub(super) fn enabled(&mut self, action: &Expr) -> Test {
+        let (action, inputs) = self.with_inputs(|it| it.relation(action, Position::Enabled));
+        let free: Vec<Input> = inputs.into_iter().filter(|it| !self.is_primed(*it)).collect();
+        self.inputs.extend(free);
+        let primed: Vec<usize> = self.primed.values().copied().collect();
+        Box::new(move |m| {
+            let outer: Vec<_> = primed.iter().map(|slot| m.slots[*slot].take()).collect();
+            let target = m.target.take();
+            let assigned = m.assigned.len();
+            m.version += 1;
+            // One step is enough, so the first one ends the enumeration with a pseudo-error.
+            let result = action.run(m, &mut |_| Err(Stop::Enabled.into()));
+            m.undo(assigned);
+            m.target = target;
+            primed.iter().zip(outer).for_each(|(slot, value)| m.slots[*slot] = value);
+            match result {
+                Err(stop) if matches!(*stop, Stop::Enabled) => Ok(true),
+                other => other.map(|()| false),
+            }
+        })
+    }
+}
+
+impl Relation {
+    fn assigns(&self) -> bool {
+        match self {
+            Relation::Test(_) | Relation::Guard(_) => false,
+            Relation::Assign(..) | Relation::Pick(..) | Relation::Call(_) => true,
+            Relation::And(parts) | Relation::Or(parts) => parts.iter().any(Relation::assigns),
+            Relation::Exists(.., body)
+            | Relation::Forall(.., body)
+            | Relation::Scope(_, body)
+            | Relation::Action(_, body) => body.assigns(),
+            Relation::Case(arms) => arms.iter().any(|(_, arm)| arm.assigns()),
+        }
+    }
+
+    /// Calls `then` for each assignment that satisfies the relation. After an error, `m.entered` still has the enclosing actions, for the
+    /// error message.
+    #[inline]
+    pub(super) fn run(&self, m: &mut Machine, then: Then<'_>) -> EvalResult<()> {
+        conjunction(self.conjuncts(), m, then)
+    }
+
+    #[inline(always)]
+    fn conjuncts(&self) -> &[Relation] {
+        if let Relation::And(parts) = self { parts } else { slice::from_ref(self) }
+    }
+
+    /// Runs a relation that may have several solutions.
+    #[inline(never)]
+    fn branch(&self, m: &mut Machine, then: Then<'_>) -> EvalResult<()> {
+        m.meter.spend(1)?;
+        match self {
+            Relation::Pick(slot, set, _) => {
+                let set = set.run(m)?;
+                let assigned = m.assigned.len();
+                for index in 0..set.len() {
+                    m.meter.spend(1)?;
+                    m.assign(*slot, set.get(index));
+                    then(m)?;
+                    m.undo(assigned);
+                }
+                Ok(())
+            }
+            Relation::Or(parts) if m.has_assigned_all() => {
+                tests(parts.len(), true, m, then, &|index, m, then| parts[index].run(m, then))
+            }
+            Relation::Or(parts) => parts.iter().try_for_each(|part| part.run(m, then)),
+            Relation::Exists(slot, set, body) => {
+                let set = set.run(m)?;
+                let run = |index, m: &mut Machine, then: Then<'_>| {
+                    m.with(*slot, set.get(index), |m| body.run(m, then))
+                };
+                if m.has_assigned_all() {
+                    return tests(set.len(), m.order.is_sorted(&set), m, then, &run);
+                }
+                (0..set.len()).try_for_each(|index| run(index, m, then))
+            }
+            Relation::Forall(slot, set, body) => for_all(*slot, &set.run(m)?, 0, body, m, then),
+            Relation::Case(arms) => first_true(arms, m)?.run(m, then),
+            Relation::Scope(slots, body) => m.with_empty(slots.clone(), |m| body.run(m, then)),
+            Relation::Call(call) => call.run(m, then),
+            _ => self.run(m, then),
+        }
+    }
+
+    fn holds(&self, m: &mut Machine) -> EvalResult<bool> {
+        let mut holds = false;
+        self.run(m, &mut |_| {
+            holds = true;
+            Ok(())
+        })?;
+        Ok(holds)
+    }
+}
+
+/// Takes tests and plain assignments in a loop. Only a conjunct that branches needs the rest as a continuation.
+fn conjunction(mut parts: &[Relation], m: &mut Machine, then: Then<'_>) -> EvalResult<()> {
+    let assigned = m.assigned.len();
+    let entered = m.entered.len();
+    loop {
+        let [first, rest @ ..] = parts else { break then(m)? };
+        parts = rest;
+        let holds = match first {
+            Relation::Test(test) => test(m)?,
+            Relation::Guard(guard) => guard.holds(m)?,
+            Relation::Pick(slot, _, test) if m.slots[*slot].is_some() => test(m)?,
+            Relation::Assign(slot, value) => assign(*slot, value.run(m)?, m)?,
+            Relation::Action(site, body) if rest.is_empty() => {
+                m.entered.push(*site);
+                parts = body.conjuncts();
+                true
+            }
+            _ if rest.is_empty() => break first.branch(m, then)?,
+            _ => break first.branch(m, &mut |m| conjunction(rest, m, then))?,
+        };
+        if !holds {
+            break;
+        }
+    }
+    m.undo(assigned);
+    m.entered.truncate(entered);
+    Ok(())
+}
+
+#[inline(always)]
+fn assign(slot: usize, value: Value, m: &mut Machine) -> EvalResult<bool> {
+    if let Some(assigned) = &m.slots[slot] {
+        return m.order.equal(&value, assigned);
+    }
+    m.assign(slot, value);
+    Ok(true)
+}
+
+/// Runs the branch with this index.
+type Branch<'a> = &'a dyn Fn(usize, &mut Machine, Then<'_>) -> EvalResult<()>;
+
+/// Once all variables have a value, TLC stops at the first true branch. The later ones still run here, since their actions have this
+/// step too, but what they print and their errors do not count. `is_ordered` says whether TLC takes the branches in the same order.
+fn tests(count: usize, is_ordered: bool, m: &mut Machine, then: Then<'_>, run: Branch<'_>) -> EvalResult<()> {
+    let mut holds = false;
+    for index in 0..count {
+        let is_skipped = holds && is_ordered;
+        let depth = m.entered.len();
+        let printed = m.printed.len();
+        // An error of the continuation always counts, unlike one of a branch that TLC would skip.
+        let mut fails_later = false;
+        let result = run(index, m, &mut |m| {
+            holds = true;
+            then(m).inspect_err(|_| fails_later = true)
+        });
+        match result {
+            Err(stop) if fails_later || matches!(*stop, Stop::Limit(_)) => return Err(stop),
+            _ if is_skipped => {
+                m.entered.truncate(depth);
+                m.printed.truncate(printed);
+            }
+            Err(stop) if !is_ordered => return Err(stop.uncertain().into()),
+            other => other?,
+        }
+    }
+    Ok(())
+}
+
+/// Runs the body for the elements from `first` on, as a conjunction.
+fn for_all(
+    slot: usize,
+    set: &Elements,
+    first: usize,
+    body: &Relation,
+    m: &mut Machine,
+    then: Then<'_>,
+) -> EvalResult<()> {
+    // A body that assigns nothing needs no continuation, which keeps the stack flat for a large set.
+    if first == 0 && !body.assigns() {
+        for index in 0..set.len() {
+            if !m.with(slot, set.get(index), |m| body.holds(m))? {
+                return Ok(());
+            }
+        }
+        return then(m);
+    }
+    if first == set.len() {
+        return then(m);
+    }
+    m.with(slot, set.get(first), |m| body.run(m, &mut |m| for_all(slot, set, first + 1, body, m, then)))
+}

@@ -1,0 +1,220 @@
+//! The expressions that `translate` makes of a module, and that `eval` compiles.
+//!
+//! Definitions are inlined, except recursive ones. Each bound name is unique, and a prime applies only to a variable.
+use std::{collections::BTreeSet, sync::Arc};
+
+use crate::translate::{Location, SpecError};
+
+pub(crate) type Name = Arc<str>;
+
+/// A value as a module or a cfg writes it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Literal {
+    Bool(bool),
+    Int(i64),
+    Str(Name),
+    Model(Name),
+    Set(BTreeSet<Literal>),
+}
+
+/// A variant with a name and two expressions binds that name: it has the set or value first, and then the body.
+#[derive(Clone, PartialEq)]
+pub(crate) enum Expr {
+    Lit(Literal),
+    Var(Name),
+    Prime(Name),
+
+    Not(Box<Expr>),
+    And(Box<Expr>, Box<Expr>),
+    Or(Box<Expr>, Box<Expr>),
+    /// A disjunction in a guard. TLC evaluates all its parts while a variable has no next value.
+    Branches(Vec<Expr>),
+    Implies(Box<Expr>, Box<Expr>),
+    Equiv(Box<Expr>, Box<Expr>),
+    Exists(Name, Box<Expr>, Box<Expr>),
+    Forall(Name, Box<Expr>, Box<Expr>),
+    /// A quantifier that may have to look past the deciding element, because TLC may fail at another one.
+    Thorough(Visits, Box<Expr>),
+    If(Box<Expr>, Box<Expr>, Box<Expr>),
+    /// Guards with their values. The last guard is true.
+    Case(Vec<(Expr, Expr)>),
+
+    Eq(Box<Expr>, Box<Expr>),
+    Neq(Box<Expr>, Box<Expr>),
+    Lt(Box<Expr>, Box<Expr>),
+    Le(Box<Expr>, Box<Expr>),
+    Gt(Box<Expr>, Box<Expr>),
+    Ge(Box<Expr>, Box<Expr>),
+    Add(Box<Expr>, Box<Expr>),
+    Sub(Box<Expr>, Box<Expr>),
+    Mul(Box<Expr>, Box<Expr>),
+    Div(Box<Expr>, Box<Expr>),
+    Mod(Box<Expr>, Box<Expr>),
+    Exp(Box<Expr>, Box<Expr>),
+
+    In(Box<Expr>, Box<Expr>),
+    /// An `x' \in S` that may assign `x'`, with `x'`, `S`, and the test of membership for the case that it does not.
+    Pick(Box<[Expr; 3]>),
+    HasShape(Box<Expr>, Shape),
+    Subset(Box<Expr>, Box<Expr>),
+    SetEnum(Vec<Expr>),
+    SetFilter(Name, Box<Expr>, Box<Expr>),
+    SetMap(Name, Box<Expr>, Box<Expr>),
+    Union(Box<Expr>, Box<Expr>),
+    Intersect(Box<Expr>, Box<Expr>),
+    SetMinus(Box<Expr>, Box<Expr>),
+    BigUnion(Box<Expr>),
+    /// A set that may be too large to build, with the place to name in the refusal.
+    Implicit(Location, Box<ImplicitSet>),
+    Cardinality(Box<Expr>),
+    IsFiniteSet(Box<Expr>),
+    Choose(Box<Choice>),
+
+    FnDef(Name, Box<Expr>, Box<Expr>),
+    FnApp(Box<Expr>, Box<Expr>),
+    Domain(Box<Expr>),
+    Except(Box<Expr>, Vec<Update>),
+    RecordLit(Vec<(Name, Expr)>),
+    SingleFn(Box<Expr>, Box<Expr>),
+    FnMerge(Box<Expr>, Box<Expr>),
+
+    TupleLit(Vec<Expr>),
+    Len(Box<Expr>),
+    Head(Box<Expr>),
+    Tail(Box<Expr>),
+    Append(Box<Expr>, Box<Expr>),
+    Concat(Box<Expr>, Box<Expr>),
+    SubSeq(Box<Expr>, Box<Expr>, Box<Expr>),
+    SelectSeq(Name, Box<Expr>, Box<Expr>),
+
+    /// A name for a value that is computed at once.
+    Let(Name, Box<Expr>, Box<Expr>),
+    /// A use of an argument or a `LET` definition, with a number that its other uses have too.
+    Shared(usize, Arc<Expr>),
+    /// Within this body, the [`Expr::Shared`] of these numbers are each computed at most once. Without the scope, they have the same values.
+    Scope(Vec<usize>, Box<Expr>),
+    /// The outermost call of a recursive operator, which defines it.
+    Recursive(Arc<Operator>, Vec<Expr>),
+    /// A call of an enclosing [`Expr::Recursive`].
+    Call(Name, Vec<Expr>),
+
+    /// The value of the inner expression, which is never taken for an assignment, and never taken apart.
+    Opaque(Box<Expr>),
+    /// True if all these can be evaluated.
+    Defined(Vec<Expr>),
+    /// Ends the check with this error.
+    Fail(Box<SpecError>),
+    /// An `Assert` with its condition and message.
+    Assert(Location, Box<Expr>, Box<Expr>),
+    Print(Box<Expr>, Box<Expr>),
+    ToString(Box<Expr>),
+    Action(Label, Box<Expr>),
+    Quoted(Arc<Quote>, Box<Expr>),
+
+    Enabled(Box<Expr>),
+    Always(Box<Expr>),
+    Eventually(Box<Expr>),
+    LeadsTo(Box<Expr>, Box<Expr>),
+    /// `[][A]_v`, with `A`, `v` and `v'`. On a single step, it has the value of `[A]_v`.
+    BoxAction(Box<[Expr; 3]>),
+    /// `<<A>>_v`, with `A`, `v` and `v'`.
+    DiamondAction(Box<[Expr; 3]>),
+    /// `WF_v(A)`, with `ENABLED <<A>>_v` and `<<A>>_v`.
+    WeakFairness(Box<Expr>, Box<Expr>),
+    StrongFairness(Box<Expr>, Box<Expr>),
+}
+
+/// The elements at which TLC evaluates the body of a quantifier.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum Visits {
+    /// The elements up to the deciding one, in TLC's own order.
+    InItsOrder,
+    /// All elements while a variable has no next value, as for an `\E` in a guard.
+    AllBranches,
+}
+
+/// A set whose members can be recognised without building it.
+#[derive(Clone, PartialEq)]
+pub(crate) enum ImplicitSet {
+    /// `Nat`, `Int` or `STRING`.
+    All(Shape),
+    Range(Expr, Expr),
+    Subsets(Expr),
+    Sequences(Expr),
+    Functions(Expr, Expr),
+    Tuples(Vec<Expr>),
+    Records(Vec<(Name, Expr)>),
+}
+
+/// The outermost form of a value.
+#[derive(Clone, PartialEq)]
+pub(crate) enum Shape {
+    Nat,
+    Int,
+    String,
+    Model,
+    Set,
+    Sequence,
+    Tuple(usize),
+    /// A function with this domain.
+    Function(Box<Expr>),
+    AnyRecord,
+    Record(Vec<Name>),
+}
+
+#[derive(Clone, PartialEq)]
+pub(crate) struct Choice {
+    pub(crate) at: Location,
+    pub(crate) name: Name,
+    pub(crate) set: Expr,
+    pub(crate) condition: Expr,
+    /// Whether any candidate will do. Otherwise it must be the one that TLC takes.
+    pub(crate) is_free: bool,
+}
+
+/// One `!path = new` of an `EXCEPT`.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Update {
+    pub(crate) path: Vec<Expr>,
+    /// The name that stands for `@`.
+    pub(crate) old: Name,
+    pub(crate) new: Expr,
+}
+
+#[derive(PartialEq)]
+pub(crate) struct Operator {
+    pub(crate) at: Location,
+    pub(crate) name: Name,
+    pub(crate) parameters: Vec<Name>,
+    pub(crate) body: Expr,
+}
+
+/// Marks a definition or an unnamed disjunct in the next-state relation.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Label {
+    /// The index in the translation's list of actions.
+    pub(crate) action: usize,
+    pub(crate) is_named: bool,
+    /// The arguments of the call, or `None` if one of them is an operator or has no translation.
+    pub(crate) arguments: Option<Vec<Expr>>,
+}
+
+/// The source text of a condition.
+#[derive(PartialEq)]
+pub(crate) struct Quote {
+    pub(crate) text: String,
+    pub(crate) place: String,
+    /// The name of the definition, if the condition is a call of one.
+    pub(crate) definition: Option<String>,
+}
+
+impl Expr {
+    /// Returns the expression within any marks of sharing.
+    pub(crate) fn unshared(&self) -> &Expr {
+        match self {
+            Expr::Shared(_, inner) => inner.unshared(),
+            Expr::Scope(_, inner) => inner.unshared(),
+            _ => self,
+        }
+    }
+}

@@ -1,0 +1,166 @@
+//! The search for a fair strongly connected component of the product.
+//!
+//! A cycle can take every move of a component, so a component is fair if it keeps every promise and has a
+//! response to each of its triggers. If a response is missing, a smaller cycle may still avoid the trigger:
+//! the search bans the trigger's moves and splits the component again. The refinement is from Emerson and
+//! Lei, "Modalities for Model Checking: Branching Time Logic Strikes Back" (1987).
+
+use super::cases::{FALSE, TRUE};
+use super::product::{Cursor, Product, Tree};
+use super::{Budget, Formula, Meter};
+
+/// A set of nodes, with those moves between them that satisfy no atom in `banned`.
+pub(super) struct Component<'a> {
+    pub nodes: Vec<usize>,
+    pub banned: Vec<&'a Formula>,
+}
+
+// Every mark is OUTSIDE between operations. During a split, a node on the stack has its height as its mark.
+const OUTSIDE: usize = 0;
+const INSIDE: usize = usize::MAX;
+
+/// Finds the fair component nearest to an initial state, and the rank of its nearest node.
+pub(super) fn nearest_fair<'a, B: Budget>(
+    product: &Product<'a>,
+    tree: &Tree,
+    meter: &mut Meter<'_, B>,
+) -> Result<Option<(usize, Component<'a>)>, B::Error> {
+    let mut marks = meter.filled(OUTSIDE, product.size())?;
+    let (mut pending, mut fair) = (Vec::new(), Vec::new());
+    let unanswerable = product.conditions.iter().filter(|pair| pair.response == FALSE);
+    let banned: Vec<_> = unanswerable.map(|pair| &pair.trigger).collect();
+    let nodes = tree.nodes.iter().copied().filter(|&node| product.location(node).may_recur());
+    split(product, nodes, &banned, &mut marks, &mut pending, meter)?;
+    while let Some(mut component) = pending.pop() {
+        mark(&mut marks, &component, INSIDE);
+        let verdict = judge(product, &component, &marks, meter)?;
+        mark(&mut marks, &component, OUTSIDE);
+        match verdict {
+            Verdict::Fair => meter.push(&mut fair, component)?,
+            Verdict::Unfair => meter.free(component.nodes),
+            Verdict::Avoid(triggers) => {
+                component.banned.extend(triggers);
+                split(
+                    product,
+                    component.nodes.iter().copied(),
+                    &component.banned,
+                    &mut marks,
+                    &mut pending,
+                    meter,
+                )?;
+                meter.free(component.nodes);
+            }
+        }
+    }
+    for (index, component) in fair.iter().enumerate() {
+        mark(&mut marks, component, index + 1);
+    }
+    let entry = tree.nodes.iter().position(|&node| marks[node] != OUTSIDE);
+    let nearest = entry.map(|rank| (rank, fair.swap_remove(marks[tree.nodes[rank]] - 1)));
+    meter.free(marks);
+    Ok(nearest)
+}
+
+enum Verdict<'a> {
+    Fair,
+    Unfair,
+    /// These triggers occur in the component and have no response there.
+    Avoid(Vec<&'a Formula>),
+}
+
+fn judge<'a, B: Budget>(
+    product: &Product<'a>,
+    component: &Component<'a>,
+    marks: &[usize],
+    meter: &mut Meter<'_, B>,
+) -> Result<Verdict<'a>, B::Error> {
+    let Component { nodes, banned } = component;
+    for promise in product.location(nodes[0]).promises() {
+        if nodes.iter().all(|&node| product.location(node).owed.contains(promise)) {
+            return Ok(Verdict::Unfair);
+        }
+    }
+    let mut occurs = |atom| {
+        for &node in nodes {
+            meter.tick(1)?;
+            for step in product.moves(node, banned, &mut Cursor::default()) {
+                if product.holds(atom, &step) && marks[step.target] == INSIDE {
+                    return Ok(true);
+                }
+            }
+        }
+        Ok(false)
+    };
+    let mut triggers = Vec::new();
+    for pair in product.conditions {
+        if !banned.contains(&&pair.trigger) && occurs(&pair.trigger)? && !occurs(&pair.response)? {
+            if pair.trigger == TRUE {
+                return Ok(Verdict::Unfair);
+            }
+            triggers.push(&pair.trigger);
+        }
+    }
+    Ok(if triggers.is_empty() { Verdict::Fair } else { Verdict::Avoid(triggers) })
+}
+
+/// Adds the components among `nodes` to `found`, after Gabow, "Path-based depth-first search for strong and
+/// biconnected components" (2000). Single nodes are left out: [`Product::explore`] has ruled out stuttering.
+fn split<'a, B: Budget>(
+    product: &Product<'a>,
+    nodes: impl Iterator<Item = usize> + Clone,
+    banned: &[&'a Formula],
+    marks: &mut [usize],
+    found: &mut Vec<Component<'a>>,
+    meter: &mut Meter<'_, B>,
+) -> Result<(), B::Error> {
+    nodes.clone().for_each(|node| marks[node] = INSIDE);
+    // The stack holds the nodes of unfinished components, and each boundary is the height at which one starts.
+    let (mut path, mut stack, mut boundaries) = (Vec::new(), Vec::new(), Vec::new());
+    for root in nodes {
+        if marks[root] == INSIDE {
+            meter.push(&mut path, (root, Cursor::default()))?;
+        }
+        while let Some(&mut (node, ref mut cursor)) = path.last_mut() {
+            meter.tick(1)?;
+            if marks[node] == INSIDE {
+                meter.push(&mut stack, node)?;
+                meter.push(&mut boundaries, stack.len())?;
+                marks[node] = stack.len();
+            }
+            let mut child = None;
+            for step in product.moves(node, banned, cursor) {
+                match marks[step.target] {
+                    OUTSIDE => {}
+                    INSIDE => {
+                        child = Some(step.target);
+                        break;
+                    }
+                    // A move back into the stack closes a cycle, which merges the components along it.
+                    height => while boundaries.pop_if(|start| *start > height).is_some() {},
+                }
+            }
+            if let Some(child) = child {
+                meter.push(&mut path, (child, Cursor::default()))?;
+                continue;
+            }
+            path.pop();
+            if let Some(start) = boundaries.pop_if(|start| *start == marks[node]) {
+                let members = &stack[start - 1..];
+                if members.len() > 1 {
+                    meter.bytes += size_of_val(members);
+                    meter.tick(members.len())?;
+                    meter.push(found, Component { nodes: members.to_vec(), banned: banned.to_vec() })?;
+                }
+                stack.drain(start - 1..).for_each(|member| marks[member] = OUTSIDE);
+            }
+        }
+    }
+    meter.free(path);
+    meter.free(stack);
+    meter.free(boundaries);
+    Ok(())
+}
+
+fn mark(marks: &mut [usize], component: &Component<'_>, value: usize) {
+    component.nodes.iter().for_each(|&node| marks[node] = value);
+}

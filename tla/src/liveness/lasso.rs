@@ -1,0 +1,110 @@
+//! A short fair cycle in a fair component.
+//!
+//! Finding the shortest one is NP-hard, so the walk is greedy: it goes to the nearest move that meets an
+//! open obligation, and returns to its start when no obligation is left.
+
+use super::cases::TRUE;
+use super::components::Component;
+use super::product::{Cursor, Move, Product};
+use super::{Budget, Lasso, Meter};
+
+/// Lists the states of a fair cycle that starts at the node `entry`.
+pub(super) fn cycle<B: Budget>(
+    product: &Product<'_>,
+    component: &Component<'_>,
+    entry: usize,
+    meter: &mut Meter<'_, B>,
+) -> Result<Vec<usize>, B::Error> {
+    let mut walk: Vec<Move> = Vec::new();
+    let keeps = |promise, step: &Move| !product.location(step.target).owed.contains(promise);
+    loop {
+        // Obligations are listed anew for each leg, because even the way back can pass a new trigger.
+        let occurs = |atom| walk.iter().any(|step| product.holds(atom, step));
+        let unanswered: Vec<_> = product
+            .conditions
+            .iter()
+            .filter(|pair| (pair.trigger == TRUE || occurs(&pair.trigger)) && !occurs(&pair.response))
+            .collect();
+        let mut promises: Vec<_> = product.location(entry).promises().collect();
+        promises.retain(|&promise| !walk.iter().any(|step| keeps(promise, step)));
+        let is_returning = unanswered.is_empty() && promises.is_empty();
+        let end = walk.last().map(|step| step.target);
+        if is_returning && end == Some(entry) {
+            return Ok(walk.iter().map(|step| step.state).collect());
+        }
+        let is_goal = |step: &Move| {
+            (is_returning && step.target == entry)
+                || unanswered.iter().any(|pair| product.holds(&pair.response, step))
+                || promises.iter().any(|&promise| keeps(promise, step))
+        };
+        for step in leg(product, component, end.unwrap_or(entry), is_goal, meter)? {
+            meter.push(&mut walk, step)?;
+        }
+    }
+}
+
+/// Finds a shortest path within the component whose last move is a goal.
+fn leg<B: Budget>(
+    product: &Product<'_>,
+    component: &Component<'_>,
+    start: usize,
+    is_goal: impl Fn(&Move) -> bool,
+    meter: &mut Meter<'_, B>,
+) -> Result<Vec<Move>, B::Error> {
+    // Nodes outside the component have no flag.
+    let mut seen = meter.filled(None, product.size())?;
+    component.nodes.iter().for_each(|&node| seen[node] = Some(node == start));
+    let mut queue: Vec<(Move, Option<usize>)> = Vec::new();
+    let (mut node, mut parent) = (start, None);
+    loop {
+        meter.tick(1)?;
+        let mut cursor = Cursor::default();
+        let mut steps: Vec<_> = product.moves(node, &component.banned, &mut cursor).collect();
+        // Stuttering comes first, because it adds no state to the counterexample.
+        steps.sort_by_key(|step| step.target != node);
+        for step in steps {
+            let Some(is_seen) = &mut seen[step.target] else { continue };
+            if is_goal(&step) {
+                let back = std::iter::successors(Some((step, parent)), |&(_, before)| {
+                    before.map(|at: usize| queue[at])
+                });
+                let mut path: Vec<_> = back.map(|(step, _)| step).collect();
+                path.reverse();
+                meter.free(seen);
+                meter.free(queue);
+                return Ok(path);
+            }
+            if !std::mem::replace(is_seen, true) {
+                meter.push(&mut queue, (step, parent))?;
+            }
+        }
+        let next = parent.map_or(0, |at| at + 1);
+        node = queue.get(next).expect("a fair component meets every obligation").0.target;
+        parent = Some(next);
+    }
+}
+
+impl Lasso {
+    /// Joins a path to a cycle that starts at the path's last state, and writes the behaviour in fewest states.
+    pub(super) fn new(mut states: Vec<usize>, mut cycle: Vec<usize>) -> Self {
+        cycle.dedup();
+        if cycle.len() > 1 && cycle.first() == cycle.last() {
+            cycle.pop();
+        }
+        // The tableau may need several rounds of the same states, both within the cycle and before it.
+        let len = cycle.len();
+        let period =
+            (1..len).find(|&n| len.is_multiple_of(n) && cycle[n..] == cycle[..len - n]).unwrap_or(len);
+        let mut repeats_from = states.len() - 1;
+        states.extend(&cycle[1..period]);
+        while repeats_from > 0 && states.last() == Some(&states[repeats_from - 1]) {
+            states.pop();
+            repeats_from -= 1;
+        }
+        Self { states, repeats_from }
+    }
+
+    pub(super) fn stutters(&self) -> bool {
+        self.repeats_from + 1 == self.states.len()
+    }
+}

@@ -1,0 +1,159 @@
+//! The product of the state graph and a tableau, and its breadth-first search.
+//!
+//! A node is a state and a location, packed into one array index. Moves are computed and never stored.
+
+use super::Formula::{Always, And, Eventually, Not, Or, State, Step};
+use super::cases::Condition;
+use super::tableau::{Location, Tableau};
+use super::{Budget, Formula, Graph, Meter};
+
+pub(super) struct Product<'a> {
+    graph: &'a Graph,
+    tables: &'a [Vec<bool>],
+    tableau: &'a Tableau<'a>,
+    pub conditions: &'a [Condition],
+    states: usize,
+}
+
+/// An edge of the product, which leaves `state` by `edge` and arrives at the node `target`.
+#[derive(Clone, Copy)]
+pub(super) struct Move {
+    pub state: usize,
+    pub edge: usize,
+    pub target: usize,
+}
+
+/// A position among the moves of one node.
+#[derive(Default)]
+pub(super) struct Cursor {
+    transition: u32,
+    edge: u32,
+}
+
+/// The reachable nodes, nearest first. A rank is an index into `nodes`.
+#[derive(Default)]
+pub(super) struct Tree {
+    pub nodes: Vec<usize>,
+    /// The rank of each node's parent. A root is its own parent.
+    parents: Vec<usize>,
+    /// The rank at which the search stopped, because stuttering there for ever is a counterexample.
+    pub stutters_at: Option<usize>,
+}
+
+impl<'a> Product<'a> {
+    pub(super) fn new(
+        graph: &'a Graph,
+        tables: &'a [Vec<bool>],
+        tableau: &'a Tableau<'a>,
+        conditions: &'a [Condition],
+    ) -> Self {
+        Self { graph, tables, tableau, conditions, states: graph.starts.len().saturating_sub(1) }
+    }
+
+    pub(super) fn size(&self) -> usize {
+        self.states.saturating_mul(self.tableau.locations.len())
+    }
+
+    pub(super) fn location(&self, node: usize) -> &Location<'a> {
+        &self.tableau.locations[node / self.states]
+    }
+
+    /// Evaluates an atom on a step, or any formula on a stuttering step that repeats for ever.
+    pub(super) fn holds(&self, formula: &Formula, step: &Move) -> bool {
+        match formula {
+            State(table) => self.tables[*table][step.state],
+            Step(table) => self.tables[*table][step.edge],
+            Not(inner) => !self.holds(inner, step),
+            And(parts) => parts.iter().all(|part| self.holds(part, step)),
+            Or(parts) => parts.iter().any(|part| self.holds(part, step)),
+            Always(inner) | Eventually(inner) => self.holds(inner, step),
+        }
+    }
+
+    /// Lists the moves from `cursor` on that satisfy none of the atoms in `banned`.
+    pub(super) fn moves(
+        &self,
+        node: usize,
+        banned: &[&Formula],
+        cursor: &mut Cursor,
+    ) -> impl Iterator<Item = Move> {
+        let (state, transitions) = (node % self.states, &self.location(node).transitions);
+        let (start, end) = (self.graph.starts[state], self.graph.starts[state + 1]);
+        std::iter::from_fn(move || {
+            loop {
+                let transition = transitions.get(cursor.transition as usize)?;
+                for edge in start + cursor.edge as usize..end {
+                    cursor.edge += 1;
+                    let target = transition.target * self.states + self.graph.targets[edge] as usize;
+                    let step = Move { state, edge, target };
+                    let holds = |atom: &&Formula| self.holds(atom, &step);
+                    if transition.guard.iter().all(holds) && !banned.iter().any(holds) {
+                        return Some(step);
+                    }
+                }
+                *cursor = Cursor { transition: cursor.transition + 1, edge: 0 };
+            }
+        })
+    }
+
+    pub(super) fn explore<B: Budget>(&self, meter: &mut Meter<'_, B>) -> Result<Tree, B::Error> {
+        let mut seen = meter.filled(false, self.size())?;
+        let mut tree = Tree::default();
+        let mut visit = |tree: &mut Tree, node: usize, parent| {
+            if !std::mem::replace(&mut seen[node], true) {
+                meter.push(&mut tree.nodes, node)?;
+                meter.push(&mut tree.parents, parent)?;
+            }
+            meter.tick(1)
+        };
+        for state in 0..self.graph.initial {
+            visit(&mut tree, state, state)?;
+        }
+        let mut rank = 0;
+        while rank < tree.nodes.len() {
+            let level_start = rank;
+            // Stuttering steps do not show in a counterexample, so their targets join the current level.
+            while let Some(&node) = tree.nodes.get(rank) {
+                let step = self.stuttering_step(node);
+                let holds = |formula: &Formula| self.holds(formula, &step);
+                let location = self.location(node);
+                if location.owed.iter().copied().all(holds)
+                    && self.conditions.iter().all(|pair| !holds(&pair.trigger) || holds(&pair.response))
+                {
+                    return Ok(Tree { stutters_at: Some(rank), ..tree });
+                }
+                for transition in &location.transitions {
+                    if transition.guard.iter().copied().all(holds) {
+                        visit(&mut tree, transition.target * self.states + step.state, rank)?;
+                    }
+                }
+                rank += 1;
+            }
+            for parent in level_start..rank {
+                for step in self.moves(tree.nodes[parent], &[], &mut Cursor::default()) {
+                    visit(&mut tree, step.target, parent)?;
+                }
+            }
+        }
+        meter.free(seen);
+        Ok(tree)
+    }
+
+    /// Lists the states from an initial state to the node at `rank`, without stuttering.
+    pub(super) fn path(&self, tree: &Tree, rank: usize) -> Vec<usize> {
+        let ranks =
+            std::iter::successors(Some(rank), |&at| Some(tree.parents[at]).filter(|&parent| parent != at));
+        let mut states: Vec<_> = ranks.map(|at| tree.nodes[at] % self.states).collect();
+        states.dedup();
+        states.reverse();
+        states
+    }
+
+    fn stuttering_step(&self, node: usize) -> Move {
+        let state = node % self.states;
+        let edge = (self.graph.starts[state]..self.graph.starts[state + 1])
+            .find(|&edge| self.graph.targets[edge] as usize == state)
+            .expect("every state has a stuttering step");
+        Move { state, edge, target: node }
+    }
+}

@@ -1,0 +1,206 @@
+//! The checker against an oracle that lists all short lassos and evaluates formulas by their definition.
+
+use super::Formula::{And, Or, State, Step};
+use super::*;
+
+const SEEDS: u64 = 800;
+
+#[test]
+fn a_cycle_can_avoid_the_states_that_enable_a_strongly_fair_action() {
+    // The graph is 0 <-> 1 <-> 2, and the action leads from 0 to the dead end 3.
+    let graph = Graph { initial: 1, starts: vec![0, 3, 6, 8, 9], targets: vec![0, 1, 3, 0, 1, 2, 1, 2, 3] };
+    let tables: Vec<Vec<_>> = (0..3).map(|i| (0..9).map(|at| at == i).collect()).collect();
+    let fairness = [Fairness { is_weak: false, enabled: 0, taken: 2 }];
+    let settles = not(And(vec![often(State(1)), often(not(State(1)))]));
+    let found = counterexample(&graph, &tables, &fairness, &settles, &mut MaxBytes(usize::MAX));
+    assert_eq!(found, Ok(Some(Lasso { states: vec![0, 1, 2], repeats_from: 1 })));
+}
+
+#[test]
+fn random_models_agree_with_the_oracle() {
+    let mut outcomes = [0; 3];
+    for seed in 0..SEEDS {
+        let model = Random(seed).model();
+        let found = model.check().unwrap();
+        let mut all = Vec::new();
+        (0..model.graph.initial).for_each(|state| model.enumerate(&[state], &mut all));
+        if let Some(lasso) = &found {
+            assert!(lasso.states[0] < model.graph.initial, "seed {seed}");
+            assert!(lasso.states.windows(2).all(|pair| pair[0] != pair[1]), "seed {seed}");
+            assert!(model.is_counterexample(lasso), "seed {seed}: {lasso:?}");
+            for other in all.iter().filter(|other| other.stutters()) {
+                assert!(lasso.stutters() && lasso.states.len() <= other.states.len(), "seed {seed}");
+            }
+        } else {
+            assert_eq!(all, [], "seed {seed}");
+        }
+        outcomes[found.map_or(0, |lasso| 1 + usize::from(lasso.stutters()))] += 1;
+    }
+    assert!(outcomes.iter().all(|&count| count > SEEDS / 20), "{outcomes:?}");
+}
+
+#[test]
+fn wide_formulas_need_no_large_tableau() {
+    let strong = (0..30).map(|i| Or(vec![not(often(State(i))), often(State(i + 1))]));
+    let leads_to = (0..30).map(|i| Or(vec![not(State(i)), eventually(State(i + 1))]));
+    let property = Or(vec![not(And(strong.collect())), always(And(leads_to.collect()))]);
+    assert_eq!(ring(40, property).check(), Ok(None));
+}
+
+#[test]
+fn the_budget_stops_an_exponential_tableau() {
+    assert_eq!(ring(40, Or((0..30).map(|i| always(State(i))).collect())).check(), Err(()));
+}
+
+#[test]
+fn a_long_cycle_is_listed_once() {
+    let lasso = ring(2000, not(eventually(State(7)))).check();
+    assert_eq!(lasso, Ok(Some(Lasso { states: (0..2000).collect(), repeats_from: 0 })));
+}
+
+struct MaxBytes(usize);
+
+impl Budget for MaxBytes {
+    type Error = ();
+
+    fn spend(&mut self, _: usize, bytes: usize) -> Result<(), ()> {
+        if bytes <= self.0 { Ok(()) } else { Err(()) }
+    }
+}
+
+struct Model {
+    graph: Graph,
+    tables: Vec<Vec<bool>>,
+    fairness: Vec<Fairness>,
+    property: Formula,
+    max_bytes: usize,
+}
+
+/// Builds a ring that fairness keeps turning. `State(i)` holds in state `i`, for `i` below 32.
+fn ring(len: usize, property: Formula) -> Model {
+    let targets = (0..len).flat_map(|s| [s as u32, ((s + 1) % len) as u32]).collect();
+    let graph = Graph { initial: 1, starts: (0..=len).map(|s| 2 * s).collect(), targets };
+    let mut tables: Vec<Vec<_>> = (0..32).map(|i| (0..len).map(|s| s == i).collect()).collect();
+    tables.extend([vec![true; len], [false, true].repeat(len)]);
+    let fairness = vec![Fairness { is_weak: true, enabled: 32, taken: 33 }];
+    Model { graph, tables, fairness, property, max_bytes: 1000 * len }
+}
+
+impl Model {
+    fn check(&self) -> Result<Option<Lasso>, ()> {
+        counterexample(
+            &self.graph,
+            &self.tables,
+            &self.fairness,
+            &self.property,
+            &mut MaxBytes(self.max_bytes),
+        )
+    }
+
+    fn edge(&self, from: usize, to: usize) -> Option<usize> {
+        (self.graph.starts[from]..self.graph.starts[from + 1])
+            .find(|&edge| self.graph.targets[edge] as usize == to)
+    }
+
+    fn enumerate(&self, path: &[usize], found: &mut Vec<Lasso>) {
+        let lassos = (0..path.len()).map(|repeats_from| Lasso { states: path.to_vec(), repeats_from });
+        found.extend(lassos.filter(|lasso| self.is_counterexample(lasso)));
+        let last = path[path.len() - 1];
+        for next in 0..self.graph.starts.len() - 1 {
+            if path.len() < 5 && next != last && self.edge(last, next).is_some() {
+                self.enumerate(&[path, &[next]].concat(), found);
+            }
+        }
+    }
+
+    fn is_counterexample(&self, lasso: &Lasso) -> bool {
+        let Lasso { states, repeats_from } = lasso;
+        let pairs = states.iter().zip(states[1..].iter().chain([&states[*repeats_from]]));
+        let edges: Option<Vec<_>> = pairs.map(|(&from, &to)| self.edge(from, to)).collect();
+        let Some(edges) = edges else { return false };
+        let is_fair = self.fairness.iter().all(|fairness| {
+            let mut enabled = states[*repeats_from..].iter().map(|&s| self.tables[fairness.enabled][s]);
+            let is_due = if fairness.is_weak { enabled.all(|is| is) } else { enabled.any(|is| is) };
+            !is_due || edges[*repeats_from..].iter().any(|&edge| self.tables[fairness.taken][edge])
+        });
+        is_fair && !self.holds(&self.property, lasso, &edges, 0)
+    }
+
+    fn holds(&self, formula: &Formula, lasso: &Lasso, edges: &[usize], at: usize) -> bool {
+        let holds = |formula, at| self.holds(formula, lasso, edges, at);
+        let mut future = at.min(lasso.repeats_from)..edges.len();
+        match formula {
+            State(table) => self.tables[*table][lasso.states[at]],
+            Step(table) => self.tables[*table][edges[at]],
+            And(parts) => parts.iter().all(|part| holds(part, at)),
+            Or(parts) => parts.iter().any(|part| holds(part, at)),
+            Formula::Not(inner) => !holds(inner, at),
+            Formula::Always(inner) => future.all(|later| holds(inner, later)),
+            Formula::Eventually(inner) => future.any(|later| holds(inner, later)),
+        }
+    }
+}
+
+struct Random(u64);
+
+impl Random {
+    fn below(&mut self, bound: usize) -> usize {
+        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
+        (self.0 >> 33) as usize % bound
+    }
+
+    /// Tables 0 to 2 are state predicates, 3 to 5 are actions, and 6 to 8 say where the actions are enabled.
+    fn model(&mut self) -> Model {
+        let len = 2 + self.below(4);
+        let mut graph = Graph { initial: 1 + self.below(2), starts: vec![0], targets: Vec::new() };
+        let mut tables = vec![Vec::new(); 9];
+        for from in 0..len {
+            let targets: Vec<_> =
+                (0..len).filter(|&to| to == from || to == from + 1 || self.below(3) == 0).collect();
+            for i in 0..3 {
+                let taken: Vec<_> = targets.iter().map(|&to| to != from && self.below(3) > 0).collect();
+                tables[i].push(self.below(2) == 0);
+                tables[6 + i].push(taken.contains(&true));
+                tables[3 + i].extend(taken);
+            }
+            graph.targets.extend(targets.iter().map(|&to| to as u32));
+            graph.starts.push(graph.targets.len());
+        }
+        let fairness = (0..self.below(4))
+            .map(|i| Fairness { is_weak: self.below(2) == 0, enabled: 6 + i, taken: 3 + i })
+            .collect();
+        Model { graph, tables, fairness, property: self.formula(4), max_bytes: usize::MAX }
+    }
+
+    fn formula(&mut self, depth: usize) -> Formula {
+        match self.below(if depth == 0 { 3 } else { 18 }) {
+            0 => State(self.below(3)),
+            1 => not(State(self.below(3))),
+            2 if self.below(2) == 0 => often(Step(3 + self.below(3))),
+            2 => not(often(State(self.below(3)))),
+            3..6 => not(self.formula(depth - 1)),
+            6..9 => always(self.formula(depth - 1)),
+            9..12 => eventually(self.formula(depth - 1)),
+            kind => {
+                let parts = (0..[0, 2, 2, 2, 2, 3][self.below(6)]).map(|_| self.formula(depth - 1)).collect();
+                if kind < 15 { And(parts) } else { Or(parts) }
+            }
+        }
+    }
+}
+
+fn not(formula: Formula) -> Formula {
+    Formula::Not(Box::new(formula))
+}
+
+fn always(formula: Formula) -> Formula {
+    Formula::Always(Box::new(formula))
+}
+
+fn eventually(formula: Formula) -> Formula {
+    Formula::Eventually(Box::new(formula))
+}
+
+fn often(formula: Formula) -> Formula {
+    always(eventually(formula))
+}

@@ -1,0 +1,228 @@
+//! Prepares the temporal properties of a model for `liveness`.
+//!
+//! Quantifiers around temporal formulas are expanded. Each remaining predicate or action is an atom, which all threads evaluate in every
+//! state or on every edge. The liveness checker sees only these tables.
+use std::{
+    collections::BTreeMap,
+    mem,
+    ops::Range,
+    ptr,
+    sync::{Arc, atomic::Ordering::Relaxed},
+};
+
+use super::{
+    Search,
+    worker::{Cause, Worker},
+};
+use crate::{
+    eval::{EvalResult, Machine, State, Stop, Test, undefined},
+    expr::{Expr, Name},
+    liveness::{self, Fairness, Formula, Graph, Lasso},
+    translate::is_temporal,
+    value::{Value, View},
+};
+
+struct Atom<'a> {
+    expr: &'a Expr,
+    /// The names that enclosing quantifiers bind, with the numbers of their values in the store.
+    bound: Vec<(&'a Name, u32)>,
+    subject: Subject,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Subject {
+    State,
+    Step,
+    /// The action of a fairness condition. The atom before it is its `ENABLED`, without which it is false.
+    EnabledStep,
+}
+
+/// The code of a worker for each atom, by the address of its expression, with the slots of its bound names.
+#[derive(Default)]
+pub(super) struct Atoms(BTreeMap<*const Expr, (Vec<usize>, Test)>);
+
+/// Turns temporal formulas into formulas over the numbers of tables.
+struct Expansion<'w, 'a> {
+    worker: &'w mut Worker<'a>,
+    bound: Vec<(&'a Name, u32)>,
+    atoms: Vec<Atom<'a>>,
+    /// The number of the table of the first atom.
+    first: usize,
+    /// All `WF` and `SF` conditions in the formulas.
+    fairness: Vec<Fairness>,
+}
+
+impl<'a> Search<'_, 'a> {
+    /// Adds each violated property with a behaviour that violates it, so that a later limit does not lose it.
+    pub(super) fn liveness(&mut self, violated: &mut Vec<(Name, Lasso)>) -> Result<(), Cause> {
+        let spec = &self.shared.model.spec;
+        if spec.liveness.is_empty() {
+            return Ok(());
+        }
+        self.shared.budget.set_progress(self.parents.len(), None);
+        let empty = Graph { initial: 0, starts: Vec::new(), targets: Vec::new() };
+        let graph = Arc::new(mem::replace(&mut self.graph, empty));
+        let mut tables = Vec::new();
+        let (_, fairness) = self.tabulate(&spec.fairness, &graph, &mut tables)?;
+        let of_fairness = tables.len();
+        for (name, property) in &spec.liveness {
+            if violated.iter().any(|(other, _)| other == name) {
+                continue;
+            }
+            let failed = |stop| Cause::InCheck(name.clone(), stop);
+            let (formula, _) =
+                self.tabulate(std::slice::from_ref(property), &graph, &mut tables).map_err(failed)?;
+            let machine = &mut self.pool.own.evaluator.machine;
+            let lasso =
+                liveness::counterexample(&graph, &tables, &fairness, &formula, machine).map_err(failed)?;
+            violated.extend(lasso.map(|it| (name.clone(), it)));
+            self.shared.budget.taken.fetch_sub(tables.drain(of_fairness..).map(|it| it.len()).sum(), Relaxed);
+        }
+        Ok(())
+    }
+
+    /// Adds the tables for these formulas. Returns their conjunction, and the fairness conditions in them.
+    fn tabulate(
+        &mut self,
+        formulas: &'a [Expr],
+        graph: &Arc<Graph>,
+        tables: &mut Vec<Vec<bool>>,
+    ) -> EvalResult<(Formula, Vec<Fairness>)> {
+        let first = tables.len();
+        let worker = &mut self.pool.own;
+        let mut expansion =
+            Expansion { worker, bound: Vec::new(), atoms: Vec::new(), first, fairness: Vec::new() };
+        let all = formulas.iter().map(|it| expansion.of(it)).collect::<EvalResult<_>>()?;
+        let Expansion { atoms, fairness, .. } = expansion;
+        let states = self.parents.len();
+        for atom in &atoms {
+            let entries = if atom.subject == Subject::State { states } else { graph.targets.len() };
+            self.shared.take_memory(entries)?;
+            tables.push(Vec::with_capacity(entries));
+        }
+        let atoms = Arc::new(atoms);
+        let graph = graph.clone();
+        let work = move |worker: &mut Worker<'a>, piece| worker.evaluate(&atoms, &graph, piece);
+        for start in (0..states).step_by(super::MAX_BATCH) {
+            for piece in
+                self.pool.map(start..states.min(start + super::MAX_BATCH), work.clone(), Result::is_err)
+            {
+                tables[first..].iter_mut().zip(piece?).for_each(|(table, part)| table.extend(part));
+            }
+        }
+        Ok((Formula::And(all), fairness))
+    }
+}
+
+impl liveness::Budget for Machine {
+    type Error = Box<Stop>;
+
+    fn spend(&mut self, work: usize, bytes_in_use: usize) -> EvalResult<()> {
+        self.meter.budget.fits(bytes_in_use)?;
+        self.meter.spend(work)
+    }
+}
+
+impl<'a> Expansion<'_, 'a> {
+    fn of(&mut self, formula: &'a Expr) -> EvalResult<Formula> {
+        let not = |it| Formula::Not(Box::new(it));
+        let always = |it| Formula::Always(Box::new(it));
+        let eventually = |it| Formula::Eventually(Box::new(it));
+        let implies = |when, then| Formula::Or(vec![not(when), then]);
+        Ok(match formula {
+            _ if !is_temporal(formula) => Formula::State(self.atom(formula, Subject::State)),
+            Expr::And(one, other) => Formula::And(vec![self.of(one)?, self.of(other)?]),
+            Expr::Or(one, other) => Formula::Or(vec![self.of(one)?, self.of(other)?]),
+            Expr::Implies(when, then) => implies(self.of(when)?, self.of(then)?),
+            Expr::LeadsTo(when, then) => always(implies(self.of(when)?, eventually(self.of(then)?))),
+            Expr::Not(inner) => not(self.of(inner)?),
+            Expr::Always(inner) => always(self.of(inner)?),
+            Expr::Eventually(inner) => eventually(self.of(inner)?),
+            Expr::BoxAction(_) => always(Formula::Step(self.atom(formula, Subject::Step))),
+            Expr::DiamondAction(_) => Formula::Step(self.atom(formula, Subject::Step)),
+            Expr::WeakFairness(enabled, step) | Expr::StrongFairness(enabled, step) => {
+                let is_weak = matches!(formula, Expr::WeakFairness(..));
+                let enabled = self.atom(enabled, Subject::State);
+                let taken = self.atom(step, Subject::EnabledStep);
+                self.fairness.push(Fairness { is_weak, enabled, taken });
+                let enabled = Formula::State(enabled);
+                let is_due = if is_weak { eventually(always(enabled)) } else { always(eventually(enabled)) };
+                implies(is_due, always(eventually(Formula::Step(taken))))
+            }
+            Expr::Forall(name, set, body) => Formula::And(self.for_each(name, set, body)?),
+            Expr::Exists(name, set, body) => Formula::Or(self.for_each(name, set, body)?),
+            _ => return undefined("a temporal formula of this shape".into()),
+        })
+    }
+
+    fn for_each(&mut self, name: &'a Name, set: &Expr, body: &'a Expr) -> EvalResult<Vec<Formula>> {
+        let set = self.worker.evaluator.value(set)?;
+        let View::Set(elements) = set.view() else { return undefined(format!("{set} is not a finite set")) };
+        let instance = |element: &Value| {
+            self.worker.evaluator.define(name, element.clone());
+            self.bound.push((name, self.worker.codec.encode(element)?));
+            let formula = self.of(body);
+            self.bound.pop();
+            formula
+        };
+        elements.iter().map(instance).collect()
+    }
+
+    /// Returns the number of the table for a new atom.
+    fn atom(&mut self, expr: &'a Expr, subject: Subject) -> usize {
+        self.atoms.push(Atom { expr, bound: self.bound.clone(), subject });
+        self.first + self.atoms.len() - 1
+    }
+}
+
+impl Worker<'_> {
+    /// Returns the part of each atom's table that belongs to these states or their edges.
+    fn evaluate(
+        &mut self,
+        atoms: &[Atom<'_>],
+        graph: &Graph,
+        piece: Range<usize>,
+    ) -> EvalResult<Vec<Vec<bool>>> {
+        let Worker { shared, evaluator, codec, atoms: Atoms(compiled), .. } = self;
+        let states = shared.states();
+        let mut state = |number: usize| codec.decode_row(states.get(number));
+        let sources: Vec<State> = piece.clone().map(&mut state).collect();
+        let has_steps = atoms.iter().any(|it| it.subject != Subject::State);
+        let edges = |from: usize| {
+            graph.targets[graph.starts[from]..graph.starts[from + 1]].iter().filter(|_| has_steps)
+        };
+        let targets: Vec<Vec<State>> =
+            piece.map(|from| edges(from).map(|to| state(*to as usize)).collect()).collect();
+        let mut tables: Vec<Vec<bool>> = Vec::new();
+        for Atom { expr, bound, subject } in atoms {
+            let (slots, test) = compiled.entry(ptr::from_ref(*expr)).or_insert_with(|| {
+                let slots =
+                    bound.iter().map(|(name, it)| evaluator.define(name, codec.decode(*it))).collect();
+                (slots, evaluator.compile(|it| it.inexact(|it| it.test(expr))))
+            });
+            let machine = &mut evaluator.machine;
+            for (slot, (_, value)) in slots.iter().zip(bound) {
+                machine.slots[*slot] = Some(codec.decode(*value));
+            }
+            let mut table = Vec::new();
+            for (index, (source, targets)) in sources.iter().zip(&targets).enumerate() {
+                machine.load(source);
+                match subject {
+                    Subject::State => table.push(test(machine)?),
+                    Subject::EnabledStep if !tables[tables.len() - 1][index] => {
+                        table.resize(table.len() + targets.len(), false)
+                    }
+                    _ => {
+                        for target in targets {
+                            machine.load_next(Some(target));
+                            table.push(test(machine)?);
+                        }
+                    }
+                }
+            }
+            machine.meter.spend(table.len())?;
+            tables.push(table);
+        }
+        Ok(tables)
+    }
+}

@@ -1,0 +1,285 @@
+//! The part of a search that each thread runs: it generates successors, and checks states and steps.
+//!
+//! The checks run in TLC's order: first the invariants of a newly generated state, and then the action properties of the step to it. A
+//! state outside a `CONSTRAINT` is checked too, but has no successors.
+use std::{mem, ops::Range, sync::atomic::Ordering::Relaxed};
+
+use super::{Shared, temporal::Atoms};
+use crate::{
+    Violation,
+    eval::{EvalResult, Evaluator, Machine, Position, Relation, Stop, Test},
+    expr::{Expr, Literal, Name},
+    store::{Codec, Rows, hash_of, row_bytes},
+    translate::Named,
+    value::Value,
+};
+
+/// The work for each variable of a successor.
+const VARIABLE_WORK: usize = 2;
+
+type Checks = Vec<(Name, Test)>;
+
+/// The compiled formulas of a model.
+pub(super) struct Formulas {
+    init: Relation,
+    pub(super) next: Relation,
+    constraints: Checks,
+    action_constraints: Checks,
+    invariants: Checks,
+    of_initial_states: Checks,
+    of_steps: Checks,
+}
+
+pub(super) struct Worker<'a> {
+    pub(super) shared: &'a Shared<'a>,
+    pub(super) evaluator: Evaluator<'a>,
+    pub(super) codec: Codec<'a>,
+    pub(super) formulas: Formulas,
+    pub(super) atoms: Atoms,
+    /// The rows of the successors of one state, one after another.
+    successors: Vec<u32>,
+}
+
+/// Why the search ends before it has seen all states.
+pub(super) enum Cause {
+    Violated(Name),
+    /// An evaluation stopped in the invariant, property or constraint of this name.
+    InCheck(Name, Box<Stop>),
+    /// An evaluation stopped elsewhere, in the action with this index if that is known.
+    Stopped(Option<usize>, Box<Stop>),
+}
+
+impl From<Box<Stop>> for Cause {
+    fn from(stop: Box<Stop>) -> Self {
+        Cause::Stopped(None, stop)
+    }
+}
+
+/// A cause with the end of its counterexample: a known state, and perhaps a successor of that.
+pub(super) struct Failure {
+    pub(super) cause: Cause,
+    pub(super) state: Option<usize>,
+    pub(super) successor: Option<Vec<u32>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Target {
+    Known(u32),
+    /// The number among the piece's new states.
+    New(u32),
+}
+
+/// The result for a piece of a range of states.
+#[derive(Default)]
+pub(super) struct Piece {
+    /// The successors that were not known before the batch.
+    pub(super) new: Rows,
+    /// For each of those, its hash and its first predecessor. An initial state has none.
+    pub(super) origins: Vec<(u32, Option<u32>)>,
+    /// The successors of each state besides itself. Only liveness needs them.
+    pub(super) edges: Vec<Vec<Target>>,
+    pub(super) steps: usize,
+    /// The constraints that have excluded an initial state.
+    pub(super) excluding: Vec<Name>,
+    pub(super) printed: Vec<String>,
+    pub(super) failure: Option<Failure>,
+}
+
+impl<'a> Worker<'a> {
+    pub(super) fn new(shared: &'a Shared<'a>) -> Self {
+        let model = shared.model;
+        let mut evaluator = Evaluator::new(model, shared.budget.clone());
+        let formulas = evaluator.compile(|compiler| {
+            // A module with only assumptions has no state.
+            let never = Expr::Lit(Literal::Bool(false));
+            let init = compiler.relation(model.spec.init.as_ref().unwrap_or(&never), Position::Init);
+            let next = compiler.relation(model.spec.next.as_ref().unwrap_or(&never), Position::Top);
+            let mut checks =
+                |all: &Named| all.iter().map(|(name, it)| (name.clone(), compiler.test(it))).collect();
+            Formulas {
+                init,
+                next,
+                constraints: checks(&model.constraints),
+                action_constraints: checks(&model.action_constraints),
+                invariants: checks(&model.spec.invariants),
+                of_initial_states: checks(&model.spec.of_initial_states),
+                of_steps: checks(&model.spec.of_steps),
+            }
+        });
+        shared.has_fired.get_or_init(|| evaluator.compiler.sites.iter().map(|_| false.into()).collect());
+        let limits = &shared.budget.limits;
+        let codec = Codec::new(&shared.store, &evaluator.compiler.literals, limits.memory / limits.threads);
+        Worker { shared, evaluator, codec, formulas, atoms: Atoms::default(), successors: Vec::new() }
+    }
+
+    /// Finds the successors of these states, and for `None` the initial states.
+    pub(super) fn expand(&mut self, mut sources: impl Iterator<Item = Option<usize>>) -> Piece {
+        let states = self.shared.states();
+        let mut piece = Piece::default();
+        piece.failure = sources.try_for_each(|from| self.expand_one(from, &states, &mut piece)).err();
+        piece.printed = mem::take(&mut self.evaluator.machine.printed);
+        self.shared.budget.taken.fetch_add(self.bytes_of(&piece), Relaxed);
+        self.codec.added_bytes = 0;
+        piece
+    }
+
+    fn bytes_of(&self, piece: &Piece) -> usize {
+        self.codec.added_bytes + piece.new.len() * self.shared.state_bytes()
+    }
+
+    fn expand_one(&mut self, from: Option<usize>, states: &Rows, piece: &mut Piece) -> Result<(), Failure> {
+        let failure = |cause| Failure { cause, state: from, successor: None };
+        let current = from.map(|it| self.codec.decode_row(states.get(it)));
+        let generated = self.generate(current.as_deref());
+        let count =
+            generated.map_err(|stop| failure(Cause::Stopped(self.evaluator.failed_action(), stop)))?;
+        if count == 0 && from.is_some() && self.shared.checks_deadlock {
+            return Err(failure(Cause::Violated(Violation::DEADLOCK.into())));
+        }
+        let width = self.shared.model.spec.vars.len();
+        let rows = mem::take(&mut self.successors);
+        let mut targets = Vec::with_capacity(count);
+        for row in (0..count).map(|index| &rows[index * width..][..width]) {
+            let admitted = self.admit(from.zip(current.as_deref()), row, states, piece);
+            targets.extend(admitted.map_err(|it| Failure { successor: Some(row.into()), ..failure(it) })?);
+        }
+        self.successors = rows;
+        targets.sort_unstable();
+        targets.dedup();
+        piece.steps += targets.len();
+        if let Some(current) = current.filter(|_| !self.shared.model.spec.liveness.is_empty()) {
+            self.compare_successors(&current, &targets, states, piece)
+                .map_err(|stop| failure(stop.into()))?;
+            piece.edges.push(targets);
+        }
+        self.shared.budget.fits(self.bytes_of(piece)).map_err(|stop| failure(stop.into()))
+    }
+
+    /// Fills `successors`, and returns how many there are.
+    fn generate(&mut self, from: Option<&[Value]>) -> EvalResult<usize> {
+        let Worker { shared, evaluator, codec, formulas, successors, .. } = self;
+        let has_fired = shared.has_fired.get().expect("each worker sets it");
+        let width = shared.model.spec.vars.len();
+        let mut count = 0;
+        successors.clear();
+        evaluator.machine.generate(
+            if from.is_some() { &formulas.next } else { &formulas.init },
+            from,
+            &mut |m| {
+                let before = codec.added_bytes;
+                for value in m.generated() {
+                    successors.push(codec.encode(value)?);
+                }
+                count += 1;
+                // A store would take the cache line from the other cores, so each flag is written only once.
+                for flag in m.entered.iter().map(|site| &has_fired[*site]).filter(|it| !it.load(Relaxed)) {
+                    flag.store(true, Relaxed);
+                }
+                m.meter.spend(VARIABLE_WORK * width + (codec.added_bytes - before) / 32)?;
+                m.hold(row_bytes(width) + codec.added_bytes - before)
+            },
+        )?;
+        Ok(count)
+    }
+
+    /// Checks a step, and notes its state if that is new. Returns its target, unless it stutters or is outside the constraints.
+    fn admit(
+        &mut self,
+        from: Option<(usize, &[Value])>,
+        row: &[u32],
+        states: &Rows,
+        piece: &mut Piece,
+    ) -> Result<Option<Target>, Cause> {
+        let Worker { evaluator: Evaluator { machine, .. }, codec, formulas, .. } = self;
+        let hash = hash_of(row);
+        let stutters = from.is_some_and(|(number, _)| states.get(number) == row);
+        let mut target = None;
+        if !stutters {
+            target = piece.new.find(row, hash).map(|it| Target::New(it as u32));
+            target = target.or_else(|| states.find(row, hash).map(|it| Target::Known(it as u32)));
+        }
+        let is_new = !stutters && target.is_none();
+        let mut state = None;
+        // This checks the step from `before`, or without that only the new state.
+        let mut first_false = |checks: &Checks, before: Option<&[Value]>| {
+            if checks.is_empty() {
+                return Ok(None);
+            }
+            let state = &**state.get_or_insert_with(|| codec.decode_row(row));
+            machine.load(before.unwrap_or(state));
+            if before.is_some() {
+                machine.load_next(Some(state));
+            }
+            first_false(checks, machine)
+        };
+        let before = from.map(|(_, state)| state);
+        let mut outside = if is_new { first_false(&formulas.constraints, None)? } else { None };
+        // TLC evaluates the constraints on a step only if its state is within the others.
+        if outside.is_none() && before.is_some() {
+            outside = first_false(&formulas.action_constraints, before)?;
+        }
+        match outside {
+            None if is_new => {
+                target = Some(Target::New(piece.new.add(row, hash) as u32));
+                piece.origins.push((hash, from.map(|(number, _)| number as u32)));
+            }
+            None => {}
+            Some(name) => {
+                target = None;
+                piece
+                    .excluding
+                    .extend(Some(name).filter(|it| from.is_none() && !piece.excluding.contains(it)));
+                // This state is never stored, so `check_invariants` does not see it.
+                if is_new {
+                    violated(first_false(&formulas.invariants, None)?)?;
+                }
+            }
+        }
+        let properties = if from.is_some() { &formulas.of_steps } else { &formulas.of_initial_states };
+        violated(first_false(properties, before)?).map(|()| target)
+    }
+
+    /// Fails if a variable has values of incomparable types in a state and its successors. For liveness, TLC puts these states into a
+    /// hash table, where any two may collide and be compared.
+    fn compare_successors(
+        &mut self,
+        current: &[Value],
+        targets: &[Target],
+        states: &Rows,
+        piece: &Piece,
+    ) -> EvalResult<()> {
+        let row = |target: &Target| match *target {
+            Target::Known(number) => states.get(number as usize),
+            Target::New(number) => piece.new.get(number as usize),
+        };
+        for (variable, own) in current.iter().enumerate().filter(|_| self.shared.model.mixes_kinds) {
+            let values = targets.iter().map(|it| self.codec.decode(row(it)[variable])).filter(|it| it != own);
+            self.evaluator.machine.comparable(&values.chain([own.clone()]).collect::<Vec<_>>())?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn check_invariants(&mut self, mut numbers: Range<usize>) -> Piece {
+        let states = self.shared.states();
+        let machine = &mut self.evaluator.machine;
+        let failure = numbers.find_map(|number| {
+            machine.load(&self.codec.decode_row(states.get(number)));
+            let cause = first_false(&self.formulas.invariants, machine).and_then(violated).err()?;
+            Some(Failure { cause, state: Some(number), successor: None })
+        });
+        Piece { failure, printed: mem::take(&mut machine.printed), ..Piece::default() }
+    }
+}
+
+fn first_false(checks: &Checks, machine: &mut Machine) -> Result<Option<Name>, Cause> {
+    for (name, test) in checks {
+        if !test(machine).map_err(|stop| Cause::InCheck(name.clone(), stop))? {
+            return Ok(Some(name.clone()));
+        }
+    }
+    Ok(None)
+}
+
+fn violated(property: Option<Name>) -> Result<(), Cause> {
+    property.map_or(Ok(()), |name| Err(Cause::Violated(name)))
+}

@@ -1,0 +1,156 @@
+//! Recursive operators, functions and actions, which are the only definitions that are not inlined.
+//!
+//! The outermost call defines the operator. An argument that is itself an operator is inlined into that definition, so the inner calls
+//! must pass it on unchanged.
+use std::iter;
+
+use super::{
+    SpecError,
+    build::{opaque, or_fail},
+    kinds::Kind,
+    lower::{Context, Level, Lowered, Lowering, Role, Term},
+    scope::{Meaning, Scope},
+    syntax::{Definition, Form, Node},
+};
+use crate::expr::{Expr, Name, Operator};
+
+/// A recursive definition whose body is being translated.
+pub(super) struct Recursion {
+    variant: Variant,
+    pub(super) name: Name,
+    parameters: Vec<Kind>,
+    result: Kind,
+}
+
+/// Calls that agree in all this share one translation of the body.
+#[derive(PartialEq)]
+struct Variant {
+    entry: usize,
+    is_primed: bool,
+    role: Role,
+    is_in_enabled: bool,
+    /// The entries of the arguments that are operators.
+    operators: Vec<usize>,
+}
+
+/// A definition that needs more variants than this within itself makes a new operator in each call.
+const MAX_VARIANTS: usize = 6;
+
+impl<'a> Lowering<'a> {
+    /// Returns the entry of the recursive function that this node names, if it names one.
+    pub(super) fn recursive_function(&self, node: &Node, scope: Scope) -> Option<usize> {
+        let Form::Call(path, _) = &node.form else { return None };
+        let entry = self.passed(self.names.resolve(&node.at, scope, path).ok()?);
+        let Meaning::Defined { definition, .. } = self.names.entries[entry].meaning else { return None };
+        (definition.is_recursive_function && matches!(self.replacement(entry), Ok(None))).then_some(entry)
+    }
+
+    /// Follows an argument that is only a name to the entry of that name.
+    fn passed(&self, entry: usize) -> usize {
+        match &self.names.entries[entry].meaning {
+            Meaning::Argument(Node { at, form: Form::Call(path, arguments), .. }, scope)
+                if arguments.is_empty() =>
+            {
+                self.names.resolve(at, *scope, path).map_or(entry, |it| self.passed(it))
+            }
+            _ => entry,
+        }
+    }
+
+    pub(super) fn apply_recursive(&mut self, entry: usize, key: (Expr, Kind), cx: Context) -> Lowered {
+        self.recurse(entry, vec![key], Vec::new(), cx.with(Role::Value))
+    }
+
+    pub(super) fn call_recursive(
+        &mut self,
+        entry: usize,
+        definition: &Definition,
+        arguments: &[usize],
+        cx: Context,
+    ) -> Lowered {
+        let mut values = Vec::new();
+        let mut operators = Vec::new();
+        for (parameter, argument) in iter::zip(&definition.parameters, arguments) {
+            match parameter.arity {
+                0 => values.push(self.call(*argument, &[], cx.with(Role::Value))?),
+                _ => operators.push(self.passed(*argument)),
+            }
+        }
+        self.recurse(entry, values, operators, cx)
+    }
+
+    fn recurse(
+        &mut self,
+        entry: usize,
+        values: Vec<(Expr, Kind)>,
+        operators: Vec<usize>,
+        cx: Context,
+    ) -> Lowered {
+        let (values, kinds): (Vec<_>, Vec<_>) = values.into_iter().unzip();
+        let Context { is_primed, role, .. } = cx;
+        let variant = Variant { entry, is_primed, role, is_in_enabled: cx.enabling.is_some(), operators };
+        let finished = |call| if role == Role::Value { opaque(call) } else { call };
+        if let Some(outer) = self.recursions.iter().find(|it| it.variant == variant) {
+            let call = Expr::Call(outer.name.clone(), values);
+            let result = outer.result;
+            iter::zip(outer.parameters.clone(), kinds).for_each(|(one, other)| self.unify(one, other));
+            // The level of the body is not known yet, and a call that may assign must not be taken for a guard.
+            if role == Role::Next {
+                self.level = self.level.max(Level::Action);
+            }
+            return Ok((finished(call), result));
+        }
+        let Meaning::Defined { definition, scope, .. } = self.names.entries[entry].meaning else {
+            return Err(self.at.refuse("a name without a value"));
+        };
+        let at = definition.body.at.clone();
+        if self.recursions.iter().filter(|it| it.variant.entry == entry).count() >= MAX_VARIANTS {
+            return Err(at.refuse("a recursive operator that passes a new operator to each call"));
+        }
+        let name = self.fresh(&definition.name);
+        let result = self.kinds.unknown();
+        let operators = variant.operators.clone();
+        self.recursions.push(Recursion { variant, name: name.clone(), parameters: kinds.clone(), result });
+        let (parameters, body) = self.recursive_body(definition, &kinds, &operators, cx.within(scope))?;
+        self.unify(body.kind, result);
+        self.recursions.pop();
+        let operator = Operator { at, name, parameters, body: body.expr };
+        Ok((finished(Expr::Recursive(operator.into(), values)), result))
+    }
+
+    /// Returns the names of the parameters that take values, and the body.
+    fn recursive_body(
+        &mut self,
+        definition: &'a Definition,
+        kinds: &[Kind],
+        operators: &[usize],
+        mut cx: Context,
+    ) -> Result<(Vec<Name>, Term), SpecError> {
+        if let Form::Binding(_, binders, body) = &definition.body.form
+            && definition.is_recursive_function
+        {
+            let (name, domain, key, scope) = self.as_one_binder(binders, cx)?;
+            self.unify(key, kinds[0]);
+            let is_key = self.member(&Expr::Var(name.clone()), domain);
+            let body = self.lower(body, cx.within(scope))?;
+            let outside = self.at.mistake(format!(
+                r"{} is applied to a key outside its domain; guard it with `… \in DOMAIN …`",
+                definition.name
+            ));
+            return Ok((vec![name], Term { expr: or_fail(is_key, body.expr, &outside), ..body }));
+        }
+        let (of_values, of_operators): (Vec<_>, Vec<_>) =
+            definition.parameters.iter().partition(|it| it.arity == 0);
+        for (parameter, operator) in iter::zip(of_operators, operators) {
+            cx.scope = self.names.link(cx.scope, &parameter.name, *operator);
+        }
+        let mut names = Vec::new();
+        for (parameter, &kind) in iter::zip(of_values, kinds) {
+            let name = self.fresh(&parameter.name);
+            let term = Term { expr: Expr::Var(name.clone()), kind, level: Level::Constant };
+            cx.scope = self.names.bind(cx.scope, &parameter.name, Meaning::Bound(term, Some(cx.is_primed)));
+            names.push(name);
+        }
+        Ok((names, self.lower(&definition.body, cx)?))
+    }
+}
