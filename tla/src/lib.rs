@@ -70,6 +70,7 @@ pub use engine::Engine;
 mod checker;
 mod expr;
 mod value;
+mod json;
 mod eval;
 mod store;
 mod search;
