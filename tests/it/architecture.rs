@@ -268,7 +268,6 @@ const RESERVED: &[(&str, &[&str], &str)] = &[
     ("tonic", &["runtime", "telemetry"], "only the runtime and the exporter speak gRPC"),
     ("opentelemetry", &["telemetry"], "all other crates describe a run by its steps"),
     ("stateright", &["model-check", "synod"], "only `model-check` calls it, and `synod` re-exports it"),
-    ("tla-checker", &["tla"], "two engines check the specs, and other crates see neither"),
 ];
 
 /// Creates a rule from the name of a crate, the crates of this repository and from elsewhere that it may use, and the reason.
@@ -323,7 +322,6 @@ fn each_kind_of_wrong_dependency_is_refused() {
         ("synod-cli -> tokio-stream", "a part of a reserved name"),
         ("synod-runtime -> opentelemetry-proto", "a name that is reserved for another crate"),
         ("synod-cli => stateright", "a reserved name, in tests"),
-        ("synod-cli -> tla-checker", "one engine of two"),
         ("synod-film -> synod-raft", "a picture for one algorithm"),
         ("synod-tla -> synod-raft", "a spec and the code that it is about"),
         ("synod-tla -> synod-lab", "a spec and the lab, outside its tests"),

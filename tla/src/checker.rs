@@ -53,7 +53,8 @@ fn built_in(module: &Module, checks_deadlock: bool, options: &Options) -> Result
         let limits = Limits { states, threads, progress, ..Limits::of_memory(options.memory) };
         let mut report = search(&model, checks_deadlock, limits)?;
         report.warnings.extend(warnings(&model));
-        Ok(Report { notes: model.notes, ..report })
+        // The work of a thread depends on timing, and equal checks must give equal reports.
+        Ok(Report { notes: model.notes, work: 0, ..report })
     })
 }
 

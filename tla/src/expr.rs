@@ -186,6 +186,8 @@ pub(crate) struct Operator {
     pub(crate) at: Location,
     pub(crate) name: Name,
     pub(crate) parameters: Vec<Name>,
+    /// Whether this is `f[x \in S] == …`, whose one parameter is the key.
+    pub(crate) is_function: bool,
     pub(crate) body: Expr,
 }
 

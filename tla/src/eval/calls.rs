@@ -1,6 +1,6 @@
 //! Compiles arguments and `LET` definitions, which are computed at their first use, and calls of recursive operators.
 use std::{
-    cell::OnceCell,
+    cell::{OnceCell, RefCell},
     collections::BTreeMap,
     ops::Range,
     rc::{Rc, Weak},
@@ -43,12 +43,15 @@ struct Compiled {
 
 enum Body {
     Value(Code),
+    /// A recursive function, with its values so far within the outermost call. Without them, `fib[40]` would take exponential time.
+    Function(Code, RefCell<BTreeMap<Value, Value>>),
     Action(Relation),
 }
 
 pub(crate) struct RecursiveCall {
     operator: Weak<OnceCell<Compiled>>,
     arguments: Vec<Code>,
+    is_outermost: bool,
 }
 
 impl Compiler {
@@ -106,7 +109,8 @@ impl Compiler {
             _ => unreachable!("the caller has matched a call"),
         };
         let operator = Rc::downgrade(&self.definitions.operators[index].1);
-        RecursiveCall { operator, arguments: self.inexact(|it| it.each(arguments)) }
+        let is_outermost = matches!(expr, Expr::Recursive(..));
+        RecursiveCall { operator, arguments: self.inexact(|it| it.each(arguments)), is_outermost }
     }
 
     fn operator(&mut self, operator: &Operator, at: Option<Position>) -> usize {
@@ -119,6 +123,7 @@ impl Compiler {
         let (body, inputs) = self.with_inputs(|it| {
             it.inexact(|it| match at {
                 Some(at) => Body::Action(it.relation(&operator.body, at)),
+                None if operator.is_function => Body::Function(it.value(&operator.body), RefCell::default()),
                 None => Body::Value(it.value(&operator.body)),
             })
         });
@@ -132,6 +137,22 @@ impl RecursiveCall {
     pub(super) fn value(&self, m: &mut Machine) -> EvalResult<Value> {
         self.enter(m, |operator, m| match &operator.body {
             Body::Value(code) => code.run(m),
+            Body::Function(code, known) if self.is_outermost => {
+                let outer = known.take();
+                let result = m.building(|m| code.run(m));
+                known.replace(outer);
+                result
+            }
+            Body::Function(code, known) => {
+                let Some(key) = m.slots[operator.frame.start].clone() else { return code.run(m) };
+                if let Some(value) = known.borrow().get(&key) {
+                    return Ok(value.clone());
+                }
+                let value = code.run(m)?;
+                m.hold(4 * size_of::<Value>() + value.own_bytes())?;
+                known.borrow_mut().insert(key, value.clone());
+                Ok(value)
+            }
             Body::Action(_) => fail(operator.at.refuse("a recursive action in the place of a value")),
         })
     }

@@ -74,6 +74,9 @@ impl Config {
                         return Err(at.refuse("a value for an operator with these arguments"));
                     }
                     parser.expect("=").map_err(|fault| misspelled_section(&at, &name).unwrap_or(fault))?;
+                    if parser.is("[") && parser.is_ahead(2, "]") {
+                        return Err(at.refuse("a value within one module, `= [Module]`"));
+                    }
                     let first = parser.next;
                     let value =
                         if parser.is("<<") || parser.is("[") { None } else { Some(value(&mut parser)?) };

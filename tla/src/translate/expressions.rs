@@ -2,7 +2,7 @@
 //!
 //! SANY is the parser of the TLA+ tools. A sign is an operator, bracket or keyword, and `self.bullet` is the column of the innermost
 //! bulleted list. `mistake` makes an error that TLC reports too, and `refuse` one for a construct that this engine leaves to TLC.
-use std::mem;
+use std::{collections::BTreeMap, mem, sync::LazyLock};
 
 use super::{
     SpecError,
@@ -19,54 +19,67 @@ struct Operator {
     is_associative: bool,
 }
 
+type Table = LazyLock<BTreeMap<&'static str, Operator>>;
+
 /// Each row has signs, their range, and whether they are associative.
-type Table = &'static [(&'static str, u8, u8, bool)];
+fn table(rows: &[(&'static str, u8, u8, bool)]) -> BTreeMap<&'static str, Operator> {
+    let operators = rows.iter().flat_map(|&(signs, low, high, is_associative)| {
+        signs.split(' ').map(move |sign| (sign, Operator { sign, low, high, is_associative }))
+    });
+    operators.collect()
+}
 
-const PREFIX: Table = &[
-    ("~", 4, 4, false),
-    ("ENABLED UNCHANGED [] <>", 4, 15, false),
-    ("SUBSET UNION DOMAIN", 10, 13, false),
-    ("-", 12, 12, false),
-];
+static PREFIX: Table = Table::new(|| {
+    table(&[
+        ("~", 4, 4, false),
+        ("ENABLED UNCHANGED [] <>", 4, 15, false),
+        ("SUBSET UNION DOMAIN", 10, 13, false),
+        ("-", 12, 12, false),
+    ])
+});
 
-const BUILTIN_INFIX: Table = &[
-    ("=>", 1, 1, false),
-    ("<=> ~>", 2, 2, false),
-    (r"/\ \/", 3, 3, true),
-    (r"= # \in \notin \subseteq", 5, 5, false),
-    (r"\", 8, 8, false),
-    (r"\cup \cap", 8, 8, true),
-    (r"\X", 10, 13, true),
-];
+static BUILTIN_INFIX: Table = Table::new(|| {
+    table(&[
+        ("=>", 1, 1, false),
+        ("<=> ~>", 2, 2, false),
+        (r"/\ \/", 3, 3, true),
+        (r"= # \in \notin \subseteq", 5, 5, false),
+        (r"\", 8, 8, false),
+        (r"\cup \cap", 8, 8, true),
+        (r"\X", 10, 13, true),
+    ])
+});
 
 /// A standard module or the user defines these.
-const DEFINABLE_INFIX: Table = &[
-    (r"< > <= >= \subset \supset \supseteq \prec \preceq \succ \succeq \ll \gg", 5, 5, false),
-    (
-        r"\sqsubset \sqsubseteq \sqsupset \sqsupseteq \approx \asymp \cong \doteq \propto \sim \simeq",
-        5,
-        5,
-        false,
-    ),
-    ("|- |= -| =| := ::=", 5, 5, false),
-    ("@@", 6, 6, true),
-    (":> <:", 7, 7, false),
-    (".. ...", 9, 9, false),
-    ("!!", 9, 13, false),
-    (r"## $ $$ ?? \sqcap \sqcup \uplus", 9, 13, true),
-    (r"\wr", 9, 14, false),
-    (r"+ ++ \oplus", 10, 10, true),
-    ("%", 10, 11, false),
-    ("%% | ||", 10, 11, true),
-    (r"- -- \ominus", 11, 11, true),
-    (r"* ** & && \o \otimes \odot \bigcirc \bullet \star", 13, 13, true),
-    (r"\div / // \oslash", 13, 13, false),
-    ("^ ^^", 14, 14, false),
-];
+static DEFINABLE_INFIX: Table = Table::new(|| {
+    table(&[
+        (r"< > <= >= \subset \supset \supseteq \prec \preceq \succ \succeq \ll \gg", 5, 5, false),
+        (
+            r"\sqsubset \sqsubseteq \sqsupset \sqsupseteq \approx \asymp \cong \doteq \propto \sim \simeq",
+            5,
+            5,
+            false,
+        ),
+        ("|- |= -| =| := ::=", 5, 5, false),
+        ("@@", 6, 6, true),
+        (":> <:", 7, 7, false),
+        (".. ...", 9, 9, false),
+        ("!!", 9, 13, false),
+        (r"## $ $$ ?? \sqcap \sqcup \uplus", 9, 13, true),
+        (r"\wr", 9, 14, false),
+        (r"+ ++ \oplus", 10, 10, true),
+        ("%", 10, 11, false),
+        ("%% | ||", 10, 11, true),
+        (r"- -- \ominus", 11, 11, true),
+        (r"* ** & && \o \otimes \odot \bigcirc \bullet \star", 13, 13, true),
+        (r"\div / // \oslash", 13, 13, false),
+        ("^ ^^", 14, 14, false),
+    ])
+});
 
 /// Returns the infix operators, in all their spellings.
 pub(super) fn signs() -> impl Iterator<Item = &'static str> {
-    let tables = BUILTIN_INFIX.iter().chain(DEFINABLE_INFIX).flat_map(|(signs, ..)| signs.split(' '));
+    let tables = BUILTIN_INFIX.keys().chain(DEFINABLE_INFIX.keys()).copied();
     tables.chain(super::tokens::SPELLINGS.iter().map(|(other, _)| *other))
 }
 
@@ -87,7 +100,7 @@ impl Parser<'_> {
         let start = self.next;
         let mut node = self.prefixed(left)?;
         node.span = start..self.next;
-        while let Some(right) = self.operator(BUILTIN_INFIX).or_else(|| self.operator(DEFINABLE_INFIX)) {
+        while let Some(right) = self.operator(&BUILTIN_INFIX).or_else(|| self.operator(&DEFINABLE_INFIX)) {
             match left {
                 Some(left) if left.low > right.high || left.sign == right.sign && left.is_associative => {
                     break;
@@ -96,7 +109,7 @@ impl Parser<'_> {
                 _ => {}
             }
             let at = self.place();
-            let is_builtin = self.operator(BUILTIN_INFIX).is_some();
+            let is_builtin = self.operator(&BUILTIN_INFIX).is_some();
             self.next += 1;
             let mut operands = vec![node, self.operand_of(Some(right))?];
             // `A \X B \X C` is a set of triples.
@@ -133,7 +146,7 @@ impl Parser<'_> {
 
     fn prefixed(&mut self, left: Option<Operator>) -> Result<Node, SpecError> {
         let at = self.place();
-        let form = if let Some(prefix) = self.operator(PREFIX) {
+        let form = if let Some(prefix) = self.operator(&PREFIX) {
             // SANY treats `a * -b` as a precedence conflict.
             if let Some(left) = left.filter(|left| prefix.sign == "-" && left.high >= prefix.low) {
                 return Err(self.conflict(left, prefix));
@@ -290,7 +303,7 @@ impl Parser<'_> {
     /// Reads an argument, which may be a bare operator such as `+`. That stands for `LAMBDA a, b : a + b`.
     fn argument(&mut self) -> Result<Node, SpecError> {
         let is_bare = self.is_ahead(1, ",") || self.is_ahead(1, ")");
-        let tables = [(BUILTIN_INFIX, 2, true), (DEFINABLE_INFIX, 2, false), (PREFIX, 1, true)];
+        let tables = [(&BUILTIN_INFIX, 2, true), (&DEFINABLE_INFIX, 2, false), (&PREFIX, 1, true)];
         let found = tables
             .into_iter()
             .filter(|_| is_bare)
@@ -397,21 +410,14 @@ impl Parser<'_> {
     }
 
     pub(super) fn definable_operator(&mut self) -> Option<&'static str> {
-        let operator = self.operator(DEFINABLE_INFIX)?;
+        let operator = self.operator(&DEFINABLE_INFIX)?;
         self.next += 1;
         Some(operator.sign)
     }
 
-    fn operator(&self, table: Table) -> Option<Operator> {
+    fn operator(&self, table: &Table) -> Option<Operator> {
         let token = self.peek().filter(|token| token.sort == TokenKind::Sign)?;
-        table.iter().find_map(|&(signs, low, high, is_associative)| {
-            Some(Operator {
-                sign: signs.split(' ').find(|sign| *sign == token.text)?,
-                low,
-                high,
-                is_associative,
-            })
-        })
+        table.get(&*token.text).copied()
     }
 
     /// Reads this sign, and returns the expression after it.

@@ -114,7 +114,8 @@ impl<'a> Lowering<'a> {
         let (parameters, body) = self.recursive_body(definition, &kinds, &operators, cx.within(scope))?;
         self.unify(body.kind, result);
         self.recursions.pop();
-        let operator = Operator { at, name, parameters, body: body.expr };
+        let is_function = definition.is_recursive_function;
+        let operator = Operator { at, name, parameters, is_function, body: body.expr };
         Ok((finished(Expr::Recursive(operator.into(), values)), result))
     }
 

@@ -6,7 +6,7 @@
 //! `Names` is the symbol table, and a `usize` called entry is an index into its `entries`. A `Family` is a root module or an `INSTANCE`,
 //! with the modules that it extends. `Leveled` is an expression's TLA+ level (constant, state, action or temporal), and `limit` rejects
 //! one that is too high. `mistake` makes an error that TLC reports too, and `refuse` one for a construct that this engine leaves to TLC.
-use std::iter;
+use std::{collections::HashMap, iter};
 
 use super::{
     Location, Modules, SpecError,
@@ -92,6 +92,8 @@ pub(super) struct Names<'a> {
     pub(super) instances: Vec<Instance>,
     /// All scopes, as linked lists that share their tails. A link has a name, its entry and the enclosing scope.
     links: Vec<(&'a str, usize, Scope)>,
+    /// The indices of the links with each name, in ascending order.
+    links_of: HashMap<&'a str, Vec<usize>>,
     pub(super) entries: Vec<Entry<'a>>,
     pub(super) variables: Vec<&'a str>,
     pub(super) constants: Vec<(&'a Location, &'a str)>,
@@ -101,8 +103,9 @@ pub(super) struct Names<'a> {
 impl<'a> Names<'a> {
     /// Returns the names of all modules, and the scope at the end of the root module.
     pub(super) fn of(modules: &'a Modules, root: &str) -> Result<(Self, Scope), SpecError> {
-        let (instances, links, entries, variables, constants, assumptions) = Default::default();
-        let mut names = Names { modules, instances, links, entries, variables, constants, assumptions };
+        let (instances, links, links_of, entries, variables, constants, assumptions) = Default::default();
+        let mut names =
+            Names { modules, instances, links, links_of, entries, variables, constants, assumptions };
         let (scope, _) = names.module(&modules[root], &mut Family::default())?;
         Ok((names, scope))
     }
@@ -384,7 +387,19 @@ impl<'a> Names<'a> {
     }
 
     pub(super) fn lookup(&self, scope: Scope, name: &str) -> Option<usize> {
-        self.visible(scope).find(|(it, _)| *it == name).map(|(_, entry)| entry)
+        // A link comes after those that enclose it, so both lists descend until they meet.
+        let named = self.links_of.get(name)?;
+        let links = self.links.as_slice();
+        let mut link = scope.0?;
+        loop {
+            let candidate = *named[..named.partition_point(|it| *it <= link)].last()?;
+            while link > candidate {
+                link = links[link].2.0?;
+            }
+            if link == candidate {
+                return Some(links[link].1);
+            }
+        }
     }
 
     /// Returns the names in a scope with their entries, the innermost first.
@@ -399,6 +414,7 @@ impl<'a> Names<'a> {
     }
 
     pub(super) fn link(&mut self, scope: Scope, name: &'a str, entry: usize) -> Scope {
+        self.links_of.entry(name).or_default().push(self.links.len());
         self.links.push((name, entry, scope));
         Scope(Some(self.links.len() - 1))
     }

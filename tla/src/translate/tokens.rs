@@ -1,5 +1,9 @@
 //! Splits a module or a cfg into tokens, as SANY does.
-use std::{ops::Range, sync::Arc};
+use std::{
+    collections::HashSet,
+    ops::Range,
+    sync::{Arc, LazyLock},
+};
 
 use super::{Location, SpecError};
 
@@ -36,6 +40,11 @@ pub(super) const RESERVED: &str = "ACTION ASSUME ASSUMPTION AXIOM BY CASE CHOOSE
 /// The list also has signs that the parser refuses, so that none of them is read as two shorter ones.
 const SIGNS: &str = r"-+-> (\X) <=> |-> >>_ ... ::= (+) (-) (.) (/) == => =< =| <= >= /= /\ \/ << >> <- -> <> [] ]_ ~> .. :: := :> <: @@
     ++ -- ** // ^^ ## %% && || !! ?? $$ |- |= -| ^+ ^* ^# ( ) [ ] { } , : . ! @ ' = # < > ~ + - * / ^ % & | $ \";
+
+/// The reserved words and the signs. The longest sign has `MAX_SIGN` bytes.
+static KNOWN: LazyLock<HashSet<&str>> =
+    LazyLock::new(|| RESERVED.split(' ').chain(SIGNS.split_whitespace()).collect());
+const MAX_SIGN: usize = 4;
 
 pub(super) const SPELLINGS: &[(&str, &str)] = &[
     ("/=", "#"),
@@ -186,7 +195,7 @@ impl<'a> Lexer<'a> {
         } else if !word.is_empty() {
             let sort = match word {
                 _ if word.bytes().all(|byte| byte.is_ascii_digit()) => TokenKind::Number,
-                _ if RESERVED.split(' ').any(|reserved| reserved == word) => TokenKind::Sign,
+                _ if KNOWN.contains(word) => TokenKind::Sign,
                 _ => TokenKind::Name,
             };
             (sort, word.len(), word)
@@ -208,7 +217,8 @@ impl<'a> Lexer<'a> {
         } else if !first.is_ascii() {
             (TokenKind::Unsupported, first.len_utf8(), "a character beyond ASCII")
         } else {
-            let sign = SIGNS.split_whitespace().find(|sign| rest.starts_with(sign));
+            let sign =
+                (1..=MAX_SIGN).rev().filter_map(|length| rest.get(..length)).find(|it| KNOWN.contains(it));
             let sign =
                 sign.ok_or_else(|| self.mistake(&format!("the character `{first}` is not valid in TLA+")))?;
             (TokenKind::Sign, sign.len(), sign)
@@ -263,8 +273,10 @@ impl<'a> Lexer<'a> {
                 self.skip(2);
             } else if depth == 0 && self.rest.starts_with(r"\*") {
                 self.skip(self.rest.find('\n').unwrap_or(self.rest.len()));
-            } else if depth > 0 || [' ', '\t', '\n'].contains(&first) {
-                self.skip(first.len_utf8());
+            } else if depth > 0 {
+                self.skip(self.rest.bytes().take_while(|it| !matches!(it, b'(' | b'*')).count().max(1));
+            } else if matches!(first, ' ' | '\t' | '\n') {
+                self.skip(self.rest.bytes().take_while(|it| *it == b' ').count().max(1));
             } else {
                 break;
             }

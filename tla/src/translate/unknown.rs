@@ -12,7 +12,9 @@ use crate::{cfg::SECTIONS, module::folder_of};
 const FOREIGN: &[(&str, &str)] = &[("&&", r"/\"), ("||", r"\/"), ("/", r"\div"), (":=", "=")];
 
 /// Modules that come with TLC, its proof system or the community modules, apart from those whose names end in `Ext`.
-const OF_TLC: &str = "Reals RealTime Randomization Toolbox Json TLAPS Functions Folds Graphs IOUtils CSV SVG Relation Bitwise Combinatorics";
+const OF_TLC: &str = "Reals RealTime Randomization Toolbox Json TLAPS Functions Folds Graphs IOUtils CSV SVG Relation Bitwise Combinatorics \
+    UndirectedGraphs GraphViz HTML DyadicRationals DifferentialEquations Statistics VectorClocks ShiViz Apalache Variants \
+    NaturalsInduction WellFoundedInduction";
 
 impl Names<'_> {
     pub(super) fn unknown(&self, at: &Location, scope: Scope, name: &str) -> SpecError {

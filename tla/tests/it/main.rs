@@ -3,9 +3,11 @@
 mod models;
 mod modules;
 mod reports;
+mod threads;
 mod typos;
 mod instances;
 mod edits;
+mod evaluation;
 mod follow;
 
 // Runs of the real code are behaviours of their specs, and corrupted copies of them are not.

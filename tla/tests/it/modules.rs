@@ -63,6 +63,7 @@ fn verdicts_are_those_of_tlc() {
         ("Clock", Some("no_ring"), "Rings"),
         ("Clock", Some("bounded"), "3 states"),
         ("Choices", None, "0 states"),
+        ("Lazy", None, "0 states"),
         ("Mixed", None, "41 states"),
         ("Multisets", None, "0 states"),
         ("Tokens", Some("symmetry"), "9 states"),
@@ -93,7 +94,7 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
         "Inv == \\A k \\in Nat : k < 200",
         "Inv == \\E f \\in [1..20 -> 1..3] : TRUE",
         "Inv == [<<1>> EXCEPT ![2] = 0] = <<1>>",
-        "RECURSIVE R(_)  R(F(_)) == F(R(F))  Inv == R(LAMBDA k : k)",
+        "RECURSIVE R(_)  R(F(_)) == R(LAMBDA k : F(k))  Inv == R(LAMBDA k : k)",
         "Inv == RandomElement({1}) = 1",
         r#"Inv == \E s \in {"a", "b"} : s = "a" \/ Assert(FALSE, s)"#,
         r#"Inv == ToString({x}) # "a""#,
@@ -106,18 +107,18 @@ fn what_tlc_rejects_or_may_judge_otherwise_is_refused_with_its_line() {
     a formula that it cannot evaluate: in Inv, a 32-bit overflow: 2147483648
     a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with "none", because their kinds differ; only a model value compares with every kind
     a formula that it cannot evaluate: in Inv, TLC may refuse to compare 1 with {2}, because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare [a |-> true] with [a |-> 0], because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare [a |-> TRUE] with [a |-> 0], because their kinds differ; only a model value compares with every kind
     a CHOOSE among values whose order in TLC is uncertain, such as computed strings
     0^0
     a CHOOSE among values whose order in TLC is uncertain, such as computed strings
     enumerating a set of infinitely many elements
-    enumerating a set of more than 200000 elements
+    enumerating a set of more than 1000000 elements
     a formula that it cannot evaluate: in Inv, an EXCEPT of the key 2, which is not in the domain
-    a recursive operator that takes an operator
+    a recursive operator that passes a new operator to each call
     the operator RandomElement
     an Assert that fails where TLC may not evaluate it
     a formula that it cannot evaluate: in Inv, {0} is not a number or a model value, as ToString needs here
-    a recursion more than 200 deep
+    a recursion more than 1000 deep
     the module SequencesExt, which is not in this folder
     "#);
     // The first two are not assignments, and TLC evaluates the second disjunct of the third.
@@ -167,8 +168,8 @@ fn each_operator_refuses_the_kinds_that_tlc_cannot_compare() {
     a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with a tuple, because their kinds differ; only a model value compares with every kind
     a formula that it cannot evaluate: in Inv, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind
     a formula that it cannot evaluate: in Inv, TLC may refuse to compare 1 with "a", because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare [tag |-> "b", to |-> true] with [tag |-> "a", to |-> 1], because their kinds differ; only a model value compares with every kind
-    a formula that it cannot evaluate: in Inv, TLC may refuse to compare true with 1, because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare [tag |-> "b", to |-> TRUE] with [tag |-> "a", to |-> 1], because their kinds differ; only a model value compares with every kind
+    a formula that it cannot evaluate: in Inv, TLC may refuse to compare TRUE with 1, because their kinds differ; only a model value compares with every kind
     "#);
     assert_snapshot!(refused_construct(r#"Step == x' = "a" /\ UNCHANGED x"#, "INIT Init NEXT Step", ("M.tla", 6)), @r#"a formula that it cannot evaluate: in Step, TLC may refuse to compare 0 with "a", because their kinds differ; only a model value compares with every kind"#);
 }

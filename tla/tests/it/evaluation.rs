@@ -1,0 +1,67 @@
+//! Sharing and caching change no value, and recursion takes no exponential time.
+//!
+//! `with_line` puts its text in line 6 of a module with `Init == x = 0` and `Next == x' = 1 - x`.
+use insta::assert_snapshot;
+use synod_tla::Verdict;
+
+use crate::modules::{check, refused_construct, verdict_text, with_line};
+
+fn verdict(line: &str, cfg: &str) -> String {
+    verdict_text(&check(&with_line(line), cfg).expect(line))
+}
+
+/// Each of these would take about 2^40 steps if a value were computed again at each use.
+#[test]
+fn a_value_is_computed_once() {
+    let larger = "Larger(a, b) == IF a > b THEN a ELSE b";
+    for line in [
+        format!(
+            "{larger}  RECURSIVE R(_)  R(n) == IF n = 0 THEN x ELSE Larger(0, R(n - 1))  Inv == R(40) = x"
+        ),
+        format!("{larger}  Inv == {}x{} = x", "Larger(0, ".repeat(40), ")".repeat(40)),
+        "RECURSIVE R(_)  R(n) == IF n = 0 THEN 0 ELSE LET r == R(n - 1) IN r - r  Inv == R(40) = 0".into(),
+        r"f[n \in Nat] == IF n = 0 THEN x ELSE f[n - 1] * f[n - 1]  Inv == f[40] = x".into(),
+    ] {
+        assert_eq!(verdict(&line, "INIT Init NEXT Next INVARIANT Inv"), "2 states", "{line}");
+    }
+}
+
+#[test]
+fn a_shared_value_follows_the_variables() {
+    for (line, states) in [
+        (r"First == Init  Step == LET d == 2 * x' IN x' \in 0..9 /\ d < 6", 3),
+        (r"First == LET d == 2 * x IN x \in 0..9 /\ d < 8  Step == x' = x", 4),
+        (r"First == Init  Up(e) == e' = (e + 2) % 10  Step == x' \in 0..9 /\ Up(2 * x)", 5),
+        (r"First == Init  Step == LET d == 2 * x' IN Next /\ d < 4 /\ ENABLED (x' = 7 /\ d = 14)", 2),
+    ] {
+        assert_eq!(verdict(line, "INIT First NEXT Step"), format!("{states} states"), "{line}");
+    }
+}
+
+#[test]
+fn an_action_may_be_recursive() {
+    for (line, states) in [
+        (r"RECURSIVE A(_)  A(n) == x' = n \/ (n > 0 /\ A(n - 1))  Step == A(4)", 5),
+        // The conjunct after a call sees the caller's `n`.
+        (r"RECURSIVE A(_)  A(n) == IF n = 0 THEN x' \in 0..5 ELSE A(n - 1) /\ x' # n  Step == A(3)", 3),
+        (r"RECURSIVE A(_), B(_)  A(n) == n > 0 /\ B(n - 1)  B(n) == x' = n \/ A(n)  Step == A(4)", 4),
+    ] {
+        assert_eq!(verdict(line, "INIT Init NEXT Step"), format!("{states} states"), "{line}");
+    }
+}
+
+#[test]
+fn valid_forms_that_the_engine_lacks_are_not_called_mistakes() {
+    let passed = "RECURSIVE A(_, _)  A(v, n) == IF n = 0 THEN v = 1 ELSE A(v, n - 1)  Step == A(x', 2)";
+    assert_snapshot!(refused_construct(passed, "INIT Init NEXT Step", ("M.tla", 6)), @"a formula that it cannot evaluate: in A, x' has no value yet");
+    assert_snapshot!(refused_construct("D == 1", "INIT Init NEXT Next CONSTANT D = [M]d", ("M.cfg", 1)), @"a value within one module, `= [Module]`");
+}
+
+#[test]
+fn a_printed_state_can_be_pasted_into_a_spec() {
+    let first = r#"First == x = <<TRUE, -2147483647, "a\"\\", {{}}, [f |-> FALSE], "a b" :> 1, 0 :> <<>>>>"#;
+    let violated = check(&with_line(&format!("{first}  Inv == x # x")), "INIT First NEXT Next INVARIANT Inv");
+    let Verdict::Violated(violation) = violated.expect(first).outcome.verdict else { panic!("Inv holds") };
+    let pasted = format!("{first}  Step == x' = x  Inv == x = {}", violation.story[0].state[0].1);
+    assert_eq!(verdict(&pasted, "INIT First NEXT Step INVARIANT Inv"), "1 states");
+}
