@@ -194,6 +194,10 @@ SingleHolder ==
     \A k \in Key : Cardinality({s \in Server : k \in KeysOf(store[s])})
                    + Cardinality({p \in parcels : p.number > taken[p.to][p.from] /\ k \in KeysOf(p.items)}) = 1
 
-\* A get returns the value of the last put.
+\* No disk has a value that a put has replaced.
 Fresh == \A s \in Server : store[s] \subseteq latest
+
+\* A get returns the value of the last put, whichever server answers it. A get changes no variable, so only ENABLED can see it.
+GetsReturnLastPut ==
+    \A s \in Server, k \in Key, v \in Value \cup {None} : (ENABLED Get(s, k, v)) => [key |-> k, val |-> v] \in latest
 ==============================================================================

@@ -51,6 +51,16 @@ EagerSpec == MCInit /\ [][EagerNext]_all /\ WF_all(EagerNext)
 
 RumoursEnd == <>[](\A s \in Server : hot[s] = {})
 
+(* An epidemic also reaches sites that the writer never meets. The sites   *)
+(* stand in a line, each hears only what a neighbour spreads, and nobody   *)
+(* loses interest.                                                         *)
+HotNextTo(s) == UNION {hot[t] : t \in Server \cap {s - 1, s + 1}}
+
+RelayNext == \E s \in Server : \/ MCWrite(s) \/ MCTell(s)
+                               \/ (\E u \in HotNextTo(s) \cap rumours : Hear(s, u)) /\ UNCHANGED writes
+
+RelaySpec == MCInit /\ [][RelayNext]_all /\ WF_all(RelayNext)
+
 ------------------------------------------------------------------------------
 \* A witness, which must fail: all sites hold a death certificate while the old copy still travels.
 WitDeleted == ~(Agree /\ \E s \in Server : \E u \in database[s], v \in rumours : u.value = "deleted" /\ v.value # "deleted")

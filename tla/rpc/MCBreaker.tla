@@ -23,6 +23,14 @@ NeverTooEarly ==
     [][/\ (breaker[k1].circuit = "Closed" /\ breaker'[k1].circuit # "Closed") => breaker[k1].failed + 1 = Failures
        /\ (breaker[k1].circuit # "Closed" /\ breaker'[k1].circuit = "Closed") => breaker[k1].passed + 1 = Probes]_breaker
 
+(* The callee is down: each attempt fails, or its answer is lost.          *)
+OutageNext == Tick(k1) \/ \E t \in Ticket : Admit(k1, t) \/ Report(k1, t, FALSE)
+
+OutageSpec == BreakerInit /\ [][OutageNext]_breaker
+
+\* A breaker that has opened shields the callee from all but probes for as long as the outage lasts.
+ShieldsTheCallee == [][breaker[k1].circuit # "Closed" => breaker'[k1].circuit # "Closed"]_breaker
+
 \* A probe is under way while an older attempt still is.
 WitLateBesideProbe == ~(breaker[k1].sent > 0 /\ breaker[k1].late # {})
 ==============================================================================
