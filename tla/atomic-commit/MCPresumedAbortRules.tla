@@ -9,6 +9,9 @@ MessagesAreJustified ==
                     /\ m.type = "Ack" => rmState[m.run][m.rm] = "committed"
                     /\ m.type \in {"VoteYes", "Inquire"} => rmState[m.run][m.rm] # "working"
 
+\* Only a participant that has voted yes can be in doubt, and so no other asks for the outcome.
+OnlyYesVotersAsk == \A m \in msgs : m.type = "Inquire" => From("VoteYes", m.run, m.rm) \in msgs
+
 \* Only the run of the coordinator's present life waits for votes, and only while the call has no answer.
 OneOpenRun == \A n \in voting : n = life /\ told = "nothing"
 
@@ -26,4 +29,14 @@ TidySpec == FairSpec /\ \A n \in Run : WF_vars(Forget(n)) /\ \A r \in RM : WF_va
 
 \* The coordinator keeps no commit record for ever.
 LogEmpties == <>[](committed = {})
+
+\* Nobody need ask or answer. A coordinator that does not crash releases all participants by its decision alone.
+UnaskedSpec == Spec /\ \A n \in Run : WF_vars(Decide(n)) /\ \A r \in RM : WF_vars(Learn(n, r))
+
+\* The coordinator may stop for ever, while the participants go on.
+PeersSpec == Spec /\ WF_vars(\E n \in Run, r, s \in RM : Ask(n, r) \/ TellAnother(n, r, s) \/ Learn(n, r))
+
+\* Cooperative termination: participants stay blocked only if none of them knows the outcome.
+PeersRelease == \A n \in Run :
+    <>[]((\E r \in RM : rmState[n][r] = "prepared") => \A s \in RM : rmState[n][s] \in {"working", "prepared"})
 ==============================================================================

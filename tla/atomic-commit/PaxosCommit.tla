@@ -197,6 +197,9 @@ AsksFirst == \A b \in asking : ~\E m \in msgs : m.type = "2a" /\ m.bal = b
 (* AC2: it commits only if every participant voted yes. *)
 Unanimity == [type |-> "Commit"] \in msgs => \A r \in Asked : Proposal(0, r, "prepared") \in msgs
 
+(* A participant that votes no is never in doubt: it aborts without waiting for a leader. *)
+NoMeansAborted == \A r \in RM : Proposal(0, r, "aborted") \in msgs => rmState[r] = "aborted"
+
 (* AC4, Stability. *)
 Stable == [][\A r \in RM : rmState[r] \in {"committed", "aborted"} => rmState'[r] = rmState[r]]_vars
 

@@ -56,6 +56,7 @@ TypeOK == /\ rmState \in [RM -> {"working", "prepared", "precommitted", "committ
           /\ up \subseteq Node
           /\ failed \subseteq Node
           /\ turn \in [RM -> {"wait", "ask", "spread"}]
+          /\ \A m \in msgs : m.type \in {"Prepare", "VoteYes", "VoteNo", "PreCommit", "PreAck", "Commit", "Abort"}
 
 Is(n) == IF n = C THEN (IF cState = "begun" THEN "prepared" ELSE cState) ELSE rmState[n]
 

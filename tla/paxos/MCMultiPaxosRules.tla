@@ -58,6 +58,9 @@ Announced ==
 \* Only a leader finds out that a slot is chosen, and all others are told.
 OthersAreTold == [][\A s \in Server \ Leaders : chosen'[s] > chosen[s] => chosen'[s] <= Announced]_vars
 
+\* A follower asks to catch up only on a slot that was announced as chosen.
+GapsAreChosen == \A m \in Sent("Accepted") : m.missing <= Announced
+
 \* Only a crash undoes an execution: the server is then a follower, and is back at what its disk says.
 OnlyCrashesUndo ==
     [][\A s \in Server : chosen'[s] < chosen[s] => (role'[s] = "follower" /\ chosen'[s] = known[s])]_vars
@@ -170,13 +173,25 @@ Gap ==
     \/ Campaign(8, s2, 2, s3)
     \/ Cue(11) /\ BecomeLeader(s2)
 
+\* s1 is overruled before its first broadcast, and is then asked for a read.
+Idle ==
+    \/ Campaign(1, s1, 1, s2)
+    \/ Cue(4) /\ BecomeLeader(s1)
+    \/ Campaign(5, s2, 2, s3)
+    \/ Cue(8) /\ BecomeLeader(s2)
+    \/ Cue(9) /\ Propose(s2, <<"c1">>)
+    \/ Exchange(10, s2, s3, 1)
+    \/ Cue(12) /\ Choose(s2, 1)
+    \/ Cue(13) /\ AskRead(s1, "read")
+
+IdleSpec     == Opening /\ [][Idle \/ Stray]_mcvars
 GapSpec      == Opening /\ [][Gap \/ Stray]_mcvars
 ComebackSpec == Opening /\ [][Comeback \/ Stray]_mcvars
 LaggingSpec  == Opening /\ [][Lagging \/ Stray]_mcvars
 AloneSpec    == Opening /\ [][Alone \/ Stray]_mcvars
 
 ------------------------------------------------------------------------------
-(* Witnesses: these must fail. Their models keep to the scripts. *)
+(* Witnesses: these must fail. All but the last keep to the scripts. *)
 
 ComebackScript == Opening /\ [][Comeback]_mcvars
 LaggingScript  == Opening /\ [][Lagging]_mcvars
@@ -190,4 +205,7 @@ WitCaughtUp == ~(s3 \in Leaders /\ snapshot[s2] = 1 /\ promised[s2] < promised[s
 
 \* The former acceptor has executed the wish, and still decides the rest of the window alone, with a no-op.
 WitWindowClosed == ~(decided = <<"to s2", NoOp>> /\ votes[s2] = <<>>)
+
+\* Next lets a leader that has nothing to propose give a sign of life. A read without the log needs that.
+WitSignOfLife == \A m \in Sent("Accept") : m.values # <<>>
 ==============================================================================

@@ -117,6 +117,9 @@ RoundsAreOrderly ==
         /\ HasCommittedInItsTerm(s)
         /\ ~HasLeases /\ leadership[s].finished < leadership[s].round => Confirming(s) # {}
 
+\* No server confirms a round before it has begun, so each confirmation is later than the reads that it serves (D§6.4).
+ConfirmationsFollowRounds == \A s, t \in Server : leadership[s].confirmed[t] <= leadership[s].round
+
 \* A follower passes on reads only if the settings say so, and takes an index only for a read that it was asked.
 RelayedReadsWereAsked ==
     /\ \A m \in Sent("ReadIndex") : "follower-reads" \in Features /\ Asked(m.from, m.id) # {}

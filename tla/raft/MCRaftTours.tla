@@ -45,12 +45,7 @@ Confirms(s, t)           == BeatsBare(s, 0) \o Asks(s, t)
 Wins(s, t, term)         == Learns(t, term) \o Asks(s, t) \o Do(s, "leads")
 
 ------------------------------------------------------------------------------
-\* After `@@` on a message, the built-in engine takes all fields of messages for one type, and refuses a rule that reads a number
-\* there. So the cfgs use these three, but for that of Transfers, which has the spec's own definitions.
-RequestVoteWithDisk(s, t) ==
-    [type |-> "RequestVote", term |-> t, from |-> s, lastTerm |-> LastTerm(s), lastIndex |-> LastIndex(s), disk |-> NamedDisk(s)]
-VoteReplyWithDisk(s, m, granted) ==
-    [type |-> m.type \o "Reply", term |-> currentTerm[s], from |-> s, to |-> m.from, granted |-> granted, disk |-> DiskIn(m)]
+\* The cfg of Transfers replaces this with HandleTimeoutNow. No other script names a successor.
 Obeys(s, m) == FALSE
 
 Receives(s, m) ==
@@ -112,6 +107,7 @@ Performs(s, what, step) ==
     \/ what = "names a successor" /\ SendTimeoutNow(s, step.to)
     \/ what = "changes the members" /\ AppendMembers(s, step.members)
     \/ what = "loses its disk" /\ Wipe(s)
+    \/ what = "runs its other disk" /\ RunOtherDisk(s)
     \/ what = "asks to join" /\ AskToJoin(s)
     \/ what = "admits" /\ SendAdmit(s, step.to)
 
@@ -233,4 +229,21 @@ Laggard ==
 Alone ==
     Do(s1, "stands") \o Do(s1, "leads") \o Commits(s1, 1) \o Do(s1, "restarts")
     \o Do(s1, "stands") \o Do(s1, "leads") \o Do(s1, "syncs") \o Commits(s1, 1) \o Do(s1, "restarts")
+
+FirstTerm ==
+    \* Even the first leader lets a read wait until it has committed an entry (§8).
+    Do(s1, "stands") \o Wins(s1, s2, 1) \o Do(s1, "is asked for a read") \o Free(s1) \o Copies(s1, s2, 0, 1) \o Commits(s1, 1)
+    \* One message brings s3 an entry and lets it commit that entry (Figure 2).
+    \o Sends(s1, 0, 1) \o Learns(s3, 1) \o Hears(s3, s1) \o Commits(s3, 1)
+
+\* There are leases, and replaced disks run on.
+OldDisks ==
+    \* The new disk of s2 grants a lease. The old disk has promised nothing, so the lease outlasts its campaign.
+    Do(s2, "loses its disk") \o Do(s2, "asks to join") \o Hears(s1, s2) \o Copies(s1, s3, 1, 2) \o Commits(s1, 2)
+    \o LetsIn(s1, s2) \o Learns(s2, 1) \o Hears(s2, s1) \o Do(s1, "begins a round") \o Confirms(s1, s2) \o Do(s1, "ends the round")
+    \o Do(s2, "runs its other disk") \o Do(s2, "stands") \o Aside(Do(s1, "reads by lease")) \o Do(s2, "runs its other disk")
+    \* s1 is replaced during the next round, and s3 commits in term 2. The old disk of s1 ends its round, but may not read by lease.
+    \o Do(s1, "begins a round") \o BeatsBare(s1, 0) \o Do(s1, "loses its disk") \o Hears(s3, s1)
+    \o Do(s3, "stands") \o Wins(s3, s2, 2) \o Copies(s3, s2, 0, 3) \o Commits(s3, 3)
+    \o Do(s1, "runs its other disk") \o HearsOld(s1, s3, "HeartbeatReply") \o Do(s1, "ends the round") \o Free(s1)
 ==============================================================================
