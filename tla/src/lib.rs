@@ -63,6 +63,9 @@ pub use report::{Partial, PropertyVerdict, Report, Status};
 mod translate;
 pub use translate::Refusal;
 
+mod spec_test;
+pub use spec_test::{Coverage, Difference, Driver, DriverError, Mismatch, SpecTest, Step, TestError};
+
 mod cfg;
 
 mod engine;

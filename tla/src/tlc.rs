@@ -16,6 +16,8 @@ mod output;
 use output::read;
 mod property;
 mod state;
+mod value;
+pub(crate) use value::parse_value;
 
 /// The environment variable that says where the jar is.
 const JAR: &str = "TLA2TOOLS_JAR";

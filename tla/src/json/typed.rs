@@ -1,0 +1,84 @@
+//! Reads a value into a user's type.
+//!
+//! A detour through JSON would lose maps: a function on `1..n` or on no keys is also a sequence, and a key may be a tuple. Here the type
+//! decides.
+use serde::{
+    Deserializer,
+    de::{
+        DeserializeOwned, IntoDeserializer, Visitor,
+        value::{Error, MapAccessDeserializer, MapDeserializer, SeqDeserializer},
+    },
+    forward_to_deserialize_any,
+};
+
+use crate::value::{Value, View};
+
+pub(crate) fn to_typed<T: DeserializeOwned>(value: &Value) -> Result<T, Error> {
+    T::deserialize(Reader(value.clone()))
+}
+
+struct Reader(Value);
+
+impl Reader {
+    fn entries<'de>(&self) -> MapDeserializer<'de, impl Iterator<Item = (Reader, Reader)>, Error> {
+        MapDeserializer::new(self.0.pairs().map(|(key, it)| (Reader(key), Reader(it.clone()))))
+    }
+}
+
+impl IntoDeserializer<'_> for Reader {
+    type Deserializer = Self;
+
+    fn into_deserializer(self) -> Self {
+        self
+    }
+}
+
+impl<'de> Deserializer<'de> for Reader {
+    type Error = Error;
+
+    fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        match self.0.view() {
+            View::Bool(truth) => visitor.visit_bool(truth),
+            View::Int(number) => visitor.visit_i64(number),
+            View::Str(text) | View::Model(text) => visitor.visit_str(text),
+            View::Set(items) | View::Tuple(items) => {
+                SeqDeserializer::new(items.iter().cloned().map(Reader)).deserialize_any(visitor)
+            }
+            View::Function(..) => self.entries().deserialize_any(visitor),
+        }
+    }
+
+    fn deserialize_map<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        if self.0.is_function() {
+            self.entries().deserialize_any(visitor)
+        } else {
+            self.deserialize_any(visitor)
+        }
+    }
+
+    /// `serde_json::Value` asks for each key of a map as a `str`, whatever its type in the spec.
+    fn deserialize_str<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_string(super::key_text(&self.0))
+    }
+
+    fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_some(self)
+    }
+
+    fn deserialize_newtype_struct<V: Visitor<'de>>(self, _: &str, visitor: V) -> Result<V::Value, Error> {
+        visitor.visit_newtype_struct(self)
+    }
+
+    fn deserialize_enum<V: Visitor<'de>>(self, _: &str, _: &[&str], visitor: V) -> Result<V::Value, Error> {
+        match self.0.view() {
+            View::Str(text) | View::Model(text) => visitor.visit_enum(text.into_deserializer()),
+            View::Function(_, [_]) => visitor.visit_enum(MapAccessDeserializer::new(self.entries())),
+            _ => self.deserialize_any(visitor),
+        }
+    }
+
+    forward_to_deserialize_any! {
+        bool i8 i16 i32 i64 i128 u8 u16 u32 u64 u128 f32 f64 char string bytes byte_buf unit unit_struct seq tuple
+        tuple_struct struct identifier ignored_any
+    }
+}

@@ -1,0 +1,166 @@
+//! Model-based testing: takes each transition of a model on the user's code, and compares the states.
+//!
+//! `graph` has the transitions of the model. `walk` takes them on a subject, which is a `driver` or the writer of `traces`. `cover`
+//! chooses the paths, and `shorten` minimises one that fails.
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use crate::{
+    Module, Options, Report, TlaError,
+    store::Store,
+    translate::{Purpose, translate, with_a_deep_stack},
+};
+use driver::Driven;
+use graph::Graph;
+use walk::{Halt, Walk};
+
+mod driver;
+pub use driver::{Driver, DriverError};
+mod step;
+pub use step::Step;
+mod results;
+pub use results::{Coverage, Difference, Mismatch, TestError};
+mod naming;
+mod graph;
+mod walk;
+mod cover;
+mod shorten;
+
+/// Tests code against a TLA+ spec, by taking every transition of the model.
+///
+/// ```no_run
+/// use serde_json::{Value, json};
+/// use synod_tla::{Driver, DriverError, SpecTest, Step};
+///
+/// struct Stack(Vec<u8>);
+///
+/// impl Driver for Stack {
+///     fn apply(&mut self, step: &Step) -> Result<(), DriverError> {
+///         match step.action() {
+///             "Push" => self.0.push(step.arg(0)?),
+///             "Clear" => self.0.clear(),
+///             _ => return Err(step.unknown()),
+///         }
+///         Ok(())
+///     }
+///
+///     fn state(&mut self) -> Result<Value, DriverError> {
+///         Ok(json!({"stack": self.0}))
+///     }
+/// }
+///
+/// let coverage = SpecTest::new("spec/Stack.tla").run(|_| Ok(Stack(Vec::new())))?;
+/// assert!(coverage.is_complete(), "{coverage}");
+/// # Ok::<(), synod_tla::TestError>(())
+/// ```
+///
+/// The test ignores the invariants and properties of the cfg. [`Module::check`] checks those.
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct SpecTest {
+    tla: PathBuf,
+    cfg: Option<String>,
+    actions: Vec<String>,
+    seed: u64,
+    max_steps: usize,
+    depth: usize,
+    options: Options,
+    replay: Option<Report>,
+}
+
+impl SpecTest {
+    /// Names the module. Under `cargo test`, a relative path starts at the folder of the package.
+    pub fn new(tla: impl AsRef<Path>) -> Self {
+        SpecTest {
+            tla: tla.as_ref().into(),
+            cfg: None,
+            actions: Vec::new(),
+            seed: 0,
+            max_steps: 200_000,
+            depth: 100,
+            options: Options::default(),
+            replay: None,
+        }
+    }
+
+    /// Names the cfg, as for [`Module::find`].
+    pub fn cfg(self, cfg: &str) -> Self {
+        SpecTest { cfg: Some(cfg.into()), ..self }
+    }
+
+    /// Names each step after the innermost of these definitions that it passes through. Other steps keep their names.
+    ///
+    /// For example, `MCSend(n) == Bound /\ Send(n)` reaches the driver as `MCSend`, unless `Send` is listed here.
+    pub fn actions(self, names: impl IntoIterator<Item = impl Into<String>>) -> Self {
+        SpecTest { actions: names.into_iter().map(Into::into).collect(), ..self }
+    }
+
+    /// Sets the seed for the order of the transitions, and for the sample of a large model. The default is 0.
+    pub fn seed(self, seed: u64) -> Self {
+        SpecTest { seed, ..self }
+    }
+
+    /// Limits the steps of all paths together, where making an object is a step too. A model that needs more is sampled. The default is
+    /// 200,000.
+    pub fn max_steps(self, max_steps: usize) -> Self {
+        SpecTest { max_steps, ..self }
+    }
+
+    /// Sets the length of the random walks through a sampled model. The default is 100 steps.
+    pub fn depth(self, steps: usize) -> Self {
+        SpecTest { depth: steps.max(1), ..self }
+    }
+
+    /// Limits the memory for the states and transitions of the model. The default is 1 GiB.
+    pub fn memory(self, bytes: usize) -> Self {
+        SpecTest { options: self.options.memory(bytes), ..self }
+    }
+
+    /// Reports progress, as [`Options::progress`] does.
+    pub fn progress(self, after: Duration, on_progress: fn(&str)) -> Self {
+        SpecTest { options: self.options.progress(after, on_progress), ..self }
+    }
+
+    /// Takes only the counterexample of this report. Then [`run`](Self::run) succeeds if the code follows it to its last state.
+    pub fn replay(self, report: &Report) -> Self {
+        SpecTest { replay: Some(report.clone()), ..self }
+    }
+
+    /// Runs the test. `new` makes a fresh object for each path, and may read the initial state with [`Step::var`].
+    ///
+    /// All objects live on one thread that the test starts. They need not be `Send`, and may block on an async runtime.
+    ///
+    /// # Errors
+    /// The code does not follow the spec, or the built-in engine cannot evaluate the model, or there is nothing to test.
+    pub fn run<D: Driver>(
+        &self,
+        new: impl FnMut(&Step) -> Result<D, DriverError> + Send,
+    ) -> Result<Coverage, TestError> {
+        self.with_graph(|graph| {
+            let mut driven = Driven::new(new, &graph.model.spec.vars);
+            let mut walk = Walk::new(graph, &mut driven, self);
+            match self.replay.as_ref().map(|it| walk.replay(it)).unwrap_or_else(|| walk.cover()) {
+                Ok(coverage) => Ok(Coverage { unobserved: driven.unobserved(), ..coverage }),
+                Err(Halt::Error(error)) => Err(error),
+                Err(Halt::Fault(fault)) => Err(TestError::Mismatch(walk.mismatch(fault)?.into())),
+            }
+        })
+    }
+
+    fn with_graph<T: Send>(
+        &self,
+        work: impl FnOnce(Graph<'_>) -> Result<T, TestError> + Send,
+    ) -> Result<T, TestError> {
+        let module = Module::find(&self.tla, self.cfg.as_deref())?;
+        with_a_deep_stack(&module.tla, || {
+            let model = translate(&module.tla, &module.cfg, Purpose::Model)?;
+            work(Graph::new(&model, &Store::new(), &module, self)?)
+        })
+    }
+
+    fn unusable(&self, why: impl Into<String>) -> TestError {
+        TlaError::BadModule { path: self.tla.clone(), why: why.into() }.into()
+    }
+}

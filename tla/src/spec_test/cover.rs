@@ -1,0 +1,224 @@
+//! Chooses paths that together take every transition, or a sample of them.
+//!
+//! A path goes by a shortest known route to a node with an untried edge, and goes on while its node has one. Routes consist of steps that
+//! the subject has taken, so no path depends on a result that the code never chooses.
+use std::{
+    collections::BTreeMap,
+    iter, mem,
+    time::{Duration, Instant},
+};
+
+use super::{
+    Coverage, TestError,
+    graph::START,
+    walk::{Fit, Halt, ROOT, Walk},
+};
+use crate::value::mix;
+
+/// The model is explored up to this many edges for each allowed step, to give the share of a sample.
+const EDGES_PER_STEP: usize = 4;
+
+/// The test gives up a node, or the other results of an action, when the code has missed them this often.
+const MAX_MISSES: usize = 16;
+
+#[derive(Default)]
+struct Node {
+    /// The edges still to aim at, the next one last. `None` before the first look at them.
+    untried: Option<Vec<usize>>,
+    /// The edges that were aimed at from here, each with the node that the subject went to.
+    exits: Vec<(usize, usize)>,
+    /// The node before this one on its route, and the edge to aim at there.
+    parent: Option<(usize, usize)>,
+    is_finished: bool,
+}
+
+#[derive(Default)]
+struct Cover {
+    nodes: Vec<Node>,
+    /// The nodes with a route, in breadth-first order.
+    queue: Vec<usize>,
+    /// For a node and a label, how often a subject that ignores the aim took another result.
+    misses: BTreeMap<(usize, u32), usize>,
+    max_steps: usize,
+    /// The greatest number of steps after the route of a path.
+    depth: usize,
+    /// The start of the test, and the time from then to the next progress line.
+    clock: Option<(Instant, Duration)>,
+}
+
+impl Walk<'_, '_> {
+    pub(super) fn cover(&mut self) -> Result<Coverage, Halt> {
+        let test = self.test;
+        let clock = test.options.progress.map(|(after, _)| (Instant::now(), after));
+        let is_counted = self.graph.explore(test.max_steps.saturating_mul(EDGES_PER_STEP))?;
+        if self.aims(ROOT)?.is_empty() {
+            return Err(test.unusable("no state satisfies the initial predicate and the constraints").into());
+        }
+        // A large model gets half of the steps near its initial states, and the other half in random walks.
+        let is_large =
+            !is_counted || self.graph.edges.iter().filter(|it| it.is_inside).count() > test.max_steps;
+        let (max_steps, depth) =
+            if is_large { (test.max_steps / 2, test.depth) } else { (test.max_steps, usize::MAX) };
+        let mut cover = Cover {
+            nodes: vec![Node::default()],
+            queue: vec![ROOT],
+            max_steps,
+            depth,
+            clock,
+            ..Cover::default()
+        };
+        if !cover.run(self)? {
+            self.coverage.sampled_by = Some(test.seed);
+            let initial = self.aims(ROOT)?;
+            while self.coverage.steps < test.max_steps {
+                self.on_a_path(|walk| walk.wander(&initial))?;
+                cover.report_progress(self);
+            }
+        }
+        if self.coverage.steps == self.coverage.paths {
+            let why = match self.coverage {
+                Coverage { sampled_by: Some(_), .. } => "raise the limit of steps",
+                Coverage { ambiguous: 1.., .. } => "show the variables that tell the initial states apart",
+                _ => "none is enabled in the initial state, within the constraints",
+            };
+            return Err(test.unusable(format!("no action was taken; {why}")).into());
+        }
+        Ok(Coverage { is_counted, ..self.tally()? })
+    }
+
+    /// Walks at random. The action is drawn before its arguments, so that one with many arguments does not crowd out the others.
+    fn wander(&mut self, initial: &[usize]) -> Result<(), Halt> {
+        self.take(initial[self.random(0) % initial.len()])?;
+        while self.path.len() <= self.test.depth && self.coverage.steps < self.test.max_steps {
+            let rank = |walk: &Self, edge: usize| {
+                let action = walk.graph.action(edge).bytes().fold(0, |hash, it| mix(hash, it.into()));
+                (walk.graph.edges[edge].is_taken, walk.random(action), walk.random(edge as u64))
+            };
+            let Some(aim) = self.aims(self.at)?.into_iter().min_by_key(|it| rank(self, *it)) else { break };
+            self.take(aim)?;
+        }
+        Ok(())
+    }
+
+    /// Returns a number that depends on the seed, the steps so far, and `salt`.
+    fn random(&self, salt: u64) -> usize {
+        [self.test.seed, self.coverage.steps as u64, salt, 0].into_iter().fold(0, mix) as u32 as usize
+    }
+
+    fn tally(&mut self) -> Result<Coverage, TestError> {
+        let initial = self.graph.edges_of(START)?;
+        let mut coverage = self.coverage.clone();
+        for (number, edge) in self.graph.edges.iter().enumerate().filter(|(_, it)| it.is_inside) {
+            if !initial.contains(&number) {
+                coverage.transitions += 1;
+                coverage.taken += usize::from(edge.is_taken);
+            }
+            if !edge.is_taken {
+                *coverage.not_taken.entry(self.graph.action(number).to_string()).or_default() += 1;
+            }
+        }
+        Ok(coverage)
+    }
+}
+
+impl Cover {
+    /// Returns whether the steps sufficed.
+    fn run(&mut self, walk: &mut Walk<'_, '_>) -> Result<bool, Halt> {
+        let mut next = 0;
+        while let Some(&node) = self.queue.get(next) {
+            let mut misses = 0;
+            while misses < MAX_MISSES && !self.untried(walk, node)?.is_empty() {
+                if walk.coverage.steps >= self.max_steps {
+                    return Ok(false);
+                }
+                let has_arrived = walk.on_a_path(|walk| self.path_through(walk, node))?;
+                misses = if has_arrived { 0 } else { misses + 1 };
+            }
+            self.nodes[node].is_finished = true;
+            for (aim, to) in mem::take(&mut self.nodes[node].exits) {
+                self.note_exit(node, aim, to);
+            }
+            next += 1;
+        }
+        Ok(true)
+    }
+
+    /// Returns whether the subject followed the route to the node.
+    fn path_through(&mut self, walk: &mut Walk<'_, '_>, node: usize) -> Result<bool, Halt> {
+        let route: Vec<_> = iter::successors(self.nodes[node].parent, |it| self.nodes[it.0].parent).collect();
+        for &(from, aim) in route.iter().rev() {
+            if walk.at != from || walk.coverage.steps >= self.max_steps {
+                break;
+            }
+            self.take(walk, aim)?;
+        }
+        let has_arrived = walk.at == node;
+        for _ in 0..self.depth.min(self.max_steps - walk.coverage.steps) {
+            let from = walk.at;
+            let Some(aim) = self.untried(walk, from)?.pop() else { break };
+            let fit = self.take(walk, aim)?;
+            if !fit.is_steered && fit.edges != [aim] {
+                self.note_miss(walk, from, aim);
+            }
+        }
+        Ok(has_arrived)
+    }
+
+    fn take(&mut self, walk: &mut Walk<'_, '_>, aim: usize) -> Result<Fit, Halt> {
+        let from = walk.at;
+        let fit = walk.take(aim)?;
+        self.nodes.resize_with(self.nodes.len().max(walk.at + 1), Node::default);
+        self.note_exit(from, aim, walk.at);
+        self.report_progress(walk);
+        Ok(fit)
+    }
+
+    /// Only the exits of finished nodes extend the routes, which keeps those shortest.
+    fn note_exit(&mut self, from: usize, aim: usize, to: usize) {
+        if !self.nodes[from].is_finished {
+            self.nodes[from].exits.push((aim, to));
+        } else if self.nodes[to].parent.is_none() {
+            self.nodes[to].parent = Some((from, aim));
+            self.queue.push(to);
+        }
+    }
+
+    fn note_miss(&mut self, walk: &Walk<'_, '_>, node: usize, aim: usize) {
+        let label = |edge: usize| walk.graph.edges[edge].label;
+        let misses = self.misses.entry((node, label(aim))).or_default();
+        *misses += 1;
+        if *misses == MAX_MISSES
+            && let Some(untried) = &mut self.nodes[node].untried
+        {
+            untried.retain(|it| label(*it) != label(aim));
+        }
+    }
+
+    fn untried(&mut self, walk: &mut Walk<'_, '_>, node: usize) -> Result<&mut Vec<usize>, TestError> {
+        if self.nodes[node].untried.is_none() {
+            let mut aims = walk.aims(node)?;
+            walk.graph.take_memory(2 * size_of::<Node>() + size_of_val(&*aims))?;
+            // Steps that change nothing come first, so that the rest of the path shows any hidden damage from them.
+            aims.sort_by_cached_key(|it| (walk.graph.is_loop(*it), walk.random(*it as u64)));
+            self.nodes[node].untried = Some(aims);
+        }
+        Ok(self.nodes[node].untried.get_or_insert_default())
+    }
+
+    fn report_progress(&mut self, walk: &Walk<'_, '_>) {
+        let (Some((began, due)), Some((_, on_progress))) = (&mut self.clock, walk.test.options.progress)
+        else {
+            return;
+        };
+        let time = began.elapsed();
+        if time >= *due {
+            *due = time + time.min(Duration::from_secs(60));
+            let Coverage { paths, steps, .. } = walk.coverage;
+            on_progress(&format!(
+                "{}: {paths} paths with {steps} steps after {} s",
+                walk.graph.cfg,
+                time.as_secs()
+            ));
+        }
+    }
+}

@@ -1,0 +1,137 @@
+//! Calls the user's code, and finds the transitions that fit its state.
+use std::{
+    cell::Cell,
+    iter,
+    panic::{AssertUnwindSafe, catch_unwind},
+};
+
+use serde_json::Value as Json;
+
+use super::{
+    Difference, Step, TestError,
+    graph::Graph,
+    step::variable,
+    walk::{Fault, Fit, Halt, Results, Subject},
+};
+use crate::{expr::Name, json::stands_for};
+
+/// Any error of a driver or of the code under test.
+pub type DriverError = Box<dyn std::error::Error>;
+
+/// Connects the code under test to the actions and variables of a spec. [`SpecTest`](crate::SpecTest) has an example.
+pub trait Driver {
+    /// Performs an action, which the spec enables in the current state.
+    ///
+    /// # Errors
+    /// An error fails the test with a path to it, and so does a panic.
+    fn apply(&mut self, step: &Step) -> Result<(), DriverError>;
+
+    /// Returns a JSON object with one or more variables of the spec. The others are not compared.
+    ///
+    /// # Errors
+    /// The same as for `apply`.
+    fn state(&mut self) -> Result<Json, DriverError>;
+}
+
+pub(super) struct Driven<'a, D, F> {
+    new: F,
+    object: Option<D>,
+    vars: &'a [Name],
+    was_observed: Vec<bool>,
+}
+
+impl<'a, D, F> Driven<'a, D, F> {
+    pub(super) fn new(new: F, vars: &'a [Name]) -> Self {
+        Driven { new, object: None, vars, was_observed: vec![false; vars.len()] }
+    }
+
+    pub(super) fn unobserved(&self) -> Vec<String> {
+        iter::zip(self.vars, &self.was_observed).filter(|it| !it.1).map(|it| it.0.to_string()).collect()
+    }
+
+    /// Returns the members of a state with the indices of their variables.
+    fn observe(&mut self, state: Json) -> Result<Vec<(usize, Json)>, String> {
+        match state {
+            Json::Object(members) if !members.is_empty() => {
+                let member = |(name, json): (String, Json)| {
+                    let index = variable(self.vars, &name)?;
+                    self.was_observed[index] = true;
+                    Ok((index, json))
+                };
+                members.into_iter().map(member).collect()
+            }
+            _ => Err(format!(
+                "{state} names no variable; return an object with some of {}",
+                self.vars.join(", ")
+            )),
+        }
+    }
+}
+
+impl<D: Driver, F: FnMut(&Step) -> Result<D, DriverError>> Subject for Driven<'_, D, F> {
+    fn take(&mut self, graph: &mut Graph<'_>, aim: usize, results: &Results) -> Result<Fit, Halt> {
+        let step = graph.step(aim);
+        let is_first = self.object.is_none();
+        let state = guarded(|| match &mut self.object {
+            Some(object) => object.apply(&step).and_then(|()| object.state()),
+            None => self.object.insert((self.new)(&step)?).state(),
+        })?;
+        let seen = self.observe(state).map_err(|why| TestError::BadState { after: step.to_string(), why })?;
+        let is_steered = step.was_read.iter().any(Cell::get);
+        let fits_aim = seen.iter().all(|(var, json)| stands_for(json, &step.state[*var]));
+        // An object is in the initial state that it was made from, also where `state` does not show that.
+        let is_given = |var: usize| is_first && fits_aim && step.was_read[var].get();
+        let is_known = |var: usize| is_given(var) || seen.iter().any(|it| it.0 == var);
+        if fits_aim && results.len() == 1 && (results[0].len() == 1 || (0..self.vars.len()).all(is_known)) {
+            return Ok(Fit { edges: vec![aim], is_steered });
+        }
+        let all = || results.iter().cloned().flatten();
+        let fits = |edge: &usize| {
+            (0..self.vars.len()).all(|var| !is_given(var) || graph.value(*edge, var) == step.state[var])
+                && seen.iter().all(|(var, json)| stands_for(json, &graph.value(*edge, *var)))
+        };
+        let edges: Vec<_> = all().filter(fits).collect();
+        if !edges.is_empty() {
+            return Ok(Fit { edges, is_steered });
+        }
+        let each = iter::once(aim).chain(all()).map(|edge| differences(graph, edge, &seen));
+        let differences = each.min_by_key(Vec::len).unwrap_or_default();
+        Err(Halt::Fault(Fault { differences, results: all().count(), error: None }))
+    }
+
+    fn end_path(&mut self) -> Result<(), Halt> {
+        guarded(|| {
+            drop(self.object.take());
+            Ok(())
+        })
+    }
+}
+
+fn differences(graph: &mut Graph<'_>, edge: usize, seen: &[(usize, Json)]) -> Vec<Difference> {
+    let difference = |(var, json): &(usize, Json)| {
+        let value = graph.value(edge, *var);
+        let variable = graph.model.spec.vars[*var].to_string();
+        (!stands_for(json, &value)).then(|| Difference {
+            variable,
+            spec: value.to_string(),
+            code: json.clone(),
+        })
+    };
+    seen.iter().filter_map(difference).collect()
+}
+
+/// Runs the user's code. An object that has panicked is only dropped afterwards, so no broken state is read.
+fn guarded<T>(code: impl FnOnce() -> Result<T, DriverError>) -> Result<T, Halt> {
+    let error = match catch_unwind(AssertUnwindSafe(code)) {
+        Ok(Ok(value)) => return Ok(value),
+        Ok(Err(error)) => {
+            let causes = iter::successors(Some(&*error), |it| it.source());
+            causes.fold("the driver failed".into(), |text, cause| format!("{text}: {cause}"))
+        }
+        Err(panic) => {
+            let text = panic.downcast_ref::<String>().map(String::as_str).or(panic.downcast_ref().copied());
+            format!("the code panicked: {}", text.unwrap_or("(no message)"))
+        }
+    };
+    Err(Halt::Fault(Fault { differences: Vec::new(), results: 0, error: Some(error) }))
+}

@@ -1,0 +1,234 @@
+//! The states and labelled transitions of a model, computed on demand.
+//!
+//! Unlike the search, this graph keeps the edges that stay in a state, those with the same target, and those that leave the constraints.
+use std::{
+    mem,
+    ops::Range,
+    sync::{Arc, atomic::Ordering::Relaxed},
+};
+
+use super::{SpecTest, Step, TestError, naming::Naming};
+use crate::{
+    Engine, Module, TlaError,
+    eval::{Budget, EvalResult, Evaluator, Limits, Position, Relation, Stop, Test},
+    expr::Name,
+    store::{Codec, Rows, Store, hash_of, row_bytes},
+    translate::{Named, Translated},
+    value::Value,
+};
+
+/// The pseudo-state whose edges lead to the initial states.
+pub(super) const START: u32 = 0;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Edge {
+    /// The number of the action with its arguments.
+    pub(super) label: u32,
+    pub(super) target: u32,
+    /// Whether the constraints hold. The code may take any edge, but only these belong to the model.
+    pub(super) is_inside: bool,
+    pub(super) is_taken: bool,
+}
+
+pub(super) struct Graph<'a> {
+    pub(super) model: &'a Translated,
+    /// The edges of a state are adjacent, and sorted by label.
+    pub(super) edges: Vec<Edge>,
+    /// The edges of each state that has been expanded.
+    ranges: Vec<Option<Range<usize>>>,
+    states: Rows,
+    /// A label has the index of its name, and then the tuple of its arguments if they are known.
+    labels: Rows,
+    naming: Naming,
+    evaluator: Evaluator<'a>,
+    codec: Codec<'a>,
+    init: Relation,
+    next: Relation,
+    constraints: Vec<Test>,
+    action_constraints: Vec<Test>,
+    budget: Arc<Budget>,
+    pub(super) cfg: String,
+}
+
+impl<'a> Graph<'a> {
+    pub(super) fn new(
+        model: &'a Translated,
+        store: &'a Store,
+        module: &Module,
+        test: &SpecTest,
+    ) -> Result<Self, TestError> {
+        let (Some(init), Some(next), [_, ..]) = (&model.spec.init, &model.spec.next, &model.spec.vars[..])
+        else {
+            return Err(test
+                .unusable("the model has no behaviour; it needs variables, and a SPECIFICATION in its cfg"));
+        };
+        let cfg = module.cfg.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let progress = test.options.progress.map(|(after, on_progress)| (after, on_progress, cfg.clone()));
+        let budget = Budget::new(Limits { progress, ..Limits::of_memory(test.options.memory) });
+        let mut evaluator = Evaluator::new(model, budget.clone());
+        let mut tests =
+            |all: &Named| all.iter().map(|(_, test)| evaluator.compile(|it| it.test(test))).collect();
+        let mut graph = Graph {
+            model,
+            edges: Vec::new(),
+            ranges: vec![None],
+            states: Rows::default(),
+            labels: Rows::default(),
+            naming: Naming::new(model, &test.actions).map_err(|why| test.unusable(why))?,
+            constraints: tests(&model.constraints),
+            action_constraints: tests(&model.action_constraints),
+            init: evaluator.compile(|it| it.relation(init, Position::Init)),
+            next: evaluator.compile(|it| it.relation(next, Position::Top)),
+            codec: Codec::new(store, &evaluator.compiler.literals, test.options.memory),
+            evaluator,
+            budget,
+            cfg,
+        };
+        graph.states.add(&[], hash_of(&[]));
+        for (at, assumption) in &model.assumptions {
+            if !graph.evaluator.holds(assumption).map_err(|stop| graph.error(*stop))? {
+                return Err(at.mistake("this ASSUME is false").into());
+            }
+        }
+        Ok(graph)
+    }
+
+    /// Explores breadth first, up to this number of edges or half of the memory. Returns whether that was the whole model.
+    pub(super) fn explore(&mut self, max_edges: usize) -> Result<bool, TestError> {
+        self.edges_of(START)?;
+        let (mut next, mut expanded) = (0, 1);
+        while let Some(&Edge { target, is_inside, .. }) = self.edges.get(next) {
+            if is_inside && self.ranges[target as usize].is_none() {
+                if self.edges.len() > max_edges || self.budget.fits(self.budget.limits.memory / 2).is_err() {
+                    return Ok(false);
+                }
+                self.edges_of(target)?;
+                expanded += 1;
+                self.budget.set_progress(self.states.len() - 1, Some(self.states.len() - expanded));
+            }
+            next += 1;
+        }
+        Ok(true)
+    }
+
+    pub(super) fn edges_of(&mut self, state: u32) -> Result<Range<usize>, TestError> {
+        if let Some(range) = &self.ranges[state as usize] {
+            return Ok(range.clone());
+        }
+        let mut edges = self.expand(state).map_err(|stop| self.error(*stop))?;
+        edges.sort_unstable();
+        edges.dedup();
+        let range = self.edges.len()..self.edges.len() + edges.len();
+        self.edges.extend(edges);
+        self.ranges.resize(self.states.len(), None);
+        self.ranges[state as usize] = Some(range.clone());
+        let values = mem::take(&mut self.codec.added_bytes);
+        self.take_memory(values + 2 * (range.len() * size_of::<Edge>() + size_of::<Option<Range<usize>>>()))?;
+        Ok(range)
+    }
+
+    /// Returns the edges with this label of a state that has been expanded.
+    pub(super) fn results(&self, state: u32, label: u32) -> Range<usize> {
+        let all = self.ranges[state as usize].clone().unwrap_or_default();
+        let first = |label| all.start + self.edges[all.clone()].partition_point(|it| it.label < label);
+        first(label)..first(label + 1)
+    }
+
+    fn expand(&mut self, state: u32) -> EvalResult<Vec<Edge>> {
+        if state == START {
+            let all = self.evaluator.states(&self.init, None)?;
+            return all.iter().map(|it| self.edge(None, self.naming.init(), Some(Vec::new()), it)).collect();
+        }
+        let from = self.codec.decode_row(self.states.get(state as usize));
+        let mut edges = Vec::new();
+        for step in self.evaluator.steps(&self.next, &from)? {
+            let call = self.naming.call(&step);
+            let arguments = call.map_or(Some(Vec::new()), |it| it.arguments.clone());
+            edges.push(self.edge(Some(&from), self.naming.index(call), arguments, &step.state)?);
+        }
+        Ok(edges)
+    }
+
+    fn edge(
+        &mut self,
+        from: Option<&[Value]>,
+        name: usize,
+        arguments: Option<Vec<Value>>,
+        to: &[Value],
+    ) -> EvalResult<Edge> {
+        let mut label = vec![name as u32];
+        label.extend(arguments.map(|all| self.codec.encode(&Value::tuple(all))).transpose()?);
+        let machine = &mut self.evaluator.machine;
+        let mut is_inside = true;
+        for constraint in &self.constraints {
+            machine.load(to);
+            is_inside = is_inside && constraint(machine)?;
+        }
+        for constraint in &self.action_constraints {
+            let Some(from) = from else { break };
+            machine.load(from);
+            machine.load_next(Some(to));
+            is_inside = is_inside && constraint(machine)?;
+        }
+        let label = intern(&mut self.labels, &label, &self.budget);
+        let target = intern(&mut self.states, &self.codec.encode_row(to)?, &self.budget);
+        Ok(Edge { label, target, is_inside, is_taken: false })
+    }
+
+    pub(super) fn take_memory(&self, bytes: usize) -> Result<(), TestError> {
+        self.budget.taken.fetch_add(bytes, Relaxed);
+        self.budget.fits(0).map_err(|stop| self.error(*stop))
+    }
+
+    fn error(&self, stop: Stop) -> TestError {
+        let action = self.evaluator.failed_action().map(|it| &self.model.actions[it]);
+        let at = action.map_or(&self.model.at, |it| &it.at);
+        if let Stop::Assertion(message) = stop {
+            return at
+                .mistake(format!("the Assert {message} fails; a model check shows the path to it"))
+                .into();
+        }
+        match stop.in_definition(action.and_then(|it| it.title()).as_deref(), at) {
+            Ok(fault) => fault.into(),
+            Err(limit) => TestError::Spec(TlaError::LimitReached {
+                engine: Engine::TlaChecker,
+                cfg: self.cfg.clone(),
+                limit: limit.name(),
+                distinct: self.states.len() as u64 - 1,
+            }),
+        }
+    }
+
+    pub(super) fn is_loop(&self, edge: usize) -> bool {
+        self.ranges[self.edges[edge].target as usize].as_ref().is_some_and(|it| it.contains(&edge))
+    }
+
+    pub(super) fn action(&self, edge: usize) -> &Name {
+        &self.naming.names[self.labels.get(self.edges[edge].label as usize)[0] as usize]
+    }
+
+    /// Returns a variable of an edge's target.
+    pub(super) fn value(&mut self, edge: usize, var: usize) -> Value {
+        self.codec.decode(self.states.get(self.edges[edge].target as usize)[var])
+    }
+
+    pub(super) fn step(&mut self, edge: usize) -> Step {
+        let Edge { label, target, .. } = self.edges[edge];
+        let vars = self.model.spec.vars.clone();
+        Step {
+            action: self.action(edge).clone(),
+            arguments: self.labels.get(label as usize).get(1).map(|it| self.codec.decode(*it).items().into()),
+            state: self.codec.decode_row(self.states.get(target as usize)),
+            was_read: vec![false.into(); vars.len()],
+            vars,
+        }
+    }
+}
+
+fn intern(rows: &mut Rows, row: &[u32], budget: &Budget) -> u32 {
+    let hash = hash_of(row);
+    rows.find(row, hash).unwrap_or_else(|| {
+        budget.taken.fetch_add(row_bytes(row.len()), Relaxed);
+        rows.add(row, hash)
+    }) as u32
+}

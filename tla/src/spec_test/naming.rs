@@ -1,0 +1,89 @@
+//! Chooses the definition after which a step is named for a driver.
+//!
+//! TLC's name is the innermost definition that only disjunctions and `\E` enclose. For `Next == Guard /\ (A \/ B)` that is always `Next`,
+//! which tells a driver nothing. Such a step is named `A` or `B` here.
+use std::collections::BTreeSet;
+
+use crate::{
+    eval::{Call, Step},
+    expr::{Expr, Name},
+    translate::Translated,
+};
+
+pub(super) struct Naming {
+    /// The name of each action of the translation, followed by those for unnamed steps and for initial states.
+    pub(super) names: Vec<Name>,
+    /// The actions that the user has listed.
+    chosen: BTreeSet<usize>,
+    /// The definitions that only lead to the actions.
+    lists: BTreeSet<usize>,
+}
+
+impl Naming {
+    pub(super) fn new(model: &Translated, wanted: &[String]) -> Result<Naming, String> {
+        let titles = model.actions.iter().map(|it| it.title().unwrap_or_default());
+        let names = titles.map(Name::from).chain(["Next".into(), "Init".into()]).collect();
+        let mut naming = Naming { names, chosen: BTreeSet::new(), lists: BTreeSet::new() };
+        for name in wanted {
+            let is_it = |index: &usize| model.actions[*index].title().as_ref() == Some(name);
+            let found: Vec<_> = (0..model.actions.len()).filter(is_it).collect();
+            if found.is_empty() {
+                let known: BTreeSet<_> = model.actions.iter().filter_map(|it| it.title()).collect();
+                return Err(format!(
+                    "there is no action {name}; there are: {}",
+                    Vec::from_iter(known).join(", ")
+                ));
+            }
+            naming.chosen.extend(found);
+        }
+        if let Some(next) = &model.spec.next {
+            naming.find_lists(next, false);
+        }
+        Ok(naming)
+    }
+
+    /// Returns whether a choice leads to a named action within this formula. `is_choice` says whether one encloses the formula.
+    fn find_lists(&mut self, expr: &Expr, is_choice: bool) -> bool {
+        match expr {
+            Expr::Action(label, body) if label.is_named => {
+                // Below the first choice, a definition with a guard of its own is an action.
+                let is_list = (!is_choice || has_named_alternative(body)) && self.find_lists(body, is_choice);
+                self.lists.extend(is_list.then_some(label.action));
+                is_choice || is_list
+            }
+            Expr::Action(_, body) | Expr::Scope(_, body) => self.find_lists(body, is_choice),
+            Expr::And(one, other) => self.find_lists(one, is_choice) | self.find_lists(other, is_choice),
+            Expr::Or(one, other) | Expr::If(_, one, other) => {
+                self.find_lists(one, true) | self.find_lists(other, true)
+            }
+            Expr::Case(arms) => arms.iter().fold(false, |found, (_, it)| found | self.find_lists(it, true)),
+            Expr::Exists(_, _, body) => self.find_lists(body, true),
+            _ => false,
+        }
+    }
+
+    pub(super) fn call<'s>(&self, step: &'s Step) -> Option<&'s Call> {
+        let top = step.calls.iter().rposition(|it| it.is_top).unwrap_or(0);
+        let chosen = step.calls.iter().rfind(|it| self.chosen.contains(&it.action));
+        chosen.or(step.calls[top..].iter().find(|it| !self.lists.contains(&it.action))).or(step.calls.last())
+    }
+
+    /// Returns the first index of a call's name, since a driver cannot tell two definitions of one name apart.
+    pub(super) fn index(&self, call: Option<&Call>) -> usize {
+        let own = call.map_or(self.init() - 1, |it| it.action);
+        self.names.iter().position(|it| *it == self.names[own]).unwrap_or(own)
+    }
+
+    pub(super) fn init(&self) -> usize {
+        self.names.len() - 1
+    }
+}
+
+fn has_named_alternative(expr: &Expr) -> bool {
+    match expr {
+        Expr::Action(label, body) => label.is_named || has_named_alternative(body),
+        Expr::Or(one, other) => has_named_alternative(one) || has_named_alternative(other),
+        Expr::Exists(_, _, body) | Expr::Scope(_, body) => has_named_alternative(body),
+        _ => false,
+    }
+}

@@ -1,0 +1,205 @@
+//! Takes steps on a subject, and tracks the states of the model that it may be in.
+//!
+//! A node is such a set of states. It has several if an action has several results, and the observed variables do not tell them apart.
+//! An action is applied only if all of them enable it, because correct code may refuse it otherwise.
+use std::ops::Range;
+
+use super::{
+    Coverage, Difference, SpecTest, TestError,
+    graph::{Graph, START},
+};
+use crate::{
+    Report, Verdict,
+    store::{Rows, hash_of, row_bytes},
+    tlc::parse_value,
+};
+
+/// The node of a subject that has not been made yet.
+pub(super) const ROOT: usize = 0;
+
+/// For each state of a node, the edges with one label.
+pub(super) type Results = [Range<usize>];
+
+/// The code under test, or the writer of traces.
+pub(super) trait Subject {
+    /// Applies the action of the edge `aim`, which is among the `results`.
+    fn take(&mut self, graph: &mut Graph<'_>, aim: usize, results: &Results) -> Result<Fit, Halt>;
+
+    fn end_path(&mut self) -> Result<(), Halt>;
+}
+
+pub(super) struct Fit {
+    /// The edges that the subject may have taken. There is at least one.
+    pub(super) edges: Vec<usize>,
+    /// Whether the subject looked at the state that the step aimed at.
+    pub(super) is_steered: bool,
+}
+
+pub(super) enum Halt {
+    Fault(Fault),
+    Error(TestError),
+}
+
+/// The way in which the subject left the spec. `Mismatch` describes the fields.
+pub(super) struct Fault {
+    pub(super) differences: Vec<Difference>,
+    pub(super) results: usize,
+    pub(super) error: Option<String>,
+}
+
+impl From<TestError> for Halt {
+    fn from(error: TestError) -> Self {
+        Halt::Error(error)
+    }
+}
+
+/// The edge that a step aimed at, and one that fits its result.
+#[derive(Clone, Copy)]
+pub(super) struct Move {
+    pub(super) aim: usize,
+    pub(super) taken: usize,
+}
+
+pub(super) struct Walk<'w, 'a> {
+    pub(super) graph: Graph<'a>,
+    pub(super) test: &'w SpecTest,
+    subject: &'w mut dyn Subject,
+    nodes: Rows,
+    /// The current node.
+    pub(super) at: usize,
+    /// The current path, or the last one after its end.
+    pub(super) path: Vec<Move>,
+    pub(super) coverage: Coverage,
+}
+
+impl<'w, 'a> Walk<'w, 'a> {
+    pub(super) fn new(graph: Graph<'a>, subject: &'w mut dyn Subject, test: &'w SpecTest) -> Self {
+        let mut nodes = Rows::default();
+        nodes.add(&[START], hash_of(&[START]));
+        Walk { graph, test, subject, nodes, at: ROOT, path: Vec::new(), coverage: Coverage::default() }
+    }
+
+    /// Runs one path on a fresh subject.
+    pub(super) fn on_a_path<T>(
+        &mut self,
+        steps: impl FnOnce(&mut Self) -> Result<T, Halt>,
+    ) -> Result<T, Halt> {
+        self.at = ROOT;
+        self.path.clear();
+        self.coverage.paths += 1;
+        let result = steps(self);
+        let end = self.subject.end_path();
+        result.and_then(|value| end.map(|()| value))
+    }
+
+    /// Returns the edges that a step from a node may aim at, sorted by label.
+    pub(super) fn aims(&mut self, node: usize) -> Result<Vec<usize>, TestError> {
+        let (states, graph) = (self.nodes.get(node), &mut self.graph);
+        let mut all = Vec::new();
+        for state in states {
+            all.extend(graph.edges_of(*state)?);
+        }
+        all.retain(|it| graph.edges[*it].is_inside);
+        let key = |edge: usize| (graph.edges[edge].label, graph.edges[edge].target);
+        all.sort_by_key(|it| key(*it));
+        all.dedup_by_key(|it| key(*it));
+        let is_enabled =
+            |edges: &&[usize]| states.iter().all(|it| !graph.results(*it, key(edges[0]).0).is_empty());
+        Ok(all.chunk_by(|a, b| key(*a).0 == key(*b).0).filter(is_enabled).flatten().copied().collect())
+    }
+
+    /// Returns the results of an edge's label at the current node, or `None` if the subject may be in a state that does not enable it.
+    pub(super) fn results(&mut self, edge: usize) -> Result<Option<Vec<Range<usize>>>, TestError> {
+        let mut all = Vec::new();
+        for state in self.nodes.get(self.at) {
+            self.graph.edges_of(*state)?;
+            all.push(self.graph.results(*state, self.graph.edges[edge].label));
+        }
+        Ok(Some(all).filter(|all| !all.is_empty() && !all.iter().any(Range::is_empty)))
+    }
+
+    /// Takes one of the current node's [aims](Self::aims).
+    pub(super) fn take(&mut self, aim: usize) -> Result<Fit, Halt> {
+        let results = self.results(aim)?.expect("each state of a node enables its aims");
+        self.coverage.steps += 1;
+        let fit = self.subject.take(&mut self.graph, aim, &results);
+        self.path.push(Move { aim, taken: fit.as_ref().map_or(aim, |it| it.edges[0]) });
+        let fit = fit?;
+        match fit.edges[..] {
+            [only] => self.graph.edges[only].is_taken = true,
+            _ => self.coverage.ambiguous += 1,
+        }
+        let mut states: Vec<_> = fit.edges.iter().map(|it| self.graph.edges[*it].target).collect();
+        states.sort_unstable();
+        states.dedup();
+        // The spec may be undefined outside its constraints, so the path ends there, in the empty node.
+        if fit.edges.iter().any(|it| !self.graph.edges[*it].is_inside) {
+            states.clear();
+        }
+        let hash = hash_of(&states);
+        self.at = match self.nodes.find(&states, hash) {
+            Some(node) => node,
+            None => {
+                self.graph.take_memory(row_bytes(states.len())).map(|()| self.nodes.add(&states, hash))?
+            }
+        };
+        Ok(fit)
+    }
+
+    /// Follows the counterexample of a report.
+    pub(super) fn replay(&mut self, report: &Report) -> Result<Coverage, Halt> {
+        let edges = self.counterexample(report)?;
+        self.on_a_path(|walk| {
+            for (step, &aim) in edges.iter().enumerate() {
+                let fit = walk.take(aim)?;
+                let target = |edge: usize| walk.graph.edges[edge].target;
+                let is_certain = match edges.get(step + 1) {
+                    Some(next) => walk.results(*next)?.is_some(),
+                    None => fit.edges.iter().all(|it| target(*it) == target(aim)),
+                };
+                if !is_certain || !fit.edges.contains(&aim) {
+                    return Err(TestError::Diverged { step, action: walk.graph.step(aim).to_string() }.into());
+                }
+            }
+            Ok(())
+        })?;
+        let taken = edges.len() - 1;
+        Ok(Coverage { transitions: taken, taken, is_counted: true, ambiguous: 0, ..self.coverage.clone() })
+    }
+
+    fn counterexample(&mut self, report: &Report) -> Result<Vec<usize>, TestError> {
+        let story = match &report.outcome.verdict {
+            Verdict::Violated(it) if !it.story.is_empty() => &it.story,
+            _ => return Err(self.test.unusable("the report has no counterexample to replay")),
+        };
+        // A lasso ends with the step that closes its loop, unless it stutters in its last state.
+        let back =
+            report.repeats_from.filter(|it| *it < story.len()).and_then(|it| story.get(it.checked_sub(1)?));
+        let graph = &mut self.graph;
+        let mut path: Vec<usize> = Vec::new();
+        for (index, moment) in story.iter().chain(back).enumerate() {
+            let value = |name: &str| parse_value(&moment.state.iter().find(|it| it.0 == name)?.1);
+            let state: Option<Vec<_>> = graph.model.spec.vars.iter().map(|it| value(it)).collect();
+            let arguments = report
+                .arguments
+                .get(index)
+                .and_then(|it| it.as_ref()?.iter().map(|it| parse_value(it)).collect());
+            let edges = graph.edges_of(path.last().map_or(START, |it| graph.edges[*it].target))?;
+            let nearest = edges
+                .map(|edge| (edge, graph.step(edge)))
+                .filter(|(_, step)| Some(&step.state) == state.as_ref())
+                .min_by_key(|(_, it)| {
+                    (moment.action.as_deref() != Some(it.action()), it.arguments != arguments)
+                });
+            match nearest {
+                Some((edge, _)) => path.push(edge),
+                None if index > 0 && story[index - 1].state == moment.state => {}
+                None => {
+                    let why = format!("this model has no step to state {} of the counterexample", index + 1);
+                    return Err(self.test.unusable(why + "; use the module and the constants of the report"));
+                }
+            }
+        }
+        Ok(path)
+    }
+}

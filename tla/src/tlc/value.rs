@@ -1,0 +1,120 @@
+//! Parses a value as either engine prints it.
+use crate::value::Value;
+
+/// These limits keep the stack and the memory small, whatever the text.
+const MAX_DEPTH: usize = 200;
+const MAX_INTERVAL: u64 = 1 << 20;
+
+/// Returns `None` for text that does not list a value, such as the `SUBSET Nat` that TLC may print.
+pub(crate) fn parse_value(text: &str) -> Option<Value> {
+    let mut parser = Parser(text);
+    parser.value(MAX_DEPTH).filter(|_| parser.0.trim().is_empty())
+}
+
+/// The text that is still to be read.
+struct Parser<'a>(&'a str);
+
+impl<'a> Parser<'a> {
+    fn value(&mut self, depth: usize) -> Option<Value> {
+        let depth = depth.checked_sub(1)?;
+        if self.eat("{") {
+            self.list(",", "}", |it| it.value(depth)).map(Value::set)
+        } else if self.eat("<<") {
+            self.list(",", ">>", |it| it.value(depth)).map(Value::tuple)
+        } else if self.eat("[") {
+            self.list(",", "]", |it| Some((it.field()?, it.value(depth)?))).map(Value::from_pairs)
+        } else if self.eat("(") {
+            let pair = |it: &mut Self| Some((it.value(depth).filter(|_| it.eat(":>"))?, it.value(depth)?));
+            self.list("@@", ")", pair).map(Value::from_pairs)
+        } else if self.eat("\"") {
+            self.string()
+        } else {
+            self.atom()
+        }
+    }
+
+    fn atom(&mut self) -> Option<Value> {
+        let word = self.word();
+        match (word, word.parse::<i64>()) {
+            (_, Ok(first)) if self.eat("..") => {
+                let last = self.word().parse().ok().filter(|it| first.abs_diff(*it) < MAX_INTERVAL)?;
+                (first..=last).map(Value::checked_int).collect::<Option<_>>().map(Value::sorted_set)
+            }
+            (_, Ok(number)) => Value::checked_int(number),
+            ("TRUE" | "FALSE", _) => Some(Value::bool(word == "TRUE")),
+            ("BOOLEAN", _) => Some(Value::set(vec![Value::bool(false), Value::bool(true)])),
+            ("" | "Nat" | "Int" | "STRING", _) => None,
+            _ => Some(Value::model(word)),
+        }
+    }
+
+    /// TLC prints any string as the name of a field, without quotes.
+    fn field(&mut self) -> Option<Value> {
+        let (name, rest) =
+            self.0.split_once("|->").filter(|(name, _)| !name.contains("->") && !name.contains(" \\in "))?;
+        self.0 = rest;
+        Some(Value::string(name.trim()))
+    }
+
+    fn string(&mut self) -> Option<Value> {
+        let (mut letters, mut text) = (self.0.chars(), String::new());
+        loop {
+            text.push(match letters.next()? {
+                '"' => break,
+                '\\' => match letters.next()? {
+                    'n' => '\n',
+                    'r' => '\r',
+                    't' => '\t',
+                    'f' => '\x0c',
+                    other => other,
+                },
+                other => other,
+            });
+        }
+        self.0 = letters.as_str();
+        Some(Value::string(&text))
+    }
+
+    fn list<T>(&mut self, between: &str, end: &str, item: impl Fn(&mut Self) -> Option<T>) -> Option<Vec<T>> {
+        let mut all = Vec::new();
+        while !self.eat(end) {
+            if !all.is_empty() && !self.eat(between) {
+                return None;
+            }
+            all.push(item(self)?);
+        }
+        Some(all)
+    }
+
+    fn word(&mut self) -> &'a str {
+        let text = self.0.trim_start();
+        self.0 = text.trim_start_matches(|it: char| it.is_alphanumeric() || "_-".contains(it));
+        &text[..text.len() - self.0.len()]
+    }
+
+    fn eat(&mut self, sign: &str) -> bool {
+        self.0.trim_start().strip_prefix(sign).map(|rest| self.0 = rest).is_some()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_printed_value_is_read_back() {
+        let read = |text: &str| parse_value(text).map(|it| it.to_string());
+        for text in
+            [r#"<<-1, TRUE, n1, "a\"\\\n>>", <<>>>>"#, "[a |-> {}, b |-> (0 :> {1} @@ <<2>> :> FALSE)]"]
+        {
+            assert_eq!(read(text).as_deref(), Some(text));
+        }
+        assert_eq!(
+            read("<< -1..1, [ a b |-> 1..0 ] >>").as_deref(),
+            Some(r#"<<{-1, 0, 1}, ("a b" :> {})>>"#)
+        );
+        for text in ["", "Nat", "SUBSET {1}", "{1", "{1 2}", "\"a", "0..9999999999", &"{".repeat(100_000)] {
+            assert_eq!(read(text), None);
+        }
+    }
+}
