@@ -18,7 +18,7 @@ const STATES_BEFORE_TLC: usize = 1_000_000;
 
 /// Checks a model from a spec directory.
 pub(crate) fn of_spec_dir(specs: &SpecDir, model: &Model, options: &Options) -> Result<Report, TlaError> {
-    let by_tlc = || Ok(Report::new(Engine::Tlc, tlc::run(specs, model)?));
+    let by_tlc = || tlc::run(specs, model);
     if options.engine == Some(Engine::Tlc) {
         return by_tlc();
     }

@@ -59,6 +59,8 @@ mod pluscal;
 
 mod report;
 pub use report::{Partial, PropertyVerdict, Report, Status};
+#[doc(hidden)]
+pub use report::Called;
 
 mod translate;
 pub use translate::Refusal;

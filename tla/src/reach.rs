@@ -85,7 +85,7 @@ impl Reach {
             }
             let cfg_file = format!("{}.cfg", model.cfg);
             copy.write(&cfg_file, &cfg::unchecked(&specs.read(&cfg_file)?))?;
-            let (outcome, printed) = tlc::run_with_output(&copy, model)?;
+            let (crate::Report { outcome, .. }, printed) = tlc::run_with_output(&copy, model)?;
             // The same number of states shows that the probes have left the spec as it was.
             model.compare(&outcome).map_err(|difference| TlaError::BadSpec {
                 engine: Engine::Tlc,

@@ -1,5 +1,14 @@
 //! The verdict of a check for each property.
-use crate::{Engine, Outcome, Refusal, Verdict, Violation, cfg};
+use serde_json::{Value as Json, json};
+
+use crate::{
+    Engine, Moment, Outcome, Refusal, Verdict, Violation, cfg,
+    eval::{Call, Step},
+    json::to_plain,
+    tlc::parse_value,
+    translate::Translated,
+    value::Value,
+};
 
 /// A verdict, and how it was reached.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,6 +24,9 @@ pub struct Report {
     /// For each state of the counterexample, the arguments of the action that led to it, in TLA+ syntax. An entry is `None` or missing
     /// if the engine does not know them.
     pub arguments: Vec<Option<Vec<String>>>,
+    /// For each state of the counterexample, the definitions that the step to it passed through, the outermost first.
+    #[doc(hidden)]
+    pub calls: Vec<Vec<Called>>,
     /// Warnings about the model, such as TLC's.
     pub warnings: Vec<String>,
     /// A verdict for each invariant and property of the cfg and for deadlock freedom, and for an `ASSUME` or `Assert` that failed.
@@ -30,6 +42,27 @@ pub struct Report {
     /// The edges between different states that the built-in engine found, and its work for them.
     pub(crate) steps: usize,
     pub(crate) work: u64,
+}
+
+/// A definition that a step satisfies, with its arguments in TLA+ syntax.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Called {
+    pub name: String,
+    pub arguments: Option<Vec<String>>,
+}
+
+impl Called {
+    pub(crate) fn new(model: &Translated, call: &Call) -> Called {
+        Called {
+            name: model.actions[call.action].name.clone().unwrap_or_default(),
+            arguments: call.arguments.as_ref().map(|all| all.iter().map(Value::to_string).collect()),
+        }
+    }
+
+    pub(crate) fn all(model: &Translated, step: &Step) -> Vec<Called> {
+        step.calls.iter().map(|it| Called::new(model, it)).collect()
+    }
 }
 
 /// The partial results of a check that ended with an error.
@@ -83,6 +116,28 @@ pub(crate) fn not_checked<'a>(
 }
 
 impl Report {
+    /// Returns the counterexample as `synod spec --json` prints it, with an object for each state.
+    ///
+    /// `action` and `args` describe the step to the state, and `calls` lists all definitions that this step passed through. `state` has the
+    /// variables in TLA+ syntax, and `values` has them as JSON. Whatever the engine does not know is `null`.
+    pub fn counterexample_json(&self) -> Option<Json> {
+        let Verdict::Violated(violation) = &self.outcome.verdict else { return None };
+        let value = |text: &String| parse_value(text).map_or(Json::Null, |it| to_plain(&it));
+        let args =
+            |all: &Option<Vec<String>>| all.as_ref().map(|all| all.iter().map(value).collect::<Json>());
+        let call = |it: &Called| json!({ "action": it.name, "args": args(&it.arguments) });
+        let entry = |(index, Moment { action, state }): (usize, &Moment)| {
+            json!({
+                "action": action,
+                "args": self.arguments.get(index).and_then(args),
+                "calls": self.calls.get(index).map(|all| all.iter().map(call).collect::<Json>()),
+                "state": state.iter().cloned().collect::<Json>(),
+                "values": state.iter().map(|(name, text)| (name, value(text))).collect::<Json>(),
+            })
+        };
+        Some(violation.story.iter().enumerate().map(entry).collect())
+    }
+
     pub(crate) fn new(engine: Engine, outcome: Outcome) -> Report {
         Report {
             outcome,
@@ -91,6 +146,7 @@ impl Report {
             checks_deadlock: false,
             repeats_from: None,
             arguments: Vec::new(),
+            calls: Vec::new(),
             warnings: Vec::new(),
             verdicts: Vec::new(),
             never_fired: None,

@@ -19,13 +19,12 @@ use std::{
 
 use crate::{
     Engine, Moment, Outcome, Report, Verdict, Violation,
-    eval::{Budget, Call, EvalResult, Limit, Limits, State, Stop, mistake, never_fired, note_printed},
+    eval::{Budget, EvalResult, Limit, Limits, State, Stop, mistake, never_fired, note_printed},
     expr::Name,
     liveness::Graph,
-    report::not_checked,
+    report::{Called, not_checked},
     store::{Rows, Store, row_bytes},
     translate::{Location, SpecError, Translated},
-    value::Value,
 };
 use pool::Pool;
 use worker::{Cause, Failure, Piece, Target, Worker};
@@ -314,22 +313,24 @@ impl Search<'_, '_> {
         let table = self.shared.states();
         let rows = path.iter().map(|it| table.get(*it)).chain(last.as_deref());
         let states: Vec<State> = rows.map(|row| codec.decode_row(row)).collect();
-        let call = |index: usize| {
+        let step = |index: usize| {
             let steps = evaluator.steps(&formulas.next, &states[index.checked_sub(1)?]).ok()?;
-            steps.iter().find(|it| it.state == states[index])?.call().cloned()
+            steps.into_iter().find(|it| it.state == states[index])
         };
-        let calls: Vec<Option<Call>> = (0..states.len()).map(call).collect();
-        let moment = |(state, call): (&State, &Option<Call>)| Moment {
-            action: call.as_ref().and_then(|it| model.actions[it.action].name.clone()),
+        let steps: Vec<_> = (0..states.len()).map(step).collect();
+        let named = || steps.iter().map(|it| Some(Called::new(model, it.as_ref()?.call()?)));
+        let moment = |(state, call): (&State, Option<Called>)| Moment {
+            action: call.map(|it| it.name),
             state: iter::zip(&model.spec.vars, state)
                 .map(|(name, it)| (name.to_string(), it.to_string()))
                 .collect(),
         };
-        let story = iter::zip(&states, &calls).map(moment).collect();
-        let arguments =
-            calls.into_iter().map(|it| Some(it?.arguments?.iter().map(Value::to_string).collect()));
+        let story = iter::zip(&states, named()).map(moment).collect();
+        let arguments = named().map(|it| it?.arguments).collect();
+        let calls =
+            steps.iter().map(|it| it.iter().flat_map(|it| Called::all(model, it)).collect()).collect();
         let verdict = Verdict::Violated(Violation { property: Some(property.into()), story });
-        Report { arguments: arguments.collect(), ..self.report(verdict, states.len()) }
+        Report { arguments, calls, ..self.report(verdict, states.len()) }
     }
 }
 

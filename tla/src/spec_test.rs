@@ -14,6 +14,7 @@ use crate::{
 };
 use driver::Driven;
 use graph::Graph;
+use traces::Traces;
 use walk::{Halt, Walk};
 
 mod driver;
@@ -27,6 +28,7 @@ mod graph;
 mod walk;
 mod cover;
 mod shorten;
+mod traces;
 
 /// Tests code against a TLA+ spec, by taking every transition of the model.
 ///
@@ -141,11 +143,29 @@ impl SpecTest {
         self.with_graph(|graph| {
             let mut driven = Driven::new(new, &graph.model.spec.vars);
             let mut walk = Walk::new(graph, &mut driven, self);
-            match self.replay.as_ref().map(|it| walk.replay(it)).unwrap_or_else(|| walk.cover()) {
+            match walk.run() {
                 Ok(coverage) => Ok(Coverage { unobserved: driven.unobserved(), ..coverage }),
                 Err(Halt::Error(error)) => Err(error),
                 Err(Halt::Fault(fault)) => Err(TestError::Mismatch(walk.mismatch(fault)?.into())),
             }
+        })
+    }
+
+    /// Writes the paths of the test into a folder as `CFG-000001.itf.json` and so on, in the Informal Trace Format of Apalache and Quint.
+    ///
+    /// The files replace all earlier traces of the same cfg. Other files stay.
+    ///
+    /// # Errors
+    /// The built-in engine cannot evaluate the model, or the model has no transition, or a file cannot be written.
+    pub fn write_traces(&self, folder: impl AsRef<Path>) -> Result<Coverage, TestError> {
+        let folder = folder.as_ref();
+        self.with_graph(|graph| {
+            let mut traces = Traces::new(folder, &graph, self)?;
+            let coverage = Walk::new(graph, &mut traces, self).run().map_err(|halt| match halt {
+                Halt::Error(error) => error,
+                Halt::Fault(_) => unreachable!("a trace takes each step that it is given"),
+            })?;
+            traces.publish().map(|()| coverage)
         })
     }
 

@@ -8,7 +8,7 @@ use std::{
 };
 
 use crate::{
-    Engine, Model, Module, Outcome, Report, SpecDir, TlaError, Verdict, cfg, module::folder_of,
+    Engine, Model, Module, Report, SpecDir, TlaError, Verdict, cfg, module::folder_of,
     spec_dir::temporary_folder,
 };
 
@@ -17,20 +17,26 @@ use output::read;
 mod property;
 mod state;
 mod value;
-pub(crate) use value::parse_value;
+pub(crate) use value::{parse_state, parse_value};
+mod calls;
+use calls::with_calls;
 
 /// The environment variable that says where the jar is.
 const JAR: &str = "TLA2TOOLS_JAR";
 
-pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Outcome, TlaError> {
-    run_with_output(specs, model).map(|(outcome, _)| outcome)
+pub(crate) fn run(specs: &SpecDir, model: &Model) -> Result<Report, TlaError> {
+    let (report, _) = run_with_output(specs, model)?;
+    Ok(with_calls(
+        &specs.module(model),
+        Report { repeats_from: report.repeats_from, ..Report::new(Engine::Tlc, report.outcome) },
+    ))
 }
 
-/// Returns the outcome, and all that TLC printed.
+/// Returns the report, and all that TLC printed.
 ///
 /// TLC is retried once if it rejects the spec, because it has failed spuriously to read a module, without naming a location in it. A real
 /// mistake fails the second time, too.
-pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Outcome, String), TlaError> {
+pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Report, String), TlaError> {
     let attempt =
         || once(&specs.module(model), specs.checks_deadlock(model), model.name().starts_with("large"));
     let bad = |why| TlaError::BadSpec { engine: Engine::Tlc, cfg: model.cfg.clone(), why };
@@ -47,7 +53,7 @@ pub(crate) fn run_with_output(specs: &SpecDir, model: &Model) -> Result<(Outcome
     // The report has only those warnings of TLC that invalidate a verdict.
     match report.warnings.first() {
         Some(warning) => Err(bad(format!("{warning}; so its verdict does not count"))),
-        None => Ok((report.outcome, printed)),
+        None => Ok((report, printed)),
     }
 }
 
@@ -63,7 +69,7 @@ pub(crate) fn check(module: &Module, checks_deadlock: bool) -> Result<Report, Tl
         TlaError::BadModule { path: module.tla.clone(), why: format!("TLC has no verdict: {why}{remedy}") }
     };
     // The size of a user's model is unknown, so it gets the JVM options for a large one.
-    Ok(once(module, checks_deadlock, true)?.map_err(bad)?.0)
+    Ok(with_calls(module, once(module, checks_deadlock, true)?.map_err(bad)?.0))
 }
 
 /// Returns whether the environment names an existing jar, and has a Java to run it.

@@ -83,11 +83,11 @@ fn a_module_is_checked_with_its_cfg() {
     Wallet.small.cfg  VIOLATED: WithinLimit
         1 initial state
             balance = 0
-        2 Change
+        2 Change(50)
             balance = 50
-        3 Change
+        3 Change(50)
             balance = 100
-        4 Change
+        4 Change(50)
             balance = 150
       violated     WithinLimit
       not checked  deadlock freedom (the search stopped at the violation of WithinLimit)
@@ -95,9 +95,9 @@ fn a_module_is_checked_with_its_cfg() {
     TwoLocks.small.cfg  VIOLATED: deadlock freedom
         1 initial state
             owner = [a |-> "nobody", b |-> "nobody"]
-        2 Take
+        2 Take("p", "a")
             owner = [a |-> "p", b |-> "nobody"]
-        3 Take
+        3 Take("q", "b")
             owner = [a |-> "p", b |-> "q"]
       deadlock: no action is enabled. Look for a wrong guard or a missing prime. If the spec may end, write CHECK_DEADLOCK FALSE into its cfg
       violated     deadlock freedom
@@ -110,7 +110,7 @@ fn a_module_is_checked_with_its_cfg() {
     Clock.weak.cfg  VIOLATED: Rings
         1 initial state
             hour = 0
-            rang = false
+            rang = FALSE
         2 Tick
             hour = 1
         3 Tick
@@ -127,6 +127,21 @@ fn a_module_is_checked_with_its_cfg() {
     "#);
     let document = crate::json_of(&exits(Path::new(OWN), "spec Square.tla --json", 1));
     assert_eq!(document["violated"], "NotNegative");
+}
+
+#[test]
+fn traces_are_written_for_a_model_or_for_its_counterexample() {
+    let body = "VARIABLE x Init == x = 0 Set(v) == x' = v Next == Set(0) \\/ Set(1) Zero == x = 0";
+    let dir =
+        crate::spec_verdicts::model("spec-traces", &[("M", body)], "INIT Init NEXT Next INVARIANT Zero");
+    has(&prints(&dir, "spec M.tla --traces out", 0), "wrote out: 4 of 4 transitions (100 %)");
+    let sample = crate::json_of(&exits(&dir, "spec M.tla --traces out --max-steps 3 --seed 7 --json", 0));
+    assert_eq!(sample["sampled_by"], 7);
+    exits(&dir, "spec M.tla --traces out --counterexample --jobs 1", 1);
+    has(&read_file(&dir, "out/M.counterexample-000001.itf.json"), r#""mbt::actionTaken":"Set""#);
+    for line in ["raft --traces out", "M.tla --traces M.cfg", "M.tla --seed 1", "M.tla --jobs 0"] {
+        exits(&dir, &format!("spec {line}"), 2);
+    }
 }
 
 #[test]

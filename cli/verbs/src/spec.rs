@@ -6,6 +6,7 @@ use clap::Args;
 use synod_lab_core::again::word;
 
 use crate::{
+    args::whole,
     exit::{self, Exit},
     failure::Failure,
 };
@@ -20,6 +21,8 @@ mod film;
 mod module;
 #[cfg(feature = "spec")]
 mod mutate;
+#[cfg(feature = "spec")]
+mod traces;
 #[cfg(feature = "spec")]
 mod value;
 #[cfg(feature = "spec")]
@@ -39,6 +42,7 @@ Examples:
   synod spec raft --cfg wit_two_leaders --html two-leaders.html
                                               show two leaders at once, as an HTML timeline
   synod spec raft --specs my-tla              check Raft's models in an edited copy of tla/
+  synod spec Queue.tla --traces paths         write paths that take every transition, to test code in any language
   synod spec Queue.tla --mutate               list the small wrong edits that break no property
   synod spec pbft --mutate --timeout 5s       the same for the spec of PBFT, with its quick models
 
@@ -67,6 +71,10 @@ pub(crate) struct SpecArgs {
     /// third of what the machine, the container and ulimit allow]
     #[arg(long, value_name = "B", value_parser = crate::args::bytes)]
     pub memory: Option<usize>,
+
+    /// Number of threads of the built-in engine [default: one per core]
+    #[arg(long, value_name = "N", value_parser = whole::<u16>(1..=1024), allow_negative_numbers = true)]
+    pub jobs: Option<u16>,
 
     /// The slowest class of models to check: test (about a second each), ci (a minute or two), asked (longer)
     #[arg(long, value_name = "HOW", default_value = "test", value_parser = ["test", "ci", "asked"])]
@@ -102,6 +110,27 @@ pub(crate) struct SpecArgs {
     #[arg(long, value_name = "TEXT", requires = "mutate")]
     pub only: Vec<String>,
 
+    /// Write paths that take every transition as *.itf.json, and check no property. With --counterexample, check the
+    /// model and write only that path (docs/spec-and-code.md)
+    #[arg(long, value_name = "FOLDER", conflicts_with_all = ["mutate", "engine", "specs", "html", "svg"])]
+    pub traces: Option<PathBuf>,
+
+    /// Limit on the steps of all traces together. A model that needs more is sampled
+    #[arg(long, value_name = "N", default_value = "200000", requires = "traces", value_parser = whole::<usize>(2..=1_000_000_000), allow_negative_numbers = true)]
+    pub max_steps: usize,
+
+    /// Length of the random walks through a sampled model
+    #[arg(long, value_name = "N", default_value = "100", requires = "traces", value_parser = whole::<usize>(1..=1_000_000), allow_negative_numbers = true)]
+    pub depth: usize,
+
+    /// Seed for the order of the transitions in the traces, and for the sample
+    #[arg(long, value_name = "N", default_value = "0", requires = "traces", value_parser = whole::<u64>(0..=u64::MAX), allow_negative_numbers = true)]
+    pub seed: u64,
+
+    /// Name the steps of the traces after this definition, and not after one that wraps it. May be repeated
+    #[arg(long, value_name = "NAME", requires = "traces")]
+    pub action: Vec<String>,
+
     /// Print the result as JSON
     #[arg(long)]
     pub json: bool,
@@ -111,7 +140,11 @@ pub(crate) struct SpecArgs {
 #[cfg(feature = "spec")]
 pub(crate) fn spec(args: &SpecArgs) -> Result<Exit, Failure> {
     let file = args.algorithm.as_deref().map(std::path::Path::new);
-    match file.filter(|file| file.extension().is_some_and(|end| end == "tla")) {
+    let file = file.filter(|file| file.extension().is_some_and(|end| end == "tla"));
+    if let Some(folder) = &args.traces {
+        return traces::write(args, file, folder);
+    }
+    match file {
         Some(file) if args.mutate && args.specs.is_none() => Ok(mutate::of_module(args, file)),
         Some(file) => module::check(args, file),
         None => check::check(args),

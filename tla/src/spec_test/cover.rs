@@ -3,8 +3,8 @@
 //! A path goes by a shortest known route to a node with an untried edge, and goes on while its node has one. Routes consist of steps that
 //! the subject has taken, so no path depends on a result that the code never chooses.
 use std::{
-    collections::BTreeMap,
-    iter, mem,
+    collections::{BTreeMap, BTreeSet},
+    iter,
     time::{Duration, Instant},
 };
 
@@ -21,12 +21,18 @@ const EDGES_PER_STEP: usize = 4;
 /// The test gives up a node, or the other results of an action, when the code has missed them this often.
 const MAX_MISSES: usize = 16;
 
+/// A path may search one node for a detour for each this many steps of its route. Paths through shallow models thus stay short.
+const STEPS_PER_DETOUR_NODE: usize = 8;
+
+/// Nodes, each with the edge to aim at there. The last step comes first.
+type Route = Vec<(usize, usize)>;
+
 #[derive(Default)]
 struct Node {
     /// The edges still to aim at, the next one last. `None` before the first look at them.
     untried: Option<Vec<usize>>,
     /// The edges that were aimed at from here, each with the node that the subject went to.
-    exits: Vec<(usize, usize)>,
+    exits: BTreeSet<(usize, usize)>,
     /// The node before this one on its route, and the edge to aim at there.
     parent: Option<(usize, usize)>,
     is_finished: bool,
@@ -40,7 +46,7 @@ struct Cover {
     /// For a node and a label, how often a subject that ignores the aim took another result.
     misses: BTreeMap<(usize, u32), usize>,
     max_steps: usize,
-    /// The greatest number of steps after the route of a path.
+    /// The greatest number of untried edges in a path.
     depth: usize,
     /// The start of the test, and the time from then to the next progress line.
     clock: Option<(Instant, Duration)>,
@@ -135,7 +141,7 @@ impl Cover {
                 misses = if has_arrived { 0 } else { misses + 1 };
             }
             self.nodes[node].is_finished = true;
-            for (aim, to) in mem::take(&mut self.nodes[node].exits) {
+            for (aim, to) in self.nodes[node].exits.clone() {
                 self.note_exit(node, aim, to);
             }
             next += 1;
@@ -146,14 +152,15 @@ impl Cover {
     /// Returns whether the subject followed the route to the node.
     fn path_through(&mut self, walk: &mut Walk<'_, '_>, node: usize) -> Result<bool, Halt> {
         let route: Vec<_> = iter::successors(self.nodes[node].parent, |it| self.nodes[it.0].parent).collect();
-        for &(from, aim) in route.iter().rev() {
-            if walk.at != from || walk.coverage.steps >= self.max_steps {
+        self.follow(walk, &route)?;
+        let has_arrived = walk.at == node;
+        for _ in 0..self.depth {
+            if self.untried(walk, walk.at)?.is_empty() {
+                self.follow(walk, &self.detour(walk.at, route.len() / STEPS_PER_DETOUR_NODE))?;
+            }
+            if walk.coverage.steps >= self.max_steps {
                 break;
             }
-            self.take(walk, aim)?;
-        }
-        let has_arrived = walk.at == node;
-        for _ in 0..self.depth.min(self.max_steps - walk.coverage.steps) {
             let from = walk.at;
             let Some(aim) = self.untried(walk, from)?.pop() else { break };
             let fit = self.take(walk, aim)?;
@@ -162,6 +169,36 @@ impl Cover {
             }
         }
         Ok(has_arrived)
+    }
+
+    fn follow(&mut self, walk: &mut Walk<'_, '_>, route: &Route) -> Result<(), Halt> {
+        for &(from, aim) in route.iter().rev() {
+            if walk.at != from || walk.coverage.steps >= self.max_steps {
+                break;
+            }
+            self.take(walk, aim)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the route to a near node with an untried edge, or an empty one. Starting afresh at each dead end would make the steps
+    /// grow with the square of the model's depth.
+    fn detour(&self, start: usize, max_nodes: usize) -> Route {
+        let mut parents = BTreeMap::from([(start, None)]);
+        let mut queue = vec![start];
+        for next in 0..max_nodes {
+            let Some(&from) = queue.get(next) else { break };
+            if self.nodes[from].untried.as_ref().is_none_or(|it| !it.is_empty()) {
+                return iter::successors(parents[&from], |(node, _)| parents[node]).collect();
+            }
+            for &(aim, to) in self.nodes[from].exits.iter().take(max_nodes) {
+                parents.entry(to).or_insert_with(|| {
+                    queue.push(to);
+                    Some((from, aim))
+                });
+            }
+        }
+        Route::new()
     }
 
     fn take(&mut self, walk: &mut Walk<'_, '_>, aim: usize) -> Result<Fit, Halt> {
@@ -175,9 +212,8 @@ impl Cover {
 
     /// Only the exits of finished nodes extend the routes, which keeps those shortest.
     fn note_exit(&mut self, from: usize, aim: usize, to: usize) {
-        if !self.nodes[from].is_finished {
-            self.nodes[from].exits.push((aim, to));
-        } else if self.nodes[to].parent.is_none() {
+        self.nodes[from].exits.insert((aim, to));
+        if self.nodes[from].is_finished && self.nodes[to].parent.is_none() {
             self.nodes[to].parent = Some((from, aim));
             self.queue.push(to);
         }

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use crate::{
     eval::{Call, Step},
     expr::{Expr, Name},
-    translate::Translated,
+    translate::{Translated, is_group},
 };
 
 pub(super) struct Naming {
@@ -17,13 +17,16 @@ pub(super) struct Naming {
     chosen: BTreeSet<usize>,
     /// The definitions that only lead to the actions.
     lists: BTreeSet<usize>,
+    /// The actions among which those definitions choose.
+    listed: BTreeSet<usize>,
 }
 
 impl Naming {
     pub(super) fn new(model: &Translated, wanted: &[String]) -> Result<Naming, String> {
         let titles = model.actions.iter().map(|it| it.title().unwrap_or_default());
         let names = titles.map(Name::from).chain(["Next".into(), "Init".into()]).collect();
-        let mut naming = Naming { names, chosen: BTreeSet::new(), lists: BTreeSet::new() };
+        let mut naming =
+            Naming { names, chosen: BTreeSet::new(), lists: BTreeSet::new(), listed: BTreeSet::new() };
         for name in wanted {
             let is_it = |index: &usize| model.actions[*index].title().as_ref() == Some(name);
             let found: Vec<_> = (0..model.actions.len()).filter(is_it).collect();
@@ -46,9 +49,12 @@ impl Naming {
     fn find_lists(&mut self, expr: &Expr, is_choice: bool) -> bool {
         match expr {
             Expr::Action(label, body) if label.is_named => {
-                // Below the first choice, a definition with a guard of its own is an action.
-                let is_list = (!is_choice || has_named_alternative(body)) && self.find_lists(body, is_choice);
+                // Below the first choice, a definition with a guard of its own is an action. So is one with arguments and an unnamed branch.
+                let is_plain = label.arguments.as_ref().is_some_and(Vec::is_empty);
+                let may_be_list = !is_choice || is_group(body) || is_plain && has_named_alternative(body);
+                let is_list = may_be_list && self.find_lists(body, is_choice);
                 self.lists.extend(is_list.then_some(label.action));
+                self.listed.extend((is_choice && !is_list).then_some(label.action));
                 is_choice || is_list
             }
             Expr::Action(_, body) | Expr::Scope(_, body) => self.find_lists(body, is_choice),
@@ -63,9 +69,10 @@ impl Naming {
     }
 
     pub(super) fn call<'s>(&self, step: &'s Step) -> Option<&'s Call> {
-        let top = step.calls.iter().rposition(|it| it.is_top).unwrap_or(0);
-        let chosen = step.calls.iter().rfind(|it| self.chosen.contains(&it.action));
-        chosen.or(step.calls[top..].iter().find(|it| !self.lists.contains(&it.action))).or(step.calls.last())
+        let top = step.calls.iter().rfind(|it| it.is_top).filter(|it| !self.lists.contains(&it.action));
+        let innermost = |among: &BTreeSet<usize>| step.calls.iter().rfind(|it| among.contains(&it.action));
+        let listed = step.calls.iter().find(|it| self.listed.contains(&it.action));
+        innermost(&self.chosen).or(top).or(listed).or(innermost(&self.lists)).or(step.call())
     }
 
     /// Returns the first index of a call's name, since a driver cannot tell two definitions of one name apart.

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     Report, Verdict,
     store::{Rows, hash_of, row_bytes},
-    tlc::parse_value,
+    tlc::{parse_state, parse_value},
 };
 
 /// The node of a subject that has not been made yet.
@@ -77,6 +77,13 @@ impl<'w, 'a> Walk<'w, 'a> {
         let mut nodes = Rows::default();
         nodes.add(&[START], hash_of(&[START]));
         Walk { graph, test, subject, nodes, at: ROOT, path: Vec::new(), coverage: Coverage::default() }
+    }
+
+    pub(super) fn run(&mut self) -> Result<Coverage, Halt> {
+        match &self.test.replay {
+            Some(report) => self.replay(report),
+            None => self.cover(),
+        }
     }
 
     /// Runs one path on a fresh subject.
@@ -147,7 +154,7 @@ impl<'w, 'a> Walk<'w, 'a> {
     }
 
     /// Follows the counterexample of a report.
-    pub(super) fn replay(&mut self, report: &Report) -> Result<Coverage, Halt> {
+    fn replay(&mut self, report: &Report) -> Result<Coverage, Halt> {
         let edges = self.counterexample(report)?;
         self.on_a_path(|walk| {
             for (step, &aim) in edges.iter().enumerate() {
@@ -170,7 +177,11 @@ impl<'w, 'a> Walk<'w, 'a> {
     fn counterexample(&mut self, report: &Report) -> Result<Vec<usize>, TestError> {
         let story = match &report.outcome.verdict {
             Verdict::Violated(it) if !it.story.is_empty() => &it.story,
-            _ => return Err(self.test.unusable("the report has no counterexample to replay")),
+            _ => {
+                return Err(self
+                    .test
+                    .unusable("the check found no counterexample, so there is no path to take"));
+            }
         };
         // A lasso ends with the step that closes its loop, unless it stutters in its last state.
         let back =
@@ -178,8 +189,7 @@ impl<'w, 'a> Walk<'w, 'a> {
         let graph = &mut self.graph;
         let mut path: Vec<usize> = Vec::new();
         for (index, moment) in story.iter().chain(back).enumerate() {
-            let value = |name: &str| parse_value(&moment.state.iter().find(|it| it.0 == name)?.1);
-            let state: Option<Vec<_>> = graph.model.spec.vars.iter().map(|it| value(it)).collect();
+            let state = parse_state(&graph.model.spec.vars, moment);
             let arguments = report
                 .arguments
                 .get(index)

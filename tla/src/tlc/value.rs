@@ -1,5 +1,5 @@
 //! Parses a value as either engine prints it.
-use crate::value::Value;
+use crate::{Moment, eval::State, expr::Name, value::Value};
 
 /// These limits keep the stack and the memory small, whatever the text.
 const MAX_DEPTH: usize = 200;
@@ -9,6 +9,11 @@ const MAX_INTERVAL: u64 = 1 << 20;
 pub(crate) fn parse_value(text: &str) -> Option<Value> {
     let mut parser = Parser(text);
     parser.value(MAX_DEPTH).filter(|_| parser.0.trim().is_empty())
+}
+
+/// Returns the values of these variables, which TLC prints in an order of its own.
+pub(crate) fn parse_state(vars: &[Name], moment: &Moment) -> Option<State> {
+    vars.iter().map(|name| parse_value(&moment.state.iter().find(|it| *it.0 == **name)?.1)).collect()
 }
 
 /// The text that is still to be read.

@@ -28,3 +28,7 @@ mod edited_runs;
 mod raft_dialogues;
 mod commit_dialogues;
 mod chain_dialogues;
+
+// Specs drive code that is no `Node`.
+mod spec_test;
+mod two_phase;

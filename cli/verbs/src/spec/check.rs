@@ -19,10 +19,17 @@ use synod_tla::{
     Engine, Model, Options, Outcome, Partial, Report, SpecDir, TlaError, Verdict, Violation, When,
 };
 
-use super::{SpecArgs, actions, film::TimelineWriter, mutate, value::Value, verdicts};
+use super::{
+    SpecArgs,
+    actions::{self, Label},
+    film::TimelineWriter,
+    mutate, verdicts,
+};
 use synod_lab_core::sweep::hunt::hunt;
 
 use crate::{algorithms, exit::Exit, failure::Failure};
+
+pub(super) const PROGRESS_AFTER: Duration = Duration::from_secs(5);
 
 pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
     let specs = match open_specs(args) {
@@ -43,15 +50,17 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
     let mut worst = Exit::Holds;
     let mut documents = Vec::new();
     let width = models.iter().map(|model| model.cfg.len()).max().unwrap_or_default();
+    // The models share the threads of `--jobs`. Without it, a large model uses the cores that the small ones leave.
+    let options = options(args).threads(args.jobs.map_or(0, |it| (usize::from(it) / models.len()).max(1)));
     let run = |index: u64| {
         let model = models[index as usize];
         let began = Instant::now();
-        (Checked::of(&specs, model, &options(args)), began.elapsed())
+        (Checked::of(&specs, model, &options), began.elapsed())
     };
     let mut print_result = |(checked, took): (Checked<'_>, Duration)| {
         worst = worst.max(checked.exit());
-        if let Ok(Verdict::Violated(violation)) = checked.report.as_ref().map(|it| &it.outcome.verdict) {
-            timeline.consider(checked.model, violation, checked.exit() != Exit::Holds);
+        if let Ok(report) = &checked.report {
+            timeline.consider(checked.model, report, checked.exit() != Exit::Holds);
         }
         if args.json {
             documents.push(checked.json());
@@ -69,13 +78,9 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
                 if let Verdict::Violated(violation) = &outcome.verdict
                     && (args.story || checked.exit() != Exit::Holds)
                 {
-                    print!(
-                        "{}",
-                        format_counterexample(
-                            violation,
-                            actions::recover_labels(&specs, report.engine, checked.model, &violation.story)
-                        )
-                    );
+                    let labels = actions::of_algorithm(&specs, checked.model, report);
+                    let labels: Vec<_> = labels.into_iter().map(Label::abridged).collect();
+                    print!("{}", format_counterexample(violation, &labels));
                 }
                 // A list of all of Synod's models stays at one line for each.
                 if !args.cfg.is_empty() || !specs.is_built_in(&checked.model.cfg) {
@@ -94,8 +99,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
         }
         ControlFlow::Continue(())
     };
-    let jobs = thread::available_parallelism().map_or(1, usize::from);
-    hunt(0..models.len() as u64, jobs, &AtomicBool::new(false), &run, &mut |_, checked| {
+    hunt(0..models.len() as u64, jobs(args), &AtomicBool::new(false), &run, &mut |_, checked| {
         print_result(checked)
     });
     if args.json {
@@ -105,7 +109,7 @@ pub(super) fn check(args: &SpecArgs) -> Result<Exit, Failure> {
             "note: deadlocks are checked only with CHECK_DEADLOCK TRUE in a model's cfg, or by `synod spec My.tla`"
         );
     }
-    timeline.write(&specs, engine).map(|()| worst)
+    timeline.write(&specs).map(|()| worst)
 }
 
 /// Returns the engine that the command line names.
@@ -118,7 +122,16 @@ pub(super) fn options(args: &SpecArgs) -> Options {
     Options::default()
         .engine(engine(args))
         .memory(args.memory.unwrap_or_else(|| crate::memory::default_limit(1)))
-        .progress(Duration::from_secs(5), |line| eprintln!("progress: {line}"))
+        .threads(jobs(args))
+        .progress(PROGRESS_AFTER, print_progress)
+}
+
+pub(super) fn jobs(args: &SpecArgs) -> usize {
+    args.jobs.map_or_else(|| thread::available_parallelism().map_or(1, usize::from), usize::from)
+}
+
+pub(super) fn print_progress(line: &str) {
+    eprintln!("progress: {line}");
 }
 
 /// In a checkout its own specs count, since the user may have edited them after the build.
@@ -272,6 +285,7 @@ impl<'a> Checked<'a> {
                 "distinct": outcome.distinct,
                 "depth": outcome.depth,
                 "difference": self.model.compare(outcome).err(),
+                "counterexample": report.counterexample_json(),
                 "checks_deadlock": report.checks_deadlock,
                 "left_to_tlc": report.refusal.as_ref().map(ToString::to_string),
                 "properties": verdicts::json(&report.verdicts),
@@ -314,22 +328,14 @@ pub(super) fn exit(error: &TlaError) -> Exit {
     }
 }
 
-/// Returns the first state in full, and then what each action changed. Without `labels`, actions have the names that the engine gives them.
-pub(super) fn format_counterexample(
-    violation: &Violation,
-    labels: Option<Vec<(String, Vec<Value>)>>,
-) -> String {
-    let call = |(name, arguments): (String, Vec<Value>)| {
-        let arguments: Vec<_> = arguments.iter().map(Value::to_string).collect();
-        if arguments.is_empty() { name } else { format!("{name}({})", arguments.join(", ")) }
-    };
-    let mut calls = labels.into_iter().flatten().map(call);
+/// Returns the first state in full, and then what each action changed.
+pub(super) fn format_counterexample(violation: &Violation, labels: &[Label]) -> String {
     let mut text = String::new();
     let mut before: &[(String, String)] = &[];
     for (moment, number) in violation.story.iter().zip(1..) {
         let action = match number {
             1 => "initial state".to_owned(),
-            _ => calls.next().or_else(|| moment.action.clone()).unwrap_or_default(),
+            _ => labels[number - 1].to_string(),
         };
         text += &format!("  {number:>3} {action}\n");
         for (variable, value) in &moment.state {

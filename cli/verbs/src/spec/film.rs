@@ -11,9 +11,13 @@ use anstream::eprintln;
 use serde_json::{Map, Value as Json};
 use synod_film::{Act, Film, Handled};
 use synod_protocol::Violation as Broken;
-use synod_tla::{Engine, Model, Moment, Report, SpecDir, Verdict, Violation};
+use synod_tla::{Model, Moment, Outcome, Report, SpecDir, Verdict, Violation};
 
-use super::{SpecArgs, actions, value::Value};
+use super::{
+    SpecArgs,
+    actions::{self, Label},
+    value::Value,
+};
 use crate::{failure::Failure, film};
 
 /// Fields of messages that name who sent them.
@@ -23,7 +27,7 @@ const SENDERS: [&str; 5] = ["from", "by", "acc", "rm", "server"];
 pub(super) struct TimelineWriter<'a> {
     args: &'a SpecArgs,
     /// The flag says whether the violation is unexpected.
-    found: Option<(Model, Violation, bool)>,
+    found: Option<(Model, Report, bool)>,
 }
 
 impl<'a> TimelineWriter<'a> {
@@ -34,23 +38,30 @@ impl<'a> TimelineWriter<'a> {
         Ok(TimelineWriter { args, found: None })
     }
 
-    pub(super) fn consider(&mut self, model: &Model, violation: &Violation, is_unexpected: bool) {
-        if self.found.as_ref().is_none_or(|(.., was)| is_unexpected && !was) {
-            self.found = Some((model.clone(), violation.clone(), is_unexpected));
+    pub(super) fn consider(&mut self, model: &Model, report: &Report, is_unexpected: bool) {
+        if report.outcome.verdict != Verdict::Holds
+            && self.found.as_ref().is_none_or(|(.., was)| is_unexpected && !was)
+        {
+            self.found = Some((model.clone(), report.clone(), is_unexpected));
         }
     }
 
-    pub(super) fn write(&self, specs: &SpecDir, engine: Engine) -> Result<(), Failure> {
+    pub(super) fn write(&self, specs: &SpecDir) -> Result<(), Failure> {
         if self.args.html.is_none() && self.args.svg.is_none() {
             return Ok(());
         }
-        let Some((model, violation, _)) = &self.found else {
+        let Some((
+            model,
+            report @ Report { outcome: Outcome { verdict: Verdict::Violated(violation), .. }, .. },
+            _,
+        )) = &self.found
+        else {
             eprintln!(
                 "--html: no model has a counterexample, so no timeline was written; name one that has with --cfg, such as wit_… or bug_…"
             );
             return Ok(());
         };
-        self.save(&behaviour(specs, engine, model, violation), &model.cfg)
+        self.save(&behaviour(specs, model, report, violation), &model.cfg)
     }
 
     /// Writes the timeline of the counterexample of a user's module.
@@ -58,7 +69,7 @@ impl<'a> TimelineWriter<'a> {
         match &report.outcome.verdict {
             _ if self.args.html.is_none() && self.args.svg.is_none() => Ok(()),
             Verdict::Violated(violation) if !violation.story.is_empty() => {
-                let (nodes, acts) = acts(&violation.story, Vec::new(), report.repeats_from);
+                let (nodes, acts) = acts(&violation.story, actions::as_reported(report), report.repeats_from);
                 let property = violation.to_string();
                 let broken =
                     Broken { property: property.clone().into(), story: "this behaviour violates it".into() };
@@ -89,15 +100,9 @@ impl<'a> TimelineWriter<'a> {
 }
 
 /// Builds the timeline of a model's counterexample.
-fn behaviour(specs: &SpecDir, engine: Engine, model: &Model, violation: &Violation) -> Film {
-    let mut states = violation.story.clone();
-    // The counterexample of a liveness property ends in a loop. The state at which the loop begins is in it twice in a row.
-    let loop_start = (1..states.len()).find(|index| states[index - 1].state == states[*index].state);
-    if let Some(loop_start) = loop_start {
-        states.remove(loop_start);
-    }
-    let labels = actions::recover_labels(specs, engine, model, &states).unwrap_or_default();
-    let (nodes, acts) = acts(&states, labels, loop_start);
+fn behaviour(specs: &SpecDir, model: &Model, report: &Report, violation: &Violation) -> Film {
+    let (nodes, acts) =
+        acts(&violation.story, actions::of_algorithm(specs, model, report), report.repeats_from);
     let property = violation.property.as_ref().or(model.breaks.as_ref());
     let property: &str = property.map_or("a property of the model", String::as_str);
     let invariants = invariants(specs, model);
@@ -121,16 +126,8 @@ fn behaviour(specs: &SpecDir, engine: Engine, model: &Model, violation: &Violati
 
 /// Returns the nodes and the steps of a counterexample.
 /// `labels` has the actions with their arguments, and `loop_start` is where a loop begins.
-fn acts(
-    behaviour: &[Moment],
-    labels: Vec<(String, Vec<Value>)>,
-    loop_start: Option<usize>,
-) -> (Vec<String>, Vec<Act>) {
-    let mut moments: Vec<State> = behaviour.iter().map(State::new).collect();
-    for (moment, (name, arguments)) in moments.iter_mut().skip(1).zip(labels) {
-        moment.name = Some(name);
-        moment.arguments = arguments;
-    }
+fn acts(behaviour: &[Moment], labels: Vec<Label>, loop_start: Option<usize>) -> (Vec<String>, Vec<Act>) {
+    let moments: Vec<_> = behaviour.iter().zip(labels).map(|(it, label)| State::new(it, label)).collect();
     let nodes = nodes(&moments);
     let mut acts: Vec<Act> = Vec::new();
     for (index, moment) in moments.iter().enumerate() {
@@ -142,7 +139,7 @@ fn acts(
                 let new = moment.messages().filter(|it| !moments[before].messages().any(|old| old == *it));
                 let new: Vec<&Value> = new.collect();
                 let node = acting_node(moment, &nodes, &changed, &new);
-                (moment.label(), node, handled(moment, &moments[..index]))
+                (moment.label.to_string(), node, handled(moment, &moments[..index]))
             }
         };
         acts.push(Act { name, node, handled, states });
@@ -159,21 +156,16 @@ fn acts(
 
 /// A state, and the action that led to it.
 struct State {
-    name: Option<String>,
+    label: Label,
     arguments: Vec<Value>,
     variables: Vec<(String, Value)>,
 }
 
 impl State {
-    fn new(moment: &Moment) -> State {
+    fn new(moment: &Moment, label: Label) -> State {
         let variables = moment.state.iter().map(|(name, value)| (name.clone(), Value::read(value)));
-        State { name: moment.action.clone(), arguments: Vec::new(), variables: variables.collect() }
-    }
-
-    fn label(&self) -> String {
-        let name = self.name.as_deref().unwrap_or("an action");
-        let arguments: Vec<String> = self.arguments.iter().map(Value::to_string).collect();
-        if arguments.is_empty() { name.to_owned() } else { format!("{name}({})", arguments.join(", ")) }
+        let arguments = label.arguments.iter().map(|it| Value::read(it)).collect();
+        State { label: label.abridged(), arguments, variables: variables.collect() }
     }
 
     /// Returns the messages: all records that are in a set, whichever variable that is.

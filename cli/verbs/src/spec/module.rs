@@ -6,11 +6,11 @@ use std::{path::Path, time::Instant};
 
 use anstream::{print, println};
 use anyhow::anyhow;
-use serde_json::{Map, Value as Json, json};
-use synod_tla::{Module, Moment, Partial, Report, TlaError, Verdict, Violation};
+use serde_json::{Value as Json, json};
+use synod_tla::{Module, Partial, Report, TlaError, Verdict, Violation};
 
 use super::{
-    SpecArgs,
+    SpecArgs, actions,
     check::{complain, exit, format_counterexample, options},
     film::TimelineWriter,
     verdicts,
@@ -78,7 +78,7 @@ fn print(name: &str, report: &Report, seconds: f32) {
         return;
     };
     println!("{name}  VIOLATED: {violation}  {by}");
-    print!("{}", format_counterexample(violation, None));
+    print!("{}", format_counterexample(violation, &actions::as_reported(report)));
     match report.repeats_from {
         Some(from) if from >= violation.story.len() => println!("  and then nothing happens, for ever"),
         Some(from) => println!("  repeats forever from state {from}"),
@@ -97,17 +97,13 @@ fn document(name: &str, report: &Report, exit: Exit) -> Json {
         Verdict::Holds => None,
         Verdict::Violated(violation) => Some(violation),
     };
-    let moment = |Moment { action, state }: &Moment| {
-        let state: Map<_, _> = state.iter().map(|(name, value)| (name.clone(), json!(value))).collect();
-        json!({ "action": action, "state": state })
-    };
     json!({
         "cfg": name,
         "engine": report.engine.name(),
         "exit": exit as u8,
         "holds": violation.is_none(),
         "violated": violation.and_then(|it| it.property.as_deref()),
-        "counterexample": violation.map(|it| it.story.iter().map(moment).collect::<Vec<_>>()),
+        "counterexample": report.counterexample_json(),
         "repeats_from": report.repeats_from,
         "distinct": report.outcome.distinct,
         "depth": report.outcome.depth,

@@ -1,4 +1,4 @@
-//! `synod spec --mutate`: checks the mutants, as many at a time as there are cores, and reports them in the order of the text.
+//! `synod spec --mutate`: checks the mutants, one on each thread, and reports them in the order of the text.
 //!
 //! A mutant is a TLA+ spec with one small wrong edit. It is caught if a property breaks, or if a witness model (`wit_*`) no longer
 //! reaches its state. A survivor is harmless if `*.harmless.toml` gives a reason for it, and an entry there is stale if its mutant is
@@ -8,7 +8,6 @@ use std::{
     ops::ControlFlow,
     path::Path,
     sync::atomic::AtomicBool,
-    thread,
     time::{Duration, Instant},
 };
 
@@ -17,7 +16,11 @@ use serde_json::json;
 use synod_lab_core::sweep::hunt::hunt;
 use synod_tla::{Fate, Model, Module, Mutation, Partial, SpecDir, TlaError};
 
-use super::{SpecArgs, check::options, module::without_verdict};
+use super::{
+    SpecArgs,
+    check::{jobs, options},
+    module::without_verdict,
+};
 use crate::exit::Exit;
 
 const COLUMNS: [&str; 6] = ["tried", "caught", "harmless", "survived", "error", "limit"];
@@ -42,7 +45,7 @@ fn run(args: &SpecArgs, folders: &[Vec<Module>], deadlocks: bool) -> Result<Exit
     let mut table = BTreeMap::<_, BTreeMap<_, usize>>::new();
     let mut documents = vec![];
     let mut stale = vec![];
-    let jobs = thread::available_parallelism().map_or(1, usize::from);
+    let jobs = jobs(args);
     let mut last_report = Instant::now();
     for models in folders {
         let mutation = Mutation::of(models, deadlocks, &options(args))?;

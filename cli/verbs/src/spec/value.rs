@@ -33,8 +33,8 @@ impl Value {
             Value::Text(text) => json!(text),
             Value::Name(name) => match (name.as_str(), name.parse::<i64>()) {
                 (_, Ok(number)) => json!(number),
-                ("TRUE" | "true", _) => json!(true),
-                ("FALSE" | "false", _) => json!(false),
+                ("TRUE", _) => json!(true),
+                ("FALSE", _) => json!(false),
                 _ => json!(name),
             },
         }
@@ -88,7 +88,12 @@ fn value(rest: &mut &str) -> Option<Value> {
         return Some(Value::Function(list(rest, ")", "@@", pair)?));
     }
     if skip(rest, "\"") {
-        let (text, after) = rest.split_once('"')?;
+        let mut is_escaped = false;
+        let (text, after) = rest.split_once(|letter| {
+            let is_end = letter == '"' && !is_escaped;
+            is_escaped = letter == '\\' && !is_escaped;
+            is_end
+        })?;
         *rest = after;
         return Some(Value::Text(text.to_owned()));
     }
@@ -140,6 +145,8 @@ mod tests {
             json!({ "s1": [{ "call": "no-op", "term": -1 }], "s2": [true, []] })
         );
         assert_eq!(Value::read("[type |-> \"Vote\", from |-> s1]").to_string(), "Vote");
+        assert!(!Value::read("FALSE").is_of_model());
+        assert!(matches!(Value::read(r#"{"a\"b"}"#), Value::Set(_)));
         assert_eq!(Value::read("1..3, what?"), Value::Text("1..3, what?".into()), "as it stands");
     }
 }

@@ -1,0 +1,69 @@
+//! `synod spec My.tla --traces FOLDER`: writes paths through a model as ITF files, for tests in any language.
+use std::path::Path;
+
+use anstream::println;
+use anyhow::anyhow;
+use serde_json::json;
+use synod_tla::{Coverage, Module, Partial, SpecTest, TestError};
+
+use super::{
+    SpecArgs,
+    check::{PROGRESS_AFTER, options, print_progress},
+    module::without_verdict,
+};
+use crate::{exit::Exit, failure::Failure};
+
+pub(super) fn write(args: &SpecArgs, file: Option<&Path>, folder: &Path) -> Result<Exit, Failure> {
+    let Some(file) = file.filter(|_| args.cfg.len() <= 1) else {
+        return Err(Failure::usage(anyhow!(
+            "--traces takes a .tla file with one cfg: synod spec My.tla --traces FOLDER"
+        )));
+    };
+    if folder.exists() && !folder.is_dir() {
+        return Err(Failure::usage(anyhow!("--traces {}: this is a file; name a folder", folder.display())));
+    }
+    let coverage = match paths(args, file, folder) {
+        Ok(coverage) => coverage,
+        Err(TestError::Spec(error)) => return Ok(without_verdict(args, &error, &Partial::default())),
+        Err(other) => return Err(Failure::usage(anyhow!("{other}"))),
+    };
+    let exit = if args.story { Exit::Violated } else { Exit::Holds };
+    if args.json {
+        let document = json!({
+            "exit": exit as u8,
+            "folder": folder.to_string_lossy(),
+            "traces": coverage.paths,
+            "steps": coverage.steps,
+            "transitions": coverage.transitions,
+            "all_counted": coverage.is_counted,
+            "taken": coverage.taken,
+            "not_taken": coverage.not_taken,
+            "complete": coverage.is_complete(),
+            "sampled_by": coverage.sampled_by,
+        });
+        println!("{document:#}");
+    } else if args.story {
+        println!("wrote {}: the counterexample", folder.display());
+    } else {
+        println!("wrote {}: {coverage}", folder.display());
+        if !coverage.is_complete() {
+            println!("a larger --max-steps takes more transitions, and another --seed takes others");
+        }
+        println!("no property was checked; the same command without --traces checks them");
+    }
+    Ok(exit)
+}
+
+fn paths(args: &SpecArgs, file: &Path, folder: &Path) -> Result<Coverage, TestError> {
+    let options = options(args);
+    let cfg = args.cfg.first().map(String::as_str);
+    let mut test =
+        SpecTest::new(file).actions(&args.action).seed(args.seed).max_steps(args.max_steps).depth(args.depth);
+    if let Some(cfg) = cfg {
+        test = test.cfg(cfg);
+    }
+    if args.story {
+        test = test.replay(&Module::find(file, cfg)?.check_with(&options)?);
+    }
+    test.memory(options.memory).progress(PROGRESS_AFTER, print_progress).write_traces(folder)
+}

@@ -1,0 +1,110 @@
+//! Writes paths in the Informal Trace Format (ITF) of Apalache's ADR-015.
+use std::{
+    fs::{self, File},
+    io::{self, Read},
+    iter,
+    path::{Path, PathBuf},
+};
+
+use serde_json::{Value as Json, json};
+use tempfile::TempDir;
+
+use super::{
+    SpecTest, TestError,
+    graph::Graph,
+    walk::{Fit, Halt, Results, Subject},
+};
+use crate::{TlaError, json::to_itf};
+
+/// The action and its arguments are variables, as in Quint's traces, since readers of ITF decode only variables.
+const ACTION: &str = "mbt::actionTaken";
+const ARGUMENTS: &str = "mbt::args";
+
+/// Each trace begins with this text. A file without it is never replaced.
+const MARK: &str = r##"{"#meta":{"format":"ITF","description":"Created by Synod","##;
+const EXTENSION: &str = ".itf.json";
+
+pub(super) struct Traces<'a> {
+    folder: &'a Path,
+    /// New files wait here, so that an error in the model leaves the old ones as they are.
+    staging: TempDir,
+    old: Vec<PathBuf>,
+    prefix: String,
+    head: String,
+    states: Vec<String>,
+    written: usize,
+}
+
+impl<'a> Traces<'a> {
+    pub(super) fn new(folder: &'a Path, graph: &Graph<'_>, test: &SpecTest) -> Result<Self, TestError> {
+        let kind = if test.replay.is_some() { ".counterexample" } else { "" };
+        let prefix = format!("{}{kind}-", graph.cfg.trim_end_matches(".cfg"));
+        fs::create_dir_all(folder).map_err(at(folder))?;
+        let old = old_traces(folder, &prefix)?;
+        let staging = TempDir::new_in(folder).map_err(at(folder))?;
+        let source = json!(test.tla.file_name().unwrap_or_default().to_string_lossy());
+        let vars: Json = graph.model.spec.vars.iter().map(|it| &**it).chain([ACTION, ARGUMENTS]).collect();
+        let head = format!(r#"{MARK}"source":{source}}},"vars":{vars},"states":["#);
+        Ok(Traces { folder, staging, old, prefix, head, states: Vec::new(), written: 0 })
+    }
+
+    /// Replaces the old traces with the new ones.
+    pub(super) fn publish(self) -> Result<(), TestError> {
+        self.old.iter().try_for_each(|path| fs::remove_file(path).map_err(at(path)))?;
+        for name in (1..=self.written).map(|it| self.name(it)) {
+            fs::rename(self.staging.path().join(&name), self.folder.join(name)).map_err(at(self.folder))?;
+        }
+        Ok(())
+    }
+
+    fn name(&self, number: usize) -> String {
+        format!("{}{number:06}{EXTENSION}", self.prefix)
+    }
+}
+
+impl Subject for Traces<'_> {
+    fn take(&mut self, graph: &mut Graph<'_>, aim: usize, _: &Results) -> Result<Fit, Halt> {
+        let step = graph.step(aim);
+        let arguments = match &step.arguments {
+            Some(all) => all.iter().map(to_itf).collect(),
+            None => json!({"#unserializable": "an operator or an infinite set"}),
+        };
+        let mut state = json!({"#meta": {"index": self.states.len()}, ACTION: step.action()});
+        state[ARGUMENTS] = arguments;
+        iter::zip(&step.vars, &step.state).for_each(|(name, value)| state[&**name] = to_itf(value));
+        self.states.push(state.to_string());
+        Ok(Fit { edges: vec![aim], is_steered: true })
+    }
+
+    fn end_path(&mut self) -> Result<(), Halt> {
+        self.written += 1;
+        let text = format!("{}\n{}\n]}}\n", self.head, self.states.join(",\n"));
+        self.states.clear();
+        Ok(fs::write(self.staging.path().join(self.name(self.written)), text).map_err(at(self.folder))?)
+    }
+}
+
+fn old_traces(folder: &Path, prefix: &str) -> Result<Vec<PathBuf>, TestError> {
+    let mut old = Vec::new();
+    for entry in fs::read_dir(folder).map_err(at(folder))? {
+        let path = entry.map_err(at(folder))?.path();
+        let number =
+            path.file_name().and_then(|it| it.to_str()?.strip_prefix(prefix)?.strip_suffix(EXTENSION));
+        if !number.is_some_and(|it| it.len() >= 6 && it.bytes().all(|it| it.is_ascii_digit())) {
+            continue;
+        }
+        let mut start = [0; MARK.len()];
+        let is_read =
+            path.is_file() && File::open(&path).and_then(|mut it| it.read_exact(&mut start)).is_ok();
+        if !is_read || start != MARK.as_bytes() {
+            let why = "this file is not a trace as Synod wrote it; move it, or name another folder".into();
+            return Err(TlaError::BadModule { path, why }.into());
+        }
+        old.push(path);
+    }
+    Ok(old)
+}
+
+fn at(path: &Path) -> impl Fn(io::Error) -> TestError {
+    move |source| TlaError::Files { path: path.into(), source }.into()
+}
