@@ -115,9 +115,7 @@ fn a_module_is_checked_with_its_cfg() {
             hour = 1
         3 Tick
             hour = 2
-        4 Tick
-            hour = 0
-      repeats forever from state 2
+      repeats forever from state 1
       violated     Rings
       holds        deadlock freedom
     $ spec Clock.tla

@@ -13,7 +13,7 @@ use super::{
     graph::START,
     walk::{Fit, Halt, ROOT, Walk},
 };
-use crate::value::mix;
+use crate::{TlaError, value::mix};
 
 /// The model is explored up to this many edges for each allowed step, to give the share of a sample.
 const EDGES_PER_STEP: usize = 4;
@@ -73,14 +73,15 @@ impl Walk<'_, '_> {
             clock,
             ..Cover::default()
         };
-        if !cover.run(self)? {
-            self.coverage.sampled_by = Some(test.seed);
-            let initial = self.aims(ROOT)?;
-            while self.coverage.steps < test.max_steps {
-                self.on_a_path(|walk| walk.wander(&initial))?;
-                cover.report_progress(self);
+        let is_sampled = match cover.run_or_sample(self) {
+            Err(Halt::Error(TestError::Spec(TlaError::LimitReached { .. })))
+                if self.coverage.steps > self.coverage.paths =>
+            {
+                true
             }
-        }
+            other => other?,
+        };
+        self.coverage.sampled_by = is_sampled.then_some(test.seed);
         if self.coverage.steps == self.coverage.paths {
             let why = match self.coverage {
                 Coverage { sampled_by: Some(_), .. } => "raise the limit of steps",
@@ -128,6 +129,19 @@ impl Walk<'_, '_> {
 }
 
 impl Cover {
+    /// Returns whether the model was only sampled.
+    fn run_or_sample(&mut self, walk: &mut Walk<'_, '_>) -> Result<bool, Halt> {
+        if self.run(walk)? {
+            return Ok(false);
+        }
+        let initial = walk.aims(ROOT)?;
+        while walk.coverage.steps < walk.test.max_steps {
+            walk.on_a_path(|walk| walk.wander(&initial))?;
+            self.report_progress(walk);
+        }
+        Ok(true)
+    }
+
     /// Returns whether the steps sufficed.
     fn run(&mut self, walk: &mut Walk<'_, '_>) -> Result<bool, Halt> {
         let mut next = 0;

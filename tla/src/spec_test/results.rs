@@ -20,7 +20,7 @@ pub struct Coverage {
     pub paths: usize,
     /// The steps of all paths, with their initial states.
     pub steps: usize,
-    /// The seed, if the test stopped at its limit of steps.
+    /// The seed, if the test stopped at its limit of steps or memory.
     pub sampled_by: Option<u64>,
     /// The steps that count for no transition, because several fit the observed variables.
     pub ambiguous: usize,
@@ -51,7 +51,7 @@ impl fmt::Display for Coverage {
         }
         write!(f, ", in {} with {}", count(self.paths, "path"), count(self.steps, "step"))?;
         if let Some(seed) = self.sampled_by {
-            write!(f, "\nsampled with seed {seed}, up to the limit of steps")?;
+            write!(f, "\nsampled with seed {seed}, up to the limit of steps or memory")?;
         }
         if !self.not_taken.is_empty() {
             let all: Vec<_> = self.not_taken.iter().map(|(name, it)| format!("{it} of {name}")).collect();
@@ -98,7 +98,17 @@ impl fmt::Debug for TestError {
 
 impl From<SpecError> for TestError {
     fn from(fault: SpecError) -> Self {
-        TestError::Spec(fault.error(None))
+        TestError::Spec(match fault.error(None) {
+            // The usual remedy for a refusal is TLC, which does not help here.
+            TlaError::Refused { refusal, .. } => TlaError::BadModule {
+                path: format!("{}:{}", refusal.file, refusal.line).into(),
+                why: format!(
+                    "only the built-in engine makes tests, and it does not support {}",
+                    refusal.construct
+                ),
+            },
+            other => other,
+        })
     }
 }
 

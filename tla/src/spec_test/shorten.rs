@@ -31,13 +31,8 @@ impl Walk<'_, '_> {
     /// Shortens and describes the path that has just failed.
     pub(super) fn mismatch(&mut self, fault: Fault) -> Result<Mismatch, TestError> {
         let mut best = Failure { path: self.path.clone(), fault };
-        let mut is_shortest = false;
-        if self.test.replay.is_none() {
-            let steps = self.test.max_steps;
-            self.cut(&mut best, steps)?;
-            self.search(&mut best, steps, true)?;
-            is_shortest = self.search(&mut best, steps.min(STEPS_FOR_ALL_PATHS), false)?;
-        }
+        // An error on another path, such as the memory limit, must not hide the failure.
+        let mut is_shortest = self.test.replay.is_none() && self.shorten(&mut best).unwrap_or(false);
         let reproduces = self.attempt(&best.aims())?.is_some();
         let (mut path, mut changes, mut before) = (Vec::new(), Vec::new(), Vec::new());
         for step in best.path.iter().map(|it| self.graph.step(it.taken)) {
@@ -62,6 +57,14 @@ impl Walk<'_, '_> {
             changes,
             results,
         })
+    }
+
+    /// Returns whether the path has proved to be a shortest one.
+    fn shorten(&mut self, best: &mut Failure) -> Result<bool, TestError> {
+        let steps = self.test.max_steps;
+        self.cut(best, steps)?;
+        self.search(best, steps, true)?;
+        self.search(best, steps.min(STEPS_FOR_ALL_PATHS), false)
     }
 
     /// Applies the actions of these edges to a fresh object, for as long as the spec enables them.

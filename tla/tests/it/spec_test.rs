@@ -247,6 +247,8 @@ fn a_large_model_is_sampled_by_its_seed() {
     let coverage = sample(1);
     assert_eq!((coverage.steps, coverage.sampled_by, coverage.is_counted), (500, Some(1), false));
     assert!(coverage == sample(1) && coverage.taken != sample(2).taken);
+    let coverage = run(&test.memory(50_000), |_, step| step.var("x")).unwrap();
+    assert!(coverage.sampled_by.is_some() && coverage.steps < 100_000, "{coverage}");
 
     let (_dir, test) = spec(COUNTER, "");
     let coverage = run(&test.max_steps(10), add).unwrap();
