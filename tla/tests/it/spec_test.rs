@@ -32,9 +32,10 @@ fn check(dir: &TempDir) -> Report {
 }
 
 type Next = Result<i64, DriverError>;
+type Code<'a> = Box<dyn FnMut(i64, &Step) -> Next + 'a>;
 
 /// Shows one number as `x`. The box makes the object `!Send`.
-struct Number<'a>(i64, Box<dyn FnMut(i64, &Step) -> Next + 'a>);
+struct Number<'a>(i64, Code<'a>);
 
 impl Driver for Number<'_> {
     fn apply(&mut self, step: &Step) -> Result<(), DriverError> {
