@@ -42,7 +42,7 @@ Examples:
   synod spec raft --cfg wit_two_leaders --html two-leaders.html
                                               show two leaders at once, as an HTML timeline
   synod spec raft --specs my-tla              check Raft's models in an edited copy of tla/
-  synod spec Queue.tla --traces paths         write paths that take every transition, to test code in any language
+  synod spec Queue.tla --traces paths         write test cases that take every transition
   synod spec Queue.tla --mutate               list the small wrong edits that break no property
   synod spec pbft --mutate --timeout 5s       the same for the spec of PBFT, with its quick models
 
