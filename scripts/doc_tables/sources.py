@@ -34,6 +34,7 @@ class Lab:
     title: str
     takes: str
     order: int
+    has_spec: bool
 
     @property
     def name(self) -> str:
@@ -82,7 +83,8 @@ def labs(root: Path) -> list[Lab]:
         order = file.data.get("order")
         if type(order) is not int:
             raise file.refuse(["order"], "`order` must be a whole number")
-        found.append(Lab(posixpath.dirname(file.path), file.line("title"), file.line("takes"), order))
+        has_spec = "spec" in file.data
+        found.append(Lab(posixpath.dirname(file.path), file.line("title"), file.line("takes"), order, has_spec))
     return sorted(found, key=lambda lab: lab.order)
 
 

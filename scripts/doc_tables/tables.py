@@ -45,6 +45,8 @@ def overview(algorithms: list[Algorithm]) -> list[str]:
 
 def lab_row(lab: Lab) -> list[str]:
     language = "Python, Go or Rust" if lab.folder.startswith("teaching/open/") else "Rust"
+    if lab.has_spec:
+        language = f"TLA+ and {language}"
     return [f"[`{lab.name}`](../{lab.folder}/handout.md)", lab.title, lab.takes, language]
 
 

@@ -29,7 +29,11 @@ pub fn check(
     ))?;
     let mut expect = |claim: &str, bodies, judged: &Lab, is_right: &dyn Fn(&Grade) -> bool| {
         let is_mistake = matches!(bodies, Bodies::Mistaken(_));
-        let grade = desk.grade_parts(&Submission::of(claim, &project.solution(bodies)?), judged)?;
+        let submission = Submission {
+            module: project.module(bodies),
+            ..Submission::of(claim, &project.solution(bodies)?)
+        };
+        let grade = desk.grade_parts(&submission, judged)?;
         let is_right = is_right(&grade);
         holds &= is_right;
         let result = match grade.failed().map(|(_, feedback)| feedback.steps).max() {
@@ -47,7 +51,7 @@ pub fn check(
     expect("empty bodies get none", Bodies::Empty, lab, &|grade| {
         grade.points == 0 && grade.problem.is_none()
     })?;
-    for mistake in &lab.mistakes {
+    for mistake in lab.all_mistakes() {
         let claim = format!("\"{}\" loses {}", mistake.name, mistake.loses.join(", "));
         // The other parts are not judged, because each one that fails would shrink a counterexample.
         let mut listed = lab.clone();

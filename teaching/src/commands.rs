@@ -333,10 +333,11 @@ fn start(
     }
     let project = Project::cut(checkout, &lab)?;
     project.write_with(folder, git)?;
+    let file = lab.spec.as_ref().map_or(SOLUTION.into(), |task| task.path());
     let note = workspace_note(folder).map(|note| note + "\n").unwrap_or_default();
     Ok(format!(
         "\
-{note}{shown}: {}. The handout is README.md, and you write {SOLUTION}.
+{note}{shown}: {}. The handout is README.md, and you write {file}.
 
 Next:  cd {shown}
        cargo test

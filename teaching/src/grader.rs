@@ -1,4 +1,4 @@
-//! Builds and checks submissions in a fresh project of the lab, in which only `src/solution.rs` changes.
+//! Builds and checks submissions in a fresh project of the lab, in which only the student's files change.
 //!
 //! A `Desk` is such a project in a locked build directory. A *part* is one graded check, and a `Story` is the feedback on its failure.
 use std::{
@@ -118,6 +118,7 @@ impl<'a> Desk<'a> {
     /// Grades only the parts of `lab`, which are some of the project's.
     #[doc(hidden)]
     pub fn grade_parts(&self, submission: &Submission, lab: &Lab) -> Result<Grade> {
+        self.write_module(submission.module.as_deref())?;
         let program = match &submission.solution {
             Ok(solution) => self.program(solution)?,
             Err(why) => Err(why.clone()),
@@ -137,7 +138,14 @@ impl<'a> Desk<'a> {
         })
     }
 
-    fn folder(&self) -> PathBuf {
+    /// Writes a TLA+ module into the project, if the lab has one. Without a text, the starter replaces the previous submission's module.
+    pub(crate) fn write_module(&self, text: Option<&str>) -> Result {
+        let Some(spec) = &self.project.spec else { return Ok(()) };
+        let path = self.folder().join(&spec.path);
+        fs::write(&path, text.unwrap_or(&spec.starter)).map_err(Error::at(&path))
+    }
+
+    pub(crate) fn folder(&self) -> PathBuf {
         self.options.folder.join(&self.project.lab.name)
     }
 

@@ -7,7 +7,7 @@ use std::{
     rc::Rc,
 };
 
-use crate::{encoding, manifests::lab_of, project::SOLUTION, rules::MAX_BYTES, submission::claimed_lab, zip};
+use crate::{encoding, manifests::lab_of, rules::MAX_BYTES, submission::claimed_lab, zip};
 
 /// The search of one hand-in looks at no more files and folders than this.
 const MAX_ENTRIES: usize = 20_000;
@@ -24,6 +24,8 @@ const MAX_ZIP_BYTES: usize = 512 << 20;
 /// The files of one hand-in that may be its solution, and what else was seen.
 #[derive(Default)]
 struct Search {
+    /// The path that the file has in a project.
+    wanted: String,
     sources: Vec<Source>,
     /// The names of other files, and why a zip file was not read.
     others: Vec<String>,
@@ -31,19 +33,19 @@ struct Search {
     zip_bytes: usize,
 }
 
-/// A Rust file or a manifest, by its path in the hand-in.
+/// A file of the wanted language or a manifest, by its path in the hand-in.
 struct Source {
     path: String,
     read: Box<dyn Fn() -> Result<String, String>>,
 }
 
-/// Returns the path and the text of this lab's solution in a folder, a zip file or a Rust file.
-pub(crate) fn solution(hand_in: &Path, lab: &str) -> Result<(String, String), String> {
-    let mut search = Search::default();
+/// Returns the path and the text of a student's file in a folder, a zip file or a single file. `wanted` is its path in a project.
+pub(crate) fn find(hand_in: &Path, lab: &str, wanted: &str) -> Result<(String, String), String> {
+    let mut search = Search { wanted: wanted.to_owned(), ..Search::default() };
     if hand_in.is_dir() {
         // The top folder may be the project of another lab, with that of this lab within it.
         let is_of_another = claimed_lab(hand_in).is_some_and(|claimed| claimed != lab);
-        let path = [SOLUTION, "solution.rs"].into_iter().find(|path| hand_in.join(path).exists());
+        let path = [wanted, file_name(wanted)].into_iter().find(|path| hand_in.join(path).exists());
         if let Some(path) = path.filter(|_| !is_of_another) {
             return Ok((path.to_owned(), text(hand_in, path)?));
         }
@@ -85,7 +87,7 @@ impl Search {
     }
 
     fn file(&mut self, root: &Path, path: &str) {
-        if is_rust(path) || is_manifest(path) {
+        if self.has_wanted_extension(path) || is_manifest(path) {
             let root = root.to_owned();
             let own = path.to_owned();
             self.sources.push(Source { path: path.to_owned(), read: Box::new(move || text(&root, &own)) });
@@ -95,6 +97,12 @@ impl Search {
         } else {
             self.others.push(path.to_owned());
         }
+    }
+
+    /// Some platforms accept only text files, so students append `.txt`.
+    fn has_wanted_extension(&self, path: &str) -> bool {
+        Path::new(path.to_lowercase().trim_end_matches(".txt")).extension()
+            == Path::new(&self.wanted).extension()
     }
 
     /// Platforms zip what a student has zipped, so one archive within an archive is opened too.
@@ -116,7 +124,7 @@ impl Search {
             let path = format!("{path}/{}", entry.name);
             if self.entries > MAX_ENTRIES {
                 return;
-            } else if is_rust(&path) || is_manifest(&path) {
+            } else if self.has_wanted_extension(&path) || is_manifest(&path) {
                 let archive = Rc::clone(&archive);
                 let own = path.clone();
                 let read = move || {
@@ -157,18 +165,20 @@ impl Search {
     }
 
     /// Takes the files called `solution.rs`, or else those with `solution` in their names, or else all Rust files that a project does not
-    /// come with. If they differ, the grader does not guess.
+    /// come with. If they differ, the grader does not guess. A TLA+ module is chosen by its own name in the same way.
     fn choose_solution(self) -> Result<(String, String), String> {
+        let wanted = &self.wanted;
         if self.entries > MAX_ENTRIES {
-            return Err(format!("it has more than {MAX_ENTRIES} files: hand in {SOLUTION} alone"));
+            return Err(format!("it has more than {MAX_ENTRIES} files: hand in {wanted} alone"));
         }
-        let tiers: [fn(&str) -> bool; 3] = [
-            |name| name == "solution.rs",
-            |name| name.contains("solution"),
-            |name| !["lib.rs", "lab.rs", "build.rs"].contains(&name),
-        ];
+        let usual = file_name(wanted).to_lowercase();
+        let stem = usual.split('.').next().unwrap_or_default();
+        let tiers: [&dyn Fn(&str) -> bool; 3] =
+            [&|name| name == usual, &|name| name.contains(stem), &|name| {
+                !["lib.rs", "lab.rs", "build.rs"].contains(&name)
+            }];
         for is_of_tier in tiers {
-            let name = |source: &Source| source.path.rsplit('/').next().unwrap_or_default().to_lowercase();
+            let name = |source: &Source| file_name(&source.path).to_lowercase();
             let found: Vec<&Source> = self.sources.iter().filter(|it| is_of_tier(&name(it))).collect();
             let Some((first, others)) = found.split_first() else { continue };
             let text = (first.read)();
@@ -181,7 +191,7 @@ impl Search {
             return Ok((sanitize(&first.path), text.map_err(|why| sanitize(&why))?));
         }
         let seen = listed(self.others.iter().chain(self.sources.iter().map(|it| &it.path)));
-        Err(format!("there is no file {SOLUTION}{}{seen}", if seen.is_empty() { "" } else { "; found: " }))
+        Err(format!("there is no file {wanted}{}{seen}", if seen.is_empty() { "" } else { "; found: " }))
     }
 }
 
@@ -190,13 +200,12 @@ pub(crate) fn is_ignored(name: &str) -> bool {
     ["target", "given", "__MACOSX"].contains(&name) || (name.starts_with('.') && name != "." && name != "..")
 }
 
-/// Some platforms accept only text files, so students append `.txt`.
-fn is_rust(path: &str) -> bool {
-    path.to_lowercase().trim_end_matches(".txt").ends_with(".rs")
+pub(crate) fn file_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
 }
 
 fn is_manifest(path: &str) -> bool {
-    path.rsplit('/').next() == Some("Cargo.toml")
+    file_name(path) == "Cargo.toml"
 }
 
 fn is_zip(path: &str) -> bool {

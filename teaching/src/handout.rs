@@ -7,12 +7,21 @@ Your file has the same names in scope as the files that its functions were cut f
 `crate::install()` before it runs given code that calls your functions.
 ";
 
+/// A lab with a TLA+ module has this in place of the paragraphs about clusters.
+const SPEC_FEEDBACK: &str = "A part that fails prints feedback. This lab simulates no cluster, so `cargo lab play` has nothing to show.";
+
 /// Returns the README. `lines` is the length of the reference solution. `lab.writes` are the functions that the student writes, and
 /// `lab.parts` the graded checks.
 pub(crate) fn readme(lab: &Lab, handout: &str, lines: usize) -> String {
     let functions: Vec<String> = lab.writes.iter().map(|write| format!("`{}`", write.name())).collect();
     let (task, cut_functions) = if lab.whole_node {
         (format!("All of `src/solution.rs`. Our solution has {lines} lines."), "")
+    } else if let Some(spec) = &lab.spec {
+        let task = format!(
+            "Each `TODO` in `{}`, for which our solution has {lines} lines. Then you fix one bug in `src/solution.rs`.",
+            spec.path()
+        );
+        (task, CUT_FUNCTIONS)
     } else {
         let functions = functions.join(", ");
         let task = format!(
@@ -34,7 +43,13 @@ pub(crate) fn readme(lab: &Lab, handout: &str, lines: usize) -> String {
         let needs = if needs.is_empty() { String::new() } else { format!(" (needs {})", needs.join(", ")) };
         parts += &format!("| `{}` | {} | {}{needs} |\n", part.name, part.points, part.holds);
     }
+    let (feedback, handed_in) = match &lab.spec {
+        Some(spec) => (SPEC_FEEDBACK, format!("`{}` and `src/solution.rs`", spec.path())),
+        None => (include_str!("../template/clusters.md"), "`src/solution.rs`".into()),
+    };
     let working = include_str!("../template/working.md")
+        .replace("FEEDBACK", feedback.trim_end())
+        .replace("HANDED_IN", &handed_in)
         .replace("CUT_FUNCTIONS\n", cut_functions)
         .replace("REFUSED", &REFUSED.map(|word| format!("`{word}`")).join(", "));
     format!(

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use crate::{Error, Result};
+use crate::{Error, Result, spec::SpecTask};
 
 /// A lab. Its paths begin at the root of the checkout.
 #[derive(Clone, Debug, Deserialize)]
@@ -26,6 +26,8 @@ pub struct Lab {
     /// Whether the student writes a whole node in Rust, and not single functions.
     #[serde(default)]
     pub(crate) whole_node: bool,
+    /// The TLA+ module that the student writes, if there is one.
+    pub(crate) spec: Option<SpecTask>,
     /// Whether each part asks for progress itself, so that none has to need the first.
     #[serde(default)]
     pub(crate) independent_parts: bool,
@@ -167,6 +169,11 @@ impl Lab {
         !self.independent_parts && !self.whole_node
     }
 
+    /// Returns the typical mistakes, and the bug that the student starts with if the lab has one.
+    pub(crate) fn all_mistakes(&self) -> impl Iterator<Item = &Mistake> {
+        self.mistakes.iter().chain(self.spec.iter().map(|task| &task.bug))
+    }
+
     /// Returns the points of all parts together.
     pub fn points(&self) -> u32 {
         self.parts.iter().map(|part| part.points).sum()
@@ -222,7 +229,7 @@ impl Lab {
                 return Some(format!("the part {name} needs {needed}, which is not an earlier part"));
             }
         }
-        for Mistake { name, loses, .. } in &self.mistakes {
+        for Mistake { name, loses, .. } in self.all_mistakes() {
             if loses.is_empty() || !loses.iter().all(|lost| is_among(&self.parts, lost)) {
                 return Some(format!("`loses` of the mistake {name:?} must list parts of this lab"));
             }

@@ -17,6 +17,7 @@ mod source;
 mod cut;
 pub use cut::Bodies;
 mod whole_node;
+mod spec;
 mod open;
 mod plant;
 mod giveaways;

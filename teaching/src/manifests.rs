@@ -82,6 +82,9 @@ const JUDGE_DEPENDENCIES: [&str; 7] = [
     "serde_json",
 ];
 
+/// Only the judge of a TLA+ module gets these. The student's crate must not, because they can read files.
+const SPEC_DEPENDENCIES: [&str; 2] = ["synod-tla", "tempfile"];
+
 /// The crates in which a sweep spends its time, besides the project's own. Optimising all crates would take 50 % longer.
 const HOT: [&str; 6] = [
     "synod-kv",
@@ -140,7 +143,11 @@ impl Needs {
     pub(crate) fn workspace(&self, library: Option<&Library>) -> String {
         // Cargo warns of a profile for a package that the workspace does not have.
         let hot = HOT.iter().filter(|name| library.is_none_or(|library| library.has_package(name)));
-        let hot: String = hot.map(|name| format!("{name}.opt-level = 1\n")).collect();
+        let mut hot: String = hot.map(|name| format!("{name}.opt-level = 1\n")).collect();
+        if library.is_some_and(|library| library.has_package("synod-tla")) {
+            // The standard library's checks would slow the TLA+ evaluator down.
+            hot += "synod-tla.debug-assertions = false\n";
+        }
         let excluded: Vec<&str> =
             [LIBRARY].into_iter().chain(self.excluded.iter().map(String::as_str)).collect();
         include_str!("../template/workspace.toml")
@@ -222,8 +229,11 @@ pub(crate) fn manifests(
             format!("{package}\n[dependencies]\n{dependencies}\n{lints}"),
         );
     }
-    let judge_dependencies =
-        lines(&workspace_dependencies(common(lab, given).chain(JUDGE_DEPENDENCIES)), "../../")?;
+    let for_spec = lab.spec.iter().flat_map(|_| SPEC_DEPENDENCIES);
+    let judge_dependencies = lines(
+        &workspace_dependencies(common(lab, given).chain(JUDGE_DEPENDENCIES).chain(for_spec)),
+        "../../",
+    )?;
     files.insert(
         "given/judge/Cargo.toml".into(),
         format!("{}\n[dependencies]\n{judge_dependencies}", library("judge")),

@@ -55,9 +55,10 @@ pub fn mutate(
     let mutants = mutants_of(project)?;
     let mut listed = listed(project)?;
     let desk = Desk::open(project, options)?;
+    desk.write_module(project.module(Bodies::Reference).as_deref())?;
     let (program, uncompilable) = built(&desk, project, &mutants)?;
     let seeds = if how.uses_seeds { options.first_seeds() } else { Vec::new() };
-    let judge = |mutant| first_loss(&program, options, &seeds, mutant);
+    let judge = |mutant| first_loss(&program, &desk.folder(), options, &seeds, mutant);
     if let Some(Loss { part, why, .. }) = judge(None)? {
         return print(&format!("✗ {lab}: the solution itself loses {part}: {why}\n")).map(|()| false);
     }
@@ -149,12 +150,13 @@ fn built(desk: &Desk<'_>, project: &Project, mutants: &[Mutant]) -> Result<(Path
 /// Runs the judge on a mutant, or on the solution itself.
 fn first_loss(
     program: &Path,
+    project: &Path,
     options: &DeskOptions,
     seeds: &[u64],
     mutant: Option<usize>,
 ) -> Result<Option<Loss>> {
     let mut command = options.limits.command(program);
-    command.arg("--first-loss").args(seeds.iter().map(u64::to_string)).env_clear();
+    command.arg("--first-loss").args(seeds.iter().map(u64::to_string)).current_dir(project).env_clear();
     let ended = limits::run(command.envs(mutant.map(|number| (MUTANT, number.to_string()))), "")?;
     if ended.status.success() {
         return Ok(None);

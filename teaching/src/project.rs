@@ -18,10 +18,11 @@ use crate::{
     open::opened,
     plant::plant,
     source::{self, as_body, edited, spliced},
+    spec::Spec,
     whole_node::{self, WholeNode},
 };
 
-/// The one file that a student writes and hands in.
+/// The one Rust file that a student writes and hands in.
 pub(crate) const SOLUTION: &str = "src/solution.rs";
 
 /// The file of a lab that has the reference's results in generated states.
@@ -36,6 +37,7 @@ pub struct Project {
     cuts: Vec<Cut>,
     /// A lab with this has no cuts.
     whole_node: Option<WholeNode>,
+    pub(crate) spec: Option<Spec>,
     /// The `use` lines of the student's file.
     imports: String,
     /// All Rust files but the student's.
@@ -95,6 +97,7 @@ impl Project {
             given,
             cuts,
             whole_node,
+            spec: lab.spec.as_ref().map(|task| Spec::read(checkout, lab, task)).transpose()?,
             imports,
             sources,
         })
@@ -108,6 +111,11 @@ impl Project {
         if let Some(node) = &self.whole_node {
             return node.written(bodies).map_err(|why| self.lab.wrong(why));
         }
+        let bodies = match (bodies, &self.lab.spec, &self.spec) {
+            (Bodies::Todo, Some(task), _) => Bodies::Mistaken(&task.bug),
+            (Bodies::Mistaken(mistake), _, Some(spec)) if spec.is_edited_by(mistake) => Bodies::Reference,
+            _ => bodies,
+        };
         if let Bodies::Mistaken(mistake) = bodies {
             let all: String = self.cuts.iter().map(|cut| cut.body.as_str()).collect();
             let wrong = |why| {
@@ -121,6 +129,12 @@ impl Project {
             text += &format!("\n{}", cut.written(bodies).map_err(|why| self.lab.wrong(why))?);
         }
         Ok(text)
+    }
+
+    /// Returns the text of the student's TLA+ module, if the lab has one.
+    #[doc(hidden)]
+    pub fn module(&self, bodies: Bodies<'_>) -> Option<String> {
+        self.spec.as_ref().map(|spec| spec.written(bodies))
     }
 
     /// Checks, without a build, that each entry of the lab's `equivalent.toml` names a mutant of our solution.
@@ -149,6 +163,9 @@ impl Project {
     pub fn lines(&self) -> Result<usize> {
         if let Some(node) = &self.whole_node {
             return Ok(node.lines());
+        }
+        if let Some(spec) = &self.spec {
+            return Ok(spec.lines());
         }
         self.cuts.iter().map(|cut| cut.lines().map_err(|why| self.lab.wrong(why))).sum()
     }
@@ -208,6 +225,7 @@ impl Project {
         let handout = self.checkout.read(&format!("teaching/courses/{}/handout.md", self.lab.name))?;
         files.insert("README.md".into(), handout::readme(&self.lab, &handout, self.lines()?));
         files.insert(SOLUTION.into(), self.solution(Bodies::Todo)?);
+        files.extend(self.spec.iter().flat_map(Spec::files));
         files.insert(".gitignore".into(), "/target\n/synod-failures\n".into());
         Ok((files, needs))
     }

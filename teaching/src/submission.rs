@@ -1,4 +1,4 @@
-//! A student's submission. Only `src/solution.rs` is read as code, and nothing of the folder is built or run.
+//! A student's submission. Only `src/solution.rs` and the lab's TLA+ module are read as code, and nothing of the folder is built or run.
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -19,6 +19,8 @@ pub struct Submission {
     pub name: String,
     /// The text of the solution, or why it is not built.
     pub(crate) solution: Result<String, String>,
+    /// The text of the TLA+ module, in a lab that has one.
+    pub(crate) module: Option<String>,
     /// Remarks about the folder, for the instructor.
     pub(crate) notes: Vec<String>,
 }
@@ -27,7 +29,7 @@ impl Submission {
     /// Returns a solution without a folder. It is refused if it has a forbidden word, such as `extern` or `static`.
     pub fn of(name: &str, solution: &str) -> Submission {
         let solution = admitted(solution).map(|()| solution.to_owned());
-        Submission { name: name.to_owned(), solution, notes: Vec::new() }
+        Submission { name: name.to_owned(), solution, module: None, notes: Vec::new() }
     }
 
     /// Reads a folder, a zip file or a Rust file. The solution may be nested or renamed.
@@ -35,16 +37,22 @@ impl Submission {
         let mut notes = Vec::new();
         let name = folder.display().to_string();
         let mut root = folder.to_owned();
-        let solution = hand_in::solution(folder, &project.lab.name).and_then(|(path, text)| {
-            root.push(path.strip_suffix(SOLUTION).unwrap_or_default());
-            if path != SOLUTION && path != "solution.rs" {
-                notes.push(format!("{path} was graded as {SOLUTION}"));
+        let mut read = |wanted: &str| {
+            let (path, text) = hand_in::find(folder, &project.lab.name, wanted)?;
+            root.extend(path.strip_suffix(SOLUTION));
+            if path != wanted && path != hand_in::file_name(wanted) {
+                notes.push(format!("{path} was graded as {wanted}"));
             }
             if text.trim().is_empty() {
                 return Err(format!("{path} is empty; save the solution, and hand it in again"));
             }
-            admitted(&text).map(|()| text)
-        });
+            Ok(text)
+        };
+        let solution = read(SOLUTION).and_then(|text| admitted(&text).map(|()| text));
+        let (solution, module) = match project.spec.as_ref().map(|spec| read(&spec.path)).transpose() {
+            Ok(module) => (solution, module),
+            Err(why) => (solution.and(Err(why)), None),
+        };
         if let Some(other) = claimed_lab(&root).filter(|claimed| *claimed != project.lab.name) {
             let other: String = other.chars().take(40).collect();
             notes.push(format!(
@@ -58,7 +66,7 @@ impl Submission {
                 notes.push(format!("{path} differs from the lab's, and the lab's was used"));
             }
         }
-        Submission { name, solution, notes }
+        Submission { name, solution, module, notes }
     }
 
     /// Returns why the solution is not built: it is missing, or breaks a rule.

@@ -49,6 +49,7 @@ impl Assignment<'_> {
         } else {
             let project = Project::cut(checkout, self.lab)?.for_grading();
             texts.insert(format!("example/{SOLUTION}"), project.solution(Bodies::Reference)?);
+            texts.extend(project.spec.iter().map(|it| (format!("example/{}", it.path), it.solution.clone())));
             for path in inputs(checkout, &project)? {
                 let original = checkout.root().join(&path);
                 files.insert(
@@ -148,8 +149,8 @@ mod tests {
     #[ignore = "slow"]
     fn an_autograder_has_all_that_its_lab_is_cut_from() {
         let checkout = Checkout::open(None).unwrap();
-        // The first lab has planted bugs and borrowed files, and the second one a crate with blanked functions.
-        for name in ["raft-spec", "overload"] {
+        // The first lab has planted bugs and borrowed files, the second a crate with blanked functions, and the third a TLA+ module.
+        for name in ["raft-spec", "overload", "lease-lock"] {
             let cut = |checkout: &Checkout| Project::cut(checkout, &checkout.lab(name).unwrap()).unwrap();
             let project = cut(&checkout);
             let temporary = tempfile::tempdir().unwrap();

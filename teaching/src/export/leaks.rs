@@ -87,7 +87,7 @@ fn long_lines(text: &str) -> impl Iterator<Item = &str> {
     text.lines().map(str::trim).filter(move |line| line.len() >= MIN_LINE && !is_comment(line))
 }
 
-/// Returns the bodies as the reference spells them and as the student's file does.
+/// Returns the bodies as the reference spells them and as the student's file does, and the TLA+ module.
 fn pieces_of_project(project: &Project) -> Result<Vec<Piece>> {
     let lab = &project.lab;
     let solution = project.solution(Bodies::Reference)?;
@@ -95,7 +95,14 @@ fn pieces_of_project(project: &Project) -> Result<Vec<Piece>> {
     let solved = functions.iter().map(|function| (function.name.as_str(), &solution[function.body.clone()]));
     let starter = project.solution(Bodies::Todo)?;
     let given = long_lines(&starter).collect();
-    Ok(project.bodies().chain(solved).map(|(name, body)| piece(lab, name, body, &given)).collect())
+    let module =
+        project.spec.iter().map(|it| piece(lab, &it.path, &it.solution, &long_lines(&it.starter).collect()));
+    Ok(project
+        .bodies()
+        .chain(solved)
+        .map(|(name, body)| piece(lab, name, body, &given))
+        .chain(module)
+        .collect())
 }
 
 /// Returns the files of the solutions, which are in a folder for each language.
@@ -124,7 +131,7 @@ mod tests {
     #[test]
     fn a_solution_is_found_in_any_file_and_in_any_spelling() {
         let checkout = Checkout::open(None).unwrap();
-        let labs = ["ping", "open-broadcast"].map(|name| checkout.lab(name).unwrap());
+        let labs = ["ping", "lease-lock", "open-broadcast"].map(|name| checkout.lab(name).unwrap());
         let options = Options { has_hints: true, language: Language::Python, wheel: None, book: None };
         let mut repository = Repository::new(&checkout, &labs, &options).unwrap();
         let giveaways = Giveaways::read(&checkout).unwrap();
@@ -132,6 +139,7 @@ mod tests {
         for (copy, lab) in [
             (checkout.read("teaching/courses/ping/reference/lib.rs").unwrap(), "ping"),
             (repository.projects[0].solution(Bodies::Reference).unwrap(), "ping"),
+            (repository.projects[1].module(Bodies::Reference).unwrap(), "lease-lock"),
             (checkout.read("teaching/open/open-broadcast/go/main.go").unwrap(), "open-broadcast"),
         ] {
             repository.files.insert("a.md".into(), copy.replace('\n', "\n  "));

@@ -16,6 +16,8 @@ use crate::{command, folder, lab, run_to_end};
 
 mod exported;
 mod solutions;
+#[cfg(feature = "grading-tests")]
+mod spec;
 
 /// Returns the build directory of `cargo x ci`, in which the library is built already.
 fn desk() -> PathBuf {

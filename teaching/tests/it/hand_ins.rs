@@ -174,3 +174,28 @@ fn no_damage_to_a_zip_file_causes_a_panic_or_another_solution() {
     }
     assert!(refused > whole.len(), "{refused}");
 }
+
+#[test]
+fn a_lab_with_a_tla_module_needs_both_files() {
+    let checkout = Checkout::open(None).unwrap();
+    let project = Project::cut(&checkout, &checkout.lab("lease-lock").unwrap()).unwrap();
+    let rust = ("solution.rs", SOLUTION);
+    let zipped = zip(&[("Try.tla", b"a"), ("lease (1).tla.txt", b"b")]);
+    let cases: [Files<'_>; 6] = [
+        &[rust, ("Lease.tla", b"a")],
+        &[rust, ("a.zip", &zipped)],
+        &[rust, ("a/Lease.tla", b"a"), ("b/Lease.tla", b"b")],
+        &[rust, ("src/Lease.tla", b"")],
+        &[rust],
+        &[("Lease.tla", b"a")],
+    ];
+    let results = cases.map(|files| format!("{:?}", read("module", &project, files)));
+    assert_snapshot!(results.join("\n"), @r#"
+    Ok("")
+    Ok("a.zip/lease (1).tla.txt was graded as src/Lease.tla")
+    Err("several files could be the solution, and they differ: a/Lease.tla, b/Lease.tla. Keep one")
+    Err("src/Lease.tla is empty; save the solution, and hand it in again")
+    Err("there is no file src/Lease.tla; found: solution.rs")
+    Err("there is no file src/solution.rs; found: Lease.tla")
+    "#);
+}
