@@ -20,7 +20,7 @@ pub(crate) use machine::{EvalResult, Machine, Stop, mistake, note_printed, undef
 mod values;
 mod order;
 mod compile;
-pub(crate) use compile::{Compiler, Test};
+pub(crate) use compile::{Code, Compiler, Test};
 mod memo;
 mod logic;
 mod calls;
@@ -30,6 +30,8 @@ mod relation;
 pub(crate) use relation::{Position, Relation};
 mod actions;
 pub(crate) use actions::{Call, never_fired};
+mod host;
+pub(crate) use host::Host;
 
 /// The value of each variable.
 pub(crate) type State = Vec<Value>;

@@ -110,6 +110,8 @@ pub(crate) enum Expr {
     ToString(Box<Expr>),
     Action(Label, Box<Expr>),
     Quoted(Arc<Quote>, Box<Expr>),
+    /// The answer of the evaluator's host to the question of this number, with its operands. No translation has one.
+    Host(usize, Vec<Expr>),
 
     Enabled(Box<Expr>),
     Always(Box<Expr>),

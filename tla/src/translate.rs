@@ -34,6 +34,8 @@ mod actions;
 pub(crate) use actions::{Action, is_group};
 mod quotes;
 mod sets;
+mod bounds;
+pub(crate) use bounds::Bound;
 mod membership;
 mod operators;
 mod enabled;
@@ -58,11 +60,17 @@ pub(crate) enum Purpose<'a> {
         /// Whether conditions carry their source text. Such a translation only explains a rejection, and decides none.
         has_quotes: bool,
     },
+    /// Validation of a log against an ordinary spec. Values are as in a trace, and every definition in the next-state relation has a label.
+    Log { has_quotes: bool },
 }
 
 impl Purpose<'_> {
     fn is_model(self) -> bool {
         matches!(self, Purpose::Model)
+    }
+
+    fn is_log(self) -> bool {
+        matches!(self, Purpose::Log { .. })
     }
 }
 
@@ -104,6 +112,8 @@ pub(crate) struct Translated {
     /// Problems with the cfg, which apply to both engines.
     pub(crate) warnings: Vec<String>,
     pub(crate) actions: Vec<Action>,
+    /// For [`Purpose::Log`], the bound of each name of an `\E` that generates states.
+    pub(crate) bounds: BTreeMap<Name, Bound>,
     /// The names of the definitions that the actions of the specification use.
     pub(crate) used: Vec<String>,
     /// The invariants and properties that use an action of the specification, as `ENABLED Send` does.
@@ -131,6 +141,7 @@ impl Translated {
             notes: Vec::new(),
             warnings: Vec::new(),
             actions: Vec::new(),
+            bounds: BTreeMap::new(),
             used: Vec::new(),
             about_actions: Vec::new(),
             places: BTreeMap::new(),
@@ -147,7 +158,11 @@ pub(crate) fn translate(module: &Path, cfg: &Path, purpose: Purpose<'_>) -> Resu
         let mut modules = BTreeMap::new();
         let root = read_module(module, read(module)?, &mut modules, &mut Vec::new())?;
         let (file, text) = read(cfg)?;
-        behaviour::translate(&modules, &modules[&root], &config::Config::parse(&file, &text)?, purpose)
+        let mut config = config::Config::parse(&file, &text)?;
+        let notes = if purpose.is_log() { config.drop_search_settings() } else { Vec::new() };
+        let mut model = behaviour::translate(&modules, &modules[&root], &config, purpose)?;
+        model.notes.extend(notes);
+        Ok(model)
     })
 }
 

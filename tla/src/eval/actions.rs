@@ -11,7 +11,7 @@ use crate::{translate::Action, value::Value};
 /// One use of a definition or an unnamed disjunct in the next-state relation.
 pub(crate) struct Site {
     /// Its index in the list of the translation's actions.
-    pub(super) action: usize,
+    pub(crate) action: usize,
     pub(super) parent: Option<usize>,
     /// Whether only disjunctions, `\E` and definitions enclose it.
     pub(super) is_top: bool,

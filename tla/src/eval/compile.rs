@@ -4,11 +4,13 @@
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
     mem,
+    rc::Rc,
 };
 
 use super::{
     actions::Site,
     calls::Definitions,
+    host::Host,
     machine::{
         EvalResult, Machine, Stop, UNCERTAIN_ASSERT, fail, mismatch, mistake, note_printed, undefined,
     },
@@ -81,7 +83,7 @@ pub(super) enum Input {
     Slot(usize),
     /// The recursive operator with this index, whose own inputs are not known before its body is compiled.
     Operator(usize),
-    /// The expression prints, so it must run each time.
+    /// The expression prints or asks the host, so it must run each time.
     Effect,
 }
 
@@ -103,6 +105,7 @@ pub(crate) struct Compiler {
     /// Whether this is a model check. In a trace, numbers have 64 bits, and few values recur.
     pub(super) is_model: bool,
     pub(super) mode: Mode,
+    pub(crate) host: Option<Rc<dyn Host>>,
 }
 
 /// The circumstances of the current expression that bear on its code.
@@ -131,6 +134,7 @@ impl Compiler {
             literals: HashSet::new(),
             is_model: model.is_model,
             mode: Mode { is_exact: true, is_message: false, is_initial: false },
+            host: None,
         }
     }
 
@@ -290,6 +294,8 @@ impl Compiler {
                     mismatch("a number or a model value, as ToString needs here", it)
                 })
             }
+            Expr::Host(question, operands) => self.question(*question, operands),
+            Expr::Choose(choice) if let Some(host) = self.host.clone() => self.reported_choice(choice, host),
             _ => self.collection(expr),
         }
     }

@@ -138,6 +138,7 @@ fn with_kinds(
             .push(format!("the model does not use these definitions, and they were not read: {skipped}"));
     }
     model.actions = mem::take(&mut lowering.actions);
+    model.bounds = mem::take(&mut lowering.bounds);
     let checked = || {
         config
             .invariants

@@ -119,6 +119,16 @@ impl Config {
         }
         Ok(config)
     }
+
+    /// Removes the sections that only bound or shape a search, and returns a note on each.
+    pub(super) fn drop_search_settings(&mut self) -> Vec<String> {
+        let of_states = self.constraints.drain(..).map(|it| ("CONSTRAINT", it));
+        let of_steps = self.action_constraints.drain(..).map(|it| ("ACTION_CONSTRAINT", it));
+        let note = |(section, node)| {
+            format!("{section} {} is ignored: it applies only to model checking", name_of(&node))
+        };
+        of_states.chain(of_steps).chain(self.ignored.drain(..)).map(note).collect()
+    }
 }
 
 fn misspelled_section(at: &Location, word: &str) -> Option<SpecError> {

@@ -11,7 +11,7 @@ use std::{
 };
 
 use super::{
-    Action, Location, Purpose, Ranks, SpecError,
+    Action, Bound, Location, Purpose, Ranks, SpecError,
     build::{and, call2, int, opaque},
     config::Replacement,
     enabled::Enabling,
@@ -84,6 +84,7 @@ pub(super) struct Lowering<'a> {
     pub(super) at: &'a Location,
     pub(super) level: Level,
     pub(super) actions: Vec<Action>,
+    pub(super) bounds: BTreeMap<Name, Bound>,
     /// The names of the definitions that actions have used so far, and whether an action is being translated.
     pub(super) used: BTreeSet<&'a str>,
     is_in_action: bool,
@@ -125,6 +126,7 @@ impl<'a> Lowering<'a> {
             at,
             level,
             actions,
+            bounds: BTreeMap::new(),
             used,
             primed,
             is_in_action: false,
@@ -255,8 +257,8 @@ impl<'a> Lowering<'a> {
                     Role::Init | Role::Next if is_constant && self.purpose.is_model() => {
                         self.call(entry, &[], cx.with(Role::Value)).map(|(expr, kind)| (opaque(expr), kind))
                     }
-                    // Only actions get a label, by which counterexamples and errors name them.
-                    Role::Next if self.level == Level::Action => {
+                    // Only actions get a label, by which counterexamples and errors name them. A log may also name a read without primes.
+                    Role::Next if self.level == Level::Action || self.purpose.is_log() => {
                         let arguments = self.shown_arguments(definition, arguments, cx);
                         Ok((
                             self.label(Some(&definition.name), arguments, &definition.body, scope, expr),

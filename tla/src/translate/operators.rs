@@ -143,7 +143,9 @@ impl<'a> Lowering<'a> {
     fn logic(&mut self, sign: &str, operands: &'a [Node], cx: Context) -> Result<Expr, SpecError> {
         Ok(match (sign, operands) {
             (r"/\" | r"\/", _) => {
-                let has_labels = sign == r"\/" && cx.role == Role::Next && self.purpose.is_model();
+                let has_labels = sign == r"\/"
+                    && cx.role == Role::Next
+                    && (self.purpose.is_model() || self.purpose.is_log());
                 let mut items = Vec::new();
                 for node in operands {
                     let Term { expr, kind, level } = self.lower(node, cx)?;
@@ -291,7 +293,7 @@ impl<'a> Lowering<'a> {
             "TLCEval" => (&[item], item),
             "Print" => (&[key, item], item),
             "PrintT" => (&[item], Kind::BOOLEAN),
-            "ToString" if self.purpose.is_model() => (&[item], Kind::TEXT),
+            "ToString" if self.purpose.is_model() || self.purpose.is_log() => (&[item], Kind::TEXT),
             _ => return Err(self.at.refuse(format!("the operator {name}"))),
         };
         let mut values = Vec::new();

@@ -19,7 +19,10 @@ const MAX_TOKENS: usize = 80;
 impl Lowering<'_> {
     /// Labels a translated condition with its text, and with the name of the definition that it calls, if the purpose asks for that.
     pub(super) fn quoted(&self, node: &Node, expr: Expr, kind: Kind, cx: Context) -> Expr {
-        if !matches!(self.purpose, Purpose::Trace { has_quotes: true, .. }) {
+        if !matches!(
+            self.purpose,
+            Purpose::Trace { has_quotes: true, .. } | Purpose::Log { has_quotes: true }
+        ) {
             return expr;
         }
         // The translation looks into variables, temporal formulas and the operand of `ENABLED`, so labels must not hide those.
@@ -28,9 +31,16 @@ impl Lowering<'_> {
         if !is_condition || self.level == Level::Temporal || cx.enabling.is_some() || cx.is_primed {
             return expr;
         }
+        match self.quote(node, cx) {
+            Some(quote) => Expr::Quoted(quote.into(), expr.into()),
+            None => expr,
+        }
+    }
+
+    pub(super) fn quote(&self, node: &Node, cx: Context) -> Option<Quote> {
         let module = self.names.modules.values().find(|module| module.at.file == node.at.file);
         let Some(tokens @ [first, ..]) = module.and_then(|it| it.tokens.get(node.span.clone())) else {
-            return expr;
+            return None;
         };
         let is_defined = |entry: usize| matches!(self.names.entries[entry].meaning, Meaning::Defined { .. });
         let definition = match &node.form {
@@ -40,8 +50,7 @@ impl Lowering<'_> {
             _ => None,
         };
         let file = Path::new(&*node.at.file).file_name().unwrap_or_default().display();
-        let quote = Quote { text: on_one_line(tokens), place: format!("{file}:{}", first.line), definition };
-        Expr::Quoted(quote.into(), expr.into())
+        Some(Quote { text: on_one_line(tokens), place: format!("{file}:{}", first.line), definition })
     }
 }
 

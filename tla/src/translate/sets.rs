@@ -190,7 +190,7 @@ impl<'a> Lowering<'a> {
             })?;
             for group in names.chunks(if *is_tuple { names.len() } else { 1 }) {
                 let name = self.fresh(&group[0]);
-                let (mut set, kind) = self.set(set, cx)?;
+                let (mut set, kind) = self.bounding_set(&name, set, cx)?;
                 let whole = value(bound.len(), Expr::Var(name.clone()));
                 let mut parts = vec![(whole.clone(), kind)];
                 if *is_tuple {

@@ -1,0 +1,57 @@
+//! Lets the user of an evaluator take part in an evaluation. The validation of a log supplies the values of its current line this way.
+use std::rc::Rc;
+
+use super::{
+    compile::{Code, Compiler, Input},
+    machine::{EvalResult, Machine, fail},
+};
+use crate::{
+    expr::{Choice, Expr, Name},
+    translate::Location,
+    value::Value,
+};
+
+pub(crate) trait Host {
+    /// Computes an [`Expr::Host`], and runs only the operands that it needs.
+    fn answer(&self, question: usize, operands: &[Code], m: &mut Machine) -> EvalResult<Value>;
+
+    /// Learns that several values satisfy a `CHOOSE`, so that TLA+ leaves its result open.
+    fn note_open_choice(&self, at: &Location);
+}
+
+impl Compiler {
+    /// Returns whether a formula uses a name that is bound outside it.
+    pub(crate) fn reads(&mut self, formula: &Expr, name: &Name) -> bool {
+        let (slot, inputs) = self.binding(name, |it| it.with_inputs(|it| it.test(formula)).1);
+        inputs.contains(&Input::Slot(slot))
+    }
+
+    pub(super) fn question(&mut self, question: usize, operands: &[Expr]) -> Code {
+        let host = self.host.clone().expect("only a host puts questions into an expression");
+        self.inputs.push(Input::Effect);
+        let operands = self.each(operands);
+        Code::new(move |m| host.answer(question, &operands, m))
+    }
+
+    /// Compiles a `CHOOSE` that reports a second candidate. The result is TLC's, where TLC's order is known.
+    pub(super) fn reported_choice(&mut self, choice: &Choice, host: Rc<dyn Host>) -> Code {
+        let set = self.elements(&choice.set);
+        let (slot, condition) = self.binding(&choice.name, |it| it.test(&choice.condition));
+        let at = choice.at.clone();
+        Code::new(move |m| {
+            let set = set.run(m)?;
+            let set = m.order.sorted(&set).unwrap_or(set);
+            let mut chosen = None;
+            for index in 0..set.len() {
+                let holds = m.with(slot, set.get(index), &condition);
+                if chosen.is_none() {
+                    chosen = holds?.then(|| set.get(index));
+                } else if !matches!(holds, Ok(false)) {
+                    host.note_open_choice(&at);
+                    break;
+                }
+            }
+            chosen.map_or_else(|| fail(at.mistake("no value satisfies this CHOOSE")), Ok)
+        })
+    }
+}
