@@ -6,6 +6,7 @@ use crate::value::{Value, View};
 mod typed;
 pub(crate) use typed::to_typed;
 mod read;
+pub(crate) mod read;
 pub(crate) use read::stands_for;
 
 /// Writes a value in ITF. A sequence is an array, and a model value is the string of its name.

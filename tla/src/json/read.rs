@@ -1,30 +1,245 @@
 //! Compares JSON with a value. Plain JSON is ambiguous, so the value decides what a string, an array or an object means.
-use std::iter;
+//!
+//! | JSON | stands for |
+//! |---|---|
+//! | a whole number, also `4.0` or `{"#bigint": "4"}` | that number |
+//! | a string | that string, or the model value of that name |
+//! | `null` | a string or model value named `null`, `nil` or `none`, in any case |
+//! | an array | a sequence, a function on `0..n`, or a set in any order and without repeats |
+//! | an object | a record, or a function whose keys are written as names |
+//! | `#set` or `$set`, `#tup`, `#map` | only a set, only a sequence, only a function |
+use std::{
+    collections::{HashMap, HashSet},
+    iter,
+};
 
-use serde_json::Value as Json;
+use serde_json::{Map, Value as Json};
 
 use super::key_text;
-use crate::value::{Value, View};
+use crate::value::{Value, View, mix};
 
 /// Returns whether this JSON is a way to write the value.
 pub(crate) fn stands_for(json: &Json, value: &Value) -> bool {
-    match (json, value.view()) {
-        (Json::Bool(one), View::Bool(other)) => *one == other,
-        (Json::Number(one), View::Int(other)) => one.as_i64() == Some(other),
-        (Json::String(one), View::Str(other) | View::Model(other)) => one == other,
-        (Json::Array(all), View::Tuple(items)) => {
-            all.len() == items.len() && iter::zip(all, items).all(|(json, it)| stands_for(json, it))
+    match (Form::of(json), value.view()) {
+        (Form::Bool(one), View::Bool(other)) => one == other,
+        (Form::Int(one), View::Int(other)) => one == other,
+        (Form::Text(one), View::Str(other) | View::Model(other)) => one == other,
+        (Form::Null, View::Str(name) | View::Model(name)) => is_null(name),
+        (Form::Array(all) | Form::Tuple(all), View::Tuple(items)) => in_order(all.iter(), items),
+        (Form::Array(all) | Form::Set(all), View::Set(elements)) => {
+            paired(&all.iter().collect::<Vec<_>>(), elements).is_some()
         }
-        (Json::Array(all), View::Set(elements)) => {
-            all.len() == elements.len()
-                && elements.iter().all(|it| all.iter().any(|json| stands_for(json, it)))
+        // A string and a model value are written alike, so the keys alone may not decide which pair is which.
+        (Form::Map(all), View::Function(..) | View::Tuple(_)) => {
+            let pairs: Vec<_> = value.pairs().map(|(key, it)| Value::tuple(vec![key, it.clone()])).collect();
+            paired(&all.iter().collect::<Vec<_>>(), &pairs).is_some()
         }
-        (Json::Object(members), View::Function(_, items) | View::Tuple(items)) => {
-            members.len() == items.len()
-                && value
-                    .pairs()
-                    .all(|(key, it)| members.get(&key_text(&key)).is_some_and(|json| stands_for(json, it)))
+        (_, View::Function(_, items) | View::Tuple(items)) => {
+            let keys: Vec<_> = value.pairs().map(|(key, _)| key).collect();
+            entries(json, &keys).is_some_and(|all| in_order(all.into_iter(), items))
         }
         _ => false,
     }
+}
+
+/// The outermost part of a JSON value, with ITF's forms recognised.
+pub(crate) enum Form<'a> {
+    Null,
+    Bool(bool),
+    Int(i64),
+    Text(&'a str),
+    Array(&'a [Json]),
+    Object(&'a Map<String, Json>),
+    Set(&'a [Json]),
+    Tuple(&'a [Json]),
+    /// Each item is an array of a key and its value.
+    Map(&'a [Json]),
+    /// The JSON stands for no value, for this reason.
+    Invalid(&'static str),
+}
+
+/// From this size on, a floating-point number may be the result of rounding.
+const INEXACT: f64 = (1_u64 << 53) as f64;
+
+impl<'a> Form<'a> {
+    pub(crate) fn of(json: &'a Json) -> Self {
+        let int = |number: Option<i64>| match number.filter(|it| Value::checked_int(*it).is_some()) {
+            Some(number) => Form::Int(number),
+            None => Form::Invalid("is not a signed 64-bit integer; scale it, or write it as a string"),
+        };
+        let is_pair = |it: &Json| it.as_array().is_some_and(|it| it.len() == 2);
+        match json {
+            Json::Null => Form::Null,
+            Json::Bool(truth) => Form::Bool(*truth),
+            Json::Number(number) => {
+                let whole = || number.as_f64().filter(|it| it.fract() == 0.0 && it.abs() < INEXACT);
+                int(number.as_i64().or_else(|| Some(whole()? as i64)))
+            }
+            Json::String(text) => Form::Text(text),
+            Json::Array(all) => Form::Array(all),
+            Json::Object(members) => match members.iter().next().map(|(name, it)| (name.as_str(), it)) {
+                _ if members.len() > 1 => Form::Object(members),
+                Some(("#bigint", Json::String(digits))) => int(digits.parse().ok()),
+                Some(("#set" | "$set", Json::Array(all))) => Form::Set(all),
+                Some(("#tup", Json::Array(all))) => Form::Tuple(all),
+                Some(("#map", Json::Array(all))) if all.iter().all(is_pair) => Form::Map(all),
+                Some(("#bigint", _)) => Form::Invalid("needs a string of digits"),
+                Some(("#set" | "#tup", _)) => Form::Invalid("needs an array"),
+                Some(("#map", _)) => Form::Invalid("needs an array of [key, value] pairs"),
+                Some(("#unserializable", _)) => Form::Invalid("has no value; leave it out"),
+                _ => Form::Object(members),
+            },
+        }
+    }
+}
+
+/// Returns the first part of this JSON that stands for no value, and the reason.
+pub(crate) fn invalid_part(json: &Json) -> Option<(&Json, &'static str)> {
+    match Form::of(json) {
+        Form::Invalid(why) => Some((json, why)),
+        Form::Array(all) | Form::Set(all) | Form::Tuple(all) | Form::Map(all) => {
+            all.iter().find_map(invalid_part)
+        }
+        Form::Object(members) => members.values().find_map(invalid_part),
+        _ => None,
+    }
+}
+
+/// Reads JSON as a function with exactly these sorted keys, and returns the JSON for each key.
+pub(crate) fn entries<'a>(json: &'a Json, keys: &[Value]) -> Option<Vec<&'a Json>> {
+    let count_from = |first| iter::zip(first.., keys).all(|(index, key)| key.as_int() == Some(index));
+    match Form::of(json) {
+        Form::Array(all) | Form::Tuple(all) if all.len() == keys.len() && count_from(1) => {
+            Some(all.iter().collect())
+        }
+        Form::Array(all) if all.len() == keys.len() && count_from(0) => Some(all.iter().collect()),
+        Form::Map(all) => {
+            let order = paired(&all.iter().map(|pair| &pair[0]).collect::<Vec<_>>(), keys)?;
+            Some(order.into_iter().map(|index| &all[index][1]).collect())
+        }
+        Form::Object(members) if members.len() == keys.len() => {
+            let member = |key: &Value| match key.view() {
+                View::Str(name) | View::Model(name) => members.get(name),
+                View::Bool(truth) => members.get(&truth.to_string()).or(members.get(&key_text(key))),
+                _ => members.get(&key_text(key)),
+            };
+            let all: Vec<_> = keys.iter().map(member).collect::<Option<_>>()?;
+            // The keys `1` and `"1"` have one name, and must not share its member.
+            let mut used = HashSet::new();
+            let is_record = keys.iter().all(|it| it.as_str().is_some());
+            (is_record || all.iter().all(|it| used.insert(std::ptr::from_ref(*it)))).then_some(all)
+        }
+        _ => None,
+    }
+}
+
+fn is_null(name: &str) -> bool {
+    ["null", "nil", "none"].iter().any(|it| name.eq_ignore_ascii_case(it))
+}
+
+fn in_order<'a>(all: impl ExactSizeIterator<Item = &'a Json>, items: &[Value]) -> bool {
+    all.len() == items.len() && iter::zip(all, items).all(|(json, it)| stands_for(json, it))
+}
+
+/// Pairs JSON and values one to one, and returns the index of the JSON for each value.
+fn paired(all: &[&Json], values: &[Value]) -> Option<Vec<usize>> {
+    if all.len() != values.len() {
+        return None;
+    }
+    partners(all, values).ok()?.into_iter().collect()
+}
+
+/// Gives each JSON a value of its own, and returns the index of the JSON for each value. The error is the first JSON that gets none.
+pub(crate) fn partners<'a>(all: &[&'a Json], values: &[Value]) -> Result<Vec<Option<usize>>, &'a Json> {
+    let unkeyed = values.iter().fold(0, |levels, it| levels | unkeyed_levels(it));
+    let mut alike: HashMap<u64, Vec<usize>> = HashMap::new();
+    for (index, value) in values.iter().enumerate() {
+        alike.entry(hash_of_value(value, unkeyed)).or_default().push(index);
+    }
+    let mut pairing = Pairing { all, values, partners: vec![None; values.len()] };
+    for (index, json) in all.iter().enumerate() {
+        if !pairing.place(index, alike.get(&hash_of_json(json, unkeyed)).ok_or(*json)?, &mut HashSet::new()) {
+            return Err(json);
+        }
+    }
+    Ok(pairing.partners)
+}
+
+/// A bipartite matching. A greedy one would not do, because `[1, 2]` stands for both `{1, 2}` and `<<1, 2>>`.
+struct Pairing<'a> {
+    all: &'a [&'a Json],
+    values: &'a [Value],
+    partners: Vec<Option<usize>>,
+}
+
+impl Pairing<'_> {
+    /// Gives the JSON at this index a free candidate, or one whose partner can move to another.
+    fn place(&mut self, index: usize, candidates: &[usize], tried: &mut HashSet<usize>) -> bool {
+        let Pairing { all, values, .. } = *self;
+        let fits = |it: usize| stands_for(all[index], &values[it]);
+        let free = candidates.iter().copied().find(|it| self.partners[*it].is_none() && fits(*it));
+        let found = free.or_else(|| {
+            candidates.iter().copied().find(|&it| {
+                self.partners[it]
+                    .is_some_and(|other| fits(it) && tried.insert(it) && self.place(other, candidates, tried))
+            })
+        });
+        found.inspect(|it| self.partners[*it] = Some(index)).is_some()
+    }
+}
+
+/// Returns a bit for each level of nesting at which the hash must ignore keys and positions, since JSON has several ways to write them.
+fn unkeyed_levels(value: &Value) -> u64 {
+    let is_plain = |key: &Value| match key.view() {
+        View::Int(number) => number != 0,
+        view => matches!(view, View::Str(_) | View::Model(_)),
+    };
+    let is_unkeyed = match value.view() {
+        View::Function(keys, _) => !keys.items().iter().all(is_plain),
+        view => matches!(view, View::Set(_)),
+    };
+    value.items().iter().fold(is_unkeyed.into(), |levels, it| levels | unkeyed_levels(it).rotate_left(1))
+}
+
+/// Returns a hash that a value shares with all JSON that stands for it.
+fn hash_of_value(value: &Value, unkeyed: u64) -> u64 {
+    let of = |it: &Value| hash_of_value(it, unkeyed.rotate_right(1));
+    match value.view() {
+        View::Bool(truth) => truth.into(),
+        View::Int(number) => number as u64,
+        View::Str(text) | View::Model(text) => hash_of_text(text),
+        View::Set(all) | View::Tuple(all) => hash_of_pairs(iter::zip(1.., all.iter().map(of)), unkeyed),
+        View::Function(..) => hash_of_pairs(value.pairs().map(|(key, it)| (of(&key), of(it))), unkeyed),
+    }
+}
+
+fn hash_of_json(json: &Json, unkeyed: u64) -> u64 {
+    let of = |it: &Json| hash_of_json(it, unkeyed.rotate_right(1));
+    match Form::of(json) {
+        Form::Null | Form::Invalid(_) => hash_of_text("null"),
+        Form::Bool(truth) => truth.into(),
+        Form::Int(number) => number as u64,
+        Form::Text(text) => hash_of_text(text),
+        Form::Array(all) | Form::Set(all) | Form::Tuple(all) => {
+            hash_of_pairs(iter::zip(1.., all.iter().map(of)), unkeyed)
+        }
+        Form::Map(all) => hash_of_pairs(all.iter().map(|pair| (of(&pair[0]), of(&pair[1]))), unkeyed),
+        Form::Object(all) => {
+            hash_of_pairs(all.iter().map(|(name, it)| (hash_of_text(name), of(it))), unkeyed)
+        }
+    }
+}
+
+/// The name of a member may stand for a number, so digits have the hash of that number.
+fn hash_of_text(text: &str) -> u64 {
+    match text.parse::<i64>() {
+        Ok(number) => number as u64,
+        _ if is_null(text) => u64::MAX,
+        _ => text.bytes().fold(1, |hash, byte| mix(hash, byte.into())),
+    }
+}
+
+fn hash_of_pairs(pairs: impl Iterator<Item = (u64, u64)>, unkeyed: u64) -> u64 {
+    let of_pair = |(key, it)| mix(mix(mix(0, it), if unkeyed & 1 == 0 { key } else { 0 }), 0);
+    pairs.map(of_pair).fold(2, u64::wrapping_add)
 }
